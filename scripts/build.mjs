@@ -1,8 +1,8 @@
 // Compiles to dist/src and dist/test, and bundles the programs into dist/app: loading one of them from hundreds of small
 // files takes longer than what it does. Then writes oclif.manifest.json, so that starting one command does not load all of
-// them, the page of --help, so that showing it loads none, the manual pages, and the schema of the families file.
+// them, the page of --help, so that showing it loads none, and the schema of the families file.
 import { spawnSync } from 'node:child_process'
-import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { build } from 'esbuild'
@@ -44,6 +44,7 @@ const bundle = async () => {
     target: 'node20',
     alias: {
       tinyglobby: join(root, 'scripts/unneeded.cjs'),
+      typescript: join(root, 'scripts/unneeded.cjs'),
       'wsl-utils': join(root, 'scripts/unneeded.cjs'),
       // Its form for bundlers, of which only the used part is included: a third of the other one.
       '@aws-sdk/client-sns': join(root, 'node_modules/@aws-sdk/client-sns/dist-es/index.js'),
@@ -69,44 +70,10 @@ const bundle = async () => {
     minifySyntax: true,
     minifyWhitespace: true,
   })
-  const packages = packagesOf(Object.keys(metafile.inputs))
-  writeFileSync(join(root, 'dist/app/licenses.txt'), licensesOf(packages))
-  writeFileSync(join(root, 'dist/app/bundled.cdx.json'), `${JSON.stringify(billOf(packages), null, 2)}\n`)
+  // scripts/tarball.mjs makes the bill of materials from this list.
+  const folders = Object.keys(metafile.inputs).flatMap((file) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(file) ?? [])
+  writeFileSync(join(root, 'dist/bundled.json'), JSON.stringify([...new Set(folders)].sort()))
 }
-
-/** The packages that are part of the bundle. */
-const packagesOf = (inputs) => {
-  const folders = new Set(inputs.flatMap((input) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(input)?.[0] ?? []))
-  return [...folders].sort().map((folder) => ({
-    ...JSON.parse(readFileSync(join(root, folder, 'package.json'), 'utf8')),
-    folder,
-  }))
-}
-
-/** Each licence once, beneath the packages that stand under it. */
-const licensesOf = (packages) => {
-  const texts = new Map()
-  for (const { name, version, license, folder } of packages) {
-    const file = readdirSync(join(root, folder)).find((entry) => /^licen[cs]e/i.test(entry))
-    const text = file === undefined ? license : readFileSync(join(root, folder, file), 'utf8').trim()
-    texts.set(text, [...(texts.get(text) ?? []), `${name} ${version}: ${license}`])
-  }
-  return [...texts].map(([text, names]) => `${names.join('\n')}\n\n${text}\n`).join(`\n${'-'.repeat(80)}\n`)
-}
-
-/** The same for programs that look for weak versions, in the form of CycloneDX. */
-const billOf = (packages) => ({
-  bomFormat: 'CycloneDX',
-  specVersion: '1.5',
-  version: 1,
-  components: packages.map(({ name, version, license }) => ({
-    type: 'library',
-    name,
-    version,
-    purl: `pkg:npm/${name.replace('@', '%40')}@${version}`,
-    licenses: [{ expression: license }],
-  })),
-})
 
 // A file whose source is gone must not live on as a command or a test.
 rmSync(join(root, 'dist'), { recursive: true, force: true })
@@ -122,18 +89,3 @@ writeFileSync(join(root, 'docs/lockstep.schema.json'), schema)
 const help = node('bin/run.js', '--help')
 const version = node('bin/run.js', '--version').trim()
 writeFileSync(join(root, 'dist/app/help.txt'), help.replace(version, '{version}'))
-
-// What --help says, as manual pages. npm installs those that package.json names, and takes no folder.
-const read = (path) => JSON.parse(readFileSync(join(root, path), 'utf8'))
-const { manPages } = await import(join(root, 'dist/src/cli/help/man-page.js'))
-const about = read('package.json')
-const pages = Object.entries(manPages(read('oclif.manifest.json').commands, about)).map(([name, text]) => [
-  `dist/app/man/${name}.1`,
-  text,
-])
-mkdirSync(join(root, 'dist/app/man'))
-for (const [path, text] of pages) writeFileSync(join(root, path), text)
-const man = pages.map(([path]) => path).sort()
-if (man.join() !== about.man?.join()) {
-  writeFileSync(join(root, 'package.json'), `${JSON.stringify({ ...about, man }, null, 2)}\n`)
-}

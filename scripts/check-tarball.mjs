@@ -1,11 +1,23 @@
-// A host that has never seen this project: packs it, installs the package for all users under a new prefix, and rotates a
-// user there with a new HOME and PATH. What is missing in "files" or in "dependencies" shows here and nowhere else. Where
-// bubblewrap is installed and may be used the host has a root of its own with /usr in it, and no network.
+// Packs the tarball, installs it offline under a new prefix, checks its bill of materials, and rotates a user with a new
+// HOME and PATH. If bubblewrap is available, the rotation runs in an empty root without a network.
 import { spawnSync } from 'node:child_process'
-import { existsSync, mkdirSync, mkdtempSync, realpathSync, rmSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { JsonStrictValidator } from '@cyclonedx/cyclonedx-library/Validation'
+
+// Older versions have known "high" or "critical" advisories. The list is kept by hand and may be incomplete: the registry
+// used for development had no answer to `npm audit`. If yours does, also run `npm audit --omit=dev`.
+const LEAST_VERSIONS = {
+  'ansi-regex': '5.0.1', // CVE-2021-3807
+  debug: '4.4.3', // CVE-2025-59144
+  ejs: '3.1.7', // CVE-2022-29078
+  'fast-xml-parser': '5.10.1', // CVE-2026-73569; older AWS SDK clients depend on it
+  minimatch: '10.2.3', // CVE-2026-27903
+  semver: '7.5.2', // CVE-2022-25883
+  yaml: '2.2.2', // CVE-2023-2251
+}
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '..')
 const folder = realpathSync(mkdtempSync(join(tmpdir(), 'lockstep-host-')))
@@ -35,16 +47,36 @@ const emptyRoot = () => {
   ]
 }
 
-const check = () => {
+const checkBill = async (text) => {
+  const { specVersion, components } = JSON.parse(text)
+  const errors = await new JsonStrictValidator(specVersion).validate(text)
+  if (errors !== null) throw new Failed(`the bill of materials isn't valid CycloneDX: ${JSON.stringify(errors)}`)
+  if (new Set(components.map(({ purl }) => purl)).size < components.length) {
+    throw new Failed('the bill of materials lists a package twice')
+  }
+  for (const { name, version } of components) {
+    const least = LEAST_VERSIONS[name] ?? version
+    if (version.localeCompare(least, 'en', { numeric: true }) < 0) {
+      throw new Failed(`${name} ${version} has a known advisory: use ${least} or newer`)
+    }
+  }
+  process.stdout.write(`bill of materials: valid, ${components.length} packages, none below its least version\n`)
+}
+
+const check = async () => {
   mkdirSync(home)
-  const pack = ['pack', '--json', '--ignore-scripts', '--pack-destination', folder]
-  const [{ filename }] = JSON.parse(run('npm pack', 'npm', pack))
-  const install = ['install', '--global', '--prefix', prefix, '--prefer-offline', '--no-audit', '--no-fund']
-  run('npm install --global', 'npm', [...install, join(folder, filename)])
+  const tarball = run('pack', process.execPath, ['scripts/tarball.mjs', folder]).trim()
+  const install = ['install', '--global', '--offline', '--cache', join(folder, 'cache'), '--prefix', prefix, tarball]
+  run('install offline with an empty cache', 'npm', install)
+  const installed = join(prefix, 'lib/node_modules/cloudhsm-lockstep')
+  for (const cpu of ['x64', 'arm64']) {
+    const binary = `node_modules/@lydell/node-pty-linux-${cpu}/pty.node`
+    if (!existsSync(join(installed, binary))) throw new Failed(`${binary} is missing`)
+  }
+  await checkBill(readFileSync(join(installed, 'bom.cdx.json'), 'utf8'))
 
   const path = [join(prefix, 'bin'), dirname(process.execPath), '/usr/bin', '/bin'].join(delimiter)
   const env = { HOME: home, PATH: path, LANG: 'C.UTF-8' }
-  if (!existsSync(join(prefix, 'share/man/man1/lockstep-rotate-start.1'))) throw new Failed('no manual pages')
   const isolated = spawnSync('bwrap', [...emptyRoot(), 'true'], { env }).status === 0
   const [program, args] = isolated
     ? ['bwrap', [...emptyRoot(), 'sh', '/fresh-host.sh']]
@@ -53,7 +85,7 @@ const check = () => {
 }
 
 try {
-  check()
+  await check()
 } catch (error) {
   if (!(error instanceof Failed)) throw error
   process.stderr.write(`${error.message}\n`)

@@ -1,5 +1,5 @@
-// In the place of two packages of the command framework that only take their time to load: one looks for commands, which
-// oclif.manifest.json names, the other tells Linux on Windows from other Linux.
+// Replaces packages that oclif loads but the bundle doesn't need: tinyglobby (oclif.manifest.json lists the commands),
+// typescript (they are compiled) and wsl-utils.
 exports.glob = () => {
   throw new Error('oclif.manifest.json is missing')
 }

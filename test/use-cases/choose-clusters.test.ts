@@ -160,7 +160,7 @@ describe('chooseClusters', () => {
     const discovery = await discovered('three-regions-mixed', (answers) => {
       const cluster = answers['eu-west-1']?.Clusters[0]
       if (cluster === undefined) return
-      cluster.State = state
+      cluster.State = state as never
       for (const hsm of cluster.Hsms ?? []) hsm.State = 'DEGRADED'
     })
     expect(await refusalOf(() => chooseClusters(discovery, request(A, [B])))).toMatchObject({

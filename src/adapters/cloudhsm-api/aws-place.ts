@@ -34,9 +34,9 @@ export class AwsPlace implements PlaceApi {
       credentials,
       requestHandler: new AwsHttpHandler(place.profile),
       // exactly one request per call; `callWithRetry` decides about the next
-      maxAttempts: 0,
+      maxAttempts: 1,
       retryMode: 'standard',
-      // this client ignores AWS_ENDPOINT_URL, and refuses FIPS or dual-stack settings beside an endpoint
+      // the client refuses FIPS or dual-stack settings beside an endpoint
       ...(endpointUrl !== undefined && { endpoint: endpointUrl, useFipsEndpoint: false, useDualstackEndpoint: false }),
     })
     this.#raw = keepRawAnswers(this.#client)
@@ -109,7 +109,6 @@ export class AwsPlace implements PlaceApi {
     shared: boolean,
     next: string | undefined,
   ): Promise<Page<RawRecord>> {
-    // `Shared` is newer than the types of the installed client, which sends it all the same
     const input = {
       ...(backupIds !== null && { Filters: { backupIds: [...backupIds] } }),
       MaxResults: BACKUPS_PER_PAGE,

@@ -4,8 +4,7 @@ import type { CallLimits } from './limits.js'
 
 /**
  * Sends until an attempt succeeds, fails for good, or time or attempts run out. The SDK's own retries are switched
- * off: the installed client sends one request more than it is told, does not retry an error page, and goes through
- * its pauses even when aborted.
+ * off: they don't know the deadline that all calls to a Region share.
  * @param send one request; the signal aborts it
  * @param deadlineAt `performance.now()` at which the place has had its time
  * @throws the last attempt's error, or {TimedOut}

@@ -3,7 +3,7 @@ import type { DiscoveryProblem } from '../../domain/clone-family.js'
 import { adviceOf } from '../aws/no-access.js'
 
 /**
- * What the SDK throws. Errors outside the old client's model carry no class of their own, so names are compared; an
+ * What the SDK throws. Errors outside the client's model carry no class of their own, so names are compared; an
  * answer that is no JSON leaves the status on `$response` alone.
  */
 interface SdkError extends Error {

@@ -16,9 +16,8 @@ interface HttpResponse {
 }
 
 /**
- * Reads the answers of `client` in the SDK's place, which gets an empty one to parse: the installed client drops fields
- * that are newer than itself (`Mode`, `BackupArn`, `HsmTypeRollbackExpiration`), and prints a stack where a time or an ID
- * is not what it expects, as with emulators of AWS.
+ * Reads the answers of `client` in the SDK's place, which gets an empty one to parse: this limits their size, and
+ * tolerates times and IDs in the formats that emulators of AWS send.
  */
 export const keepRawAnswers = (client: CloudHSMV2Client): RawAnswers => {
   const answers = new WeakMap<object, RawRecord>()

@@ -4,7 +4,7 @@ import { inGroups } from './flag-groups.js'
 /** Something that is explained: a flag, an argument, an exit code. */
 export type Explained = readonly [term: string, meaning: string]
 
-/** What there is to say of a command; `--help` and the manual page are two ways to print it. */
+/** What `--help` says about a command. */
 export interface CommandPage {
   /** E.g. `lockstep rotate start`. */
   readonly name: string

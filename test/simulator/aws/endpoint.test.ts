@@ -1,9 +1,11 @@
 import { X509Certificate } from 'node:crypto'
 import {
   CloudHSMV2Client,
+  type CloudHSMV2ClientConfig,
   DescribeBackupsCommand,
   type DescribeBackupsCommandInput,
   DescribeClustersCommand,
+  type DescribeClustersCommandInput,
   ListTagsCommand,
   paginateDescribeBackups,
   paginateDescribeClusters,
@@ -62,11 +64,8 @@ const keys = () => ({
   accessKeyId: sim.env['AWS_ACCESS_KEY_ID'] ?? '',
   secretAccessKey: sim.env['AWS_SECRET_ACCESS_KEY'] ?? '',
 })
-const client = (
-  region: string,
-  credentials: ConstructorParameters<typeof CloudHSMV2Client>[0]['credentials'] = keys(),
-): CloudHSMV2Client => {
-  const made = new CloudHSMV2Client({ region, endpoint: sim.ready.endpoint, credentials, maxAttempts: 0 })
+const client = (region: string, credentials: CloudHSMV2ClientConfig['credentials'] = keys()): CloudHSMV2Client => {
+  const made = new CloudHSMV2Client({ region, endpoint: sim.ready.endpoint, credentials, maxAttempts: 1 })
   clients.push(made)
   return made
 }
@@ -148,8 +147,7 @@ describe('DescribeClusters, asked by the AWS client', () => {
 
   test('filters, and refuses filters and page sizes it does not know', async () => {
     const wanted = `cluster-many${'c'.repeat(7)}`
-    const ask = (input: ConstructorParameters<typeof DescribeClustersCommand>[0]) =>
-      client('us-west-2').send(new DescribeClustersCommand(input))
+    const ask = (input: DescribeClustersCommandInput) => client('us-west-2').send(new DescribeClustersCommand(input))
     expect((await ask({ Filters: { clusterIds: [wanted] } })).Clusters?.map(({ ClusterId }) => ClusterId)).toEqual([
       wanted,
     ])
