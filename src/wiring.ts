@@ -4,7 +4,7 @@ import type { StoreKeys } from './adapters/credential-store/age-box.js'
 import type { HookCommands } from './adapters/hook-commands.js'
 import type { LockChoice } from './adapters/rotation-state.js'
 import type { LockFinder } from './domain/cluster-lock.js'
-import type { ConfigFiles, LoadedConfig, UtilityConfig } from './domain/config-files.js'
+import type { ConfigFiles, UtilityConfig } from './domain/config-files.js'
 import type { CredentialStore } from './domain/credential-store.js'
 import type { SharedHeads } from './domain/evidence/anchor/anchors.js'
 import type { SealingKey } from './domain/evidence/anchor/envelope.js'
@@ -47,9 +47,9 @@ export interface Wiring {
   clusterSource(): Promise<ClusterSource>
   /**
    * @param asRegion checks a Region of the file; throws where it is wrong
-   * @throws {OperatorError} exit 2: `TARGETS_UNREADABLE`, `BAD_TARGETS`
+   * @throws {OperatorError} exit 2: `ACCOUNTS_UNREADABLE`, `BAD_ACCOUNTS`
    */
-  readTargets(file: string, asRegion: (text: string) => RegionName): Promise<readonly DiscoveryTarget[]>
+  readAccounts(file: string, asRegion: (text: string) => RegionName): Promise<readonly DiscoveryTarget[]>
   /** Journals below the state directory. */
   journals(): Promise<JournalShelf>
   /**
@@ -57,11 +57,6 @@ export interface Wiring {
    */
   rotationNow(): Promise<(rotationId: RotationId) => Rotation | null>
   secrets(): Promise<SecretSource>
-  /**
-   * Where the codes come from that AWS wants of an MFA device in this run.
-   * @throws {OperatorError} `LITERAL_SECRET` (exit 2)
-   */
-  takeMfaCodes(text: string): Promise<void>
   /**
    * @param keysFor asked for the keys once it is known whether the store is new
    * @param mayBeNew whether a file that is not there may be made; it is asked with its description
@@ -75,8 +70,6 @@ export interface Wiring {
   handOver(form: HandOverForm, secret: Secret, force: boolean): Promise<void>
   /** Conversations with HSMs through the utility; each runs on a configuration derived from `document`. */
   console(options: ConsoleOptions): Promise<HsmConsole>
-  /** The roster beside a merged configuration, whose hash must match. */
-  loadRoster(path: string): Promise<LoadedConfig>
   configFiles(): Promise<ConfigFiles>
   operator(assumeYes: boolean): Promise<Operator>
   /** What a rotation keeps on this machine, or with others, beside its credentials. */
@@ -178,8 +171,6 @@ export interface Packets {
 
 /** How HSMs are spoken to. */
 export interface ConsoleOptions {
-  /** The utility; where AWS installs it when absent. */
-  readonly path: string | undefined
   /** The merged configuration. */
   readonly config: UtilityConfig
   /** Every HSM of the clusters that may be spoken to. */
@@ -203,9 +194,9 @@ export const wiring: Wiring = {
     const cache = new BackupRecordFile(stateDirectory())
     return { discover: (scope) => discoverClusters({ api, cache }, scope) }
   },
-  readTargets: async (file, asRegion) => {
-    const { readTargets } = await import('./adapters/targets-file.js')
-    return readTargets(file, asRegion)
+  readAccounts: async (file, asRegion) => {
+    const { readAccounts } = await import('./adapters/accounts-file.js')
+    return readAccounts(file, asRegion)
   },
   journals: async () => {
     const { journals } = await import('./adapters/journals.js')
@@ -219,14 +210,6 @@ export const wiring: Wiring = {
     const { secretSource } = await import('./adapters/secret-source/secret-source.js')
     return secretSource()
   },
-  takeMfaCodes: async (text) => {
-    const [{ parseSecretForm }, { takeMfaCodesFrom }] = await Promise.all([
-      import('./domain/secret-form.js'),
-      import('./adapters/aws/mfa-code.js'),
-    ])
-    const form = parseSecretForm(text, '--mfa-code')
-    takeMfaCodesFrom(async (use) => (await wiring.secrets()).resolve(form, use))
-  },
   openStore: async (text, keysFor, mayBeNew) => {
     const { openStoreWith } = await import('./adapters/credential-store/open-credential-store.js')
     return openStoreWith(text, keysFor, mayBeNew)
@@ -235,7 +218,7 @@ export const wiring: Wiring = {
     const { handOver } = await import('./adapters/hand-over/hand-over.js')
     return handOver(form, secret, { force, env: process.env, argv: process.argv, timeoutMs: 60_000 })
   },
-  console: async ({ path, config, roster, startupMs, commandMs }) => {
+  console: async ({ config, roster, startupMs, commandMs }) => {
     const { patientConsole } = await import('./use-cases/patient-console.js')
     const clock = { now: () => new Date(), wait: (ms: number) => sleep(ms) }
     if (config.utility === 'cloudhsm-cli') {
@@ -244,7 +227,7 @@ export const wiring: Wiring = {
         import('./domain/cli-config.js'),
       ])
       const console = cloudHsmCli({
-        path,
+        path: process.env['LOCKSTEP_CLOUDHSM_CLI'] || undefined,
         fixedConfig: process.env['LOCKSTEP_CLOUDHSM_CLI_CONFIG'] || undefined,
         configFor: (servers, logFile) => deriveCliSessionConfig(config.document, servers, logFile),
         roster,
@@ -260,17 +243,13 @@ export const wiring: Wiring = {
       import('./domain/merged-config.js'),
     ])
     const console = managementUtility({
-      path,
+      path: process.env['LOCKSTEP_CMU'] || undefined,
       configFor: (servers) => deriveSessionConfig(document, servers),
       limits: { startupMs, commandMs, goodbyeMs: 5_000 },
       environment: process.env,
       now: clock.now,
     })
     return patientConsole(console, clock)
-  },
-  loadRoster: async (path) => {
-    const { loadConfig } = await import('./adapters/config-file/load-config.js')
-    return loadConfig(path)
   },
   configFiles: async () => {
     const { configFiles } = await import('./adapters/config-file/config-files.js')

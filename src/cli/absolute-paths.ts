@@ -2,7 +2,7 @@ import { resolve } from 'node:path'
 import type { Setting, Settings } from '../domain/settings.js'
 
 /** Flags whose whole value is a path, or what stands behind the first `=`. */
-const PATHS: readonly string[] = ['targets', 'cmu', 'cloudhsm-cli', 'approver-key']
+const PATHS: readonly string[] = ['accounts', 'approver-key']
 
 /** A SECRET, STORE or SIGNER that names a file or a folder, behind up to two names: `CLUSTER=NAME=packet:DIR`; or behind `webhook:`. */
 const PLACE = /^((?:webhook:|(?:(?!command:|env:|secretsmanager:)[^=]*=){0,2})(?:file|packet):)(.+)$/

@@ -68,8 +68,7 @@ export abstract class BaseCommand extends Command {
   }
 
   /**
-   * The flags, where the command line and the environment say nothing, as a family or a journal says them. `--mfa-code` is
-   * meant for every client of the run, and the first of them may be a store: it is handed on here.
+   * The flags, where the command line and the environment say nothing, as a family or a journal says them.
    */
   protected override async parse<F extends Words, B extends Words, A extends Words>(
     options?: Interfaces.Input<F, B, A>,
@@ -77,10 +76,7 @@ export abstract class BaseCommand extends Command {
   ): Promise<Interfaces.ParserOutput<F, B, A>> {
     const given = await super.parse(options, argv)
     const defaults = await this.defaultsFor(given)
-    const parsed = defaults.length === 0 ? given : await this.parseWith(defaults, given, options, argv)
-    const code = parsed.flags['mfa-code']
-    if (typeof code === 'string') await this.wiring.takeMfaCodes(code)
-    return parsed
+    return defaults.length === 0 ? given : await this.parseWith(defaults, given, options, argv)
   }
 
   /** What else may say how flags are set, the nearest first. */

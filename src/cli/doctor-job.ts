@@ -10,7 +10,6 @@ import { parseStoreForm } from '../domain/store-form.js'
 import type { UtilityChoice } from '../domain/utility/utility.js'
 import type { Job, JobSecret, JobStore } from '../use-cases/doctor/host.js'
 import type { Wiring } from '../wiring.js'
-import { readCaFiles } from './ca-files.js'
 import { type NotifyFlagValues, readNotifying } from './notify-flags.js'
 import { readOfficers } from './officers.js'
 import { readPasswordFlag } from './passwords.js'
@@ -19,10 +18,6 @@ import { type StoreFlagValues, storeKeys } from './store-keys.js'
 /** Flags that say what the host is to do, as oclif hands them over. */
 export interface JobFlagValues extends StoreFlagValues, NotifyFlagValues {
   readonly utility: UtilityChoice
-  readonly cmu?: string | undefined
-  readonly 'cloudhsm-cli'?: string | undefined
-  readonly config?: string | undefined
-  readonly 'hsm-ca-cert'?: readonly string[] | undefined
   readonly user?: readonly string[] | undefined
   readonly officer?: readonly string[] | undefined
   readonly 'officer-password'?: readonly string[] | undefined
@@ -46,9 +41,6 @@ export const readJob = (
     clusters,
     scope,
     utility: flags.utility,
-    paths: { cmu: flags.cmu, 'cloudhsm-cli': flags['cloudhsm-cli'] },
-    config: flags.config,
-    caFiles: readCaFiles(flags['hsm-ca-cert'] ?? [], clusters),
     users: Math.max(flags.user?.length ?? 0, 1),
     secrets: [...secretsOf(flags, clusters), ...notifySecrets(notifying)],
     store: flags.store === undefined ? null : storeOf(flags.store, flags, wiring),

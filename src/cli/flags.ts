@@ -20,15 +20,6 @@ export const utilityChoiceFlag = {
   })(),
 }
 
-/** Of every command that may sign in to AWS, for whatever it asks there; `BaseCommand` hands it on. */
-export const mfaFlag = {
-  'mfa-code': Flags.string({
-    description:
-      'SECRET with the code of the MFA device, where the profile names one (mfa_serial). Without it a terminal asks.',
-    helpValue: 'SECRET',
-  }),
-}
-
 /** Flags of every command that asks AWS. */
 export const discoveryFlags = {
   region: Flags.string({
@@ -36,17 +27,13 @@ export const discoveryFlags = {
     helpValue: 'REGION',
     ...repeatable,
   }),
-  'all-regions': Flags.boolean({
-    description: 'Ask every Region (the default). LOCKSTEP_REGIONS, a list with commas, says which those are.',
-    exclusive: ['region'],
-  }),
   profile: Flags.string({
     description: 'Profile of the shared AWS configuration; may be given several times.',
     helpValue: 'NAME',
     ...repeatable,
   }),
-  targets: Flags.string({
-    description: 'YAML file that lists accounts to ask: targets: [{profile, regions, roleArn, externalId}].',
+  accounts: Flags.string({
+    description: 'YAML file that lists accounts to ask: accounts: [{profile, regions, roleArn, externalId}].',
     helpValue: 'FILE',
   }),
   'role-arn': Flags.string({ description: 'Role to assume before asking.', helpValue: 'ARN' }),
@@ -55,15 +42,13 @@ export const discoveryFlags = {
     helpValue: 'URL',
     env: 'AWS_ENDPOINT_URL',
   }),
-  ...mfaFlag,
 }
 
 /** The values of `discoveryFlags` as oclif hands them over. */
 export interface DiscoveryFlagValues {
   readonly region?: readonly string[] | undefined
-  readonly 'all-regions'?: boolean | undefined
   readonly profile?: readonly string[] | undefined
-  readonly targets?: string | undefined
+  readonly accounts?: string | undefined
   readonly 'role-arn'?: string | undefined
   readonly 'endpoint-url'?: string | undefined
 }
@@ -71,7 +56,7 @@ export interface DiscoveryFlagValues {
 /**
  * The scope the flags describe, checked before anything is asked.
  * @throws {OperatorError} exit 2: `BAD_REGION`, `UNKNOWN_REGION`, `BAD_PROFILE`, `BAD_ROLE_ARN`, `BAD_ENDPOINT_URL`,
- *   and those of the targets file
+ *   and those of the accounts file
  */
 export const discoveryScope = async (flags: DiscoveryFlagValues, wiring: Wiring): Promise<DiscoveryScope> => {
   const endpointUrl = checkEndpoint(flags['endpoint-url'])
@@ -83,7 +68,7 @@ export const discoveryScope = async (flags: DiscoveryFlagValues, wiring: Wiring)
   return {
     regions: [...new Set((flags.region ?? []).map(asRegion))],
     profiles: [...new Set(flags.profile ?? [])],
-    targets: flags.targets === undefined ? [] : await wiring.readTargets(flags.targets, asRegion),
+    targets: flags.accounts === undefined ? [] : await wiring.readAccounts(flags.accounts, asRegion),
     ...(roleArn !== undefined && { roleArn }),
     ...(endpointUrl !== undefined && { endpointUrl }),
   }

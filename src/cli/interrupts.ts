@@ -35,23 +35,16 @@ const stopListening = (): void => {
   listener = null
 }
 
-/** How long is waited once somebody has asked to end, in milliseconds. */
-const HURRIED_MS = 1_000
-
 /**
  * Waits for what may take a while when all is done; a signal ends the wait.
  * @returns whether it came to its end
  */
 export const patiently = async (work: Promise<unknown>): Promise<boolean> => {
   const before = listener
-  const isHurried = interrupted.signal.aborted
-  let timer: NodeJS.Timeout | undefined
   const asked = new Promise<false>((resolve) => {
     listen(() => resolve(false))
-    if (isHurried) timer = setTimeout(() => resolve(false), HURRIED_MS)
   })
   const isOver = await Promise.race([work.then(() => true), asked])
-  clearTimeout(timer)
   if (before === null) stopListening()
   else listener = before
   return isOver

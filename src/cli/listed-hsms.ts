@@ -20,7 +20,6 @@ import { findTarget, type RotationTarget } from './rotation-target.js'
 
 /** Flags that name HSMs to look at: by a merged configuration, or by their clusters. */
 export const listedFlags = {
-  config: Flags.string({ description: 'Merged configuration that lists the HSMs.', helpValue: 'FILE' }),
   source: Flags.string({
     description: 'Cluster whose HSMs come first, where there is no merged configuration.',
     helpValue: 'CLUSTER',
@@ -36,7 +35,6 @@ export const listedFlags = {
 }
 
 interface ListedFlagValues extends DiscoveryFlagValues {
-  readonly config?: string | undefined
   readonly source?: string | undefined
   readonly destination?: readonly string[] | undefined
   readonly utility: UtilityChoice
@@ -48,12 +46,12 @@ export type ListedHsms = UtilityConfig & {
   readonly clusters: readonly MappedCluster[]
   /** The family that names them, where one does. */
   readonly family: string | null
-  /** Words of a command that name them once more: the family, `--config FILE`, or the clusters. */
+  /** Words of a command that name them once more: the family, or the clusters. */
   readonly named: string
 }
 
 /**
- * The HSMs that the flags name. Where a configuration does, AWS is not asked.
+ * The HSMs that the flags name.
  * @param family as it was given in the place of flags
  * @throws {OperatorError} `FLAG_MISSING` (exit 2), those of loading a configuration, and those of finding clusters
  */
@@ -63,16 +61,11 @@ export const listedHsms = async (
   wiring: Wiring,
   warn: (text: string) => void,
 ): Promise<ListedHsms> => {
-  const { config: path, source } = flags
-  if (path !== undefined) return { ...(await wiring.loadRoster(path)), family: null, named: `--config ${path}` }
+  const { source } = flags
   if (source === undefined) {
-    throw usageError('FLAG_MISSING', 'which HSMs is not said', [
-      FAMILY_NAMES,
-      '--source CLUSTER --destination CLUSTER',
-      '--config merged.cfg',
-    ])
+    throw usageError('FLAG_MISSING', 'which HSMs is not said', [FAMILY_NAMES, '--source CLUSTER --destination CLUSTER'])
   }
-  const found = await findTarget(await clustersNamed(source, flags, wiring), undefined, wiring)
+  const found = await findTarget(await clustersNamed(source, flags, wiring), wiring)
   for (const warning of found.warnings) warn(warning)
   const { chosen, config } = found
   const clusters = mappedClusters(chosen)
@@ -92,7 +85,6 @@ const clustersNamed = async (source: string, flags: ListedFlagValues, wiring: Wi
     request,
     leavingOut: { reason: null, isForHsms: false, planned: [] },
     users: [],
-    standbys: [],
     scope: scopeForClusters(await discoveryScope(flags, wiring), [request.source, ...request.destinations]),
     utility: flags.utility,
   }

@@ -7,7 +7,7 @@ import { repeatable } from './flags.js'
 export const notifyFlags = {
   notify: Flags.string({
     description:
-      'Who is told of start, pause, approvals to give, rollback, debt, end and failure: sns:ARN, eventbridge:BUS, webhook:URL or command:CMD. May be given several times; nothing waits for them.',
+      'Who is told of start, pause, approvals to give, rollback, debt, end and failure: sns:ARN, webhook:URL or command:CMD. May be given several times; nothing waits for them.',
     helpValue: 'TARGET',
     ...repeatable,
   }),
@@ -15,14 +15,12 @@ export const notifyFlags = {
     description: 'Key by which webhooks can check who sent a message.',
     helpValue: 'SECRET',
   }),
-  'notify-over-http': Flags.boolean({ description: 'Let webhooks on other machines be told without TLS.' }),
 }
 
 /** Those flags as oclif hands them over. */
 export interface NotifyFlagValues {
   readonly notify?: readonly string[] | undefined
   readonly 'notify-secret'?: string | undefined
-  readonly 'notify-over-http'?: boolean | undefined
 }
 
 /** @throws {OperatorError} `NOTIFY_MALFORMED`, `NOTIFY_WITHOUT_TLS`, `LITERAL_SECRET` (exit 2) */
@@ -30,9 +28,8 @@ export const readNotifying = (flags: NotifyFlagValues): Notifying => {
   // An empty one tells nobody, also where a journal or a family names some.
   const forms = (flags.notify ?? []).filter((text) => text !== '').map(parseNotifyForm)
   const secret = flags['notify-secret']
-  const mayLackTls = flags['notify-over-http'] ?? false
   for (const form of forms) {
-    if (form.kind === 'webhook' && form.url instanceof URL && !mayLackTls) refusePlainHttp(form.url)
+    if (form.kind === 'webhook' && form.url instanceof URL) refusePlainHttp(form.url)
   }
-  return { forms, key: secret === undefined ? null : parseSecretForm(secret, '--notify-secret'), mayLackTls }
+  return { forms, key: secret === undefined ? null : parseSecretForm(secret, '--notify-secret') }
 }

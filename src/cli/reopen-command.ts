@@ -2,6 +2,7 @@ import { Flags } from '@oclif/core'
 import { type ClusterRef, refOf, showClusterRef } from '../domain/cluster.js'
 import { durationInWords } from '../domain/duration.js'
 import { usageError } from '../domain/errors.js'
+import { MAX_SESSIONS } from '../domain/hsm-console.js'
 import type { ClusterId, RotationId } from '../domain/ids.js'
 import { followReadable, followRotation } from '../domain/rotation/follow-rotation.js'
 import type { JournalEntry } from '../domain/rotation/journal-entry.js'
@@ -27,7 +28,7 @@ import { NO_STORE } from './no-store.js'
 import { readOfficers, resolveOfficers } from './officers.js'
 import { readPasswordFlag, resolvePasswords } from './passwords.js'
 import { RotationCommand } from './rotation-command.js'
-import { rotationDefaults, withoutLostTargets } from './rotation-defaults.js'
+import { rotationDefaults, withoutLostAccounts } from './rotation-defaults.js'
 import { planFlags, runFlags, runOptions, silenceLimits, stagesOf, storeFlags, utilityFlags } from './rotation-flags.js'
 import { readSigning } from './signing.js'
 import { whichRotation, whichRotationFlags } from './which-rotation.js'
@@ -86,10 +87,10 @@ export abstract class ReopenCommand extends RotationCommand {
   /** What the journal says, and what the family's file says where the journal says nothing. */
   protected override async defaultsFor(given: Given): Promise<readonly Defaults[]> {
     const family = await super.defaultsFor(given)
-    const rotationId = await whichRotation(given.flags, this.wiring, this.family)
+    const rotationId = await whichRotation(given.flags['rotation'] as string | undefined, this.family, this.wiring)
     const { ledger } = await followReadable(await this.wiring.journals(), rotationId)
     const journal = ledger === null ? [] : [rotationDefaults(ledger)]
-    const known = [...journal, ...family.map(withoutNewPassword)].map(withoutLostTargets)
+    const known = [...journal, ...family.map(withoutNewPassword)].map(withoutLostAccounts)
     return [{ settings: { rotation: rotationId }, whereIs: (name) => name }, ...known]
   }
 
@@ -107,7 +108,7 @@ export abstract class ReopenCommand extends RotationCommand {
   ): Promise<RotationDocument> {
     const flags = await this.parseReopen()
     await this.notify(flags)
-    const rotationId = await whichRotation(flags, this.wiring)
+    const rotationId = await whichRotation(flags.rotation, this.family, this.wiring)
     const stop = await this.listenToLeave(() => rotationId)
     try {
       return await this.workOn(rotationId, flags, work)
@@ -215,7 +216,7 @@ export abstract class ReopenCommand extends RotationCommand {
           officerOf,
           signing,
           lockoutLimit: flags['lockout-limit'],
-          concurrency: flags.concurrency,
+          concurrency: MAX_SESSIONS,
           stop,
           store,
           progress: view.progress,

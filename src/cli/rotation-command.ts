@@ -36,14 +36,13 @@ import type { ReasonFlagValues, WhoWorks } from './provenance.js'
 import { lastingSettings } from './rotation-defaults.js'
 import { silenceLimits } from './rotation-flags.js'
 import { type FoundTarget, findTarget, type RotationTarget } from './rotation-target.js'
-import type { Typed } from './standby-advice.js'
 import type { StoreFlagValues } from './store-keys.js'
 import type { Opening } from './views/closing.js'
 import { Vouching } from './vouching.js'
 import type { Defaults } from './with-defaults.js'
 
 /** Flags of the utilities as oclif hands them over. */
-interface UtilityFlagValues extends Partial<Record<UtilityName, string | undefined>> {
+interface UtilityFlagValues {
   readonly 'silence-timeout'?: number | undefined
 }
 
@@ -139,14 +138,9 @@ export abstract class RotationCommand extends BaseCommand {
     return openStore(flags, source, use, this.wiring, (text) => this.note(text))
   }
 
-  /** The command as it was typed. */
-  protected get typed(): Typed {
-    return { id: this.id ?? '', argv: this.argv }
-  }
-
   /** Asks AWS for the clusters that are meant, and says what people should know of them. */
-  protected async find(target: RotationTarget, configPath: string | undefined): Promise<FoundTarget> {
-    const found = await findTarget(target, configPath, this.wiring)
+  protected async find(target: RotationTarget): Promise<FoundTarget> {
+    const found = await findTarget(target, this.wiring)
     for (const warning of found.warnings) this.note(warning)
     return found
   }
@@ -154,7 +148,6 @@ export abstract class RotationCommand extends BaseCommand {
   /** @param roster every HSM of the clusters that may be spoken to */
   protected async console(flags: UtilityFlagValues, config: UtilityConfig, roster: Roster): Promise<HsmConsole> {
     const console = await this.wiring.console({
-      path: flags[config.utility],
       config,
       roster,
       ...silenceLimits(flags, config.utility),

@@ -20,8 +20,8 @@ const LASTING: readonly string[] = [
   ...['officer', 'officer-password', 'approver', 'approver-key', 'officer-mfa', 'user-mfa', 'wait-for-approval'],
   ...['store', 'store-passphrase', 'store-recipient', 'store-identity', 'lock', 'sign-key'],
   ...Object.keys(notifyFlags),
-  ...['lockout-limit', 'cmu', 'cloudhsm-cli', 'concurrency', 'silence-timeout'],
-  ...['profile', 'targets', 'role-arn', 'endpoint-url', 'mfa-code'],
+  ...['lockout-limit', 'silence-timeout'],
+  ...['profile', 'accounts', 'role-arn', 'endpoint-url'],
 ]
 
 /**
@@ -55,17 +55,17 @@ const VARIABLES = 'secret-variables'
 const OF_CLUSTERS = [...LASTING.filter((name) => !OF_ROTATION.includes(name)), VARIABLES]
 
 /**
- * Without a file of targets that is gone: where the clusters are stands in the plan as well, and it must keep nobody from going
+ * Without a file of accounts that is gone: where the clusters are stands in the plan as well, and it must keep nobody from going
  * back.
  */
-export const withoutLostTargets = ({ settings, whereIs }: Defaults): Defaults => {
-  const { targets, ...others } = settings
-  return { settings: typeof targets === 'string' && !existsSync(targets) ? others : settings, whereIs }
+export const withoutLostAccounts = ({ settings, whereIs }: Defaults): Defaults => {
+  const { accounts, ...others } = settings
+  return { settings: typeof accounts === 'string' && !existsSync(accounts) ? others : settings, whereIs }
 }
 
 /** What the last rotation of the same clusters says of officer, store and the way there. */
 export const sameClustersDefaults = (ledger: RotationLedger): Defaults => {
-  const { settings, whereIs } = withoutLostTargets(rotationDefaults(ledger))
+  const { settings, whereIs } = withoutLostAccounts(rotationDefaults(ledger))
   return {
     settings: Object.fromEntries(Object.entries(settings).filter(([name]) => OF_CLUSTERS.includes(name))),
     whereIs,

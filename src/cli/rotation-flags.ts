@@ -36,23 +36,6 @@ export const silenceLimits = (
 
 /** Flags of every command that talks to HSMs. */
 export const utilityFlags = {
-  cmu: Flags.string({
-    description: 'cloudhsm_mgmt_util, where AWS did not install it in its usual place.',
-    env: 'LOCKSTEP_CMU',
-    helpValue: 'PATH',
-  }),
-  'cloudhsm-cli': Flags.string({
-    description: 'cloudhsm-cli, where AWS did not install it in its usual place.',
-    env: 'LOCKSTEP_CLOUDHSM_CLI',
-    helpValue: 'PATH',
-  }),
-  concurrency: Flags.integer({
-    description: 'How many conversations with the utility may be open at once.',
-    helpValue: 'N',
-    default: 24,
-    min: 1,
-    max: 64,
-  }),
   'silence-timeout': Flags.integer({
     description: `How many seconds the utility may be silent before the HSM counts as not answering. Without it: ${SILENCE_S.cmu.startup} while cmu connects and ${SILENCE_S.cmu.command} while it runs a command; ${SILENCE_S['cloudhsm-cli'].command} for cloudhsm-cli.`,
     helpValue: 'SECONDS',
@@ -82,12 +65,6 @@ export const planFlags = {
     helpValue: 'CLUSTER',
     ...repeatable,
   }),
-  standby: Flags.string({
-    description:
-      'Cluster that serves no application now; may be given several times. The plan says so where it had better be the source.',
-    helpValue: 'CLUSTER',
-    ...repeatable,
-  }),
   user: Flags.string({
     description: 'User to rotate, e.g. CU:app_crypto; may be given several times.',
     helpValue: 'CU:NAME',
@@ -101,10 +78,6 @@ export const planFlags = {
   }),
   reason: reasonFlags.reason,
   'create-missing': Flags.boolean({ description: 'Copy a user to HSMs on which it does not exist.' }),
-  'allow-kmsuser': Flags.boolean({ description: 'Allow kmsuser, which belongs to an AWS KMS custom key store.' }),
-  'accept-unproven-clone': Flags.boolean({
-    description: 'Go on although AWS shows no proof that the clusters are clones.',
-  }),
   'lockout-limit': Flags.integer({
     description: 'The failed login that locks a user.',
     helpValue: 'N',

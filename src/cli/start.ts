@@ -1,6 +1,5 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { CARRY } from '../adapters/notification/carry-word.js'
 import { leave, surviveLostOutput, surviveLostTerminal } from '../adapters/terminal/output.js'
 import { withFlags } from './at-once.js'
 import { leaveOnInterrupt } from './interrupts.js'
@@ -12,7 +11,6 @@ import { leaveEarly, wantsJson } from './leave-early.js'
  */
 export const start = async (root: string): Promise<void> => {
   const argv = withFlags(process.argv.slice(2))
-  if (argv[0] === CARRY) return (await import('../adapters/notification/courier.js')).carry()
   surviveLostOutput()
   surviveLostTerminal()
   leaveOnInterrupt(() => leaveEarly(argv))

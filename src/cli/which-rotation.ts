@@ -1,54 +1,46 @@
+import { hostname } from 'node:os'
 import { Flags } from '@oclif/core'
 import { usageError } from '../domain/errors.js'
 import { userKey } from '../domain/hsm-user.js'
 import { parseUserRef } from '../domain/hsm-user-text.js'
 import type { ClusterId, RotationId } from '../domain/ids.js'
 import type { Settings } from '../domain/settings.js'
-import { newestRotation, type Sought } from '../use-cases/rotation/find-rotation.js'
+import { listRotations, newestRotation, type Sought } from '../use-cases/rotation/find-rotation.js'
 import type { Wiring } from '../wiring.js'
-import { FAMILY_NAMES } from './families/family-arg.js'
 import { parseClusterRef } from './flags.js'
 import { parseRotationId } from './rotation-flags.js'
 
 /** Which rotation a command goes on with. */
 export const whichRotationFlags = {
-  rotation: Flags.string({ description: 'Which rotation.', helpValue: 'ID', exclusive: ['most-recent'] }),
-  'most-recent': Flags.boolean({ description: 'The newest rotation on this machine.' }),
+  rotation: Flags.string({ description: 'Which rotation.', helpValue: 'ID' }),
 }
 
 /**
- * The rotation that flags name, or the newest one of a family.
- * @param family its settings; null where none is named; absent where the command takes none
- * @throws {OperatorError} `FLAG_MISSING`, `ROTATION_MALFORMED` (exit 2), `NO_ROTATION` (exit 3)
+ * The rotation that a command works on: the named one, the family's newest, the only open one, or else the newest.
+ * @throws {OperatorError} `SEVERAL_ROTATIONS`, `ROTATION_MALFORMED` (exit 2), `NO_ROTATION` (exit 3)
  */
 export const whichRotation = async (
-  flags: { readonly rotation?: string | undefined; readonly 'most-recent'?: boolean },
-  wiring: Wiring,
-  family?: Settings | null,
-): Promise<RotationId> => {
-  if (flags.rotation !== undefined) return parseRotationId(flags.rotation)
-  if (family) return newestRotation(await wiring.journals(), soughtBy(family))
-  if (flags['most-recent']) return newestRotation(await wiring.journals())
-  throw usageError('FLAG_MISSING', 'which rotation is not said', [
-    ...(family === undefined ? [] : [FAMILY_NAMES]),
-    '--rotation ID',
-    '--most-recent',
-    'lockstep rotate list',
-  ])
-}
-
-/**
- * The rotation that is shown: the one that is named, else the newest one, of a family where one is named.
- * @throws {OperatorError} `ROTATION_MALFORMED` (exit 2), `NO_ROTATION` (exit 3)
- */
-export const shownRotation = async (
   named: string | undefined,
   family: Settings | null,
   wiring: Wiring,
-): Promise<RotationId> =>
-  named === undefined
-    ? newestRotation(await wiring.journals(), family === null ? undefined : soughtBy(family))
-    : parseRotationId(named)
+): Promise<RotationId> => {
+  if (named !== undefined) return parseRotationId(named)
+  const shelf = await wiring.journals()
+  if (family !== null) return newestRotation(shelf, soughtBy(family))
+  const rotations = await listRotations(shelf, await wiring.lockFinder(), hostname())
+  // An unreadable journal may belong to an open rotation, but an old one must not block this shortcut forever.
+  const open = rotations.filter(
+    (rotation) => rotation.outcome === 'paused' || (rotation.outcome === 'broken' && rotation === rotations.at(-1)),
+  )
+  if (open.length <= 1) return open[0]?.rotationId ?? newestRotation(shelf)
+  throw usageError(
+    'SEVERAL_ROTATIONS',
+    `${open.length} rotations are open: name a family or a rotation`,
+    open.map(
+      ({ rotationId, users, clusterIds }) => `--rotation ${rotationId}   ${[...users, ...clusterIds].join(', ')}`,
+    ),
+  )
+}
 
 /** The clusters of a family as they are written there, the source first. */
 export const clusterTextsOf = ({ source, destination }: Settings): readonly string[] =>

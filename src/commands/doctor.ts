@@ -3,9 +3,9 @@ import { BaseCommand } from '../cli/base-command.js'
 import { readJob } from '../cli/doctor-job.js'
 import { exitCodes, paragraph } from '../cli/exit-codes.js'
 import { familyArg, fileFlag } from '../cli/families/family-arg.js'
-import { discoveryFlags, discoveryScope, parseClusterRef, repeatable } from '../cli/flags.js'
+import { discoveryFlags, discoveryScope, parseClusterRef } from '../cli/flags.js'
 import { notifyFlags } from '../cli/notify-flags.js'
-import { newPasswordFlag, planFlags, runFlags, storeFlags, utilityFlags } from '../cli/rotation-flags.js'
+import { newPasswordFlag, planFlags, runFlags, storeFlags } from '../cli/rotation-flags.js'
 import { type AccessPolicy, leastPolicy } from '../domain/access-policy.js'
 import { EXIT } from '../domain/errors.js'
 import { placesOf } from '../domain/places.js'
@@ -48,13 +48,6 @@ ${exitCodes({
     source: planFlags.source,
     destination: planFlags.destination,
     user: planFlags.user,
-    config: Flags.string({ description: 'Merged configuration that will be used.', helpValue: 'FILE' }),
-    'hsm-ca-cert': Flags.string({
-      description:
-        'Certificate that issued those of the clusters, or of the cluster named; may be given several times.',
-      helpValue: '[CLUSTER=]FILE',
-      ...repeatable,
-    }),
     lock: runFlags.lock,
     officer: runFlags.officer,
     'officer-password': runFlags['officer-password'],
@@ -62,8 +55,6 @@ ${exitCodes({
     ...newPasswordFlag,
     ...storeFlags,
     ...notifyFlags,
-    cmu: utilityFlags.cmu,
-    'cloudhsm-cli': utilityFlags['cloudhsm-cli'],
     ...discoveryFlags,
   }
 

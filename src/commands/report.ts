@@ -4,7 +4,7 @@ import { BaseCommand } from '../cli/base-command.js'
 import { exitCodes, paragraph } from '../cli/exit-codes.js'
 import { familyArg, fileFlag } from '../cli/families/family-arg.js'
 import { formatOf, REPORT_FORMATS } from '../cli/report-format.js'
-import { shownRotation } from '../cli/which-rotation.js'
+import { whichRotation } from '../cli/which-rotation.js'
 import { EXIT } from '../domain/errors.js'
 import type { Report as RotationReport } from '../domain/evidence/report/report.js'
 import { checkFlags } from './rotate/status.js'
@@ -14,7 +14,7 @@ export default class Report extends BaseCommand {
     'Tell how a rotation went: a page for auditors, a note for a ticket, a document for programs.'
   static override description = `${paragraph(
     'Reads the journal alone, and says nothing that does not stand there. The page is one file that asks nobody for anything; it can be',
-    'printed, sent and kept. Without --rotation it is the newest rotation, or the newest one of a family.',
+    'printed, sent and kept. Without --rotation it is the newest rotation of FAMILY, the only open one, or else the newest.',
   )}
 
 ${exitCodes({
@@ -46,7 +46,7 @@ ${exitCodes({
     const out = flags.out === '-' ? undefined : flags.out
     const format = formatOf(flags.format, out)
     const shelf = await this.wiring.journals()
-    const rotationId = await shownRotation(flags.rotation, this.family, this.wiring)
+    const rotationId = await whichRotation(flags.rotation, this.family, this.wiring)
     const [{ readReport }, { renderReport }] = await Promise.all([
       import('../use-cases/evidence/read-report.js'),
       import('../cli/views/report/render-report.js'),

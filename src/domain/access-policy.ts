@@ -27,8 +27,6 @@ export interface UsedServices {
   readonly lock: LockForm | null
   /** ARNs of those that are told of a run. */
   readonly topics: readonly string[]
-  /** Names or ARNs. */
-  readonly eventBuses: readonly string[]
   /** Where secrets and tables are that are given by name; null where it is not said. */
   readonly region: RegionName | null
 }
@@ -39,7 +37,7 @@ export interface UsedServices {
  * AWS Secrets Manager User Guide, "Limiting access to specific secrets".
  */
 export const leastPolicy = (used: UsedServices): AccessPolicy => {
-  const { places, storeSecret, readSecrets, lock, topics, eventBuses, region } = used
+  const { places, storeSecret, readSecrets, lock, topics, region } = used
   const direct = places.filter(({ roleArn }) => roleArn === undefined)
   const roles = unique(places.flatMap(({ roleArn }) => roleArn ?? []))
   const secrets = unique(readSecrets.filter((id) => id !== storeSecret).map((id) => secretArn(id, region)))
@@ -71,13 +69,6 @@ export const leastPolicy = (used: UsedServices): AccessPolicy => {
           [arnOf('dynamodb', `table/${lock.table}`, lock.table, region)],
         ),
     topics.length === 0 ? null : allow('TellTopics', ['sns:Publish'], topics),
-    eventBuses.length === 0
-      ? null
-      : allow(
-          'TellEventBuses',
-          ['events:PutEvents'],
-          eventBuses.map((bus) => arnOf('events', `event-bus/${bus}`, bus, region)),
-        ),
   ]
   return { Version: '2012-10-17', Statement: statements.filter((one) => one !== null) }
 }

@@ -17,6 +17,5 @@ export const generateCommand = ({ clusters, leftOut }: ListedClusters, file: str
 
 /** What says in which way users of these clusters differ, one command after the other. @param what it says, in words */
 export const askForDrift = (clusters: ListedClusters, what: string): readonly string[] => [
-  generateCommand(clusters, 'merged.cfg'),
-  `lockstep users drift --config merged.cfg   ${what}`,
+  `lockstep users drift ${clusterFlags(clusters.clusters)}   ${what}`,
 ]

@@ -1,4 +1,4 @@
-import { type CaFiles, CLI_DEFAULTS } from './cli-config.js'
+import { CLI_DEFAULTS } from './cli-config.js'
 import type { UtilityConfig } from './config-files.js'
 import type { ClusterId } from './ids.js'
 
@@ -11,26 +11,17 @@ export interface IssuerFile {
   readonly clusterIds: readonly ClusterId[]
 }
 
-/** What the utility knows the HSMs by. */
-export interface KnownBy {
-  /** Null where each conversation has a configuration of its own, with the usual paths. */
-  readonly config: UtilityConfig | null
-  readonly clusterIds: readonly ClusterId[]
-  /** Goes before what the configuration says. */
-  readonly caFiles: CaFiles
-}
-
 /** For either utility. Source: AWS CloudHSM User Guide, `activate-cluster`. */
 const USUAL = CLI_DEFAULTS.hsmCaFile
 
 /** The files by which a utility knows HSMs, each once, with the clusters it is for. */
-export const issuerFiles = ({ config, clusterIds, caFiles }: KnownBy): readonly IssuerFile[] => {
+export const issuerFiles = (config: UtilityConfig | null, clusterIds: readonly ClusterId[]): readonly IssuerFile[] => {
   const files = new Map<string, ClusterId[]>()
   for (const clusterId of clusterIds) {
-    const path = caFiles.byCluster.get(clusterId) ?? caFiles.common ?? fileIn(config, clusterId) ?? USUAL
+    const path = fileIn(config, clusterId) ?? USUAL
     files.set(path, [...(files.get(path) ?? []), clusterId])
   }
-  if (files.size === 0) files.set(caFiles.common ?? fileIn(config, null) ?? USUAL, [])
+  if (files.size === 0) files.set(fileIn(config, null) ?? USUAL, [])
   return [...files].map(([path, ids]) => ({ path, isDefault: path === USUAL, clusterIds: ids }))
 }
 

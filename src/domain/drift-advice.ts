@@ -107,7 +107,7 @@ const REPAIRED: readonly Field[] = ['presence', 'coverage', 'userId', 'loginFail
 /** Whether a repair would take the user on, as the HSMs list it. */
 const isTaken = (user: HsmUserRef, { matrix, roster, clusters, lockoutLimit }: DriftFacts): boolean => {
   try {
-    const rules = { ...REPAIR_RULES, lockoutLimit, allowKmsuser: true }
+    const rules = { ...REPAIR_RULES, lockoutLimit }
     eligibleUsers([user], matrix, [], rules, { roster, clusters, leftOut: [] })
     return true
   } catch (error) {
@@ -201,7 +201,6 @@ const repairCommand = (users: readonly HsmUserRef[], what: string, facts: DriftF
   return [
     `lockstep users repair ${facts.family ?? clusterFlags(facts.clusters)}`,
     ...users.map((user) => `--user ${userKey({ ...user, type: officerType(user.type) })}`),
-    ...(users.some(({ name }) => name.toLowerCase() === 'kmsuser') ? ['--allow-kmsuser'] : []),
     ...(facts.lockoutLimit === DEFAULT_LOCKOUT_LIMIT ? [] : [`--lockout-limit ${facts.lockoutLimit}`]),
     facts.family === null ? `${what} --officer NAME --officer-password prompt` : what,
   ].join(' ')

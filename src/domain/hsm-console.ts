@@ -239,3 +239,6 @@ export class ConsoleFailure extends Error {
     return this.kind === 'unreachable' || this.someOf
   }
 }
+
+/** The most sessions of the utility that are open at once. */
+export const MAX_SESSIONS = 24

@@ -13,7 +13,7 @@ export interface DiscoveryScope {
   /** Role assumed from the profile's credentials before asking. */
   readonly roleArn?: string
   readonly endpointUrl?: string
-  /** Accounts listed in a `--targets` file, asked beside the above. */
+  /** Accounts listed in an `--accounts` file, asked beside the above. */
   readonly targets: readonly DiscoveryTarget[]
   /** Whether all backups there are are listed, and not only those that clusters were made from. */
   readonly withEveryBackup?: boolean

@@ -23,7 +23,7 @@ export interface ClusterChoiceRequest {
   readonly destinations: readonly ClusterRef[]
   /** Members of the family that are knowingly not taken along (`--leave-out`). */
   readonly leaveOut: readonly ClusterRef[]
-  /** `--accept-unproven-clone`: go on where lineage is unknown. Never waives a proof to the contrary. */
+  /** Accept unknown lineage, for commands that only read. Never waives a proof to the contrary. */
   readonly waiveCloneProof: boolean
   /** Whether every known member of the family must be named or left out. */
   readonly requireFamilyNamed: boolean
@@ -58,7 +58,7 @@ export interface ClusterChoice {
 /** A verdict over the source cluster and one destination. */
 export interface DestinationVerdict extends CloneVerdict {
   readonly destination: Cluster['clusterId']
-  /** Whether `--accept-unproven-clone` was what let it pass. */
+  /** Whether `waiveCloneProof` was what let it pass. */
   readonly waived: boolean
 }
 
@@ -228,7 +228,7 @@ const judgeDestination = (
   if (waiveCloneProof) return { ...answer, waived: true }
   throw refusal('CLONE_UNPROVEN', `nothing proves that ${pair} are clones: ${verdict.missing}`, [
     `lockstep clusters verify ${showClusterRef(refOf(source))} ${showClusterRef(refOf(destination))}`,
-    'if you know that they are, add --accept-unproven-clone',
+    `to work on it separately: --source ${showClusterRef(refOf(destination))}`,
   ])
 }
 

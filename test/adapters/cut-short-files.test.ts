@@ -2,6 +2,7 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, test } from '@jest/globals'
 import { generateIdentity, identityToRecipient } from 'age-encryption'
+import { readAccounts } from '../../src/adapters/accounts-file.js'
 import { BackupRecordFile } from '../../src/adapters/backup-record-file.js'
 import { configFiles } from '../../src/adapters/config-file/config-files.js'
 import { loadConfig } from '../../src/adapters/config-file/load-config.js'
@@ -9,7 +10,6 @@ import { openCredentialStore } from '../../src/adapters/credential-store/open-cr
 import { journalShelf } from '../../src/adapters/journal-file/shelf.js'
 import { readPlan, writePlan } from '../../src/adapters/plan-file.js'
 import { refusedLoginsFile } from '../../src/adapters/refused-logins-file.js'
-import { readTargets } from '../../src/adapters/targets-file.js'
 import { requireFixedConfig } from '../../src/adapters/utilities/cloudhsm-cli/fixed-config.js'
 import { mergedCliConfig } from '../../src/domain/cli-config.js'
 import type { DraftConfig } from '../../src/domain/config-files.js'
@@ -126,13 +126,13 @@ const FILES: readonly (readonly [string, () => Promise<Kept>, readonly string[]]
     ['STORE_MALFORMED'],
   ],
   [
-    'targets file',
+    'accounts file',
     async () => {
-      const path = join(await newFolder(), 'targets.yaml')
-      await writeFile(path, 'targets:\n  - {profile: prod, regions: [eu-west-1]}\n')
-      return { path, reads: [() => readTargets(path, (text) => text as RegionName)] }
+      const path = join(await newFolder(), 'accounts.yaml')
+      await writeFile(path, 'accounts:\n  - {profile: prod, regions: [eu-west-1]}\n')
+      return { path, reads: [() => readAccounts(path, (text) => text as RegionName)] }
     },
-    ['BAD_TARGETS'],
+    ['BAD_ACCOUNTS'],
   ],
 ]
 

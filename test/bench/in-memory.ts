@@ -35,7 +35,7 @@ export const inMemory = (shape: Shape, spread: Spread): InMemory => {
     request: {
       chosen: { source, destinations, leftOut: [], family: 'family-test', roster },
       users,
-      rules: { lockoutLimit: 5, createMissing: false, allowKmsuser: false },
+      rules: { lockoutLimit: 5, createMissing: false },
       spread,
       options: { ...OPTIONS, acceptNoWayBack: true },
       newPasswords: new Map(users.map((user) => [userKey(user), PASSWORDS.new])),
@@ -43,7 +43,7 @@ export const inMemory = (shape: Shape, spread: Spread): InMemory => {
       currentPasswords: new Map(),
       expected: null,
       retryOfficer: false,
-      config: { sha256: null, utility: 'cmu', document: { servers: [] } },
+      config: { utility: 'cmu', document: { servers: [] } },
     },
     ports: {
       ...ports,

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url'
 import { startSimulator } from '../helpers/simulator.js'
 import { CLUSTERS, fleetOf, LARGEST, userNames } from './fleet.js'
 import type { Measure } from './measure.js'
-import { lockstep, type Ran, weighed, weighedLockstep } from './program.js'
+import { type Ran, weighed, weighedLockstep } from './program.js'
 
 const WHOLE_ROTATION = fileURLToPath(new URL('./whole-rotation.js', import.meta.url))
 const HSMS = LARGEST.reduce((sum, count) => sum + count, 0)
@@ -83,17 +83,15 @@ const askHsms = async (most: number): Promise<Readonly<Record<'plan' | 'list' | 
   const simulator = await startSimulator({ ...fleetOf(shape, 'cmu'), latencyMs: 0 })
   try {
     const env = { ...simulator.env, LOCKSTEP_STATE_DIR: simulator.dir }
-    const config = join(simulator.dir, 'merged.cfg')
     const clusters = CLUSTERS.flatMap(({ region, clusterId }, nth) => [
       nth === 0 ? '--source' : '--destination',
       `${region}/${clusterId}`,
     ])
-    await lockstep(['config', 'generate', ...clusters, '--out', config, '--json'], env)
     const users = userNames(shape).map((name) => `--user=CU:${name}`)
     return {
       plan: await weighedLockstep(['rotate', 'plan', '--json', ...clusters, ...users], env),
-      list: await weighedLockstep(['users', 'list', '--json', '--config', config], env),
-      drift: await weighedLockstep(['users', 'drift', '--json', '--config', config], env),
+      list: await weighedLockstep(['users', 'list', '--json', ...clusters], env),
+      drift: await weighedLockstep(['users', 'drift', '--json', ...clusters], env),
     }
   } finally {
     await simulator.stop()

@@ -74,23 +74,23 @@ describe('LOCKSTEP_REGIONS', () => {
   })
 })
 
-describe('a targets file', () => {
+describe('a accounts file', () => {
   let folder: string
   beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), 'lockstep-targets-'))
+    folder = mkdtempSync(join(tmpdir(), 'lockstep-accounts-'))
   })
   afterEach(() => rmSync(folder, { recursive: true }))
   const write = (text: string): string => {
-    writeFileSync(join(folder, 'targets.yaml'), text)
-    return join(folder, 'targets.yaml')
+    writeFileSync(join(folder, 'accounts.yaml'), text)
+    return join(folder, 'accounts.yaml')
   }
 
   test('lists accounts', async () => {
     const roleArn = 'arn:aws:iam::111122223333:role/HsmReader'
-    const targets = write(
-      `targets:\n  - profile: prod\n    regions: [eu-west-1]\n  - {roleArn: "${roleArn}", externalId: x1}\n`,
+    const accounts = write(
+      `accounts:\n  - profile: prod\n    regions: [eu-west-1]\n  - {roleArn: "${roleArn}", externalId: x1}\n`,
     )
-    expect((await scopeOf({ targets })).targets).toEqual([
+    expect((await scopeOf({ accounts })).targets).toEqual([
       { profile: 'prod', regions: ['eu-west-1'] },
       { profile: null, regions: [], roleArn, externalId: 'x1' },
     ])
@@ -98,35 +98,35 @@ describe('a targets file', () => {
 
   test.each([
     [
-      'targets: [{regions: [eu-wset-1]}]',
-      'targets[0].regions[0]: no Region "eu-wset-1" with a CloudHSM endpoint is known',
+      'accounts: [{regions: [eu-wset-1]}]',
+      'accounts[0].regions[0]: no Region "eu-wset-1" with a CloudHSM endpoint is known',
     ],
     [
-      'targets: [{profile: a}, {roleArn: HsmReader}]',
-      'targets[1].roleArn: is not the ARN of a role, and it is "HsmReader"',
+      'accounts: [{profile: a}, {roleArn: HsmReader}]',
+      'accounts[1].roleArn: is not the ARN of a role, and it is "HsmReader"',
     ],
-    ['targets: [{externalId: x1}]', 'targets[0].externalId is given without a roleArn'],
-    ['targets: [{profile: 7}]', 'targets[0].profile: Invalid input: expected string, received number, and it is 7'],
-    ['accounts: []', 'targets: Invalid input: expected array, received undefined, and it is absent'],
+    ['accounts: [{externalId: x1}]', 'accounts[0].externalId is given without a roleArn'],
+    ['accounts: [{profile: 7}]', 'accounts[0].profile: Invalid input: expected string, received number, and it is 7'],
+    ['others: []', 'accounts: Invalid input: expected array, received undefined, and it is absent'],
     [
-      'targets: [',
+      'accounts: [',
       'it is not YAML: Flow sequence in block collection must be sufficiently indented and end with a ] at line 1, column 11:',
     ],
   ])('%j is refused with the place in the file', async (text, what) => {
-    const targets = write(text)
-    expect(await refusalOf(() => scopeOf({ targets }))).toMatchObject({
-      code: 'BAD_TARGETS',
+    const accounts = write(text)
+    expect(await refusalOf(() => scopeOf({ accounts }))).toMatchObject({
+      code: 'BAD_ACCOUNTS',
       exitCode: 2,
-      message: `targets file ${targets}: ${what}`,
+      message: `accounts file ${accounts}: ${what}`,
     })
   })
 
   test('that cannot be read is refused', async () => {
-    const targets = join(folder, 'absent.yaml')
-    expect(await refusalOf(() => scopeOf({ targets }))).toMatchObject({
-      code: 'TARGETS_UNREADABLE',
+    const accounts = join(folder, 'absent.yaml')
+    expect(await refusalOf(() => scopeOf({ accounts }))).toMatchObject({
+      code: 'ACCOUNTS_UNREADABLE',
       exitCode: 2,
-      suggestions: ['check the path that --targets names', expect.stringContaining('targets: [{profile')],
+      suggestions: ['check the path that --accounts names', expect.stringContaining('accounts: [{profile')],
     })
   })
 })
@@ -167,7 +167,7 @@ describe('scopeForClusters', () => {
     expect(scopeForClusters(everywhere, [prod, bare])).toEqual({
       regions: [],
       profiles: ['prod'],
-      targets: [{ profile: null, regions: [] }],
+      accounts: [{ profile: null, regions: [] }],
     })
     expect(scopeForClusters(everywhere, [prod])).toEqual({ regions: [], profiles: ['prod'], targets: [] })
   })

@@ -37,11 +37,11 @@ describe('a command that is advised', () => {
   })
 
   test('can be pasted as it is shown; the document keeps the words', async () => {
-    const argv = ['users', 'list', '--config=/nowhere/merged.cfg']
-    const command = 'lockstep config generate --source CLUSTER --destination CLUSTER --out /nowhere/merged.cfg'
-    expect((await run(argv)).stderr).toContain(`  * ${command}   # writes one\n`)
+    const argv = ['clusters', 'backups']
+    const command = 'lockstep rotate list'
+    expect((await run(argv)).stderr).toContain(`  * ${command}   # shows rotations\n`)
     const { error } = JSON.parse((await run([...argv, '--json'])).stdout)
-    expect(error.suggestions).toEqual([`${command}   writes one`])
+    expect(error.suggestions).toEqual([`${command}   shows rotations`])
   })
 })
 

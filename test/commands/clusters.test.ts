@@ -135,7 +135,7 @@ describe('clusters list', () => {
 
   test('a Region that is not enabled counts only where it was named', async () => {
     const failing = source('three-regions-mixed', { 'ap-east-1': 'not-enabled' })
-    const everywhere = await run(['clusters', 'list', '--all-regions'], failing)
+    const everywhere = await run(['clusters', 'list'], failing)
     expect([everywhere.exitCode, everywhere.stderr]).toEqual([0, 'ap-east-1: not-enabled: made to fail: not-enabled\n'])
     const named = await run(['clusters', 'list', '--region', 'ap-east-1', '--region', 'us-east-1'], failing)
     expect(named.exitCode).toBe(6)
@@ -172,11 +172,6 @@ describe('clusters list', () => {
       message: 'no Region "us-esat-1" with a CloudHSM endpoint is known',
       suggestions: expect.arrayContaining(['did you mean us-east-1?']),
     })
-  })
-
-  test('--region and --all-regions together are refused', async () => {
-    const { exitCode } = await run(['clusters', 'list', '--region', 'us-east-1', '--all-regions'], unasked)
-    expect(exitCode).toBe(2)
   })
 
   test('the flags arrive in the scope', async () => {

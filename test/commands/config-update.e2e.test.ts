@@ -62,7 +62,6 @@ describe.each(['cmu', 'cli'] as const)('a generated configuration (%s)', (name) 
     expect(hostnamesIn(after)).toEqual(await addressesOf(place))
     expect(after).toContain(name === 'cmu' ? '"ssl_ciphers": "mine"' : '"mine": [')
     expect(await config(place, 'check', out)).toMatchObject({ exitCode: 0 })
-    expect((await place.run(['users', 'list', `--config=${out}`])).exitCode).toBe(0)
 
     await fleet.fault('added', '--cluster', idIn(source), '--off')
     expect((await config(place, 'update', out, '--yes')).stdout).toContain('updated for')

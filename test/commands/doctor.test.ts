@@ -48,31 +48,26 @@ beforeAll(async () => {
   place = await fleet.at('well')
 })
 
-/** The clusters of the family, with a configuration that names the certificate they have. */
-const configured = async (at: Workplace): Promise<readonly string[]> => {
-  const anchor = await at.write('customerCA.crt', clusterCertificate('well'))
-  const generated = await at.run([
-    'config',
-    'generate',
-    ...at.clusterFlags,
-    `--hsm-ca-cert=${anchor}`,
-    '--out=merged.cfg',
-  ])
-  expect(generated.exitCode).toBe(0)
-  return [...at.clusterFlags, `--config=${join(at.folder, 'merged.cfg')}`]
+/** Variables that point to a client config with this CA certificate. */
+const trusting = async (hsm_ca_file: string) => {
+  const clusters = [{ type: 'hsm1', cluster: { hsm_ca_file, servers: [{ hostname: '192.0.2.1', port: 2223 }] } }]
+  return { LOCKSTEP_CLOUDHSM_CLI_CONFIG: await place.write('client.cfg', JSON.stringify({ clusters })) }
 }
 
 test('a host that can do the job is told so, thing by thing', async () => {
   const tables = await startLockTables()
   try {
     const flags = [
-      ...(await configured(place)),
+      ...place.clusterFlags,
       ...place.againFlags,
       '--new-password=generate',
       `--lock=dynamodb:${await tables.create()}`,
     ]
     const told = await doctor(place, flags, {
-      env: { AWS_ENDPOINT_URL_DYNAMODB: tables.env['AWS_ENDPOINT_URL_DYNAMODB'] ?? '' },
+      env: {
+        ...(await trusting(await place.write('customerCA.crt', clusterCertificate('well')))),
+        AWS_ENDPOINT_URL_DYNAMODB: tables.env['AWS_ENDPOINT_URL_DYNAMODB'] ?? '',
+      },
     })
     expect(told.checks.filter(({ status }) => status !== 'ok').map(({ id }) => id)).toEqual(['terminal'])
     expect(new Set(told.checks.map(({ id }) => id)).size).toBe(17)
@@ -82,8 +77,6 @@ test('a host that can do the job is told so, thing by thing', async () => {
       expect.stringContaining('1 of 1 HSMs answer on port 2223'),
     ]
     expect(told.said('reach')).toEqual(reached)
-    // The configuration says which clusters are meant.
-    expect((await doctor(place, ['--config=merged.cfg'])).said('reach')).toEqual(reached)
     const [source, destination] = [FAMILIES.well.source, FAMILIES.well.destination]
     await place.write(
       'lockstep.yaml',
@@ -258,20 +251,9 @@ describe('each thing that is amiss is told, with what to do', () => {
     expect(said('utility')[0]).toMatch(words)
   })
 
-  test('a configuration that is not what AWS reports, of other clusters, or missing', async () => {
-    const at = await fleet.at('well')
-    const flags = await configured(at)
-    await fault('added', '--cluster', FAMILIES.well.source.split('/')[1] ?? '')
-    const old = await doctor(at, flags)
-    expect([old.exitCode, ...old.said('configuration')]).toEqual([
-      6,
-      expect.stringMatching(/^failure .*merged\.cfg: .*is not listed \| lockstep config update .*merged\.cfg/),
-    ])
-    const other = await doctor(at, ['--source', FAMILIES.late.source, `--config=merged.cfg`])
-    expect(other.said('configuration')).toEqual([expect.stringContaining('does not list cluster-late')])
-    expect((await doctor(at, ['--config=none.cfg'])).said('configuration')).toEqual([
-      expect.stringMatching(/^failure none\.cfg: .*does not exist/),
-    ])
+  test('doctor fails if the named client config is missing', async () => {
+    const { said } = await doctor(place, [], { env: { LOCKSTEP_CLOUDHSM_CLI_CONFIG: 'none.cfg' } })
+    expect(said('configuration')).toEqual([expect.stringMatching(/^failure .*none\.cfg/)])
   })
 
   test('the one configuration of a program that takes no other, and its log', async () => {
@@ -305,7 +287,7 @@ describe('each thing that is amiss is told, with what to do', () => {
     }
     for (const [name, text] of Object.entries(files)) await place.write(name, text)
     const about = async (name: string) =>
-      (await doctor(place, [...place.clusterFlags, `--hsm-ca-cert=${name}`])).said('certificate').join()
+      (await doctor(place, place.clusterFlags, { env: await trusting(name) })).said('certificate').join()
     expect(await about('missing.crt')).toMatch(/^failure .*missing\.crt: .*does not exist/)
     expect(await about('none.crt')).toMatch(/^failure .*holds no certificate/)
     expect(await about('old.crt')).toMatch(/^failure .*has expired on 2021-01-01/)
@@ -364,10 +346,13 @@ describe('each thing that is amiss is told, with what to do', () => {
   })
 
   test('somebody who is to be told of a run, and is not there', async () => {
-    const { said } = await doctor(place, ['--notify=webhook:http://127.0.0.1:9', '--notify=eventbridge:default'])
+    const { said } = await doctor(place, [
+      '--notify=webhook:http://127.0.0.1:9',
+      '--notify=sns:arn:aws:sns:eu-west-1:111122223333:hsm',
+    ])
     expect(said('notify')).toEqual([
       expect.stringMatching(/^warning webhook:http:\/\/127.0.0.1:9: cannot be told: .*ECONNREFUSED/),
-      expect.stringMatching(/^ok eventbridge:default: can be told/),
+      expect.stringMatching(/^ok sns:.*: can be told/),
     ])
   })
 
@@ -429,11 +414,8 @@ test('the least policy follows from the flags, and nobody is asked for it', asyn
     ],
   })
   const topic = 'arn:aws:sns:eu-west-1:111122223333:hsm'
-  const told = await policy(`--notify=sns:${topic}`, '--notify=eventbridge:default')
-  expect(told.Statement.slice(1)).toMatchObject([
-    { Action: ['sns:Publish'], Resource: [topic] },
-    { Action: ['events:PutEvents'], Resource: ['arn:aws:events:us-east-1:*:event-bus/default'] },
-  ])
+  const told = await policy(`--notify=sns:${topic}`)
+  expect(told.Statement.slice(1)).toMatchObject([{ Action: ['sns:Publish'], Resource: [topic] }])
   const role = 'arn:aws:iam::111122223333:role/HsmReader'
   const secret = 'arn:aws:secretsmanager:eu-west-1:111122223333:secret:officer-AbCdEf'
   expect(

@@ -11,7 +11,7 @@ const newFolder = tempFolders()
 /** A command that is refused at once: there is no rotation yet. */
 const resume = async (...more: readonly string[]) => {
   const shelf = journalShelf(await newFolder(), () => new Date())
-  return run(['rotate', 'resume', '--most-recent', ...more], { journals: async () => shelf })
+  return run(['rotate', 'resume', ...more], { journals: async () => shelf })
 }
 
 test('--events - has stdout for itself: events from the first to the last, and words for people on stderr', async () => {

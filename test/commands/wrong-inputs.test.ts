@@ -106,7 +106,7 @@ const WRONG: readonly (readonly [line: string, exitCode: number, code: string, m
   [`${ALL} --current-password ${LITERAL}`, 2, 'LITERAL_SECRET', noLiteral('--current-password')],
   [`${ALL} --officer-password ${B}=${LITERAL}`, 2, 'LITERAL_SECRET', noLiteral('--officer-password')],
   [`${ALL} --store-identity ${LITERAL}`, 2, 'LITERAL_SECRET', noLiteral('--store-identity')],
-  [`users prove --config m.cfg ${USER} --password ${LITERAL}`, 2, 'LITERAL_SECRET', noLiteral('--password')],
+  [`users prove ${USER} --password ${LITERAL}`, 2, 'LITERAL_SECRET', noLiteral('--password')],
   [
     `${BUT_NEW} --new-password env:SHORT`,
     2,
@@ -163,9 +163,6 @@ const WRONG: readonly (readonly [line: string, exitCode: number, code: string, m
     'the plan HERE/plan.json is malformed at version: Invalid input: expected 1',
   ],
   ['users list', 2, 'FLAG_MISSING', 'which HSMs is not said'],
-  ['users list --config HERE/none.cfg', 2, 'CONFIG_UNREADABLE', 'the configuration HERE/none.cfg does not exist'],
-  ['users drift --config HERE/folder', 2, 'CONFIG_UNREADABLE', 'the configuration HERE/folder is a folder'],
-  ['users drift --config HERE/notes.txt', 2, 'CONFIG_MALFORMED', 'the configuration HERE/notes.txt is no JSON'],
   [
     `store get ${USER} --stage current --to screen ${STORE}`,
     2,
@@ -190,7 +187,7 @@ const WRONG: readonly (readonly [line: string, exitCode: number, code: string, m
   // Rotations
   ['rotate resume', 2, 'FLAG_MISSING', 'which rotation is not said'],
   ['rotate rollback --rotation last', 2, 'ROTATION_MALFORMED', '"last" is not the ID of a rotation'],
-  ['rotate resume --most-recent', 3, 'NO_ROTATION', 'there is no rotation in HERE/state/rotations'],
+  ['rotate resume', 3, 'NO_ROTATION', 'there is no rotation in HERE/state/rotations'],
   [
     `rotate status --rotation ${NONE}`,
     3,

@@ -12,9 +12,9 @@ export const begins = (command: Command): boolean => command === 'start' || comm
  */
 export const wordsOf = (variant: Variant, command: Command, patience: number): readonly string[] => {
   if (command === 'resume' || command === 'rollback') {
-    return ['rotate', command, '--most-recent', '--silence-timeout', `${patience}`]
+    return ['rotate', command, '--silence-timeout', `${patience}`]
   }
-  const { users, currentKnown, oneByOne } = variant
+  const { users, currentKnown } = variant
   const [source = '', ...destinations] = clusterRefs(variant)
   const about = [
     ...['--source', source, '--yes'],
@@ -24,7 +24,7 @@ export const wordsOf = (variant: Variant, command: Command, patience: number): r
     ...['--silence-timeout', '30'],
   ]
   if (command === 'repair') {
-    return ['users', 'repair', ...about, '--to-current', ...(oneByOne ? ['--concurrency', '1'] : [])]
+    return ['users', 'repair', ...about, '--to-current']
   }
   return [
     ...['rotate', 'start', ...about, '--new-password', 'env:NEW'],

@@ -37,8 +37,6 @@ export interface Variant {
   readonly killed: readonly ('start' | 'rollback' | 'resume' | 'repair')[]
   /** HSMs that a repair finds out of step, by their place among all, cluster by cluster, counted from 0. */
   readonly outOfStep: OutOfStep
-  /** Whether a repair works on one HSM after the other, so that there are states in which only some are written. */
-  readonly oneByOne: boolean
   /** At which boundaries. */
   readonly boundaries: Exclude<BoundaryChoice, 'all-and-torn'>
 }
@@ -58,7 +56,6 @@ export const SMALLEST_CMU: Variant = {
   signed: false,
   killed: ['start', 'rollback', 'resume'],
   outOfStep: { drifted: [], lacking: [] },
-  oneByOne: false,
   boundaries: 'all',
 }
 
@@ -191,14 +188,6 @@ export const VARIANTS: readonly Variant[] = [
     clusters: [hsm1(1), hsm1(3)],
     killed: ['repair'],
     outOfStep: { drifted: [1], lacking: [2] },
-  },
-  {
-    ...CMU,
-    name: 'cmu, 1+3, repair one by one: two drifted, one lacks the user',
-    clusters: [hsm1(1), hsm1(3)],
-    killed: ['repair'],
-    outOfStep: { drifted: [1, 3], lacking: [2] },
-    oneByOne: true,
   },
   {
     ...CLI,

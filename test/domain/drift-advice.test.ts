@@ -173,9 +173,9 @@ describe('advice about users that differ', () => {
     expect(steps.join()).not.toContain('lockstep users repair')
   })
 
-  test('kmsuser needs its flag, and the user of the service is left alone', async () => {
+  test('kmsuser gets no repair, and the user of the service is left alone', async () => {
     const kms = listed('CU', 'kmsuser')
-    expect((await advise({ [A]: [kms], [B]: [kms], [C]: [] }))[0]?.steps[0]).toContain('--allow-kmsuser')
+    expect((await advise({ [A]: [kms], [B]: [kms], [C]: [] }))[0]?.steps.join()).not.toContain('lockstep users repair')
     expect(await advise({ [A]: [listed('AU', 'app_user')], [B]: [], [C]: [] })).toEqual([])
   })
 

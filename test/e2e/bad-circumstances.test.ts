@@ -1,4 +1,4 @@
-import { chmod, mkdir, readFile, writeFile } from 'node:fs/promises'
+import { chmod, mkdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { beforeAll, describe, expect, test } from '@jest/globals'
 import { testFamily } from '../helpers/payments.js'
@@ -38,14 +38,11 @@ describe('refused for what AWS says (exit 3)', () => {
   test('a destination that is no clone of the source', async () => {
     const stranger = await fleet.at('stranger')
     const [, destination = ''] = stranger.clusterFlags
-    const ended = await expectRefused(place, () => place.start([destination]), {
+    await expectRefused(place, () => place.start([destination]), {
       exitCode: 3,
       code: 'NOT_A_CLONE',
       naming: 'cluster-strangerxxxdst',
     })
-    // A proof to the contrary cannot be waived.
-    const waived = await place.start([destination, '--accept-unproven-clone'])
-    expect(waived.json.error.code).toBe(ended.json.error.code)
   })
 
   test('no credentials', async () => {
@@ -88,7 +85,7 @@ describe('refused for what this machine lacks (exit 3)', () => {
   test('the utility may not be run', async () => {
     const path = await place.write('utility', '#!/bin/sh\n')
     await chmod(path, 0o644)
-    await expectRefused(place, () => place.start([`--cmu=${path}`]), {
+    await expectRefused(place, () => place.start([], { env: { LOCKSTEP_CMU: path, LOCKSTEP_CLOUDHSM_CLI: path } }), {
       exitCode: 3,
       code: 'UTILITY_NOT_EXECUTABLE',
       naming: path,
@@ -98,7 +95,9 @@ describe('refused for what this machine lacks (exit 3)', () => {
   test('the utility is another program', async () => {
     const path = await place.write('other', '#!/bin/sh\necho "This is something else."\n')
     await chmod(path, 0o755)
-    const ended = await place.start([`--cmu=${path}`, '--silence-timeout=2'])
+    const ended = await place.start(['--silence-timeout=2'], {
+      env: { LOCKSTEP_CMU: path, LOCKSTEP_CLOUDHSM_CLI: path },
+    })
     expect(ended.exitCode).toBe(3)
     expect(ended.json.error.transcript).toContain('This is something else.')
   })
@@ -151,30 +150,5 @@ test('a plan that cannot be written (exit 2)', async () => {
     exitCode: 2,
     code: 'OUT_UNWRITABLE',
     naming: 'plan-is-a-folder',
-  })
-})
-
-describe('a merged configuration', () => {
-  test('carries a rotation, until somebody edits it', async () => {
-    const config = await fleet.at('config')
-    const generated = await config.run(['config', 'generate', ...config.clusterFlags, '--out=merged.cfg', '--json'])
-    expect(generated.exitCode).toBe(0)
-    const path = join(config.folder, 'merged.cfg')
-
-    const text = await readFile(path, 'utf8')
-    await writeFile(path, `${text} `)
-    await expectRefused(config, () => config.start(['--config=merged.cfg']), {
-      exitCode: 3,
-      code: 'CONFIG_EDITED',
-      naming: 'merged.cfg',
-    })
-    const checked = await config.run(['config', 'check', 'merged.cfg', '--json'])
-    expect(checked.exitCode).toBe(6)
-
-    await writeFile(path, text)
-    expect((await config.run(['config', 'check', 'merged.cfg', '--json'])).exitCode).toBe(0)
-    const started = await config.start(['--config=merged.cfg'])
-    expect(started.exitCode).toBe(0)
-    expect(started.json.outcome).toBe('completed')
   })
 })

@@ -35,8 +35,6 @@ const everywhere = (held: readonly (boolean | null)[]) => held.every((match) => 
 test('a family is rotated, looked at and found again by its name alone', async () => {
   const place = await fleet.at('whole')
   await described(place, 'whole')
-  const checked = await place.run(['families', 'check', '--json'])
-  expect([checked.exitCode, checked.json.families[0].lacks]).toEqual([0, []])
   const before = await place.run(['families', 'list', '--json'])
   expect([before.exitCode, before.json.families[0].due]).toEqual([6, ['never rotated as a whole']])
 
@@ -142,22 +140,9 @@ test('two families of the same clusters are told apart by their users', async ()
 
 test('a flag comes before the environment, and that before the file', async () => {
   const place = await fleet.at('layers')
-  await described(
-    place,
-    'layers',
-    '  cloudhsm-cli: /of/the/file',
-    '  cmu: /of/the/file',
-    '  endpoint-url: http://127.0.0.1:9',
-  )
-  // The environment of the workplace names the simulated utilities and endpoint.
+  await described(place, 'layers', '  endpoint-url: http://127.0.0.1:9')
+  // The environment of the workplace names the simulated endpoint.
   expect((await place.run(['users', 'list', 'layers', '--json'])).exitCode).toBe(0)
-  const { json } = await place.run([
-    'users',
-    'list',
-    'layers',
-    '--json',
-    '--cloudhsm-cli=/of/the/flag',
-    '--cmu=/of/the/flag',
-  ])
+  const { json } = await place.run(['users', 'list', 'layers', '--json', '--endpoint-url=/of/the/flag'])
   expect(json.error.message).toContain('/of/the/flag')
 })

@@ -60,9 +60,9 @@ test('names from an HSM reach the terminal escaped: list, drift, JSON, and the c
 
   // Given: every HSM lists them, one HSM one fewer
   await script((index) => (index === 0 ? HOSTILE : HOSTILE.slice(1)))
-  const list = await onTerminal(['users', 'list', '--config=merged.cfg'])
-  const drift = await onTerminal(['users', 'drift', '--config=merged.cfg'])
-  const json = await onTerminal(['users', 'list', '--config=merged.cfg', '--json'])
+  const list = await onTerminal(['users', 'list', ...place.clusterFlags])
+  const drift = await onTerminal(['users', 'drift', ...place.clusterFlags])
+  const json = await onTerminal(['users', 'list', ...place.clusterFlags, '--json'])
   expect([list.exitCode, drift.exitCode, json.exitCode]).toEqual([0, 6, 0])
   for (const shown of SHOWN) expect(list.screen).toContain(`CU:${shown}`)
   expect(drift.screen).toContain(`CU:${SHOWN[0]}`)
@@ -72,7 +72,7 @@ test('names from an HSM reach the terminal escaped: list, drift, JSON, and the c
 
   // Given: a row that cannot be read
   await script(() => ['bad name\u001b]0;TITLE\u0007\u202e'])
-  const refused = await onTerminal(['users', 'list', '--config=merged.cfg'])
+  const refused = await onTerminal(['users', 'list', ...place.clusterFlags])
   expect(refused.exitCode).not.toBe(0)
   expect(refused.screen).toContain('bad name\\x1b]0;TITLE\\x07\\u202e')
   expect(steeringIn(refused.screen)).toEqual([])
@@ -87,7 +87,7 @@ test('names, roles and errors of cloudhsm-cli reach the terminal escaped, or not
   const shown = async (steps: (server: ScriptedHsm) => ScriptStep[], args: readonly string[]) => {
     const scripts = servers.map((server) => [server.eniIp, [...opening(server), ...steps(server)]])
     await place.write('utility.json', JSON.stringify(Object.fromEntries(scripts)))
-    const ended = await lockstepOnTerminal([...args, '--config=merged.cfg'], { env, cwd: place.folder })
+    const ended = await lockstepOnTerminal([...args, ...place.clusterFlags], { env, cwd: place.folder })
     expect(ended.exitCode).not.toBe(0)
     expect(steeringIn(ended.screen)).toEqual([])
     return ended.screen
@@ -144,8 +144,7 @@ test('words of AWS and names of files reach the terminal escaped', async () => {
   }
   const path = join(place.folder, 'x\u001b]0;TITLE\u0007\u202ey.cfg')
   for (const args of [
-    ['users', 'list', `--config=${path}`],
-    ['config', 'check', path],
+    ['users', 'list', 'payments', `--file=${path}`],
     ['rotate', 'plan\u001b[2J'],
     ['users', 'list', '--fl\u001b[2Jag'],
   ]) {

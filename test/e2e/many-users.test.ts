@@ -48,18 +48,6 @@ describe('a rotation of many users', () => {
     expect(acts.indexOf('login')).toBeLessThan(acts.lastIndexOf('copy'))
   })
 
-  test('--concurrency 1 keeps to one session at a time', async () => {
-    const place = await fleet.at('through')
-    const started = await place.start([...userFlags, '--concurrency=1'], { env: { NEW: 'TEST-new-2' } })
-    expect(started.exitCode).toBe(0)
-    const [entries, order] = [await journalOf(place), [] as number[]]
-    for (const { event } of entries) {
-      if (event.type === 'intent' && event.process.pid !== order.at(-1)) order.push(event.process.pid)
-    }
-    expect(order).toHaveLength(new Set(order).size)
-    expect(await holding(place, () => 'TEST-new-2')).toBe(true)
-  })
-
   test('a connection lost in one conversation pauses the run, and resume converges', async () => {
     const place = await fleet.at('dropped')
     const [, sibling = ''] = (await place.hsmIds()).source

@@ -113,18 +113,16 @@ test('the message that is shown to people is one', async () => {
   expect(parseNotification(sample).event).toBe('paused')
 })
 
-test('a webhook can check who sent a message and when; SNS and EventBridge get it with what can be filtered by', async () => {
+test('a webhook can check who sent a message and when; SNS gets it with what can be filtered by', async () => {
   const place = await fleet.at('places')
   const posted = (received: readonly Received[]) => received.filter(({ method }) => method === 'POST')
   let refused = 0
   await using hook = await startReceiver(({ method }) => (method === 'POST' && refused++ < 2 ? 503 : 200))
   const arn = 'arn:aws:sns:eu-west-1:111122223333:hsm'
   const env = { HOOK_KEY: 'TEST-SECRET-hook', HOOK_URL: `${hook.url}/TEST-SECRET-path` }
-  const targets = ['webhook:env:HOOK_URL', `sns:${arn}.fifo`, `sns:${arn}`, 'eventbridge:operations'].map(
-    (one) => `--notify=${one}`,
-  )
+  const targets = ['webhook:env:HOOK_URL', `sns:${arn}.fifo`, `sns:${arn}`].map((one) => `--notify=${one}`)
   const ended = await place.start([OLD, '--accept-no-way-back', '--notify-secret=env:HOOK_KEY', ...targets], { env })
-  expect([ended.exitCode, ended.stderr]).toEqual([0, expect.not.stringContaining('did not take')])
+  expect([ended.exitCode, ended.stderr]).toEqual([0, expect.not.stringContaining('did not confirm')])
 
   const isGenuine = await published('isGenuine')
   const messages = posted(hook.received).map(({ headers, body }) => {
@@ -144,8 +142,6 @@ test('a webhook can check who sent a message and when; SNS and EventBridge get i
   for (const to of [arn, `${arn}.fifo`]) {
     expect(sent.filter((one) => one.to === to)).toMatchObject([{ attributes: { event: 'started' } }, { attributes }])
   }
-  const [, event] = sent.filter(({ service }) => service === 'events')
-  expect(event).toMatchObject({ to: 'operations', subject: 'completed', attributes: { source: 'lockstep' } })
   for (const { message } of sent) parseNotification(message)
   const journal = await place.run(['rotate', 'status', '--json'])
   expect(`${journal.stdout}${ended.stderr}`).not.toContain('TEST-SECRET')
@@ -173,5 +169,5 @@ test('nobody waits for a target: the rotation is through while its first message
   expect(ended.stderr).toMatch(
     /note: --notify webhook:http:\/\/127\.0\.0\.1:9 cannot be told: .*ECONNREFUSED[\s\S]*\[store-pending\]/,
   )
-  expect(ended.stderr).toContain('--notify webhook:http://127.0.0.1:9 did not take: started, completed')
+  expect(ended.stderr).toContain('--notify webhook:http://127.0.0.1:9 did not confirm: started, completed')
 })

@@ -54,12 +54,9 @@ test('a wrong officer password is tried twice in all, whatever the operator says
 
 test('users prove asks a cluster twice for wrong passwords, and a right one clears that', async () => {
   const place = await fleet.at('proved')
-  const config = await place.write('merged.cfg', '')
-  const generated = await place.run(['config', 'generate', ...place.clusterFlags, '--out', config])
-  expect(generated.exitCode).toBe(0)
   const prove = async (secret: string, ...more: string[]) => {
     const user = ['--user=CU:app_crypto', `--password=env:${secret}`]
-    const { exitCode, json } = await place.run(['users', 'prove', `--config=${config}`, ...user, '--json', ...more])
+    const { exitCode, json } = await place.run(['users', 'prove', ...place.clusterFlags, ...user, '--json', ...more])
     return [exitCode, ...json.hsms.map(({ match }: { match: boolean | null }) => match)]
   }
   expect(await prove('OFFICER')).toEqual([6, false, false])
@@ -75,10 +72,8 @@ test('three machines that share a lock ask a cluster twice for wrong passwords, 
   const place = await fleet.at('shared')
   const tables = await startLockTables()
   const table = await tables.create()
-  const config = join(place.folder, 'merged.cfg')
-  await place.run(['config', 'generate', ...place.clusterFlags, '--out', config])
   const proveOn = async (machine: string) => {
-    const args = ['users', 'prove', `--config=${config}`, '--user=CU:app_crypto', '--password=env:OFFICER', '--json']
+    const args = ['users', 'prove', ...place.clusterFlags, '--user=CU:app_crypto', '--password=env:OFFICER', '--json']
     const env = {
       AWS_ENDPOINT_URL_DYNAMODB: tables.env['AWS_ENDPOINT_URL_DYNAMODB'] ?? '',
       LOCKSTEP_LOCK: `dynamodb:${table}`,

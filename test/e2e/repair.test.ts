@@ -90,8 +90,7 @@ test.each([
   await fleet.fault('missing-user', '--user', USER, ...onHsms(destination))
   if (name === 'lockedFirst')
     await fleet.fault('failures', '--user', USER, '--count', '5', ...onHsms(source.slice(0, 1)))
-  await place.run(['config', 'generate', ...place.clusterFlags, '--out=merged.cfg'])
-  const drift = () => place.run(['users', 'drift', '--config=merged.cfg', '--json'])
+  const drift = () => place.run(['users', 'drift', ...place.clusterFlags, '--json'])
   const { json } = await drift()
   const [{ steps: [command = ''] = [] } = {}] = json.advice
   expect(command).toContain('lockstep users repair')

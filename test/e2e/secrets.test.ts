@@ -214,13 +214,13 @@ describe.each(PATHS)('through $utility', ({ utility, program, family, byChange, 
       }),
     )
     const programs = { LOCKSTEP_CMU: scripted, LOCKSTEP_CLOUDHSM_CLI: scripted }
-    const prove = ['users', 'prove', '--config=merged.cfg', '--user=CU:app_crypto', '--password=env:OLD', '--json']
+    const prove = ['users', 'prove', ...place.clusterFlags, '--user=CU:app_crypto', '--password=env:OLD', '--json']
     await ran(place.run(prove, { env: { ...env, ...programs } }), 6)
     expect(said.at(-2)).toContain('[secret]')
 
     // On a terminal, with the password typed: all that reached the screen.
     const typed = await lockstepOnTerminal(
-      ['users', 'prove', '--config=merged.cfg', '--user=CU:app_crypto', '--password=prompt'],
+      ['users', 'prove', ...place.clusterFlags, '--user=CU:app_crypto', '--password=prompt'],
       { env: { ...place.env, ...env, DEBUG: '*' }, cwd: place.folder },
       [[/app_crypto:/, OLD]],
     )

@@ -25,7 +25,7 @@ const tables = lockTables()
 /** `rotate start`, or another command, with another store than the workplace's own. */
 const withStore = (place: Workplace, verb: string, store: string, ...more: string[]) => {
   const start = [...place.clusterFlags, '--user=CU:app_crypto', '--new-password=env:NEW', '--yes']
-  const args = verb === 'start' ? start : ['--most-recent']
+  const args = verb === 'start' ? start : []
   const officer = ['--officer=admin', '--officer-password=env:OFFICER']
   return place.run(['rotate', verb, ...args, ...officer, `--store=${store}`, '--json', ...more])
 }

@@ -172,9 +172,3 @@ test('--create-missing copies the user to where it is missing', async () => {
   expect(started.exitCode).toBe(0)
   expect(await place.holds('CU:only_source', NEW_PASSWORD)).toEqual([true, true])
 })
-
-test('--allow-kmsuser rotates kmsuser', async () => {
-  const place = await fleet.at('kms')
-  expect((await place.start(['--user=CU:kmsuser', '--allow-kmsuser'])).exitCode).toBe(0)
-  expect(await place.holds('CU:kmsuser', NEW_PASSWORD)).toEqual([true, true])
-})

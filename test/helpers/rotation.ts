@@ -75,7 +75,7 @@ export const factsOf = (roster: Roster, more: FactsGiven = {}): RotationFacts =>
   store: 'file:test',
   newCredential: 'given',
   from: null,
-  config: { sha256: null, utility: 'cmu', document: { servers: [] } },
+  config: { utility: 'cmu', document: { servers: [] } },
   operator: { user: 'tester', host: 'here', pid: 1 },
   version: '0.0.0',
   ...more,

@@ -36,7 +36,7 @@ export interface Workplace {
   run(args: readonly string[], options?: LockstepOptions): Promise<Ended>
   /** `rotate start` of `CU:app_crypto` to `NEW_PASSWORD`, with `--yes --json` and what is given here. */
   start(args?: readonly string[], options?: LockstepOptions): Promise<Ended>
-  /** `rotate resume --most-recent --json` with officer and store. */
+  /** `rotate resume --json` with officer and store. */
   resume(args?: readonly string[], options?: LockstepOptions): Promise<Ended>
   rollback(args?: readonly string[], options?: LockstepOptions): Promise<Ended>
   /** `users repair` of `CU:app_crypto` with officer, `--yes --json`, and the store for `--to-current`. */
@@ -140,10 +140,8 @@ export const workplace = async (
         ],
         options,
       ),
-    resume: (args = [], options) =>
-      run(['rotate', 'resume', '--most-recent', ...again(args), '--json', ...args], options),
-    rollback: (args = [], options) =>
-      run(['rotate', 'rollback', '--most-recent', ...again(args), '--json', ...args], options),
+    resume: (args = [], options) => run(['rotate', 'resume', ...again(args), '--json', ...args], options),
+    rollback: (args = [], options) => run(['rotate', 'rollback', ...again(args), '--json', ...args], options),
     repair: (args, options) =>
       run(
         [

@@ -29,7 +29,7 @@ export const isGrant = ({ flags, withoutCurrent, upgrade, clear, make, elsewhere
 
 /** Flags that decide nothing, or that the operator gives anyhow. */
 const UNDECIDED: readonly string[] = [
-  ...['rotation', 'most-recent', 'config', 'store', 'user', 'officer', 'officer-password', 'reason', 'new-password'],
+  ...['rotation', 'store', 'user', 'officer', 'officer-password', 'reason', 'new-password'],
   ...['source', 'destination', 'wait-for-drain', 'yes', 'file', 'lock', 'role-arn', 'profile', 'region', 'to', 'out'],
 ]
 

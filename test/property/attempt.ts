@@ -101,11 +101,11 @@ export const carryOut = async (world: World, invocation: Invocation, attempt: At
   const { utility } = story.fleet
   const config =
     utility === 'cmu'
-      ? ({ utility, sha256: null, document: { servers: [] } } as const)
-      : ({ utility, sha256: null, document: { clusters: [] } } as const)
+      ? ({ utility, document: { servers: [] } } as const)
+      : ({ utility, document: { clusters: [] } } as const)
   switch (action) {
     case 'start': {
-      const rules = { lockoutLimit, createMissing, allowKmsuser: false }
+      const rules = { lockoutLimit, createMissing }
       const { spread } = story.wishes
       const more = { newPasswords, newCredential: 'given', currentPasswords, expected: null, retryOfficer } as const
       return startRotation({ chosen, users: fleet.users, rules, spread, options, config, ...more }, ports)

@@ -184,7 +184,7 @@ export const repairUsers = (
     {
       chosen,
       users,
-      rules: { lockoutLimit, allowKmsuser: false },
+      rules: { lockoutLimit },
       options: optionsOf(wanted),
       from,
       passwords,

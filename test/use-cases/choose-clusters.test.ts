@@ -189,7 +189,7 @@ describe('chooseClusters', () => {
     const discovery = await discovered('purged-backup')
     const refused = await refusalOf(() => chooseClusters(discovery, request(A, [B])))
     expect(refused).toMatchObject({ code: 'CLONE_UNPROVEN', exitCode: 3 })
-    expect(refused.suggestions.at(-1)).toBe('if you know that they are, add --accept-unproven-clone')
+    expect(refused.suggestions.at(-1)).toContain('separately: --source')
     const choice = chooseClusters(discovery, request(A, [B], { waiveCloneProof: true }))
     expect(choice.verdicts).toMatchObject([{ verdict: 'unknown', waived: true }])
     expect(choice.warnings[0]).toMatch(/^clone proof waived for cluster-bbbbbbbbbbb: /)

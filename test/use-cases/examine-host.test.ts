@@ -9,14 +9,11 @@ const JOB: Job = {
   clusters: [a, b].map(refOf),
   scope: { regions: [], profiles: [], targets: [] },
   utility: 'auto',
-  paths: { cmu: undefined, 'cloudhsm-cli': undefined },
-  config: undefined,
-  caFiles: { common: null, byCluster: new Map() },
   users: 1,
   secrets: [],
   store: null,
   lock: null,
-  notifying: { forms: [], key: null, mayLackTls: false },
+  notifying: { forms: [], key: null },
 }
 
 test('a check that breaks, or never ends, is its own failure and hides no other', async () => {

@@ -38,7 +38,7 @@ const advise = (
         ...(found[index] as Found),
       })),
       user: { type: 'CU', name: 'app' },
-      config: { clusters, roster, utility, family: null, named: '--config merged.cfg' },
+      config: { clusters, roster, utility, family: null, named: 'payments' },
     },
     { openRotations } as unknown as JournalShelf,
   )
@@ -66,7 +66,7 @@ describe('after users prove', () => {
 
   test('what lacks the user and what was not asked is told apart from it', async () => {
     expect(await advise([HOLDS, ABSENT, AWAY])).toEqual([
-      `no such user on ${hsm('b')}: lockstep users drift --config merged.cfg   says what brings it there`,
+      `no such user on ${hsm('b')}: lockstep users drift payments   says what brings it there`,
       `nothing is known of ${hsm('c')}: the same command again once the reason shown is gone`,
     ])
   })

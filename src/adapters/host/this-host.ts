@@ -4,7 +4,6 @@ import type { Host } from '../../use-cases/doctor/host.js'
 import { callerOf, sessionOf } from '../aws/caller.js'
 import { clockAhead } from '../aws/clock.js'
 import { regionCatalogue } from '../cloudhsm-api/regions.js'
-import { configFiles } from '../config-file/config-files.js'
 import { requireStorePlace } from '../credential-store/age-file-store.js'
 import { journals } from '../journals.js'
 import { checkLockTable } from '../lock/dynamodb/check-table.js'
@@ -12,6 +11,7 @@ import { secretSource } from '../secret-source/secret-source.js'
 import { stateDirectory } from '../state-directory.js'
 import { requireFixedConfig } from '../utilities/cloudhsm-cli/fixed-config.js'
 import { clusterParts } from '../utilities/cloudhsm-cli/roster-proof.js'
+import { installedConfig } from '../utilities/installed-config.js'
 import { installedUtility } from '../utilities/installed-utility.js'
 import { certificatesIn } from './certificate-file.js'
 import { whyNoConnection } from './connect.js'
@@ -25,7 +25,7 @@ export const thisHost = (source: ClusterSource): Host => {
     columns: process.stdin.isTTY === true && process.stderr.isTTY === true ? (process.stderr.columns ?? 80) : null,
     now,
     source,
-    files: configFiles(now),
+    clientConfig: installedConfig,
     journals: journals(),
     stateDirectory: stateDirectory(),
     tempDirectory: tmpdir(),

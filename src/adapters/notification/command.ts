@@ -11,7 +11,6 @@ const MOST_OUTPUT = 64 * 1024
 /** A command of the operator, which gets each message as JSON on its standard input. */
 export const commandTarget = (command: string, env: NodeJS.ProcessEnv): Target => ({
   name: `command:${command}`,
-  outlivesUs: true,
   check: async () => {},
   send: async (notification) => {
     const { ending } = await runShell(command, {

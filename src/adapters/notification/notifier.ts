@@ -1,6 +1,5 @@
 import type { RunNews } from '../../domain/notification/run-news.js'
 import type { Follower } from '../../domain/rotation/picture/follower.js'
-import { leaveToCourier } from './courier.js'
 import { Outbox } from './outbox.js'
 import { openTarget, type Recipient } from './recipient.js'
 
@@ -13,27 +12,22 @@ export const openNotifier = async (
   recipients: readonly Recipient[],
   say: (text: string) => void,
 ): Promise<Follower> => {
-  const opened = recipients.map(async (recipient) => ({
-    recipient,
-    outbox: new Outbox(await openTarget(recipient, process.env), say),
-  }))
-  const all = await Promise.all(opened)
+  const targets = await Promise.all(recipients.map((recipient) => openTarget(recipient, process.env)))
+  const all = targets.map((target) => new Outbox(target, say))
   let isChecked = false
   return {
     hear: (event, standing) => {
       // By then whoever is asked for passwords and codes has typed them, and nothing has changed yet.
       if (event.event === 'stage-started' && !isChecked) {
         isChecked = true
-        for (const { outbox } of all) outbox.check()
+        for (const outbox of all) outbox.check()
       }
       const notification = news.take(event, standing)
-      if (notification !== null) for (const { outbox } of all) outbox.add(notification)
+      if (notification !== null) for (const outbox of all) outbox.add(notification)
     },
-    end: async () => void (await Promise.all(all.map(({ outbox }) => outbox.end()))),
+    end: async () => void (await Promise.all(all.map((outbox) => outbox.end()))),
     endNow: () => {
-      const rest = all.map(({ recipient, outbox }) => ({ recipient, notifications: outbox.giveUp() }))
-      const untold = rest.filter(({ notifications }) => notifications.length > 0)
-      if (untold.length > 0) leaveToCourier(untold)
+      for (const outbox of all) outbox.close()
     },
   }
 }

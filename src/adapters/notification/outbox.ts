@@ -22,8 +22,6 @@ export class Outbox {
   #wake = new AbortController()
   #work: Promise<void> = Promise.resolve()
   #isAtWork = false
-  /** Whether the first of them is on its way. */
-  #isSending = false
   #isClosing = false
   /** Whether somebody has ever answered. */
   #isReached = false
@@ -50,27 +48,21 @@ export class Outbox {
     this.#isClosing = true
     this.#wake.abort()
     const isUnreached = this.#trouble !== null && !this.#isReached
-    await this.taken(isUnreached ? LAST_MS.unreached : LAST_MS.usual)
+    const timeout = sleep(isUnreached ? LAST_MS.unreached : LAST_MS.usual, undefined, this.#over)
+    await Promise.race([this.#work, timeout.catch(() => undefined)])
+    this.close()
+  }
+
+  /** Stops sending, and reports the notifications that the target hasn't confirmed. */
+  close(): void {
     if (this.#over.signal.aborted) return
-    const untold = [...this.#lost, ...this.giveUp()].map(({ event }) => event)
-    if (untold.length === 0) return
-    const why = this.#trouble ?? 'there was no time for it'
-    this.#say(`--notify ${this.#target.name} did not take: ${untold.join(', ')} (${why})`)
-  }
-
-  /** Waits until everything is taken or refused, so long at most, in milliseconds. */
-  async taken(longestMs: number): Promise<void> {
-    const patience = new AbortController()
-    await Promise.race([this.#work, sleep(longestMs, undefined, patience).catch(() => undefined)])
-    patience.abort()
-  }
-
-  /** Sends nothing more. @returns what was not taken, as far as anybody knows */
-  giveUp(): readonly Notification[] {
     this.#over.abort()
     this.#wake.abort()
     this.#target.close()
-    return this.#left.splice(this.#isSending && this.#target.outlivesUs ? 1 : 0)
+    const unconfirmed = [...this.#lost, ...this.#left].map(({ event }) => event)
+    if (unconfirmed.length === 0) return
+    const why = this.#trouble ?? 'there was no time for it'
+    this.#say(`--notify ${this.#target.name} did not confirm: ${unconfirmed.join(', ')} (${why})`)
   }
 
   async #deliver(): Promise<void> {
@@ -78,10 +70,7 @@ export class Outbox {
     let pauseMs: number = BACKOFF_MS.first
     for (let next = this.#left[0]; next !== undefined && !this.#over.signal.aborted; next = this.#left[0]) {
       try {
-        this.#isSending = true
-        await this.#target.send(next, this.#over.signal).finally(() => {
-          this.#isSending = false
-        })
+        await this.#target.send(next, this.#over.signal)
         this.#left.shift()
         this.#isReached = true
         pauseMs = BACKOFF_MS.first

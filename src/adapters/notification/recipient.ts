@@ -3,7 +3,7 @@ import { commandTarget } from './command.js'
 import type { Target } from './target.js'
 import type { Webhook } from './webhook.js'
 
-/** Who is told, with all that it takes. It may hold secrets, and is handed to nobody but a process of our own. */
+/** Who is told, with all that it takes. It may hold secrets. */
 export type Recipient = Exclude<NotifyForm, { kind: 'webhook' }> | ({ readonly kind: 'webhook' } & Webhook)
 
 export const openTarget = async (recipient: Recipient, env: NodeJS.ProcessEnv): Promise<Target> => {
@@ -15,12 +15,8 @@ export const openTarget = async (recipient: Recipient, env: NodeJS.ProcessEnv): 
       return webhook(recipient, env)
     }
     case 'sns': {
-      const { snsTopic } = await import('./aws-targets.js')
+      const { snsTopic } = await import('./sns.js')
       return snsTopic(recipient.arn, env)
-    }
-    case 'eventbridge': {
-      const { eventBus } = await import('./aws-targets.js')
-      return eventBus(recipient.bus, env)
     }
   }
 }

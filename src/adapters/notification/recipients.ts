@@ -29,13 +29,13 @@ export const recipientsOf = async (
 
 const withSecrets = async (
   { name, url: said }: Extract<NotifyForm, { kind: 'webhook' }>,
-  { key: form, mayLackTls }: Notifying,
+  { key: form }: Notifying,
 ): Promise<Recipient> => {
   // Whoever goes on with a rotation of somebody else need not know its webhooks.
   const secrets = dispensableSecrets()
   const address = { flag: '--notify', what: 'address of a webhook' }
   const url = said instanceof URL ? said : parseHookUrl((await secrets.resolve(said, address)).reveal())
-  if (!mayLackTls) refusePlainHttp(url)
+  refusePlainHttp(url)
   const use = { flag: '--notify-secret', what: 'key that signs notifications' }
   const key = form === null ? null : (await secrets.resolve(form, use)).reveal()
   return { kind: 'webhook', name, url: url.href, key }

@@ -4,8 +4,6 @@ import type { Notification } from '../../domain/notification/notification.js'
 export interface Target {
   /** As `--notify` names it; nothing of it is a secret. */
   readonly name: string
-  /** Whether a message that is on its way arrives without this program. */
-  readonly outlivesUs: boolean
   /**
    * Finds out whether it is there, and tells nobody.
    * @throws {Undelivered}

@@ -41,7 +41,6 @@ export const webhook = ({ name, url: address, key }: Webhook, env: NodeJS.Proces
   }
   return {
     name,
-    outlivesUs: false,
     // Whatever it answers, somebody is there.
     check: async (signal) => void (await ask('HEAD', {}, '', signal)),
     send: async (notification, signal) => {

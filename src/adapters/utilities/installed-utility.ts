@@ -10,16 +10,14 @@ import { utilityEnvironment } from './process/environment.js'
 
 /**
  * Runs a utility without any HSM, to see that this machine can.
- * @param path the program; the place where AWS installs it when absent
  * @throws {OperatorError} `UTILITY_NOT_FOUND`, `UTILITY_NOT_EXECUTABLE`, `UTILITY_CANNOT_RUN`, `CLI_TOO_OLD`
  */
 export const installedUtility = async (
   utility: UtilityName,
-  path: string | undefined,
   env: NodeJS.ProcessEnv = process.env,
 ): Promise<InstalledUtility> => {
-  if (utility === 'cmu') return installedCmu(path, env)
-  const program = await inspectProgram(path, utilityEnvironment(env))
+  if (utility === 'cmu') return installedCmu(env['LOCKSTEP_CMU'] || undefined, env)
+  const program = await inspectProgram(env['LOCKSTEP_CLOUDHSM_CLI'] || undefined, utilityEnvironment(env))
   requireSince(program, 'the choice of a cluster')
   return {
     path: program.path,

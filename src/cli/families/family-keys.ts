@@ -35,7 +35,6 @@ const officer: Check = (text) => {
 const CHECKS: Readonly<Record<string, Check>> = {
   source: parseClusterRef,
   destination: parseClusterRef,
-  standby: parseClusterRef,
   'leave-out': parseClusterRef,
   user: parseUserRef,
   utility: anything,
@@ -59,23 +58,16 @@ const CHECKS: Readonly<Record<string, Check>> = {
   ...Object.fromEntries(Object.keys(hookFlags).map((name) => [name, anything])),
   notify: parseNotifyForm,
   'notify-secret': secret('--notify-secret'),
-  'notify-over-http': anything,
   'wait-for-drain': time('--wait-for-drain'),
   bake: time('--bake'),
   'create-missing': anything,
-  'allow-kmsuser': anything,
-  'accept-unproven-clone': anything,
   'lockout-limit': anything,
-  cmu: anything,
-  'cloudhsm-cli': anything,
-  concurrency: anything,
   'silence-timeout': anything,
   region: anything,
   profile: anything,
-  targets: anything,
+  accounts: anything,
   'role-arn': anything,
   'endpoint-url': anything,
-  'mfa-code': secret('--mfa-code'),
 }
 
 /** One key of a family. */

@@ -24,7 +24,7 @@ export const requireNewFamilies = async (path: string): Promise<void> => {
   )
   if (isThere) {
     throw usageError('FAMILIES_EXIST', `${path} is there already, and is not replaced`, [
-      'lockstep families check   says whether it is right',
+      'lockstep families list   says whether it is right',
       '--file OTHER.yaml   writes another one, to compare',
     ])
   }
@@ -61,7 +61,7 @@ const textOf = (families: readonly FoundFamily[], { user, officer, store }: Know
     value === undefined ? `  # ${key}: ${example}` : `  ${stringify({ [key]: value }, FLOW).trimEnd()}`
   return [
     `# yaml-language-server: $schema=./${SCHEMA}`,
-    '# Keys are the long names of flags; lockstep families check says what is wrong.',
+    '# Keys are the long names of flags; lockstep families list says what is wrong.',
     'version: 1',
     'defaults:',
     line('user', user, 'CU:app_crypto'),

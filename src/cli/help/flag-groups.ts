@@ -4,9 +4,9 @@
  */
 export const FLAG_GROUPS: Readonly<Record<string, readonly string[]>> = {
   WHAT: [
-    ...['plan', 'rotation', 'most-recent', 'source', 'destination', 'standby', 'user', 'cluster', 'stage', 'from'],
-    ...['to-current', 'since', 'due', 'out', 'to', 'config', 'base', 'file', 'leave-out', 'create-missing'],
-    ...['allow-kmsuser', 'accept-unproven-clone', 'skip-inactive', 'hsm-ca-cert', 'force', 'print-policy'],
+    ...['plan', 'rotation', 'source', 'destination', 'user', 'cluster', 'stage', 'from'],
+    ...['to-current', 'since', 'due', 'out', 'to', 'base', 'file', 'leave-out', 'create-missing'],
+    ...['accept-unproven-clone', 'skip-inactive', 'hsm-ca-cert', 'force', 'print-policy'],
   ],
   WHO: ['officer', 'officer-password', 'as', 'key', 'key-passphrase'],
   SECRETS: [
@@ -16,7 +16,7 @@ export const FLAG_GROUPS: Readonly<Record<string, readonly string[]>> = {
   HOW: ['dry-run', 'yes', 'spread', 'lock', 'sign-key', 'verify-key', 'clock-tolerance', 'head'],
   WHEN: ['wait-for-drain', 'pause-before', 'bake'],
   'COMMANDS OF YOURS': ['before-change', 'after-change'],
-  'WHO IS TOLD': ['notify', 'notify-secret', 'notify-over-http'],
+  'WHO IS TOLD': ['notify', 'notify-secret'],
   'WHEN IT FAILS': [
     ...['allow-unreachable', 'retry-officer', 'overwrite-other'],
     ...['accept-new-serials', 'accept-no-way-back', 'lockout-limit'],
@@ -26,8 +26,8 @@ export const FLAG_GROUPS: Readonly<Record<string, readonly string[]>> = {
     ...['approver', 'approver-key', 'officer-mfa', 'user-mfa', 'wait-for-approval', 'allow-self-approval'],
     ...['require-approvals', 'approval-max-age', 'break-glass'],
   ],
-  AWS: ['region', 'all-regions', 'profile', 'role-arn', 'mfa-code', 'targets', 'endpoint-url'],
-  UTILITY: ['utility', 'cloudhsm-cli', 'cmu', 'concurrency', 'silence-timeout'],
+  AWS: ['region', 'profile', 'role-arn', 'accounts', 'endpoint-url'],
+  UTILITY: ['utility', 'silence-timeout'],
   OUTPUT: ['json', 'events', 'format', 'watch'],
 }
 

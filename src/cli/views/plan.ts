@@ -11,7 +11,6 @@ import type { LostCluster } from '../../domain/rotation/journal-entry.js'
 import { nameUnit, type RotationPlan, spreadOf, unitsOf } from '../../domain/rotation/plan.js'
 import { pointOfNoReturn, rehearsalWrites, wayBackInDoubt } from '../../domain/rotation/way-back.js'
 import { capabilitiesOf } from '../../domain/utility/capabilities.js'
-import type { StandbyAdvice } from '../standby-advice.js'
 import { labelled } from './labelled.js'
 import { unseenRegionsInWords } from './words.js'
 
@@ -25,8 +24,6 @@ export interface PlanContext {
   readonly behind?: readonly HsmId[]
   /** What is going to be signed. */
   readonly signatures?: readonly ExpectedSignatures[] | undefined
-  /** A standby that had better be the source. */
-  readonly standbyFirst?: StandbyAdvice | null
   /** How carefully it is going to go from wave to wave. */
   readonly bakeMs?: number | undefined
 }
@@ -39,7 +36,7 @@ type Entry = readonly [label: string, text: string]
  */
 export const renderPlan = (
   plan: RotationPlan,
-  { byCurrent = false, lost = [], behind = [], signatures = [], standbyFirst = null, bakeMs = 0 }: PlanContext = {},
+  { byCurrent = false, lost = [], behind = [], signatures = [], bakeMs = 0 }: PlanContext = {},
   width?: number,
 ): string => {
   const { parts, roster, unseenRegions = [] } = plan
@@ -77,14 +74,10 @@ export const renderPlan = (
         `${region === null ? '' : `${region}/`}${clusterId}, a debt until it is back: ${printable(reason)}`,
       ],
     ),
-    ...(standbyFirst === null ? [] : [['standby first', standbyInWords(standbyFirst)] as const]),
   ]
   // A command that is longer than a line begins one, to be copied as a whole.
-  return [labelled(entries, width), ...(standbyFirst === null ? [] : [standbyFirst.command])].join('\n')
+  return labelled(entries, width)
 }
-
-const standbyInWords = ({ source }: StandbyAdvice): string =>
-  `better begin with ${source}, which serves no application: what goes wrong with the new password goes wrong there and costs production nothing:`
 
 const bakeInWords = (bakeMs: number, { utility }: RotationPlan): Entry[] => {
   if (bakeMs === 0) return []

@@ -56,14 +56,14 @@ ${exitCodes({
     if (discovery.problems.some(isGap)) this.note('Not every Region answered: clusters may be missing in the file.')
     const families = describeFound(discovery)
     if (families.length === 0) {
-      throw refusal('NO_CLUSTERS', 'AWS reports no cluster that has an HSM', ['lockstep clusters list --all-regions'])
+      throw refusal('NO_CLUSTERS', 'AWS reports no cluster that has an HSM', ['lockstep clusters list'])
     }
     const schema = await writeFamilies(path, families, flags)
     noteWorkDone()
     this.log(
       [
         `${path} has ${families.length === 1 ? 'one family' : `${families.length} families`}: ${families.map(({ name }) => name).join(', ')}`,
-        'complete it, then: lockstep families check',
+        `complete it, then: lockstep doctor ${families[0]?.name}`,
       ].join('\n'),
     )
     return { path, schema, families }

@@ -28,8 +28,9 @@ ${exitCodes({ 0: 'nothing is due', 2: 'the families file is missing or wrong', 6
 
   async run(): Promise<FamiliesDocument> {
     const { flags } = await this.parse(FamiliesList)
-    const { readFamilies } = await import('../../cli/families/families.js')
+    const { readFamilies, refuseSharedClusters } = await import('../../cli/families/families.js')
     const { path, families } = await readFamilies(flags.file)
+    refuseSharedClusters({ path, families })
     const described = families.map(({ name, defaults: { settings }, everyMs }) => ({
       name,
       ...soughtBy(settings),

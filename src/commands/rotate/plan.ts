@@ -6,7 +6,7 @@ import { discoveryFlags } from '../../cli/flags.js'
 import { RotationCommand } from '../../cli/rotation-command.js'
 import { planFlags, spreadFlag, utilityFlags } from '../../cli/rotation-flags.js'
 import { readTarget } from '../../cli/rotation-target.js'
-import { type StandbyAdvice, standbyAdvice } from '../../cli/standby-advice.js'
+import { MAX_SESSIONS } from '../../domain/hsm-console.js'
 import { spreadBy } from '../../domain/rotation/plan.js'
 import type { PlanFile } from '../../domain/rotation/plan-file.js'
 import { planAlone } from '../../use-cases/rotation/open/plan.js'
@@ -27,27 +27,24 @@ ${exitCodes({ 0: 'planned', 2: 'a flag is wrong', 3: 'a fact found by asking for
     ...fileFlag,
     ...planFlags,
     ...spreadFlag,
-    config: Flags.string({ description: 'Merged configuration to use instead of a generated one.', helpValue: 'FILE' }),
     out: Flags.string({ description: 'Where the plan is written; - for stdout.', helpValue: 'FILE' }),
     ...utilityFlags,
     ...discoveryFlags,
   }
 
-  async run(): Promise<PlanFile & { readonly path: string | null; readonly standbyFirst?: StandbyAdvice }> {
+  async run(): Promise<PlanFile & { readonly path: string | null }> {
     const { flags } = await this.parse(RotatePlan)
     const path = flags.out ?? null
     const toFile = path !== null && path !== '-'
     if (toFile) await this.wiring.checkPlanWritable(path)
     const target = await readTarget(flags, null, this.wiring)
-    const { chosen, config } = await this.find(target, flags.config)
-    const standbyFirst = standbyAdvice(this.typed, target, chosen, flags.config)
+    const { chosen, config } = await this.find(target)
     const hsms = await this.console(flags, config, chosen.roster)
     await this.noteSupport(hsms)
-    const how = { console: hsms, concurrency: flags.concurrency }
+    const how = { console: hsms, concurrency: MAX_SESSIONS }
     const planned = await planAlone(chosen, target.users, how, {
       lockoutLimit: flags['lockout-limit'],
       createMissing: flags['create-missing'],
-      allowKmsuser: flags['allow-kmsuser'],
     })
     const plan = spreadBy(planned.plan, flags.spread)
     const { signatures } = planned
@@ -57,7 +54,7 @@ ${exitCodes({ 0: 'planned', 2: 'a flag is wrong', 3: 'a fact found by asking for
       const { renderPlan } = await import('../../cli/views/plan.js')
       const view = renderPlan(
         plan,
-        { lost: chosen.lost, signatures, standbyFirst },
+        { lost: chosen.lost, signatures },
         process.stdout.columns ?? Number.POSITIVE_INFINITY,
       )
       if (path === '-') {
@@ -65,6 +62,6 @@ ${exitCodes({ 0: 'planned', 2: 'a flag is wrong', 3: 'a fact found by asking for
         this.logJson(file)
       } else this.log(toFile ? `${view}\nwritten to ${path}` : view)
     }
-    return { path, ...file, ...(standbyFirst === null ? {} : { standbyFirst }) }
+    return { path, ...file }
   }
 }

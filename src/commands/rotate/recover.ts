@@ -1,4 +1,3 @@
-import { Flags } from '@oclif/core'
 import { exitCodes } from '../../cli/exit-codes.js'
 import { familyArg, fileFlag } from '../../cli/families/family-arg.js'
 import { discoveryFlags } from '../../cli/flags.js'
@@ -9,11 +8,12 @@ import { readTarget } from '../../cli/rotation-target.js'
 import { readSigning } from '../../cli/signing.js'
 import { userFactorFlags } from '../../cli/signing-flags.js'
 import { withRole } from '../../domain/cluster.js'
+import { MAX_SESSIONS } from '../../domain/hsm-console.js'
 import type { RotationId } from '../../domain/ids.js'
 import type { RotationDocument } from '../../domain/rotation/outcome.js'
 import { recoverRotation } from '../../use-cases/rotation/open/recover.js'
 
-const { 'create-missing': _, 'allow-kmsuser': __, standby: ___, ...targetFlags } = planFlags
+const { 'create-missing': _, ...targetFlags } = planFlags
 
 export default class RotateRecover extends RotationCommand {
   static override summary = 'Begin the journal of a rotation anew, when it was lost.'
@@ -39,7 +39,6 @@ ${exitCodes({
   static override flags = {
     ...fileFlag,
     ...targetFlags,
-    config: Flags.string({ description: 'Merged configuration to use instead of a generated one.', helpValue: 'FILE' }),
     lock: runFlags.lock,
     ...notifyFlags,
     'sign-key': runFlags['sign-key'],
@@ -60,7 +59,7 @@ ${exitCodes({
     const store = await this.openStore(flags, await this.wiring.secrets(), { mayBeNew: () => false })
     // A cluster that is gone for good can still be left out by name.
     const knownBefore = (await store.read('pending'))?.clusters ?? []
-    const { chosen, config } = await this.find({ ...target, request: { ...target.request, knownBefore } }, flags.config)
+    const { chosen, config } = await this.find({ ...target, request: { ...target.request, knownBefore } })
     const hsms = await this.console(flags, config, chosen.roster)
     const taking = [chosen.source, ...chosen.destinations].map(withRole)
     await this.noteWho(flags, { clusters: taking, scope: target.scope, signing }, hsms)
@@ -87,7 +86,7 @@ ${exitCodes({
         refusedLogins,
         signing,
         lockoutLimit: flags['lockout-limit'],
-        concurrency: flags.concurrency,
+        concurrency: MAX_SESSIONS,
         stop,
         locks,
         shelf: {

@@ -20,12 +20,12 @@ ${exitCodes({
   6: 'completed with debt: HSMs or clusters stayed behind, or were found since that had not been seen; or rolled back with debt or with cells that nobody could prove; or the --after-change command failed',
   130: 'interrupted before this run changed anything',
 })}`
-  static override usage = ['--most-recent', '--rotation ID']
+  static override usage = ['[--rotation ID]']
   static override examples = [
     '<%= config.bin %> <%= command.id %> payments',
-    '<%= config.bin %> <%= command.id %> --most-recent',
-    '<%= config.bin %> <%= command.id %> --most-recent --officer admin --officer-password prompt --store file:credentials.age --store-passphrase prompt',
-    '<%= config.bin %> <%= command.id %> --most-recent --officer admin --officer-password env:OFFICER --officer eu-west-1/cluster-bbbbbbbbbbb=eu_admin --officer-password eu-west-1/cluster-bbbbbbbbbbb=env:EU_OFFICER --store file:credentials.age --store-passphrase prompt',
+    '<%= config.bin %> <%= command.id %>',
+    '<%= config.bin %> <%= command.id %> --officer admin --officer-password prompt --store file:credentials.age --store-passphrase prompt',
+    '<%= config.bin %> <%= command.id %> --officer admin --officer-password env:OFFICER --officer eu-west-1/cluster-bbbbbbbbbbb=eu_admin --officer-password eu-west-1/cluster-bbbbbbbbbbb=env:EU_OFFICER --store file:credentials.age --store-passphrase prompt',
   ]
   static override args = familyArg
   static override flags = reopenFlags

@@ -23,12 +23,12 @@ ${exitCodes({
   6: 'rolled back, with cells that were given the old password without proof that they held it, or with debt; or the --after-change command failed',
   130: 'interrupted before this run changed anything',
 })}`
-  static override usage = ['--most-recent', '--rotation ID']
+  static override usage = ['[--rotation ID]']
   static override examples = [
     '<%= config.bin %> <%= command.id %> payments',
-    '<%= config.bin %> <%= command.id %> --most-recent',
-    '<%= config.bin %> <%= command.id %> --most-recent --officer admin --officer-password prompt --store file:credentials.age --store-passphrase prompt',
-    '<%= config.bin %> <%= command.id %> --most-recent --officer admin --officer-password env:OFFICER --officer eu-west-1/cluster-bbbbbbbbbbb=eu_admin --officer-password eu-west-1/cluster-bbbbbbbbbbb=env:EU_OFFICER --store file:credentials.age --store-passphrase prompt',
+    '<%= config.bin %> <%= command.id %>',
+    '<%= config.bin %> <%= command.id %> --officer admin --officer-password prompt --store file:credentials.age --store-passphrase prompt',
+    '<%= config.bin %> <%= command.id %> --officer admin --officer-password env:OFFICER --officer eu-west-1/cluster-bbbbbbbbbbb=eu_admin --officer-password eu-west-1/cluster-bbbbbbbbbbb=env:EU_OFFICER --store file:credentials.age --store-passphrase prompt',
   ]
   static override args = familyArg
   static override flags = reopenFlags

@@ -20,10 +20,10 @@ import {
 } from '../../cli/rotation-flags.js'
 import { type RotationTarget, readTarget } from '../../cli/rotation-target.js'
 import { readSigning, type SigningFlagValues } from '../../cli/signing.js'
-import { type StandbyAdvice, standbyAdvice } from '../../cli/standby-advice.js'
 import type { PlanContext } from '../../cli/views/plan.js'
 import { refOf, withRole } from '../../domain/cluster.js'
 import { usageError } from '../../domain/errors.js'
+import { MAX_SESSIONS } from '../../domain/hsm-console.js'
 import { pathLengths } from '../../domain/rotation/critical-path.js'
 import { expectedRefusals } from '../../domain/rotation/expected-refusals.js'
 import type { RotationDocument } from '../../domain/rotation/outcome.js'
@@ -34,7 +34,7 @@ import { planAlone, type Staff } from '../../use-cases/rotation/open/plan.js'
 import { refuseEqual } from '../../use-cases/rotation/open/planned-passwords.js'
 import { startRotation } from '../../use-cases/rotation/open/start.js'
 
-const INSTEAD_OF_PLAN = ['source', 'destination', 'standby', 'user', 'leave-out'] as const
+const INSTEAD_OF_PLAN = ['source', 'destination', 'user', 'leave-out'] as const
 
 export default class RotateStart extends RotationCommand {
   static override summary = 'Give users a new password on every HSM of cloned clusters, and prove it by login.'
@@ -75,7 +75,6 @@ ${exitCodes({
     ...planFlags,
     ...spreadFlag,
     ...planApprovalFlags,
-    config: Flags.string({ description: 'Merged configuration to use instead of a generated one.', helpValue: 'FILE' }),
     ...runFlags,
     ...newPasswordFlag,
     'dry-run': Flags.boolean({ description: 'Check everything that needs no login, show the plan and stop.' }),
@@ -84,12 +83,7 @@ ${exitCodes({
     ...discoveryFlags,
   }
 
-  async run(): Promise<
-    | RotationDocument
-    | (Pick<PlanFile, 'plan' | 'refusedLogins' | 'criticalPaths' | 'signatures'> & {
-        readonly standbyFirst?: StandbyAdvice
-      })
-  > {
+  async run(): Promise<RotationDocument | Pick<PlanFile, 'plan' | 'refusedLogins' | 'criticalPaths' | 'signatures'>> {
     const { flags, metadata } = await this.parse(RotateStart)
     const options = runOptions(flags)
     const hooks = await this.wiring.hooks(flags)
@@ -120,15 +114,13 @@ ${exitCodes({
     const rules = {
       lockoutLimit: flags['lockout-limit'],
       createMissing: flags['create-missing'],
-      allowKmsuser: flags['allow-kmsuser'],
     }
     if (flags['dry-run']) {
-      const { chosen, config } = await this.find(target, flags.config)
-      const standbyFirst = standbyAdvice(this.typed, target, chosen, flags.config)
+      const { chosen, config } = await this.find(target)
       const hsms = await this.console(flags, config, chosen.roster)
       await this.noteSupport(hsms)
       const mayStay = options.mayStayBehind.hsmIds
-      const how = { console: hsms, concurrency: flags.concurrency }
+      const how = { console: hsms, concurrency: MAX_SESSIONS }
       const planned = await planAlone(chosen, target.users, how, rules, mayStay, await this.staff(flags, target))
       const { behind, signatures } = planned
       const plan = spreadBy(planned.plan, spread)
@@ -138,7 +130,6 @@ ${exitCodes({
         lost: chosen.lost,
         behind,
         signatures,
-        standbyFirst,
         bakeMs: options.bakeMs,
       })
       return {
@@ -146,7 +137,6 @@ ${exitCodes({
         refusedLogins: expectedRefusals(plan, byCurrent, behind),
         criticalPaths: pathLengths(plan),
         ...(signatures.length === 0 ? {} : { signatures }),
-        ...(standbyFirst === null ? {} : { standbyFirst }),
       }
     }
     const next = readPasswordFlag('--new-password', flags['new-password'])
@@ -163,8 +153,7 @@ ${exitCodes({
     const newPasswords = await resolvePasswords(next, target.users, secrets)
     refuseEqual(newPasswords, currentPasswords)
 
-    const { chosen, config } = await this.find(target, flags.config)
-    const standbyFirst = standbyAdvice(this.typed, target, chosen, flags.config)
+    const { chosen, config } = await this.find(target)
     const hsms = await this.console(flags, config, chosen.roster)
     await this.noteSupport(hsms)
     const taking = [chosen.source, ...chosen.destinations]
@@ -195,7 +184,7 @@ ${exitCodes({
           officerOf,
           signing,
           lockoutLimit: rules.lockoutLimit,
-          concurrency: flags.concurrency,
+          concurrency: MAX_SESSIONS,
           store,
           hooks,
           operator: await this.wiring.operator(flags.yes),
@@ -208,7 +197,6 @@ ${exitCodes({
               lost: chosen.lost,
               behind,
               signatures,
-              standbyFirst,
               bakeMs: options.bakeMs,
             })
           },

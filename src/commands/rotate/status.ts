@@ -4,7 +4,7 @@ import { BaseCommand } from '../../cli/base-command.js'
 import { exitCodes } from '../../cli/exit-codes.js'
 import { familyArg, fileFlag } from '../../cli/families/family-arg.js'
 import { parseRotationId } from '../../cli/rotation-flags.js'
-import { soughtBy } from '../../cli/which-rotation.js'
+import { whichRotation } from '../../cli/which-rotation.js'
 import type { LockHolder } from '../../domain/cluster-lock.js'
 import { EXIT, OperatorError, refusal } from '../../domain/errors.js'
 import { isTamperedWith } from '../../domain/evidence/anchor/judge-journal.js'
@@ -18,7 +18,7 @@ import type { RotationLedger } from '../../domain/rotation/ledger.js'
 import { exitCodeFor, type RotationDocument, rotationDocument } from '../../domain/rotation/outcome.js'
 import { rotationOf } from '../../domain/rotation/rotation.js'
 import type { JournalAnchors } from '../../use-cases/evidence/journal-anchors.js'
-import { newestRotation, type OwedElsewhere, owedBeside } from '../../use-cases/rotation/find-rotation.js'
+import { type OwedElsewhere, owedBeside } from '../../use-cases/rotation/find-rotation.js'
 import { goneOnSince, type NewerRun } from '../../use-cases/rotation/open/superseded.js'
 import { holdersOf, preparing, type RotationHolder } from '../../use-cases/rotation/rotation-holder.js'
 
@@ -58,8 +58,8 @@ interface Checks {
 export default class RotateStatus extends BaseCommand {
   static override summary = 'Show which HSM holds which credential, as a rotation left it.'
   static override description =
-    `Reads the journal and the locks of this machine; no HSM is asked. Without --rotation it is the newest one, or the newest one of a
-family, and what older ones still owe is named with it.
+    `Reads the journal and the locks of this machine; no HSM is asked. Without --rotation it is the family's newest rotation, the
+only open one, or else the newest. What older ones still owe is named with it.
 
 With --watch it first shows what happens while another process works on the rotation, until that ends. Of another machine it sees
 what that writes into a state directory that both use.
@@ -110,7 +110,7 @@ ${exitCodes({
     const lockFinder = await this.wiring.lockFinder()
     const prepared = named === null ? await preparing(lockFinder) : []
     if (prepared.length > 0) await this.tellPrepared(prepared, (await shelf.list()).length > 0)
-    const rotationId = named ?? (await newestRotation(shelf, this.family === null ? undefined : soughtBy(this.family)))
+    const rotationId = named ?? (await whichRotation(undefined, this.family, this.wiring))
     // The locks first: a run that ends in between has written its end into the journal before it let them go.
     const locks = await lockFinder.find(rotationId)
     const { ledger, torn, last } = await followRotation(shelf, rotationId).catch((error: unknown) =>

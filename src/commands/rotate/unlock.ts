@@ -1,7 +1,6 @@
 import { Flags } from '@oclif/core'
 import { noteWorkDone } from '../../adapters/terminal/output.js'
 import { exitCodes } from '../../cli/exit-codes.js'
-import { mfaFlag } from '../../cli/flags.js'
 import { RotationCommand } from '../../cli/rotation-command.js'
 import { lockFlags, parseRotationId } from '../../cli/rotation-flags.js'
 import type { LockFinder } from '../../domain/cluster-lock.js'
@@ -35,7 +34,6 @@ ${exitCodes({
   static override flags = {
     rotation: Flags.string({ description: 'Which rotation.', helpValue: 'ID' }),
     ...lockFlags,
-    ...mfaFlag,
     yes: Flags.boolean({ description: 'Yes, holders on other machines are certainly gone.', char: 'y' }),
   }
 

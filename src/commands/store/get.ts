@@ -2,7 +2,7 @@ import { Flags } from '@oclif/core'
 import { noteWorkDone } from '../../adapters/terminal/output.js'
 import { exitCodes } from '../../cli/exit-codes.js'
 import { familyArg, fileFlag } from '../../cli/families/family-arg.js'
-import { mfaFlag, parseClusterRef } from '../../cli/flags.js'
+import { parseClusterRef } from '../../cli/flags.js'
 import { RotationCommand } from '../../cli/rotation-command.js'
 import { requireFlag, storeFlags } from '../../cli/rotation-flags.js'
 import { clustersOf } from '../../cli/which-rotation.js'
@@ -62,7 +62,6 @@ ${exitCodes({
     to: Flags.string({ description: 'Where to.', helpValue: 'file:PATH|command:CMD' }),
     force: Flags.boolean({ description: 'Replace the file where it is there already.' }),
     ...storeFlags,
-    ...mfaFlag,
   }
 
   async run(): Promise<HandedOver> {

@@ -5,6 +5,7 @@ import { RotationCommand } from '../../cli/rotation-command.js'
 import { lockFlags, planFlags, utilityFlags } from '../../cli/rotation-flags.js'
 import { type DriftAdvice, driftAdvice } from '../../domain/drift-advice.js'
 import { EXIT, OperatorError } from '../../domain/errors.js'
+import { MAX_SESSIONS } from '../../domain/hsm-console.js'
 import { userKey } from '../../domain/hsm-user.js'
 import type { ClusterId } from '../../domain/ids.js'
 import { LoginBudget } from '../../domain/rotation/login-budget.js'
@@ -22,7 +23,7 @@ interface DriftDocument {
 export default class UsersDrift extends RotationCommand {
   static override summary = 'Say what differs between the HSMs, as far as listings show it.'
   static override description =
-    `Compares every HSM with the first one of the configuration, and failure counts with zero. Passwords are not compared:
+    `Compares every HSM with the first one of the source, and failure counts with zero. Passwords are not compared:
 no listing shows one, and users prove asks by a login. What can be done about a difference is said with it: the users repair
 that brings a missing user over, or the order in which AWS says to repair a role, a lock, a second factor or a quorum key.
 Through cloudhsm_mgmt_util a user is locked where its failure count has reached --lockout-limit; cloudhsm-cli says so itself,
@@ -36,10 +37,10 @@ ${exitCodes({
   3: 'an HSM cannot be reached, or is another one',
   6: 'something differs',
 })}`
-  static override usage = ['--config FILE']
+  static override usage = ['--source CLUSTER --destination CLUSTER...']
   static override examples = [
     '<%= config.bin %> <%= command.id %> payments',
-    '<%= config.bin %> <%= command.id %> --config merged.cfg --json',
+    '<%= config.bin %> <%= command.id %> --source us-east-1/cluster-aaaaaaaaaaa --json',
   ]
   static override args = familyArg
   static override flags = {
@@ -54,7 +55,7 @@ ${exitCodes({
     const lockForm = this.lockForm(flags)
     const config = await listedHsms(flags, args.family, this.wiring, (text) => this.note(text))
     const { roster } = config
-    const matrix = await readAllUsers(await this.console(flags, config, roster), roster, flags.concurrency)
+    const matrix = await readAllUsers(await this.console(flags, config, roster), roster, MAX_SESSIONS)
     const { clusters, utility, family } = config
     const lockoutLimit = flags['lockout-limit']
     const differences = userDrift(matrix, { roster, utility, lockoutLimit })

@@ -3,6 +3,7 @@ import { familyArg } from '../../cli/families/family-arg.js'
 import { listedFlags, listedHsms } from '../../cli/listed-hsms.js'
 import { RotationCommand } from '../../cli/rotation-command.js'
 import { utilityFlags } from '../../cli/rotation-flags.js'
+import { MAX_SESSIONS } from '../../domain/hsm-console.js'
 import type { HsmUser } from '../../domain/hsm-user.js'
 import type { HsmId, ServerId } from '../../domain/ids.js'
 import { readAllUsers } from '../../use-cases/rotation/survey/read-users.js'
@@ -18,14 +19,14 @@ interface UsersDocument {
 export default class UsersList extends RotationCommand {
   static override summary = 'Show the users of every HSM side by side.'
   static override description =
-    `Asks every HSM of a merged configuration for its users. No login. A listing shows no password: two HSMs that hold
+    `Asks every HSM of the clusters for its users. No login. A listing shows no password: two HSMs that hold
 different ones look the same.
 
 ${exitCodes({ 0: 'every HSM answered', 2: 'a flag is wrong', 3: 'an HSM cannot be reached, or is another one' })}`
-  static override usage = ['--config FILE']
+  static override usage = ['--source CLUSTER --destination CLUSTER...']
   static override examples = [
     '<%= config.bin %> <%= command.id %> payments',
-    '<%= config.bin %> <%= command.id %> --config merged.cfg',
+    '<%= config.bin %> <%= command.id %> --source us-east-1/cluster-aaaaaaaaaaa',
   ]
   static override args = familyArg
   static override flags = {
@@ -37,7 +38,7 @@ ${exitCodes({ 0: 'every HSM answered', 2: 'a flag is wrong', 3: 'an HSM cannot b
     const { args, flags } = await this.parse(UsersList)
     const config = await listedHsms(flags, args.family, this.wiring, (text) => this.note(text))
     const { roster } = config
-    const matrix = await readAllUsers(await this.console(flags, config, roster), roster, flags.concurrency)
+    const matrix = await readAllUsers(await this.console(flags, config, roster), roster, MAX_SESSIONS)
     if (!this.jsonEnabled()) {
       const { renderUsers } = await import('../../cli/views/users.js')
       this.log(renderUsers(config, matrix))

@@ -5,6 +5,7 @@ import { listedFlags, listedHsms } from '../../cli/listed-hsms.js'
 import { RotationCommand } from '../../cli/rotation-command.js'
 import { lockFlags, planFlags, requireFlag, utilityFlags } from '../../cli/rotation-flags.js'
 import { EXIT } from '../../domain/errors.js'
+import { MAX_SESSIONS } from '../../domain/hsm-console.js'
 import { type UserKey, userKey } from '../../domain/hsm-user.js'
 import { parseUserRef } from '../../domain/hsm-user-text.js'
 import { requireTypable } from '../../domain/password.js'
@@ -30,13 +31,13 @@ of its HSMs does not hold the password, and it is not known which.
 ${exitCodes({
   0: 'every HSM holds it',
   2: 'a flag is wrong',
-  3: 'the configuration cannot be used',
+  3: 'a cluster was not found or cannot be used',
   6: 'some HSM does not hold it, or could not be asked',
 })}`
-  static override usage = ['--config FILE --user CU:NAME --password SECRET']
+  static override usage = ['--source CLUSTER --destination CLUSTER... --user CU:NAME --password SECRET']
   static override examples = [
     '<%= config.bin %> <%= command.id %> payments --user CU:app_crypto --password prompt',
-    '<%= config.bin %> <%= command.id %> --config merged.cfg --user CU:app_crypto --password prompt',
+    '<%= config.bin %> <%= command.id %> --source us-east-1/cluster-aaaaaaaaaaa --user CU:app_crypto --password prompt',
   ]
   static override args = familyArg
   static override flags = {
@@ -65,7 +66,7 @@ ${exitCodes({
     const lock = this.lockChoice(lockForm, flags, config.utility)
     const { refusedLogins, shelf } = await this.wiring.rotationPorts(lock)
     const hsms = await provePassword(await this.console(flags, config, roster), roster, user, password, {
-      concurrency: flags.concurrency,
+      concurrency: MAX_SESSIONS,
       budget: new LoginBudget(flags['lockout-limit'], refusedLogins),
     })
     if (hsms.some(({ match }) => match !== true)) process.exitCode = EXIT.differences

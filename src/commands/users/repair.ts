@@ -28,6 +28,7 @@ import { soughtBy } from '../../cli/which-rotation.js'
 import type { Defaults } from '../../cli/with-defaults.js'
 import { refOf, withRole } from '../../domain/cluster.js'
 import { usageError } from '../../domain/errors.js'
+import { MAX_SESSIONS } from '../../domain/hsm-console.js'
 import type { UserKey } from '../../domain/hsm-user.js'
 import { type ClusterId, type HsmId, isHsmId, type UnitId } from '../../domain/ids.js'
 import type { Cell } from '../../domain/rotation/cell.js'
@@ -105,10 +106,7 @@ ${exitCodes({
     }),
     'to-current': Flags.boolean({ description: 'Bring every HSM to CURRENT of the store.' }),
     'dry-run': Flags.boolean({ description: 'Show who holds what and what would be written, and stop.' }),
-    'accept-unproven-clone': planFlags['accept-unproven-clone'],
-    'allow-kmsuser': planFlags['allow-kmsuser'],
     'lockout-limit': planFlags['lockout-limit'],
-    config: Flags.string({ description: 'Merged configuration to use instead of a generated one.', helpValue: 'FILE' }),
     lock: runFlags.lock,
     'sign-key': runFlags['sign-key'],
     events: runFlags.events,
@@ -163,7 +161,7 @@ ${exitCodes({
     const isStoreSaid = flags.store !== undefined && metadata.flags['store']?.setFromDefault !== true
     if (from !== null && isStoreSaid) this.note('--store is not used: --from copies what an HSM holds')
     const passwords = await resolvePasswords(said, target.users, secrets)
-    const { chosen, config } = await this.find(target, flags.config)
+    const { chosen, config } = await this.find(target)
     if (!flags['dry-run']) this.noteLocalLock(lockForm, 'repair')
     const taking = [chosen.source, ...chosen.destinations]
     const hsms = await this.console(flags, config, chosen.roster)
@@ -173,7 +171,7 @@ ${exitCodes({
     const request = {
       chosen,
       users: target.users,
-      rules: { lockoutLimit: flags['lockout-limit'], allowKmsuser: flags['allow-kmsuser'] },
+      rules: { lockoutLimit: flags['lockout-limit'] },
       options,
       from,
       passwords,
@@ -185,7 +183,7 @@ ${exitCodes({
       officerOf,
       signing,
       lockoutLimit: flags['lockout-limit'],
-      concurrency: flags.concurrency,
+      concurrency: MAX_SESSIONS,
       store,
       hooks,
       operator: await this.wiring.operator(flags.yes),

@@ -4,8 +4,6 @@ import { parseSecretForm, type SecretForm } from '../secret-form.js'
 /** Who is told of a run, as `--notify` names it. */
 export type NotifyForm =
   | { readonly kind: 'sns'; readonly arn: string }
-  /** Name or ARN of an event bus. */
-  | { readonly kind: 'eventbridge'; readonly bus: string }
   /** An address that is a secret itself is named by a SECRET that holds it; `name` is what messages call it. */
   | { readonly kind: 'webhook'; readonly name: string; readonly url: URL | SecretForm }
   /** For `/bin/sh -c`. */
@@ -16,13 +14,10 @@ export interface Notifying {
   readonly forms: readonly NotifyForm[]
   /** Signs what webhooks get; null where nobody checks it. */
   readonly key: SecretForm | null
-  /** Whether webhooks on other machines may be told without TLS. */
-  readonly mayLackTls: boolean
 }
 
 const EXAMPLES = [
   '--notify sns:arn:aws:sns:eu-west-1:111122223333:hsm-rotations',
-  '--notify eventbridge:default',
   '--notify webhook:https://example.com/hook',
   '--notify webhook:env:HOOK_URL   where the address is a secret itself',
   "--notify 'command:/path/to/program'",
@@ -30,11 +25,9 @@ const EXAMPLES = [
 
 /** Source: Amazon SNS API, `CreateTopic`. */
 const TOPIC = /^arn:aws[\w-]*:sns:[a-z\d-]+:\d{12}:[\w-]{1,256}(\.fifo)?$/
-/** Source: Amazon EventBridge API, `PutEvents`. */
-const BUS = /^(arn:aws[\w-]*:events:[a-z\d-]+:\d{12}:event-bus\/)?[/.\-\w]{1,256}$/
 
 /**
- * Reads `sns:ARN`, `eventbridge:BUS`, `webhook:URL` or `command:CMD`.
+ * Reads `sns:ARN`, `webhook:URL` or `command:CMD`.
  * @throws {OperatorError} `NOTIFY_MALFORMED` (exit 2)
  */
 export const parseNotifyForm = (text: string): NotifyForm => {
@@ -44,9 +37,6 @@ export const parseNotifyForm = (text: string): NotifyForm => {
     case 'sns':
       if (TOPIC.test(rest)) return { kind: 'sns', arn: rest }
       throw malformed(text, 'does not name the ARN of a topic')
-    case 'eventbridge':
-      if (BUS.test(rest)) return { kind: 'eventbridge', bus: rest }
-      throw malformed(text, 'does not name an event bus')
     case 'webhook':
       return webhookForm(rest)
     case 'command':
@@ -54,7 +44,7 @@ export const parseNotifyForm = (text: string): NotifyForm => {
       throw malformed(text, 'names no command')
     case 'http':
     case 'https':
-      throw usageError('NOTIFY_MALFORMED', '--notify wants webhook: before an address', EXAMPLES.slice(2, 4))
+      throw usageError('NOTIFY_MALFORMED', '--notify wants webhook: before an address', EXAMPLES.slice(1, 3))
     default:
       // A slip in front of an address that may hold a secret.
       throw malformed(at < 0 ? text : `${text.slice(0, at)}:…`, 'names nobody who could be told')
@@ -73,7 +63,7 @@ const webhookForm = (text: string): NotifyForm => {
     throw usageError(
       'NOTIFY_MALFORMED',
       '--notify webhook: wants an address that begins with https://, or a SECRET that holds it',
-      EXAMPLES.slice(2, 4),
+      EXAMPLES.slice(1, 3),
     )
   }
 }
@@ -85,7 +75,7 @@ const webhookForm = (text: string): NotifyForm => {
 export const parseHookUrl = (text: string): URL => {
   const url = URL.canParse(text.trim()) ? new URL(text.trim()) : null
   if (url === null || !/^https?:$/.test(url.protocol)) {
-    throw usageError('NOTIFY_MALFORMED', 'the address of a --notify webhook: is no URL', EXAMPLES.slice(2, 4))
+    throw usageError('NOTIFY_MALFORMED', 'the address of a --notify webhook: is no URL', EXAMPLES.slice(1, 3))
   }
   if (url.username === '' && url.password === '') return url
   throw usageError('NOTIFY_MALFORMED', `--notify webhook:${url.origin} has a user name or a password in it`, [
@@ -115,7 +105,6 @@ export const refusePlainHttp = ({ protocol, origin, hostname }: URL): void => {
   if (protocol === 'https:' || LOOPBACK.test(hostname)) return
   throw usageError('NOTIFY_WITHOUT_TLS', `--notify webhook:${origin} goes to another machine without TLS`, [
     'give its address with https://',
-    '--notify-over-http   allows it all the same',
   ])
 }
 

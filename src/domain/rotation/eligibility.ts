@@ -14,7 +14,6 @@ export interface EligibilityRules {
   readonly lockoutLimit: number
   /** Users that are missing on some HSM are created there. */
   readonly createMissing: boolean
-  readonly allowKmsuser: boolean
   /** A lock, and what HSMs of a cluster disagree about where the utility shows one row for all, may be what is repaired. */
   readonly repairs?: boolean
   /** Whether somebody signs the second factor of a user; nobody does where it is left out. */
@@ -53,7 +52,7 @@ export const eligibleUsers = (
 ): Eligible => {
   const absent: { user: PlannedUser['key']; hsmId: HsmId }[] = []
   const planned = users.map((ref) => {
-    refuseByName(ref, rules)
+    refuseByName(ref)
     const rows = new Map<HsmId, HsmUser>()
     const missing: HsmId[] = []
     for (const [hsmId, listed] of matrix) {
@@ -166,17 +165,17 @@ export const refuseTakenId = (
   )
 }
 
-const refuseByName = (ref: HsmUserRef, rules: EligibilityRules): void => {
+const refuseByName = (ref: HsmUserRef): void => {
   if (ref.type === 'AU' || ref.name.toLowerCase() === 'app_user') {
     throw refusal('USER_NOT_ROTATABLE', `${userKey(ref)} belongs to the service and is never rotated`, [
-      `leave --user ${userKey(ref)} out; the crypto users and officers are in lockstep users list --config FILE`,
+      `leave --user ${userKey(ref)} out; the crypto users and officers are in lockstep users list FAMILY`,
     ])
   }
-  if (ref.name.toLowerCase() === 'kmsuser' && !rules.allowKmsuser) {
+  if (ref.name.toLowerCase() === 'kmsuser') {
     throw refusal(
       'KMSUSER',
       `${userKey(ref)} belongs to an AWS KMS custom key store, which changes its password itself`,
-      ['add --allow-kmsuser if the key store is disconnected and you mean it'],
+      [`leave --user ${userKey(ref)} out`],
     )
   }
 }
@@ -203,7 +202,7 @@ const refuseIfMissing = (
     }
     throw refusal('USER_NOT_FOUND', `there is no user ${userKey(ref)} on any HSM`, [
       ...nearest(userKey(ref), [...matrix.values()].flat().map(userKey)).map((key) => `did you mean ${key}?`),
-      'lockstep users list --config FILE',
+      'lockstep users list FAMILY',
       ...(rules.repairs === true ? [MAKE_BY_HAND] : []),
     ])
   }

@@ -303,8 +303,8 @@ export interface RotationFacts {
   readonly kept?: readonly KeptSource[]
   /** Where a repair copies users from; null where it gives what the store keeps. */
   readonly from: UnitId | null
-  /** The configuration sessions derive theirs from, and the hash of the operator's file where it was one. */
-  readonly config: UtilityConfig & { readonly sha256: string | null }
+  /** The configuration sessions derive theirs from. */
+  readonly config: UtilityConfig
   readonly operator: { readonly user: string; readonly host: string; readonly pid: number }
   readonly version: string
   /** Older journals have none. */

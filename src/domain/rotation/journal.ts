@@ -82,5 +82,5 @@ export const RECOVER_ADVICE =
 export const withoutJournal = (rotationId: RotationId): readonly string[] => [
   'the file was edited or damaged: restore it from a copy',
   `without a copy, where the store keeps PENDING credentials of ${rotationId}: lockstep rotate recover   sets the file aside and begins it anew`,
-  'where the store keeps none, it had not begun, is over, or is a repair, which can be begun again: move the file to another folder; lockstep users prove --config FILE --user CU:NAME --password prompt   says which HSMs hold a password',
+  'where the store keeps none, it had not begun, is over, or is a repair, which can be begun again: move the file to another folder; lockstep users prove FAMILY --user CU:NAME --password prompt   says which HSMs hold a password',
 ]

@@ -6,7 +6,7 @@ import type { AwsFault } from './aws-faults.js'
 import { describeBackups } from './describe-backups.js'
 import { type AwsCall, describeClusters } from './describe-clusters.js'
 import { listTags } from './list-tags.js'
-import { answerSns, EVENT_BRIDGE } from './messages.js'
+import { answerSns } from './messages.js'
 import { queryError } from './query-answer.js'
 import { SECRETS_MANAGER } from './secrets-manager/operations.js'
 import { type Signer, signerOf } from './signature.js'
@@ -30,10 +30,9 @@ const CLOUDHSM: Operations = {
 const SERVICES: Readonly<Record<string, { readonly signedFor: string; readonly operations: Operations }>> = {
   BaldrApiService: { signedFor: 'cloudhsm', operations: CLOUDHSM },
   secretsmanager: { signedFor: 'secretsmanager', operations: SECRETS_MANAGER },
-  AWSEvents: { signedFor: 'events', operations: EVENT_BRIDGE },
 }
 
-/** One HTTP endpoint for all Regions: CloudHSM v2, Secrets Manager and EventBridge in AWS JSON 1.1, STS
+/** One HTTP endpoint for all Regions: CloudHSM v2 and Secrets Manager in AWS JSON 1.1, STS
  * and SNS in the Query protocol. Not listening yet. */
 export const awsEndpoint = (world: AwsWorld): Server =>
   createServer((request, response) => {

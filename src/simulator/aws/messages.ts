@@ -1,20 +1,18 @@
 import { randomUUID } from 'node:crypto'
 import { AwsError } from './aws-error.js'
-import type { AwsCall } from './describe-clusters.js'
 import { queryAnswer } from './query-answer.js'
 import type { AwsWorld } from './world.js'
 
-/** Something that was published to a topic, or put on an event bus. There is every topic and every bus that is named. */
+/** Something that was published to a topic. There is every topic that is named. */
 export interface SentMessage {
-  readonly service: 'sns' | 'events'
+  readonly service: 'sns'
   readonly region: string
-  /** ARN of the topic; name or ARN of the bus. */
+  /** ARN of the topic. */
   readonly to: string
-  /** Subject, or type of the event's detail. */
   readonly subject: string
   /** What machines get of it. */
   readonly message: string
-  /** What subscriptions can filter by, and the source of an event. */
+  /** What subscriptions can filter by. */
   readonly attributes: Readonly<Record<string, string>>
 }
 
@@ -58,20 +56,4 @@ const attributesOf = (form: URLSearchParams): Readonly<Record<string, string>> =
   return Object.fromEntries(
     names.map(([key, name]) => [name, form.get(key.replace(/Name$/, 'Value.StringValue')) ?? '']),
   )
-}
-
-const putEvents = ({ messages }: AwsWorld, { region, input }: AwsCall): object => {
-  const entries = (input['Entries'] ?? []) as readonly Readonly<Record<string, string>>[]
-  const answers = entries.map(({ EventBusName: to = 'default', Source, DetailType: subject, Detail: message }) => {
-    if (!Source || !subject || !message) return { ErrorCode: 'InvalidArgument', ErrorMessage: 'A field is missing.' }
-    messages.push({ service: 'events', region, to, subject, message, attributes: { source: Source } })
-    return { EventId: randomUUID() }
-  })
-  return { FailedEntryCount: answers.filter((answer) => 'ErrorCode' in answer).length, Entries: answers }
-}
-
-/** The calls of Amazon EventBridge that are answered. Source: Amazon EventBridge API. */
-export const EVENT_BRIDGE: Readonly<Record<string, (world: AwsWorld, call: AwsCall) => object>> = {
-  DescribeEventBus: (_, { input }) => ({ Name: input['Name'] ?? 'default' }),
-  PutEvents: putEvents,
 }

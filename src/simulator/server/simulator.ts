@@ -25,7 +25,7 @@ export class Simulator {
   readonly awsFaults = new AwsFaults()
   readonly appliances: Appliance[] = []
   readonly secrets = new Secrets()
-  /** What was published through SNS and EventBridge, in order. */
+  /** What was published through SNS, in order. */
   readonly messages: SentMessage[] = []
   /** States AWS reports for clusters, where a fault says otherwise. */
   readonly clusterStates = new Map<string, string>()

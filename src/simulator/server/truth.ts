@@ -19,7 +19,7 @@ export interface Truth {
     /** What it was busy with, connections included, by kind; only when counters were asked for. */
     readonly operations?: Readonly<Partial<Record<Operation, number>>>
   }[]
-  /** What was published through SNS and EventBridge, in order; absent where nothing was. */
+  /** What was published through SNS, in order; absent where nothing was. */
   readonly messages?: readonly SentMessage[]
 }
 

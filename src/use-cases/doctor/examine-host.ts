@@ -65,7 +65,7 @@ export const examineHost = async (job: Job, host: Host, longestMs = LONGEST_MS):
   const found = findClusters(job, host)
   const installed = found.then(({ utility }) => {
     const name = utility ?? 'cloudhsm-cli'
-    return host.utility(name, job.paths[name])
+    return host.utility(name)
   })
   installed.catch(() => undefined)
   const look: Look = { job, host, found, installed }

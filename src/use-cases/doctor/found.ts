@@ -1,6 +1,5 @@
 import type { Discovery } from '../../domain/clone-family.js'
-import { type Cluster, type ClusterRef, refOf } from '../../domain/cluster.js'
-import type { StoredConfig } from '../../domain/config-files.js'
+import type { Cluster, ClusterRef } from '../../domain/cluster.js'
 import { mergedRoster } from '../../domain/merged-roster.js'
 import type { Roster } from '../../domain/roster.js'
 import { chooseUtility, type UtilityName } from '../../domain/utility/utility.js'
@@ -8,9 +7,9 @@ import { lookForCluster } from '../find-cluster.js'
 import { scopeForClusters } from '../scope-for-clusters.js'
 import type { Host, Job } from './host.js'
 
-/** What AWS and the configuration say of the clusters of a job; several checks need it, and it is asked for once. */
+/** What AWS says of the clusters of a job; several checks need it, and it is asked for once. */
 export interface Found {
-  /** Those that the job names, or else its configuration. */
+  /** Those that the job names. */
   readonly refs: readonly ClusterRef[]
   /** Null where no cluster and no Region is named, and where AWS did not answer. */
   readonly discovery: Discovery | null
@@ -18,33 +17,30 @@ export interface Found {
   readonly trouble: unknown
   /** Those of `refs` that AWS lists. */
   readonly clusters: readonly Cluster[]
-  /** Null where none is named, or it cannot be read. */
-  readonly config: StoredConfig | null
   /** Null where the one that is asked for does not work with these clusters: `utilityTrouble` says why. */
   readonly utility: UtilityName | null
   readonly utilityTrouble: unknown
-  /** HSMs as AWS reports them, else as the configuration lists them. */
+  /** HSMs as AWS reports them. */
   readonly roster: Roster
   /** Why there is no roster of what AWS reports. */
   readonly rosterTrouble: unknown
 }
 
 /** Asks AWS in the Regions of the clusters alone. Never fails: what went wrong is part of the answer. */
-export const findClusters = async (job: Job, { files, source }: Host): Promise<Found> => {
-  const config = job.config === undefined ? null : await files.read(job.config).catch(() => null)
-  const refs = job.clusters.length > 0 ? job.clusters : (config?.map.clusters ?? []).map(refOf)
+export const findClusters = async (job: Job, { source }: Host): Promise<Found> => {
+  const refs = job.clusters
   const [discovery, trouble] = await ask(job, refs, source)
   const clusters = refs.flatMap((ref) => attempt(() => (discovery && lookForCluster(discovery, ref)) ?? [], []).value)
-  const utility = attempt(() => utilityFor(job, clusters, config), null)
+  const utility = attempt(() => utilityFor(job, clusters), null)
   const [first, ...others] = clusters
   const reported = attempt(
     () => (first === undefined ? null : mergedRoster({ source: first, destinations: others }).roster),
     null,
   )
   return {
-    ...{ refs, discovery, trouble, clusters, config },
+    ...{ refs, discovery, trouble, clusters },
     ...{ utility: utility.value, utilityTrouble: utility.error },
-    roster: reported.value ?? (trouble === null ? [] : (config?.map.servers ?? [])),
+    roster: reported.value ?? [],
     rosterTrouble: reported.error,
   }
 }
@@ -64,10 +60,10 @@ const ask = async (
   )
 }
 
-/** What the clusters need; where none is known, what the configuration is for, and cloudhsm-cli above all. */
-const utilityFor = (job: Job, clusters: readonly Cluster[], config: StoredConfig | null): UtilityName => {
+/** What the clusters need; cloudhsm-cli if none is known. */
+const utilityFor = (job: Job, clusters: readonly Cluster[]): UtilityName => {
   if (clusters.length > 0) return chooseUtility(job.utility, clusters).utility
-  return job.utility === 'auto' ? (config?.utility ?? 'cloudhsm-cli') : job.utility
+  return job.utility === 'auto' ? 'cloudhsm-cli' : job.utility
 }
 
 const attempt = <T>(work: () => T, otherwise: T): { readonly value: T; readonly error: unknown } => {

@@ -1,6 +1,5 @@
-import type { CaFiles } from '../../domain/cli-config.js'
 import type { ClusterRef } from '../../domain/cluster.js'
-import type { ConfigFiles } from '../../domain/config-files.js'
+import type { UtilityConfig } from '../../domain/config-files.js'
 import type { CredentialStore } from '../../domain/credential-store.js'
 import type { OperatorError } from '../../domain/errors.js'
 import type { ClusterId, EniIp, RegionName } from '../../domain/ids.js'
@@ -19,12 +18,6 @@ export interface Job {
   readonly clusters: readonly ClusterRef[]
   readonly scope: DiscoveryScope
   readonly utility: UtilityChoice
-  /** Where the programs are, if not where AWS installs them. */
-  readonly paths: Readonly<Record<UtilityName, string | undefined>>
-  /** Merged configuration. */
-  readonly config: string | undefined
-  /** Certificates that issued those of the clusters, where the configuration shall not say it. */
-  readonly caFiles: CaFiles
   /** How many users are rotated. */
   readonly users: number
   readonly secrets: readonly JobSecret[]
@@ -111,7 +104,6 @@ export interface Host {
   readonly columns: number | null
   readonly now: () => Date
   readonly source: ClusterSource
-  readonly files: ConfigFiles
   readonly journals: JournalShelf
   /** Where journals are. */
   readonly stateDirectory: string
@@ -121,10 +113,11 @@ export interface Host {
   regions(): readonly RegionName[]
   /**
    * Runs a utility without any HSM.
-   * @param path the program; the place where AWS installs it when absent
    * @throws {OperatorError} `UTILITY_NOT_FOUND`, `UTILITY_NOT_EXECUTABLE`, `UTILITY_CANNOT_RUN`, `CLI_TOO_OLD`
    */
-  utility(name: UtilityName, path: string | undefined): Promise<InstalledUtility>
+  utility(name: UtilityName): Promise<InstalledUtility>
+  /** The client config that sessions take their settings from; null if there is none. */
+  clientConfig(name: UtilityName): Promise<UtilityConfig | null>
   /** @throws {OperatorError} `CLI_CONFIG_DIFFERS`: the file does not list these HSMs */
   requireFixedConfig(path: string, roster: Roster): Promise<void>
   /** Rights of a folder; where it does not exist, whether it could be made. */

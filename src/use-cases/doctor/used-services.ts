@@ -16,6 +16,5 @@ export const usedServices = (
   readSecrets: secrets.flatMap(({ form }) => (form.kind === 'secretsmanager' ? [form.id] : [])),
   lock,
   topics: notifying.forms.flatMap((form) => (form.kind === 'sns' ? [form.arn] : [])),
-  eventBuses: notifying.forms.flatMap((form) => (form.kind === 'eventbridge' ? [form.bus] : [])),
   region: (env['AWS_REGION'] || env['AWS_DEFAULT_REGION'] || null) as RegionName | null,
 })

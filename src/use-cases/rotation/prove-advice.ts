@@ -99,7 +99,6 @@ const repairs = ({ user, config, proofs }: ProofFacts, without: readonly Passwor
   const places = [
     family ?? clusterFlags(clusters),
     `--user ${userKey({ ...user, type: officerType(user.type) })}`,
-    ...(user.name.toLowerCase() === 'kmsuser' ? ['--allow-kmsuser'] : []),
   ].join(' ')
   const officer = family === null ? ['--officer NAME --officer-password prompt'] : []
   const repairBy = (...what: readonly string[]) => ['lockstep users repair', places, ...what].join(' ')

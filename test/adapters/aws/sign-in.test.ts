@@ -1,16 +1,18 @@
 import { createHash } from 'node:crypto'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { afterAll, afterEach, beforeEach, describe, expect, test } from '@jest/globals'
+import { afterAll, beforeEach, describe, expect, jest, test } from '@jest/globals'
 import nock from 'nock'
 import { credentialsFor, type Identity } from '../../../src/adapters/aws/credentials.js'
-import { takeMfaCodesFrom } from '../../../src/adapters/aws/mfa-code.js'
 import { NoAccess } from '../../../src/adapters/aws/no-access.js'
-import { Secret } from '../../../src/domain/secret.js'
+import { asTerminal } from '../../helpers/as-terminal.js'
 import { nocked } from '../../helpers/nocked.js'
 import { tempFolders } from '../../helpers/temp-folder.js'
 
 nocked()
+
+const prompt = jest.fn<() => Promise<string>>()
+jest.unstable_mockModule('@inquirer/password', () => ({ default: prompt }))
 
 const ACCOUNT = 'arn:aws:iam::111122223333'
 const makeFolder = tempFolders()
@@ -22,7 +24,6 @@ beforeEach(async () => {
   for (const name of Object.keys(process.env)) if (/^AWS_|_proxy$/i.test(name)) delete process.env[name]
   Object.assign(process.env, { HOME: home, AWS_CONFIG_FILE: join(home, 'config'), AWS_EC2_METADATA_DISABLED: 'true' })
 })
-afterEach(() => takeMfaCodesFrom(async () => new Secret('none')))
 afterAll(() => {
   process.env = saved
 })
@@ -118,33 +119,30 @@ describe('a profile with an MFA device', () => {
     `[profile ${name}]\nrole_arn = ${ACCOUNT}:role/${name}\nsource_profile = keys\nmfa_serial = ${ACCOUNT}:mfa/me\n`
   beforeEach(() => configure(`[profile keys]\n${KEYS}${role('hsm')}${role('other')}`))
 
+  const typing = <T>(code: string, work: () => Promise<T>) => {
+    prompt.mockReset().mockResolvedValue(code)
+    return asTerminal(80, work)
+  }
+
   test('takes one code, and every client of the run shares its session', async () => {
-    const asked: string[] = []
-    takeMfaCodesFrom(async ({ flag, what }) => {
-      asked.push(`${flag}: ${what}`)
-      return new Secret('123456')
-    })
     const answered = sts('123456').reply(200, session)
-    const all = await Promise.all(
-      ['eu-west-1', 'us-east-1'].map((region) => credentialsFor({ profile: 'hsm' }, { region })()),
+    const all = await typing('123456', () =>
+      Promise.all(['eu-west-1', 'us-east-1'].map((region) => credentialsFor({ profile: 'hsm' }, { region })())),
     )
     expect(all.map(({ accessKeyId }) => accessKeyId)).toEqual(['ASIATESTTESTTESTTEST', 'ASIATESTTESTTESTTEST'])
-    expect([answered.isDone(), asked]).toEqual([true, [`--mfa-code: MFA code of ${ACCOUNT}:mfa/me`]])
-    // another role wants another code, and AWS is not even asked with the old one
-    expect((await trouble('other')).message).toContain('AWS takes an MFA code once')
+    expect([answered.isDone(), prompt.mock.calls.length]).toEqual([true, 1])
   })
 
   test('whose code AWS refuses, or that gets none, says so', async () => {
-    takeMfaCodesFrom(async () => new Secret('654321'))
     const said = 'MultiFactorAuthentication failed with invalid MFA one time pass code.'
     sts('654321').reply(
       403,
       `<ErrorResponse><Error><Code>AccessDenied</Code><Message>${said}</Message></Error></ErrorResponse>`,
     )
-    expect(await trouble('hsm')).toEqual({ message: said, advice: [expect.stringContaining('with the next code')] })
-    takeMfaCodesFrom(async () => new Secret('TEST-SECRET-1'))
-    expect((await trouble('other')).message).toBe(
-      `the MFA code of ${ACCOUNT}:mfa/me has six digits, and --mfa-code gave something else`,
-    )
+    expect(await typing('654321', () => trouble('hsm'))).toEqual({
+      message: said,
+      advice: [expect.stringContaining('with the next code')],
+    })
+    expect((await typing('TEST-SECRET-1', () => trouble('other'))).message).toContain('must have six digits')
   })
 })

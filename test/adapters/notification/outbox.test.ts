@@ -10,7 +10,6 @@ const outboxFor = (take: (event: string) => Promise<void>) => {
   const said: string[] = []
   const target: Target = {
     name: 'somebody',
-    outlivesUs: false,
     check: async () => {},
     send: ({ event }) => take(event),
     close: () => {},
@@ -38,5 +37,12 @@ test('one that is refused for good keeps none behind it, and is named at the end
   for (const event of ['started', 'completed']) outbox.add(message(event))
   await outbox.end()
   expect(taken).toEqual(['completed'])
-  expect(said).toEqual(['--notify somebody did not take: started (it answers HTTP 400)'])
+  expect(said).toEqual(['--notify somebody did not confirm: started (it answers HTTP 400)'])
+})
+
+test('closing an outbox names the notification that is still being sent', () => {
+  const { outbox, said } = outboxFor(() => new Promise(() => {}))
+  outbox.add(message('paused'))
+  outbox.close()
+  expect(said).toEqual([expect.stringContaining('did not confirm: paused')])
 })

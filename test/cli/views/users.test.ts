@@ -16,7 +16,7 @@ describe('a user that is locked on HSMs of a cluster', () => {
     renderDrift(userDrift(matrix, { roster, utility, lockoutLimit: 5 }), [], {
       roster,
       utility,
-      named: '--config merged.cfg',
+      named: 'payments',
     })
   const rows = (words: string) => words.split('\n').filter((line) => line.includes('CU:app') && line.includes('true'))
 

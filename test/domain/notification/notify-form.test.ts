@@ -4,9 +4,8 @@ import { operatorErrorOf } from '../../helpers/errors.js'
 
 const TOPIC = 'arn:aws:sns:eu-west-1:111122223333:hsm'
 
-test('a topic, an event bus, a webhook and a command can be told', () => {
+test('a topic, a webhook and a command can be told', () => {
   expect(parseNotifyForm(`sns:${TOPIC}`)).toEqual({ kind: 'sns', arn: TOPIC })
-  expect(parseNotifyForm('eventbridge:default')).toEqual({ kind: 'eventbridge', bus: 'default' })
   expect(parseNotifyForm('command:mail -s hsm ops')).toEqual({ kind: 'command', command: 'mail -s hsm ops' })
   expect(parseNotifyForm('webhook:https://example.com/TEST-SECRET')).toMatchObject({
     name: 'webhook:https://example.com',
@@ -21,7 +20,6 @@ test('a topic, an event bus, a webhook and a command can be told', () => {
 test.each([
   'ops@example.com',
   'sns:hsm',
-  `eventbridge:${TOPIC}`,
   'command: ',
   'webhook:example.com/TEST-SECRET',
   'https://example.com/TEST-SECRET',

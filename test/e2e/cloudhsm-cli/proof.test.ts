@@ -21,20 +21,18 @@ describe('where one HSM in the file does not lead to the others', () => {
 
   test('users list, drift and prove with a configuration of cloudhsm-cli', async () => {
     const place = await fleet.at('wrong')
-    const generated = await place.run(['config', 'generate', ...place.clusterFlags, '--out=merged.cfg', '--json'])
-    expect([generated.exitCode, generated.json.utility]).toEqual([0, 'cloudhsm-cli'])
-    const list = await place.run(['users', 'list', '--config=merged.cfg', '--json'])
+    const list = await place.run(['users', 'list', ...place.clusterFlags, '--json'])
     expect(list.exitCode).toBe(0)
     for (const { users } of list.json.servers) {
       const user = users.find(({ name }: { name: string }) => name === 'app_crypto')
       expect(user).toMatchObject({ userId: null, type: 'CU', loginFailureCount: null, twoFactor: false })
     }
-    expect((await place.run(['users', 'list', '--config=merged.cfg'])).stdout).toMatch(/CU:app_crypto +there +there/)
-    expect((await place.run(['users', 'drift', '--config=merged.cfg', '--json'])).exitCode).toBe(0)
+    expect((await place.run(['users', 'list', ...place.clusterFlags])).stdout).toMatch(/CU:app_crypto +there +there/)
+    expect((await place.run(['users', 'drift', ...place.clusterFlags, '--json'])).exitCode).toBe(0)
 
     const { source } = await place.hsmIds()
     await fleet.fault('failures', '--user', USER, '--count', '5', '--hsm', source[1] ?? '')
-    const drift = await place.run(['users', 'drift', '--config=merged.cfg', '--json'])
+    const drift = await place.run(['users', 'drift', ...place.clusterFlags, '--json'])
     expect(drift.exitCode).toBe(6)
     const { differences } = drift.json as { differences: readonly { user: string; field: string }[] }
     expect(new Set(differences.map(({ user, field }) => `${user} ${field}`))).toEqual(
@@ -43,7 +41,7 @@ describe('where one HSM in the file does not lead to the others', () => {
     await fleet.fault('failures', '--user', USER, '--count', '0', '--hsm', source[1] ?? '')
 
     const prove = (secret: string) =>
-      place.run(['users', 'prove', '--config=merged.cfg', `--user=${USER}`, `--password=env:${secret}`, '--json'])
+      place.run(['users', 'prove', ...place.clusterFlags, `--user=${USER}`, `--password=env:${secret}`, '--json'])
     const right = await prove('OLD')
     expect([right.exitCode, right.json.hsms.map(({ match }: { match: unknown }) => match)]).toEqual([
       0,
@@ -56,7 +54,7 @@ describe('where one HSM in the file does not lead to the others', () => {
     ])
     expect(await failuresOf(place)).toEqual([1, 0, 0, 1])
 
-    const started = await place.start(['--config=merged.cfg', '--current-password=env:OLD', '--pause-before=change'])
+    const started = await place.start(['--current-password=env:OLD', '--pause-before=change'])
     expect([started.exitCode, started.json.error.code]).toEqual([4, 'PAUSED_AS_ASKED'])
     const list2 = await place.run(['rotate', 'list', '--json'])
     expect([list2.exitCode, JSON.stringify(list2.json)]).toEqual([0, expect.stringContaining(started.json.rotationId)])
@@ -84,9 +82,8 @@ describe('a program that cannot be told another configuration', () => {
       expect(advice).toContain(`lockstep config update ${path} --source ${cluster.split('=')[1]}   `)
       expect((await place.run([...advice.split('   ')[0].split(' ').slice(1), '--yes'])).exitCode).toBe(0)
     }
-    expect((await place.run(['config', 'generate', ...place.clusterFlags, '--out=merged.cfg'])).exitCode).toBe(0)
     await expectCompleted(place, await place.start([], { env }), 'sync')
-    const prove = ['users', 'prove', '--config=merged.cfg', `--user=${USER}`, '--password=env:NEW']
+    const prove = ['users', 'prove', ...place.clusterFlags, `--user=${USER}`, '--password=env:NEW']
     const proved = await place.run(prove, { env })
     expect([proved.exitCode, proved.stdout.match(/ yes( \(cluster\))?/g)]).toEqual([0, Array(4).fill(' yes (cluster)')])
   })

@@ -26,8 +26,7 @@ describe.each([
     attributes: testFamily('attributes', { hsmType, ...others }),
   })
   const drift = async (place: Workplace) => {
-    await place.run(['config', 'generate', ...place.clusterFlags, '--out=merged.cfg'])
-    const words = await place.run(['users', 'drift', '--config=merged.cfg'])
+    const words = await place.run(['users', 'drift', ...place.clusterFlags])
     return { words: words.stdout + words.stderr, exitCode: words.exitCode }
   }
 
@@ -54,7 +53,7 @@ describe.each([
     const left = story(async () => {
       const place = await fleet.at('attributes')
       const { words } = await drift(place)
-      const listed = await place.run(['users', 'drift', '--config=merged.cfg', '--json'])
+      const listed = await place.run(['users', 'drift', ...place.clusterFlags, '--json'])
       return { words, listed }
     })
 

@@ -18,8 +18,7 @@ const recover = (place: Workplace, more: readonly string[] = []) =>
     ...['--silence-timeout=1', '--json', ...more],
   ])
 const proveWrong = async (place: Workplace, more: readonly string[] = []) => {
-  await place.run(['config', 'generate', ...place.clusterFlags, '--out=merged.cfg'])
-  const what = ['--config=merged.cfg', `--user=${USER}`, '--password=env:OFFICER']
+  const what = [...place.clusterFlags, `--user=${USER}`, '--password=env:OFFICER']
   return place.run(['users', 'prove', ...what, '--json', ...more])
 }
 

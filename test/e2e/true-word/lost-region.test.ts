@@ -118,7 +118,7 @@ describe('a Region does not answer, and nobody names its cluster', () => {
     const status = await elsewhere.run(['rotate', 'status'])
     await fleet.fault('region-denied', '--region', regionOf('silent'), '--off')
     const regions = elsewhere.clusterFlags.filter((flag) => flag.startsWith('--region='))
-    const found = await elsewhere.run(['rotate', 'resume', '--most-recent', ...regions, '--json'])
+    const found = await elsewhere.run(['rotate', 'resume', ...regions, '--json'])
     const paid = await elsewhere.resume()
     return { three, known, unknown, status, found, paid }
   })

@@ -101,7 +101,7 @@ const halfDone = async (
       {
         chosen: { source, destinations: [destination], leftOut: [], family: 'family-test', roster, ...chosen },
         users: [{ type: 'CU', name: 'app' }],
-        config: { sha256: null, utility: 'cmu', document: { servers: [] } },
+        config: { utility: 'cmu', document: { servers: [] } },
         commandMs,
       },
       {

@@ -8,12 +8,12 @@ export const DEFAULT_CLI_CONFIG = '/opt/cloudhsm/etc/cloudhsm-cli.cfg'
 
 /**
  * The program to run, proved to be a file that may be run.
- * @param configured what a flag or `LOCKSTEP_CLOUDHSM_CLI` says
+ * @param configured what `LOCKSTEP_CLOUDHSM_CLI` says
  * @throws {OperatorError} `UTILITY_NOT_FOUND`, `UTILITY_NOT_EXECUTABLE`
  */
 export const cliPath = (configured: string | undefined): Promise<string> =>
   runnableProgram(
     configured ?? DEFAULT_CLI_PATH,
     'CloudHSM CLI',
-    `set LOCKSTEP_CLOUDHSM_CLI or --cloudhsm-cli to the program, which AWS installs as ${DEFAULT_CLI_PATH}`,
+    `set LOCKSTEP_CLOUDHSM_CLI to the program, which AWS installs as ${DEFAULT_CLI_PATH}`,
   )

@@ -9,15 +9,13 @@ import type { FoundCertificate, Host } from '../host.js'
 const SOON_MS = 30 * 24 * 3_600_000
 
 /** Whether the certificates that HSMs are known by can be read, are valid today, and are those of these clusters. */
-export const checkCertificates: Check = async ({ job, host, found, installed }) => {
-  const { clusters, config } = await found
-  const fixed = (await installed.catch(() => null))?.fixedConfig ?? null
-  const read = config ?? (fixed === null ? null : await host.files.readBase(fixed).catch(() => null))
-  const files = issuerFiles({
-    config: read,
-    clusterIds: clusters.map(({ clusterId }) => clusterId),
-    caFiles: job.caFiles,
-  })
+export const checkCertificates: Check = async ({ job, host, found }) => {
+  const { clusters, utility } = await found
+  const config = utility === null ? null : await host.clientConfig(utility).catch(() => null)
+  const files = issuerFiles(
+    config,
+    clusters.map(({ clusterId }) => clusterId),
+  )
   return Promise.all(
     files.map(async ({ path, isDefault, clusterIds }) => {
       if (isDefault && isSimulator(job.scope.endpointUrl) && (await host.place(path)).mode === null) {

@@ -7,6 +7,7 @@ const READ = [
   'LOCKSTEP_CLOUDHSM_CLI',
   'LOCKSTEP_CLOUDHSM_CLI_CONFIG',
   'LOCKSTEP_CMU',
+  'LOCKSTEP_CMU_CONFIG',
   'LOCKSTEP_FILE',
   'LOCKSTEP_LOCK',
   'LOCKSTEP_PASS_ENV',
@@ -18,7 +19,7 @@ const READ = [
 ]
 
 /** Variables that contradict one another or the job, or say something else than they seem to. */
-export const checkEnvironment: Check = async ({ job, host, found, installed }) => {
+export const checkEnvironment: Check = async ({ job, host, found }) => {
   const { env } = host
   const trouble: Finding[] = []
   for (const name of Object.keys(env).filter((one) => /^LOCKSTEP_(?!SIM_)/.test(one) && !READ.includes(one))) {
@@ -60,16 +61,6 @@ export const checkEnvironment: Check = async ({ job, host, found, installed }) =
       failure('LOCKSTEP_REGIONS', `leaves out ${missing.join(', ')}, so that clusters there are not found`, [
         `export LOCKSTEP_REGIONS=${[...host.regions(), ...missing].join(',')}`,
       ]),
-    )
-  }
-  const program = await installed.catch(() => null)
-  if (env['LOCKSTEP_CLOUDHSM_CLI_CONFIG'] && program !== null && program.fixedConfig === null) {
-    trouble.push(
-      warning(
-        'LOCKSTEP_CLOUDHSM_CLI_CONFIG',
-        'is not obeyed: this program takes a configuration for each conversation',
-        ['unset LOCKSTEP_CLOUDHSM_CLI_CONFIG'],
-      ),
     )
   }
   return trouble.length > 0 ? trouble : [ok('environment', 'no variable contradicts another one')]

@@ -23,7 +23,7 @@ export const checkFolders: Check = async ({ job, host }) => {
   } else {
     findings.push(ok(stateDirectory, own.mode === null ? 'can be made, for state' : 'keeps state, and is private'))
   }
-  const files = [job.store?.path ?? null, job.config ?? null].flatMap((path) => path ?? [])
+  const files = job.store?.path ? [job.store.path] : []
   for (const folder of new Set(files.map((path) => dirname(path)))) {
     const { mode } = await host.place(folder)
     if (mode === null || (mode & WRITABLE) === 0 || (mode & STICKY) !== 0) continue

@@ -15,7 +15,7 @@ export const checkLogs: Check = async ({ host, installed }) => {
     ]
   }
   const fixed = (await installed.catch(() => null))?.fixedConfig ?? null
-  const config = fixed === null ? null : await host.files.readBase(fixed).catch(() => null)
+  const config = fixed === null ? null : await host.clientConfig('cloudhsm-cli').catch(() => null)
   if (config?.utility !== 'cloudhsm-cli')
     return [ok(tempDirectory, 'can be written, and takes the logs of the utility')]
   const file = config.document.logging?.log_file

@@ -98,7 +98,6 @@ export const recoverRotation = async (request: RecoverRequest, ports: RecoverPor
     const rules = {
       lockoutLimit: Number.MAX_SAFE_INTEGER,
       createMissing: true,
-      allowKmsuser: true,
       repairs: true,
       signsFor: signsFor(ports),
     }

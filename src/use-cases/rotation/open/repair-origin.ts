@@ -121,7 +121,7 @@ export const refuseOrigin = (
       if (isLocked(row, lockoutLimit)) {
         const where = row.inconsistent.includes('locked') ? `an HSM of ${from}` : hsmId
         throw refusal('USER_LOCKED', `${user.key} is locked on ${where}, which --from names`, [
-          'name an HSM or a cluster where it is right and not locked: lockstep users list --config FILE',
+          'name an HSM or a cluster where it is right and not locked: lockstep users list FAMILY',
           orToCurrent(plan),
           `or an officer unlocks it there by ${words.change}, to the password that is right; then the same repair once more`,
         ])
@@ -147,7 +147,7 @@ const orToCurrent = (plan: RotationPlan): string => `or give the password that t
 const whereItIs = ({ roster, utility }: RotationPlan, matrix: PlannedRotation['matrix'], user: HsmUserRef): string => {
   const has = ({ hsmId }: RosterEntry) => !isMissingIn(matrix.get(hsmId) ?? [], user)
   const whole = unitsOf(roster, utility).flatMap(({ unitId, servers }) => (servers.every(has) ? [unitId] : []))
-  const named = whole.length === 0 ? 'lockstep users list --config FILE' : whole.slice(0, SHOWN_ORIGINS).join(', ')
+  const named = whole.length === 0 ? 'lockstep users list FAMILY' : whole.slice(0, SHOWN_ORIGINS).join(', ')
   return `name an HSM or a cluster that has it: ${named}`
 }
 
@@ -231,7 +231,7 @@ export const refuseOriginsPassword = (
     // Somebody has deleted it since it was listed, and a cluster that lacks it in part is not asked.
     if (refused === undefined) {
       throw refusal('USER_MISSING', `${named}, which --from names, lacks ${key} by now on some HSM`, [
-        'name an HSM or a cluster that has it: lockstep users list --config FILE',
+        'name an HSM or a cluster that has it: lockstep users list FAMILY',
       ])
     }
     const [where = named] = refused.hsmIds

@@ -49,8 +49,7 @@ const CODES: Record<ConsoleFailure['kind'], string> = {
 
 const WRONG_HSM_ADVICE = [
   'it may have been replaced a moment ago: lockstep clusters list   shows what AWS reports now; then try again',
-  'a configuration of your own may be outdated: lockstep config update FILE   tells and mends it; or leave --config out',
-  'if neither is so, find out who answers at that address before any password is sent there',
+  'otherwise, find out who answers at that address before any password is sent there',
 ]
 
 const BUSY_ADVICE = ['the same command again once they have less to do: no login was counted']
@@ -249,12 +248,12 @@ export const pauseAfter = (what: string, where: string, answer: FailedAnswer, mo
       )
     case 'copy-refused':
       return new Pause('HSM_REFUSED', `${what} on ${where} was refused: ${answer.text}`, [
-        'the user may have another role, lock, quorum key or second factor there, or the clusters are no clones: lockstep users drift --config FILE',
-        'if neither is so, a change does it: resume with --current-password',
+        'the user may have another role, lock, quorum key or second factor there, or the clusters are no clones: lockstep users drift FAMILY',
+        'otherwise, a change does it: resume with --current-password',
       ])
     case 'inconsistent':
       return new Pause('USER_INCONSISTENT', `${what} on ${where} was refused: ${answer.text}`, [
-        'the HSMs of the cluster that is copied from disagree about the user: lockstep users drift --config FILE   says in what, and what repairs it',
+        'the HSMs of the cluster that is copied from disagree about the user: lockstep users drift FAMILY   says in what, and what repairs it',
         'where some of them lack the user, an officer makes it there by user create, with the password the others hold; then resume',
       ])
     default:

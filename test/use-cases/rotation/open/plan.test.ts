@@ -5,7 +5,7 @@ import { operatorErrorOf } from '../../../helpers/errors.js'
 import { hsm } from '../../../helpers/rotation.js'
 import { placeOf, reported } from '../../../helpers/run-bench.js'
 
-const RULES = { lockoutLimit: 5, createMissing: false, allowKmsuser: false }
+const RULES = { lockoutLimit: 5, createMissing: false }
 const [SOURCE, DESTINATION] = ['us-east-1/cluster-aaaaaaaaaaa', 'eu-west-1/cluster-bbbbbbbbbbb']
 
 /** What `rotate plan` is refused with over three and two HSMs, some of which are out of reach. */

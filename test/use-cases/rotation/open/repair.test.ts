@@ -38,12 +38,12 @@ const repair = async (bench: BenchGiven, wanted: Wanted) => {
   const request: RepairRequest = {
     chosen: { source, destinations, leftOut: [], family: 'family-test', roster },
     users: place.users,
-    rules: { lockoutLimit: 5, allowKmsuser: false },
+    rules: { lockoutLimit: 5 },
     options: { ...OPTIONS, mayStayBehind: { hsmIds: wanted.behind ?? [], reason: 'lost' } },
     from: wanted.from ?? null,
     passwords: given(wanted.passwords),
     retryOfficer: false,
-    config: { sha256: null, utility: 'cmu', document: { servers: [] } },
+    config: { utility: 'cmu', document: { servers: [] } },
   }
   await keepCurrent(place, null, Object.fromEntries(place.users.map(({ key }) => [key, PASSWORDS.new])))
   const entries: JournalEntry[] = []

@@ -1,4 +1,3 @@
-import { DescribeEventBusCommand, EventBridgeClient, PutEventsCommand } from '@aws-sdk/client-eventbridge'
 import { GetTopicAttributesCommand, PublishCommand, SNSClient } from '@aws-sdk/client-sns'
 import { credentialsFor } from '../aws/credentials.js'
 import { AwsHttpHandler } from '../aws/http-handler.js'
@@ -13,12 +12,10 @@ const LONGEST_SUBJECT = 99
  * filter by the attributes `event`, `family` and `outcome`.
  */
 export const snsTopic = (arn: string, env: NodeJS.ProcessEnv): Target => {
-  const client = new SNSClient(optionsFor('SNS', arn, env))
+  const client = new SNSClient(optionsFor(arn, env))
   return {
     name: `sns:${arn}`,
-    outlivesUs: false,
-    check: (abortSignal) =>
-      isThere(client.send(new GetTopicAttributesCommand({ TopicArn: arn }), { abortSignal }), 'NotFoundException'),
+    check: (abortSignal) => isThere(client.send(new GetTopicAttributesCommand({ TopicArn: arn }), { abortSignal })),
     send: async (notification, abortSignal) => {
       const { id, event, family, outcome, rotationId, text } = notification
       const Message = JSON.stringify({ default: JSON.stringify(notification), email: text, sms: text })
@@ -40,37 +37,10 @@ export const snsTopic = (arn: string, env: NodeJS.ProcessEnv): Target => {
   }
 }
 
-/** An event bus of Amazon EventBridge. */
-export const eventBus = (bus: string, env: NodeJS.ProcessEnv): Target => {
-  const client = new EventBridgeClient(optionsFor('EVENTBRIDGE', bus, env))
-  return {
-    name: `eventbridge:${bus}`,
-    outlivesUs: false,
-    check: (abortSignal) =>
-      isThere(client.send(new DescribeEventBusCommand({ Name: bus }), { abortSignal }), 'ResourceNotFoundException'),
-    send: async (notification, abortSignal) => {
-      const entry = {
-        Time: new Date(notification.at),
-        Source: 'lockstep',
-        DetailType: notification.event,
-        Detail: JSON.stringify(notification),
-        EventBusName: bus,
-      }
-      const { Entries = [] } = await client
-        .send(new PutEventsCommand({ Entries: [entry] }), { abortSignal })
-        .catch(fail)
-      const [refused] = Entries.filter(({ ErrorCode }) => ErrorCode !== undefined)
-      if (refused !== undefined) throw new Undelivered(`${refused.ErrorCode}: ${refused.ErrorMessage}`)
-    },
-    close: () => client.destroy(),
-  }
-}
-
-/** An ARN names its own Region; else the SDK's usual ways decide. Tries are counted elsewhere. */
-const optionsFor = (service: string, id: string, env: NodeJS.ProcessEnv) => {
-  const own = id.startsWith('arn:') ? id.split(':')[3] : undefined
-  const region = own || env['AWS_REGION'] || env['AWS_DEFAULT_REGION'] || undefined
-  const endpoint = env[`AWS_ENDPOINT_URL_${service}`] || env['AWS_ENDPOINT_URL'] || undefined
+/** The outbox retries, so the SDK doesn't. */
+const optionsFor = (arn: string, env: NodeJS.ProcessEnv) => {
+  const region = arn.split(':')[3]
+  const endpoint = env['AWS_ENDPOINT_URL_SNS'] || env['AWS_ENDPOINT_URL'] || undefined
   return {
     ...(region !== undefined && { region }),
     ...(endpoint !== undefined && { endpoint }),
@@ -81,9 +51,9 @@ const optionsFor = (service: string, id: string, env: NodeJS.ProcessEnv) => {
 }
 
 /** Who may send need not be allowed to look: then somebody is there, and the first message shows the rest. */
-const isThere = async (answer: Promise<unknown>, missing: string): Promise<void> => {
+const isThere = async (answer: Promise<unknown>): Promise<void> => {
   await answer.catch((error: Error) => {
-    if (error.name === missing) throw new Undelivered('AWS knows none of that name', { isFinal: true })
+    if (error.name === 'NotFoundException') throw new Undelivered('AWS knows none of that name', { isFinal: true })
     if (toFailure(error).kind !== 'denied' && !/^Authorization/.test(error.name)) fail(error)
   })
 }

@@ -6,9 +6,9 @@ import type { DiscoveryTarget } from '../domain/ports.js'
 import { readText } from './files/decode-text.js'
 import { fileTrouble, UnfitFile } from './files/trouble.js'
 
-const EXAMPLE = 'targets: [{profile: prod, regions: [eu-west-1], roleArn: arn:aws:iam::111122223333:role/NAME}]'
+const EXAMPLE = 'accounts: [{profile: prod, regions: [eu-west-1], roleArn: arn:aws:iam::111122223333:role/NAME}]'
 
-const Target = z.strictObject({
+const Account = z.strictObject({
   profile: z.string().min(1).optional(),
   regions: z.array(z.string()).optional(),
   roleArn: z
@@ -18,27 +18,27 @@ const Target = z.strictObject({
   externalId: z.string().min(2).optional(),
 })
 
-const TargetsFile = z.strictObject({ targets: z.array(Target).min(1) })
+const AccountsFile = z.strictObject({ accounts: z.array(Account).min(1) })
 
 /**
- * Reads a `--targets` file.
- * @throws {OperatorError} exit 2: `TARGETS_UNREADABLE`, `BAD_TARGETS` (naming the path in the file and the value)
+ * Reads an `--accounts` file.
+ * @throws {OperatorError} exit 2: `ACCOUNTS_UNREADABLE`, `BAD_ACCOUNTS` (naming the path in the file and the value)
  */
-export const readTargets = async (
+export const readAccounts = async (
   file: string,
   asRegion: (text: string) => RegionName,
 ): Promise<readonly DiscoveryTarget[]> => {
   const content = readYaml(file, await textOf(file))
-  const { data, error } = TargetsFile.safeParse(content)
+  const { data, error } = AccountsFile.safeParse(content)
   if (error !== undefined) throw malformed(file, content, error)
-  return data.targets.map(({ profile, regions, roleArn, externalId }, index) => {
+  return data.accounts.map(({ profile, regions, roleArn, externalId }, index) => {
     if (externalId !== undefined && roleArn === undefined) {
-      throw bad(file, `targets[${index}].externalId is given without a roleArn`)
+      throw bad(file, `accounts[${index}].externalId is given without a roleArn`)
     }
     return {
       profile: profile ?? null,
       regions: (regions ?? []).map((region, place) =>
-        checkRegion(file, `targets[${index}].regions[${place}]`, region, asRegion),
+        checkRegion(file, `accounts[${index}].regions[${place}]`, region, asRegion),
       ),
       ...(roleArn !== undefined && { roleArn }),
       ...(externalId !== undefined && { externalId }),
@@ -49,8 +49,8 @@ export const readTargets = async (
 const textOf = (file: string): Promise<string> =>
   readText(file).catch((error) => {
     if (error instanceof UnfitFile) throw bad(file, `it ${error.message}`)
-    throw usageError('TARGETS_UNREADABLE', `targets file ${file} cannot be read: it ${fileTrouble(error)}`, [
-      'check the path that --targets names',
+    throw usageError('ACCOUNTS_UNREADABLE', `accounts file ${file} cannot be read: it ${fileTrouble(error)}`, [
+      'check the path that --accounts names',
       `it should look like: ${EXAMPLE}`,
     ])
   })
@@ -95,4 +95,4 @@ const malformed = (file: string, content: unknown, error: z.ZodError): OperatorE
 }
 
 const bad = (file: string, what: string, suggestions: readonly string[] = []): OperatorError =>
-  usageError('BAD_TARGETS', `targets file ${file}: ${what}`, [...suggestions, `it should look like: ${EXAMPLE}`])
+  usageError('BAD_ACCOUNTS', `accounts file ${file}: ${what}`, [...suggestions, `it should look like: ${EXAMPLE}`])
