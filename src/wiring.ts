@@ -6,14 +6,11 @@ import type { LockChoice } from './adapters/rotation-state.js'
 import type { LockFinder } from './domain/cluster-lock.js'
 import type { ConfigFiles, UtilityConfig } from './domain/config-files.js'
 import type { CredentialStore } from './domain/credential-store.js'
-import type { SharedHeads } from './domain/evidence/anchor/anchors.js'
-import type { SealingKey } from './domain/evidence/anchor/envelope.js'
 import type { HandOverForm } from './domain/hand-over-form.js'
 import type { Hooks } from './domain/hooks.js'
 import type { HsmConsole } from './domain/hsm-console.js'
 import type { RegionName, RotationId } from './domain/ids.js'
 import type { LeftoverProcesses } from './domain/leftover-processes.js'
-import type { LockForm } from './domain/lock-form.js'
 import type { Notifying } from './domain/notification/notify-form.js'
 import type { RunNews } from './domain/notification/run-news.js'
 import type { Operator } from './domain/operator.js'
@@ -28,13 +25,10 @@ import type { PlanFile, ReadPlan } from './domain/rotation/plan-file.js'
 import type { Rotation } from './domain/rotation/rotation.js'
 import type { Secret } from './domain/secret.js'
 import type { SecretSource } from './domain/secret-source.js'
-import type { Packet } from './domain/signing/packet.js'
 import type { Signer } from './domain/signing/signer.js'
 import type { SignerForm } from './domain/signing/signer-form.js'
 import type { SigningKey } from './domain/signing/signing-key.js'
-import type { Signed } from './domain/signing/statement.js'
 import type { Host } from './use-cases/doctor/host.js'
-import type { JournalAnchors } from './use-cases/evidence/journal-anchors.js'
 import type { StartPorts } from './use-cases/rotation/ports.js'
 
 /**
@@ -97,39 +91,8 @@ export interface Wiring {
    * @throws {OperatorError} `KEY_UNREADABLE`, `KEY_UNFIT`, `LITERAL_SECRET` (exit 2)
    */
   signingKey(text: string, name: string, passphrase: string): Promise<SigningKey>
-  /**
-   * The key that signs journals.
-   * @param text as `--sign-key` has it
-   * @param isTried whether a command that signs is tried first
-   * @throws {OperatorError} `SIGN_KEY_UNFIT`, `LITERAL_SECRET` (exit 2), and those of a SECRET
-   */
-  sealingKey(text: string, isTried?: boolean): Promise<SealingKey>
-  /**
-   * The public key, as PEM, of whoever signs journals.
-   * @throws {OperatorError} `KEY_UNREADABLE`, `KEY_IS_PRIVATE`, `KEY_UNFIT` (exit 2)
-   */
-  journalKey(path: string): Promise<string>
-  /**
-   * Heads of journals that are kept elsewhere.
-   * @param verifyKey path of the public key by which they are to be signed
-   * @throws {OperatorError} `KEY_UNREADABLE`, `KEY_IS_PRIVATE`, `KEY_UNFIT` (exit 2)
-   */
-  anchors(wanted: {
-    readonly key?: SealingKey | null
-    readonly verifyKey?: string | undefined
-    readonly lock?: LockForm | undefined
-  }): Promise<JournalAnchors>
   /** @throws {OperatorError} `PLAN_UNREADABLE`, `PLAN_MALFORMED` (exit 2) */
   readPlan(path: string): Promise<ReadPlan>
-  /** Approvals that lie beside a plan. */
-  readApprovals(plan: string): Promise<readonly Signed[]>
-  /**
-   * Puts an approval beside its plan.
-   * @returns its path
-   * @throws {OperatorError} `OUT_UNWRITABLE` (exit 2)
-   */
-  keepApproval(plan: string, approval: Signed): Promise<string>
-  packets(): Promise<Packets>
   /** @throws {OperatorError} `OUT_UNWRITABLE` (exit 2) */
   checkPlanWritable(path: string): Promise<void>
   /**
@@ -151,22 +114,6 @@ export interface Wiring {
   host(): Promise<Host>
   /** Whom AWS takes us for, and its clock. */
   awsIdentity(): Promise<Pick<Host, 'callerOf' | 'clockAhead'>>
-}
-
-/** Packets as they lie in folders. */
-export interface Packets {
-  /**
-   * The folder of a packet; null where the path is that of a plan.
-   * @throws {OperatorError} `NOTHING_TO_APPROVE` (exit 2)
-   */
-  at(path: string): Promise<string | null>
-  /** @throws {OperatorError} `PACKET_UNREADABLE` (exit 2); `PACKET_OVER`, `PACKET_CHANGED` (exit 3) */
-  read(folder: string): Promise<Packet>
-  /**
-   * @returns the path of the file that holds the signatures
-   * @throws {OperatorError} `PACKET_UNWRITABLE` (exit 3)
-   */
-  keep(folder: string, name: string, signatures: readonly Uint8Array[]): Promise<string>
 }
 
 /** How HSMs are spoken to. */
@@ -302,38 +249,6 @@ export const wiring: Wiring = {
     const use = { flag: '--key-passphrase', what: `passphrase of the key of ${name}` }
     return openSigningKey(text, name, async () => (await wiring.secrets()).resolve(form, use))
   },
-  sealingKey: async (text, isTried) => {
-    const [{ openSealingKey }, { parseSecretForm }, { dispensableSecrets }] = await Promise.all([
-      import('./adapters/signers/sealing-key.js'),
-      import('./domain/secret-form.js'),
-      import('./adapters/secret-source/secret-source.js'),
-    ])
-    return openSealingKey(parseSecretForm(text, '--sign-key'), dispensableSecrets(), isTried)
-  },
-  journalKey: async (path) => {
-    const { FOR_JOURNALS, readPublicKey } = await import('./adapters/signers/key-file.js')
-    return readPublicKey(path, '--verify-key', FOR_JOURNALS)
-  },
-  anchors: async ({ key = null, verifyKey, lock }) => {
-    const [{ journalsAsEvidence }, { JournalAnchors }] = await Promise.all([
-      import('./adapters/journals.js'),
-      import('./use-cases/evidence/journal-anchors.js'),
-    ])
-    const publicKey = verifyKey === undefined ? (key?.publicKey ?? null) : await wiring.journalKey(verifyKey)
-    return new JournalAnchors({ journals: journalsAsEvidence(), shared: await headsIn(lock), key, publicKey })
-  },
-  readApprovals: async (plan) => {
-    const { readApprovals } = await import('./adapters/signers/approval-files.js')
-    return readApprovals(plan)
-  },
-  keepApproval: async (plan, approval) => {
-    const { keepApproval } = await import('./adapters/signers/approval-files.js')
-    return keepApproval(plan, approval)
-  },
-  packets: async () => {
-    const { keepSignatures, packetAt, readPacket } = await import('./adapters/signers/packet-files.js')
-    return { at: packetAt, read: readPacket, keep: keepSignatures }
-  },
   readPlan: async (path) => {
     const { readPlan } = await import('./adapters/plan-file.js')
     return readPlan(path)
@@ -359,13 +274,4 @@ export const wiring: Wiring = {
     const { clockAhead } = await import('./adapters/aws/clock.js')
     return { callerOf, clockAhead }
   },
-}
-
-const headsIn = async (lock: LockForm | undefined): Promise<SharedHeads | null> => {
-  if (lock === undefined) return null
-  const [{ LockTable }, { sharedHeads }] = await Promise.all([
-    import('./adapters/lock/dynamodb/lock-table.js'),
-    import('./adapters/lock/dynamodb/shared-heads.js'),
-  ])
-  return sharedHeads(new LockTable(lock.table, process.env))
 }

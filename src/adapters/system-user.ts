@@ -26,9 +26,6 @@ export const userBehind = (env: NodeJS.ProcessEnv = process.env): string | null 
   return name === systemUser() ? null : name
 }
 
-/** Every account of whoever runs this program: nobody approves as one what they begin as another. */
-export const accounts = (): readonly string[] => [systemUser(), userBehind() ?? []].flat()
-
 const nameOf = (uid: string): string => {
   const entry = read('/etc/passwd')
     .split('\n')

@@ -82,7 +82,6 @@ type ReopenFlagValues = Awaited<ReturnType<ReopenCommand['parseReopen']>>
 export abstract class ReopenCommand extends RotationCommand {
   /** Whether the store was named now: a rotation that is closed needs none. */
   private isStoreTyped = false
-  protected override readonly mayLackKey = true
 
   /** What the journal says, and what the family's file says where the journal says nothing. */
   protected override async defaultsFor(given: Given): Promise<readonly Defaults[]> {
@@ -164,8 +163,6 @@ export abstract class ReopenCommand extends RotationCommand {
       return this.showClosed(looked, newer)
     }
     await this.refuseWhereItRuns(rotationId, last, goesBack && known.direction !== 'back')
-    // Before anybody answers a question; what the store knows of it comes once that is open.
-    await this.vouching.refuseTampered(facts)
     const { users } = plan
     const next = readPasswordFlag('--new-password', flags['new-password'])
     if (facts.procedure === 'repair' && next.forms.some(({ form }) => form.kind === 'generate')) {
@@ -185,7 +182,6 @@ export abstract class ReopenCommand extends RotationCommand {
     const signing = await readSigning(flags, { clusters: [...clusters, ...lost], officers, users }, this.wiring)
     // A repair that copies what an HSM holds has none.
     const store = facts.store === null ? NO_STORE : await this.openStore(flags, secrets, { mayBeNew })
-    await this.vouching.refuseTampered(facts, store)
     const currentPasswords = await resolvePasswords(given, users, secrets)
     const newPasswords = await resolvePasswords(next, users, secrets)
     const scope = scopeForClusters(await discoveryScope(flags, this.wiring), [...clusters, ...lost])
@@ -209,7 +205,6 @@ export abstract class ReopenCommand extends RotationCommand {
         },
         {
           ...state,
-          shelf: this.vouching.watch(state.shelf),
           leftovers: await this.wiring.leftovers(),
           hooks: await this.wiring.hooks(flags),
           console: hsms,

@@ -38,7 +38,6 @@ import { silenceLimits } from './rotation-flags.js'
 import { type FoundTarget, findTarget, type RotationTarget } from './rotation-target.js'
 import type { StoreFlagValues } from './store-keys.js'
 import type { Opening } from './views/closing.js'
-import { Vouching } from './vouching.js'
 import type { Defaults } from './with-defaults.js'
 
 /** Flags of the utilities as oclif hands them over. */
@@ -61,8 +60,6 @@ export abstract class RotationCommand extends BaseCommand {
   #settings: Settings = {}
   /** Name of the family that the command was given. */
   #family: string | null = null
-  /** The rotation that is worked on, once there is one. */
-  #rotationId: () => RotationId | null = () => null
   /** Who is behind it, and with what the work is done; asked for while the HSMs are looked at. */
   #provenance: (() => Promise<Provenance>) | null = null
   /** How the store was opened, for commands that are suggested. */
@@ -72,13 +69,6 @@ export abstract class RotationCommand extends BaseCommand {
   #shown: RotationDocument | null = null
   /** Whether stdout is for events, and words for people go to stderr. */
   #tellsOnStdout = false
-  /** Whether the work is more urgent than a signature of its journal: a rotation that is half way waits for no key. */
-  protected readonly mayLackKey: boolean = false
-  /** What others know of the journals that are worked on. */
-  protected readonly vouching = new Vouching(
-    () => this.wiring,
-    (text) => this.note(text),
-  )
 
   protected override async parse<F extends Words, B extends Words, A extends Words>(
     options?: Interfaces.Input<F, B, A>,
@@ -88,8 +78,6 @@ export abstract class RotationCommand extends BaseCommand {
     const { family } = parsed.args as Words
     this.#family = typeof family === 'string' ? family : null
     this.#settings = lastingSettings(parsed.flags, process.cwd(), this.#family)
-    const flags = parsed.flags as { readonly lock?: string; readonly 'sign-key'?: string }
-    await this.vouching.begin(flags['sign-key'], () => this.lockForm(flags), this.mayLackKey)
     return parsed
   }
 
@@ -174,15 +162,8 @@ export abstract class RotationCommand extends BaseCommand {
   protected override async catch(error: Errors.CLIError & { code?: string; suggestions?: string[] }): Promise<unknown> {
     if (exitCodeOf(error) === EXIT.unexpected) {
       this.#followed.tellEnd(this.#shown, EXIT.unexpected, this.describe(error))
-      const rotation = await this.rotationNow().catch(() => null)
-      if (rotation !== null) await this.vouching.renew(rotation.facts, rotation.closed)
     }
     return super.catch(error)
-  }
-
-  private async rotationNow(): Promise<Rotation | null> {
-    const rotationId = this.#rotationId()
-    return rotationId === null ? null : (await this.wiring.rotationNow())(rotationId)
   }
 
   /** A list on a terminal, lines elsewhere; both on stderr. @param plain lines on a terminal too */
@@ -249,7 +230,6 @@ export abstract class RotationCommand extends BaseCommand {
     try {
       const rotation = await work({
         ...state,
-        shelf: this.vouching.watch(state.shelf),
         stop,
         newRotationId: () => {
           rotationId = state.newRotationId()
@@ -300,7 +280,6 @@ export abstract class RotationCommand extends BaseCommand {
 
   private async leaveWith(rotationId: () => RotationId | null, begun: () => boolean): Promise<() => void> {
     const rotationNow = await this.wiring.rotationNow()
-    this.#rotationId = rotationId
     return () => {
       this.#followed.letGo()
       const id = rotationId()
@@ -348,9 +327,7 @@ export abstract class RotationCommand extends BaseCommand {
   }
 
   private async documentOf(rotation: Rotation): Promise<RotationDocument> {
-    const { facts, closed } = rotation
-    const vouched = await this.vouching.renew(facts, closed)
-    const journal = vouched ?? (await (await this.wiring.journals()).head(facts.rotationId))
+    const journal = await (await this.wiring.journals()).head(rotation.facts.rotationId)
     return { ...rotationDocument(rotation), ...(journal === null ? {} : { journal }) }
   }
 

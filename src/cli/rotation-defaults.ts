@@ -18,7 +18,7 @@ const OF_ROTATION: readonly string[] = [...['wait-for-drain', 'bake', 'ticket'],
 const LASTING: readonly string[] = [
   ...OF_ROTATION,
   ...['officer', 'officer-password', 'approver', 'approver-key', 'officer-mfa', 'user-mfa', 'wait-for-approval'],
-  ...['store', 'store-passphrase', 'store-recipient', 'store-identity', 'lock', 'sign-key'],
+  ...['store', 'store-passphrase', 'store-recipient', 'store-identity', 'lock'],
   ...Object.keys(notifyFlags),
   ...['lockout-limit', 'silence-timeout'],
   ...['profile', 'accounts', 'role-arn', 'endpoint-url'],

@@ -136,19 +136,9 @@ export const lockFlags = {
   }),
 }
 
-/** Who vouches for the journal. */
-export const signKeyFlag = {
-  'sign-key': Flags.string({
-    description:
-      'Ed25519 key in PEM that signs the head of the journal when the run ends; command:CMD signs itself. docs/evidence.md',
-    helpValue: 'SECRET',
-  }),
-}
-
 /** Who does the work, and how. */
 export const runFlags = {
   ...lockFlags,
-  ...signKeyFlag,
   events: Flags.string({
     description:
       'Write what happens to a file or a pipe while it does, a line of JSON each; - is stdout. docs/events.md names them.',

@@ -5,9 +5,7 @@ import { exitCodes, paragraph } from '../cli/exit-codes.js'
 import { familyArg, fileFlag } from '../cli/families/family-arg.js'
 import { formatOf, REPORT_FORMATS } from '../cli/report-format.js'
 import { whichRotation } from '../cli/which-rotation.js'
-import { EXIT } from '../domain/errors.js'
 import type { Report as RotationReport } from '../domain/evidence/report/report.js'
-import { checkFlags } from './rotate/status.js'
 
 export default class Report extends BaseCommand {
   static override summary =
@@ -21,7 +19,6 @@ ${exitCodes({
   0: 'told, however the rotation went',
   2: 'a flag is wrong, or FILE cannot be written',
   3: 'no such rotation, or a journal that cannot be read',
-  6: 'told, but somebody has changed the journal, or it is not signed by --verify-key',
 })}`
   static override examples = [
     '<%= config.bin %> <%= command.id %> --out report.html',
@@ -37,7 +34,6 @@ ${exitCodes({
         'html is the page, markdown for a ticket or a chat, json for programs. Unless it is given the ending of FILE says it, and markdown goes to stdout.',
       options: REPORT_FORMATS,
     })(),
-    'verify-key': checkFlags['verify-key'],
     out: Flags.string({ description: 'Where it is written; - for stdout, as without it.', helpValue: 'FILE' }),
   }
 
@@ -51,16 +47,7 @@ ${exitCodes({
       import('../use-cases/evidence/read-report.js'),
       import('../cli/views/report/render-report.js'),
     ])
-    const verifyKey = flags['verify-key']
-    const report = await readReport(
-      shelf,
-      rotationId,
-      await this.wiring.anchors({ verifyKey }),
-      verifyKey !== undefined,
-    )
-    if (report.journal.isVouched === false)
-      this.note(`The journal of ${rotationId} is not signed as a whole by the key in ${verifyKey}.`)
-    if (report.verdict.standing === 'untrusted') process.exitCode = EXIT.differences
+    const report = await readReport(shelf, rotationId)
     if (out !== undefined) {
       await this.wiring.writeReport(out, renderReport(report, format))
       noteWorkDone()

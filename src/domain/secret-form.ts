@@ -103,6 +103,6 @@ const literal = (flag: string, forms: string, narrower?: string) =>
   usageError('LITERAL_SECRET', `${flag} names where a secret comes from; the secret itself is not accepted there`, [
     `accepted forms: ${forms}`,
     // Nobody types a key.
-    flag === '--sign-key' ? `${flag} file:PATH` : `${flag} prompt`,
+    `${flag} prompt`,
     ...(narrower === undefined ? [] : [narrower]),
   ])

@@ -1,11 +1,9 @@
 import { type OperatorError, refusal } from '../domain/errors.js'
 import { sameName } from '../domain/hsm-user.js'
 import type { Operator } from '../domain/operator.js'
-import { sha256 } from '../domain/sha256.js'
 import type { Packet } from '../domain/signing/packet.js'
 import { type NamedKey, signatureFault } from '../domain/signing/signature.js'
 import type { SigningKey } from '../domain/signing/signing-key.js'
-import type { Signed } from '../domain/signing/statement.js'
 import { toldOf } from '../domain/signing/what-to-do.js'
 
 /** Who signs, and what is asked first. */
@@ -13,7 +11,6 @@ export interface SigningHere {
   readonly name: string
   readonly key: SigningKey
   readonly operator: Operator
-  readonly now: Date
 }
 
 /**
@@ -39,41 +36,15 @@ export const nameOfAsked = (packet: Packet, as: string, now: Date): string => {
  * @returns a signature for each digest
  * @throws {OperatorError} `DECLINED`, `SIGNATURE_WRONG`, `SIGNER_FAILED` (exit 3)
  */
-export const signPacket = async (packet: Packet, here: SigningHere): Promise<readonly Uint8Array[]> => {
-  await agree(here, `Sign it as ${here.name}?`)
-  const digests = packet.digests.map(({ sha256: text }) => Buffer.from(text, 'hex'))
-  return signed(here, digests, toldOf(packet))
-}
-
-/**
- * Has somebody sign a statement, who says yes to it.
- * @param statementOf what is said by whom, and when
- * @throws {OperatorError} `DECLINED`, `SIGNATURE_WRONG`, `SIGNER_FAILED` (exit 3)
- */
-export const signStatement = async (
-  here: SigningHere,
-  question: string,
-  statementOf: (by: Omit<Signed, 'signature'>) => string,
-): Promise<Signed> => {
-  const by = { name: here.name, at: here.now.toISOString() }
-  await agree(here, question)
-  const statement = statementOf(by)
-  const [signature = new Uint8Array()] = await signed(here, [sha256(statement)], { SENTENCE: statement })
-  return { ...by, signature: Buffer.from(signature).toString('base64') }
-}
-
-const agree = async ({ operator }: SigningHere, question: string): Promise<void> => {
-  if (await operator.confirm(question)) return
-  throw refusal('DECLINED', 'declined; nothing was signed', ['add --yes to answer the question beforehand'])
-}
-
-/** Signs, and makes sure that it is what was asked for, as far as the public key is known here. */
-const signed = async (
-  { name, key }: SigningHere,
-  digests: readonly Uint8Array[],
-  about: Readonly<Record<string, string>>,
+export const signPacket = async (
+  packet: Packet,
+  { name, key, operator }: SigningHere,
 ): Promise<readonly Uint8Array[]> => {
-  const signatures = await key.sign(digests, about)
+  if (!(await operator.confirm(`Sign it as ${name}?`))) {
+    throw refusal('DECLINED', 'declined; nothing was signed', ['add --yes to answer the question beforehand'])
+  }
+  const digests = packet.digests.map(({ sha256 }) => Buffer.from(sha256, 'hex'))
+  const signatures = await key.sign(digests, toldOf(packet))
   const { publicKey } = key
   if (publicKey === null) return signatures
   const owner: NamedKey = { name, publicKey }

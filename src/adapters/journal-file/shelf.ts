@@ -16,13 +16,7 @@ import { ELSEWHERE, JOURNAL_START, JournalFile, unwritable } from './journal-fil
 const SUFFIX = '.jsonl'
 
 /** What the copy of a plan file is called that was carried out. */
-export const PLAN_SUFFIX = '.plan.json'
-
-/** And its signed head. */
-export const HEAD_SUFFIX = '.head.json'
-
-/** A file that belongs to a journal. @param path of the journal */
-export const besideJournal = (path: string, suffix: string): string => `${path.slice(0, -SUFFIX.length)}${suffix}`
+const PLAN_SUFFIX = '.plan.json'
 
 /** Where the journal of a rotation is kept. */
 export const journalPath = (folder: string, rotationId: RotationId): string => join(folder, `${rotationId}${SUFFIX}`)
@@ -36,32 +30,23 @@ export const journalShelf = (folder: string, now: () => Date): JournalShelf => {
   const follow = (rotationId: RotationId, entry: (entry: JournalEntry) => void) =>
     followJournal(pathOf(rotationId), rotationId, entry)
 
-  /**
-   * Puts a journal that cannot be gone on with under another name, where no command looks for it, and its signed head too, also
-   * where that is all that is left of it.
-   * @param isWrong whether something is wrong with it although its lines follow from one another
-   */
-  const setAside = async (rotationId: RotationId, isWrong: boolean): Promise<string | null> => {
+  /** Renames a broken or empty journal, so that no command finds it. */
+  const setAside = async (rotationId: RotationId): Promise<string | null> => {
     const code = await follow(rotationId, () => undefined).then(
-      () => (isWrong ? 'JOURNAL_BROKEN' : 'whole'),
+      () => 'whole',
       (error: unknown) => (error as { code?: unknown }).code,
     )
     const what = code === 'JOURNAL_BROKEN' ? 'broken' : code === 'JOURNAL_EMPTY' ? 'empty' : null
-    if (what === null && code !== 'ROTATION_NOT_FOUND') return null
+    if (what === null) return null
     const stamp = now()
       .toISOString()
       .replaceAll(/[-:]|\.\d+/g, '')
-    const rename = async (path: string): Promise<string> => {
-      const aside = `${path}.${what ?? 'lost'}-${stamp}`
-      // The system's own renaming would replace what an earlier recovery put there.
-      await link(path, aside)
-      await rm(path)
-      return aside
-    }
-    await rename(besideJournal(pathOf(rotationId), HEAD_SUFFIX)).catch((error: NodeJS.ErrnoException) => {
-      if (error.code !== 'ENOENT') throw error
-    })
-    return what === null ? null : rename(pathOf(rotationId))
+    const path = pathOf(rotationId)
+    const aside = `${path}.${what}-${stamp}`
+    // The system's own renaming would replace what an earlier recovery put there.
+    await link(path, aside)
+    await rm(path)
+    return aside
   }
 
   const list = async (): Promise<readonly RotationId[]> => {
@@ -100,9 +85,9 @@ export const journalShelf = (folder: string, now: () => Date): JournalShelf => {
       const path = pathOf(facts.rotationId)
       try {
         await mkdir(folder, { recursive: true, mode: 0o700 })
-        const aside = await setAside(facts.rotationId, facts.brokenJournal !== undefined)
+        const aside = await setAside(facts.rotationId)
         if (planFile !== undefined) {
-          await writeAtomically(besideJournal(path, PLAN_SUFFIX), planFile, { mode: 0o600 })
+          await writeAtomically(join(folder, `${facts.rotationId}${PLAN_SUFFIX}`), planFile, { mode: 0o600 })
         }
         const file = await open(
           path,

@@ -4,32 +4,8 @@ import { OperatorError, usageError } from '../../domain/errors.js'
 import type { Secret } from '../../domain/secret.js'
 import { fileTrouble } from '../files/trouble.js'
 
-/** Which keys are fit for something. */
-export interface FitKeys {
-  readonly type: 'rsa' | 'ed25519'
-  /** Null where its type says it. */
-  readonly bits: number | null
-  /** Who takes them, for people. */
-  readonly taken: string
-  readonly advice: string
-}
-
 /** Keys that HSMs take for approvals and second factors. Source: AWS CloudHSM User Guide, `quorum-auth-chsm-cli-first-time`. */
-const FOR_HSMS: FitKeys = {
-  type: 'rsa',
-  bits: 2048,
-  taken: 'HSMs take RSA keys with 2048 bits in PEM',
-  advice:
-    'name the key that is registered on the HSMs, or its other half: a new pair would have to be registered first',
-}
-
-/** Keys that sign journals. */
-export const FOR_JOURNALS: FitKeys = {
-  type: 'ed25519',
-  bits: null,
-  taken: 'journals are signed by Ed25519 keys in PEM',
-  advice: 'openssl pkey -in KEY -pubout   prints the public half of the key that --sign-key names',
-}
+const RSA_BITS = 2048
 
 const PRIVATE = /-----BEGIN [A-Z ]*PRIVATE KEY-----/
 
@@ -38,14 +14,14 @@ const PRIVATE = /-----BEGIN [A-Z ]*PRIVATE KEY-----/
  * @returns PEM, the same for the same key however its file is written
  * @throws {OperatorError} `KEY_UNREADABLE`, `KEY_IS_PRIVATE`, `KEY_UNFIT` (exit 2)
  */
-export const readPublicKey = async (path: string, flag: string, fit = FOR_HSMS): Promise<string> => {
+export const readPublicKey = async (path: string, flag: string): Promise<string> => {
   const text = await textOf(path, flag)
   if (PRIVATE.test(text)) {
     throw usageError('KEY_IS_PRIVATE', `${flag} ${path} holds a private key, and nobody but its owner should have it`, [
       `openssl pkey -in ${path} -pubout -out NAME.pem   writes the public one, on the machine of its owner`,
     ])
   }
-  const key = parsed(() => createPublicKey(text), { path, flag, kind: 'public', fit })
+  const key = parsed(() => createPublicKey(text), { path, flag, kind: 'public' })
   return key.export({ type: 'spki', format: 'pem' }).toString()
 }
 
@@ -70,12 +46,11 @@ export const readPrivateKey = async (
     path,
     flag,
     kind: 'private',
-    fit: FOR_HSMS,
   })
 }
 
 /** Whether a private key in PEM opens with a passphrase alone. */
-export const isEncrypted = (pem: string): boolean => /BEGIN ENCRYPTED PRIVATE KEY|Proc-Type: 4,ENCRYPTED/.test(pem)
+const isEncrypted = (pem: string): boolean => /BEGIN ENCRYPTED PRIVATE KEY|Proc-Type: 4,ENCRYPTED/.test(pem)
 
 const textOf = async (path: string, flag: string): Promise<string> => {
   try {
@@ -92,15 +67,13 @@ interface Read {
   readonly path: string
   readonly flag: string
   readonly kind: 'public' | 'private'
-  readonly fit: FitKeys
 }
 
 const parsed = (parse: () => KeyObject, read: Read): KeyObject => {
-  const { type, bits: wanted } = read.fit
   try {
     const key = parse()
     const bits = key.asymmetricKeyDetails?.modulusLength
-    if (key.asymmetricKeyType === type && (wanted === null || bits === wanted)) return key
+    if (key.asymmetricKeyType === 'rsa' && bits === RSA_BITS) return key
     throw unfit(read, `is a key of type ${key.asymmetricKeyType}${bits === undefined ? '' : ` with ${bits} bits`}`)
   } catch (error) {
     if (error instanceof OperatorError) throw error
@@ -110,5 +83,9 @@ const parsed = (parse: () => KeyObject, read: Read): KeyObject => {
   }
 }
 
-const unfit = ({ path, flag, fit }: Read, why: string): OperatorError =>
-  usageError('KEY_UNFIT', `${flag} names the file ${path}, which ${why}; ${fit.taken}`, [fit.advice])
+const unfit = ({ path, flag }: Read, why: string): OperatorError =>
+  usageError(
+    'KEY_UNFIT',
+    `${flag} names the file ${path}, which ${why}; HSMs take RSA keys with ${RSA_BITS} bits in PEM`,
+    ['name the key that is registered on the HSMs, or its other half: a new pair would have to be registered first'],
+  )

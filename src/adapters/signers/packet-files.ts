@@ -1,5 +1,5 @@
-import { readdir, readFile, stat } from 'node:fs/promises'
-import { basename, dirname, join } from 'node:path'
+import { readdir, readFile } from 'node:fs/promises'
+import { join } from 'node:path'
 import { OperatorError, refusal, usageError } from '../../domain/errors.js'
 import type { Packet } from '../../domain/signing/packet.js'
 import { readRequest } from '../../domain/signing/packet-request.js'
@@ -101,20 +101,4 @@ const packetsBelow = async (folder: string): Promise<readonly string[]> => {
     if (what !== '' && endOf(what) === null) open.push(place)
   }
   return open.slice(0, SHOWN)
-}
-
-/**
- * The folder of a packet; null where the path is that of a plan.
- * @param path of the folder, or of a file in it
- * @throws {OperatorError} `NOTHING_TO_APPROVE` (exit 2)
- */
-export const packetAt = async (path: string): Promise<string | null> => {
-  if (['WHAT.txt', 'request.json', 'token'].includes(basename(path))) return dirname(path)
-  try {
-    return (await stat(path)).isDirectory() ? path : null
-  } catch (error) {
-    throw usageError('NOTHING_TO_APPROVE', `${path} is neither a packet nor a plan: it ${fileTrouble(error)}`, [
-      'name the folder of a packet, or the file that rotate plan --out wrote',
-    ])
-  }
 }

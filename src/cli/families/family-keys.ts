@@ -48,7 +48,6 @@ const CHECKS: Readonly<Record<string, Check>> = {
   'store-recipient': anything,
   'store-identity': secret('--store-identity'),
   lock: parseLockForm,
-  'sign-key': secret('--sign-key'),
   approver: parseApprover,
   'approver-key': parseApproverKey,
   'officer-mfa': parseOfficerFactor,

@@ -13,7 +13,7 @@ export const FLAG_GROUPS: Readonly<Record<string, readonly string[]>> = {
     ...['new-password', 'password', 'current-password', 'store', 'store-passphrase', 'store-recipient'],
     'store-identity',
   ],
-  HOW: ['dry-run', 'yes', 'spread', 'lock', 'sign-key', 'verify-key', 'clock-tolerance', 'head'],
+  HOW: ['dry-run', 'yes', 'spread', 'lock'],
   WHEN: ['wait-for-drain', 'pause-before', 'bake'],
   'COMMANDS OF YOURS': ['before-change', 'after-change'],
   'WHO IS TOLD': ['notify', 'notify-secret'],
@@ -24,7 +24,6 @@ export const FLAG_GROUPS: Readonly<Record<string, readonly string[]>> = {
   'FOR THE RECORD': ['reason', 'ticket'],
   'SIGNATURES OF OTHERS': [
     ...['approver', 'approver-key', 'officer-mfa', 'user-mfa', 'wait-for-approval', 'allow-self-approval'],
-    ...['require-approvals', 'approval-max-age', 'break-glass'],
   ],
   AWS: ['region', 'profile', 'role-arn', 'accounts', 'endpoint-url'],
   UTILITY: ['utility', 'silence-timeout'],

@@ -3,7 +3,7 @@ import type { LockHolder } from '../../domain/cluster-lock.js'
 import { cutShort } from '../../domain/cut-short.js'
 import { revivalsInWords } from '../../domain/migration.js'
 import type { CellState } from '../../domain/rotation/cell.js'
-import { isToReview, type RotationDocument, type ShownDebt, type ShownPacket } from '../../domain/rotation/outcome.js'
+import type { RotationDocument, ShownDebt, ShownPacket } from '../../domain/rotation/outcome.js'
 import { capabilitiesOf } from '../../domain/utility/capabilities.js'
 import type { OwedElsewhere } from '../../use-cases/rotation/find-rotation.js'
 import type { RollbackOutlook } from '../../use-cases/rotation/open/rollback-outlook.js'
@@ -11,7 +11,6 @@ import type { NewerRun } from '../../use-cases/rotation/open/superseded.js'
 import type { RotationHolder } from '../../use-cases/rotation/rotation-holder.js'
 import { flagsAgainst } from '../../use-cases/rotation/run/pause.js'
 import { closingWords, type Opening } from './closing.js'
-import { tamperedInWords, vouchedInWords } from './journal.js'
 import { renderMatrix } from './matrix.js'
 import { renderTranscript } from './transcript.js'
 import {
@@ -38,7 +37,6 @@ export const renderRotation = (
     renderMatrix(users, cells, (cell) => cellInWords(cell, document)),
     '',
     `${rotationId}: ${standing(document, outcome)}; ${document.outcome === 'paused' ? inOneLine(document) : coverageInWords(document)}`,
-    ...tamperedInWords(document),
     ...howInWords(document),
     ...withoutProofInWords(document),
   ]
@@ -55,27 +53,13 @@ export const renderRotation = (
   for (const { hook, message } of document.hookFailures ?? []) {
     lines.push(`it is through, but ${printable(message)}: run what --${hook} names by hand`)
   }
-  lines.push(...approvalsInWords(document), ...packetsInWords(document))
+  lines.push(...packetsInWords(document))
   if (document.overwritten.length > 0) lines.push(`overwritten by choice: ${listCells(document.overwritten)}`)
   if (document.failedLogins > 0)
     lines.push(
       `failed logins in this ${document.procedure === 'repair' ? 'repair' : 'rotation'}: ${document.failedLogins}`,
     )
-  return [...lines, ...closingWords(document, opening), ...vouchedInWords(document)].join('\n')
-}
-
-/** Who approved the plan; or that nobody did who had to. */
-const approvalsInWords = ({ approvals, rotationId }: RotationDocument): string[] => {
-  if (approvals === undefined) return []
-  const { required, given, breakGlass, reviewed } = approvals
-  const names = given.map(({ name, at }) => `${name} (${at})`).join(', ')
-  if (breakGlass === undefined) return [`plan approved by ${names}`]
-  const begun = `BREAK GLASS: begun with ${given.length} of ${required} approvals: ${printable(breakGlass)}`
-  return [
-    reviewed === undefined
-      ? `${begun}; a debt until somebody reviews it: lockstep rotate review --rotation ${rotationId} --as NAME --key FILE`
-      : `${begun}; reviewed by ${reviewed.name} (${reviewed.at})`,
-  ]
+  return [...lines, ...closingWords(document, opening)].join('\n')
 }
 
 /** What is being signed; and who approved what officers had to. Second factors are in the JSON document. */
@@ -203,8 +187,6 @@ export const renderPause = (
   const resume = `lockstep rotate resume --rotation ${rotationId}`
   const goesBack = direction === 'back'
   const isOwed = outcome === 'completed-with-debt' || (outcome === 'rolled-back' && document.debts.length > 0)
-  // What is to be reviewed is said above.
-  if (isOwed && error === undefined && document.debts.length === 0 && isToReview(document)) return null
   if (isOwed && error === undefined) {
     return `What stays behind is given ${goesBack ? 'what it held before' : 'the credential'} once it is back, by ${resume}${typedAgain(document)}`
   }
@@ -215,8 +197,6 @@ export const renderPause = (
   // Both are named below, in the words that fit the direction, and with the flags they need to be taken.
   const suggestions = error?.suggestions.filter((one) => !isCommand(resume)(one) && !isCommand(rollback)(one)) ?? []
   const withFlags = (command: string, flags = '') => error?.suggestions.find(isCommand(command)) ?? `${command}${flags}`
-  // Neither way, until the journal is what it was or begun anew.
-  const isRefused = error?.code === 'JOURNAL_TAMPERED'
   const standing = isOwed ? 'A debt remains' : 'Not gone on with'
   const headline = outcome === 'paused' ? `Paused${goesBack ? ' going back' : ''} at ${stage}` : standing
   return [
@@ -224,8 +204,8 @@ export const renderPause = (
     ...(error === undefined ? [] : [`Code: ${error.code}`]),
     ...(suggestions.length === 0 ? [] : ['Try this:', ...suggestions.map((suggestion) => `  * ${suggestion}`)]),
     ...(error?.transcript === undefined ? [] : [renderTranscript(error.transcript)]),
-    ...(isRefused || (isOwed && error?.code === 'DEBT_SUPERSEDED') ? [] : [again(goesBack, withFlags(resume))]),
-    ...(isRefused || goesBack || outcome !== 'paused' || outlook === null
+    ...(isOwed && error?.code === 'DEBT_SUPERSEDED' ? [] : [again(goesBack, withFlags(resume))]),
+    ...(goesBack || outcome !== 'paused' || outlook === null
       ? []
       : [backInWords(outlook, withFlags(rollback, flagsAgainst(error?.code ?? '')))]),
   ].join('\n')

@@ -2,12 +2,11 @@ import { hostname } from 'node:os'
 import { BaseCommand } from '../../cli/base-command.js'
 import { exitCodes } from '../../cli/exit-codes.js'
 import { EXIT } from '../../domain/errors.js'
-import { tamperedRotations } from '../../use-cases/evidence/tampered-rotations.js'
 import { type ListedRotation, listRotations } from '../../use-cases/rotation/find-rotation.js'
 import { preparing } from '../../use-cases/rotation/rotation-holder.js'
 
 /** `repair paused going back at restore`, `completed-with-debt (2)`. */
-const outcomeInWords = ({ procedure, direction, outcome, stage, debts, process, error }: ListedRotation): string =>
+const outcomeInWords = ({ procedure, direction, outcome, stage, debts, process }: ListedRotation): string =>
   [
     ...(procedure === 'repair' ? ['repair'] : []),
     // Who stands still does not work.
@@ -16,7 +15,6 @@ const outcomeInWords = ({ procedure, direction, outcome, stage, debts, process, 
     ...(stage === null ? [] : [`at ${stage}`]),
     ...(debts ? [`(${debts} owed)`] : []),
     ...(process === null || process === 'runs' ? [] : [PROCESS[process]]),
-    ...(error === undefined || outcome === 'broken' ? [] : ['(NOT TO BE TRUSTED)']),
   ].join(' ')
 
 const PROCESS = { unknown: '(taken up elsewhere)', gone: '(its process is gone)' } as const
@@ -33,20 +31,14 @@ export default class RotateList extends BaseCommand {
     `Reads the journals and the locks of this machine; no HSM is asked. Of a rotation that is finished it reads the end of its
 journal alone: rotate status reads all of it, and tells whether it is damaged further up.
 
-${exitCodes({ 0: 'listed, also when there is none', 6: 'a journal is damaged, or not what it was when it was signed; the other rotations are listed' })}`
+${exitCodes({ 0: 'listed, also when there is none', 6: 'a journal is damaged; the other rotations are listed' })}`
   static override examples = ['<%= config.bin %> <%= command.id %>', '<%= config.bin %> <%= command.id %> --json']
 
   async run(): Promise<{ readonly rotations: readonly ListedRotation[] }> {
     await this.parse(RotateList)
     const locks = await this.wiring.lockFinder()
     const shelf = await this.wiring.journals()
-    const listed = await listRotations(shelf, locks, hostname())
-    const readable = listed.flatMap(({ rotationId, error }) => (error === undefined ? [rotationId] : []))
-    const tampered = await tamperedRotations(readable, shelf, await this.wiring.anchors({}))
-    const rotations = listed.map((rotation) => {
-      const error = tampered.get(rotation.rotationId)
-      return error === undefined ? rotation : { ...rotation, error: this.describe(error) }
-    })
+    const rotations = await listRotations(shelf, locks, hostname())
     if (!this.jsonEnabled()) {
       if (rotations.length === 0) this.log('No rotations yet.')
       else {

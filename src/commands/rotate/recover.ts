@@ -21,7 +21,7 @@ export default class RotateRecover extends RotationCommand {
     `The store says which rotation it was and holds its credentials; each HSM is asked by at most one login per user, and none
 on which the user is near its lock-out. Nothing is changed. Afterwards rotate resume goes on, or rotate rollback goes
 back where a login with the current credential of the store succeeded. Before the logins it waits out the command time-out.
-A journal that is broken, empty or not as it was is kept under another name, and never repaired.
+A journal that is broken or empty is kept under another name, and never repaired.
 
 ${exitCodes({
   1: 'unexpected failure',
@@ -41,7 +41,6 @@ ${exitCodes({
     ...targetFlags,
     lock: runFlags.lock,
     ...notifyFlags,
-    'sign-key': runFlags['sign-key'],
     ...userFactorFlags,
     ticket: runFlags.ticket,
     ...storeFlags,
@@ -64,8 +63,7 @@ ${exitCodes({
     const taking = [chosen.source, ...chosen.destinations].map(withRole)
     await this.noteWho(flags, { clusters: taking, scope: target.scope, signing }, hsms)
     const lock = this.lockChoice(lockForm, flags, config.utility)
-    const { locks, clock, refusedLogins, ...state } = await this.wiring.rotationPorts(lock)
-    const shelf = this.vouching.watch(state.shelf)
+    const { locks, clock, refusedLogins, shelf } = await this.wiring.rotationPorts(lock)
     // Plain lines: there are no stages that a list could show.
     const { progress } = await this.progressView({ plain: true })
     // Nothing in hand has to be finished: what is not asked stays unknown.
@@ -103,7 +101,6 @@ ${exitCodes({
           },
         },
         store,
-        anchors: await this.vouching.anchors(),
         clock,
         progress,
         ...this.invocation(),

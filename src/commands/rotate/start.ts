@@ -1,12 +1,10 @@
 import { Flags } from '@oclif/core'
-import { accounts } from '../../adapters/system-user.js'
 import { discoverAgain, discoverUnseen } from '../../cli/discover-again.js'
 import { exitCodes } from '../../cli/exit-codes.js'
 import { familyArg, fileFlag } from '../../cli/families/family-arg.js'
 import { discoveryFlags } from '../../cli/flags.js'
 import { type OfficerFlagValues, readOfficers, resolveOfficers } from '../../cli/officers.js'
 import { isGenerated, readPasswordFlag, resolvePasswords } from '../../cli/passwords.js'
-import { breakGlassInWords, planApprovalFlags, readPlanApprovals } from '../../cli/plan-approvals.js'
 import { RotationCommand } from '../../cli/rotation-command.js'
 import {
   newPasswordFlag,
@@ -51,7 +49,7 @@ ${exitCodes({
   3: 'declined, or refused for a fact found by asking; nothing has changed',
   4: 'paused; rotate resume goes on',
   5: 'another rotation works on one of the clusters, or is not finished there',
-  6: 'completed with debt: HSMs that --allow-unreachable names stayed behind, or a review that --break-glass owes; or the --after-change command failed',
+  6: 'completed with debt: HSMs that --allow-unreachable names stayed behind; or the --after-change command failed',
   130: 'interrupted before anything changed',
 })}`
   static override usage = [
@@ -74,7 +72,6 @@ ${exitCodes({
     }),
     ...planFlags,
     ...spreadFlag,
-    ...planApprovalFlags,
     ...runFlags,
     ...newPasswordFlag,
     'dry-run': Flags.boolean({ description: 'Check everything that needs no login, show the plan and stop.' }),
@@ -144,8 +141,6 @@ ${exitCodes({
     const clusters = [target.request.source, ...target.request.destinations]
     const officers = readOfficers(flags, clusters)
     const signing = await readSigning(flags, { clusters, officers, users: target.users }, this.wiring)
-    const approvals = await readPlanApprovals(flags, planFile, officers, accounts(), this.wiring)
-    if (approvals?.breakGlass !== undefined) this.note(breakGlassInWords(approvals))
     const secrets = await this.wiring.secrets()
     const officerOf = await resolveOfficers(officers, secrets)
     const store = await this.openStore(flags, secrets)
@@ -174,7 +169,6 @@ ${exitCodes({
           currentPasswords,
           expected,
           planFile: planFile ?? undefined,
-          approvals,
           retryOfficer: flags['retry-officer'],
           config,
         },

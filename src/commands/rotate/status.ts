@@ -6,18 +6,14 @@ import { familyArg, fileFlag } from '../../cli/families/family-arg.js'
 import { parseRotationId } from '../../cli/rotation-flags.js'
 import { whichRotation } from '../../cli/which-rotation.js'
 import type { LockHolder } from '../../domain/cluster-lock.js'
-import { EXIT, OperatorError, refusal } from '../../domain/errors.js'
-import { isTamperedWith } from '../../domain/evidence/anchor/judge-journal.js'
-import { journalTampered, judgementInWords } from '../../domain/evidence/anchor/tampered.js'
+import { refusal } from '../../domain/errors.js'
 import type { RotationId } from '../../domain/ids.js'
-import { parseLockForm } from '../../domain/lock-form.js'
-import { followReadable, followRotation } from '../../domain/rotation/follow-rotation.js'
+import { followRotation } from '../../domain/rotation/follow-rotation.js'
 import type { JournalEntry } from '../../domain/rotation/journal-entry.js'
 import { describeAction } from '../../domain/rotation/last-action.js'
 import type { RotationLedger } from '../../domain/rotation/ledger.js'
 import { exitCodeFor, type RotationDocument, rotationDocument } from '../../domain/rotation/outcome.js'
 import { rotationOf } from '../../domain/rotation/rotation.js'
-import type { JournalAnchors } from '../../use-cases/evidence/journal-anchors.js'
 import { type OwedElsewhere, owedBeside } from '../../use-cases/rotation/find-rotation.js'
 import { goneOnSince, type NewerRun } from '../../use-cases/rotation/open/superseded.js'
 import { holdersOf, preparing, type RotationHolder } from '../../use-cases/rotation/rotation-holder.js'
@@ -37,24 +33,6 @@ export interface StatusDocument extends RotationDocument {
   readonly newer?: readonly NewerRun[]
 }
 
-/** By what a journal is checked. */
-export const checkFlags = {
-  'verify-key': Flags.string({
-    description: 'Public key in PEM by which the head of the journal must be signed. docs/evidence.md',
-    helpValue: 'FILE',
-  }),
-  lock: Flags.string({
-    description: 'Compare the journal also with what other machines see of it.',
-    helpValue: 'dynamodb:TABLE',
-  }),
-}
-
-/** Those flags as oclif hands them over. */
-interface Checks {
-  readonly flags: { readonly 'verify-key'?: string | undefined; readonly lock?: string | undefined }
-  readonly metadata: { readonly flags: Readonly<Record<string, { readonly setFromDefault?: boolean } | undefined>> }
-}
-
 export default class RotateStatus extends BaseCommand {
   static override summary = 'Show which HSM holds which credential, as a rotation left it.'
   static override description =
@@ -68,7 +46,7 @@ ${exitCodes({
   0: 'completed, or rolled back',
   3: 'no such rotation, or none that has begun',
   4: 'not finished; resume goes on with it, unless a process works on it',
-  6: 'completed with debt, or rolled back with debt or with cells that nobody could prove; or a command for a rotation that is through failed; or the journal is not as it was, or not all of it is signed by --verify-key',
+  6: 'completed with debt, or rolled back with debt or with cells that nobody could prove; or a command for a rotation that is through failed',
   130: 'you stopped watching; the rotation continues',
 })}`
   static override examples = [
@@ -76,36 +54,29 @@ ${exitCodes({
     '<%= config.bin %> <%= command.id %> payments',
     '<%= config.bin %> <%= command.id %> payments --watch',
     '<%= config.bin %> <%= command.id %> --rotation r-20260301-031500-k7q2 --json',
-    '<%= config.bin %> <%= command.id %> --rotation r-20260301-031500-k7q2 --verify-key journals.pem',
   ]
   static override args = familyArg
   static override flags = {
     ...fileFlag,
     rotation: Flags.string({ description: 'Which rotation.', helpValue: 'ID' }),
     watch: Flags.boolean({ description: 'Show progress until no process works on it.' }),
-    ...checkFlags,
   }
 
   async run(): Promise<StatusDocument> {
     const parsed = await this.parse(RotateStatus)
     const { rotation, watch: isWatched } = parsed.flags
     const named = rotation === undefined ? null : parseRotationId(rotation)
-    if (!isWatched) return this.showStatus(named, parsed)
+    if (!isWatched) return this.showStatus(named)
     const { watch } = await import('../../cli/watch.js')
     const watcher = { wiring: this.wiring, note: (text: string) => this.note(text), mayDraw: !this.jsonEnabled() }
-    return this.showStatus(await watch(named, this.family, watcher), parsed)
+    return this.showStatus(await watch(named, this.family, watcher))
   }
 
   /**
    * Shows how a rotation stands and leaves with its exit code.
    * @param named null for the newest one
-   * @param checks by what its journal is checked
    */
-  private async showStatus(named: RotationId | null, { flags, metadata }: Checks): Promise<StatusDocument> {
-    const verifyKey = flags['verify-key']
-    // A family has one for its rotations; a look at one asks AWS only where somebody wants that.
-    const lock = metadata.flags['lock']?.setFromDefault === true ? undefined : flags.lock
-    const anchors = await this.wiring.anchors({ verifyKey, lock: lock ? parseLockForm(lock) : undefined })
+  private async showStatus(named: RotationId | null): Promise<StatusDocument> {
     const shelf = await this.wiring.journals()
     const lockFinder = await this.wiring.lockFinder()
     const prepared = named === null ? await preparing(lockFinder) : []
@@ -113,18 +84,12 @@ ${exitCodes({
     const rotationId = named ?? (await whichRotation(undefined, this.family, this.wiring))
     // The locks first: a run that ends in between has written its end into the journal before it let them go.
     const locks = await lockFinder.find(rotationId)
-    const { ledger, torn, last } = await followRotation(shelf, rotationId).catch((error: unknown) =>
-      this.sayWhere(error, rotationId, anchors),
-    )
+    const { ledger, torn, last } = await followRotation(shelf, rotationId)
     const rotation = rotationOf(ledger)
-    const compared = await anchors.compare(ledger.facts)
-    const journal = compared ?? (await shelf.head(rotationId))
-    // Neither resume nor rollback goes on with what somebody has made of it.
-    const isStuck = compared !== null && isTamperedWith(compared) && rotation.outcome === 'paused'
+    const journal = await shelf.head(rotationId)
     const document = {
       ...rotationDocument(rotation),
       ...(journal === null ? {} : { journal }),
-      ...(isStuck ? { error: this.describe(journalTampered(rotationId, compared)) } : {}),
     }
     const { holder, gone } = holdersOf(locks, rotation, hostname())
     const heldBy = document.outcome === 'paused' ? holder : null
@@ -143,13 +108,7 @@ ${exitCodes({
       this.note(renderNewer(newer))
     }
     if (!this.jsonEnabled()) await this.sayHowItGoesOn(document, ledger, { heldBy, gone, superseded }, last)
-    const isRight = compared?.signature === 'right'
-    const isSigned = verifyKey === undefined || (isRight && compared.signedLines === compared.lines)
-    if (!isSigned) {
-      const what = isRight ? `is signed up to line ${compared.signedLines} alone` : 'is not signed'
-      this.note(`The journal of ${rotationId} ${what} by the key in ${verifyKey}.`)
-    }
-    process.exitCode = isSigned && compared?.signature !== 'wrong' ? exitCodeFor(document) : EXIT.differences
+    process.exitCode = exitCodeFor(document)
     const stated = {
       ...document,
       holder: shown(holder),
@@ -164,19 +123,6 @@ ${exitCodes({
       this.note(renderOwed(owedElsewhere))
     }
     return { ...stated, owedElsewhere }
-  }
-
-  /**
-   * Where a journal was changed, as far as heads of it tell more than its lines do.
-   * @throws the error itself
-   */
-  private async sayWhere(error: unknown, rotationId: RotationId, anchors: JournalAnchors): Promise<never> {
-    if (error instanceof OperatorError && error.code === 'JOURNAL_BROKEN') {
-      const { ledger } = await followReadable(await this.wiring.journals(), rotationId)
-      const compared = await anchors.compare(ledger?.facts ?? { rotationId })
-      if (compared !== null) this.note(`The journal of ${rotationId} ${judgementInWords(compared)}.`)
-    }
-    throw error
   }
 
   /** @throws {OperatorError} `NOT_BEGUN` where there is no other rotation to show */

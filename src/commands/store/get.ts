@@ -6,21 +6,13 @@ import { parseClusterRef } from '../../cli/flags.js'
 import { RotationCommand } from '../../cli/rotation-command.js'
 import { requireFlag, storeFlags } from '../../cli/rotation-flags.js'
 import { clustersOf } from '../../cli/which-rotation.js'
-import {
-  type CredentialStage,
-  type CredentialStore,
-  type CredentialVersion,
-  keptIn,
-} from '../../domain/credential-store.js'
+import { type CredentialStage, type CredentialStore, keptIn } from '../../domain/credential-store.js'
 import { differentFor } from '../../domain/credential-versions.js'
 import { refusal } from '../../domain/errors.js'
-import { isTamperedWith } from '../../domain/evidence/anchor/judge-journal.js'
-import { judgementInWords } from '../../domain/evidence/anchor/tampered.js'
 import { parseHandOverForm } from '../../domain/hand-over-form.js'
 import { type UserKey, userKey } from '../../domain/hsm-user.js'
 import { parseUserRef } from '../../domain/hsm-user-text.js'
 import type { RotationId } from '../../domain/ids.js'
-import { followReadable } from '../../domain/rotation/follow-rotation.js'
 
 interface HandedOver {
   readonly user: UserKey
@@ -107,25 +99,10 @@ ${exitCodes({
         `${newer.rotationId} is giving ${userKey(user)} a newer password, which is --stage pending: HSMs that have it refuse this one. Which those are: lockstep rotate status --rotation ${newer.rotationId}`,
       )
     }
-    if (version !== null) await this.warnOfJournal(version)
     await this.wiring.handOver(form, found.secret, flags.force)
     noteWorkDone()
     if (!this.jsonEnabled()) this.note(`the ${stage} credential of ${userKey(user)} was handed to ${to}`)
     return { user: userKey(user), stage, rotationId: found.source.rotationId, to }
-  }
-
-  /** The password is needed all the same, whatever somebody has made of the journal, and wherever that lies. */
-  private async warnOfJournal(version: CredentialVersion): Promise<void> {
-    const { rotationId } = version
-    if (rotationId === null || version.journal === undefined) return
-    try {
-      const { ledger } = await followReadable(await this.wiring.journals(), rotationId)
-      const compared = await (await this.vouching.anchors()).compare(ledger?.facts ?? { rotationId }, [version])
-      if (compared === null || !isTamperedWith(compared)) return
-      this.note(`Warning: the journal of ${rotationId} ${judgementInWords(compared)}.`)
-    } catch {
-      // It is on another machine, or belongs to another account.
-    }
   }
 }
 

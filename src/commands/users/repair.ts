@@ -108,7 +108,6 @@ ${exitCodes({
     'dry-run': Flags.boolean({ description: 'Show who holds what and what would be written, and stop.' }),
     'lockout-limit': planFlags['lockout-limit'],
     lock: runFlags.lock,
-    'sign-key': runFlags['sign-key'],
     events: runFlags.events,
     officer: runFlags.officer,
     'officer-password': runFlags['officer-password'],

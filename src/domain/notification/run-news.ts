@@ -21,7 +21,7 @@ const OWN_DECISIONS: readonly string[] = ['DECLINED', 'INTERRUPTED']
 /** What one message is about, beside what all have. */
 interface Told extends Partial<Pick<Notification, 'rotationId' | 'error' | 'approval'>> {
   readonly stands: RotationDocument | null
-  /** For `debt-paid`: what was, by another rotation or by a review. */
+  /** For `debt-paid`: what was, by another rotation. */
   readonly paid?: readonly string[]
 }
 

@@ -1,5 +1,5 @@
 import { cutShort } from '../cut-short.js'
-import { isToReview, oneLine, type RotationDocument, type ShownDebt } from '../rotation/outcome.js'
+import { oneLine, type RotationDocument, type ShownDebt } from '../rotation/outcome.js'
 import type { Notification } from './notification.js'
 
 type Untold = Omit<Notification, 'text'>
@@ -7,7 +7,7 @@ type Untold = Omit<Notification, 'text'>
 /**
  * A notification in one line, with the command that helps last, so that it can be pasted.
  * @param stands the rotation, where it is that of this run
- * @param paid what another rotation or a review has paid
+ * @param paid what another rotation has paid
  */
 export const textOf = (told: Untold, stands: RotationDocument | null, paid: readonly string[]): string => {
   const { event, error, approval, operator, rotationId, command, stage } = told
@@ -36,7 +36,7 @@ export const textOf = (told: Untold, stands: RotationDocument | null, paid: read
     case 'rolled-back':
       return sentence(`${who} is completed: ${now}`, doubtful(stands), owed(told.debts), ...why)
     case 'completed-with-debt':
-      return sentence(`${who} is completed with debt: ${now}`, owed(told.debts), ...why, pay(told, stands))
+      return sentence(`${who} is completed with debt: ${now}`, owed(told.debts), ...why, pay(told))
     case 'debt-paid':
       return paid.length === 0
         ? sentence(`${who} owes nothing any more`, now)
@@ -79,12 +79,8 @@ const owed = (debts: readonly ShownDebt[]): string | null =>
     ? null
     : `owed: ${cutShort(debts.map((debt) => `${debt.hsmId ?? debt.clusterId} (${debt.reason})`))}`
 
-const pay = ({ rotationId, debts }: Untold, stands: RotationDocument | null): string | null => {
-  if (debts.length > 0) return `pay it with: lockstep rotate resume --rotation ${rotationId}`
-  return stands !== null && isToReview(stands)
-    ? `begun without its approvals, and to be reviewed with: lockstep rotate review --rotation ${rotationId} --as NAME --key FILE`
-    : null
-}
+const pay = ({ rotationId, debts }: Untold): string | null =>
+  debts.length === 0 ? null : `pay it with: lockstep rotate resume --rotation ${rotationId}`
 
 const doubtful = (stands: RotationDocument | null): string | null => {
   const count = stands?.withoutProof.length ?? 0

@@ -8,9 +8,6 @@ import type { RosterEntry } from '../roster.js'
 import type { SerialObservation } from '../serial-numbers.js'
 import type { Settings } from '../settings.js'
 import type { Packet } from '../signing/packet.js'
-import type { PlanApprovals } from '../signing/plan-approvals.js'
-import type { Signed } from '../signing/statement.js'
-import type { JournalHead } from './journal.js'
 import type { PlannedCluster, Propagation, RotationPlan, UnseenRegion } from './plan.js'
 import type { Descent, PasswordPolicy, Provenance } from './provenance.js'
 import type { Stage } from './stage.js'
@@ -220,8 +217,6 @@ export type JournalEvent =
   | { readonly type: 'watched'; readonly before: string; readonly ms: number }
   /** The operator's command was run after the end, in either direction; it may have failed. */
   | { readonly type: 'applications-told'; readonly failure: string | null }
-  /** Somebody has looked at what was begun without the approvals it needed. */
-  | { readonly type: 'reviewed'; readonly review: Signed }
   /** For people. Nothing is derived from it. */
   | { readonly type: 'stage-completed'; readonly stage: Stage }
   /**
@@ -278,8 +273,6 @@ export interface RotationFacts {
   readonly plan: RotationPlan
   /** Of the plan file that is carried out, where it is one; `hashOf` the plan stands for it otherwise. */
   readonly planSha256?: Sha256
-  /** Absent where the plan needed none. */
-  readonly approvals?: PlanApprovals
   /** What was seen before the journal was begun. */
   readonly observed: readonly Observation[]
   /** HSMs that the operator allowed to stay behind from the start, and why. */
@@ -293,8 +286,6 @@ export interface RotationFacts {
   readonly recovered: boolean
   /** What was wrong with the journal that this one was begun instead of, where there was one. */
   readonly brokenJournal?: string
-  /** Heads by which the journal was known that this one was begun instead of; absent where there were none. */
-  readonly insteadOf?: readonly JournalHead[]
   /** Where the credentials are kept; null for a repair that needs none. */
   readonly store: string | null
   /** Where the new credential comes from; `unknown`: nobody knows it, it is copied from HSM to HSM. */

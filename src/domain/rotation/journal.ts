@@ -26,7 +26,7 @@ export interface JournalShelf {
   readonly folder?: string
   /**
    * Begins the journal of a rotation with its facts. A broken or empty one of the same rotation is kept under another
-   * name, and so is one with which something else is wrong, as the facts say; any other is left alone.
+   * name; any other is left alone.
    * @param planFile the plan file that is carried out, of which a copy is kept beside the journal
    * @returns `setAside`: where the earlier one is kept, if there was one
    * @throws {OperatorError} `JOURNAL_UNWRITABLE`

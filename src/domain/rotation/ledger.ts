@@ -7,7 +7,6 @@ import type { Roster, RosterEntry } from '../roster.js'
 import type { SerialObservation } from '../serial-numbers.js'
 import type { Settings } from '../settings.js'
 import type { Packet } from '../signing/packet.js'
-import type { Signed } from '../signing/statement.js'
 import { capabilitiesOf, type UtilityCapabilities } from '../utility/capabilities.js'
 import type { Cell, CellRef, Evidence, KnownCell } from './cell.js'
 import {
@@ -140,7 +139,6 @@ export class RotationLedger {
   #packets: SignedPacket[] = []
   readonly #paid: PaidDebt[] = []
   readonly #workers = new Set<string>()
-  #review: Signed | null = null
   /** Since when nobody has shown that the current credential is the one that was there before. */
   #unprovedSince = Number.POSITIVE_INFINITY
   #migrations: readonly HsmTypeMigration[]
@@ -279,9 +277,6 @@ export class RotationLedger {
         if (this.#rollback === null) this.#told = true
         else this.#rollbackTold = true
         if (event.failure !== null) this.#hookFailures = [{ hook: 'after-change', message: event.failure }]
-        break
-      case 'reviewed':
-        this.#review = event.review
         break
       // The consent; whether anything was overwritten, the write tells.
       case 'other-overwritten':
@@ -728,11 +723,6 @@ export class RotationLedger {
   /** Who has taken it up again: users of the system, and officers. */
   get workers(): ReadonlySet<string> {
     return this.#workers
-  }
-
-  /** Who has reviewed what was begun without approvals; null where nobody has. */
-  get review(): Signed | null {
-    return this.#review
   }
 
   /** What people and programs were asked to sign, in order. */

@@ -1,7 +1,4 @@
 import { EXIT, type ExitCode } from '../errors.js'
-import { isTamperedWith, type Judgement } from '../evidence/anchor/judge-journal.js'
-import type { SignedHead } from '../evidence/anchor/signed-head.js'
-import { approvalFaults, approvalsDocument } from '../evidence/approvals.js'
 import type { HookFailure } from '../hooks.js'
 import type { UserKey } from '../hsm-user.js'
 import type { ClusterId, RegionName, RotationId } from '../ids.js'
@@ -48,7 +45,7 @@ export interface RotationDocument {
   /** From its beginning to its end, or to what was done last, pauses included. */
   readonly elapsedMs: number
   /** Absent where the end of the journal cannot be read. */
-  readonly journal?: ShownJournal
+  readonly journal?: JournalHead
   readonly store: string | null
   /** Where a repair copies users from; only in the document of one that does. */
   readonly from?: string
@@ -74,8 +71,6 @@ export interface RotationDocument {
   readonly gone: readonly ShownDebt[]
   /** What was wrong with an earlier journal of this rotation, which was set aside when it was recovered. */
   readonly brokenJournal?: string
-  /** What approvals its plan needed, and who gave them; absent where it needed none. */
-  readonly approvals?: ShownApprovals
   /** What people and programs were asked to sign for it; absent where it was nothing. */
   readonly packets?: readonly ShownPacket[]
   /** Commands of the operator that failed once it was through, or at the ending of the run whose document this is. */
@@ -87,20 +82,6 @@ export interface RotationDocument {
     /** What the utility said last, in several lines; absent where the message says as much. */
     readonly transcript?: string | undefined
   }
-}
-
-/** By what a journal is known, and what was done to it since; that is absent where no head of it is kept elsewhere. */
-export interface ShownJournal extends JournalHead, Partial<Judgement>, Partial<SignedHead> {}
-
-/** Approvals of a plan, without the signatures that its journal keeps. */
-export interface ShownApprovals {
-  readonly required: number
-  readonly given: readonly SaidBy[]
-  /** Why it was begun without; a debt until it was reviewed. */
-  readonly breakGlass?: string
-  readonly reviewed?: SaidBy
-  /** What this program would never have accepted of them, so that somebody has changed the journal; absent where nothing is. */
-  readonly wrong?: readonly string[]
 }
 
 interface SaidBy {
@@ -119,24 +100,6 @@ export interface ShownPacket
   readonly end: SignedPacket['end']
 }
 
-const shownApprovals = (rotation: Rotation): Pick<RotationDocument, 'approvals'> => {
-  const { approvals } = rotation.facts
-  if (approvals === undefined) return {}
-  const { review } = rotation
-  const wrong = approvalFaults(approvalsDocument(rotation))
-  const { required, given, breakGlass } = approvals
-  const saidBy = ({ name, at }: SaidBy): SaidBy => ({ name, at })
-  return {
-    approvals: {
-      required,
-      given: given.map(saidBy),
-      ...(breakGlass === undefined ? {} : { breakGlass }),
-      ...(review === null ? {} : { reviewed: saidBy(review) }),
-      ...(wrong.length === 0 ? {} : { wrong }),
-    },
-  }
-}
-
 const shownPackets = ({ packets }: Rotation): Pick<RotationDocument, 'packets'> => {
   if (packets.length === 0) return {}
   return {
@@ -148,10 +111,6 @@ const shownPackets = ({ packets }: Rotation): Pick<RotationDocument, 'packets'> 
     }),
   }
 }
-
-/** Whether a rotation was begun without the approvals it needed, and nobody has reviewed it yet. */
-export const isToReview = ({ approvals }: { readonly approvals?: ShownApprovals | undefined }): boolean =>
-  approvals?.breakGlass !== undefined && approvals.reviewed === undefined
 
 /** What scripts are told of a rotation. */
 export const rotationDocument = (rotation: Rotation): RotationDocument => {
@@ -191,7 +150,6 @@ export const rotationDocument = (rotation: Rotation): RotationDocument => {
     ...(rotation.paid.length === 0 ? {} : { paid: rotation.paid }),
     gone: [...rotation.gone, ...goneClusters],
     ...(facts.brokenJournal === undefined ? {} : { brokenJournal: facts.brokenJournal }),
-    ...shownApprovals(rotation),
     ...shownPackets(rotation),
     ...(rotation.hookFailures.length === 0 ? {} : { hookFailures: rotation.hookFailures }),
     ...(pause === null ? {} : { error: errorOf(pause) }),
@@ -227,20 +185,13 @@ export const exitCodeFor = ({
   withoutProof,
   debts,
   hookFailures = [],
-  approvals,
-  journal,
-}: Pick<RotationDocument, 'outcome' | 'withoutProof' | 'debts' | 'hookFailures'> &
-  Partial<Pick<RotationDocument, 'approvals' | 'journal'>>): ExitCode => {
-  // What somebody has made of a journal is no outcome.
-  if ((journal !== undefined && isTamperedWith(journal)) || approvals?.wrong !== undefined) return EXIT.differences
+}: Pick<RotationDocument, 'outcome' | 'withoutProof' | 'debts' | 'hookFailures'>): ExitCode => {
   switch (outcome) {
     case 'completed':
       // Applications that were not told use the old password still.
       return hookFailures.length === 0 ? EXIT.done : EXIT.differences
     case 'rolled-back':
-      return withoutProof.length + debts.length + hookFailures.length === 0 && !isToReview({ approvals })
-        ? EXIT.done
-        : EXIT.differences
+      return withoutProof.length + debts.length + hookFailures.length === 0 ? EXIT.done : EXIT.differences
     case 'completed-with-debt':
       return EXIT.differences
     case 'paused':

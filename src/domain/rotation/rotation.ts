@@ -1,7 +1,6 @@
 import type { HookFailure } from '../hooks.js'
 import type { HsmId, RotationId } from '../ids.js'
 import type { HsmTypeMigration } from '../migration.js'
-import type { Signed } from '../signing/statement.js'
 import type { Cell, CellRef } from './cell.js'
 import type { Debt, LostCluster, RotationFacts, RotationSummary } from './journal-entry.js'
 import type { PaidDebt, PauseFacts, RotationLedger, SignedPacket, Unanswered, Worker } from './ledger.js'
@@ -74,8 +73,6 @@ export interface Rotation {
   readonly unanswered: readonly Unanswered[]
   /** What people and programs were asked to sign. */
   readonly packets: readonly SignedPacket[]
-  /** Who has reviewed it, where it was begun without the approvals it needed; null as long as nobody has. */
-  readonly review: Signed | null
 }
 
 /** How a rotation stands after the last line that its ledger followed. Linear in the number of cells. */
@@ -84,8 +81,7 @@ export const rotationOf = (ledger: RotationLedger): Rotation => {
   const direction = ledger.rollback === null ? 'forward' : 'back'
   const { participants } = ledger
   const cells = ledger.cells()
-  const isReviewed = ledger.facts.approvals?.breakGlass === undefined || ledger.review !== null
-  const outcome = outcomeOf(row?.otherwise ?? (isReviewed ? undefined : 'debt'), direction)
+  const outcome = outcomeOf(row?.otherwise, direction)
   return {
     facts: ledger.facts,
     plan: ledger.plan,
@@ -119,7 +115,6 @@ export const rotationOf = (ledger: RotationLedger): Rotation => {
     overwritten: ledger.overwritten,
     unanswered: ledger.unanswered,
     packets: ledger.packets,
-    review: ledger.review,
   }
 }
 

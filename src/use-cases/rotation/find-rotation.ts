@@ -23,7 +23,7 @@ export interface ListedRotation extends Omit<Nullable<RotationSummary>, 'outcome
    * as one that was killed, `unknown` is on another machine. Null where it said why the rotation stands still.
    */
   readonly process: 'runs' | 'unknown' | 'gone' | null
-  /** Why its journal cannot be read, or is not to be trusted. */
+  /** Why its journal cannot be read. */
   readonly error?: { readonly code: string; readonly message: string; readonly suggestions: readonly string[] }
 }
 

@@ -24,7 +24,7 @@ describe('what may be typed next', () => {
   test.each([
     ['rot', ['rotate'], null],
     ['approv', ['approve'], null],
-    ['rotate re', ['recover', 'resume', 'review'], null],
+    ['rotate re', ['recover', 'resume'], null],
     ['help rotate sta', ['start', 'status'], null],
     ['rotate status --rotation ', ['r-2', 'r-1'], null],
     ['rotate start --spread ', ['one-region-at-a-time', 'all-at-once'], null],

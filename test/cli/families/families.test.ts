@@ -4,9 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { familyNamed, readFamilies, refuseSharedClusters } from '../../../src/cli/families/families.js'
-import { FAMILY_KEYS } from '../../../src/cli/families/family-keys.js'
 import { jsonSchema } from '../../../src/cli/families/family-schema.js'
-import RotateStart from '../../../src/commands/rotate/start.js'
 import { operatorErrorOf } from '../../helpers/errors.js'
 import { projectPath } from '../../helpers/lockstep.js'
 
@@ -33,29 +31,15 @@ const complaint = async (...lines: string[]): Promise<string> => {
 }
 const FAMILY = ['version: 1', 'families:', '  payments:', `    source: ${SOURCE}`]
 
-/** Consent, and what belongs to one run: it is given on the command line, each time. */
-const ONCE = [
-  ...[
-    'file',
-    'plan',
-    'config',
-    'yes',
-    'dry-run',
-    'json',
-    'reason',
-    'ticket',
-    'allow-unreachable',
-    'retry-officer',
-    'break-glass',
-  ],
-  ...['accept-no-way-back', 'accept-new-serials', 'overwrite-other', 'pause-before', 'all-regions'],
-  ...['require-approvals', 'approval-max-age', 'events'],
-]
-
-test('every flag of a rotation may stand in the file, or is given for one run', () => {
-  const keys = FAMILY_KEYS.map(({ name }) => name)
-  expect([...keys, ...ONCE].sort()).toEqual(Object.keys(RotateStart.flags).concat('json').sort())
-})
+test.each([
+  'yes: true',
+  'dry-run: true',
+  'retry-officer: true',
+  'accept-no-way-back: true',
+  'allow-unreachable: hsm-a',
+  'reason: x',
+])('the file rejects %s, which is consent for one run', async (line) =>
+  expect(await complaint(...FAMILY, `    ${line}`)).toContain('is no key'))
 
 test('the published schema is the one that is checked by', () => {
   const published = JSON.parse(readFileSync(projectPath('docs', 'lockstep.schema.json'), 'utf8'))
@@ -71,7 +55,7 @@ describe('a family', () => {
         '  approver-key: alice=keys/alice.pem',
       ],
       ...['  before-change: ./drain file:not-a-path', 'families:', '  payments:', `    source: ${SOURCE}`],
-      ...['    store: file:own.age', '    concurrency: 8'],
+      ...['    store: file:own.age', '    lockout-limit: 8'],
     )
     const { defaults, everyMs } = await familyNamed('payments', path)
     expect(defaults.settings).toEqual({
@@ -81,11 +65,11 @@ describe('a family', () => {
       'officer-password': ['prompt', `cluster-bbbbbbbbbbb=file:${folder}/secrets/eu.txt`],
       'approver-key': `alice=${folder}/keys/alice.pem`,
       'before-change': './drain file:not-a-path',
-      concurrency: 8,
+      'lockout-limit': 8,
     })
     expect(everyMs).toBe(90 * 86_400_000)
     expect(defaults.whereIs('officer')).toBe(`${path}:3:3`)
-    expect(defaults.whereIs('concurrency')).toBe(`${path}:13:5`)
+    expect(defaults.whereIs('lockout-limit')).toBe(`${path}:13:5`)
   })
 
   test('that does not exist is told with the ones that do', async () => {
@@ -120,10 +104,14 @@ describe('a mistake in the file is told with its place', () => {
     ],
     [
       'a word that is none of several',
-      [...FAMILY, '    propagate: sinc'],
-      ':5:5 families.payments.propagate: Invalid option',
+      [...FAMILY, '    spread: sinc'],
+      ':5:5 families.payments.spread: Invalid option',
     ],
-    ['a number that is too large', [...FAMILY, '    concurrency: 900'], ':5:5 families.payments.concurrency: Too big'],
+    [
+      'a number that is too large',
+      [...FAMILY, '    lockout-limit: 900'],
+      ':5:5 families.payments.lockout-limit: Too big',
+    ],
     ['no YAML', [...FAMILY, '   - x'], ':5:1 it: is no YAML: '],
     ['another version', ['version: 2', 'families: {}'], ':1:1 version: Invalid input: expected 1'],
     [

@@ -1,11 +1,7 @@
 import { describe, expect, test } from '@jest/globals'
 import type { Incident, Report } from '../../../src/domain/evidence/report/report.js'
 import type { UserKey } from '../../../src/domain/hsm-user.js'
-import type { Sha256 } from '../../../src/domain/ids.js'
 import type { JournalEvent } from '../../../src/domain/rotation/journal-entry.js'
-import { sha256 } from '../../../src/domain/sha256.js'
-import { signDigest } from '../../../src/domain/signing/signature.js'
-import { planStatement } from '../../../src/domain/signing/statement.js'
 import {
   back,
   change,
@@ -22,7 +18,6 @@ import {
 } from '../../helpers/journal-lines.js'
 import { COMPLETED, FOUR, reportAfter, reportOfJournal, UP_TO_SPREAD } from '../../helpers/reports.js'
 import { APP, COPIED_REPAIR, type FactsGiven, hsm, planOver, ROTATION, rosterOf } from '../../helpers/rotation.js'
-import { keysOf } from '../../helpers/rsa-keys.js'
 
 const [a, b, c, d] = [hsm('a'), hsm('b'), hsm('c'), hsm('d')]
 const known: FactsGiven = { observed: [a, b, c, d].map((hsmId) => loggedIn(hsmId)) }
@@ -206,19 +201,6 @@ test('many users that are alike are told of together, and few alone', () => {
   }
   expect(named(3)).toEqual([1, 1, 1])
   expect(named(300)).toEqual([1, 299])
-})
-
-test('each signature under a plan is looked at once more', () => {
-  const planSha256 = 'ab'.repeat(32) as Sha256
-  const { key, publicKey } = keysOf('alice')
-  const word = { name: 'alice', at: '2026-03-01T03:00:00.000Z' }
-  const signature = signDigest(key, sha256(planStatement(planSha256, word))).toString('base64')
-  const approvedWith = (given: typeof word & { readonly signature: string }) => {
-    const approvals = { required: 1, given: [given], keys: { alice: publicKey }, startedBy: [] }
-    return reportAfter([], { approvals, planSha256 }).approvals?.given[0]?.keyId
-  }
-  expect(approvedWith({ ...word, signature })).toMatch(/^[0-9a-f]{64}$/)
-  expect(approvedWith({ ...word, at: '2026-03-01T03:00:01.000Z', signature })).toBeNull()
 })
 
 test('of a long journal the beginning and the end are told', () => {

@@ -7,7 +7,7 @@ import {
 } from '@aws-sdk/client-dynamodb'
 import type { LockHolder } from '../../../domain/cluster-lock.js'
 import { OperatorError, refusal } from '../../../domain/errors.js'
-import type { ClusterId, RotationId } from '../../../domain/ids.js'
+import type { ClusterId } from '../../../domain/ids.js'
 import { credentialsFor } from '../../aws/credentials.js'
 import { AwsHttpHandler } from '../../aws/http-handler.js'
 import { NoAccess } from '../../aws/no-access.js'
@@ -133,32 +133,13 @@ export class LockTable {
     return answer !== null
   }
 
-  /** What was kept of the journal of a rotation; null where nothing was. */
-  async journalHead(rotationId: RotationId): Promise<string | null> {
-    return (await this.#item(rotationId))?.['journalHead']?.S ?? null
-  }
-
-  /**
-   * Keeps the head of a journal.
-   * @param seen what was kept before
-   * @returns false when something else is by now
-   */
-  async replaceJournalHead(rotationId: RotationId, seen: string | null, text: string): Promise<boolean> {
-    const answer = await this.#update(rotationId, {
-      set: 'SET journalHead = :text',
-      where: seen === null ? 'attribute_not_exists(journalHead)' : 'journalHead = :seen',
-      values: { ':text': { S: text }, ...(seen !== null && { ':seen': { S: seen } }) },
-    })
-    return answer !== null
-  }
-
   /** Every cluster anybody ever locked. */
   async all(): Promise<readonly LockItem[]> {
     const found: LockItem[] = []
     try {
       const pages = paginateScan({ client: this.#client }, { TableName: this.#table, ConsistentRead: true })
       for await (const { Items = [] } of pages) {
-        found.push(...Items.filter(({ journalHead }) => journalHead === undefined).map(itemOf))
+        found.push(...Items.map(itemOf))
       }
     } catch (error) {
       this.#fail(error)
@@ -166,7 +147,7 @@ export class LockTable {
     return found
   }
 
-  async #item(key: ClusterId | RotationId): Promise<Record<string, AttributeValue> | undefined> {
+  async #item(key: ClusterId): Promise<Record<string, AttributeValue> | undefined> {
     const { Item } = await this.#client
       .send(new GetItemCommand({ TableName: this.#table, Key: keyOf(key), ConsistentRead: true }))
       .catch((error) => this.#fail(error))
@@ -174,7 +155,7 @@ export class LockTable {
   }
 
   async #update(
-    key: ClusterId | RotationId,
+    key: ClusterId,
     update: { set: string; where: string; values: Record<string, AttributeValue> },
   ): Promise<Record<string, AttributeValue> | null> {
     try {
@@ -227,7 +208,7 @@ const makeTable = (table: string): string =>
   `aws dynamodb create-table --table-name ${table} --attribute-definitions AttributeName=clusterId,AttributeType=S --key-schema AttributeName=clusterId,KeyType=HASH --billing-mode PAY_PER_REQUEST`
 
 /** What is kept of a journal has the ID of its rotation where others have that of a cluster. */
-const keyOf = (key: ClusterId | RotationId): Record<string, AttributeValue> => ({ clusterId: { S: key } })
+const keyOf = (key: ClusterId): Record<string, AttributeValue> => ({ clusterId: { S: key } })
 
 const number = (value: number): AttributeValue => ({ N: String(value) })
 

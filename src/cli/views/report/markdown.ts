@@ -10,7 +10,7 @@ import { clockFrom, momentInWords } from './utc.js'
 const MOST = 10
 const MOST_COLUMNS = 5
 
-const SIGNS = { done: '✅', owed: '⚠️', open: '⏸️', untrusted: '⛔' } as const
+const SIGNS = { done: '✅', owed: '⚠️', open: '⏸️' } as const
 
 /** For a ticket or a chat, in the Markdown of GitHub. */
 export const renderMarkdown = (report: Report): string => {

@@ -17,15 +17,11 @@ export class IncidentLog {
   readonly #asked = new Map<number, Intent>()
 
   constructor(facts: RotationFacts, at: string) {
-    const { recovered, brokenJournal, approvals, acceptedNoWayBack, debts, lostClusters, plan } = facts
+    const { recovered, brokenJournal, acceptedNoWayBack, debts, lostClusters, plan } = facts
     const notes = this.#notes
     if (recovered) {
       const what = brokenJournal === undefined ? 'The journal was lost' : `The journal was broken: ${brokenJournal}`
       notes.settled(at, what, 'begun anew from what the store and the HSMs said')
-    }
-    if (approvals?.breakGlass !== undefined) {
-      const { given, required, breakGlass } = approvals
-      notes.begin('review', at, `Begun with ${given.length} of ${required} approvals (break glass): ${breakGlass}`)
     }
     if (acceptedNoWayBack) notes.settled(at, NO_WAY_BACK, CONSENT)
     for (const { hsmId, reason } of debts) notes.begin(owed(hsmId), at, `${hsmId} was left behind: ${reason}`)
@@ -66,7 +62,7 @@ export class IncidentLog {
    */
   end(overAt: string | null): readonly Incident[] {
     const over = overAt === null ? null : { at: overAt, what: 'over: nothing is left to do' }
-    // What has to be run or reviewed by hand is left to do all the same.
+    // What has to be run by hand is left to do all the same.
     if (over !== null)
       for (const keys of ['pause', 'officer', 'serials', 'rollback', 'owed'])
         this.#notes.endAll(keys, over.at, over.what)
@@ -105,9 +101,6 @@ export class IncidentLog {
         break
       case 'applications-told':
         if (event.failure !== null) notes.begin('hook', at, `The command of --after-change failed: ${event.failure}`)
-        break
-      case 'reviewed':
-        notes.end('review', at, `reviewed by ${event.review.name}`)
         break
       case 'accepted':
         if (event.what === 'no-way-back') notes.settled(at, NO_WAY_BACK, CONSENT)

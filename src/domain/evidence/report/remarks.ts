@@ -31,7 +31,7 @@ const whyInWords = ({ outcome, error }: RotationDocument): readonly string[] => 
 
 /** What must not be overlooked beside the verdict, a sentence each. */
 export const remarksOn = (document: RotationDocument): readonly string[] => {
-  const { debts, leftOut, unseenRegions, approvals, hookFailures = [], direction, gone, migrations = [] } = document
+  const { debts, leftOut, unseenRegions, hookFailures = [], direction, gone, migrations = [] } = document
   const clusterOf = (debt: ShownDebt): readonly string[] => ('clusterId' in debt ? [debt.clusterId] : [])
   const lost = debts.flatMap(clusterOf)
   const byChoice = leftOut.filter((clusterId) => ![...lost, ...gone.flatMap(clusterOf)].includes(clusterId))
@@ -54,9 +54,6 @@ export const remarksOn = (document: RotationDocument): readonly string[] => {
       ({ clusterId, rollbackUntil }) =>
         `${clusterId} was migrated to another HSM type; what brings that back until ${rollbackUntil} brings back the old password.`,
     ),
-    ...(approvals?.breakGlass === undefined || approvals.reviewed !== undefined
-      ? []
-      : ['Begun without the approvals that it needed, and nobody has reviewed that.']),
     ...hookFailures.map(({ hook }) => `What --${hook} names failed, and has to be run by hand.`),
   ]
 }

@@ -5,7 +5,6 @@ import type { RotationPlan } from '../../rotation/plan.js'
 import { currentRow } from '../../rotation/procedure.js'
 import type { Provenance } from '../../rotation/provenance.js'
 import { rotationOf } from '../../rotation/rotation.js'
-import { approvalsIn } from './approvals.js'
 import { CourseLog } from './course.js'
 import { IncidentLog } from './incidents.js'
 import { countStates, matrixOf } from './matrix.js'
@@ -69,11 +68,11 @@ export class ReportDraft {
     const { facts } = this.#ledger
     const rotation = rotationOf(this.#ledger)
     const whole = rotationDocument(rotation)
-    const { cells, journal: _, approvals: __, ...document } = whole
+    const { cells, journal: _, ...document } = whole
     const { planSha256, passwordPolicy, newCredential } = facts
     return {
       ...document,
-      verdict: verdictOf(whole, { ...file, lines: this.#end.seq }),
+      verdict: verdictOf(whole),
       lastAt: this.#end.at,
       clusters: clustersOf(rotation.plan),
       matrix: matrixOf(document.users, cells),
@@ -84,7 +83,6 @@ export class ReportDraft {
       invocations: this.#invocations,
       // Who begins a lost journal anew has the password out of the store, which does not say who made it.
       newCredential: facts.recovered ? 'unknown' : newCredential,
-      ...approvalsIn(this.#ledger),
       ...(planSha256 === undefined ? {} : { planSha256 }),
       ...(passwordPolicy === undefined ? {} : { passwordPolicy }),
       lineage: facts.lineage ?? [],

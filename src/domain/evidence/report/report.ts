@@ -5,15 +5,12 @@ import type { RotationFacts } from '../../rotation/journal-entry.js'
 import type { RotationDocument } from '../../rotation/outcome.js'
 import type { Descent, PasswordPolicy, Provenance } from '../../rotation/provenance.js'
 import type { Stage } from '../../rotation/stage.js'
-import type { Judgement } from '../anchor/judge-journal.js'
-import type { SignedHead } from '../anchor/signed-head.js'
-import type { SignedWord } from './approvals.js'
 
 /**
  * A rotation as somebody reads it who was not there: all of it follows from the lines of its journal. What `rotate status` says has
  * the names that it has there. Its keys are a contract: `docs/report.schema.json` describes them. Nothing secret.
  */
-export interface Report extends Omit<RotationDocument, 'cells' | 'journal' | 'approvals'> {
+export interface Report extends Omit<RotationDocument, 'cells' | 'journal'> {
   readonly verdict: Verdict
   /** When the last line was written, UTC: the report says how things stood then. */
   readonly lastAt: string
@@ -27,15 +24,7 @@ export interface Report extends Omit<RotationDocument, 'cells' | 'journal' | 'ap
   readonly course: Course
   readonly incidents: readonly Incident[]
   readonly invocations: readonly Invocation[]
-  /** Absent where its plan needed none. */
-  readonly approvals?: {
-    readonly required: number
-    readonly given: readonly SignedWord[]
-    /** Why it was begun without; a debt until it was reviewed. */
-    readonly breakGlass?: string
-    readonly reviewed?: SignedWord
-  }
-  /** Of the file that the approvals were given for; absent where there was none. */
+  /** Of the plan file; absent where there was none. */
   readonly planSha256?: string
   readonly newCredential: RotationFacts['newCredential']
   readonly passwordPolicy?: PasswordPolicy
@@ -47,10 +36,9 @@ export interface Report extends Omit<RotationDocument, 'cells' | 'journal' | 'ap
 /** The answer to what everybody asks first. */
 export interface Verdict {
   /**
-   * `done`: nothing is left to do; `owed`: it is through but for debts; `open`: it stands still, or somebody works on it;
-   * `untrusted`: somebody has changed its journal, or the signature of that.
+   * `done`: nothing is left to do; `owed`: it is through but for debts; `open`: it stands still, or somebody works on it.
    */
-  readonly standing: 'done' | 'owed' | 'open' | 'untrusted'
+  readonly standing: 'done' | 'owed' | 'open'
   /** One sentence, which never says more than was seen. */
   readonly sentence: string
   /** What must not be overlooked beside it, a sentence each. */
@@ -130,13 +118,11 @@ export interface Invocation {
   readonly provenance?: Provenance
 }
 
-/** By what the journal is known, what was done to it since its head was kept elsewhere, and what its lines say. */
-export interface ReportedJournal extends Partial<Judgement>, Partial<SignedHead> {
+/** By what the journal is known, and what its lines say. */
+export interface ReportedJournal {
   readonly lines: number
   /** Of its last line, which names the one before it and so on; null where the end cannot be read. */
   readonly sha256: string | null
-  /** Whether all of it is signed by the key that was given; absent where none was. */
-  readonly isVouched?: boolean
   /** Its last line was cut off while it was written, and is left out. */
   readonly isTorn: boolean
   /** In words; those in the middle of a long journal are left out. */

@@ -90,7 +90,6 @@ type Turn = Extract<
       | 'rollback-abandoned'
       | 'watched'
       | 'applications-told'
-      | 'reviewed'
   }
 >
 
@@ -136,8 +135,6 @@ const turnInWords = (event: Turn): string => {
       return event.failure === null
         ? 'The command of --after-change succeeded, or there was none'
         : `The command of --after-change failed: ${event.failure}`
-    case 'reviewed':
-      return `Reviewed by ${event.review.name}`
   }
 }
 

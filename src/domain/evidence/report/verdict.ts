@@ -2,37 +2,18 @@ import { EXIT } from '../../errors.js'
 import { groupBy } from '../../group-by.js'
 import type { Cell, CellState } from '../../rotation/cell.js'
 import { exitCodeFor, type RotationDocument } from '../../rotation/outcome.js'
-import { isTamperedWith } from '../anchor/judge-journal.js'
-import { judgementInWords } from '../anchor/tampered.js'
 import { remarksOn } from './remarks.js'
-import type { ReportedJournal, Verdict } from './report.js'
+import type { Verdict } from './report.js'
 import { inRow, usersInWords } from './words.js'
 
 /**
  * How a rotation stands, in one sentence, and what must not be overlooked beside it.
- * @param journal what it is derived from
  */
-export const verdictOf = (document: RotationDocument, journal: Omit<ReportedJournal, 'told'>): Verdict => {
-  const [sentence, remarks] = [`${sentenceOf(document)}.`, [...remarksOn(document), ...unsignedInWords(journal)]]
-  const distrust = isTamperedWith(journal)
-    ? `the journal ${judgementInWords(journal)}`
-    : journal.signature === 'wrong'
-      ? 'the signature of its journal is wrong'
-      : journal.isVouched === false
-        ? 'not all of its journal is signed by the key that was given'
-        : (document.approvals?.wrong?.join('; ') ?? null)
-  if (distrust !== null) {
-    return { standing: 'untrusted', sentence: `Not to be trusted: ${distrust}.`, remarks: [`It says: ${sentence}`] }
-  }
+export const verdictOf = (document: RotationDocument): Verdict => {
+  const [sentence, remarks] = [`${sentenceOf(document)}.`, remarksOn(document)]
   const code = exitCodeFor(document)
   return { standing: code === EXIT.paused ? 'open' : code === EXIT.done ? 'done' : 'owed', sentence, remarks }
 }
-
-/** Whoever can write to a journal can add lines behind its signed head. */
-const unsignedInWords = ({ signedLines, lines }: Omit<ReportedJournal, 'told'>): readonly string[] =>
-  signedLines == null || signedLines >= lines
-    ? []
-    : [`Its journal is signed up to line ${signedLines} of ${lines} alone: nobody vouches for what follows.`]
 
 const sentenceOf = (document: RotationDocument): string => {
   const { cells, outcome, direction, stage } = document

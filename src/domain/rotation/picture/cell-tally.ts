@@ -16,7 +16,7 @@ const OF_NO_CELL: readonly JournalEntry['event']['type'][] = [
     'copies',
     'propagation',
   ] as const),
-  ...(['aws', 'utility-ended', 'applications-told', 'reviewed', 'officer-login'] as const),
+  ...(['aws', 'utility-ended', 'applications-told', 'officer-login'] as const),
 ]
 
 interface Touched {

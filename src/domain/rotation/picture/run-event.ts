@@ -103,11 +103,11 @@ export type RunEvent = {
       /** UTC, ISO 8601. Later no signature helps any more. */
       readonly expiresAt: string
     } & Place)
-  /** What an earlier rotation owed is paid by this one; or what this one owed, by a review. */
+  /** What an earlier rotation owed is paid by this one. */
   | {
       readonly event: 'debt-paid'
       readonly debtOf: RotationId
-      /** HSMs, clusters and reviews. */
+      /** HSMs and clusters. */
       readonly paid: readonly string[]
     }
   | {

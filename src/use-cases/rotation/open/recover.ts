@@ -2,9 +2,6 @@ import { isDeleted } from '../../../domain/cluster.js'
 import type { ClusterLocks } from '../../../domain/cluster-lock.js'
 import { type CredentialStore, type CredentialVersion, credentialOf } from '../../../domain/credential-store.js'
 import { type OperatorError, refusal } from '../../../domain/errors.js'
-import { isTamperedWith } from '../../../domain/evidence/anchor/judge-journal.js'
-import { journalTampered } from '../../../domain/evidence/anchor/tampered.js'
-import { planSha256Of } from '../../../domain/evidence/approvals.js'
 import { ConsoleFailure } from '../../../domain/hsm-console.js'
 import { type HsmUserRef, sameUser, type UserKey } from '../../../domain/hsm-user.js'
 import { parseUserRef } from '../../../domain/hsm-user-text.js'
@@ -20,7 +17,6 @@ import { type PlannedUser, type RotationPlan, type Unit, unitsOf } from '../../.
 import type { Rotation } from '../../../domain/rotation/rotation.js'
 import type { Secret } from '../../../domain/secret.js'
 import type { SerialObservation } from '../../../domain/serial-numbers.js'
-import type { JournalAnchors } from '../../evidence/journal-anchors.js'
 import { noteKept } from '../effects/store-pending.js'
 import type { HsmWork, OpenPorts, RunOptions } from '../ports.js'
 import { describeFailure } from '../run/pause.js'
@@ -49,8 +45,6 @@ export interface RecoverRequest {
 /** What recovering needs from outside: no officer, because nothing is written. */
 export type RecoverPorts = Omit<OpenPorts, 'officerOf' | 'hooks' | 'discover'> & {
   readonly locks: ClusterLocks
-  /** What is kept of journals elsewhere; nothing where it is left out. */
-  readonly anchors?: Pick<JournalAnchors, 'heads' | 'compare'>
 }
 
 /**
@@ -66,7 +60,7 @@ export const recoverRotation = async (request: RecoverRequest, ports: RecoverPor
   const { chosen, users } = request
   const pending = await pendingOf(ports.store, users)
   const { rotationId } = pending
-  const { known, beginning, trouble } = await knownRotation(ports, pending)
+  const { known, trouble } = await knownRotation(ports, pending)
   if (known !== null && !canAskAgain(known, await currentOf(ports.store, known.plan))) throw refuseKnown(rotationId)
   refuseUnnamedClusters(pending, chosen)
   const clusterIds = [chosen.source, ...chosen.destinations].map((cluster) => cluster.clusterId)
@@ -103,7 +97,6 @@ export const recoverRotation = async (request: RecoverRequest, ports: RecoverPor
     }
     const planned = await planRotation(chosen, users, console, rules, 'any')
     const plan = keepRestorePoint(planned.plan, pending)
-    const insteadOf = (await ports.anchors?.heads(rotationId, [pending])) ?? []
     const facts: RotationFacts = {
       rotationId,
       procedure: 'rotate',
@@ -119,11 +112,6 @@ export const recoverRotation = async (request: RecoverRequest, ports: RecoverPor
       createMissing: false,
       recovered: true,
       ...(trouble === null ? {} : { brokenJournal: trouble.message }),
-      ...(insteadOf.length === 0 ? {} : { insteadOf: insteadOf.map(({ lines, sha256 }) => ({ lines, sha256 })) }),
-      // What it was begun with is owed still.
-      ...(beginning?.facts.approvals === undefined
-        ? {}
-        : { approvals: beginning.facts.approvals, planSha256: planSha256Of(beginning.facts) }),
       store: ports.store.description,
       newCredential: 'given',
       from: null,
@@ -366,26 +354,21 @@ const refuseUnnamedClusters = (pending: PendingOf, chosen: ChosenForRotation): v
 
 /** The rotation as its journal tells it; null where the journal is lost, with what is wrong with the file where there is one. */
 const knownRotation = async (
-  { shelf, anchors }: RecoverPorts,
+  { shelf }: RecoverPorts,
   pending: PendingOf,
 ): Promise<{
   readonly known: RotationLedger | null
-  /** What can be read of a journal that is broken, or not as it was. */
-  readonly beginning: RotationLedger | null
   readonly trouble: OperatorError | null
 }> => {
   const { ledger, trouble } = await followReadable(shelf, pending.rotationId)
   switch (trouble?.code) {
-    case undefined: {
-      const compared = (ledger && (await anchors?.compare(ledger.facts, [pending]))) ?? null
-      if (compared === null || !isTamperedWith(compared)) return { known: ledger, beginning: null, trouble: null }
-      return { known: null, beginning: ledger, trouble: journalTampered(pending.rotationId, compared) }
-    }
+    case undefined:
+      return { known: ledger, trouble: null }
     case 'ROTATION_NOT_FOUND':
-      return { known: null, beginning: null, trouble: null }
+      return { known: null, trouble: null }
     case 'JOURNAL_BROKEN':
     case 'JOURNAL_EMPTY':
-      return { known: null, beginning: ledger, trouble }
+      return { known: null, trouble }
     default:
       throw trouble
   }

@@ -26,7 +26,6 @@ import {
 } from '../../../domain/rotation/way-back.js'
 import type { Secret } from '../../../domain/secret.js'
 import type { SerialObservation } from '../../../domain/serial-numbers.js'
-import { type PlanApprovals, refuseUsed } from '../../../domain/signing/plan-approvals.js'
 import { Ceremonies, type PacketRecord } from '../ceremonies/ceremonies.js'
 import { describePlaces } from '../describe-plan.js'
 import type { Credentials, HsmWork, RunOptions, StartPorts } from '../ports.js'
@@ -64,8 +63,6 @@ export interface StartRequest {
   readonly expected: RotationPlan | null
   /** The file that it stands in. */
   readonly planFile?: Pick<ReadPlan, 'bytes' | 'sha256'> | undefined
-  /** Of its plan, where it needs some. */
-  readonly approvals?: PlanApprovals | undefined
   readonly retryOfficer: boolean
   readonly config: RotationFacts['config']
 }
@@ -202,7 +199,6 @@ const check = async (
   const { chosen, users, rules, options } = request
   const clusterIds = [chosen.source, ...chosen.destinations].map((cluster) => cluster.clusterId)
   await refuseOpenRotation(ports.shelf, clusterIds)
-  const approvals = await unusedApprovals(request, ports, clusterIds)
   await refusePending(ports, [chosen.source, ...chosen.destinations, ...chosen.leftOut])
   await refuseKnownOfficer(ports, clusterIds, request.retryOfficer)
   const { work } = preflight
@@ -246,7 +242,6 @@ const check = async (
     procedure: 'rotate',
     plan,
     ...(request.planFile === undefined ? {} : { planSha256: request.planFile.sha256 }),
-    ...(approvals === undefined ? {} : { approvals }),
     observed: [
       ...preflight.observations(planned),
       ...(refused ? seen.filter(({ answer }) => answer.kind !== 'done') : seen),
@@ -265,20 +260,6 @@ const check = async (
     ...(await describedBy(ports)),
   }
   return { facts, current, matrix }
-}
-
-/** @throws {OperatorError} `APPROVALS_USED` */
-const unusedApprovals = async (
-  { approvals }: StartRequest,
-  { shelf }: StartPorts,
-  clusterIds: readonly ClusterId[],
-): Promise<PlanApprovals | undefined> => {
-  if (approvals === undefined) return undefined
-  const rotations = await shelf.rotationsOn(clusterIds)
-  return refuseUsed(
-    approvals,
-    rotations.map(({ facts }) => facts),
-  )
 }
 
 /**

@@ -1,5 +1,4 @@
 import type { OperatorError } from '../../../domain/errors.js'
-import { planSha256Of } from '../../../domain/evidence/approvals.js'
 import { type Answer, ConsoleFailure, type HsmConsole, type HsmSession } from '../../../domain/hsm-console.js'
 import type { UserKey } from '../../../domain/hsm-user.js'
 import type { UnitId } from '../../../domain/ids.js'
@@ -15,6 +14,7 @@ import type {
 } from '../../../domain/rotation/journal-entry.js'
 import type { RotationLedger } from '../../../domain/rotation/ledger.js'
 import {
+  hashOf,
   nameUnit,
   type PlannedUser,
   type Propagation,
@@ -75,7 +75,7 @@ export class RotationRun {
     const record = {
       write: (event: PacketEvent) => this.record(event),
       rotationId: facts.rotationId,
-      planSha256: planSha256Of(facts),
+      planSha256: facts.planSha256 ?? hashOf(facts.plan),
       count: packets.length,
       isRepair: facts.procedure === 'repair',
     }

@@ -34,8 +34,7 @@ const factsOf = (report: Report): readonly (readonly [string, Content])[] => {
 }
 
 /** In a word or two; of a journal that somebody has changed it is none. */
-export const outcomeInWords = ({ verdict, outcome }: Report): string =>
-  verdict.standing === 'untrusted' ? 'not to be trusted' : OUTCOMES[outcome]
+export const outcomeInWords = ({ outcome }: Report): string => OUTCOMES[outcome]
 
 const OUTCOMES: Readonly<Record<Report['outcome'], string>> = {
   completed: 'completed',

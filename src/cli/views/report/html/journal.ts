@@ -2,28 +2,14 @@ import type { Report } from '../../../../domain/evidence/report/report.js'
 import { type Markup, markup } from '../markup.js'
 import { clockFrom } from '../utc.js'
 
-/** By what the journal is known, so that nobody changes it unnoticed. */
+/** By what the journal is known. */
 export const journalSection = ({ journal, rotationId }: Report): Markup => {
   const { lines, sha256, isTorn } = journal
   return markup`<section aria-labelledby="journal"><h2 id="journal">How the journal is known</h2>
 <p>Everything here follows from the ${lines.toLocaleString('en-US')} lines of the journal <code>${rotationId}.jsonl</code>. Each line names the hash of the one before it, so that the last hash changes with any of them.</p>
-<dl class="facts"><div><dt>SHA-256 of the last line</dt><dd>${sha256 === null ? 'cannot be read' : markup`<code>${sha256}</code>`}</dd></div><div><dt>Signed</dt><dd>${signatureInWords(journal)}</dd></div></dl>
+<dl class="facts"><div><dt>SHA-256 of the last line</dt><dd>${sha256 === null ? 'cannot be read' : markup`<code>${sha256}</code>`}</dd></div></dl>
 ${isTorn ? markup`<p>The very last line was cut off while it was written. What it announced was never begun, and it is left out here.</p>` : null}</section>`
 }
-
-const signatureInWords = ({ signature, signedBy, signedLines, lines, isVouched }: Report['journal']): Markup => {
-  if (signature === undefined || signature === 'missing') return markup`by nobody`
-  const key = signedBy == null ? markup`a key that is not named` : markup`key <code>${signedBy}</code>`
-  const upTo = signedLines == null || signedLines === lines ? '' : ` up to line ${signedLines}`
-  const isOther = signature === 'unchecked' && isVouched === false
-  return markup`by ${key}${upTo}${isOther ? '; not by the key that was given' : SIGNATURES[signature]}`
-}
-
-const SIGNATURES = {
-  right: '; the signature is right',
-  unchecked: '; not checked, which lockstep report --verify-key FILE does',
-  wrong: '; the signature is wrong',
-} as const
 
 /** Every line in words; of a long journal its beginning and its end. */
 export const linesSection = ({ journal, startedAt, rotationId }: Report): Markup => {

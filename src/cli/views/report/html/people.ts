@@ -1,4 +1,3 @@
-import type { SignedWord } from '../../../../domain/evidence/report/approvals.js'
 import type { Invocation, Report } from '../../../../domain/evidence/report/report.js'
 import type { Provenance } from '../../../../domain/rotation/provenance.js'
 import { type Content, type Markup, markup } from '../markup.js'
@@ -10,7 +9,7 @@ type Fact = readonly [name: string, value: Content]
 export const peopleSection = (report: Report): Markup =>
   markup`<section aria-labelledby="people"><h2 id="people">Who did it, and with whose approval</h2>
 <ol class="people">${report.invocations.map((one) => invocationOf(one, report))}</ol>
-${approvalsOf(report)}${packetsOf(report)}</section>`
+${packetsOf(report)}</section>`
 
 const ACTS = { began: 'began it', resumed: 'resumed it', 'rolled back': 'rolled it back' } as const
 
@@ -57,23 +56,6 @@ const clockInWords = (aheadMs: number): string => {
 }
 
 const factOf = ([name, value]: Fact): Markup => markup`<div><dt>${name}</dt><dd>${value}</dd></div>`
-
-const approvalsOf = ({ approvals, planSha256 }: Report): Markup | null => {
-  if (approvals === undefined) return null
-  const { required, given, breakGlass, reviewed } = approvals
-  return markup`<h3>Approvals of the plan</h3>
-<p>${given.length} of ${required} needed${planSha256 === undefined ? null : markup`, given for the plan with SHA-256 <code>${planSha256}</code>`}.</p>
-<ul>${given.map((word) => markup`<li>${wordOf(word, 'approved')}</li>`)}${
-    breakGlass === undefined ? null : markup`<li><b>Break glass:</b> begun without the others: ${breakGlass}</li>`
-  }${reviewed === undefined ? null : markup`<li>${wordOf(reviewed, 'reviewed')}</li>`}</ul>`
-}
-
-const wordOf = ({ name, at, keyId }: SignedWord, did: string): Markup =>
-  markup`${name} ${did} it, ${momentInWords(at)}; ${
-    keyId === null
-      ? markup`<b>the signature is not right</b>`
-      : markup`signature checked, key <code>${keyId.slice(0, 16)}…</code>`
-  }`
 
 const OPERATIONS = {
   'change-password': 'a password',

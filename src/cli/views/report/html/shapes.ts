@@ -17,7 +17,6 @@ const VERDICTS = {
   done: markup`<circle cx="16" cy="16" r="15" class="fill"/><path d="M9 16.6l4.8 4.8L23.4 11" class="cut"/>`,
   owed: markup`<path d="M16 2L31 29H1z" class="fill"/><path d="M16 11v9m0 3.6v.4" class="cut"/>`,
   open: markup`<rect x="1" y="1" width="30" height="30" rx="5" class="fill"/><path d="M11.5 9.5v13m9-13v13" class="cut"/>`,
-  untrusted: markup`<path d="M10 1h12l9 9v12l-9 9H10l-9-9V10z" class="fill"/><path d="M10.5 10.5l11 11m0-11l-11 11" class="cut"/>`,
 } as const satisfies Readonly<Record<Verdict['standing'], Markup>>
 
 /** The shapes that occur, to be shown by `shape`. */

@@ -29,7 +29,7 @@ ul, ol { list-style: none; }
 h1 { display: flex; gap: 1rem; margin: .9rem 0 0; font-size: 1.72rem; line-height: 1.27; font-weight: 600; letter-spacing: -.014em; text-wrap: pretty; }
 .sign { flex: none; width: 2.15rem; height: 2.15rem; margin-top: .02rem; color: var(--good); }
 .owed .sign { color: var(--owed); }
-.open .sign, .untrusted .sign { color: var(--bad); }
+.open .sign { color: var(--bad); }
 .remarks { margin: .9rem 0 0 3.15rem; max-width: 46rem; }
 .remarks li { margin-top: .3rem; padding-left: .85rem; border-left: 3px solid var(--line); }
 .facts { display: flex; flex-wrap: wrap; gap: .9rem 2.25rem; }
