@@ -15,6 +15,7 @@ import { awaitPrepared, watchRotation } from '../use-cases/rotation/watch-rotati
 import type { Wiring } from '../wiring.js'
 import { leaveOnInterrupt } from './interrupts.js'
 import { renderPrepared } from './views/rotation.js'
+import { soughtBy } from './which-rotation.js'
 
 const CLOCK: Clock = { now: () => new Date(), wait: (ms) => sleep(ms) }
 
