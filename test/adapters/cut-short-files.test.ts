@@ -37,7 +37,7 @@ interface Kept {
   readonly reads: readonly (() => Promise<unknown>)[]
 }
 
-const { a, b } = twoClones()
+const { a, b } = twoClones('hsm1.medium')
 const clusters = { source: a, destinations: [b] }
 const written = async (utility: 'cmu' | 'cloudhsm-cli'): Promise<string> => {
   const path = join(await newFolder(), 'merged.cfg')

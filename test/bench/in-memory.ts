@@ -21,7 +21,7 @@ export const inMemory = (shape: Shape, spread: Spread): InMemory => {
   const clusters = shape.clusters.map((count, nth) => {
     const letter = 'abcd'.charAt(nth)
     const hsms = Array.from({ length: count }, (_, at) => hsmOf(letter, at))
-    return clusterOf(letter, CLUSTERS[nth]?.region ?? '', hsms)
+    return clusterOf(letter, CLUSTERS[nth]?.region ?? '', hsms, { hsmType: 'hsm1.medium' })
   })
   const [source, ...destinations] = clusters
   if (source === undefined) throw new Error('a fleet has a cluster')

@@ -14,11 +14,11 @@ const fleet = {
       name: 'payments',
       users,
       clusters: [
-        { clusterId: A, region: 'us-east-1', hsmType: 'hsm1.medium', hsms: 3 },
-        { clusterId: B, region: 'eu-west-1', hsmType: 'hsm1.medium', hsms: 2, clonedFrom: A },
+        { clusterId: A, region: 'us-east-1', hsms: 3 },
+        { clusterId: B, region: 'eu-west-1', hsms: 2, clonedFrom: A },
       ],
     },
-    { name: 'reports', users, clusters: [{ clusterId: C, region: 'eu-west-1', hsmType: 'hsm1.medium', hsms: 1 }] },
+    { name: 'reports', users, clusters: [{ clusterId: C, region: 'eu-west-1', hsms: 1 }] },
   ],
 }
 

@@ -44,7 +44,7 @@ describe('clusters list', () => {
       region: 'eu-west-1',
       profile: null,
       state: 'ACTIVE',
-      hsmType: 'hsm1.medium',
+      hsmType: 'hsm2m.medium',
       mode: 'FIPS',
       sourceBackupId: 'backup-bbbbbbbbbb2',
       family: expect.stringMatching(/^family-/),
@@ -86,7 +86,7 @@ describe('clusters list', () => {
     const lines = stdout.trimEnd().split('\n')
     expect(lines[0]).toMatch(/^FAMILY +CLUSTER +REGION +STATE +TYPE +MODE +ACTIVE HSMS$/)
     expect(lines).toContainEqual(
-      expect.stringMatching(/ {2}cluster-aaaaaaaaaaa {2}us-east-1 {3}ACTIVE {2}hsm1.medium {2}FIPS {2}3 of 3$/),
+      expect.stringMatching(/ {2}cluster-aaaaaaaaaaa {2}us-east-1 {3}ACTIVE {2}hsm2m.medium {2}FIPS {2}3 of 3$/),
     )
     expect(lines).toContainEqual(expect.stringMatching(/cluster-ccccccccccc {2}ap-south-1 .* 0 of 0$/))
     expect(lines).toContainEqual(

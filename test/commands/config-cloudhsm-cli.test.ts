@@ -11,7 +11,7 @@ const B = 'eu-west-1/cluster-bbbbbbbbbbb'
 delete process.env['AWS_ENDPOINT_URL']
 delete process.env['LOCKSTEP_REGIONS']
 
-const { a, b } = twoClones()
+const { a, b } = twoClones('hsm1.medium')
 const newer = { a: { ...a, hsmType: 'hsm2m.medium' }, b: { ...b, hsmType: 'hsm2m.medium' } }
 const aws = () => new MemoryClusterSource([newer.a, newer.b])
 const generate = (source: MemoryClusterSource, out: string, ...more: readonly string[]) =>

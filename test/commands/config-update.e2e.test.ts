@@ -9,13 +9,13 @@ import type { Workplace } from '../helpers/workplace.js'
 
 const HSM2 = 'hsm2m.medium'
 const fleet = sharedFleet({
-  cmu: testFamily('updcmu', { source: 2, destination: 1 }),
+  cmu: testFamily('updcmu', { source: 2, destination: 1, hsmType: 'hsm1.medium' }),
   cli: testFamily('updcli', { source: 2, destination: 1, hsmType: HSM2 }),
-  gone: testFamily('updgone', { source: 1, destination: 1 }),
-  silent: testFamily('updsilent', { source: 1, destination: 1 }),
+  gone: testFamily('updgone', { source: 1, destination: 1, hsmType: 'hsm1.medium' }),
+  silent: testFamily('updsilent', { source: 1, destination: 1, hsmType: 'hsm1.medium' }),
   fresh: singleFamily('updfresh', { source: 2, hsmType: HSM2 }),
   both: testFamily('updboth', { source: 1, destination: 1, hsmType: HSM2 }),
-  old: singleFamily('updold', { source: 2 }),
+  old: singleFamily('updold', { source: 2, hsmType: 'hsm1.medium' }),
   asked: singleFamily('updasked', { source: 1, hsmType: HSM2 }),
 })
 

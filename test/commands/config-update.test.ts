@@ -14,8 +14,8 @@ afterEach(() => {
   jest.restoreAllMocks()
 })
 
-const { a, b } = twoClones()
-const c = clusterOf('c', 'eu-west-1', [hsmOf('c', 1)])
+const { a, b } = twoClones('hsm1.medium')
+const c = clusterOf('c', 'eu-west-1', [hsmOf('c', 1)], { hsmType: a.hsmType })
 const A = 'us-east-1/cluster-aaaaaaaaaaa'
 const B = 'eu-west-1/cluster-bbbbbbbbbbb'
 
@@ -89,7 +89,12 @@ describe('config update of a generated configuration', () => {
     const { source, generate, update, check, file } = await bench([a, b, c])
     await generate('--leave-out', 'cluster-ccccccccccc')
     expect((await update()).json).toMatchObject({ ok: true, changed: false, warnings: [] })
-    source.clusters = [a, { ...b, hsms: [hsmOf('b', 2)] }, c, clusterOf('d', 'eu-west-1', [hsmOf('d', 1)])]
+    source.clusters = [
+      a,
+      { ...b, hsms: [hsmOf('b', 2)] },
+      c,
+      clusterOf('d', 'eu-west-1', [hsmOf('d', 1)], { hsmType: a.hsmType }),
+    ]
     const { json, stderr } = await update()
     expect(json.warnings).toEqual([
       'eu-west-1/cluster-ddddddddddd belongs to family-ffffffffffff as well, and is not listed',
@@ -158,7 +163,7 @@ describe('config update of a generated configuration', () => {
 
 describe('config update of a configuration without a map', () => {
   test('an address that two clusters have is asked about; --source answers', async () => {
-    const twin = clusterOf('c', 'eu-west-1', [hsmOf('c', 1, { eniIp: '10.1.0.2' as EniIp })])
+    const twin = clusterOf('c', 'eu-west-1', [hsmOf('c', 1, { eniIp: '10.1.0.2' as EniIp })], { hsmType: a.hsmType })
     const { file, update } = await bench([a, twin])
     await writeFile(file, cmuOf('10.1.0.2', '10.1.0.3'))
     const { exitCode, json } = await update()

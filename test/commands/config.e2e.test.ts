@@ -7,7 +7,7 @@ import { tempFolders } from '../helpers/temp-folder.js'
 const folder = tempFolders()
 let fleet: RunningFleet
 beforeAll(async () => {
-  fleet = await simulate(fleetFixture('two-regions.yaml'))
+  fleet = await simulate(fleetFixture('cmu-two-regions.yaml'))
 })
 afterAll(() => fleet.stop())
 

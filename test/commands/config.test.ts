@@ -11,7 +11,7 @@ const B = 'eu-west-1/cluster-bbbbbbbbbbb'
 delete process.env['AWS_ENDPOINT_URL']
 delete process.env['LOCKSTEP_REGIONS']
 
-const { a, b } = twoClones()
+const { a, b } = twoClones('hsm1.medium')
 const generate = (source: MemoryClusterSource, out: string, ...more: readonly string[]) =>
   run(['config', 'generate', '--source', A, '--destination', B, '--out', out, ...more], {
     clusterSource: async () => source,
@@ -138,7 +138,7 @@ describe('config generate', () => {
     ['CLUSTER_NOT_FOUND', [a]],
     ['NO_ACTIVE_HSM', [a, { ...b, hsms: [] }]],
     ['CLONE_UNPROVEN', [a, { ...b, certificateFingerprint: null }]],
-    ['FAMILY_MEMBER_NOT_NAMED', [a, b, clusterOf('c', 'eu-west-1', [hsmOf('c', 1)])]],
+    ['FAMILY_MEMBER_NOT_NAMED', [a, b, clusterOf('c', 'eu-west-1', [hsmOf('c', 1)], { hsmType: a.hsmType })]],
   ])('%s: exit 3, nothing written', async (code, clusters) => {
     const place = await folder()
     const { stdout, exitCode } = await generate(new MemoryClusterSource(clusters), join(place, 'merged.cfg'), '--json')
@@ -148,7 +148,7 @@ describe('config generate', () => {
 
   test('a member of the family is left out, and clone proof waived, only where the operator says so', async () => {
     const out = join(await folder(), 'merged.cfg')
-    const c = clusterOf('c', 'eu-west-1', [hsmOf('c', 1)])
+    const c = clusterOf('c', 'eu-west-1', [hsmOf('c', 1)], { hsmType: a.hsmType })
     const left = await generate(new MemoryClusterSource([a, b, c]), out, '--leave-out', 'cluster-ccccccccccc')
     expect(left.exitCode).toBe(0)
     const unproven = new MemoryClusterSource([a, { ...b, certificateFingerprint: null }])

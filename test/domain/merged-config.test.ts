@@ -4,7 +4,7 @@ import { type ConfigDocument, deriveSessionConfig, mergedConfig } from '../../sr
 import { clusterOf, hsmOf, twoClones } from '../helpers/clusters.js'
 import { operatorErrorOf } from '../helpers/errors.js'
 
-const { a, b } = twoClones()
+const { a, b } = twoClones('hsm1.medium')
 const hostnames = (document: ConfigDocument) => document.servers.map(({ hostname }) => hostname)
 
 describe('a merged configuration', () => {
@@ -31,7 +31,7 @@ describe('a merged configuration', () => {
   })
 
   test('destinations keep the order in which they were given', () => {
-    const c = clusterOf('c', 'ap-south-1', [hsmOf('c', 1)])
+    const c = clusterOf('c', 'ap-south-1', [hsmOf('c', 1)], { hsmType: a.hsmType })
     const order = (destinations: (typeof a)[]) =>
       mergedConfig({ source: a, destinations })
         .roster.slice(3)
@@ -102,7 +102,9 @@ describe('a merged configuration', () => {
   })
 
   test('two HSMs under one address are refused', async () => {
-    const twin = clusterOf('c', 'eu-west-1', [hsmOf('c', 1, { eniIp: a.hsms[1]?.eniIp ?? null })])
+    const twin = clusterOf('c', 'eu-west-1', [hsmOf('c', 1, { eniIp: a.hsms[1]?.eniIp ?? null })], {
+      hsmType: a.hsmType,
+    })
     const error = await operatorErrorOf(() => mergedConfig({ source: a, destinations: [twin] }))
     expect([error.code, error.exitCode]).toEqual(['DUPLICATE_ADDRESS', 3])
     expect(error.message).toBe(

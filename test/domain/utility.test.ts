@@ -4,7 +4,7 @@ import { chooseUtility } from '../../src/domain/utility/utility.js'
 import { twoClones } from '../helpers/clusters.js'
 import { operatorErrorOf } from '../helpers/errors.js'
 
-const { a, b } = twoClones()
+const { a, b } = twoClones('hsm1.medium')
 const newer = (cluster: Cluster): Cluster => ({ ...cluster, hsmType: 'hsm2m.medium' })
 
 describe('the utility for clusters', () => {

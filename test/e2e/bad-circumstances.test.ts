@@ -1,7 +1,7 @@
 import { chmod, mkdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { beforeAll, describe, expect, test } from '@jest/globals'
-import { testFamily } from '../helpers/payments.js'
+import { cmuFamily as testFamily } from '../helpers/payments.js'
 import { expectRefused } from '../helpers/refusal.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
 import type { Workplace } from '../helpers/workplace.js'

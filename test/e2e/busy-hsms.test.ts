@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals'
 import { cliFamily, failuresOf, USER } from '../helpers/cli-rotation.js'
-import { testFamily } from '../helpers/payments.js'
+import { cmuFamily as testFamily } from '../helpers/payments.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
 import { NEW_PASSWORD } from '../helpers/workplace.js'
 

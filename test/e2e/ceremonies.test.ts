@@ -1,7 +1,7 @@
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, test } from '@jest/globals'
-import { OFFICER_PASSWORD, OLD_PASSWORD, type TestFamily, testFamily } from '../helpers/payments.js'
+import { OFFICER_PASSWORD, OLD_PASSWORD, type TestFamily, cmuFamily as testFamily } from '../helpers/payments.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
 import { APPROVERS, packetsIn, peopleAt, signingFlags } from '../helpers/signers.js'
 import { NEW_PASSWORD, type Workplace } from '../helpers/workplace.js'

@@ -1,7 +1,7 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, test } from '@jest/globals'
-import { OFFICER_PASSWORD, OLD_PASSWORD, testFamily } from '../helpers/payments.js'
+import { OFFICER_PASSWORD, OLD_PASSWORD, cmuFamily as testFamily } from '../helpers/payments.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
 import { APPROVERS, keyFlags, keyOf, openssl, packetsIn, peopleAt, signingFlags } from '../helpers/signers.js'
 import { NEW_PASSWORD, type Workplace } from '../helpers/workplace.js'

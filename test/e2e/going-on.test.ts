@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, test } from '@jest/globals'
 import { projectPath } from '../helpers/lockstep.js'
-import { OLD_PASSWORD, testFamily } from '../helpers/payments.js'
+import { OLD_PASSWORD, cmuFamily as testFamily } from '../helpers/payments.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
 import { NEW_PASSWORD } from '../helpers/workplace.js'
 

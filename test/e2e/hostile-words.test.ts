@@ -3,7 +3,7 @@ import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
 import { lockstepOnTerminal } from '../helpers/lockstep-on-terminal.js'
-import { testFamily } from '../helpers/payments.js'
+import { cmuFamily as testFamily } from '../helpers/payments.js'
 import { SCRIPTS, type ScriptedHsm, type ScriptStep, scriptedUtility } from '../helpers/scripted-utility.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
 

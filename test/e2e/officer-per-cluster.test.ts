@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals'
-import { testFamily } from '../helpers/payments.js'
+import { cmuFamily as testFamily } from '../helpers/payments.js'
 import { expectRefused } from '../helpers/refusal.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
 import { NEW_PASSWORD, type Workplace } from '../helpers/workplace.js'

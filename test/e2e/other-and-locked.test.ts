@@ -2,7 +2,7 @@ import { readdir, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, test } from '@jest/globals'
 import { projectPath } from '../helpers/lockstep.js'
-import { OLD_PASSWORD, testFamily } from '../helpers/payments.js'
+import { OLD_PASSWORD, cmuFamily as testFamily } from '../helpers/payments.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
 import { NEW_PASSWORD, type Workplace } from '../helpers/workplace.js'
 

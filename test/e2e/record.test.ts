@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { describe, expect, test } from '@jest/globals'
 import type { JournalEntry, JournalEvent } from '../../src/domain/rotation/journal-entry.js'
 import { sha256Of } from '../../src/domain/sha256.js'
-import { testFamily } from '../helpers/payments.js'
+import { cmuFamily as testFamily } from '../helpers/payments.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
 import type { Workplace } from '../helpers/workplace.js'
 

@@ -1,7 +1,7 @@
 import { beforeAll, describe, expect, test } from '@jest/globals'
 import { STAGES } from '../../src/domain/rotation/stage.js'
 import { passwordsIn } from '../helpers/credentials.js'
-import { OFFICER_PASSWORD, OLD_PASSWORD, testFamily } from '../helpers/payments.js'
+import { OFFICER_PASSWORD, OLD_PASSWORD, cmuFamily as testFamily } from '../helpers/payments.js'
 import { parseReport } from '../helpers/reports.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
 import { NEW_PASSWORD, type Workplace } from '../helpers/workplace.js'

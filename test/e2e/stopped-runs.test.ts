@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals'
-import { OLD_PASSWORD, testFamily } from '../helpers/payments.js'
+import { OLD_PASSWORD, cmuFamily as testFamily } from '../helpers/payments.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
 import { NEW_PASSWORD } from '../helpers/workplace.js'
 

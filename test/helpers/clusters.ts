@@ -26,7 +26,7 @@ export const clusterOf = (
   region: region as RegionName,
   profile: null,
   state: 'ACTIVE',
-  hsmType: 'hsm1.medium',
+  hsmType: 'hsm2m.medium',
   hsmTypeRollbackExpiration: null,
   mode: 'FIPS',
   sourceBackupId: null,
@@ -36,16 +36,18 @@ export const clusterOf = (
 })
 
 /** Two clones: three HSMs in us-east-1 (a), two in eu-west-1 (b). */
-export const twoClones = (): { a: Cluster; b: Cluster } => ({
+export const twoClones = (hsmType = 'hsm2m.medium'): { a: Cluster; b: Cluster } => ({
   a: clusterOf(
     'a',
     'us-east-1',
     [2, 3, 4].map((at) => hsmOf('a', at)),
+    { hsmType },
   ),
   b: clusterOf(
     'b',
     'eu-west-1',
     [2, 3].map((at) => hsmOf('b', at)),
+    { hsmType },
   ),
 })
 

@@ -145,7 +145,7 @@ export class MemoryFleet {
       account(3, 'CU', 'bystander', 'TEST-SECRET-bystander'),
       ...this.#users.map((name, nth) => account(4 + nth, 'CU', name, PASSWORDS.old.reveal())),
     ]
-    const hsm = new Hsm(FAMILY_KEY, this.#behaviour, users)
+    const hsm = new Hsm(FAMILY_KEY, this.#behaviour, users, 'hsm1.medium')
     return { server, hsm, serial: `SN-${letterOf(server.hsmId)}`, away: false }
   }
 }

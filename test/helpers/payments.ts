@@ -27,7 +27,7 @@ export interface FamilyOptions {
   readonly third?: number | readonly object[]
   /** Written over its entry. */
   readonly thirdFields?: object
-  /** Of every cluster; `hsm1.medium` unless given. */
+  /** Of every cluster; `hsm2m.medium` unless given. */
   readonly hsmType?: string
 }
 
@@ -48,7 +48,7 @@ const USERS = [
  */
 export const testFamily = (name: string, options: FamilyOptions = {}): TestFamily => {
   const { source = 1, destination = 1, users: others = [], cloned = true } = options
-  const { destinationFields = {}, sourceFields = {}, third, thirdFields = {}, hsmType = 'hsm1.medium' } = options
+  const { destinationFields = {}, sourceFields = {}, third, thirdFields = {}, hsmType = 'hsm2m.medium' } = options
   const sourceId = `cluster-${name.padEnd(11, 'x')}src`
   const destinationId = `cluster-${name.padEnd(11, 'x')}dst`
   const thirdId = `cluster-${name.padEnd(11, 'x')}trd`
@@ -80,7 +80,7 @@ export const testFamily = (name: string, options: FamilyOptions = {}): TestFamil
  */
 export const singleFamily = (
   name: string,
-  { source = 1, users = [], hsmType = 'hsm1.medium' }: Pick<FamilyOptions, 'source' | 'users' | 'hsmType'> = {},
+  { source = 1, users = [], hsmType = 'hsm2m.medium' }: Pick<FamilyOptions, 'source' | 'users' | 'hsmType'> = {},
 ): SingleFamily => {
   const clusterId = `cluster-${name.padEnd(11, 'x')}one`
   const clusters = [{ clusterId, region: 'us-east-1', hsmType, hsms: source }]
@@ -98,3 +98,7 @@ export const fleetOf = (families: readonly Pick<TestFamily, 'spec'>[], settings:
   families: families.map(({ spec }) => spec),
   ...settings,
 })
+
+/** A family of hsm1.medium clusters, for `cloudhsm_mgmt_util`. */
+export const cmuFamily = (name: string, options: FamilyOptions = {}): TestFamily =>
+  testFamily(name, { hsmType: 'hsm1.medium', ...options })

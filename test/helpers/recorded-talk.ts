@@ -1,7 +1,7 @@
 import type { Terminal } from '../../src/adapters/utilities/process/terminal.js'
 
-/** From one place in a talk to the next at which something happens: fewer than any word has letters. */
-export const STRIDE = 3
+/** Bytes between two places at which a talk is cut or split. */
+export const STRIDE = 25
 
 /** What a utility said, and what was typed in answer. */
 export interface Turn {

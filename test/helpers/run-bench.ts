@@ -116,7 +116,7 @@ export const reported = (roster: Roster): readonly Cluster[] => {
       availabilityZone: `zone-${at}`,
       state: 'ACTIVE' as const,
     }))
-    return clusterOf('a', region, hsms, { clusterId })
+    return clusterOf('a', region, hsms, { clusterId, hsmType: 'hsm1.medium' })
   })
 }
 

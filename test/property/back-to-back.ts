@@ -28,8 +28,8 @@ type Weights = readonly [number, number]
 export const rotateBackToBack = async (untilMs: number): Promise<string | null> => {
   const home = await mkdtemp(join(tmpdir(), 'lockstep-soak-'))
   const families = [
-    testFamily('first', { source: 2, destination: 2 }),
-    testFamily('second', { source: 2, destination: 2, hsmType: 'hsm2m.medium' }),
+    testFamily('first', { source: 2, destination: 2, hsmType: 'hsm1.medium' }),
+    testFamily('second', { source: 2, destination: 2 }),
   ]
   const simulator = await startSimulator(fleetOf(families))
   const taken = UTILITIES.map((): Weights[] => [])

@@ -12,8 +12,14 @@ const fleet = {
         { type: 'CU', name: 'app_crypto', password: 'TEST-old-1' },
       ],
       clusters: [
-        { clusterId: 'cluster-aaaaaaaaaaa', region: 'us-east-1', hsms: 1 },
-        { clusterId: 'cluster-bbbbbbbbbbb', region: 'eu-west-1', hsms: 1, clonedFrom: 'cluster-aaaaaaaaaaa' },
+        { clusterId: 'cluster-aaaaaaaaaaa', region: 'us-east-1', hsmType: 'hsm1.medium', hsms: 1 },
+        {
+          clusterId: 'cluster-bbbbbbbbbbb',
+          region: 'eu-west-1',
+          hsmType: 'hsm1.medium',
+          hsms: 1,
+          clonedFrom: 'cluster-aaaaaaaaaaa',
+        },
       ],
     },
   ],

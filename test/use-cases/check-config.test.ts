@@ -9,7 +9,7 @@ import { checkConfig } from '../../src/use-cases/check-config.js'
 import { clusterOf, hsmOf, MemoryClusterSource, twoClones } from '../helpers/clusters.js'
 import { operatorErrorOf } from '../helpers/errors.js'
 
-const { a, b } = twoClones()
+const { a, b } = twoClones('hsm1.medium')
 const scope = { regions: [], profiles: [], targets: [] }
 const SHA = '1'.repeat(64) as Sha256
 

@@ -30,5 +30,5 @@ test('a check that breaks, or never ends, is its own failure and hides no other'
   expect(of('reach')).toEqual(['failure did not come to an end within 0.05 s'])
   expect(of('terminal')[0]).toBe('warning has 50 columns, and tables want 60')
   expect(of('clock')).toEqual([expect.stringMatching(/^failure could not be looked at: TypeError/)])
-  expect(of('cluster')).toEqual(['ok ACTIVE, with 3 HSMs (hsm1.medium)', 'ok ACTIVE, with 2 HSMs (hsm1.medium)'])
+  expect(of('cluster')).toEqual(['ok ACTIVE, with 3 HSMs (hsm2m.medium)', 'ok ACTIVE, with 2 HSMs (hsm2m.medium)'])
 })

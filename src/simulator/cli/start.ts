@@ -16,7 +16,7 @@ export const start = async (args: readonly string[]): Promise<number> => {
     json: { type: 'boolean' },
     'ends-with-stdin': { type: 'boolean' },
   })
-  const fleetPath = values.fleet ?? join(packageRoot(), 'fixtures/fleets/hsm2m.yaml')
+  const fleetPath = values.fleet ?? join(packageRoot(), 'fixtures/fleets/two-regions.yaml')
   const dir = resolve(required(values.dir, 'dir'))
   // Loaded here because the other commands should start without a YAML parser.
   const { readFleet } = await import('../fleet/read-fleet.js')

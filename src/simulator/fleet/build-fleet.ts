@@ -8,7 +8,7 @@ import type { FleetFile, FleetFileCluster } from './schema.js'
 import { usersOf } from './users.js'
 
 const DEFAULT_ACCOUNT = '111122223333'
-const DEFAULT_HSM_TYPE = 'hsm1.medium'
+const DEFAULT_HSM_TYPE = 'hsm2m.medium'
 /** 2025-01-01; the clusters of a fleet were created a day apart. */
 const FIRST_CREATION = 1_735_689_600
 const DAY = 86_400

@@ -74,7 +74,7 @@ export class Hsm {
     maskingKey: MaskingKey,
     behaviour: HsmBehaviour,
     users: readonly User[],
-    hsmType: string = 'hsm1.medium',
+    hsmType: string = 'hsm2m.medium',
     now: () => number = Date.now,
   ) {
     this.now = now

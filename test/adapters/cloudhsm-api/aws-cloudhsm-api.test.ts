@@ -81,7 +81,7 @@ describe('DescribeClusters', () => {
         region: 'eu-west-1',
         profile: null,
         state: 'ACTIVE',
-        hsmType: 'hsm1.medium',
+        hsmType: 'hsm2m.medium',
         hsmTypeRollbackExpiration: '2026-11-30T00:53:20.500Z',
         mode: 'FIPS',
         sourceBackupId: 'backup-bbbbbbbbbb2',

@@ -15,7 +15,7 @@ import { tempFolders } from '../../helpers/temp-folder.js'
 const folder = tempFolders()
 const fixture = (name: string) => fileURLToPath(new URL(`../../../../fixtures/configs/${name}`, import.meta.url))
 const at = (time = '2026-03-01T03:15:00.000Z') => configFiles(() => new Date(time))
-const { a, b } = twoClones()
+const { a, b } = twoClones('hsm1.medium')
 
 const draftOf = (source = a, destination = b): DraftConfig => {
   const { document, roster } = mergedConfig({ source, destinations: [destination] })

@@ -21,7 +21,7 @@ import { tempFolders } from '../../helpers/temp-folder.js'
 
 const folder = tempFolders()
 const NOW = new Date('2026-03-01T03:15:00Z')
-const { a, b } = twoClones()
+const { a, b } = twoClones('hsm1.medium')
 const clones = { source: a, destinations: [b] }
 
 const plan = async (path: string) => void (await writePlan(path, planOver(rosterOf(2, 2)), NOW))

@@ -83,7 +83,11 @@ describe('a journal file', () => {
   })
 
   test('what is closed is among the rotations on its clusters, the one that began first before the others', async () => {
-    const { folder, shelf } = await begun([{ type: 'rollback-started', method: 'none' }, DISCARDED])
+    const { folder, shelf } = await begun([
+      { type: 'rollback-started', method: 'none' },
+      DISCARDED,
+      { type: 'applications-told', failure: null },
+    ])
     const earlier = { ...factsOf(rosterOf(1, 1)), rotationId: 'r-20260301-031500-zzzz' as RotationId }
     const { journal } = await journalShelf(folder, () => new Date(AT.getTime() - 1)).create(earlier)
     await journal.close()

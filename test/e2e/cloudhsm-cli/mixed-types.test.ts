@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals'
 import { expectCompleted } from '../../helpers/cli-rotation.js'
-import { testFamily } from '../../helpers/payments.js'
+import { cmuFamily as testFamily } from '../../helpers/payments.js'
 import { sharedFleet } from '../../helpers/shared-fleet.js'
 
 const HSM1 = { hsmType: 'hsm1.medium' }

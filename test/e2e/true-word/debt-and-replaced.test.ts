@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals'
 import { cliFamily, USER } from '../../helpers/cli-rotation.js'
 import { endOf, everyHsm, holdersOf, stateByHsm } from '../../helpers/observed.js'
-import { testFamily } from '../../helpers/payments.js'
+import { cmuFamily as testFamily } from '../../helpers/payments.js'
 import { sharedFleet } from '../../helpers/shared-fleet.js'
 import { story } from '../../helpers/story.js'
 import { NEW_PASSWORD } from '../../helpers/workplace.js'

@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals'
 import { USER } from '../../helpers/cli-rotation.js'
 import { endOf } from '../../helpers/observed.js'
-import { OLD_PASSWORD, testFamily } from '../../helpers/payments.js'
+import { OLD_PASSWORD, cmuFamily as testFamily } from '../../helpers/payments.js'
 import { sharedFleet } from '../../helpers/shared-fleet.js'
 import { story } from '../../helpers/story.js'
 

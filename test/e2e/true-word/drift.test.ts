@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals'
 import { USER } from '../../helpers/cli-rotation.js'
-import { OLD_BATCH_PASSWORD, OLD_PASSWORD, testFamily } from '../../helpers/payments.js'
+import { OLD_BATCH_PASSWORD, OLD_PASSWORD, cmuFamily as testFamily } from '../../helpers/payments.js'
 import { sharedFleet } from '../../helpers/shared-fleet.js'
 import { story } from '../../helpers/story.js'
 import type { Workplace } from '../../helpers/workplace.js'

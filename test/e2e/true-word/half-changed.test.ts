@@ -3,7 +3,7 @@ import { beforeAll, describe, expect, test } from '@jest/globals'
 import { generateX25519Identity } from 'age-encryption'
 import { cliFamily, USER } from '../../helpers/cli-rotation.js'
 import { endOf, onHsms } from '../../helpers/observed.js'
-import { testFamily } from '../../helpers/payments.js'
+import { cmuFamily as testFamily } from '../../helpers/payments.js'
 import { sharedFleet } from '../../helpers/shared-fleet.js'
 import { NEW_PASSWORD, type Workplace } from '../../helpers/workplace.js'
 

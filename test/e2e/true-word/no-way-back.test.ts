@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals'
 import { cliFamily, USER } from '../../helpers/cli-rotation.js'
 import { endOf, saidBy } from '../../helpers/observed.js'
-import { OLD_PASSWORD, testFamily } from '../../helpers/payments.js'
+import { OLD_PASSWORD, cmuFamily as testFamily } from '../../helpers/payments.js'
 import { sharedFleet } from '../../helpers/shared-fleet.js'
 import type { Workplace } from '../../helpers/workplace.js'
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals'
 import { cliFamily, USER } from '../../helpers/cli-rotation.js'
 import { clusterIn, endOf, kindsOfCells, mostFailures, onHsms, proofByHsm } from '../../helpers/observed.js'
-import { OLD_BATCH_PASSWORD, OLD_PASSWORD, singleFamily, testFamily } from '../../helpers/payments.js'
+import { OLD_BATCH_PASSWORD, OLD_PASSWORD, singleFamily, cmuFamily as testFamily } from '../../helpers/payments.js'
 import { sharedFleet } from '../../helpers/shared-fleet.js'
 import { story } from '../../helpers/story.js'
 import { NEW_PASSWORD } from '../../helpers/workplace.js'
@@ -14,8 +14,8 @@ const families = {
   unproved: testFamily('unproved', { source: 1, destination: 2 }),
   proved: testFamily('proved', { source: 2, destination: 1 }),
   cli: cliFamily('cli', { source: 1, destination: 3 }),
-  single: singleFamily('single', { source: 3 }),
-  paused: singleFamily('paused', { source: 3 }),
+  single: singleFamily('single', { source: 3, hsmType: 'hsm1.medium' }),
+  paused: singleFamily('paused', { source: 3, hsmType: 'hsm1.medium' }),
   asked: testFamily('asked'),
   locked: testFamily('locked'),
 }

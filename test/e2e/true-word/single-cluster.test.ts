@@ -8,11 +8,11 @@ import { NEW_PASSWORD } from '../../helpers/workplace.js'
 const HSM2M = { hsmType: 'hsm2m.medium' }
 const KNOWN = '--current-password=env:OLD'
 const fleet = sharedFleet({
-  cmu3: singleFamily('cmuthree', { source: 3 }),
-  cmu3back: singleFamily('cmuback', { source: 3 }),
-  cmu1: singleFamily('cmuone'),
-  cmu1new: singleFamily('cmuonenew'),
-  cmu1known: singleFamily('cmuoneknown'),
+  cmu3: singleFamily('cmuthree', { source: 3, hsmType: 'hsm1.medium' }),
+  cmu3back: singleFamily('cmuback', { source: 3, hsmType: 'hsm1.medium' }),
+  cmu1: singleFamily('cmuone', { hsmType: 'hsm1.medium' }),
+  cmu1new: singleFamily('cmuonenew', { hsmType: 'hsm1.medium' }),
+  cmu1known: singleFamily('cmuoneknown', { hsmType: 'hsm1.medium' }),
   cli3: singleFamily('clithree', { source: 3, ...HSM2M }),
   cli3new: singleFamily('clinew', { source: 3, ...HSM2M }),
   cli3known: singleFamily('cliknown', { source: 3, ...HSM2M }),

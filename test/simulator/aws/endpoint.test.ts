@@ -92,7 +92,7 @@ describe('DescribeClusters, asked by the AWS client', () => {
     expect(cluster).toMatchObject({
       ClusterId: 'cluster-aaaaaaaaaaa',
       State: 'ACTIVE',
-      HsmType: 'hsm1.medium',
+      HsmType: 'hsm2m.medium',
       BackupRetentionPolicy: { Type: 'DAYS', Value: '90' },
       TagList: [{ Key: 'stage', Value: 'production' }],
     })

@@ -11,7 +11,7 @@ const fleet = (behaviour: object, more: object = {}): object => ({
         { type: 'CO', name: 'admin', password: 'TEST-officer-1' },
         { type: 'CU', name: 'app_crypto', password: 'TEST-old-1' },
       ],
-      clusters: [{ clusterId: 'cluster-aaaaaaaaaaa', region: 'us-east-1', hsms: 2 }],
+      clusters: [{ clusterId: 'cluster-aaaaaaaaaaa', region: 'us-east-1', hsmType: 'hsm1.medium', hsms: 2 }],
     },
   ],
   behaviour,
@@ -26,7 +26,7 @@ const TWO_OFFICERS = [
       { type: 'CU', name: 'app_crypto', password: 'TEST-old-1' },
       { type: 'CO', name: 'eu_admin', password: 'TEST-officer-2' },
     ],
-    clusters: [{ clusterId: 'cluster-aaaaaaaaaaa', region: 'us-east-1', hsms: 2 }],
+    clusters: [{ clusterId: 'cluster-aaaaaaaaaaa', region: 'us-east-1', hsmType: 'hsm1.medium', hsms: 2 }],
   },
 ]
 

@@ -18,8 +18,14 @@ const fleet = {
       name: 'payments',
       users,
       clusters: [
-        { clusterId: 'cluster-aaaaaaaaaaa', region: 'us-east-1', hsms: PAIRS },
-        { clusterId: 'cluster-bbbbbbbbbbb', region: 'eu-west-1', hsms: PAIRS, clonedFrom: 'cluster-aaaaaaaaaaa' },
+        { clusterId: 'cluster-aaaaaaaaaaa', region: 'us-east-1', hsmType: 'hsm1.medium', hsms: PAIRS },
+        {
+          clusterId: 'cluster-bbbbbbbbbbb',
+          region: 'eu-west-1',
+          hsmType: 'hsm1.medium',
+          hsms: PAIRS,
+          clonedFrom: 'cluster-aaaaaaaaaaa',
+        },
       ],
     },
   ],

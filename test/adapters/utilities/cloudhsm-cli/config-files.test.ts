@@ -14,7 +14,7 @@ import { tempFolders } from '../../../helpers/temp-folder.js'
 
 const folder = tempFolders()
 const at = (time = '2026-03-01T03:15:00.000Z') => configFiles(() => new Date(time))
-const { a, b } = twoClones()
+const { a, b } = twoClones('hsm1.medium')
 const draftOf = (source = a, destination = b): DraftConfig => {
   const clusters = { source, destinations: [destination] }
   const { document, roster } = mergedCliConfig(clusters, undefined, { common: null, byCluster: new Map() })

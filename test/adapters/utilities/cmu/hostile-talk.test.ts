@@ -90,8 +90,14 @@ const talks: Record<string, Talk> = {}
 
 beforeAll(async () => {
   const clusters = [
-    { clusterId: 'cluster-aaaaaaaaaaa', region: 'us-east-1', hsms: 2 },
-    { clusterId: 'cluster-bbbbbbbbbbb', region: 'eu-west-1', hsms: 2, clonedFrom: 'cluster-aaaaaaaaaaa' },
+    { clusterId: 'cluster-aaaaaaaaaaa', region: 'us-east-1', hsmType: 'hsm1.medium', hsms: 2 },
+    {
+      clusterId: 'cluster-bbbbbbbbbbb',
+      region: 'eu-west-1',
+      hsmType: 'hsm1.medium',
+      hsms: 2,
+      clonedFrom: 'cluster-aaaaaaaaaaa',
+    },
   ]
   const users = [
     { ...OFFICER, password: OFFICER_PASSWORD.reveal() },
