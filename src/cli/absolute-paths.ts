@@ -1,8 +1,6 @@
 import { resolve } from 'node:path'
 import type { Setting, Settings } from '../domain/settings.js'
-
-/** Flags whose whole value is a path, or what stands behind the first `=`. */
-const PATHS: readonly string[] = ['accounts', 'approver-key']
+import { optionNamed } from './options/table.js'
 
 /** A SECRET, STORE or SIGNER that names a file or a folder, behind up to two names: `CLUSTER=NAME=packet:DIR`; or behind `webhook:`. */
 const PLACE = /^((?:webhook:|(?:(?!command:|env:|secretsmanager:)[^=]*=){0,2})(?:file|packet):)(.+)$/
@@ -16,8 +14,9 @@ export const withAbsolutePaths = (settings: Settings, folder: string): Settings 
   const one = (name: string, text: string): string => {
     const [, form, path] = PLACE.exec(text) ?? []
     if (form !== undefined && path !== undefined) return `${form}${place(path)}`
-    if (!PATHS.includes(name)) return text
-    const at = name === 'approver-key' ? text.indexOf('=') + 1 : 0
+    const { value = '' } = optionNamed(name) ?? {}
+    if (!value.endsWith('FILE')) return text
+    const at = value.includes('=') ? text.indexOf('=') + 1 : 0
     return `${text.slice(0, at)}${place(text.slice(at))}`
   }
   const each = ([name, value]: readonly [string, Setting]): readonly [string, Setting] => {

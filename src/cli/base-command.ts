@@ -12,8 +12,6 @@ import type { Settings } from '../domain/settings.js'
 import { type Wiring, wiring } from '../wiring.js'
 import { refuseDiagnostics } from './diagnostics.js'
 import { renderTranscript } from './views/transcript.js'
-import { besidesTheGiven, withoutTheirs } from './whose-settings.js'
-import { type Defaults, layered, withDefaults } from './with-defaults.js'
 
 /** The document every failing `--json` command prints before a rotation exists. */
 export interface ErrorDocument {
@@ -58,6 +56,9 @@ export abstract class BaseCommand extends Command {
   /** What the families file says of the family that the command names; null where it names none. */
   protected family: Settings | null = null
 
+  /** The flags that the command line or the environment set. */
+  protected typed: Words = {}
+
   protected get wiring(): Wiring {
     return BaseCommand.wiring
   }
@@ -75,50 +76,23 @@ export abstract class BaseCommand extends Command {
     argv?: string[],
   ): Promise<Interfaces.ParserOutput<F, B, A>> {
     const given = await super.parse(options, argv)
-    const defaults = await this.defaultsFor(given)
-    return defaults.length === 0 ? given : await this.parseWith(defaults, given, options, argv)
+    const typed = Object.entries(given.flags).filter(([name]) => !given.metadata.flags[name]?.setFromDefault)
+    this.typed = Object.fromEntries(typed)
+    const layers = await this.defaultsFor(given)
+    if (layers.length === 0) return given
+    const { withDefaults } = await import('./options/defaults.js')
+    return { ...given, flags: { ...given.flags, ...withDefaults(this.ctor.flags, this.typed, layers) } }
   }
 
   /** What else may say how flags are set, the nearest first. */
-  protected async defaultsFor({ args, flags }: Given): Promise<readonly Defaults[]> {
+  protected async defaultsFor({ args, flags }: Given): Promise<readonly Settings[]> {
     const { family } = args
     if (typeof family !== 'string') return []
     if (!/^[\w-]+$/.test(family)) throw new Errors.CLIError(`Unexpected argument: ${family}`, { exit: EXIT.usage })
     const { familyNamed } = await import('./families/families.js')
-    const { defaults } = await familyNamed(family, flags['file'] as string | undefined)
-    this.family = defaults.settings
-    return [defaults]
-  }
-
-  private async parseWith<F extends Words, B extends Words, A extends Words>(
-    defaults: readonly Defaults[],
-    given: Given & Pick<Interfaces.ParserOutput, 'metadata'>,
-    options: Interfaces.Input<F, B, A> = this.ctor as unknown as Interfaces.Input<F, B, A>,
-    argv?: string[],
-  ): Promise<Interfaces.ParserOutput<F, B, A>> {
-    const { secretVariable, takeMoreSecretVariables } = await import('../adapters/shell/secret-variables.js')
-    takeMoreSecretVariables(defaults.flatMap(({ settings }) => Object.values(settings).flat().map(String)))
-    const isTyped = ([name]: readonly [string, unknown]) => given.metadata.flags[name]?.setFromDefault !== true
-    const typed = Object.fromEntries(Object.entries(given.flags).filter(isTyped))
-    let said = typed
-    const layers = defaults.map(({ settings, whereIs }): Defaults => {
-      const left = withoutTheirs(settings, said)
-      said = { ...left, ...said }
-      return { settings: left, whereIs }
-    })
-    const { settings: all, whereIs } = layered(layers)
-    // Whoever sets the passphrase itself in the environment says where it comes from.
-    const { 'store-passphrase': _, ...others } = all
-    const settings = secretVariable('LOCKSTEP_STORE_PASSPHRASE') ? others : all
-    const flags = await withDefaults(options.flags as Interfaces.FlagInput, { settings, whereIs })
-    const { args, baseFlags, enableJsonFlag, strict } = options
-    const input = { args, baseFlags, enableJsonFlag, strict, flags } as Interfaces.Input<F, B, A>
-    const parsed = await super.parse(input, argv)
-    const whole = Object.entries(parsed.flags).map(([name, value]) => [
-      name,
-      (name in typed ? besidesTheGiven(name, typed, settings) : null) ?? value,
-    ])
-    return { ...parsed, flags: Object.fromEntries(whole) }
+    const { settings } = await familyNamed(family, flags['file'] as string | undefined)
+    this.family = settings
+    return [settings]
   }
 
   /**

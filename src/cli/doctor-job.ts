@@ -7,24 +7,17 @@ import type { Notifying } from '../domain/notification/notify-form.js'
 import type { DiscoveryScope } from '../domain/ports.js'
 import { parseClusterSecret, parseSecretForm } from '../domain/secret-form.js'
 import { parseStoreForm } from '../domain/store-form.js'
-import type { UtilityChoice } from '../domain/utility/utility.js'
 import type { Job, JobSecret, JobStore } from '../use-cases/doctor/host.js'
 import type { Wiring } from '../wiring.js'
-import { type NotifyFlagValues, readNotifying } from './notify-flags.js'
+import { readNotifying } from './notifying.js'
 import { readOfficers } from './officers.js'
+import type { FlagValues, SomeFlagValues } from './options/flags.js'
 import { readPasswordFlag } from './passwords.js'
-import { type StoreFlagValues, storeKeys } from './store-keys.js'
+import { storeKeys } from './store-keys.js'
 
 /** Flags that say what the host is to do, as oclif hands them over. */
-export interface JobFlagValues extends StoreFlagValues, NotifyFlagValues {
-  readonly utility: UtilityChoice
-  readonly user?: readonly string[] | undefined
-  readonly officer?: readonly string[] | undefined
-  readonly 'officer-password'?: readonly string[] | undefined
-  readonly 'current-password'?: readonly string[] | undefined
-  readonly 'new-password'?: readonly string[] | undefined
-  readonly lock?: string | undefined
-}
+export type JobFlagValues = SomeFlagValues<'user' | 'OFFICER' | 'PASSWORDS' | 'STORE' | 'NOTIFICATIONS' | 'lock'> &
+  FlagValues<'utility'>
 
 /**
  * What the flags name, checked before anything is looked at.

@@ -4,7 +4,8 @@ import { RunNews } from '../domain/notification/run-news.js'
 import type { Follower } from '../domain/rotation/picture/follower.js'
 import type { RunEvent } from '../domain/rotation/picture/run-event.js'
 import type { Wiring } from '../wiring.js'
-import { type NotifyFlagValues, readNotifying } from './notify-flags.js'
+import { readNotifying } from './notifying.js'
+import type { SomeFlagValues } from './options/flags.js'
 
 /** Somebody who is told of a run besides the operator; given what they are told first. */
 export type OpenFollower = (first: RunEvent) => Follower | Promise<Follower>
@@ -30,7 +31,7 @@ export const eventReader =
  * @throws {OperatorError} `NOTIFY_MALFORMED`, `NOTIFY_WITHOUT_TLS`, `LITERAL_SECRET` (exit 2)
  */
 export const notified = async (
-  flags: NotifyFlagValues,
+  flags: SomeFlagValues<'NOTIFICATIONS'>,
   family: string | null,
   wiring: Wiring,
   say: Say,

@@ -1,21 +1,11 @@
-import { Flags } from '@oclif/core'
 import type { ClusterRef } from '../domain/cluster.js'
 import { usageError } from '../domain/errors.js'
 import { checkClusterRefs } from '../use-cases/choose-clusters.js'
-import { parseClusterRef, repeatable } from './flags.js'
+import { flagsOf } from './options/flags.js'
+import { parseClusterRef } from './options/values.js'
 
 /** Of commands that take a configuration which may have no map. */
-export const listedClusterFlags = {
-  source: Flags.string({
-    description: 'Cluster that FILE is for, where it has no map and its addresses do not tell.',
-    helpValue: 'CLUSTER',
-  }),
-  destination: Flags.string({
-    description: 'Another cluster that FILE is for; may be given several times.',
-    helpValue: 'CLUSTER',
-    ...repeatable,
-  }),
-}
+export const listedClusterFlags = flagsOf('source', 'destination')
 
 /**
  * The clusters that `listedClusterFlags` name, the source first.

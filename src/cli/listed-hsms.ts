@@ -1,44 +1,17 @@
-import { Flags } from '@oclif/core'
 import { clusterFlags } from '../domain/cluster.js'
 import type { UtilityConfig } from '../domain/config-files.js'
 import { usageError } from '../domain/errors.js'
 import type { Roster } from '../domain/roster.js'
 import { type MappedCluster, mappedClusters } from '../domain/roster-map.js'
-import type { UtilityChoice } from '../domain/utility/utility.js'
 import { scopeForClusters } from '../use-cases/scope-for-clusters.js'
 import type { Wiring } from '../wiring.js'
-import { FAMILY_NAMES, fileFlag } from './families/family-arg.js'
-import {
-  type DiscoveryFlagValues,
-  discoveryFlags,
-  discoveryScope,
-  parseClusterRef,
-  repeatable,
-  utilityChoiceFlag,
-} from './flags.js'
+import { discoveryScope } from './discovery-scope.js'
+import { FAMILY_NAMES } from './families/family-arg.js'
+import type { FlagValues } from './options/flags.js'
+import { parseClusterRef } from './options/values.js'
 import { findTarget, type RotationTarget } from './rotation-target.js'
 
-/** Flags that name HSMs to look at: by a merged configuration, or by their clusters. */
-export const listedFlags = {
-  source: Flags.string({
-    description: 'Cluster whose HSMs come first, where there is no merged configuration.',
-    helpValue: 'CLUSTER',
-  }),
-  destination: Flags.string({
-    description: 'Another cluster; may be given several times.',
-    helpValue: 'CLUSTER',
-    ...repeatable,
-  }),
-  ...utilityChoiceFlag,
-  ...fileFlag,
-  ...discoveryFlags,
-}
-
-interface ListedFlagValues extends DiscoveryFlagValues {
-  readonly source?: string | undefined
-  readonly destination?: readonly string[] | undefined
-  readonly utility: UtilityChoice
-}
+type ListedFlagValues = FlagValues<'CLUSTERS' | 'AWS'>
 
 /** HSMs to look at, and the configuration that reaches them. */
 export type ListedHsms = UtilityConfig & {

@@ -3,23 +3,17 @@ import { type ClusterRef, showClusterRef } from '../domain/cluster.js'
 import { type OperatorError, refusal, usageError } from '../domain/errors.js'
 import { groupBy } from '../domain/group-by.js'
 import type { HsmUserRef } from '../domain/hsm-user.js'
-import { parseOfficer } from '../domain/hsm-user-text.js'
 import type { ClusterId } from '../domain/ids.js'
 import { requireTypable } from '../domain/password.js'
 import { parseClusterSecret, type SecretForm } from '../domain/secret-form.js'
 import type { SecretSource } from '../domain/secret-source.js'
 import type { OfficerLogin, OfficerOf } from '../use-cases/rotation/ports.js'
-import { parseClusterRef } from './flags.js'
-import { requireFlag } from './rotation-flags.js'
+import type { SomeFlagValues } from './options/flags.js'
+import { requireFlag } from './options/required.js'
+import { parseClusterOfficer } from './options/values.js'
 
 const OFFICER = '--officer'
 const PASSWORD = '--officer-password'
-
-/** Flags that name officers, as oclif hands them over. */
-export interface OfficerFlagValues {
-  readonly officer?: readonly string[] | undefined
-  readonly 'officer-password'?: readonly string[] | undefined
-}
 
 /** Who works on one cluster of the rotation, and where the password comes from. */
 export interface ClusterOfficer {
@@ -39,12 +33,16 @@ export interface ClusterOfficer {
  * `OFFICER_FOR_NOBODY`, `OFFICER_TWICE`, `OFFICER_MISSING`, `OFFICER_PASSWORD_MISSING`
  */
 export const readOfficers = (
-  flags: OfficerFlagValues,
+  flags: SomeFlagValues<'OFFICER'>,
   clusters: readonly ClusterRef[],
   perhaps: readonly ClusterRef[] = [],
 ): readonly ClusterOfficer[] => {
   const all = [...clusters, ...perhaps]
-  const officers = perCluster(OFFICER, requireFlag(flags.officer, OFFICER, `${OFFICER} admin`).map(readOfficer), all)
+  const officers = perCluster(
+    OFFICER,
+    requireFlag(flags.officer, OFFICER, `${OFFICER} admin`).map(parseClusterOfficer),
+    all,
+  )
   const passwords = perCluster(
     PASSWORD,
     requireFlag(flags['officer-password'] ?? (canAsk() ? ['prompt'] : undefined), PASSWORD, `${PASSWORD} prompt`).map(
@@ -96,12 +94,6 @@ export const resolveOfficers = async (
 interface Said<T> {
   readonly cluster: ClusterRef | null
   readonly value: T
-}
-
-const readOfficer = (text: string): Said<HsmUserRef> => {
-  const at = text.indexOf('=')
-  if (at < 0) return { cluster: null, value: parseOfficer(text) }
-  return { cluster: parseClusterRef(text.slice(0, at)), value: parseOfficer(text.slice(at + 1)) }
 }
 
 /** What one flag says of all clusters and of single ones. */

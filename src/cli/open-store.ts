@@ -1,8 +1,9 @@
 import type { CredentialStore } from '../domain/credential-store.js'
 import type { SecretSource } from '../domain/secret-source.js'
 import type { Wiring } from '../wiring.js'
-import { requireFlag } from './rotation-flags.js'
-import { type StoreFlagValues, storeKeys, untilTyped } from './store-keys.js'
+import type { SomeFlagValues } from './options/flags.js'
+import { requireFlag } from './options/required.js'
+import { storeKeys, untilTyped } from './store-keys.js'
 
 /** How a store is opened. */
 export interface StoreUse {
@@ -18,7 +19,7 @@ export interface StoreUse {
  * @throws {OperatorError} `STORE_KEYS` (exit 2), and those of the store and of a SECRET
  */
 export const openStore = async (
-  flags: StoreFlagValues,
+  flags: SomeFlagValues<'STORE'>,
   source: SecretSource,
   { write = true, mayBeNew = () => write }: StoreUse,
   wiring: Wiring,

@@ -5,12 +5,7 @@ import { type Described, describeInvocation } from '../use-cases/describe-invoca
 import type { Signing } from '../use-cases/rotation/ceremonies/signing.js'
 import type { Wiring } from '../wiring.js'
 import type { ClusterOfficer } from './officers.js'
-
-/** Why somebody does it, as the flags have it. */
-export interface ReasonFlagValues {
-  readonly reason?: string | undefined
-  readonly ticket?: string | undefined
-}
+import type { SomeFlagValues } from './options/flags.js'
 
 /** Who does the work and who approves it, and where. */
 export interface WhoWorks extends Pick<Described, 'clusters' | 'scope'> {
@@ -24,7 +19,7 @@ export interface WhoWorks extends Pick<Described, 'clusters' | 'scope'> {
  * @returns as `describeInvocation`
  */
 export const findProvenance = async (
-  { reason, ticket }: ReasonFlagValues,
+  { reason, ticket }: SomeFlagValues<'RECORD'>,
   { officers = [], signing, ...where }: WhoWorks,
   hsms: HsmConsole,
   wiring: Wiring,

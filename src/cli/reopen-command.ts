@@ -1,4 +1,4 @@
-import { Flags } from '@oclif/core'
+import type { Interfaces } from '@oclif/core'
 import { type ClusterRef, refOf, showClusterRef } from '../domain/cluster.js'
 import { durationInWords } from '../domain/duration.js'
 import { usageError } from '../domain/errors.js'
@@ -12,6 +12,7 @@ import type { RotationDocument } from '../domain/rotation/outcome.js'
 import { type Rotation, rotationOf } from '../domain/rotation/rotation.js'
 import { wayBackOf } from '../domain/rotation/way-back.js'
 import { Secret } from '../domain/secret.js'
+import type { Settings } from '../domain/settings.js'
 import { describePlaces } from '../use-cases/rotation/describe-plan.js'
 import { type ReopenRequest, STOP_FIRST } from '../use-cases/rotation/open/reopen.js'
 import { RollbackRefused } from '../use-cases/rotation/open/rollback-refused.js'
@@ -22,46 +23,34 @@ import { lookAgain } from '../use-cases/rotation/survey/unseen-regions.js'
 import { scopeForClusters } from '../use-cases/scope-for-clusters.js'
 import type { Given } from './base-command.js'
 import { discoverAgain, discoverUnseen } from './discover-again.js'
-import { familyArg, fileFlag } from './families/family-arg.js'
-import { discoveryFlags, discoveryScope, parseClusterRef } from './flags.js'
+import { discoveryScope } from './discovery-scope.js'
+import { familyArg } from './families/family-arg.js'
 import { NO_STORE } from './no-store.js'
 import { readOfficers, resolveOfficers } from './officers.js'
+import { flagsOf } from './options/flags.js'
+import { parseClusterRef } from './options/values.js'
 import { readPasswordFlag, resolvePasswords } from './passwords.js'
-import { RotationCommand } from './rotation-command.js'
+import { RotationCommand, WRITE_OPTIONS } from './rotation-command.js'
 import { rotationDefaults, withoutLostAccounts } from './rotation-defaults.js'
-import { planFlags, runFlags, runOptions, silenceLimits, stagesOf, storeFlags, utilityFlags } from './rotation-flags.js'
+import { runOptions, silenceLimits, stagesOf } from './run-options.js'
 import { readSigning } from './signing.js'
-import { whichRotation, whichRotationFlags } from './which-rotation.js'
-import type { Defaults } from './with-defaults.js'
+import { whichRotation } from './which-rotation.js'
 
 /** Flags of `rotate resume` and `rotate rollback`. */
-export const reopenFlags = {
-  ...whichRotationFlags,
-  ...fileFlag,
-  ...runFlags,
-  yes: Flags.boolean({
-    description:
-      'Answer the question before a rollback with yes. Without a terminal none is asked, and resume asks none.',
-    char: 'y',
-  }),
-  'lockout-limit': planFlags['lockout-limit'],
-  'create-missing': planFlags['create-missing'],
-  'new-password': Flags.string({
-    description:
-      'New password once more, where the rotation stopped before the store held it; another one, where the store has lost it; of a repair, what its origin holds.',
-    helpValue: '[USER=]SECRET|generate',
-    multiple: true,
-    multipleNonGreedy: true,
-  }),
-  ...storeFlags,
-  ...utilityFlags,
-  ...discoveryFlags,
-}
+export const reopenFlags = flagsOf(
+  ...WRITE_OPTIONS,
+  'FAILURES',
+  'rotation',
+  'create-missing',
+  'new-password',
+  'current-password',
+  'bake',
+)
 
 /** What a family begins with: another password in the middle of a rotation is given by name. */
-const withoutNewPassword = ({ settings, whereIs }: Defaults): Defaults => {
+const withoutNewPassword = (settings: Settings): Settings => {
   const { 'new-password': _, 'current-password': __, ...others } = settings
-  return { settings: others, whereIs }
+  return others
 }
 
 /** @throws {OperatorError} `BAD_CLUSTER_REFERENCE`, `SERIALS_FOR_NOBODY` (exit 2) */
@@ -76,27 +65,18 @@ const readNewSerials = (texts: readonly string[], clusters: readonly ClusterRef[
     )
   })
 
-type ReopenFlagValues = Awaited<ReturnType<ReopenCommand['parseReopen']>>
+type ReopenFlagValues = Interfaces.InferredFlags<typeof reopenFlags>
 
 /** What `rotate resume` and `rotate rollback` share: they differ in the direction alone. */
 export abstract class ReopenCommand extends RotationCommand {
-  /** Whether the store was named now: a rotation that is closed needs none. */
-  private isStoreTyped = false
-
   /** What the journal says, and what the family's file says where the journal says nothing. */
-  protected override async defaultsFor(given: Given): Promise<readonly Defaults[]> {
+  protected override async defaultsFor(given: Given): Promise<readonly Settings[]> {
     const family = await super.defaultsFor(given)
     const rotationId = await whichRotation(given.flags['rotation'] as string | undefined, this.family, this.wiring)
     const { ledger } = await followReadable(await this.wiring.journals(), rotationId)
     const journal = ledger === null ? [] : [rotationDefaults(ledger)]
     const known = [...journal, ...family.map(withoutNewPassword)].map(withoutLostAccounts)
-    return [{ settings: { rotation: rotationId }, whereIs: (name) => name }, ...known]
-  }
-
-  protected async parseReopen() {
-    const { flags, metadata } = await this.parse({ args: familyArg, flags: reopenFlags, enableJsonFlag: true })
-    this.isStoreTyped = flags.store !== undefined && metadata.flags['store']?.setFromDefault !== true
-    return flags
+    return [{ rotation: rotationId }, ...known]
   }
 
   /** Whether the command has nothing to do with a rotation that is closed already. */
@@ -105,7 +85,7 @@ export abstract class ReopenCommand extends RotationCommand {
   protected async reopen(
     work: (request: ReopenRequest, ports: ReopenPorts) => Promise<Rotation>,
   ): Promise<RotationDocument> {
-    const flags = await this.parseReopen()
+    const { flags } = await this.parse({ args: familyArg, flags: reopenFlags, enableJsonFlag: true })
     await this.notify(flags)
     const rotationId = await whichRotation(flags.rotation, this.family, this.wiring)
     const stop = await this.listenToLeave(() => rotationId)
@@ -145,7 +125,7 @@ export abstract class ReopenCommand extends RotationCommand {
     if (known.closed && this.goesForward) {
       const { newer } = await goneOnSince(ledger, shelf)
       if (newer.length === 0) this.noteClosed(known)
-      if (this.isStoreTyped) {
+      if ('store' in this.typed) {
         const settled = await settleStore(
           ledger,
           await this.openStore(flags, await this.wiring.secrets(), { mayBeNew }),

@@ -25,25 +25,18 @@ import { RollbackRefused } from '../use-cases/rotation/open/rollback-refused.js'
 import type { StartPorts } from '../use-cases/rotation/ports.js'
 import { attendedConsole } from './attended-console.js'
 import { BaseCommand, exitCodeOf, type Given, renderError, type Words } from './base-command.js'
-import type { DiscoveryFlagValues } from './flags.js'
 import { FollowedRun } from './followed-run.js'
 import { eventReader, notified, type OpenFollower } from './followers.js'
 import { interruption } from './interrupted.js'
 import { type Interrupts, leaveOnInterrupt, listenForInterrupts, patiently } from './interrupts.js'
-import { type NotifyFlagValues, readNotifying } from './notify-flags.js'
+import { readNotifying } from './notifying.js'
 import { openStore, type StoreUse } from './open-store.js'
-import type { ReasonFlagValues, WhoWorks } from './provenance.js'
+import type { SomeFlagValues } from './options/flags.js'
+import type { WhoWorks } from './provenance.js'
 import { lastingSettings } from './rotation-defaults.js'
-import { silenceLimits } from './rotation-flags.js'
 import { type FoundTarget, findTarget, type RotationTarget } from './rotation-target.js'
-import type { StoreFlagValues } from './store-keys.js'
+import { silenceLimits } from './run-options.js'
 import type { Opening } from './views/closing.js'
-import type { Defaults } from './with-defaults.js'
-
-/** Flags of the utilities as oclif hands them over. */
-interface UtilityFlagValues {
-  readonly 'silence-timeout'?: number | undefined
-}
 
 /** What a command that begins something is given: what this machine keeps of it, and who follows it. */
 export type BeginPorts = Pick<
@@ -53,6 +46,27 @@ export type BeginPorts = Pick<
   /** Waits until what has ended is shown. */
   readonly settle: () => Promise<void>
 }
+
+/** Options of every command that writes to HSMs. */
+export const WRITE_OPTIONS = [
+  'OFFICER',
+  'STORE',
+  'APPROVALS',
+  'HOOKS',
+  'NOTIFICATIONS',
+  'RECORD',
+  'AWS',
+  'file',
+  'yes',
+  'pause-before',
+  'wait-for-drain',
+  'allow-unreachable',
+  'retry-officer',
+  'lockout-limit',
+  'silence-timeout',
+  'lock',
+  'events',
+] as const
 
 /** What the commands that write to HSMs share. */
 export abstract class RotationCommand extends BaseCommand {
@@ -82,7 +96,7 @@ export abstract class RotationCommand extends BaseCommand {
   }
 
   /** Events begin before anything else is looked for: a file that cannot be written changes nothing, and a refusal is told. */
-  protected override async defaultsFor(given: Given): Promise<readonly Defaults[]> {
+  protected override async defaultsFor(given: Given): Promise<readonly Settings[]> {
     const { events } = given.flags
     if (typeof events === 'string') await this.tellEvents(events)
     return super.defaultsFor(given)
@@ -115,13 +129,17 @@ export abstract class RotationCommand extends BaseCommand {
    * Begins to find out who is behind it. Nobody waits for that before the journal is written.
    * @param hsms what the work is done with
    */
-  protected async noteWho(flags: ReasonFlagValues, who: WhoWorks, hsms: HsmConsole): Promise<void> {
+  protected async noteWho(flags: SomeFlagValues<'RECORD'>, who: WhoWorks, hsms: HsmConsole): Promise<void> {
     const { findProvenance } = await import('./provenance.js')
     this.#provenance = await findProvenance(flags, who, hsms, this.wiring)
   }
 
   /** Opens the store, before anything is asked of AWS or an HSM. */
-  protected openStore(flags: StoreFlagValues, source: SecretSource, use: StoreUse = {}): Promise<CredentialStore> {
+  protected openStore(
+    flags: SomeFlagValues<'STORE'>,
+    source: SecretSource,
+    use: StoreUse = {},
+  ): Promise<CredentialStore> {
     this.#opening = flags
     return openStore(flags, source, use, this.wiring, (text) => this.note(text))
   }
@@ -134,7 +152,11 @@ export abstract class RotationCommand extends BaseCommand {
   }
 
   /** @param roster every HSM of the clusters that may be spoken to */
-  protected async console(flags: UtilityFlagValues, config: UtilityConfig, roster: Roster): Promise<HsmConsole> {
+  protected async console(
+    flags: SomeFlagValues<'silence-timeout'>,
+    config: UtilityConfig,
+    roster: Roster,
+  ): Promise<HsmConsole> {
     const console = await this.wiring.console({
       config,
       roster,
@@ -154,7 +176,7 @@ export abstract class RotationCommand extends BaseCommand {
    * Tells people elsewhere of this run from now on, unless it only looks.
    * @throws {OperatorError} `NOTIFY_MALFORMED`, `NOTIFY_WITHOUT_TLS`, `LITERAL_SECRET` (exit 2)
    */
-  protected async notify(flags: NotifyFlagValues & { readonly 'dry-run'?: boolean }): Promise<void> {
+  protected async notify(flags: SomeFlagValues<'NOTIFICATIONS' | 'dry-run'>): Promise<void> {
     if (flags['dry-run'] === true) readNotifying(flags)
     else await this.tell(await notified(flags, this.#family, this.wiring, this.#followed.say))
   }
@@ -184,14 +206,14 @@ export abstract class RotationCommand extends BaseCommand {
    * What `--lock` names.
    * @throws {OperatorError} `LOCK_MALFORMED` (exit 2)
    */
-  protected lockForm({ lock }: { readonly lock?: string | undefined }): LockForm | undefined {
+  protected lockForm({ lock }: SomeFlagValues<'lock'>): LockForm | undefined {
     return lock === undefined || lock === '' ? undefined : parseLockForm(lock)
   }
 
   /** The lock of this machine and the shared one, whose lease outlasts the longest command of the utility. */
   protected lockChoice(
     form: LockForm | undefined,
-    flags: UtilityFlagValues & Pick<DiscoveryFlagValues, 'endpoint-url'>,
+    flags: SomeFlagValues<'silence-timeout' | 'endpoint-url'>,
     utility: UtilityName,
   ): LockChoice {
     const { commandMs } = silenceLimits(flags, utility)

@@ -4,25 +4,7 @@ import { isSecretHook } from '../domain/notification/notify-form.js'
 import type { RotationLedger } from '../domain/rotation/ledger.js'
 import type { Setting, Settings } from '../domain/settings.js'
 import { withAbsolutePaths } from './absolute-paths.js'
-import { hookFlags } from './hook-flags.js'
-import { notifyFlags } from './notify-flags.js'
-import type { Defaults } from './with-defaults.js'
-
-/** Lasting flags that say how one rotation goes; a repair of the same clusters has its own. */
-const OF_ROTATION: readonly string[] = [...['wait-for-drain', 'bake', 'ticket'], ...Object.keys(hookFlags)]
-
-/**
- * Flags that hold for who takes a rotation up again. What it is about stands in its plan, new passwords are in the store, and
- * consent is given anew.
- */
-const LASTING: readonly string[] = [
-  ...OF_ROTATION,
-  ...['officer', 'officer-password', 'approver', 'approver-key', 'officer-mfa', 'user-mfa', 'wait-for-approval'],
-  ...['store', 'store-passphrase', 'store-recipient', 'store-identity', 'lock'],
-  ...Object.keys(notifyFlags),
-  ...['lockout-limit', 'silence-timeout'],
-  ...['profile', 'accounts', 'role-arn', 'endpoint-url'],
-]
+import { ALL_OPTIONS, optionNamed } from './options/table.js'
 
 /**
  * How flags are set, to be kept in the journal.
@@ -37,7 +19,7 @@ export const lastingSettings = (
 ): Settings => {
   const notify = (flags['notify'] as readonly string[] | undefined)?.filter((text) => !isSecretHook(text))
   const lasting = { ...flags, notify: notify?.length === 0 ? undefined : notify }
-  const set = LASTING.flatMap((name) => {
+  const set = ALL_OPTIONS.filter(({ remembered }) => remembered).flatMap(({ name }) => {
     const value = lasting[name as keyof typeof lasting] as Setting | undefined
     return value === undefined || value === false || value === '' ? [] : [[name, value] as const]
   })
@@ -51,36 +33,29 @@ export const lastingSettings = (
 /** No flag: variables with passwords that nobody needs any more, and that children are not to see either. */
 const VARIABLES = 'secret-variables'
 
-/** Of these, what holds for any work on the same clusters. */
-const OF_CLUSTERS = [...LASTING.filter((name) => !OF_ROTATION.includes(name)), VARIABLES]
-
 /**
  * Without a file of accounts that is gone: where the clusters are stands in the plan as well, and it must keep nobody from going
  * back.
  */
-export const withoutLostAccounts = ({ settings, whereIs }: Defaults): Defaults => {
+export const withoutLostAccounts = (settings: Settings): Settings => {
   const { accounts, ...others } = settings
-  return { settings: typeof accounts === 'string' && !existsSync(accounts) ? others : settings, whereIs }
+  return typeof accounts === 'string' && !existsSync(accounts) ? others : settings
 }
 
 /** What the last rotation of the same clusters says of officer, store and the way there. */
-export const sameClustersDefaults = (ledger: RotationLedger): Defaults => {
-  const { settings, whereIs } = withoutLostAccounts(rotationDefaults(ledger))
-  return {
-    settings: Object.fromEntries(Object.entries(settings).filter(([name]) => OF_CLUSTERS.includes(name))),
-    whereIs,
-  }
+export const sameClustersDefaults = (ledger: RotationLedger): Settings => {
+  const settings = withoutLostAccounts(rotationDefaults(ledger))
+  return Object.fromEntries(
+    Object.entries(settings).filter(([name]) => name === VARIABLES || optionNamed(name)?.remembered === 'clusters'),
+  )
 }
 
 /** What the journal of a rotation says of the flags of a command that goes on with it, or repairs what it is about. */
-export const rotationDefaults = ({ facts, plan, settings }: RotationLedger): Defaults => ({
-  settings: {
-    source: showClusterRef(refOf(plan.source)),
-    destination: plan.destinations.map((cluster) => showClusterRef(refOf(cluster))),
-    user: plan.users.map(({ key }) => key),
-    utility: facts.config.utility,
-    ...(facts.store === null ? {} : { store: facts.store }),
-    ...settings,
-  },
-  whereIs: (name) => `--${name}, as the journal of ${facts.rotationId} has it`,
+export const rotationDefaults = ({ facts, plan, settings }: RotationLedger): Settings => ({
+  source: showClusterRef(refOf(plan.source)),
+  destination: plan.destinations.map((cluster) => showClusterRef(refOf(cluster))),
+  user: plan.users.map(({ key }) => key),
+  utility: facts.config.utility,
+  ...(facts.store === null ? {} : { store: facts.store }),
+  ...settings,
 })

@@ -19,19 +19,14 @@ import { type LeavingOut, splitLeftOut } from '../use-cases/lost-clusters.js'
 import type { ChosenForRotation } from '../use-cases/rotation/open/plan.js'
 import { scopeForClusters } from '../use-cases/scope-for-clusters.js'
 import type { Wiring } from '../wiring.js'
-import { type DiscoveryFlagValues, discoveryScope, parseClusterRef } from './flags.js'
-import { requireFlag } from './rotation-flags.js'
+import { discoveryScope } from './discovery-scope.js'
+import type { FlagValues, SomeFlagValues } from './options/flags.js'
+import { requireFlag } from './options/required.js'
+import { parseClusterRef } from './options/values.js'
 
 /** Flags that say what a rotation is about, as oclif hands them over. */
-export interface TargetFlagValues extends DiscoveryFlagValues {
-  readonly source?: string | undefined
-  readonly destination?: readonly string[] | undefined
-  readonly 'leave-out'?: readonly string[] | undefined
-  readonly reason?: string | undefined
-  readonly 'allow-unreachable'?: readonly string[] | undefined
-  readonly user?: readonly string[] | undefined
-  readonly utility: UtilityChoice
-}
+export type TargetFlagValues = FlagValues<'CLUSTERS' | 'AWS' | 'user'> &
+  SomeFlagValues<'leave-out' | 'reason' | 'allow-unreachable'>
 
 /** What the flags name, checked before anything is asked. */
 export interface RotationTarget {

@@ -15,17 +15,11 @@ import {
 import type { Signing } from '../use-cases/rotation/ceremonies/signing.js'
 import type { Wiring } from '../wiring.js'
 import { isMeant } from './officers.js'
-import { parseTime } from './parse-time.js'
+import type { FlagValues, SomeFlagValues } from './options/flags.js'
+import { parseTime } from './options/values.js'
 
 /** Flags that say who signs, as oclif hands them over. */
-export interface SigningFlagValues {
-  readonly approver?: readonly string[] | undefined
-  readonly 'approver-key'?: readonly string[] | undefined
-  readonly 'officer-mfa'?: readonly string[] | undefined
-  readonly 'user-mfa'?: readonly string[] | undefined
-  readonly 'wait-for-approval': string
-  readonly 'allow-self-approval'?: boolean
-}
+export type SigningFlagValues = SomeFlagValues<'APPROVALS'> & FlagValues<'wait-for-approval'>
 
 /** Who takes part in what is signed. */
 export interface SigningFor {

@@ -6,14 +6,7 @@ import { isShortPassphrase, PASSPHRASE_LENGTH, UnfitPassphrase } from '../domain
 import type { Secret } from '../domain/secret.js'
 import { parseSecretForm } from '../domain/secret-form.js'
 import type { SecretSource } from '../domain/secret-source.js'
-
-/** Flags of the store as oclif hands them over. */
-export interface StoreFlagValues {
-  readonly store?: string | undefined
-  readonly 'store-passphrase'?: string | undefined
-  readonly 'store-recipient'?: readonly string[] | undefined
-  readonly 'store-identity'?: string | undefined
-}
+import type { SomeFlagValues } from './options/flags.js'
 
 /** What is known of the store whose keys are fetched, and who is told about them: said once they have opened it. */
 interface Opening {
@@ -29,7 +22,7 @@ interface Opening {
  */
 export const storeKeys = async (
   text: string,
-  flags: StoreFlagValues,
+  flags: SomeFlagValues<'STORE'>,
   source: SecretSource,
   { isNew, note }: Opening,
 ): Promise<StoreKeys> => {
@@ -86,7 +79,7 @@ export const untilTyped = async <T>(
 }
 
 /** The environment has it, or somebody is there who knows it. */
-const unsaidPassphrase = (flags: StoreFlagValues): string | undefined => {
+const unsaidPassphrase = (flags: SomeFlagValues<'STORE'>): string | undefined => {
   if (secretVariable('LOCKSTEP_STORE_PASSPHRASE')) return 'env:LOCKSTEP_STORE_PASSPHRASE'
   const hasOtherKeys = flags['store-identity'] !== undefined || flags['store-recipient'] !== undefined
   return !hasOtherKeys && canAsk() ? 'prompt' : undefined

@@ -9,13 +9,12 @@ import { Picture } from '../domain/rotation/picture/picture.js'
 import type { RunEvent } from '../domain/rotation/picture/run-event.js'
 import type { ProgressEvent } from '../domain/rotation/progress.js'
 import type { Settings } from '../domain/settings.js'
-import { newestRotation } from '../use-cases/rotation/find-rotation.js'
 import type { RotationHolder } from '../use-cases/rotation/rotation-holder.js'
 import { awaitPrepared, watchRotation } from '../use-cases/rotation/watch-rotation.js'
 import type { Wiring } from '../wiring.js'
 import { leaveOnInterrupt } from './interrupts.js'
 import { renderPrepared } from './views/rotation.js'
-import { soughtBy } from './which-rotation.js'
+import { soughtBy, whichRotation } from './which-rotation.js'
 
 const CLOCK: Clock = { now: () => new Date(), wait: (ms) => sleep(ms) }
 
@@ -86,7 +85,7 @@ const newest = async (family: Settings | null, { wiring, note }: Watcher): Promi
   const isMeant = ({ clusterId }: FoundLock) => sought === undefined || sought.clusterIds.includes(clusterId)
   const locks: LockFinder = { find: async (rotationId) => (await finder.find(rotationId)).filter(isMeant) }
   const begun = await awaitPrepared({ locks, clock: CLOCK }, (holders) => note(renderPrepared(holders)))
-  return begun ?? newestRotation(await wiring.journals(), sought)
+  return begun ?? whichRotation(undefined, family, wiring)
 }
 
 /** A live table on a terminal, else lines; both on stderr. */

@@ -1,5 +1,4 @@
 import { hostname } from 'node:os'
-import { Flags } from '@oclif/core'
 import { usageError } from '../domain/errors.js'
 import { userKey } from '../domain/hsm-user.js'
 import { parseUserRef } from '../domain/hsm-user-text.js'
@@ -7,13 +6,7 @@ import type { ClusterId, RotationId } from '../domain/ids.js'
 import type { Settings } from '../domain/settings.js'
 import { listRotations, newestRotation, type Sought } from '../use-cases/rotation/find-rotation.js'
 import type { Wiring } from '../wiring.js'
-import { parseClusterRef } from './flags.js'
-import { parseRotationId } from './rotation-flags.js'
-
-/** Which rotation a command goes on with. */
-export const whichRotationFlags = {
-  rotation: Flags.string({ description: 'Which rotation.', helpValue: 'ID' }),
-}
+import { parseClusterRef, parseRotationId } from './options/values.js'
 
 /**
  * The rotation that a command works on: the named one, the family's newest, the only open one, or else the newest.

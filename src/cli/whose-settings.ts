@@ -2,19 +2,15 @@ import { readClusterRef } from '../domain/cluster.js'
 import { userKey } from '../domain/hsm-user.js'
 import { isUserText, parseUserRef } from '../domain/hsm-user-text.js'
 import type { Settings } from '../domain/settings.js'
+import { optionNamed } from './options/table.js'
 
 /** What the command line says, and layers of defaults that are nearer. */
 type Said = Readonly<Record<string, unknown>>
 
-/** Flags of which one may be for a single cluster or a single user: `CLUSTER=NAME`, `USER=SECRET`. */
-const FOR_ONE: readonly string[] = [
-  ...['officer', 'officer-password', 'officer-mfa', 'user-mfa', 'new-password', 'current-password'],
-]
-
 /** What is given for a single cluster or user leaves standing what the defaults say of the others. */
 export const besidesTheGiven = (name: string, given: Said, settings: Settings): readonly string[] | null => {
   const others = textsOf(settings[name])
-  if (!FOR_ONE.includes(name) || others.length === 0) return null
+  if (optionNamed(name)?.per === undefined || others.length === 0) return null
   const own = name === 'officer-password' ? forTheNamed(given, settings) : textsOf(given[name])
   const scopes = own.map(scopeOf)
   return scopes.includes('') ? null : [...own, ...others.filter((text) => !scopes.includes(scopeOf(text)))]
@@ -66,7 +62,7 @@ const withoutOtherUsers = (settings: Settings, said: Said): Settings => {
   const hasStranger = named.some((user) => !before.includes(user))
   const isLeft = (text: string) =>
     isForAll(text) ? !hasStranger || text === 'prompt' || text === 'generate' : named.includes(scopeOf(text))
-  const names = ['new-password', 'current-password', 'user-mfa'].filter((name) => settings[name] !== undefined)
+  const names = Object.keys(settings).filter((name) => optionNamed(name)?.per === 'USER')
   return Object.fromEntries(names.map((name) => [name, textsOf(settings[name]).filter(isLeft)]))
 }
 

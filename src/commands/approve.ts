@@ -1,8 +1,9 @@
-import { Args, Flags } from '@oclif/core'
+import { Args } from '@oclif/core'
 import { keepSignatures, readPacket } from '../adapters/signers/packet-files.js'
 import { BaseCommand } from '../cli/base-command.js'
 import { exitCodes, paragraph } from '../cli/exit-codes.js'
-import { requireFlag } from '../cli/rotation-flags.js'
+import { flagsOf } from '../cli/options/flags.js'
+import { requireFlag } from '../cli/options/required.js'
 import { aboutPacketInWords } from '../domain/signing/what-to-do.js'
 import { nameOfAsked, signPacket } from '../use-cases/approve.js'
 
@@ -35,16 +36,7 @@ ${exitCodes({
       required: true,
     }),
   }
-  static override flags = {
-    as: Flags.string({ description: 'Your name, as the operator knows it.', helpValue: 'NAME' }),
-    key: Flags.string({ description: 'Your private key.', helpValue: 'FILE|command:CMD' }),
-    'key-passphrase': Flags.string({
-      description: 'Passphrase of an encrypted key file.',
-      helpValue: 'SECRET',
-      default: 'prompt',
-    }),
-    yes: Flags.boolean({ description: 'Answer the question before the signature with yes.', char: 'y' }),
-  }
+  static override flags = flagsOf('SIGNER', 'yes')
 
   async run(): Promise<Approved> {
     const { args, flags } = await this.parse(Approve)

@@ -1,11 +1,10 @@
-import { Flags } from '@oclif/core'
 import { BaseCommand } from '../cli/base-command.js'
+import { discoveryScope } from '../cli/discovery-scope.js'
 import { readJob } from '../cli/doctor-job.js'
 import { exitCodes, paragraph } from '../cli/exit-codes.js'
-import { familyArg, fileFlag } from '../cli/families/family-arg.js'
-import { discoveryFlags, discoveryScope, parseClusterRef } from '../cli/flags.js'
-import { notifyFlags } from '../cli/notify-flags.js'
-import { newPasswordFlag, planFlags, runFlags, storeFlags } from '../cli/rotation-flags.js'
+import { familyArg } from '../cli/families/family-arg.js'
+import { flagsOf } from '../cli/options/flags.js'
+import { parseClusterRef } from '../cli/options/values.js'
 import { type AccessPolicy, leastPolicy } from '../domain/access-policy.js'
 import { EXIT } from '../domain/errors.js'
 import { placesOf } from '../domain/places.js'
@@ -39,24 +38,19 @@ ${exitCodes({
     '<%= config.bin %> <%= command.id %> --print-policy --store secretsmanager:hsm/app --lock dynamodb:hsm-rotations',
   ]
   static override args = familyArg
-  static override flags = {
-    ...fileFlag,
-    'print-policy': Flags.boolean({
-      description: 'Print the IAM policy with the least that these flags need, and ask nobody.',
-    }),
-    utility: planFlags.utility,
-    source: planFlags.source,
-    destination: planFlags.destination,
-    user: planFlags.user,
-    lock: runFlags.lock,
-    officer: runFlags.officer,
-    'officer-password': runFlags['officer-password'],
-    'current-password': runFlags['current-password'],
-    ...newPasswordFlag,
-    ...storeFlags,
-    ...notifyFlags,
-    ...discoveryFlags,
-  }
+  static override flags = flagsOf(
+    'CLUSTERS',
+    'OFFICER',
+    'STORE',
+    'NOTIFICATIONS',
+    'AWS',
+    'file',
+    'user',
+    'new-password',
+    'current-password',
+    'lock',
+    'print-policy',
+  )
 
   async run(): Promise<DoctorDocument | AccessPolicy> {
     const { flags } = await this.parse(Doctor)

@@ -1,9 +1,9 @@
-import { Flags } from '@oclif/core'
 import { noteWorkDone, writePieces } from '../adapters/terminal/output.js'
 import { BaseCommand } from '../cli/base-command.js'
 import { exitCodes, paragraph } from '../cli/exit-codes.js'
-import { familyArg, fileFlag } from '../cli/families/family-arg.js'
-import { formatOf, REPORT_FORMATS } from '../cli/report-format.js'
+import { familyArg } from '../cli/families/family-arg.js'
+import { flagsOf } from '../cli/options/flags.js'
+import { formatOf } from '../cli/report-format.js'
 import { whichRotation } from '../cli/which-rotation.js'
 import type { Report as RotationReport } from '../domain/evidence/report/report.js'
 
@@ -26,16 +26,7 @@ ${exitCodes({
     '<%= config.bin %> <%= command.id %> --rotation r-20260301-031500-k7q2 --out report.json',
   ]
   static override args = familyArg
-  static override flags = {
-    ...fileFlag,
-    rotation: Flags.string({ description: 'Which rotation.', helpValue: 'ID' }),
-    format: Flags.option({
-      description:
-        'html is the page, markdown for a ticket or a chat, json for programs. Unless it is given the ending of FILE says it, and markdown goes to stdout.',
-      options: REPORT_FORMATS,
-    })(),
-    out: Flags.string({ description: 'Where it is written; - for stdout, as without it.', helpValue: 'FILE' }),
-  }
+  static override flags = flagsOf('file', 'rotation', 'format', 'out')
 
   async run(): Promise<RotationReport> {
     const { flags } = await this.parse(Report)

@@ -1,6 +1,7 @@
 import { describe, expect, test } from '@jest/globals'
-import { parseClusterRef } from '../../src/cli/flags.js'
-import { type OfficerFlagValues, readOfficers, resolveOfficers } from '../../src/cli/officers.js'
+import { readOfficers, resolveOfficers } from '../../src/cli/officers.js'
+import type { SomeFlagValues } from '../../src/cli/options/flags.js'
+import { parseClusterRef } from '../../src/cli/options/values.js'
 import type { ClusterId } from '../../src/domain/ids.js'
 import { Secret } from '../../src/domain/secret.js'
 import type { SecretForm } from '../../src/domain/secret-form.js'
@@ -10,7 +11,7 @@ const [US, EU] = ['us-east-1/cluster-aaaaaaaaaaa', 'eu-west-1/cluster-bbbbbbbbbb
 const [us, eu] = ['cluster-aaaaaaaaaaa' as ClusterId, 'cluster-bbbbbbbbbbb' as ClusterId]
 const CLUSTERS = [US, EU].map(parseClusterRef)
 
-const flags = (officer: string[] | undefined, password: string[] | undefined): OfficerFlagValues => ({
+const flags = (officer: string[] | undefined, password: string[] | undefined): SomeFlagValues<'OFFICER'> => ({
   officer,
   'officer-password': password,
 })

@@ -1,5 +1,4 @@
 import type { Command } from '@oclif/core'
-import { inGroups } from '../help/flag-groups.js'
 
 /** What may stand at the cursor. */
 export interface Completion {
@@ -46,10 +45,9 @@ export const complete = (typed: readonly string[], { commands, topics, values }:
   const arg = first.toUpperCase()
   if (!word.startsWith('-') && PATHS.includes(arg)) return { words: [], pathFrom: 0 }
   const free = Object.keys(flags).filter((flag) => isRepeatable(flags[flag]) || !before.includes(`--${flag}`))
-  const inOrder = inGroups(free).flatMap(([, names]) => names)
   return fitting(word, [
     ...(values[arg]?.() ?? options).map((one) => [one, ''] as const),
-    ...inOrder.map((flag) => [`--${flag}`, brief(flags[flag]?.description)] as const),
+    ...free.map((flag) => [`--${flag}`, brief(flags[flag]?.description)] as const),
   ])
 }
 

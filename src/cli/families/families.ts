@@ -4,18 +4,19 @@ import { type OperatorError, usageError } from '../../domain/errors.js'
 import { nearest } from '../../domain/nearest.js'
 import type { Settings } from '../../domain/settings.js'
 import { withAbsolutePaths } from '../absolute-paths.js'
-import { parseTime } from '../parse-time.js'
+import { ALL_OPTIONS } from '../options/table.js'
+import { parseTime } from '../options/values.js'
 import { clustersOf } from '../which-rotation.js'
-import type { Defaults } from '../with-defaults.js'
 import { FAMILIES_FILE } from './family-arg.js'
-import { FAMILY_KEYS } from './family-keys.js'
 import { FamiliesFile } from './family-schema.js'
 
 /** One family of the file. */
 export interface Family {
   readonly name: string
   /** Defaults of the flags, with paths that hold everywhere. */
-  readonly defaults: Defaults
+  readonly settings: Settings
+  /** File, line and column of its source, for errors. */
+  readonly position: string
   /** How old its credentials may become, in milliseconds; null where nothing is said. */
   readonly everyMs: number | null
 }
@@ -33,7 +34,7 @@ export interface Families {
  */
 export const readFamilies = async (file: string | undefined): Promise<Families> => {
   const path = file ?? FAMILIES_FILE
-  const keys = [...FAMILY_KEYS.map(({ name }) => name), 'every']
+  const keys = [...ALL_OPTIONS.filter(({ key }) => key).map(({ name }) => name), 'every']
   const { value, folder, whereIs } = await readFamiliesFile(path, FamiliesFile, (unknown) =>
     nearest(unknown.name, unknown.path.length === 0 ? ['version', 'defaults', 'families'] : keys, 1),
   )
@@ -44,10 +45,8 @@ export const readFamilies = async (file: string | undefined): Promise<Families> 
     const { every, ...settings } = { ...common, ...own }
     return {
       name,
-      defaults: {
-        settings: withAbsolutePaths(settings as Settings, folder),
-        whereIs: (key) => whereIs(key in own ? ['families', name, key] : ['defaults', key]),
-      },
+      settings: withAbsolutePaths(settings as Settings, folder),
+      position: whereIs(['families', name, 'source']),
       everyMs: every === undefined ? null : parseTime(every, 'every'),
     }
   })
@@ -63,15 +62,15 @@ const textsIn = (settings: object): readonly string[] => Object.values(settings)
 export const refuseSharedClusters = ({ families }: Families): void => {
   const seen = new Map<string, Family>()
   for (const family of families) {
-    const clusters = clustersOf(family.defaults.settings)
+    const clusters = clustersOf(family.settings)
     for (const clusterId of clusters) {
       const other = seen.get(clusterId) ?? family
       seen.set(clusterId, other)
-      const others = clustersOf(other.defaults.settings)
+      const others = clustersOf(other.settings)
       if (clusters.length === others.length && others.every((one) => clusters.includes(one))) continue
       throw usageError(
         'BAD_FAMILIES',
-        `${family.defaults.whereIs('source')} families.${family.name}: ${clusterId} stands in ${other.name} too, with other clusters beside it`,
+        `${family.position} families.${family.name}: ${clusterId} stands in ${other.name} too, with other clusters beside it`,
         ['clusters that are clones of one another are one family; lockstep clusters list   shows which are'],
       )
     }

@@ -1,4 +1,4 @@
-import { Args, Flags } from '@oclif/core'
+import { Args } from '@oclif/core'
 
 /** The argument of commands that take a family's name in the place of flags. */
 export const familyArg = {
@@ -11,15 +11,6 @@ export const familyArg = {
 
 /** Advice wherever a family would say what is missing. */
 export const FAMILY_NAMES = 'lockstep families list   shows names that may stand behind the command'
-
-/** Where families stand. */
-export const fileFlag = {
-  file: Flags.string({
-    description: 'Families file; lockstep.yaml in the current folder where it is not said.',
-    env: 'LOCKSTEP_FILE',
-    helpValue: 'FILE',
-  }),
-}
 
 /** Where families are looked for when nobody says where. */
 export const FAMILIES_FILE = 'lockstep.yaml'

@@ -1,18 +1,7 @@
 import { z } from 'zod'
 import { OperatorError } from '../../domain/errors.js'
-import { parseClusterRef } from '../flags.js'
-import { parseTime } from '../parse-time.js'
-import { FAMILY_KEYS, type FamilyKey } from './family-keys.js'
-
-/** What an oclif definition says beside its public type. */
-interface Definition {
-  readonly type: 'boolean' | 'option'
-  readonly description?: string
-  readonly multiple?: boolean
-  readonly options?: readonly string[]
-  readonly min?: number
-  readonly max?: number
-}
+import { ALL_OPTIONS, type Option } from '../options/table.js'
+import { parseClusterRef, parseTime } from '../options/values.js'
 
 const complain = (check: (text: string) => unknown) => (text: string, context: z.RefinementCtx<string>) => {
   try {
@@ -26,25 +15,21 @@ const complain = (check: (text: string) => unknown) => (text: string, context: z
 const checked = (check: (text: string) => unknown) =>
   z.string({ error: 'expected text; a time has its unit, e.g. 10m or 90d' }).min(1).superRefine(complain(check))
 
-const schemaOf = ({ flag, check }: FamilyKey): z.ZodType => {
-  const { type, description = '', multiple, options, min, max } = flag as Definition
-  const one =
-    type === 'boolean'
-      ? z.boolean()
-      : options !== undefined
-        ? z.enum(options as [string, ...string[]])
-        : min !== undefined
-          ? z
-              .int()
-              .min(min)
-              .max(max ?? Number.MAX_SAFE_INTEGER)
-          : checked(check)
-  const value = multiple === true ? z.union([one, z.array(one).min(1)]) : one
-  return value.describe(description)
+const itemSchema = (name: string, { value, choices, range, key }: Option): z.ZodType => {
+  if (choices !== undefined) return z.enum(choices)
+  if (range !== undefined) return z.int().min(range[0]).max(range[1])
+  if (value === undefined) return z.boolean()
+  return checked((text) => typeof key === 'function' && key(text, `--${name}`))
 }
 
+const keys = ALL_OPTIONS.filter(({ key }) => key).map((option) => {
+  const item = itemSchema(option.name, option)
+  const schema = option.multiple ? z.union([item, z.array(item).min(1)]) : item
+  return [option.name, schema.describe(option.help).optional()] as const
+})
+
 const settings = {
-  ...Object.fromEntries(FAMILY_KEYS.map((key) => [key.name, schemaOf(key).optional()])),
+  ...Object.fromEntries(keys),
   every: checked((text) => parseTime(text, 'every'))
     .optional()
     .describe('How old the credentials may become, e.g. 90d: lockstep families list --due shows what is older.'),

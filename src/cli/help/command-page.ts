@@ -1,5 +1,5 @@
 import type { Command } from '@oclif/core'
-import { inGroups } from './flag-groups.js'
+import { groupBy } from '../../domain/group-by.js'
 
 /** Something that is explained: a flag, an argument, an exit code. */
 export type Explained = readonly [term: string, meaning: string]
@@ -34,7 +34,9 @@ export const commandPage = (command: Described): CommandPage => {
   const byFlags = command.usage === undefined ? [] : [command.usage].flat()
   // A family says the same in one word.
   const ways = 'family' in args ? ['FAMILY', ...byFlags] : byFlags
-  const shown = Object.keys(flags).filter((flag) => flags[flag]?.hidden !== true)
+  // oclif adds --json itself, before all others.
+  const shown = [...Object.keys(flags).filter((flag) => flag !== 'json'), 'json']
+  const groups = groupBy(shown, (flag) => (flag === 'json' ? 'OUTPUT' : String(flags[flag]?.helpGroup)))
   const argumentRows = Object.entries(args).map(
     ([arg, { description = '' }]): Explained => [arg.toUpperCase(), description],
   )
@@ -45,9 +47,7 @@ export const commandPage = (command: Described): CommandPage => {
     about: paragraphs(inPlace(about)),
     sections: [
       ...(argumentRows.length === 0 ? [] : [['ARGUMENTS', argumentRows] as const]),
-      ...inGroups(shown).map(
-        ([title, names]) => [title, names.flatMap((flag) => explained(flag, flags[flag]))] as const,
-      ),
+      ...[...groups].map(([title, names]) => [title, names.flatMap((flag) => explained(flag, flags[flag]))] as const),
     ],
     exitCodes: [...codes.matchAll(/^ +(\d+) +(.*)$/gm)].map(([, code = '', meaning = '']) => [code, meaning]),
     examples: examples.map((example) => inPlace(typeof example === 'string' ? example : example.command)),

@@ -3,10 +3,10 @@ import { durationInWords } from '../../domain/duration.js'
 import type { Cell } from '../../domain/rotation/cell.js'
 import type { RotationDocument } from '../../domain/rotation/outcome.js'
 import { shellWord } from '../../domain/shell-word.js'
-import type { StoreFlagValues } from '../store-keys.js'
+import type { SomeFlagValues } from '../options/flags.js'
 
 /** Flags that open a store. */
-export type Opening = Omit<StoreFlagValues, 'store'>
+export type Opening = Omit<SomeFlagValues<'STORE'>, 'store'>
 
 /**
  * The last words about a rotation that is through: where the password is, whether it can be undone, and by what its journal is

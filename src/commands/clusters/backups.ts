@@ -1,9 +1,10 @@
-import { Flags } from '@oclif/core'
 import { BaseCommand } from '../../cli/base-command.js'
+import { discoveryScope } from '../../cli/discovery-scope.js'
 import { exitCodes, paragraph } from '../../cli/exit-codes.js'
-import { familyArg, fileFlag } from '../../cli/families/family-arg.js'
-import { discoveryFlags, discoveryScope } from '../../cli/flags.js'
-import { parseRotationId, requireFlag } from '../../cli/rotation-flags.js'
+import { familyArg } from '../../cli/families/family-arg.js'
+import { flagsOf } from '../../cli/options/flags.js'
+import { requireFlag } from '../../cli/options/required.js'
+import { parseRotationId } from '../../cli/options/values.js'
 import { soughtBy } from '../../cli/which-rotation.js'
 import { isGap } from '../../domain/clone-family.js'
 import { refOf } from '../../domain/cluster.js'
@@ -31,14 +32,7 @@ ${exitCodes({
     '<%= config.bin %> <%= command.id %> --since r-20260301-031500-k7q2 --json',
   ]
   static override args = familyArg
-  static override flags = {
-    ...fileFlag,
-    since: Flags.string({
-      description: 'The rotation; the last one of a family where one is named.',
-      helpValue: 'ROTATION',
-    }),
-    ...discoveryFlags,
-  }
+  static override flags = flagsOf('AWS', 'file', 'since')
 
   async run(): Promise<BackupsDocument> {
     const { flags } = await this.parse(ClustersBackups)

@@ -1,6 +1,7 @@
 import { BaseCommand } from '../../cli/base-command.js'
+import { discoveryScope } from '../../cli/discovery-scope.js'
 import { exitCodes, paragraph } from '../../cli/exit-codes.js'
-import { discoveryFlags, discoveryScope } from '../../cli/flags.js'
+import { flagsOf } from '../../cli/options/flags.js'
 import { type Discovery, familyOf, isGap } from '../../domain/clone-family.js'
 import { EXIT } from '../../domain/errors.js'
 
@@ -23,7 +24,7 @@ ${exitCodes({
     '<%= config.bin %> <%= command.id %> --profile prod --profile standby',
     '<%= config.bin %> <%= command.id %> --role-arn arn:aws:iam::111122223333:role/HsmReader',
   ]
-  static override flags = discoveryFlags
+  static override flags = flagsOf('AWS')
 
   async run(): Promise<unknown> {
     const { flags } = await this.parse(ClustersList)

@@ -1,12 +1,13 @@
 import { Args } from '@oclif/core'
 import { BaseCommand, type Given } from '../../cli/base-command.js'
+import { discoveryScope } from '../../cli/discovery-scope.js'
 import { exitCodes, paragraph } from '../../cli/exit-codes.js'
-import { fileFlag } from '../../cli/families/family-arg.js'
-import { discoveryFlags, discoveryScope, parseClusterRef } from '../../cli/flags.js'
+import { flagsOf } from '../../cli/options/flags.js'
+import { parseClusterRef } from '../../cli/options/values.js'
 import { clusterTextsOf } from '../../cli/which-rotation.js'
-import type { Defaults } from '../../cli/with-defaults.js'
 import type { CloneVerdict } from '../../domain/clone-family.js'
 import { EXIT } from '../../domain/errors.js'
+import type { Settings } from '../../domain/settings.js'
 import { scopeForClusters } from '../../use-cases/scope-for-clusters.js'
 import { checkVerifyRefs, type VerifiedClones, verifyClones } from '../../use-cases/verify-clones.js'
 
@@ -44,10 +45,10 @@ ${exitCodes({
       required: true,
     }),
   }
-  static override flags = { ...fileFlag, ...discoveryFlags }
+  static override flags = flagsOf('AWS', 'file')
 
   /** One word that names no cluster names a family. */
-  protected override defaultsFor({ args, flags, argv }: Given): Promise<readonly Defaults[]> {
+  protected override defaultsFor({ args, flags, argv }: Given): Promise<readonly Settings[]> {
     const [only, ...others] = argv.map(String)
     const isFamily = only !== undefined && others.length === 0 && !only.includes('cluster-') && !only.includes('/')
     return super.defaultsFor({ args: isFamily ? { family: only } : args, flags, argv })

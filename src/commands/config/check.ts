@@ -1,9 +1,10 @@
 import { Args } from '@oclif/core'
 import { BaseCommand } from '../../cli/base-command.js'
+import { discoveryScope } from '../../cli/discovery-scope.js'
 import { exitCodes, paragraph } from '../../cli/exit-codes.js'
-import { familyArg, fileFlag } from '../../cli/families/family-arg.js'
-import { discoveryFlags, discoveryScope } from '../../cli/flags.js'
+import { familyArg } from '../../cli/families/family-arg.js'
 import { listedClusterFlags, listedClusterRefs } from '../../cli/listed-clusters.js'
+import { flagsOf } from '../../cli/options/flags.js'
 import { EXIT } from '../../domain/errors.js'
 import { type CheckedConfig, checkConfig } from '../../use-cases/check-config.js'
 
@@ -34,7 +35,7 @@ ${exitCodes({
     file: Args.string({ description: 'Configuration of cmu or cloudhsm-cli.', required: true, name: 'FILE' }),
     ...familyArg,
   }
-  static override flags = { ...listedClusterFlags, ...fileFlag, ...discoveryFlags }
+  static override flags = { ...listedClusterFlags, ...flagsOf('file'), ...flagsOf('AWS') }
 
   async run(): Promise<CheckedConfig> {
     const { args, flags } = await this.parse(ConfigCheck)

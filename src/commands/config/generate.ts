@@ -2,10 +2,12 @@ import { Flags } from '@oclif/core'
 import { noteWorkDone } from '../../adapters/terminal/output.js'
 import { BaseCommand } from '../../cli/base-command.js'
 import { readCaFiles } from '../../cli/ca-files.js'
+import { discoveryScope } from '../../cli/discovery-scope.js'
 import { exitCodes, paragraph } from '../../cli/exit-codes.js'
-import { familyArg, fileFlag } from '../../cli/families/family-arg.js'
-import { discoveryFlags, discoveryScope, parseClusterRef, repeatable, utilityChoiceFlag } from '../../cli/flags.js'
-import { requireFlag } from '../../cli/rotation-flags.js'
+import { familyArg } from '../../cli/families/family-arg.js'
+import { flagsOf } from '../../cli/options/flags.js'
+import { requireFlag } from '../../cli/options/required.js'
+import { parseClusterRef } from '../../cli/options/values.js'
 import { checkClusterRefs } from '../../use-cases/choose-clusters.js'
 import { type GeneratedConfig, generateConfig } from '../../use-cases/generate-config.js'
 import { scopeForClusters } from '../../use-cases/scope-for-clusters.js'
@@ -40,12 +42,12 @@ ${exitCodes({
   ]
   static override args = familyArg
   static override flags = {
-    ...fileFlag,
+    ...flagsOf('file'),
     source: Flags.string({ description: 'Cluster that is changed first.', helpValue: 'CLUSTER' }),
     destination: Flags.string({
       description: 'Cluster that follows; may be given several times. Without it the source stands alone.',
       helpValue: 'CLUSTER',
-      ...repeatable,
+      multiple: true,
     }),
     out: Flags.string({ description: 'Configuration to write; - for stdout, without its map.', helpValue: 'FILE' }),
     base: Flags.string({
@@ -53,24 +55,24 @@ ${exitCodes({
         'Configuration whose certificate paths and settings are kept: for cmu those of its first server, for cloudhsm-cli those of each cluster.',
       helpValue: 'FILE',
     }),
-    ...utilityChoiceFlag,
+    ...flagsOf('utility'),
     'hsm-ca-cert': Flags.string({
       description:
         'For cloudhsm-cli: certificate that issued those of the clusters, or of the cluster named; may be given several times.',
       helpValue: '[CLUSTER=]FILE',
-      ...repeatable,
+      multiple: true,
     }),
     'dry-run': Flags.boolean({ description: 'Show what would change as a unified diff, and write nothing.' }),
     'skip-inactive': Flags.boolean({ description: 'Leave out HSMs that are not ACTIVE instead of refusing.' }),
     'leave-out': Flags.string({
       description: 'Member of the clone family that is knowingly not listed; may be given several times.',
       helpValue: 'CLUSTER',
-      ...repeatable,
+      multiple: true,
     }),
     'accept-unproven-clone': Flags.boolean({
       description: 'Go on although AWS shows no proof that the clusters are clones.',
     }),
-    ...discoveryFlags,
+    ...flagsOf('AWS'),
   }
 
   async run(): Promise<Omit<GeneratedConfig, 'kind'>> {

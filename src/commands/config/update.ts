@@ -1,10 +1,11 @@
 import { Args, Flags } from '@oclif/core'
 import { noteWorkDone } from '../../adapters/terminal/output.js'
 import { BaseCommand } from '../../cli/base-command.js'
+import { discoveryScope } from '../../cli/discovery-scope.js'
 import { exitCodes, paragraph } from '../../cli/exit-codes.js'
-import { familyArg, fileFlag } from '../../cli/families/family-arg.js'
-import { discoveryFlags, discoveryScope } from '../../cli/flags.js'
+import { familyArg } from '../../cli/families/family-arg.js'
 import { listedClusterFlags, listedClusterRefs } from '../../cli/listed-clusters.js'
+import { flagsOf } from '../../cli/options/flags.js'
 import { EXIT } from '../../domain/errors.js'
 import { type UpdatedConfig, type UpdatePreview, updateConfig } from '../../use-cases/update-config.js'
 
@@ -40,11 +41,11 @@ ${exitCodes({
   }
   static override flags = {
     ...listedClusterFlags,
-    ...fileFlag,
+    ...flagsOf('file'),
     'dry-run': Flags.boolean({ description: 'Show what would change, and write nothing.' }),
     'skip-inactive': Flags.boolean({ description: 'Leave out HSMs that are not ACTIVE instead of refusing.' }),
     yes: Flags.boolean({ description: 'Answer the question with yes.', char: 'y' }),
-    ...discoveryFlags,
+    ...flagsOf('AWS'),
   }
 
   async run(): Promise<UpdatedConfig> {

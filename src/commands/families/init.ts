@@ -1,9 +1,9 @@
-import { Flags } from '@oclif/core'
 import { noteWorkDone } from '../../adapters/terminal/output.js'
 import { BaseCommand } from '../../cli/base-command.js'
+import { discoveryScope } from '../../cli/discovery-scope.js'
 import { exitCodes, paragraph } from '../../cli/exit-codes.js'
-import { FAMILIES_FILE, fileFlag } from '../../cli/families/family-arg.js'
-import { discoveryFlags, discoveryScope, repeatable } from '../../cli/flags.js'
+import { FAMILIES_FILE } from '../../cli/families/family-arg.js'
+import { flagsOf, singleFlagsOf } from '../../cli/options/flags.js'
 import { isGap } from '../../domain/clone-family.js'
 import { refusal } from '../../domain/errors.js'
 import { describeFound, type FoundFamily } from '../../use-cases/families/describe-found.js'
@@ -32,17 +32,7 @@ ${exitCodes({
     '<%= config.bin %> <%= command.id %>',
     '<%= config.bin %> <%= command.id %> --user CU:app_crypto --officer admin --store file:credentials.age',
   ]
-  static override flags = {
-    ...fileFlag,
-    user: Flags.string({
-      description: 'User of every family; may be given several times.',
-      helpValue: 'CU:NAME',
-      ...repeatable,
-    }),
-    officer: Flags.string({ description: 'Crypto officer of every family.', helpValue: 'NAME' }),
-    store: Flags.string({ description: 'Store of every family.', helpValue: 'STORE' }),
-    ...discoveryFlags,
-  }
+  static override flags = { ...singleFlagsOf('officer'), ...flagsOf('AWS', 'file', 'user', 'store') }
 
   async run(): Promise<InitDocument> {
     const { flags } = await this.parse(FamiliesInit)

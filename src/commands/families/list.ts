@@ -1,8 +1,7 @@
 import { hostname } from 'node:os'
-import { Flags } from '@oclif/core'
 import { BaseCommand } from '../../cli/base-command.js'
 import { exitCodes } from '../../cli/exit-codes.js'
-import { fileFlag } from '../../cli/families/family-arg.js'
+import { flagsOf } from '../../cli/options/flags.js'
 import { soughtBy } from '../../cli/which-rotation.js'
 import { EXIT } from '../../domain/errors.js'
 import { type ListedFamily, listFamilies } from '../../use-cases/families/list-families.js'
@@ -21,17 +20,14 @@ of its credentials is older than its "every", where a rotation is not finished, 
 
 ${exitCodes({ 0: 'nothing is due', 2: 'the families file is missing or wrong', 6: 'something is due' })}`
   static override examples = ['<%= config.bin %> <%= command.id %>', '<%= config.bin %> <%= command.id %> --due --json']
-  static override flags = {
-    due: Flags.boolean({ description: 'Only those for which something is to be done.' }),
-    ...fileFlag,
-  }
+  static override flags = flagsOf('file', 'due')
 
   async run(): Promise<FamiliesDocument> {
     const { flags } = await this.parse(FamiliesList)
     const { readFamilies, refuseSharedClusters } = await import('../../cli/families/families.js')
     const { path, families } = await readFamilies(flags.file)
     refuseSharedClusters({ path, families })
-    const described = families.map(({ name, defaults: { settings }, everyMs }) => ({
+    const described = families.map(({ name, settings, everyMs }) => ({
       name,
       ...soughtBy(settings),
       everyMs,

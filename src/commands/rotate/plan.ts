@@ -1,10 +1,8 @@
-import { Flags } from '@oclif/core'
 import { noteWorkDone } from '../../adapters/terminal/output.js'
 import { exitCodes } from '../../cli/exit-codes.js'
-import { familyArg, fileFlag } from '../../cli/families/family-arg.js'
-import { discoveryFlags } from '../../cli/flags.js'
+import { familyArg } from '../../cli/families/family-arg.js'
+import { flagsOf } from '../../cli/options/flags.js'
 import { RotationCommand } from '../../cli/rotation-command.js'
-import { planFlags, spreadFlag, utilityFlags } from '../../cli/rotation-flags.js'
 import { readTarget } from '../../cli/rotation-target.js'
 import { MAX_SESSIONS } from '../../domain/hsm-console.js'
 import { spreadBy } from '../../domain/rotation/plan.js'
@@ -23,14 +21,19 @@ ${exitCodes({ 0: 'planned', 2: 'a flag is wrong', 3: 'a fact found by asking for
     '<%= config.bin %> <%= command.id %> --source us-east-1/cluster-aaaaaaaaaaa --destination eu-west-1/cluster-bbbbbbbbbbb --user CU:app_crypto --out plan.json',
   ]
   static override args = familyArg
-  static override flags = {
-    ...fileFlag,
-    ...planFlags,
-    ...spreadFlag,
-    out: Flags.string({ description: 'Where the plan is written; - for stdout.', helpValue: 'FILE' }),
-    ...utilityFlags,
-    ...discoveryFlags,
-  }
+  static override flags = flagsOf(
+    'CLUSTERS',
+    'AWS',
+    'file',
+    'user',
+    'leave-out',
+    'reason',
+    'create-missing',
+    'spread',
+    'lockout-limit',
+    'silence-timeout',
+    'out',
+  )
 
   async run(): Promise<PlanFile & { readonly path: string | null }> {
     const { flags } = await this.parse(RotatePlan)

@@ -1,19 +1,15 @@
 import { exitCodes } from '../../cli/exit-codes.js'
-import { familyArg, fileFlag } from '../../cli/families/family-arg.js'
-import { discoveryFlags } from '../../cli/flags.js'
-import { notifyFlags } from '../../cli/notify-flags.js'
+import { familyArg } from '../../cli/families/family-arg.js'
+import { flagsOf } from '../../cli/options/flags.js'
 import { RotationCommand } from '../../cli/rotation-command.js'
-import { planFlags, runFlags, silenceLimits, storeFlags, utilityFlags } from '../../cli/rotation-flags.js'
 import { readTarget } from '../../cli/rotation-target.js'
+import { silenceLimits } from '../../cli/run-options.js'
 import { readSigning } from '../../cli/signing.js'
-import { userFactorFlags } from '../../cli/signing-flags.js'
 import { withRole } from '../../domain/cluster.js'
 import { MAX_SESSIONS } from '../../domain/hsm-console.js'
 import type { RotationId } from '../../domain/ids.js'
 import type { RotationDocument } from '../../domain/rotation/outcome.js'
 import { recoverRotation } from '../../use-cases/rotation/open/recover.js'
-
-const { 'create-missing': _, ...targetFlags } = planFlags
 
 export default class RotateRecover extends RotationCommand {
   static override summary = 'Begin the journal of a rotation anew, when it was lost.'
@@ -36,17 +32,22 @@ ${exitCodes({
     '<%= config.bin %> <%= command.id %> --source us-east-1/cluster-aaaaaaaaaaa --destination eu-west-1/cluster-bbbbbbbbbbb --user CU:app_crypto --store file:credentials.age --store-passphrase prompt',
   ]
   static override args = familyArg
-  static override flags = {
-    ...fileFlag,
-    ...targetFlags,
-    lock: runFlags.lock,
-    ...notifyFlags,
-    ...userFactorFlags,
-    ticket: runFlags.ticket,
-    ...storeFlags,
-    ...utilityFlags,
-    ...discoveryFlags,
-  }
+  static override flags = flagsOf(
+    'CLUSTERS',
+    'STORE',
+    'NOTIFICATIONS',
+    'RECORD',
+    'AWS',
+    'file',
+    'user',
+    'leave-out',
+    'lockout-limit',
+    'silence-timeout',
+    'lock',
+    'user-mfa',
+    'approver-key',
+    'wait-for-approval',
+  )
 
   async run(): Promise<RotationDocument> {
     const { flags } = await this.parse(RotateRecover)

@@ -1,22 +1,13 @@
-import { Flags } from '@oclif/core'
 import { discoverAgain, discoverUnseen } from '../../cli/discover-again.js'
 import { exitCodes } from '../../cli/exit-codes.js'
-import { familyArg, fileFlag } from '../../cli/families/family-arg.js'
-import { discoveryFlags } from '../../cli/flags.js'
-import { type OfficerFlagValues, readOfficers, resolveOfficers } from '../../cli/officers.js'
+import { familyArg } from '../../cli/families/family-arg.js'
+import { readOfficers, resolveOfficers } from '../../cli/officers.js'
+import { flagsOf, type SomeFlagValues } from '../../cli/options/flags.js'
+import { requireFlags } from '../../cli/options/required.js'
 import { isGenerated, readPasswordFlag, resolvePasswords } from '../../cli/passwords.js'
-import { RotationCommand } from '../../cli/rotation-command.js'
-import {
-  newPasswordFlag,
-  planFlags,
-  requireFlags,
-  runFlags,
-  runOptions,
-  spreadFlag,
-  storeFlags,
-  utilityFlags,
-} from '../../cli/rotation-flags.js'
+import { RotationCommand, WRITE_OPTIONS } from '../../cli/rotation-command.js'
 import { type RotationTarget, readTarget } from '../../cli/rotation-target.js'
+import { runOptions } from '../../cli/run-options.js'
 import { readSigning, type SigningFlagValues } from '../../cli/signing.js'
 import type { PlanContext } from '../../cli/views/plan.js'
 import { refOf, withRole } from '../../domain/cluster.js'
@@ -31,8 +22,6 @@ import { describePlaces } from '../../use-cases/rotation/describe-plan.js'
 import { planAlone, type Staff } from '../../use-cases/rotation/open/plan.js'
 import { refuseEqual } from '../../use-cases/rotation/open/planned-passwords.js'
 import { startRotation } from '../../use-cases/rotation/open/start.js'
-
-const INSTEAD_OF_PLAN = ['source', 'destination', 'user', 'leave-out'] as const
 
 export default class RotateStart extends RotationCommand {
   static override summary = 'Give users a new password on every HSM of cloned clusters, and prove it by login.'
@@ -63,25 +52,21 @@ ${exitCodes({
     '<%= config.bin %> <%= command.id %> --plan plan.json --officer admin --officer-password env:OFFICER --new-password CU:app_crypto=file:new.txt --store file:credentials.age --yes --json',
   ]
   static override args = familyArg
-  static override flags = {
-    ...fileFlag,
-    plan: Flags.string({
-      description: 'Plan to carry out; the facts must still match it.',
-      helpValue: 'FILE',
-      exclusive: [...INSTEAD_OF_PLAN],
-    }),
-    ...planFlags,
-    ...spreadFlag,
-    ...runFlags,
-    ...newPasswordFlag,
-    'dry-run': Flags.boolean({ description: 'Check everything that needs no login, show the plan and stop.' }),
-    ...storeFlags,
-    ...utilityFlags,
-    ...discoveryFlags,
-  }
+  static override flags = flagsOf(
+    ...WRITE_OPTIONS,
+    'CLUSTERS',
+    'PACE',
+    'user',
+    'plan',
+    'leave-out',
+    'create-missing',
+    'new-password',
+    'current-password',
+    'accept-no-way-back',
+  )
 
   async run(): Promise<RotationDocument | Pick<PlanFile, 'plan' | 'refusedLogins' | 'criticalPaths' | 'signatures'>> {
-    const { flags, metadata } = await this.parse(RotateStart)
+    const { flags } = await this.parse(RotateStart)
     const options = runOptions(flags)
     const hooks = await this.wiring.hooks(flags)
     await this.notify(flags)
@@ -97,7 +82,7 @@ ${exitCodes({
     })
     const expected = planFile?.plan ?? null
     const spread = expected === null ? flags.spread : spreadOf(expected)
-    if (expected !== null && flags.spread !== spread && metadata.flags['spread']?.setFromDefault !== true) {
+    if (expected !== null && flags.spread !== spread && 'spread' in this.typed) {
       throw usageError(
         'PLAN_HAS_ANOTHER_SPREAD',
         `--spread ${flags.spread} is not what ${flags.plan} says: ${spread}`,
@@ -201,7 +186,7 @@ ${exitCodes({
 
   /** Who does the work and who signs, as far as a dry run is told: it needs no password. */
   private async staff(
-    flags: OfficerFlagValues & SigningFlagValues,
+    flags: SomeFlagValues<'OFFICER'> & SigningFlagValues,
     { request, users }: RotationTarget,
   ): Promise<Staff | null> {
     if (flags.officer === undefined) return null

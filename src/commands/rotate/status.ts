@@ -1,9 +1,9 @@
 import { hostname } from 'node:os'
-import { Flags } from '@oclif/core'
 import { BaseCommand } from '../../cli/base-command.js'
 import { exitCodes } from '../../cli/exit-codes.js'
-import { familyArg, fileFlag } from '../../cli/families/family-arg.js'
-import { parseRotationId } from '../../cli/rotation-flags.js'
+import { familyArg } from '../../cli/families/family-arg.js'
+import { flagsOf } from '../../cli/options/flags.js'
+import { parseRotationId } from '../../cli/options/values.js'
 import { whichRotation } from '../../cli/which-rotation.js'
 import type { LockHolder } from '../../domain/cluster-lock.js'
 import { refusal } from '../../domain/errors.js'
@@ -56,11 +56,7 @@ ${exitCodes({
     '<%= config.bin %> <%= command.id %> --rotation r-20260301-031500-k7q2 --json',
   ]
   static override args = familyArg
-  static override flags = {
-    ...fileFlag,
-    rotation: Flags.string({ description: 'Which rotation.', helpValue: 'ID' }),
-    watch: Flags.boolean({ description: 'Show progress until no process works on it.' }),
-  }
+  static override flags = flagsOf('file', 'rotation', 'watch')
 
   async run(): Promise<StatusDocument> {
     const parsed = await this.parse(RotateStatus)

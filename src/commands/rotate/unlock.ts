@@ -1,8 +1,8 @@
-import { Flags } from '@oclif/core'
 import { noteWorkDone } from '../../adapters/terminal/output.js'
 import { exitCodes } from '../../cli/exit-codes.js'
+import { flagsOf } from '../../cli/options/flags.js'
+import { parseRotationId } from '../../cli/options/values.js'
 import { RotationCommand } from '../../cli/rotation-command.js'
-import { lockFlags, parseRotationId } from '../../cli/rotation-flags.js'
 import type { LockFinder } from '../../domain/cluster-lock.js'
 import { usageError } from '../../domain/errors.js'
 import type { ClusterId, RotationId } from '../../domain/ids.js'
@@ -31,11 +31,7 @@ ${exitCodes({
   static override examples = [
     '<%= config.bin %> <%= command.id %> --rotation r-20260301-031500-k7q2 --lock dynamodb:hsm-rotations --yes',
   ]
-  static override flags = {
-    rotation: Flags.string({ description: 'Which rotation.', helpValue: 'ID' }),
-    ...lockFlags,
-    yes: Flags.boolean({ description: 'Yes, holders on other machines are certainly gone.', char: 'y' }),
-  }
+  static override flags = flagsOf('rotation', 'lock', 'yes')
 
   async run(): Promise<Unlocked> {
     const { flags } = await this.parse(RotateUnlock)

@@ -1,10 +1,10 @@
-import { Flags } from '@oclif/core'
 import { noteWorkDone } from '../../adapters/terminal/output.js'
 import { exitCodes } from '../../cli/exit-codes.js'
-import { familyArg, fileFlag } from '../../cli/families/family-arg.js'
-import { parseClusterRef } from '../../cli/flags.js'
+import { familyArg } from '../../cli/families/family-arg.js'
+import { flagsOf, singleFlagsOf } from '../../cli/options/flags.js'
+import { requireFlag } from '../../cli/options/required.js'
+import { parseClusterRef } from '../../cli/options/values.js'
 import { RotationCommand } from '../../cli/rotation-command.js'
-import { requireFlag, storeFlags } from '../../cli/rotation-flags.js'
 import { clustersOf } from '../../cli/which-rotation.js'
 import { type CredentialStage, type CredentialStore, keptIn } from '../../domain/credential-store.js'
 import { differentFor } from '../../domain/credential-versions.js'
@@ -43,23 +43,12 @@ ${exitCodes({
     "<%= config.bin %> <%= command.id %> --store file:credentials.age --store-passphrase prompt --user CU:app_crypto --stage pending --to 'command:vault kv put secret/hsm password=-'",
   ]
   static override args = familyArg
-  static override flags = {
-    ...fileFlag,
-    user: Flags.string({ description: 'Whose credential.', helpValue: 'CU:NAME' }),
-    stage: Flags.string({ description: 'Which one.', options: [...STAGES] }),
-    cluster: Flags.string({
-      description: 'For which cluster, where the store keeps different ones.',
-      helpValue: 'CLUSTER',
-    }),
-    to: Flags.string({ description: 'Where to.', helpValue: 'file:PATH|command:CMD' }),
-    force: Flags.boolean({ description: 'Replace the file where it is there already.' }),
-    ...storeFlags,
-  }
+  static override flags = { ...singleFlagsOf('user'), ...flagsOf('STORE', 'file', 'stage', 'cluster', 'to', 'force') }
 
   async run(): Promise<HandedOver> {
     const { flags } = await this.parse(StoreGet)
     const user = parseUserRef(requireFlag(flags.user, '--user', '--user CU:app_crypto'))
-    const stage = requireFlag(flags.stage, '--stage', '--stage current') as CredentialStage
+    const stage = requireFlag(flags.stage, '--stage', '--stage current')
     const to = requireFlag(flags.to, '--to', '--to file:PATH')
     const form = parseHandOverForm(to)
     const store = await this.openStore(flags, await this.wiring.secrets(), { write: false })

@@ -1,8 +1,8 @@
 import { exitCodes } from '../../cli/exit-codes.js'
 import { familyArg } from '../../cli/families/family-arg.js'
-import { listedFlags, listedHsms } from '../../cli/listed-hsms.js'
+import { listedHsms } from '../../cli/listed-hsms.js'
+import { flagsOf } from '../../cli/options/flags.js'
 import { RotationCommand } from '../../cli/rotation-command.js'
-import { lockFlags, planFlags, utilityFlags } from '../../cli/rotation-flags.js'
 import { type DriftAdvice, driftAdvice } from '../../domain/drift-advice.js'
 import { EXIT, OperatorError } from '../../domain/errors.js'
 import { MAX_SESSIONS } from '../../domain/hsm-console.js'
@@ -43,12 +43,7 @@ ${exitCodes({
     '<%= config.bin %> <%= command.id %> --source us-east-1/cluster-aaaaaaaaaaa --json',
   ]
   static override args = familyArg
-  static override flags = {
-    ...listedFlags,
-    'lockout-limit': planFlags['lockout-limit'],
-    ...lockFlags,
-    ...utilityFlags,
-  }
+  static override flags = flagsOf('CLUSTERS', 'AWS', 'file', 'lockout-limit', 'silence-timeout', 'lock')
 
   async run(): Promise<DriftDocument> {
     const { args, flags } = await this.parse(UsersDrift)

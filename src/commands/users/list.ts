@@ -1,8 +1,8 @@
 import { exitCodes } from '../../cli/exit-codes.js'
 import { familyArg } from '../../cli/families/family-arg.js'
-import { listedFlags, listedHsms } from '../../cli/listed-hsms.js'
+import { listedHsms } from '../../cli/listed-hsms.js'
+import { flagsOf } from '../../cli/options/flags.js'
 import { RotationCommand } from '../../cli/rotation-command.js'
-import { utilityFlags } from '../../cli/rotation-flags.js'
 import { MAX_SESSIONS } from '../../domain/hsm-console.js'
 import type { HsmUser } from '../../domain/hsm-user.js'
 import type { HsmId, ServerId } from '../../domain/ids.js'
@@ -29,10 +29,7 @@ ${exitCodes({ 0: 'every HSM answered', 2: 'a flag is wrong', 3: 'an HSM cannot b
     '<%= config.bin %> <%= command.id %> --source us-east-1/cluster-aaaaaaaaaaa',
   ]
   static override args = familyArg
-  static override flags = {
-    ...listedFlags,
-    ...utilityFlags,
-  }
+  static override flags = flagsOf('CLUSTERS', 'AWS', 'file', 'silence-timeout')
 
   async run(): Promise<UsersDocument> {
     const { args, flags } = await this.parse(UsersList)

@@ -1,9 +1,9 @@
-import { Flags } from '@oclif/core'
 import { exitCodes } from '../../cli/exit-codes.js'
 import { familyArg } from '../../cli/families/family-arg.js'
-import { listedFlags, listedHsms } from '../../cli/listed-hsms.js'
+import { listedHsms } from '../../cli/listed-hsms.js'
+import { flagsOf, singleFlagsOf } from '../../cli/options/flags.js'
+import { requireFlag } from '../../cli/options/required.js'
 import { RotationCommand } from '../../cli/rotation-command.js'
-import { lockFlags, planFlags, requireFlag, utilityFlags } from '../../cli/rotation-flags.js'
 import { EXIT } from '../../domain/errors.js'
 import { MAX_SESSIONS } from '../../domain/hsm-console.js'
 import { type UserKey, userKey } from '../../domain/hsm-user.js'
@@ -41,12 +41,8 @@ ${exitCodes({
   ]
   static override args = familyArg
   static override flags = {
-    ...listedFlags,
-    user: Flags.string({ description: 'The user.', helpValue: 'CU:NAME' }),
-    password: Flags.string({ description: 'The password to ask for.', helpValue: 'SECRET' }),
-    'lockout-limit': planFlags['lockout-limit'],
-    ...lockFlags,
-    ...utilityFlags,
+    ...singleFlagsOf('user', 'password'),
+    ...flagsOf('CLUSTERS', 'AWS', 'file', 'lockout-limit', 'silence-timeout', 'lock'),
   }
 
   async run(): Promise<ProofDocument> {

@@ -1,31 +1,19 @@
-import { Flags } from '@oclif/core'
 import type { LockChoice } from '../../adapters/rotation-state.js'
 import type { Given } from '../../cli/base-command.js'
 import { discoverAgain } from '../../cli/discover-again.js'
 import { exitCodes, paragraph } from '../../cli/exit-codes.js'
-import { familyArg, fileFlag } from '../../cli/families/family-arg.js'
-import { discoveryFlags, parseClusterRef, repeatable } from '../../cli/flags.js'
-import { hookFlags } from '../../cli/hook-flags.js'
+import { familyArg } from '../../cli/families/family-arg.js'
 import { NO_STORE } from '../../cli/no-store.js'
-import { notifyFlags } from '../../cli/notify-flags.js'
 import { readOfficers, resolveOfficers } from '../../cli/officers.js'
+import { type FlagValues, flagsOf } from '../../cli/options/flags.js'
+import { parseClusterRef } from '../../cli/options/values.js'
 import { readPasswordFlag, resolvePasswords } from '../../cli/passwords.js'
-import { type BeginPorts, RotationCommand } from '../../cli/rotation-command.js'
+import { type BeginPorts, RotationCommand, WRITE_OPTIONS } from '../../cli/rotation-command.js'
 import { sameClustersDefaults } from '../../cli/rotation-defaults.js'
-import {
-  planFlags,
-  REPAIR_STAGES,
-  reasonFlags,
-  runFlags,
-  runOptions,
-  storeFlags,
-  utilityFlags,
-} from '../../cli/rotation-flags.js'
 import { readTarget } from '../../cli/rotation-target.js'
+import { REPAIR_STAGES, runOptions } from '../../cli/run-options.js'
 import { readSigning } from '../../cli/signing.js'
-import { signingFlags } from '../../cli/signing-flags.js'
 import { soughtBy } from '../../cli/which-rotation.js'
-import type { Defaults } from '../../cli/with-defaults.js'
 import { refOf, withRole } from '../../domain/cluster.js'
 import { usageError } from '../../domain/errors.js'
 import { MAX_SESSIONS } from '../../domain/hsm-console.js'
@@ -84,50 +72,10 @@ ${exitCodes({
     '<%= config.bin %> <%= command.id %> --source us-east-1/cluster-aaaaaaaaaaa --user CU:app_crypto --from hsm-abcdefghijk --officer admin --officer-password prompt',
   ]
   static override args = familyArg
-  static override flags = {
-    ...fileFlag,
-    utility: planFlags.utility,
-    source: Flags.string({ description: 'Cluster whose HSMs are looked at first.', helpValue: 'CLUSTER' }),
-    destination: Flags.string({
-      description: 'Another cluster of the family that takes part; may be given several times.',
-      helpValue: 'CLUSTER',
-      ...repeatable,
-    }),
-    user: Flags.string({
-      description: 'User to repair, e.g. CU:app_crypto; may be given several times.',
-      helpValue: 'CU:NAME',
-      ...repeatable,
-    }),
-    from: Flags.string({ description: 'HSM or cluster that users are copied from.', helpValue: 'HSM|CLUSTER' }),
-    password: Flags.string({
-      description: 'What --from holds, for every user or per user; compared and proved by logins.',
-      helpValue: '[USER=]SECRET',
-      ...repeatable,
-    }),
-    'to-current': Flags.boolean({ description: 'Bring every HSM to CURRENT of the store.' }),
-    'dry-run': Flags.boolean({ description: 'Show who holds what and what would be written, and stop.' }),
-    'lockout-limit': planFlags['lockout-limit'],
-    lock: runFlags.lock,
-    events: runFlags.events,
-    officer: runFlags.officer,
-    'officer-password': runFlags['officer-password'],
-    ...signingFlags,
-    'retry-officer': runFlags['retry-officer'],
-    'pause-before': runFlags['pause-before'],
-    'wait-for-drain': runFlags['wait-for-drain'],
-    'allow-unreachable': runFlags['allow-unreachable'],
-    ...reasonFlags,
-    'accept-new-serials': runFlags['accept-new-serials'],
-    ...hookFlags,
-    ...notifyFlags,
-    yes: Flags.boolean({ description: 'Answer the question before the first write with yes.', char: 'y' }),
-    ...storeFlags,
-    ...utilityFlags,
-    ...discoveryFlags,
-  }
+  static override flags = flagsOf(...WRITE_OPTIONS, 'CLUSTERS', 'user', 'from', 'password', 'to-current', 'dry-run')
 
   /** What nobody says is as the last rotation of these users on these clusters had it: who works there, and with which store. */
-  protected override async defaultsFor(given: Given): Promise<readonly Defaults[]> {
+  protected override async defaultsFor(given: Given): Promise<readonly Settings[]> {
     const family = await super.defaultsFor(given)
     const { source, user } = given.flags as Settings
     if (this.family === null && source === undefined) return family
@@ -135,14 +83,14 @@ ${exitCodes({
     const last = await lastRotation(await this.wiring.journals(), soughtBy(about))
     if (last === null) return family
     const known = sameClustersDefaults(last)
-    const told = ['officer', 'store'].filter((name) => isTaken(name, known.settings, [given.flags, this.family ?? {}]))
-    const words = told.map((name) => `--${name} ${[known.settings[name]].flat().join(` --${name} `)}`)
+    const told = ['officer', 'store'].filter((name) => isTaken(name, known, [given.flags, this.family ?? {}]))
+    const words = told.map((name) => `--${name} ${[known[name]].flat().join(` --${name} `)}`)
     if (words.length > 0) this.note(`As in ${last.facts.rotationId}: ${words.join(' ')}`)
     return [...family, known]
   }
 
   async run(): Promise<RotationDocument | PreviewDocument> {
-    const { flags, metadata } = await this.parse(UsersRepair)
+    const { flags } = await this.parse(UsersRepair)
     const from = readOrigin(flags)
     const options = runOptions(flags, REPAIR_STAGES)
     const hooks = await this.wiring.hooks(flags)
@@ -157,8 +105,7 @@ ${exitCodes({
     const secrets = await this.wiring.secrets()
     const officerOf = await resolveOfficers(officers, secrets)
     const store = from === null ? await this.openStore(flags, secrets, { write: false }) : NO_STORE
-    const isStoreSaid = flags.store !== undefined && metadata.flags['store']?.setFromDefault !== true
-    if (from !== null && isStoreSaid) this.note('--store is not used: --from copies what an HSM holds')
+    if (from !== null && 'store' in this.typed) this.note('--store is not used: --from copies what an HSM holds')
     const passwords = await resolvePasswords(said, target.users, secrets)
     const { chosen, config } = await this.find(target)
     if (!flags['dry-run']) this.noteLocalLock(lockForm, 'repair')
@@ -249,17 +196,11 @@ const refuseForeignOrigin = (
   ])
 }
 
-interface OriginFlagValues {
-  readonly from?: string | undefined
-  readonly password?: readonly string[] | undefined
-  readonly 'to-current': boolean
-}
-
 /**
  * What the HSMs are to hold: what an HSM or a cluster holds, or null for CURRENT of the store.
  * @throws {OperatorError} `ORIGIN_MISSING`, `TWO_ORIGINS`, `PASSWORD_OF_NOBODY`, `BAD_ORIGIN` (exit 2)
  */
-const readOrigin = (flags: OriginFlagValues): HsmId | ClusterId | null => {
+const readOrigin = (flags: FlagValues<'from' | 'password' | 'to-current'>): HsmId | ClusterId | null => {
   const { from, password = [], 'to-current': toCurrent } = flags
   if (from === undefined && !toCurrent) {
     throw usageError('ORIGIN_MISSING', 'neither --from nor --to-current says what the HSMs are to hold', [

@@ -57,8 +57,8 @@ describe('a family', () => {
       ...['  before-change: ./drain file:not-a-path', 'families:', '  payments:', `    source: ${SOURCE}`],
       ...['    store: file:own.age', '    lockout-limit: 8'],
     )
-    const { defaults, everyMs } = await familyNamed('payments', path)
-    expect(defaults.settings).toEqual({
+    const { settings, everyMs } = await familyNamed('payments', path)
+    expect(settings).toEqual({
       source: SOURCE,
       officer: 'admin',
       store: `file:${folder}/own.age`,
@@ -68,8 +68,6 @@ describe('a family', () => {
       'lockout-limit': 8,
     })
     expect(everyMs).toBe(90 * 86_400_000)
-    expect(defaults.whereIs('officer')).toBe(`${path}:3:3`)
-    expect(defaults.whereIs('lockout-limit')).toBe(`${path}:13:5`)
   })
 
   test('that does not exist is told with the ones that do', async () => {

@@ -1,7 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, test } from '@jest/globals'
 import { type CommandPage, commandPage, type Described } from '../../../src/cli/help/command-page.js'
-import { FLAG_GROUPS } from '../../../src/cli/help/flag-groups.js'
 import { projectPath } from '../../helpers/lockstep.js'
 import { run } from '../../helpers/run-command.js'
 
@@ -15,13 +14,6 @@ const pages = Object.values(commands).map((command): [string, Described, Command
 ])
 
 describe('the page of a command', () => {
-  test('has every flag in a group: a new one belongs into flag-groups.ts, where those who look for it would look', () => {
-    const grouped = Object.values(FLAG_GROUPS).flat()
-    const names = pages.flatMap(([, { flags }]) => Object.keys(flags))
-    expect([...new Set(names)].filter((name) => !grouped.includes(name))).toEqual([])
-    expect(grouped).toEqual([...new Set(grouped)])
-  })
-
   test.each(pages)('%s names no flag that it lacks', (_, { flags }, { usage, examples }) => {
     const named = [...[...usage, ...examples].join(' ').matchAll(/(?<= )--([a-z-]+)/g)].map(([, name = '']) => name)
     expect(named.filter((name) => !(name in flags))).toEqual([])

@@ -3,12 +3,14 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals'
 import { regionCatalogue } from '../../src/adapters/cloudhsm-api/regions.js'
-import { type DiscoveryFlagValues, discoveryScope, parseClusterRef } from '../../src/cli/flags.js'
+import { discoveryScope } from '../../src/cli/discovery-scope.js'
+import type { SomeFlagValues } from '../../src/cli/options/flags.js'
+import { parseClusterRef } from '../../src/cli/options/values.js'
 import { scopeForClusters } from '../../src/use-cases/scope-for-clusters.js'
 import { wiring } from '../../src/wiring.js'
 import { everywhere, ref, refusalOf } from '../helpers/discovery.js'
 
-const scopeOf = (flags: DiscoveryFlagValues) => discoveryScope(flags, wiring)
+const scopeOf = (flags: SomeFlagValues<'AWS'>) => discoveryScope(flags, wiring)
 
 describe('discovery flags', () => {
   test('become a scope, each value once', async () => {

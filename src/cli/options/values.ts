@@ -1,0 +1,50 @@
+import { type ClusterRef, readClusterRef } from '../../domain/cluster.js'
+import { usageError } from '../../domain/errors.js'
+import type { HsmUserRef } from '../../domain/hsm-user.js'
+import { parseOfficer } from '../../domain/hsm-user-text.js'
+import { isRotationId, type RotationId } from '../../domain/ids.js'
+
+/** @throws {OperatorError} exit 2: `BAD_CLUSTER_REFERENCE` */
+export const parseClusterRef = (text: string): ClusterRef => {
+  const ref = readClusterRef(text)
+  if (ref !== null) return ref
+  throw usageError('BAD_CLUSTER_REFERENCE', `"${text}" does not name a cluster`, [
+    ...slipIn(text),
+    'write cluster-id, region/cluster-id or profile:region/cluster-id, e.g. eu-west-1/cluster-abcdefghijk',
+    'lockstep clusters list',
+  ])
+}
+
+/** What no cluster ID has, where `text` looks like one all the same. Source: CloudHSM v2 API model. */
+const slipIn = (text: string): string[] => {
+  const id = /(?:^|\/)cluster-([^/]*)$/.exec(text)?.[1]
+  if (id === undefined) return []
+  const strange = [...new Set(id.replace(/[2-7a-zA-Z]/g, ''))]
+  if (strange.length > 0) return [`no cluster ID has ${strange.map((one) => `"${one}"`).join(' or ')} in it`]
+  return id.length < 11 || id.length > 16 ? [`${id.length} characters stand behind "cluster-", and 11 are usual`] : []
+}
+
+/** Parses `[CLUSTER=]NAME`. */
+export const parseClusterOfficer = (text: string): { cluster: ClusterRef | null; value: HsmUserRef } => {
+  const at = text.indexOf('=')
+  if (at < 0) return { cluster: null, value: parseOfficer(text) }
+  return { cluster: parseClusterRef(text.slice(0, at)), value: parseOfficer(text.slice(at + 1)) }
+}
+
+/** @throws {OperatorError} `ROTATION_MALFORMED` (exit 2) */
+export const parseRotationId = (text: string): RotationId => {
+  if (isRotationId(text)) return text
+  throw usageError('ROTATION_MALFORMED', `"${text}" is not the ID of a rotation`, ['lockstep rotate list'])
+}
+
+const UNITS: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 }
+
+/**
+ * A time such as `90s`, `10m`, `1h` or `90d`, in milliseconds.
+ * @throws {OperatorError} `BAD_TIME` (exit 2)
+ */
+export const parseTime = (text: string, flag: string): number => {
+  const match = /^(\d{1,6})([smhd])$/.exec(text)
+  if (match !== null) return Number(match[1]) * (UNITS[match[2] ?? 's'] ?? 0)
+  throw usageError('BAD_TIME', `${flag} "${text}" is not a time`, [`${flag} 90s`, `${flag} 10m`, `${flag} 1h`])
+}
