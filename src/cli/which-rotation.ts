@@ -1,10 +1,9 @@
-import { hostname } from 'node:os'
 import { usageError } from '../domain/errors.js'
 import { userKey } from '../domain/hsm-user.js'
 import { parseUserRef } from '../domain/hsm-user-text.js'
 import type { ClusterId, RotationId } from '../domain/ids.js'
 import type { Settings } from '../domain/settings.js'
-import { listRotations, newestRotation, type Sought } from '../use-cases/rotation/find-rotation.js'
+import { newestRotation, type Sought, unfinishedRotations } from '../use-cases/rotation/find-rotation.js'
 import type { Wiring } from '../wiring.js'
 import { parseClusterRef, parseRotationId } from './options/values.js'
 
@@ -20,11 +19,7 @@ export const whichRotation = async (
   if (named !== undefined) return parseRotationId(named)
   const shelf = await wiring.journals()
   if (family !== null) return newestRotation(shelf, soughtBy(family))
-  const rotations = await listRotations(shelf, await wiring.lockFinder(), hostname())
-  // An unreadable journal may belong to an open rotation, but an old one must not block this shortcut forever.
-  const open = rotations.filter(
-    (rotation) => rotation.outcome === 'paused' || (rotation.outcome === 'broken' && rotation === rotations.at(-1)),
-  )
+  const open = await unfinishedRotations(shelf)
   if (open.length <= 1) return open[0]?.rotationId ?? newestRotation(shelf)
   throw usageError(
     'SEVERAL_ROTATIONS',

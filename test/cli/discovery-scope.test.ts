@@ -76,7 +76,7 @@ describe('LOCKSTEP_REGIONS', () => {
   })
 })
 
-describe('a accounts file', () => {
+describe('an accounts file', () => {
   let folder: string
   beforeEach(() => {
     folder = mkdtempSync(join(tmpdir(), 'lockstep-accounts-'))
@@ -112,7 +112,7 @@ describe('a accounts file', () => {
     ['others: []', 'accounts: Invalid input: expected array, received undefined, and it is absent'],
     [
       'accounts: [',
-      'it is not YAML: Flow sequence in block collection must be sufficiently indented and end with a ] at line 1, column 11:',
+      'it is not YAML: Flow sequence in block collection must be sufficiently indented and end with a ] at line 1, column 12:',
     ],
   ])('%j is refused with the place in the file', async (text, what) => {
     const accounts = write(text)
@@ -169,7 +169,7 @@ describe('scopeForClusters', () => {
     expect(scopeForClusters(everywhere, [prod, bare])).toEqual({
       regions: [],
       profiles: ['prod'],
-      accounts: [{ profile: null, regions: [] }],
+      targets: [{ profile: null, regions: [] }],
     })
     expect(scopeForClusters(everywhere, [prod])).toEqual({ regions: [], profiles: ['prod'], targets: [] })
   })

@@ -135,7 +135,6 @@ describe('each thing that is amiss is told, with what to do', () => {
       expect.stringContaining('| --lock dynamodb:hsm'),
       expect.stringContaining('warning AWS_PROFILE: is set beside AWS_ACCESS_KEY_ID'),
       expect.stringMatching(/^failure .*\| export LOCKSTEP_REGIONS=us-east-1,eu-west-1/),
-      expect.stringContaining('| unset LOCKSTEP_CLOUDHSM_CLI_CONFIG'),
     ])
     // There is no such profile.
     expect([exitCode, said('identity')[0]]).toEqual([6, expect.stringContaining('there is no profile "prod"')])

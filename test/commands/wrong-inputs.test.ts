@@ -177,8 +177,6 @@ const WRONG: readonly (readonly [line: string, exitCode: number, code: string, m
     '--from and --to-current each say what the HSMs are to hold; only one of them can',
   ],
   [`${REPAIR} --from ${C}`, 2, 'UNKNOWN_HSM', `--from names ${C}, which is no HSM or cluster of this repair`],
-  // Rotations
-  ['rotate resume', 2, 'FLAG_MISSING', 'which rotation is not said'],
   ['rotate rollback --rotation last', 2, 'ROTATION_MALFORMED', '"last" is not the ID of a rotation'],
   ['rotate resume', 3, 'NO_ROTATION', 'there is no rotation in HERE/state/rotations'],
   [
@@ -240,8 +238,7 @@ test.each(WRONG)('%s', async (line, exitCode, code, message) => {
 test.each([
   'rotate start',
   'rotate plan',
-  'rotate resume',
-  'rotate rollback',
+
   'users drift',
   'config generate',
 ])('%s alone is told where the names stand that it could be given', async (line) => {

@@ -3,6 +3,7 @@ export const asTerminal = async <T>(columns: number, work: () => Promise<T>): Pr
   const streams = [process.stdin, process.stdout, process.stderr]
   const before = streams.map((stream) => ({ isTTY: stream.isTTY, columns: (stream as { columns?: number }).columns }))
   for (const stream of streams) Object.assign(stream, { isTTY: true, columns })
+  process.stdin.setRawMode ??= () => process.stdin
   try {
     return await work()
   } finally {

@@ -120,6 +120,13 @@ export const listRotations = async (
   return rotations
 }
 
+/** Oldest first. An unreadable journal may be unfinished, but counts only while it is the newest. */
+export const unfinishedRotations = async (shelf: JournalShelf): Promise<readonly ListedRotation[]> => {
+  const noLocks = { find: async () => [] }
+  const all = await listRotations(shelf, noLocks, '')
+  return all.filter(({ outcome }, index) => outcome === 'paused' || (outcome === 'broken' && index === all.length - 1))
+}
+
 const asListed = (
   rotationId: RotationId,
   { closed: _, ...shown }: RotationSummary,
