@@ -68,27 +68,6 @@ export const driftAdvice = (given: DriftFacts): readonly DriftAdvice[] => {
   ].filter(({ steps }) => steps.length > 0)
 }
 
-/**
- * The same for whoever shows each difference by itself: nothing that is to be done takes other users along.
- * @returns what can be done about a user, as differences name it
- */
-export const adviceApart = (given: DriftFacts): ((user: string) => readonly string[]) => {
-  const parts = new Map<string, { differences: UserDifference[]; matrix: Map<HsmId, HsmUser[]> }>()
-  for (const difference of given.differences) {
-    const name = nameOf(difference.user)
-    const part = parts.get(name) ?? { differences: [], matrix: new Map(given.roster.map(({ hsmId }) => [hsmId, []])) }
-    part.differences.push(difference)
-    parts.set(name, part)
-  }
-  for (const [hsmId, users] of given.matrix) {
-    for (const user of users) parts.get(user.name.toLowerCase())?.matrix.get(hsmId)?.push(user)
-  }
-  const steps = new Map(
-    [...parts].map(([name, part]) => [name, driftAdvice({ ...given, ...part }).flatMap((one) => one.steps)]),
-  )
-  return (user) => steps.get(nameOf(user)) ?? []
-}
-
 /** All that is known of one name, whatever its types. */
 interface Differing {
   readonly differences: UserDifference[]

@@ -5,10 +5,10 @@ import { expect, test } from '@jest/globals'
 import { readPrivateKey, readPublicKey } from '../../src/adapters/signers/key-file.js'
 import { Secret } from '../../src/domain/secret.js'
 import { sha256 } from '../../src/domain/sha256.js'
-import { isSignedBy } from '../../src/domain/signing/signature.js'
 import { codeOf, whatToDo } from '../../src/domain/signing/what-to-do.js'
 import { projectPath } from '../helpers/lockstep.js'
 import { packetOf } from '../helpers/packet.js'
+import { isSignedBy } from '../helpers/rsa-keys.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 
 const newFolder = tempFolders()

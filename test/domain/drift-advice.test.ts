@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals'
-import { adviceApart, driftAdvice } from '../../src/domain/drift-advice.js'
+import { driftAdvice } from '../../src/domain/drift-advice.js'
 import type { HsmUser } from '../../src/domain/hsm-user.js'
 import type { HsmId } from '../../src/domain/ids.js'
 import type { LoginPlace } from '../../src/domain/refused-logins.js'
@@ -67,15 +67,6 @@ describe('advice about users that differ', () => {
     expect((await advise({ [A]: [app], [B]: [batch], [C]: [] })).map(({ users }) => users)).toEqual([
       ['CU:app'],
       ['CU:batch'],
-    ])
-  })
-
-  test('who shows each user apart has a repair for that one alone', async () => {
-    const stepsFor = adviceApart(await factsOf({ [A]: [app, batch], [B]: [app], [C]: [] }))
-    expect(['CU:app', 'CU:batch', 'CU:other'].map(stepsFor)).toEqual([
-      [`lockstep users repair ${CLUSTERS} --user CU:app --from ${A} ${OFFICER}`],
-      [`lockstep users repair ${CLUSTERS} --user CU:batch --from ${A} ${OFFICER}`],
-      [],
     ])
   })
 

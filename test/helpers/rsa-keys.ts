@@ -1,4 +1,5 @@
 import { createPrivateKey, generateKeyPairSync, type KeyObject } from 'node:crypto'
+import { signatureFault } from '../../src/domain/signing/signature.js'
 
 /** A pair of keys as people have them in files, made for this run of the tests. */
 export interface KeyPair {
@@ -23,3 +24,6 @@ export const keysOf = (name: string): KeyPair => {
   made.set(name, pair)
   return pair
 }
+
+export const isSignedBy = (publicKey: string, digest: Uint8Array, signature: Uint8Array): boolean =>
+  signatureFault({ name: 'signer', publicKey }, digest, signature, { keys: [], digests: [] }) === null

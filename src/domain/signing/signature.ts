@@ -32,10 +32,6 @@ const digestSigned = (publicKey: string, signature: Uint8Array): Buffer | null =
 export const signDigest = (key: KeyObject, digest: Uint8Array): Buffer =>
   privateEncrypt({ key, padding: constants.RSA_PKCS1_PADDING }, Buffer.concat([DIGEST_INFO, digest]))
 
-/** Whether it signs the digest as it is. Source: AWS CloudHSM User Guide, `quorum-auth-chsm-cli-admin`. */
-export const isSignedBy = (publicKey: string, digest: Uint8Array, signature: Uint8Array): boolean =>
-  digestSigned(publicKey, signature)?.equals(digest) === true
-
 /** What else could have been signed, for the words of a fault. */
 export interface SignedElsewhere {
   /** Keys of everybody who may sign. */

@@ -1,14 +1,8 @@
 import { sign } from 'node:crypto'
 import { describe, expect, test } from '@jest/globals'
 import { sha256 } from '../../../src/domain/sha256.js'
-import {
-  isSignedBy,
-  readSignatures,
-  SIGNATURE_BYTES,
-  signatureFault,
-  signDigest,
-} from '../../../src/domain/signing/signature.js'
-import { keysOf } from '../../helpers/rsa-keys.js'
+import { readSignatures, SIGNATURE_BYTES, signatureFault, signDigest } from '../../../src/domain/signing/signature.js'
+import { isSignedBy, keysOf } from '../../helpers/rsa-keys.js'
 
 const [alice, bob] = [keysOf('alice'), keysOf('bob')]
 const [digest, other] = [sha256('this'), sha256('that')]

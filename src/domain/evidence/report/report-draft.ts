@@ -40,11 +40,6 @@ export class ReportDraft {
     this.#end = first
   }
 
-  /** The rotation as far as it was followed. */
-  get ledger(): RotationLedger {
-    return this.#ledger
-  }
-
   take(entry: JournalEntry): void {
     const { event, at } = entry
     // Before the ledger follows the line: what was in hand until then is asked of it.
