@@ -4,7 +4,7 @@ import type { StoreKeys } from './adapters/credential-store/age-box.js'
 import type { HookCommands } from './adapters/hook-commands.js'
 import type { LockChoice } from './adapters/rotation-state.js'
 import type { LockFinder } from './domain/cluster-lock.js'
-import type { ConfigFiles, UtilityConfig } from './domain/config-files.js'
+import type { ConfigFile, UtilityConfig } from './domain/config-files.js'
 import type { CredentialStore } from './domain/credential-store.js'
 import type { HandOverForm } from './domain/hand-over-form.js'
 import type { Hooks } from './domain/hooks.js'
@@ -64,7 +64,7 @@ export interface Wiring {
   handOver(form: HandOverForm, secret: Secret, force: boolean): Promise<void>
   /** Conversations with HSMs through the utility; each runs on a configuration derived from `document`. */
   console(options: ConsoleOptions): Promise<HsmConsole>
-  configFiles(): Promise<ConfigFiles>
+  configFile(path: string): Promise<ConfigFile>
   operator(assumeYes: boolean): Promise<Operator>
   /** What a rotation keeps on this machine, or with others, beside its credentials. */
   rotationPorts(
@@ -198,9 +198,9 @@ export const wiring: Wiring = {
     })
     return patientConsole(console, clock)
   },
-  configFiles: async () => {
-    const { configFiles } = await import('./adapters/config-file/config-files.js')
-    return configFiles(() => new Date())
+  configFile: async (path) => {
+    const { openConfigFile } = await import('./adapters/config-file.js')
+    return openConfigFile(path)
   },
   operator: async (assumeYes) => {
     const { terminalOperator } = await import('./adapters/terminal/question.js')

@@ -1,8 +1,7 @@
-import { clusterFlags } from '../domain/cluster.js'
+import { type Cluster, clusterFlags } from '../domain/cluster.js'
 import type { UtilityConfig } from '../domain/config-files.js'
 import { usageError } from '../domain/errors.js'
 import type { Roster } from '../domain/roster.js'
-import { type MappedCluster, mappedClusters } from '../domain/roster-map.js'
 import { scopeForClusters } from '../use-cases/scope-for-clusters.js'
 import type { Wiring } from '../wiring.js'
 import { discoveryScope } from './discovery-scope.js'
@@ -16,7 +15,7 @@ type ListedFlagValues = FlagValues<'CLUSTERS' | 'AWS'>
 /** HSMs to look at, and the configuration that reaches them. */
 export type ListedHsms = UtilityConfig & {
   readonly roster: Roster
-  readonly clusters: readonly MappedCluster[]
+  readonly clusters: readonly Cluster[]
   /** The family that names them, where one does. */
   readonly family: string | null
   /** Words of a command that name them once more: the family, or the clusters. */
@@ -41,7 +40,7 @@ export const listedHsms = async (
   const found = await findTarget(await clustersNamed(source, flags, wiring), wiring)
   for (const warning of found.warnings) warn(warning)
   const { chosen, config } = found
-  const clusters = mappedClusters(chosen)
+  const clusters = [chosen.source, ...chosen.destinations]
   return { ...config, roster: chosen.roster, clusters, family: family ?? null, named: family ?? clusterFlags(clusters) }
 }
 

@@ -1,5 +1,5 @@
 import { installedConfig } from '../adapters/utilities/installed-config.js'
-import { mergedCliConfig, NO_CA_FILES } from '../domain/cli-config.js'
+import { mergedCliConfig } from '../domain/cli-config.js'
 import { refOf } from '../domain/cluster.js'
 import type { UtilityConfig } from '../domain/config-files.js'
 import { usageError } from '../domain/errors.js'
@@ -118,7 +118,7 @@ const mergedFor = async (utility: UtilityName, clusters: MergedClusters): Promis
   const base = (await installedConfig(utility)) ?? { utility, document: undefined }
   return base.utility === 'cmu'
     ? { utility: 'cmu', document: mergedConfig(clusters, base.document).document }
-    : { utility: 'cloudhsm-cli', document: mergedCliConfig(clusters, base.document, NO_CA_FILES).document }
+    : { utility: 'cloudhsm-cli', document: mergedCliConfig(clusters, base.document).document }
 }
 
 const EXAMPLE = '--source us-east-1/cluster-aaaaaaaaaaa'

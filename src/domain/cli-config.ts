@@ -48,16 +48,6 @@ export interface MergedCliConfig extends MergedRoster {
   readonly document: CliConfigDocument
 }
 
-/** Where cloudhsm-cli finds the certificates that issued those of the clusters (`--hsm-ca-cert`). */
-export interface CaFiles {
-  /** For every cluster that is not named in `byCluster`. */
-  readonly common: string | null
-  readonly byCluster: ReadonlyMap<ClusterId, string>
-}
-
-/** Where nothing is said of certificates. */
-export const NO_CA_FILES: CaFiles = { common: null, byCluster: new Map() }
-
 /** The port cloudhsm-cli connects to on every HSM. Source: AWS CloudHSM User Guide, `choose-client-sdk`. */
 export const CLI_PORT = 2223
 
@@ -81,37 +71,22 @@ export const CLI_DEFAULTS = {
  * dialled on port 2223.
  * @param base keeps its keys. A cluster takes its settings from the element with its ID, or else from one without an
  *   ID that lists one of its addresses; a cluster that is not in the base takes the options, the certificate and the
- *   unknown keys of the first element, because clones share their certificate, but not its type. A log that would be
- *   printed on the terminal goes to a file
- * @param caFiles goes before what the base says
+ *   unknown keys of the first element, because clones share their certificate, but not its type.
  * @throws {OperatorError} exit 3: `DUPLICATE_ADDRESS` of `mergedRoster`
  */
-export const mergedCliConfig = (
-  clusters: MergedClusters,
-  base: CliConfigDocument | undefined,
-  caFiles: CaFiles,
-): MergedCliConfig => {
+export const mergedCliConfig = (clusters: MergedClusters, base?: CliConfigDocument): MergedCliConfig => {
   const merged = mergedRoster(clusters)
   const elements = [clusters.source, ...clusters.destinations].map(({ clusterId }) => {
     const entries = merged.roster.filter((entry) => entry.clusterId === clusterId)
-    const caFile = caFiles.byCluster.get(clusterId) ?? caFiles.common
-    return clusterElement(clusterId, entries, base, caFile)
+    return clusterElement(clusterId, entries, base)
   })
   const document =
-    base === undefined
-      ? { clusters: elements, logging: CLI_DEFAULTS.logging }
-      : { ...base, ...(logsToTerminal(base) ? { logging: loggedToFile(base) } : {}), clusters: elements }
+    base === undefined ? { clusters: elements, logging: CLI_DEFAULTS.logging } : { ...base, clusters: elements }
   return { ...merged, document }
 }
 
 /** Whether cloudhsm-cli would print its log among its answers. */
 export const logsToTerminal = ({ logging }: CliConfigDocument): boolean => logging?.log_type === 'term'
-
-const loggedToFile = ({ logging }: CliConfigDocument): CliLogging => ({
-  ...logging,
-  log_type: CLI_DEFAULTS.logging.log_type,
-  log_file: logging?.log_file ?? CLI_DEFAULTS.logging.log_file,
-})
 
 /**
  * The configuration of one session: its own HSMs, and a log file of its own. The one of the machine may belong to somebody
@@ -137,23 +112,14 @@ const configOf = (document: CliConfigDocument, entries: readonly RosterEntry[]):
       clusterId,
       entries.filter((entry) => entry.clusterId === clusterId),
       document,
-      null,
     ),
   ),
 })
-
-/**
- * The configuration that lists one HSM alone, for a proof that this very HSM knows a password. Whether cloudhsm-cli
- * then finds its siblings by itself is not documented.
- */
-export const singleHsmConfig = (document: CliConfigDocument, entry: RosterEntry): CliConfigDocument =>
-  configOf(document, [entry])
 
 export const clusterElement = (
   clusterId: ClusterId,
   entries: Roster,
   base: CliConfigDocument | undefined,
-  caFile: string | null,
 ): CliCluster => {
   const own = base === undefined ? undefined : elementOf(base, clusterId, entries)
   const pattern = own ?? base?.clusters[0]
@@ -164,7 +130,7 @@ export const clusterElement = (
     cluster: {
       cluster_id: clusterId,
       ...settings,
-      hsm_ca_file: caFile ?? settings.hsm_ca_file ?? CLI_DEFAULTS.hsmCaFile,
+      hsm_ca_file: settings.hsm_ca_file ?? CLI_DEFAULTS.hsmCaFile,
       servers: entries.map(({ eniIp }) => serverElement(eniIp, servers)),
     },
   }

@@ -1,9 +1,9 @@
+import type { KnownCluster } from './cluster.js'
 import { clusterFlags, refOf, showClusterRef } from './cluster.js'
 import { OperatorError } from './errors.js'
 import { findUser, type HsmUser, type HsmUserRef, officerType, type UserKey, userKey } from './hsm-user.js'
 import type { HsmId, UnitId } from './ids.js'
 import type { Roster } from './roster.js'
-import type { MappedCluster } from './roster-map.js'
 import { eligibleUsers, REPAIR_RULES } from './rotation/eligibility.js'
 import { DEFAULT_LOCKOUT_LIMIT } from './rotation/login-budget.js'
 import { unitsOf } from './rotation/plan.js'
@@ -24,7 +24,7 @@ export interface DriftFacts {
   readonly differences: readonly UserDifference[]
   readonly matrix: ReadonlyMap<HsmId, readonly HsmUser[]>
   readonly roster: Roster
-  readonly clusters: readonly MappedCluster[]
+  readonly clusters: readonly KnownCluster[]
   /** The family that names them, which knows officer and store; null where none does. */
   readonly family: string | null
   readonly utility: UtilityName

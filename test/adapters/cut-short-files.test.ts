@@ -4,19 +4,15 @@ import { describe, expect, test } from '@jest/globals'
 import { generateIdentity, identityToRecipient } from 'age-encryption'
 import { readAccounts } from '../../src/adapters/accounts-file.js'
 import { BackupRecordFile } from '../../src/adapters/backup-record-file.js'
-import { configFiles } from '../../src/adapters/config-file/config-files.js'
-import { loadConfig } from '../../src/adapters/config-file/load-config.js'
+import { readConfig } from '../../src/adapters/config-file.js'
 import { openCredentialStore } from '../../src/adapters/credential-store/open-credential-store.js'
 import { journalShelf } from '../../src/adapters/journal-file/shelf.js'
 import { readPlan, writePlan } from '../../src/adapters/plan-file.js'
 import { refusedLoginsFile } from '../../src/adapters/refused-logins-file.js'
 import { requireFixedConfig } from '../../src/adapters/utilities/cloudhsm-cli/fixed-config.js'
 import { mergedCliConfig } from '../../src/domain/cli-config.js'
-import type { DraftConfig } from '../../src/domain/config-files.js'
 import { OperatorError } from '../../src/domain/errors.js'
 import type { ClusterId, HsmId, RegionName, RotationId } from '../../src/domain/ids.js'
-import { mergedConfig } from '../../src/domain/merged-config.js'
-import { mappedClusters } from '../../src/domain/roster-map.js'
 import { Secret } from '../../src/domain/secret.js'
 import { twoClones } from '../helpers/clusters.js'
 import { credentialsOf } from '../helpers/credentials.js'
@@ -37,27 +33,7 @@ interface Kept {
   readonly reads: readonly (() => Promise<unknown>)[]
 }
 
-const { a, b } = twoClones('hsm1.medium')
-const clusters = { source: a, destinations: [b] }
-const written = async (utility: 'cmu' | 'cloudhsm-cli'): Promise<string> => {
-  const path = join(await newFolder(), 'merged.cfg')
-  const draft: DraftConfig =
-    utility === 'cmu'
-      ? { utility, ...mergedConfig(clusters), clusters: mappedClusters(clusters) }
-      : {
-          utility,
-          ...mergedCliConfig(clusters, undefined, { common: null, byCluster: new Map() }),
-          clusters: mappedClusters(clusters),
-        }
-  await configFiles(NOW).write(path, draft)
-  return path
-}
-
-const config =
-  (utility: 'cmu' | 'cloudhsm-cli', which: (path: string) => string | Promise<string>) => async (): Promise<Kept> => {
-    const path = await written(utility)
-    return { path: await which(path), reads: [() => loadConfig(path)] }
-  }
+const { a, b } = twoClones()
 
 const FILES: readonly (readonly [string, () => Promise<Kept>, readonly string[]])[] = [
   [
@@ -95,23 +71,19 @@ const FILES: readonly (readonly [string, () => Promise<Kept>, readonly string[]]
     },
     ['PLAN_MALFORMED'],
   ],
-  ['configuration of cloudhsm_mgmt_util', config('cmu', (path) => path), ['CONFIG_MALFORMED', 'CONFIG_EDITED']],
-  ['configuration of cloudhsm-cli', config('cloudhsm-cli', (path) => path), ['CONFIG_MALFORMED', 'CONFIG_EDITED']],
-  ['map of the one', config('cmu', (path) => `${path}.map.json`), ['MAP_MALFORMED']],
-  ['map of the other', config('cloudhsm-cli', (path) => `${path}.map.json`), ['MAP_MALFORMED']],
   [
-    'configuration of a single HSM',
-    config('cloudhsm-cli', async (path) => (await loadConfig(path)).proofConfigs[0]?.path ?? ''),
-    ['CONFIG_EDITED'],
-  ],
-  [
-    'fixed configuration of cloudhsm-cli',
+    'client config',
     async () => {
-      const path = await written('cloudhsm-cli')
-      const whole = (await loadConfig(path)).roster.filter(({ clusterId }) => clusterId === a.clusterId)
-      return { path, reads: [() => requireFixedConfig(path, [{ clusterId: a.clusterId, whole }])] }
+      const path = join(await newFolder(), 'merged.cfg')
+      const { document, roster } = mergedCliConfig({ source: a, destinations: [b] })
+      await writeFile(path, JSON.stringify(document))
+      const whole = roster.filter(({ clusterId }) => clusterId === a.clusterId)
+      return {
+        path,
+        reads: [() => readConfig(path), () => requireFixedConfig(path, [{ clusterId: a.clusterId, whole }])],
+      }
     },
-    ['CLI_CONFIG_DIFFERS'],
+    ['CONFIG_MALFORMED', 'CONFIG_UNREADABLE', 'CLI_CONFIG_DIFFERS'],
   ],
   [
     'credential store',

@@ -1,18 +1,10 @@
 import { describe, expect, test } from '@jest/globals'
-import {
-  type CaFiles,
-  type CliConfigDocument,
-  deriveCliSessionConfig,
-  mergedCliConfig,
-  singleHsmConfig,
-} from '../../src/domain/cli-config.js'
+import { type CliConfigDocument, deriveCliSessionConfig, mergedCliConfig } from '../../src/domain/cli-config.js'
 import { clusterOf, hsmOf, twoClones } from '../helpers/clusters.js'
 import { operatorErrorOf } from '../helpers/errors.js'
 
 const { a, b } = twoClones()
-const noCa: CaFiles = { common: null, byCluster: new Map() }
-const merge = (base?: CliConfigDocument, caFiles = noCa) =>
-  mergedCliConfig({ source: b, destinations: [a] }, base, caFiles)
+const merge = (base?: CliConfigDocument) => mergedCliConfig({ source: b, destinations: [a] }, base)
 const serversOf = (...addresses: string[]) => addresses.map((hostname) => ({ hostname, port: 2223, enable: true }))
 
 describe('a configuration of cloudhsm-cli', () => {
@@ -111,28 +103,14 @@ describe('a configuration of cloudhsm-cli', () => {
     ])
   })
 
-  test('certificates that are named go before those of the base, the one of a cluster before the common one', () => {
-    const base = merge().document
-    const { document } = merge(base, { common: '/c.crt', byCluster: new Map([[a.clusterId, '/a.crt']]) })
-    expect(document.clusters.map(({ cluster }) => cluster.hsm_ca_file)).toEqual(['/c.crt', '/a.crt'])
-  })
-
   test('what it is made from itself gives it again', () => {
     expect(JSON.stringify(merge(merge().document).document)).toBe(JSON.stringify(merge().document))
   })
 
   test('two HSMs under one address are refused', async () => {
     const twin = clusterOf('c', 'eu-west-1', [hsmOf('c', 1, { eniIp: a.hsms[1]?.eniIp ?? null })])
-    const error = await operatorErrorOf(() => mergedCliConfig({ source: a, destinations: [twin] }, undefined, noCa))
+    const error = await operatorErrorOf(() => mergedCliConfig({ source: a, destinations: [twin] }))
     expect(error.code).toBe('DUPLICATE_ADDRESS')
-  })
-
-  test('a log that would be printed among the answers goes to a file', () => {
-    const base = { ...merge().document, logging: { log_type: 'term', log_level: 'debug' } }
-    const file = '/opt/cloudhsm/run/cloudhsm-cli.log'
-    expect(merge(base).document.logging).toEqual({ log_type: 'file', log_file: file, log_level: 'debug' })
-    const own = { ...base, logging: { log_type: 'term', log_file: '/srv/own.log' } }
-    expect(merge(own).document.logging).toEqual({ log_type: 'file', log_file: '/srv/own.log' })
   })
 
   test('that of a session has a log file of its own, which only errors are written to', () => {
@@ -144,20 +122,6 @@ describe('a configuration of cloudhsm-cli', () => {
       log_level: 'error',
       log_interval: 'never',
     }
-    expect(derived).toEqual({ ...singleHsmConfig(document, roster[0] ?? never()), logging })
-  })
-
-  test('that of one HSM lists it alone, with the settings of its cluster', () => {
-    const { document, roster } = merge()
-    const entry = roster[3] ?? never()
-    const [, element] = document.clusters
-    expect(singleHsmConfig(document, entry)).toEqual({
-      ...document,
-      clusters: [{ ...element, cluster: { ...element?.cluster, servers: serversOf('10.1.0.3') } }],
-    })
+    expect(derived).toMatchObject({ clusters: [{ cluster: { servers: serversOf('10.2.0.2') } }], logging })
   })
 })
-
-const never = (): never => {
-  throw new Error('not in the roster')
-}

@@ -7,7 +7,6 @@ const KNOWN = {
   store: { is: 'a credential store', mark: /^(age-encryption\.org\/|-----BEGIN AGE ENCRYPTED FILE)/ },
   key: { is: 'a private key', mark: /^(AGE-SECRET-KEY-1|-----BEGIN [A-Z ]*PRIVATE KEY)/m },
   plan: { is: 'a plan', mark: /^(?=.*"createdAt"\s*:).*"plan"\s*:/s },
-  map: { is: 'the map of a configuration', mark: /"format"\s*:\s*"lockstep-roster\// },
   // Also one that was damaged by hand. Lists that this program prints name HSM IDs.
   configuration: { is: 'a configuration', mark: /^(?!.*"hsmId").*"servers"\s*:/s },
   // In any of its formats. A journal, too, names its rotation, and begins otherwise.

@@ -1,4 +1,3 @@
-import { isIP } from 'node:net'
 import { z } from 'zod'
 
 /** Said where something else stands in the place of an object. */
@@ -7,7 +6,6 @@ export const OBJECT = 'expected an object'
 export const text = z.string({ error: 'expected text' })
 export const filledText = text.min(1, { error: 'expected text that is not empty' })
 export const port = z.int({ error: 'expected a port number' }).min(1).max(65_535)
-export const ipAddress = text.refine((address) => isIP(address) > 0, { error: 'expected an IP address' })
 
 /** One of these words. */
 export const oneOf = <const T extends readonly string[]>(words: T) =>

@@ -4,7 +4,7 @@ import { basename, dirname, join } from 'node:path'
 import { requireReplaceable, type Written } from './replaceable.js'
 
 /** Who may use a file. */
-export interface Kept {
+interface Kept {
   /** Permission bits of the new file, whatever those of the old one were. */
   readonly mode: number
   /** Whose it becomes, where that is not who writes it; only root can give a file away. */
@@ -58,7 +58,7 @@ export const writeAtomically = async (
  * Makes a file, which is on the disk on return.
  * @throws {NodeJS.ErrnoException} the system's own, EEXIST where it is there already; nothing is left behind
  */
-export const writeNew = async (path: string, data: Content, { mode, owner }: Kept): Promise<void> => {
+const writeNew = async (path: string, data: Content, { mode, owner }: Kept): Promise<void> => {
   const file = await open(path, 'wx', mode)
   try {
     await writeFile(file, data)

@@ -18,8 +18,8 @@ export const installedConfig = async (utility: UtilityName): Promise<UtilityConf
   const { variable, usual } = LOCATIONS[utility]
   const path = process.env[variable] || usual
   if (path === usual && !existsSync(path)) return null
-  const { readBase } = await import('../config-file/read.js')
-  const config = await readBase(path)
+  const { readConfig } = await import('../config-file.js')
+  const config = await readConfig(path)
   if (config.utility === utility) return config
   throw usageError('CONFIG_OF_OTHER_UTILITY', `${path} is a client config of ${config.utility}, not of ${utility}`, [
     `set ${variable} to the client config of ${utility}`,

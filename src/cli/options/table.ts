@@ -66,12 +66,7 @@ export const OPTIONS = {
     stage: { help: 'Which password to copy', choices: ['pending', 'current', 'previous'] },
     cluster: { help: 'Cluster whose password to copy, if the store has several', value: 'CLUSTER' },
     due: { help: 'List only the families that are due' },
-    'hsm-ca-cert': {
-      help: "CA certificate that issued the cluster's certificate",
-      value: 'FILE',
-      per: 'CLUSTER',
-      multiple: true,
-    },
+    'skip-inactive': { help: "Skip HSMs that aren't ACTIVE" },
   },
   OFFICER: {
     officer: {

@@ -1,5 +1,4 @@
-import { clusterFlags, showCluster } from '../../domain/cluster.js'
-import type { LoadedConfig } from '../../domain/config-files.js'
+import { clusterFlags, type KnownCluster, showCluster } from '../../domain/cluster.js'
 import { OperatorError } from '../../domain/errors.js'
 import { type HsmUserRef, officerType, userKey } from '../../domain/hsm-user.js'
 import type { Roster } from '../../domain/roster.js'
@@ -7,13 +6,17 @@ import type { JournalShelf } from '../../domain/rotation/journal.js'
 import { unitsOf } from '../../domain/rotation/plan.js'
 import type { Rotation } from '../../domain/rotation/rotation.js'
 import { capabilitiesOf } from '../../domain/utility/capabilities.js'
+import type { UtilityName } from '../../domain/utility/utility.js'
 import { HAS_FACTOR, isWithheld, NO_SUCH_USER, type PasswordProof } from '../prove-password.js'
 
 /** What was asked, and where. */
 export interface ProofFacts {
   readonly proofs: readonly PasswordProof[]
   readonly user: HsmUserRef
-  readonly config: Pick<LoadedConfig, 'clusters' | 'roster' | 'utility'> & {
+  readonly config: {
+    readonly clusters: readonly KnownCluster[]
+    readonly roster: Roster
+    readonly utility: UtilityName
     /** The family that names them, which knows officer and store; null where none does. */
     readonly family: string | null
     /** Words of a command that name the HSMs. */
@@ -55,7 +58,7 @@ export const proofAdvice = async (facts: ProofFacts, shelf: JournalShelf): Promi
 
 const namesOf = (proofs: readonly PasswordProof[]): string => proofs.map(({ hsmId }) => hsmId).join(', ')
 
-const clearsTheCount = (utility: LoadedConfig['utility']): string => {
+const clearsTheCount = (utility: UtilityName): string => {
   const { countsFailures, words } = capabilitiesOf(utility)
   // Where no count is shown, only what is remembered here speaks against another login.
   const again = countsFailures
@@ -119,7 +122,7 @@ const repairs = ({ user, config, proofs }: ProofFacts, without: readonly Passwor
 /** A unit on each of whose HSMs a login succeeded. */
 const originOf = (
   roster: Roster,
-  { utility }: Pick<LoadedConfig, 'utility'>,
+  { utility }: ProofFacts['config'],
   proofs: readonly PasswordProof[],
 ): string | null => {
   const holds = new Set(proofs.filter(({ match }) => match === true).map(({ hsmId }) => hsmId))

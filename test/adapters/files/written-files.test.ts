@@ -9,7 +9,6 @@ import { requireOut } from '../../../src/adapters/files/out-file.js'
 import { requireReplaceable, type Written } from '../../../src/adapters/files/replaceable.js'
 import { writeAtomically } from '../../../src/adapters/files/write-atomically.js'
 import { checkPlanWritable, writePlan } from '../../../src/adapters/plan-file.js'
-import { renderCliConfig } from '../../../src/adapters/utilities/cloudhsm-cli/config-format.js'
 import { mergedCliConfig } from '../../../src/domain/cli-config.js'
 import { mergedConfig } from '../../../src/domain/merged-config.js'
 import { Secret } from '../../../src/domain/secret.js'
@@ -31,13 +30,13 @@ const store = async (path: string) => {
 }
 const text = (content: string) => (path: string) => writeFile(path, content)
 const ofCmu = JSON.stringify(mergedConfig(clones).document)
-const ofCli = renderCliConfig(mergedCliConfig(clones, undefined, { common: null, byCluster: new Map() }).document)
+const ofCli = JSON.stringify(mergedCliConfig(clones).document)
 const asUtf16 = (content: string) => (path: string) => writeFile(path, Buffer.from(`\ufeff${content}`, 'utf16le'))
 
 /** What stands there, and what may take its place. */
 const FILES: readonly (readonly [what: string, make: (path: string) => Promise<void>, by: readonly Written[]])[] = [
-  ['nothing', async () => undefined, ['store', 'plan', 'map', 'configuration', 'secret']],
-  ['an empty file', text(''), ['store', 'plan', 'map', 'configuration', 'secret']],
+  ['nothing', async () => undefined, ['store', 'plan', 'configuration', 'secret']],
+  ['an empty file', text(''), ['store', 'plan', 'configuration', 'secret']],
   ['a credential store', store, ['store']],
   ['a plan', plan, ['plan']],
   ['a plan cut short', text('{"version":1,"createdAt":"2026-03-01T03:15:00Z","plan":{"utility"'), ['plan']],
@@ -45,7 +44,6 @@ const FILES: readonly (readonly [what: string, make: (path: string) => Promise<v
   ['a configuration of cloudhsm-cli', text(ofCli), ['configuration']],
   ['one that Windows saved', asUtf16(ofCmu), ['configuration']],
   ['one with a slip of the finger', text(ofCmu.replace(',', ',,')), ['configuration']],
-  ['the map of a configuration', text('{"format": "lockstep-roster/1", "servers": []}'), ['map']],
   ['an age identity', text('# made today\nAGE-SECRET-KEY-1TEST'), []],
   ['a password', text('TEST-files'), ['secret']],
   ['a list of users', text('{"servers": [{"serverId": 0, "hsmId": "hsm-aaaaaaaaaa2"}]}'), ['secret']],
@@ -64,7 +62,7 @@ describe('in the place of', () => {
   test.each(FILES)('%s stands only what replaces its kind', async (_, make, by) => {
     const path = join(await folder(), 'file')
     await make(path)
-    for (const written of ['store', 'plan', 'map', 'configuration', 'secret'] as const) {
+    for (const written of ['store', 'plan', 'configuration', 'secret'] as const) {
       const refused = await requireReplaceable(path, written).then(
         () => false,
         () => true,

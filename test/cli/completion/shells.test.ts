@@ -27,7 +27,7 @@ const TYPED = [
     ['rotate', 'resume', '--rotation', 'r-20260301-031500-k7q2', '--new-password=CU:a=generate'],
   ],
   ['lockstep rotate start --approver-key alice=a\t', ['rotate', 'start', '--approver-key', 'alice=alice key.pem']],
-  ['lockstep config check cred\t', ['config', 'check', 'credentials.age']],
+  ['lockstep approve cred\t', ['approve', 'credentials.age']],
 ] as const
 
 describe('a shell completes what is typed', () => {

@@ -79,8 +79,8 @@ describe('a program that cannot be told another configuration', () => {
       expect([refused.exitCode, refused.json.error.code]).toEqual([3, 'CLI_CONFIG_DIFFERS'])
       expect(refused.json.error.message).toContain(path)
       const [advice] = refused.json.error.suggestions
-      expect(advice).toContain(`lockstep config update ${path} --source ${cluster.split('=')[1]}   `)
-      expect((await place.run([...advice.split('   ')[0].split(' ').slice(1), '--yes'])).exitCode).toBe(0)
+      expect(advice).toContain(`lockstep config generate --source ${cluster.split('=')[1]} --out ${path}   `)
+      expect((await place.run(advice.split('   ')[0].split(' ').slice(1))).exitCode).toBe(0)
     }
     await expectCompleted(place, await place.start([], { env }), 'sync')
     const prove = ['users', 'prove', ...place.clusterFlags, `--user=${USER}`, '--password=env:NEW']

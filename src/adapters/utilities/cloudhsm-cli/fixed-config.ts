@@ -92,7 +92,7 @@ const differs = (path: string, problems: readonly Problem[], clusters: readonly 
     ...(needs('replace')
       ? [`lockstep config generate --utility cloudhsm-cli ${places} --out FILE   then copy FILE to ${path}`]
       : needs('update')
-        ? [`lockstep config update ${path} ${places}   lists the HSMs that AWS reports`]
+        ? [`lockstep config generate ${places} --out ${path}   lists the HSMs that AWS reports`]
         : []),
     'or set LOCKSTEP_CLOUDHSM_CLI_CONFIG, where the program reads another file',
   ])

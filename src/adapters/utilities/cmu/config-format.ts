@@ -1,11 +1,11 @@
 import { z } from 'zod'
-import type { ConfigDocument } from '../../../domain/merged-config.js'
-import { filledText, ipAddress, OBJECT, port, text } from '../../files/schema-fields.js'
+import { filledText, OBJECT, port, text } from '../../files/schema-fields.js'
 
 const yesNo = z.enum(['yes', 'no'], { error: 'expected "yes" or "no"' })
 
-/** The settings of a server, whatever its address. Keys that are not named here pass. */
-const serverSettings = {
+/** Unknown keys pass. */
+const server = {
+  hostname: text,
   name: filledText,
   port,
   certificate: text.optional(),
@@ -21,17 +21,12 @@ const serverSettings = {
     .optional(),
 }
 
-const servers = <T extends z.ZodType>(server: T) =>
-  z.looseObject(
-    { servers: z.array(server, { error: 'expected a list' }).min(1, { error: 'expected at least one server' }) },
-    { error: OBJECT },
-  )
-
-/** A configuration of cloudhsm_mgmt_util that another one is made from: its addresses do not matter. */
-export const cmuBaseSchema = servers(z.looseObject({ ...serverSettings, hostname: text }, { error: OBJECT }))
-
-/** A configuration of cloudhsm_mgmt_util to work with. */
-export const cmuSchema = servers(z.looseObject({ ...serverSettings, hostname: ipAddress }, { error: OBJECT }))
-
-/** Laid out as AWS's configure tool does. */
-export const renderCmuConfig = (document: ConfigDocument): string => `${JSON.stringify(document, null, 4)}\n`
+/** A client config of cloudhsm_mgmt_util. */
+export const cmuSchema = z.looseObject(
+  {
+    servers: z
+      .array(z.looseObject(server, { error: OBJECT }), { error: 'expected a list' })
+      .min(1, { error: 'expected at least one server' }),
+  },
+  { error: OBJECT },
+)

@@ -31,7 +31,7 @@ test.each([
     [{ hostname: '2001:db8::9' }, { hostname: '10.1.0.3' }],
     'lacks 10.1.0.2 of cluster-aaaaaaaaaaa; lists 2001:db8::9 in cluster-aaaaaaaaaaa, which AWS did not report there',
     (path: string) =>
-      `lockstep config update ${path} --source us-east-1/cluster-aaaaaaaaaaa   lists the HSMs that AWS reports`,
+      `lockstep config generate --source us-east-1/cluster-aaaaaaaaaaa --out ${path}   lists the HSMs that AWS reports`,
   ],
   [
     'one that is switched off',

@@ -333,7 +333,7 @@ describe('the configuration the program reads', () => {
     expect(error.message).toContain(`"${fixed}"`)
     expect(error.message).toContain(`lacks ${a[2]?.eniIp} of ${A}; lacks ${B}`)
     expect(error.suggestions.join('\n')).toContain(
-      `lockstep config update ${fixed} --source us-east-1/${A} --destination eu-west-1/${B}`,
+      `lockstep config generate --source us-east-1/${A} --destination eu-west-1/${B} --out ${fixed}`,
     )
   })
 
