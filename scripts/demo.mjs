@@ -80,9 +80,7 @@ const demonstrate = async () => {
     rmSync(home, { recursive: true, force: true })
   }
   say('\nDone: every simulated HSM was asked, and has the new password. Nothing keeps running.')
-  say(
-    `How it went: open ${relative(process.cwd(), page)} in a browser. How to rotate for real: README.md, "Set up a host".`,
-  )
+  say(`How it went: open ${relative(process.cwd(), page)} in a browser. How to rotate for real: README.md, "Install".`)
 }
 
 demonstrate().catch((error) => {

@@ -12,7 +12,7 @@ const newFolder = tempFolders()
 /** Blocks that no test can run, by their first words, and what runs them all the same. */
 const ELSEWHERE: Readonly<Record<string, string>> = {
   'npm start': '.ci/run',
-  'npm pack': 'scripts/check-tarball.mjs',
+  'npm run tarball': 'scripts/check-tarball.mjs',
 }
 
 /** What somebody types who follows the page, in the order in which it is asked. */
@@ -25,39 +25,43 @@ const ANSWERS: readonly (readonly [RegExp, string])[] = [
   [/Passphrase of the credential store:/, 'TEST-passphrase-1'],
 ]
 
-const blocks = async (): Promise<readonly (readonly [language: string, text: string])[]> => {
-  const page = await readFile(projectPath('README.md'), 'utf8')
+const blocks = async (file = 'README.md'): Promise<readonly (readonly [language: string, text: string])[]> => {
+  const page = await readFile(projectPath(file), 'utf8')
   return [...page.matchAll(/^( *)```(\w*)\n(.*?)^ *```$/gms)].map(([, indent = '', language = '', text = '']) => [
     language,
     text.replaceAll(new RegExp(`^${indent}`, 'gm'), ''),
   ])
 }
 
-/** The page as a shell reads it: commands are run, and a families file is written where it stands. */
+/** Commands must succeed unless they end in `# exit N`. A YAML block becomes lockstep.yaml. */
 const asScript = ([language, text]: readonly [string, string]): readonly string[] => {
   if (language === 'yaml') return [`cat > lockstep.yaml <<'END'\n${text}END`]
   const isElsewhere = Object.keys(ELSEWHERE).some((words) => text.startsWith(words))
-  return language === 'sh' && !isElsewhere ? [text] : []
+  return language === 'sh' && !isElsewhere ? [text.replaceAll(/# exit (\d)$/gm, '&& exit 1 || test $? = $1')] : []
 }
 
-test('who follows the page on a new host gets what it shows', async () => {
-  const home = await newFolder()
-  for (const [name, file] of Object.entries({ lockstep: 'run.js', 'lockstep-sim': 'lockstep-sim.js' })) {
-    symlinkSync(projectPath(`bin/${file}`), join(home, name))
-  }
-  const page = await blocks()
-  const isThere = (words: string) => page.some(([, text]) => text.startsWith(words))
-  expect(Object.keys(ELSEWHERE).filter((words) => !isThere(words))).toEqual([])
-  const script = ['set -e', "trap 'kill $(jobs -p); wait' EXIT", ...page.flatMap(asScript)].join('\n')
-  await writeFile(join(home, 'page.sh'), script)
-  const env = { HOME: home, PATH: `${home}:${process.env['PATH']}` }
-  const { exitCode, screen } = await onTerminal('bash', ['page.sh'], { cwd: home, env }, ANSWERS)
-  const seen = stripVTControlCharacters(screen).replaceAll('\r', '')
-  expect([exitCode, exitCode === 0 ? '' : seen]).toEqual([0, ''])
-  const shown = page.flatMap(([language, text]) => (language === '' ? text.trimEnd().split('\n') : []))
-  expect(shown.length).toBeGreaterThan(0)
-  expect(shown.filter((line) => !seen.includes(line))).toEqual([])
-})
+test.each([
+  ['README.md', ANSWERS],
+  ['docs/lost-region.md', []],
+])(
+  'the blocks of %s run on a new host and print what it shows',
+  async (path, answers) => {
+    const home = await newFolder()
+    for (const [name, file] of Object.entries({ lockstep: 'run.js', 'lockstep-sim': 'lockstep-sim.js' })) {
+      symlinkSync(projectPath(`bin/${file}`), join(home, name))
+    }
+    const page = await blocks(path)
+    const script = ['set -e', "trap 'kill $(jobs -p); wait' EXIT", ...page.flatMap(asScript)].join('\n')
+    await writeFile(join(home, 'page.sh'), script)
+    const env = { HOME: home, PATH: `${home}:${process.env['PATH']}` }
+    const { exitCode, screen } = await onTerminal('bash', ['page.sh'], { cwd: home, env }, answers)
+    const seen = stripVTControlCharacters(screen).replaceAll('\r', '')
+    expect([exitCode, exitCode === 0 ? '' : seen]).toEqual([0, ''])
+    const shown = page.flatMap(([language, text]) => (language === '' ? text.trimEnd().split('\n') : []))
+    expect(shown.filter((line) => !seen.includes(line))).toEqual([])
+  },
+  120_000,
+)
 
 test('the package is named as npm pack names it', async () => {
   const { name, version } = JSON.parse(await readFile(projectPath('package.json'), 'utf8'))

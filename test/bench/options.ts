@@ -8,7 +8,7 @@ Prints how fast the program is, as ratios taken in one run, beside the bars it s
 does not fail the run.
   --quick       few runs on a small fleet; the ratios are coarse
   --json        one JSON document on stdout
-  --table       rotations as the table of docs/performance.md
+  --table       rotations as a Markdown table
   --only NAME   start-up, discovery, rotation or scale
   --fleet SHAPE for rotation: HSMs of each cluster and users, e.g. 2+2+2x5; may be given several times
   --utility U   for rotation: cmu or cloudhsm-cli alone

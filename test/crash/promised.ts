@@ -47,7 +47,7 @@ export const promised = (journal: readonly JournalEntry[], { hsms, copiesOverwri
 }
 
 /**
- * The same for the journal of a repair, where `new` is CURRENT of the store, by the rules of `docs/repair.md`:
+ * The same for the journal of a repair, where `new` is CURRENT of the store:
  *
  * 1. Before its first line nothing was begun. Once the applications were told it is through, and nothing takes it back.
  * 2. Until then a resume brings every HSM to CURRENT.

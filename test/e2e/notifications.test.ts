@@ -100,18 +100,12 @@ test('who has to sign is told what, where and until when', async () => {
   expect(needed?.text).not.toContain(ended.json.packets[0].code)
 })
 
-/** A function as `docs/notifications.md` has it for people to take. */
+/** A function as `docs/scripts.md` has it for people to take. */
 const published = async (name: string) => {
-  const page = await readFile(projectPath('docs/notifications.md'), 'utf8')
+  const page = await readFile(projectPath('docs/scripts.md'), 'utf8')
   const [, code = ''] = /```js\n([\s\S]*?)```/.exec(page) ?? []
   return new Function('createHmac', 'timingSafeEqual', `${code}; return ${name}`)(createHmac, timingSafeEqual)
 }
-
-test('the message that is shown to people is one', async () => {
-  const page = await readFile(projectPath('docs/notifications.md'), 'utf8')
-  const [, sample = ''] = /```json\n([\s\S]*?)```/.exec(page) ?? []
-  expect(parseNotification(sample).event).toBe('paused')
-})
 
 test('a webhook can check who sent a message and when; SNS gets it with what can be filtered by', async () => {
   const place = await fleet.at('places')

@@ -20,7 +20,7 @@ export type NotifiedEvent =
   | 'failed'
 
 /**
- * One message to people who do not watch a run. Its keys are a contract: `docs/notifications.md` explains them,
+ * One message to people who do not watch a run. Its keys are a contract: `docs/scripts.md` explains them,
  * `docs/notifications.schema.json` describes them. None holds a secret.
  */
 export interface Notification {

@@ -23,7 +23,7 @@ export interface EventCluster extends Place {
 
 /**
  * Something that happens in a run, as other programs are told of it, a line each. Names and values are a contract:
- * `docs/events.md` explains them, `docs/events.schema.json` describes them. None holds a secret.
+ * `docs/scripts.md` explains them, `docs/events.schema.json` describes them. None holds a secret.
  */
 export type RunEvent = {
   /** UTC, ISO 8601. */

@@ -13,15 +13,15 @@ import { tempFolders } from '../helpers/temp-folder.js'
 
 const newFolder = tempFolders()
 
-/** The lines that the page for officers gives a shell, in their order. */
+/** The lines that the page for approvers gives a shell, in their order. */
 const lines = async (): Promise<readonly string[]> => {
-  const page = await readFile(projectPath('docs/ceremonies.md'), 'utf8')
+  const page = await readFile(projectPath('docs/approvals.md'), 'utf8')
   return [...page.matchAll(/```sh\n([\s\S]*?)```/g)].flatMap(([, block = '']) =>
     block.split('\n').flatMap((line) => (line.trim() === '' ? [] : [line.trim()])),
   )
 }
 
-test('the lines of openssl on the page for officers make keys and a signature that are taken', async () => {
+test('the lines of openssl on the page for approvers make keys and a signature that are taken', async () => {
   const cwd = await newFolder()
   const digest = sha256('a packet')
   const packet = packetOf()
