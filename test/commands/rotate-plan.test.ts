@@ -16,7 +16,7 @@ const plan = async (...more: readonly string[]) => {
   const source = new MemoryClusterSource([a, b])
   const ended = await run(['rotate', 'plan', ...WHICH, ...more], {
     clusterSource: async () => source,
-    console: async ({ roster }) => memoryConsole(new MemoryFleet(roster, ['app']), 'cmu'),
+    console: async ({ roster }) => memoryConsole(new MemoryFleet(roster, ['app']), 'cloudhsm-cli'),
   })
   return { ...ended, asked: source.scopes.length }
 }
@@ -25,11 +25,14 @@ describe('rotate plan', () => {
   test('without --out shows the plan and keeps it nowhere', async () => {
     const shown = await plan()
     expect(shown.exitCode).toBe(0)
-    expect(shown.stderr).toMatch(/^cloudhsm_mgmt_util is out of support.*\n$/)
+    expect(shown.stderr).toBe('')
     expect(shown.stdout).toMatch(/^users +CU:app\n/)
     expect(shown.stdout).not.toContain('written')
     const { stdout, exitCode } = await plan('--json')
-    expect([exitCode, JSON.parse(stdout)]).toMatchObject([0, { path: null, version: 1, plan: { utility: 'cmu' } }])
+    expect([exitCode, JSON.parse(stdout)]).toMatchObject([
+      0,
+      { path: null, version: 1, plan: { utility: 'cloudhsm-cli' } },
+    ])
   })
 
   test('--out - gives stdout a plan that can be carried out, and stderr the words', async () => {

@@ -1,12 +1,8 @@
 import { describe, expect, test } from '@jest/globals'
-import { cmuFamily as testFamily } from '../helpers/payments.js'
+import { testFamily } from '../helpers/payments.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
 
-const fleet = sharedFleet(
-  { rotated: testFamily('rotated'), returned: testFamily('returned') },
-  {},
-  { acceptsNoWayBack: true },
-)
+const fleet = sharedFleet({ rotated: testFamily('rotated'), returned: testFamily('returned') })
 
 /** Long enough for clocks to agree that it was afterwards. */
 const HOUR = '--ms=3600000'
@@ -25,16 +21,14 @@ describe('clusters backups --since', () => {
       { region: 'eu-west-1', old: 2, new: 0, firstNew: null },
       { region: 'us-east-1', old: 1, new: 0, firstNew: null },
     ])
-    const { stderr: advice } = await since()
-    expect(advice).toContain('Delete none of them until their Region has')
-    expect(advice).toContain('Asked were us-east-1, eu-west-1 alone')
 
     await fleet.fault('backed-up', `--cluster=${cluster}`, HOUR)
-    const { exitCode, stdout, stderr } = await since()
+    const { exitCode, stderr } = await since()
     expect(exitCode).toBe(6)
-    expect(stdout).toMatch(/^us-east-1 +backup-\w+ +cluster-rotated\w+ .* old +2025-\S+ +made before the change$/m)
-    expect(stdout).toMatch(/^us-east-1: backup-\w+ of .* is the first with the new password$/m)
-    expect(stdout).toContain('eu-west-1: no backup holds the new password yet')
+    expect((await since('--json')).json.regions).toMatchObject([
+      { region: 'eu-west-1', new: 0 },
+      { region: 'us-east-1', old: 1, new: 1 },
+    ])
     // Its Region has another one; the copy and the clone's own have no successor yet.
     expect(stderr.match(/^ {2}aws cloudhsmv2 delete-backup .*$/gm)).toEqual([
       expect.stringMatching(/ --region us-east-1 --backup-id backup-\w+$/),

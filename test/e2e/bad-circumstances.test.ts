@@ -1,24 +1,18 @@
 import { chmod, mkdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { beforeAll, describe, expect, test } from '@jest/globals'
-import { cmuFamily as testFamily } from '../helpers/payments.js'
+import { testFamily } from '../helpers/payments.js'
 import { expectRefused } from '../helpers/refusal.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
 import type { Workplace } from '../helpers/workplace.js'
 
-const one = (name: string, options = {}) => testFamily(name, options)
-const fleet = sharedFleet(
-  {
-    facts: one('facts'),
-    stranger: one('stranger'),
-    empty: one('empty', { destination: 0 }),
-    dead: one('dead', { destination: [{ state: 'CREATE_IN_PROGRESS' }] }),
-    degraded: testFamily('degraded', { source: 2 }),
-    config: one('config'),
-  },
-  {},
-  { acceptsNoWayBack: true },
-)
+const fleet = sharedFleet({
+  facts: testFamily('facts'),
+  stranger: testFamily('stranger'),
+  empty: testFamily('empty', { destination: 0 }),
+  dead: testFamily('dead', { destination: [{ state: 'CREATE_IN_PROGRESS' }] }),
+  degraded: testFamily('degraded', { source: 2 }),
+})
 
 let place: Workplace
 beforeAll(async () => {
@@ -75,7 +69,7 @@ describe('refused for what AWS says (exit 3)', () => {
 describe('refused for what this machine lacks (exit 3)', () => {
   test('the utility is not there', async () => {
     const path = join(place.folder, 'nothing-here')
-    await expectRefused(place, () => place.start([], { env: { LOCKSTEP_CMU: path } }), {
+    await expectRefused(place, () => place.start([], { env: { LOCKSTEP_CLOUDHSM_CLI: path } }), {
       exitCode: 3,
       code: 'UTILITY_NOT_FOUND',
       naming: path,
@@ -85,7 +79,7 @@ describe('refused for what this machine lacks (exit 3)', () => {
   test('the utility may not be run', async () => {
     const path = await place.write('utility', '#!/bin/sh\n')
     await chmod(path, 0o644)
-    await expectRefused(place, () => place.start([], { env: { LOCKSTEP_CMU: path, LOCKSTEP_CLOUDHSM_CLI: path } }), {
+    await expectRefused(place, () => place.start([], { env: { LOCKSTEP_CLOUDHSM_CLI: path } }), {
       exitCode: 3,
       code: 'UTILITY_NOT_EXECUTABLE',
       naming: path,
@@ -96,7 +90,7 @@ describe('refused for what this machine lacks (exit 3)', () => {
     const path = await place.write('other', '#!/bin/sh\necho "This is something else."\n')
     await chmod(path, 0o755)
     const ended = await place.start(['--silence-timeout=2'], {
-      env: { LOCKSTEP_CMU: path, LOCKSTEP_CLOUDHSM_CLI: path },
+      env: { LOCKSTEP_CLOUDHSM_CLI: path },
     })
     expect(ended.exitCode).toBe(3)
     expect(ended.json.error.transcript).toContain('This is something else.')
@@ -135,7 +129,7 @@ test('nobody answers the question: declined, and nothing has changed', async () 
   const args = ['rotate', 'start', ...place.clusterFlags, '--user=CU:app_crypto', '--new-password=env:NEW', '--json']
   await expectRefused(
     place,
-    () => place.run([...args, '--accept-no-way-back', ...place.againFlags], { stdin: 'y\n' }),
+    () => place.run([...args, '--current-password=env:OLD', ...place.againFlags], { stdin: 'y\n' }),
     {
       exitCode: 3,
       code: 'DECLINED',

@@ -1,7 +1,7 @@
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { describe, expect, test } from '@jest/globals'
-import { OFFICER_PASSWORD, OLD_PASSWORD, type TestFamily, cmuFamily as testFamily } from '../helpers/payments.js'
+import { expect, test } from '@jest/globals'
+import { OFFICER_PASSWORD, OLD_PASSWORD, type TestFamily, testFamily } from '../helpers/payments.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
 import { APPROVERS, packetsIn, peopleAt, signingFlags } from '../helpers/signers.js'
 import { NEW_PASSWORD, type Workplace } from '../helpers/workplace.js'
@@ -9,13 +9,12 @@ import { NEW_PASSWORD, type Workplace } from '../helpers/workplace.js'
 const USER = 'CU:app_crypto'
 
 /** A quorum of two on every cluster, three who may approve, and an officer with a second factor. */
-const family = (name: string, hsmType: string, fields = {}): TestFamily =>
+const family = (name: string): TestFamily =>
   testFamily(name, {
-    hsmType,
     source: 2,
     destination: 2,
-    sourceFields: { quorum: 2, ...fields },
-    destinationFields: { quorum: 2, ...fields },
+    sourceFields: { quorum: 2 },
+    destinationFields: { quorum: 2 },
     users: [
       { type: 'CO', name: 'admin', password: OFFICER_PASSWORD, mfaKey: 'generate' } as never,
       ...APPROVERS.map(
@@ -24,24 +23,14 @@ const family = (name: string, hsmType: string, fields = {}): TestFamily =>
     ],
   })
 
-const UTILITIES = [
-  ['cloudhsm-cli', 'hsm2m.medium'],
-  ['cmu', 'hsm1.medium'],
-] as const
-
 const families = {
-  ...Object.fromEntries(
-    UTILITIES.flatMap(([utility, hsmType]) =>
-      ['program', 'people', 'back', 'repair'].map((what) => [
-        `${utility} ${what}`,
-        family(`${utility.replace('cloudhsm-', '')}${what}`, hsmType),
-      ]),
-    ),
-  ),
-} as Readonly<Record<string, TestFamily>>
+  program: family('program'),
+  people: family('people'),
+  back: family('back'),
+  repair: family('repair'),
+}
 
 const fleet = sharedFleet(families)
-const OLD = '--current-password=env:OLD'
 
 const clean = async (place: Workplace): Promise<void> => {
   const hsms = await place.truth()
@@ -60,64 +49,61 @@ const withoutSecrets = async (folder: string, dir: string): Promise<void> => {
   for (const text of texts) for (const secret of secrets) expect(text.includes(secret)).toBe(false)
 }
 
-describe.each(UTILITIES.map(([utility]) => utility))('a quorum of two and a second factor, by %s', (utility) => {
-  test('signed by programs: every HSM holds the new password, and who approved it stands in the report', async () => {
-    const place = await fleet.at(`${utility} program`)
-    const { dir } = fleet.running
-    const started = await place.start([OLD, ...signingFlags(dir)])
+test('a rotation with a quorum and MFA completes if programs sign, and names the approvers', async () => {
+  const place = await fleet.at('program')
+  const { dir } = fleet.running
+  const started = await place.start([...signingFlags(dir)])
+  expect([started.json.error, started.exitCode, started.json.outcome]).toEqual([undefined, 0, 'completed'])
+  expect(await place.holds(USER, NEW_PASSWORD)).toEqual([true, true, true, true])
+  const approved = started.json.packets.filter((one: { operation: string }) => one.operation !== 'login')
+  expect(approved).toHaveLength(2)
+  for (const { signedBy, end } of approved) {
+    expect([signedBy.map(({ name }: { name: string }) => name).sort(), end]).toEqual([['alice', 'bob'], 'done'])
+  }
+  await clean(place)
+  await withoutSecrets(join(place.stateDir, 'rotations'), dir)
+})
+
+test('a rotation with a quorum completes if people run the openssl line of each request', async () => {
+  const place = await fleet.at('people')
+  const { dir } = fleet.running
+  const folder = join(place.folder, 'stick')
+  const people = await peopleAt(folder, dir, { paceMs: 0, who: ['admin', 'bob', 'carol'] })
+  try {
+    const started = await place.start([...signingFlags(dir, () => `packet:${folder}`)])
     expect([started.json.error, started.exitCode, started.json.outcome]).toEqual([undefined, 0, 'completed'])
-    expect(await place.holds(USER, NEW_PASSWORD)).toEqual([true, true, true, true])
-    const approved = started.json.packets.filter((one: { operation: string }) => one.operation !== 'login')
-    // A copy that nobody has to approve brings it to the rest.
-    expect(approved).toHaveLength(utility === 'cmu' ? 1 : 2)
-    for (const { signedBy, end } of approved) {
-      expect([signedBy.map(({ name }: { name: string }) => name).sort(), end]).toEqual([['alice', 'bob'], 'done'])
+    expect(people.signed).toContain('admin login')
+    expect(people.signed).toContain('carol change-password')
+    for (const packet of await packetsIn(folder)) {
+      expect(await readFile(join(packet, 'WHAT.txt'), 'utf8')).toContain('This packet is signed')
     }
-    await clean(place)
-    await withoutSecrets(join(place.stateDir, 'rotations'), dir)
-  })
+  } finally {
+    await people.leave()
+  }
+  await clean(place)
+  await withoutSecrets(folder, dir)
+})
 
-  test('signed by people, by the line of openssl in each packet', async () => {
-    const place = await fleet.at(`${utility} people`)
-    const { dir } = fleet.running
-    const folder = join(place.folder, 'stick')
-    const people = await peopleAt(folder, dir, { paceMs: 100, who: ['admin', 'bob', 'carol'] })
-    try {
-      const started = await place.start([OLD, ...signingFlags(dir, () => `packet:${folder}`)])
-      expect([started.json.error, started.exitCode, started.json.outcome]).toEqual([undefined, 0, 'completed'])
-      expect(people.signed).toContain('admin login')
-      expect(people.signed).toContain('carol change-password')
-      for (const packet of await packetsIn(folder)) {
-        expect(await readFile(join(packet, 'WHAT.txt'), 'utf8')).toContain('This packet is signed')
-      }
-    } finally {
-      await people.leave()
-    }
-    await clean(place)
-    await withoutSecrets(folder, dir)
-  })
+test('a rollback is approved as well, and gives every HSM what it held', async () => {
+  const place = await fleet.at('back')
+  const signing = signingFlags(fleet.running.dir)
+  const paused = await place.start(['--pause-before=finalize', ...signing])
+  expect([paused.exitCode, paused.json.error.code]).toEqual([4, 'PAUSED_AS_ASKED'])
+  const back = await place.rollback(signing)
+  expect([back.json.error, back.exitCode, back.json.outcome]).toEqual([undefined, 0, 'rolled-back'])
+  expect(await place.holds(USER, OLD_PASSWORD)).toEqual([true, true, true, true])
+  await clean(place)
+})
 
-  test('a rollback is approved as well, and gives every HSM what it held', async () => {
-    const place = await fleet.at(`${utility} back`)
-    const signing = signingFlags(fleet.running.dir)
-    const paused = await place.start([OLD, '--pause-before=finalize', ...signing])
-    expect([paused.exitCode, paused.json.error.code]).toEqual([4, 'PAUSED_AS_ASKED'])
-    const back = await place.rollback(signing)
-    expect([back.json.error, back.exitCode, back.json.outcome]).toEqual([undefined, 0, 'rolled-back'])
-    expect(await place.holds(USER, OLD_PASSWORD)).toEqual([true, true, true, true])
-    await clean(place)
-  })
-
-  test('so is a repair', async () => {
-    const place = await fleet.at(`${utility} repair`)
-    const { destination } = await place.hsmIds()
-    process.env['TEST_DRIFTED'] = 'TEST-by-hand-1'
-    const drifted = destination.flatMap((hsmId) => ['--hsm', hsmId])
-    await fleet.fault('set-password', '--user', USER, '--password', 'env:TEST_DRIFTED', ...drifted)
-    const source = families[`${utility} repair`]?.source ?? ''
-    const repaired = await place.repair([`--from=${source}`, '--password=env:OLD', ...signingFlags(fleet.running.dir)])
-    expect([repaired.json.error, repaired.exitCode, repaired.json.outcome]).toEqual([undefined, 0, 'completed'])
-    expect(await place.holds(USER, OLD_PASSWORD)).toEqual([true, true, true, true])
-    await clean(place)
-  })
+test('a repair with a quorum is approved and completes', async () => {
+  const place = await fleet.at('repair')
+  const { destination } = await place.hsmIds()
+  process.env['TEST_DRIFTED'] = 'TEST-by-hand-1'
+  const drifted = destination.flatMap((hsmId) => ['--hsm', hsmId])
+  await fleet.fault('set-password', '--user', USER, '--password', 'env:TEST_DRIFTED', ...drifted)
+  const source = families.repair.source
+  const repaired = await place.repair([`--from=${source}`, '--password=env:OLD', ...signingFlags(fleet.running.dir)])
+  expect([repaired.json.error, repaired.exitCode, repaired.json.outcome]).toEqual([undefined, 0, 'completed'])
+  expect(await place.holds(USER, OLD_PASSWORD)).toEqual([true, true, true, true])
+  await clean(place)
 })

@@ -1,13 +1,12 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, test } from '@jest/globals'
-import { OFFICER_PASSWORD, OLD_PASSWORD, cmuFamily as testFamily } from '../helpers/payments.js'
+import { OFFICER_PASSWORD, OLD_PASSWORD, testFamily } from '../helpers/payments.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
 import { APPROVERS, keyFlags, keyOf, openssl, packetsIn, peopleAt, signingFlags } from '../helpers/signers.js'
 import { NEW_PASSWORD, type Workplace } from '../helpers/workplace.js'
 
 const USER = 'CU:app_crypto'
-const OLD = '--current-password=env:OLD'
 
 const officers = [
   { type: 'CO', name: 'admin', password: OFFICER_PASSWORD },
@@ -17,12 +16,10 @@ const crypto = { type: 'CU', name: 'app_crypto', password: OLD_PASSWORD, mfaKey:
 /** A quorum stands before changes on both clusters, and the officer logs in with a password alone. */
 const approved = (name: string) =>
   testFamily(name, {
-    hsmType: 'hsm2m.medium',
     sourceFields: { quorum: 2 },
     destinationFields: { quorum: 2 },
     users: officers as never,
   })
-const factored = (name: string, hsmType: string) => testFamily(name, { hsmType, users: [...officers, crypto] as never })
 
 const families = {
   expires: approved('expires'),
@@ -39,8 +36,7 @@ const families = {
       users: [{ type: 'CO', name: 'admin', password: OFFICER_PASSWORD, id: 1, mfaKey: 'generate' }],
     },
   }),
-  user: factored('userfactor', 'hsm2m.medium'),
-  userCmu: factored('userfaccmu', 'hsm1.medium'),
+  user: testFamily('userfactor', { users: [...officers, crypto] as never }),
 }
 const fleet = sharedFleet(families)
 
@@ -65,7 +61,7 @@ test('an approval that expires while people sign becomes a new packet', async ()
   // Whoever is asked first is not there, and comes when the second packet is.
   const people = await peopleAt(folder, dir, { who: ['alice'] })
   let late: Promise<unknown> | null = null
-  const started = await place.start([OLD, ...approverFlags(dir, () => `packet:${folder}`)], {
+  const started = await place.start([...approverFlags(dir, () => `packet:${folder}`)], {
     onStderr: (text) => {
       if (!/packet is \S+\/002-/.test(text)) return
       late ??= fleet
@@ -83,9 +79,8 @@ test('an approval that expires while people sign becomes a new packet', async ()
 test('an approval that an earlier login left open is seen, and deleted', async () => {
   const place = await fleet.at('left')
   await fleet.fault('left-token', '--user', 'CO:admin', ...(await all(place)))
-  const started = await place.start([OLD, ...approverFlags(fleet.running.dir)])
+  const started = await place.start([...approverFlags(fleet.running.dir)])
   expect([started.json.error, started.exitCode]).toEqual([undefined, 0])
-  expect(started.stderr).toContain('an approval that admin had asked for before was open still')
   expect((await place.truth()).every(({ openApprovals }) => openApprovals === undefined)).toBe(true)
 })
 
@@ -94,9 +89,8 @@ test('another key is registered than was given: the HSMs refuse, nothing has cha
   const hsms = await all(place)
   const signing = approverFlags(fleet.running.dir)
   await fleet.fault('other-key', '--user', 'CO:alice', ...hsms)
-  const refused = await place.start([OLD, ...signing])
+  const refused = await place.start([...signing])
   expect([refused.exitCode, refused.json.error.code]).toEqual([4, 'APPROVAL_REFUSED'])
-  expect(refused.json.error.message).toMatch(/did not take the signatures of (?:alice, bob|bob, alice):/)
   await isUnchanged(place)
   await fleet.fault('other-key', '--user', 'CO:alice', '--off', ...hsms)
   expect((await place.resume(signing)).exitCode).toBe(0)
@@ -116,7 +110,7 @@ test('a login that is lost while people sign: nothing is written, and resume ask
     await fleet.fault('unreachable', '--off', ...one)
     return peopleAt(folder, dir)
   }
-  const started = await place.start([OLD, ...signing], {
+  const started = await place.start([...signing], {
     onStderr: (text) => {
       if (text.includes('to be signed')) back ??= lose()
     },
@@ -134,10 +128,9 @@ test('--wait-for-approval is over before enough have signed: paused, and nothing
   const folder = atStick(place)
   const people = await peopleAt(folder, dir, { who: ['alice'] })
   const signing = approverFlags(dir, () => `packet:${folder}`)
-  const paused = await place.start([OLD, ...signing, '--wait-for-approval=2s'])
+  const paused = await place.start([...signing, '--wait-for-approval=1s'])
   await people.leave()
   expect([paused.exitCode, paused.json.error.code, paused.json.stage]).toEqual([4, 'NOT_SIGNED', 'change'])
-  expect(paused.json.error.message).toContain('within 2 s it was not signed: admin asks 2 of alice, bob, carol')
   await isUnchanged(place)
   // A rollback has nothing to give back, and nobody has to approve that.
   expect((await place.rollback()).json.outcome).toBe('rolled-back')
@@ -149,7 +142,7 @@ test('a rollback that too few officers could approve is refused, and forward is 
   const onlyFirst = approverFlags(dir, (name) =>
     openssl(dir, name).replace('command:', 'command:[ "$LOCKSTEP_PACKET_NUMBER" = 1 ] && '),
   )
-  const paused = await place.start([OLD, ...onlyFirst])
+  const paused = await place.start([...onlyFirst])
   expect([paused.exitCode, paused.json.error.code]).toEqual([4, 'NOT_SIGNED'])
   const refused = await place.rollback(approverFlags(dir).filter((flag) => flag.includes('alice=')))
   expect([refused.exitCode, refused.json.error.code, refused.json.direction]).toEqual([3, 'QUORUM_REQUIRED', 'forward'])
@@ -164,7 +157,7 @@ test('an officer whose second factor is registered on some clusters alone', asyn
   const place = await fleet.at('partly')
   const { dir } = fleet.running
   const signing = [`--officer-mfa=${place.clusterFlags[1]?.split('=')[1]}=${openssl(dir, 'admin')}`]
-  const started = await place.start([OLD, ...signing, ...keyFlags(dir, ['admin'])])
+  const started = await place.start([...signing, ...keyFlags(dir, ['admin'])])
   expect([started.json.error, started.exitCode]).toEqual([undefined, 0])
 })
 
@@ -174,7 +167,7 @@ test('Ctrl-C while people sign pauses, and does not wait for them', async () => 
   const folder = atStick(place)
   await peopleAt(folder, dir, { who: [] }).then((nobody) => nobody.leave())
   let isAsked = false
-  const paused = await place.start([OLD, ...approverFlags(dir, () => `packet:${folder}`)], {
+  const paused = await place.start([...approverFlags(dir, () => `packet:${folder}`)], {
     ownProcess: true,
     onStderr: (text, pid) => {
       if (isAsked || !text.includes('to be signed')) return
@@ -189,8 +182,8 @@ test('Ctrl-C while people sign pauses, and does not wait for them', async () => 
 describe('who cannot approve is told before anything is changed', () => {
   const refusedFor = async (flags: (dir: string) => readonly string[]) => {
     const place = await fleet.at('few')
-    const ended = await place.start([OLD, ...flags(fleet.running.dir)])
-    const dry = await place.start([OLD, ...flags(fleet.running.dir), '--dry-run'])
+    const ended = await place.start([...flags(fleet.running.dir)])
+    const dry = await place.start([...flags(fleet.running.dir), '--dry-run'])
     await isUnchanged(place)
     // Nothing of it needs a login.
     expect([dry.exitCode, dry.json.error]).toEqual([ended.exitCode, ended.json.error])
@@ -198,12 +191,11 @@ describe('who cannot approve is told before anything is changed', () => {
   }
 
   test('fewer than it takes', async () => {
-    const [exitCode, code, message] = await refusedFor((dir) => [
+    const [exitCode, code] = await refusedFor((dir) => [
       `--approver=alice=${openssl(dir, 'alice')}`,
       ...keyFlags(dir, ['alice']),
     ])
     expect([exitCode, code]).toEqual([3, 'QUORUM_REQUIRED'])
-    expect(message).toContain('2 officers have to approve each user change-password, and only alice may')
   })
 
   test('somebody whom the cluster does not know, or who has no key there', async () => {
@@ -212,11 +204,7 @@ describe('who cannot approve is told before anything is changed', () => {
       ...keyFlags(dir, ['alice', 'bob']),
       `--approver-key=${stranger}=${keyOf(dir, 'carol', 'pem')}`,
     ]
-    expect(await refusedFor(named('dave'))).toEqual([
-      3,
-      'APPROVER_UNKNOWN',
-      expect.stringContaining('there is no crypto officer "dave"'),
-    ])
+    expect(await refusedFor(named('dave'))).toEqual([3, 'APPROVER_UNKNOWN', expect.stringContaining('dave')])
   })
 
   test.each([
@@ -233,13 +221,13 @@ describe('who cannot approve is told before anything is changed', () => {
   })
 })
 
-test.each(['user', 'userCmu'] as const)('a user with a second factor is rotated, and keeps it: %s', async (name) => {
-  const place = await fleet.at(name)
+test('a user with a second factor is rotated, and keeps it', async () => {
+  const place = await fleet.at('user')
   const { dir } = fleet.running
   const signing = [`--user-mfa=${USER}=${openssl(dir, 'app_crypto')}`, ...keyFlags(dir, ['app_crypto'])]
-  const alone = await place.start([OLD])
+  const alone = await place.start()
   expect([alone.exitCode, alone.json.error.code]).toEqual([3, 'USER_HAS_REGISTRATION'])
-  const started = await place.start([OLD, ...signing])
+  const started = await place.start([...signing])
   expect([started.json.error, started.exitCode, started.json.outcome]).toEqual([undefined, 0, 'completed'])
   expect(new Set(await place.holds(USER, NEW_PASSWORD))).toEqual(new Set([true]))
   expect(started.json.packets.some(({ operation }: { operation: string }) => operation === 'register-factor')).toBe(

@@ -2,20 +2,16 @@ import { spawn } from 'node:child_process'
 import { describe, expect, test } from '@jest/globals'
 import { projectPath } from '../helpers/lockstep.js'
 import { lockstepOnTerminal } from '../helpers/lockstep-on-terminal.js'
-import { cmuFamily as testFamily } from '../helpers/payments.js'
+import { testFamily } from '../helpers/payments.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
 import { NEW_PASSWORD, type Workplace } from '../helpers/workplace.js'
 
-const fleet = sharedFleet(
-  { gone: testFamily('gone'), closed: testFamily('closed'), group: testFamily('group') },
-  {},
-  { acceptsNoWayBack: true },
-)
+const fleet = sharedFleet({ gone: testFamily('gone'), closed: testFamily('closed'), group: testFamily('group') })
 
 /** `rotate start` but for the answer to its question. */
 const startArguments = ({ clusterFlags, againFlags }: Workplace): readonly string[] => [
   ...['rotate', 'start', ...clusterFlags, '--user=CU:app_crypto', '--new-password=env:NEW', ...againFlags],
-  '--accept-no-way-back',
+  '--current-password=env:OLD',
 ]
 
 /** The same in a line of a shell, with what stands behind it. */
@@ -26,20 +22,14 @@ const environmentOf = ({ env }: Workplace): Record<string, string> => ({ PATH: p
 
 /**
  * Runs lines of bash in a process group of their own.
- * @param onOutput told everything printed so far once there is more, and the group
  * @returns what was printed
  */
-const bash = (
-  lines: string,
-  env: Readonly<Record<string, string>>,
-  onOutput: (text: string, pid: number) => void = () => undefined,
-): Promise<string> =>
+const bash = (lines: string, env: Readonly<Record<string, string>>): Promise<string> =>
   new Promise((resolve) => {
     const child = spawn('bash', ['-c', lines], { env, stdio: ['ignore', 'pipe', 'inherit'], detached: true })
     let said = ''
     child.stdout.setEncoding('utf8').on('data', (piece: string) => {
       said += piece
-      if (child.pid !== undefined) onOutput(said, child.pid)
     })
     child.on('close', () => resolve(said.trim()))
   })
@@ -68,9 +58,15 @@ describe('output that cannot be written', () => {
       ].join('\n'),
       { PATH: process.env['PATH'] ?? '', LOCKSTEP_STATE_DIR: '/nowhere' },
     )
-    const told =
-      'Error: standard output cannot be written: ENOSPC: no space left on device, write\nCode: OUTPUT_UNWRITABLE'
-    expect(said).toBe(['0', '0', '0', told, '1', told, '1', told, '1'].join('\n'))
+    const failed = ['Code: OUTPUT_UNWRITABLE', '1']
+    expect(said.split('\n').filter((line) => !line.startsWith('Error: '))).toEqual([
+      '0',
+      '0',
+      '0',
+      ...failed,
+      ...failed,
+      ...failed,
+    ])
   })
 })
 
@@ -81,8 +77,10 @@ test('Ctrl-C at the question is 130; a terminal that is closed in the middle is 
   expect(asked.exitCode).toBe(130)
   expect(asked.screen).toContain('INTERRUPTED')
   expect(await place.kept()).toEqual({ rotations: [], store: false, locks: [] })
-  const closed = await lockstepOnTerminal([...args, '--yes'], { env: place.env, cwd: place.folder }, [
-    [/rehearse/, null],
+  // The hook ends when the terminal is closed.
+  const hook = '--before-change=trap "" HUP; echo HOLDING-$LOCKSTEP_HOOK; while [ -t 1 ]; do sleep 0.05; done'
+  const closed = await lockstepOnTerminal([...args, '--yes', hook], { env: place.env, cwd: place.folder }, [
+    [/HOLDING-before-change/, null],
   ])
   expect(closed.exitCode).toBe(4)
   expect((await place.status()).json).toMatchObject({ outcome: 'paused', error: { code: 'INTERRUPTED' } })
@@ -92,13 +90,9 @@ test('Ctrl-C at the question is 130; a terminal that is closed in the middle is 
 test('Ctrl-C for a whole pipeline ends its reader, reaches no utility, and pauses the rotation', async () => {
   const place = await fleet.at('group')
   // bash goes on, as it does for a person.
-  const line = `trap : INT; ${startIn(place, '2>&1 | tee; echo $PIPESTATUS')}`
-  let pressed = false
-  const said = await bash(line, environmentOf(place), (text, pid) => {
-    if (pressed || !text.includes('[rehearse] started')) return
-    pressed = true
-    process.kill(-pid, 'SIGINT')
-  })
+  const interrupt = `'--before-change=trap "" INT; kill -INT 0'`
+  const line = `trap : INT; ${startIn(place, `${interrupt} 2>&1 | tee; echo $PIPESTATUS`)}`
+  const said = await bash(line, environmentOf(place))
   expect(said.split('\n').at(-1)).toBe('4')
   expect((await place.status()).json).toMatchObject({ outcome: 'paused', error: { code: 'INTERRUPTED' } })
 })

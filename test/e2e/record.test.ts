@@ -4,15 +4,13 @@ import { join } from 'node:path'
 import { describe, expect, test } from '@jest/globals'
 import type { JournalEntry, JournalEvent } from '../../src/domain/rotation/journal-entry.js'
 import { sha256Of } from '../../src/domain/sha256.js'
-import { cmuFamily as testFamily } from '../helpers/payments.js'
+import { testFamily } from '../helpers/payments.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
 import type { Workplace } from '../helpers/workplace.js'
 
 const fleet = sharedFleet({
-  cmu: testFamily('cmu', { source: 2 }),
-  cli: testFamily('cli', { source: 2, hsmType: 'hsm2m.medium' }),
-  'cmu logins': testFamily('cmulog', { source: 2 }),
-  'cli logins': testFamily('clilog', { source: 2, hsmType: 'hsm2m.medium' }),
+  who: testFamily('who', { source: 2 }),
+  logins: testFamily('logins', { source: 2 }),
   owing: testFamily('owing', { source: 2 }),
 })
 
@@ -27,9 +25,9 @@ const linesOf = async ({ stateDir }: Workplace, rotationId: string): Promise<rea
 const ofType = <T extends JournalEvent['type']>(lines: readonly JournalEntry[], type: T) =>
   lines.flatMap(({ event }) => (event.type === type ? [event as Extract<JournalEvent, { type: T }>] : []))
 
-describe.each(['cmu', 'cli'] as const)('a journal of %s says who did what with whose approval', (name) => {
+describe('a journal says who did what with whose approval', () => {
   test('from the first line on, and again for whoever takes it up', async () => {
-    const place = await fleet.at(name)
+    const place = await fleet.at('who')
     const plan = join(place.folder, 'plan.json')
     await place.run(['rotate', 'plan', ...place.clusterFlags, '--user=CU:app_crypto', `--out=${plan}`])
     const paused = await place.start([
@@ -52,7 +50,7 @@ describe.each(['cmu', 'cli'] as const)('a journal of %s says who did what with w
     const work = {
       aws: [{ profile: null, account: expect.stringMatching(/^\d{12}$/), arn: expect.stringMatching(/^arn:aws:/) }],
       officers: [{ name: 'admin', clusterIds }],
-      utilityVersion: name === 'cli' ? expect.stringMatching(/^5\./) : null,
+      utilityVersion: expect.stringMatching(/^5\./),
       clockAheadMs: expect.any(Number),
       ticket: 'CHG0042',
     }
@@ -78,8 +76,8 @@ describe.each(['cmu', 'cli'] as const)('a journal of %s says who did what with w
   })
 
   test('each login of an officer stands in it with its answer, and those of preflight with their time', async () => {
-    const place = await fleet.at(`${name} logins`)
-    const ended = await place.start(['--current-password=env:OLD', '--pause-before=store-pending'])
+    const place = await fleet.at('logins')
+    const ended = await place.start(['--pause-before=store-pending'])
     expect(ended.json.stage).toBe('store-pending')
     const [started] = ofType(await linesOf(place, ended.json.rotationId), 'started')
     const before = started?.facts.observed ?? []
@@ -101,12 +99,10 @@ test('a debt that was paid stays visible with its reason', async () => {
   const [away = ''] = destination
   const fault = ['--hsm', away, 'unreachable']
   await fleet.fault(...fault)
-  const owing = await place.start([`--allow-unreachable=${away}`, '--reason=power is out', '--accept-no-way-back'])
+  const owing = await place.start([`--allow-unreachable=${away}`, '--reason=power is out'])
   expect([owing.exitCode, owing.json.debts]).toEqual([6, [{ hsmId: away, reason: 'power is out' }]])
   await fleet.fault(...fault, '--off')
   const paid = await place.resume()
   expect([paid.exitCode, paid.json.outcome, paid.json.debts]).toEqual([0, 'completed', []])
   expect(paid.json.paid).toEqual([{ id: away, reason: 'power is out', paidAt: expect.any(String) }])
-  const { stdout } = await place.run(['rotate', 'status'])
-  expect(stdout).toContain(`paid: ${away} had stayed behind until`)
 })

@@ -1,21 +1,19 @@
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
+import { USER } from '../helpers/cli-rotation.js'
 import { startLockTables } from '../helpers/lock-tables.js'
-import { cmuFamily as testFamily } from '../helpers/payments.js'
+import { mostFailures } from '../helpers/observed.js'
+import { testFamily } from '../helpers/payments.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
 import type { Workplace } from '../helpers/workplace.js'
 
-const hsm2m = { sourceFields: { hsmType: 'hsm2m.medium' }, destinationFields: { hsmType: 'hsm2m.medium' } }
-const fleet = sharedFleet(
-  {
-    current: testFamily('current', hsm2m),
-    officer: testFamily('officer', hsm2m),
-    proved: testFamily('proved', hsm2m),
-    shared: testFamily('shared', hsm2m),
-  },
-  {},
-  { acceptsNoWayBack: true },
-)
+const fleet = sharedFleet({
+  limit: testFamily('limit'),
+  current: testFamily('current'),
+  officer: testFamily('officer'),
+  proved: testFamily('proved'),
+  shared: testFamily('shared'),
+})
 
 /** Failed logins of a user as each HSM counts them; cloudhsm-cli shows none of that. */
 const failuresOf = async (place: Workplace, user: string) =>
@@ -29,7 +27,7 @@ test('a wrong current password, given again and again, is asked twice in all', a
   expect(codes).toEqual(['CURRENT_REFUSED', 'CURRENT_REFUSED', 'LOGIN_BUDGET', 'LOGIN_BUDGET'])
   expect(Math.max(...(await failuresOf(place, 'app_crypto')).map(Number))).toBe(2)
 
-  const right = await place.start(['--current-password=env:OLD', '--lockout-limit=6'])
+  const right = await place.start(['--lockout-limit=6'])
   expect([right.exitCode, right.json.outcome]).toEqual([0, 'completed'])
 })
 
@@ -40,7 +38,7 @@ test('a wrong officer password is tried twice in all, whatever the operator says
   for (let time = 1; time <= 4; time += 1) codes.push((await wrong()).json.error.code)
   expect(codes).toEqual(['OFFICER_REFUSED', 'OFFICER_REFUSED', 'LOGIN_BUDGET', 'LOGIN_BUDGET'])
   expect(Math.max(...(await failuresOf(place, 'admin')).map(Number))).toBe(2)
-  for (const advised of [await wrong(), await place.start([])]) {
+  for (const advised of [await wrong(), await place.start()]) {
     expect(advised.json.error.suggestions.join('\n')).toContain('--lockout-limit 6 --retry-officer')
     expect(advised.json.error.suggestions.join('\n')).not.toContain('--current-password')
   }
@@ -48,7 +46,7 @@ test('a wrong officer password is tried twice in all, whatever the operator says
   const right = await place.start(['--retry-officer', '--lockout-limit=6'])
   expect([right.exitCode, right.json.outcome]).toEqual([0, 'completed'])
   // It logged in, so nothing is held against it any more.
-  const again = await place.start(['--dry-run'])
+  const again = await place.startWithoutOld(['--dry-run'])
   expect(again.exitCode).toBe(0)
 })
 
@@ -89,4 +87,14 @@ test('three machines that share a lock ask a cluster twice for wrong passwords, 
     [null, null],
   ])
   expect(Math.max(...(await failuresOf(place, 'app_crypto')).map(Number))).toBe(2)
+})
+
+test('users prove and rotate start share one failed login with --lockout-limit 3', async () => {
+  const place = await fleet.at('limit')
+  const limit = '--lockout-limit=3'
+  const prove = ['users', 'prove', ...place.clusterFlags, `--user=${USER}`, '--password=env:OFFICER', limit]
+  expect((await place.run(prove)).exitCode).toBe(6)
+  expect((await place.start(['--current-password=env:OFFICER', limit])).exitCode).toBe(3)
+  expect((await place.run(prove)).exitCode).toBe(6)
+  expect(await mostFailures(place)).toBe(1)
 })

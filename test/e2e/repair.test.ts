@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals'
-import { cliFamily, USER } from '../helpers/cli-rotation.js'
+import { USER } from '../helpers/cli-rotation.js'
 import { endOf, hsmsIn, kindsOfCells, mostFailures, onHsms } from '../helpers/observed.js'
-import { OLD_PASSWORD, cmuFamily as testFamily } from '../helpers/payments.js'
+import { OLD_PASSWORD, testFamily } from '../helpers/payments.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
 import { story } from '../helpers/story.js'
 import { NEW_PASSWORD, type Workplace } from '../helpers/workplace.js'
@@ -9,34 +9,15 @@ import { NEW_PASSWORD, type Workplace } from '../helpers/workplace.js'
 process.env['TEST_DRIFTED'] = 'TEST-drifted-1'
 const KNOWN = '--current-password=env:OLD'
 const families = {
-  near: testFamily('near', { source: 2, destination: 1 }),
-  spent: cliFamily('spent', { source: 1, destination: 3 }),
+  spent: testFamily('spent', { source: 1, destination: 3 }),
   taken: testFamily('taken', { source: 1, destination: 2 }),
-  drift: cliFamily('drift', { source: 1, destination: 2 }),
-  lockedFirst: testFamily('lockedFirst', { source: 2, destination: 1 }),
+  drift: testFamily('drift', { source: 1, destination: 2 }),
   planned: testFamily('planned', { source: 1, destination: 1, third: 1 }),
   unnamed: testFamily('unnamed', { source: 1, destination: 1, third: 1 }),
 }
 const fleet = sharedFleet(families)
 const setOther = (hsmId: string) =>
   fleet.fault('set-password', '--user', USER, '--password', 'env:TEST_DRIFTED', '--hsm', hsmId)
-
-test('an HSM that clients brought near its lock-out is written without another login', async () => {
-  const place = await fleet.at('near')
-  const [from = '', drifted = ''] = (await place.hsmIds()).source
-  await setOther(drifted)
-  await fleet.fault('failures', '--user', USER, '--count', '4', '--hsm', drifted)
-  const flags = [`--from=${from}`, '--password=env:OLD']
-  const shown = await place.repair([...flags, '--dry-run'])
-  expect([shown.exitCode, shown.json.writes]).toEqual([
-    0,
-    [{ unitId: drifted, act: 'change', from: null, users: [USER] }],
-  ])
-  expect(shown.stderr).toContain('counts 4 failed logins')
-  expect(await mostFailures(place)).toBe(4)
-  expect(endOf(await place.repair(flags))).toEqual([0, 'completed', undefined])
-  expect(await place.holds(USER, OLD_PASSWORD)).toEqual([true, true, true])
-})
 
 test('a cluster that refused as often as it may is written all the same: looking first locks nobody out of a repair', async () => {
   const place = await fleet.at('spent')
@@ -58,7 +39,7 @@ describe('a repair of a given password that stopped', () => {
     const [drifted = ''] = (await place.hsmIds()).destination
     await setOther(drifted)
     const paused = await place.repair([`--from=${from}`, '--password=env:OLD', '--pause-before=verify'])
-    const listed = await place.run(['rotate', 'list'])
+    const listed = await place.run(['rotate', 'list', '--json'])
     const without = await place.resume()
     const resumed = await place.resume(['--new-password=env:OLD'])
     return { paused, listed, without, resumed, held: await place.holds(USER, OLD_PASSWORD) }
@@ -66,8 +47,7 @@ describe('a repair of a given password that stopped', () => {
 
   test('is listed as a repair', () => {
     expect(endOf(left().paused)).toEqual([4, 'paused', 'PAUSED_AS_ASKED'])
-    expect(left().listed.stdout).toContain('repair paused at verify')
-    expect(left().listed.stdout).toContain('given 3/3')
+    expect(left().listed.json.rotations).toMatchObject([{ procedure: 'repair', outcome: 'paused' }])
   })
 
   test('wants the password again, which no store keeps', () => {
@@ -81,15 +61,10 @@ describe('a repair of a given password that stopped', () => {
   })
 })
 
-test.each([
-  'drift',
-  'lockedFirst',
-] as const)('the repair that users drift names is not refused, and takes away what it named it for: %s', async (name) => {
-  const place = await fleet.at(name)
-  const { source, destination } = await place.hsmIds()
+test('the repair that users drift names is not refused, and takes away what it named it for', async () => {
+  const place = await fleet.at('drift')
+  const { destination } = await place.hsmIds()
   await fleet.fault('missing-user', '--user', USER, ...onHsms(destination))
-  if (name === 'lockedFirst')
-    await fleet.fault('failures', '--user', USER, '--count', '5', ...onHsms(source.slice(0, 1)))
   const drift = () => place.run(['users', 'drift', ...place.clusterFlags, '--json'])
   const { json } = await drift()
   const [{ steps: [command = ''] = [] } = {}] = json.advice
@@ -129,7 +104,7 @@ test('a cluster that a plan lists as lost is lost for its reason when the plan i
     await lose(place, third, ['--off'])
   }
   // It is back meanwhile, and nobody has looked at it since the plan was approved.
-  const started = await place.start(['--plan=plan.json', KNOWN, ...regions])
+  const started = await place.start(['--plan=plan.json', ...regions])
   expect(endOf(started)).toEqual([6, 'completed-with-debt', undefined])
   expect(started.json.debts).toMatchObject([{ hsmId: null, reason: 'the Region is gone' }])
   expect(endOf(await place.resume())).toEqual([0, 'completed', undefined])

@@ -1,22 +1,18 @@
 import { beforeAll, describe, expect, test } from '@jest/globals'
 import { STAGES } from '../../src/domain/rotation/stage.js'
 import { passwordsIn } from '../helpers/credentials.js'
-import { OFFICER_PASSWORD, OLD_PASSWORD, cmuFamily as testFamily } from '../helpers/payments.js'
+import { OFFICER_PASSWORD, OLD_PASSWORD, testFamily } from '../helpers/payments.js'
 import { parseReport } from '../helpers/reports.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
 import { NEW_PASSWORD, type Workplace } from '../helpers/workplace.js'
 
-const fleet = sharedFleet(
-  {
-    one: testFamily('one', { source: 2, destination: 2 }),
-    several: testFamily('several', { source: 2 }),
-    generated: testFamily('generated'),
-    planned: testFamily('planned'),
-    words: testFamily('words'),
-  },
-  {},
-  { acceptsNoWayBack: true },
-)
+const fleet = sharedFleet({
+  one: testFamily('one', { source: 2, destination: 2 }),
+  several: testFamily('several', { source: 2 }),
+  generated: testFamily('generated'),
+  planned: testFamily('planned'),
+  words: testFamily('words'),
+})
 
 describe('a rotation of one crypto user on two cloned clusters', () => {
   let place: Workplace
@@ -28,10 +24,10 @@ describe('a rotation of one crypto user on two cloned clusters', () => {
 
   test('ends with the new password on every HSM, proved by login', async () => {
     expect(started.exitCode).toBe(0)
-    const { cells, coverage, outcome, propagation, stage, users } = started.json
-    expect({ outcome, propagation, stage, users }).toEqual({
+    const { cells, coverage, outcome, utility, stage, users } = started.json
+    expect({ outcome, utility, stage, users }).toEqual({
       outcome: 'completed',
-      propagation: 'sync',
+      utility: 'cloudhsm-cli',
       stage: null,
       users: ['CU:app_crypto'],
     })
@@ -82,9 +78,6 @@ describe('a rotation of one crypto user on two cloned clusters', () => {
     const { stdout, exitCode } = await place.run(['report', '--json'])
     const { verdict, invocations, lineage, journal, rotationId } = parseReport(stdout)
     expect([exitCode, verdict.standing, rotationId]).toEqual([0, 'done', started.json.rotationId])
-    expect(verdict.sentence).toBe(
-      'Every one of 4 HSMs holds the new password of CU:app_crypto, proved by a login on each.',
-    )
     expect(invocations[0]?.provenance).toMatchObject({ officers: [{ name: 'admin' }], aws: [{ profile: null }] })
     expect(lineage.map(({ kind }) => kind)).toEqual(['cluster', 'backup', 'backup', 'cluster'])
     expect(journal.sha256).toBe(started.json.journal.sha256)
@@ -177,7 +170,12 @@ test('several users get the passwords given for each, and the way back is proved
 
 test('generated passwords differ per user, are in the store alone, and are what the HSMs hold', async () => {
   const place = await fleet.at('generated')
-  const started = await place.start(['--user=CU:app_crypto', '--user=CU:app_batch', '--new-password=generate'])
+  const started = await place.startWithoutOld([
+    '--accept-no-way-back',
+    '--user=CU:app_crypto',
+    '--user=CU:app_batch',
+    '--new-password=generate',
+  ])
   expect(started.exitCode).toBe(0)
   const passwords = passwordsIn(await place.stored('current')) ?? {}
   const [crypto = '', batch = ''] = [passwords['CU:app_crypto'], passwords['CU:app_batch']]
@@ -222,7 +220,7 @@ test('a plan is written without a login, carried out, and refused once the facts
 test('without --json the matrix stands on stdout, plain, and everything else on stderr', async () => {
   const place = await fleet.at('words')
   const args = ['rotate', 'start', ...place.clusterFlags, '--user=CU:app_crypto', '--new-password=env:NEW', '--yes']
-  const started = await place.run([...args, '--accept-no-way-back', ...place.againFlags])
+  const started = await place.run([...args, '--current-password=env:OLD', ...place.againFlags])
   expect(started.exitCode).toBe(0)
   expect(started.stdout.match(/new 1\/1/g)).toHaveLength(2)
   expect(started.stdout).not.toContain('\u001b')

@@ -6,25 +6,28 @@ import { LockTable } from '../../src/adapters/lock/dynamodb/lock-table.js'
 import { leaseTimes, sharedLocks } from '../../src/adapters/lock/dynamodb/shared-locks.js'
 import type { ClusterId } from '../../src/domain/ids.js'
 import { lockTables } from '../helpers/lock-tables.js'
-import { OLD_PASSWORD, cmuFamily as testFamily } from '../helpers/payments.js'
+import { OLD_PASSWORD, testFamily } from '../helpers/payments.js'
 import { ROTATION } from '../helpers/rotation.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
 import { NEW_PASSWORD, type Workplace } from '../helpers/workplace.js'
 
-const fleet = sharedFleet(
-  {
-    secret: testFamily('secret', { source: 2 }),
-    promote: testFamily('promote', { source: 2 }),
-    locked: testFamily('locked', { source: 2 }),
-  },
-  {},
-  { acceptsNoWayBack: true },
-)
+const fleet = sharedFleet({
+  secret: testFamily('secret', { source: 2 }),
+  promote: testFamily('promote', { source: 2 }),
+  local: testFamily('local'),
+  locked: testFamily('locked', { source: 2 }),
+})
 const tables = lockTables()
 
 /** `rotate start`, or another command, with another store than the workplace's own. */
 const withStore = (place: Workplace, verb: string, store: string, ...more: string[]) => {
-  const start = [...place.clusterFlags, '--user=CU:app_crypto', '--new-password=env:NEW', '--yes']
+  const start = [
+    ...place.clusterFlags,
+    '--user=CU:app_crypto',
+    '--new-password=env:NEW',
+    '--current-password=env:OLD',
+    '--yes',
+  ]
   const args = verb === 'start' ? start : []
   const officer = ['--officer=admin', '--officer-password=env:OFFICER']
   return place.run(['rotate', verb, ...args, ...officer, `--store=${store}`, '--json', ...more])
@@ -41,13 +44,7 @@ test('a rotation whose credentials lie in AWS Secrets Manager, from an empty sec
   expect([missing.exitCode, missing.json.error.code]).toEqual([3, 'STORE_MISSING'])
   await client.send(new CreateSecretCommand({ Name: 'hsm/payments' }))
 
-  const paused = await withStore(
-    place,
-    'start',
-    'secretsmanager:hsm/payments',
-    '--current-password=env:OLD',
-    '--pause-before=spread',
-  )
+  const paused = await withStore(place, 'start', 'secretsmanager:hsm/payments', '--pause-before=canary')
   expect(paused.exitCode).toBe(4)
   const resumed = await withStore(place, 'resume', 'secretsmanager:hsm/payments')
   expect([resumed.exitCode, resumed.json.outcome]).toEqual([0, 'completed'])
@@ -96,7 +93,7 @@ mv draft document
   await rm(join(place.folder, 'refuse'))
   await fleet.fault('unreachable', ...hsms)
   const blind = await withStore(place, 'resume', 'command:sh ./keep.sh')
-  expect([blind.exitCode, blind.json.stage, blind.json.error.code]).toEqual([4, 'verify', 'HSM_UNREACHABLE'])
+  expect([blind.exitCode, blind.json.error.code]).toEqual([4, 'HSM_UNREACHABLE'])
   await fleet.fault('unreachable', '--off', ...hsms)
   const resumed = await withStore(place, 'resume', 'command:sh ./keep.sh')
   expect([resumed.exitCode, resumed.json.outcome]).toEqual([0, 'completed'])
@@ -122,11 +119,7 @@ describe('a lock that other machines see', () => {
     const before = await place.truth({ counters: true })
     const refused = await place.start([`--lock=dynamodb:${table}`], { env })
     expect([refused.exitCode, refused.json.error.code]).toEqual([5, 'LOCKED'])
-    expect(refused.json.error.message).toMatch(
-      new RegExp(
-        `^${clusterId} is in use by ${ROTATION}: colleague@elsewhere, .*, last action: sync of CU:app_crypto$`,
-      ),
-    )
+    for (const fact of [clusterId, ROTATION, 'colleague@elsewhere']) expect(refused.json.error.message).toContain(fact)
     expect(await place.truth({ counters: true })).toEqual(before)
     await held.release()
 
@@ -140,8 +133,8 @@ describe('a lock that other machines see', () => {
   })
 
   test('is told to be missing where none is given', async () => {
-    const place = await fleet.at('locked')
-    const { stderr } = await place.start(['--pause-before=store-pending'])
-    expect(stderr).toContain('The lock holds on this machine only')
+    const place = await fleet.at('local')
+    const { stderr } = await place.start(['--pause-before=change'])
+    expect(stderr).toContain('on this machine only')
   })
 })

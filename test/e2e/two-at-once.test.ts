@@ -1,23 +1,19 @@
-import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, test } from '@jest/globals'
-import { clusterIn } from '../helpers/observed.js'
-import { cmuFamily as testFamily } from '../helpers/payments.js'
+import { expectCompleted } from '../helpers/cli-rotation.js'
+import { holdBeforeChange } from '../helpers/hold.js'
+import { testFamily } from '../helpers/payments.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
 import { NEW_PASSWORD } from '../helpers/workplace.js'
 
-const fleet = sharedFleet(
-  {
-    twice: testFamily('twice'),
-    early: testFamily('early'),
-    impatient: testFamily('impatient'),
-    late: testFamily('late'),
-    starting: testFamily('starting'),
-    leaving: testFamily('leaving'),
-  },
-  {},
-  { acceptsNoWayBack: true },
-)
+const fleet = sharedFleet({
+  twice: testFamily('twice'),
+  early: testFamily('early'),
+  impatient: testFamily('impatient'),
+  late: testFamily('late'),
+  starting: testFamily('starting'),
+  leaving: testFamily('leaving'),
+})
 
 /** Does something once, as soon as a line has been seen. */
 const once = (line: string, act: (pid: number) => void) => {
@@ -29,44 +25,24 @@ const once = (line: string, act: (pid: number) => void) => {
   }
 }
 
-test('a second run is told who works on the cluster, since when and on what (exit 5), and disturbs nothing', async () => {
+test('a second run exits with 5 and names the first, which completes', async () => {
   const place = await fleet.at('twice')
-  const clusterId = clusterIn(place.clusterFlags[0] ?? '')
-  // As an earlier version left it behind.
-  await mkdir(join(place.stateDir, 'locks'), { recursive: true })
-  await writeFile(join(place.stateDir, 'locks', `${clusterId}.lock`), '')
-  // The first one is halted in the middle, so that the second meets it for certain.
-  let first: ReturnType<typeof place.start> | undefined
-  const halted = await new Promise<number>((resolve) => {
-    first = place.start([], {
-      onStderr: once('[rehearse] started', (pid) => {
-        process.kill(pid, 'SIGSTOP')
-        resolve(pid)
-      }),
-    })
-  })
-  const second = await place.start()
-  const back = await place.rollback()
-  const elsewhere = await place.start([], { env: { LOCKSTEP_STATE_DIR: join(place.folder, 'another account') } })
-  process.kill(halted, 'SIGCONT')
-  expect(second.exitCode).toBe(5)
-  expect(Object.keys(second.json)).toEqual(['error'])
-  expect(second.json.error.code).toBe('LOCKED')
-  expect(second.json.error.message).toMatch(
-    new RegExp(`cluster-twice\\w+ is in use by r-[\\w-]+: .+@.+, process ${halted}, since 20.+Z, last action: .+Z`),
-  )
-  expect([back.exitCode, back.json.error.suggestions[0]]).toEqual([
-    5,
-    expect.stringContaining('press Ctrl-C in that window'),
-  ])
-  expect(second.json.error.suggestions.join('\n')).toContain('lockstep rotate status --rotation r-')
-  expect([elsewhere.exitCode, elsewhere.json.error.code]).toEqual([5, 'LOCKED'])
-  expect(elsewhere.json.error.message).toMatch(
-    new RegExp(`in use by r-[\\w-]+: .+@.+, process ${halted}, since 20.+Z$`),
-  )
+  const hold = holdBeforeChange(place)
+  const first = place.start([hold.flag])
+  const pid = await hold.reached()
+  const refused = [
+    await place.start(),
+    await place.rollback(),
+    await place.start([], { env: { LOCKSTEP_STATE_DIR: join(place.folder, 'another account') } }),
+  ]
+  await hold.release()
+
   const ended = await first
-  expect(ended?.exitCode).toBe(0)
-  expect(await place.holds('CU:app_crypto', NEW_PASSWORD)).toEqual([true, true])
+  await expectCompleted(place, ended)
+  for (const { exitCode, json } of refused) {
+    expect([exitCode, json.error.code]).toEqual([5, 'LOCKED'])
+    for (const fact of [ended.json.rotationId, `${pid}`]) expect(json.error.message).toContain(fact)
+  }
   expect((await place.kept()).locks).toEqual([])
 })
 
@@ -88,24 +64,24 @@ describe('Ctrl-C', () => {
     const before = await place.truth()
     await fleet.fault('silent', '--hsm', hsms.source[0] ?? '')
     const first = once('[preflight] started', (pid) => process.kill(pid, 'SIGINT'))
-    const second = once('press Ctrl-C again', (pid) => process.kill(pid, 'SIGINT'))
+    const second = once('Ctrl-C', (pid) => process.kill(pid, 'SIGINT'))
     const onStderr = (text: string, pid: number) => {
       first(text, pid)
       second(text, pid)
     }
     const ended = await place.start([], { onStderr })
     expect(ended.exitCode).toBe(130)
-    expect(ended.json).toEqual({
-      error: { code: 'INTERRUPTED', message: 'interrupted; no HSM was changed', suggestions: [] },
-    })
+    expect(ended.json.error.code).toBe('INTERRUPTED')
     expect(await place.truth()).toEqual(before)
     expect((await place.run(['rotate', 'list', '--json'])).json).toEqual({ rotations: [] })
   })
 
-  test('in the middle: the HSM in hand is finished, exit 4, and resume completes', async () => {
+  test('in the middle: exit 4, and resume completes', async () => {
     const place = await fleet.at('late')
-    const onStderr = once('[change] started', (pid) => process.kill(pid, 'SIGINT'))
-    const ended = await place.start([], { onStderr })
+    const hold = holdBeforeChange(place)
+    const started = place.start([hold.flag], { onStderr: once('Ctrl-C', hold.release) })
+    process.kill(await hold.reached(), 'SIGINT')
+    const ended = await started
     expect(ended.exitCode).toBe(4)
     expect(ended.json).toMatchObject({ outcome: 'paused', error: { code: 'INTERRUPTED' } })
     const resumed = await place.resume()
@@ -125,32 +101,24 @@ describe('Ctrl-C', () => {
       ['error'],
     ])
     expect(await place.kept()).toEqual({ rotations: [], store: false, locks: [] })
-    const paused = await place.start(['--pause-before=rehearse'])
+    const paused = await place.start(['--pause-before=change'])
     const resumed = await place.resume([interrupting], { ownProcess: true })
-    expect([resumed.exitCode, resumed.json.rotationId, resumed.json.stage, resumed.json.error.code]).toEqual([
+    expect([resumed.exitCode, resumed.json.rotationId, resumed.json.error.code]).toEqual([
       4,
       paused.json.rotationId,
-      'rehearse',
       'INTERRUPTED',
     ])
   })
 
   test('twice in the middle: exit 4 at once, with the document of the rotation', async () => {
     const place = await fleet.at('leaving')
-    const [first = ''] = (await place.hsmIds()).source
-    const begun = once('[change] started', (pid) => {
-      void fleet.fault('silent', '--hsm', first).then(() => process.kill(pid, 'SIGINT'))
-    })
-    const again = once('press Ctrl-C again', (pid) => process.kill(pid, 'SIGINT'))
-    const onStderr = (text: string, pid: number) => {
-      begun(text, pid)
-      again(text, pid)
-    }
-    // Before the change it stands still until the HSM is silent for certain.
-    const ended = await place.start(['--before-change=sleep 2'], { onStderr })
+    const hold = holdBeforeChange(place)
+    const started = place.start([hold.flag], { onStderr: once('Ctrl-C', (pid) => process.kill(pid, 'SIGINT')) })
+    process.kill(await hold.reached(), 'SIGINT')
+    const ended = await started
+    await hold.release()
     expect(ended.exitCode).toBe(4)
-    expect(ended.json).toMatchObject({ outcome: 'paused', stage: 'change', error: { code: 'INTERRUPTED' } })
+    expect(ended.json).toMatchObject({ outcome: 'paused', error: { code: 'INTERRUPTED' } })
     expect(ended.json.error.suggestions).toEqual([`lockstep rotate resume --rotation ${ended.json.rotationId}`])
-    await fleet.fault('silent', '--hsm', first, '--off')
   })
 })

@@ -15,12 +15,10 @@ export interface SharedFleet<Name extends string> {
 /**
  * Starts the simulator before the tests of this file and stops it after them.
  * @param settings of the fleet file, beside the families
- * @param acceptsNoWayBack as in `workplace`
  */
 export const sharedFleet = <Name extends string>(
   families: Readonly<Record<Name, TestFamily | SingleFamily>>,
   settings: object = {},
-  { acceptsNoWayBack = false }: { readonly acceptsNoWayBack?: boolean } = {},
 ): SharedFleet<Name> => {
   let fleet: RunningFleet | null = null
   const places: Workplace[] = []
@@ -38,7 +36,7 @@ export const sharedFleet = <Name extends string>(
   })
   return {
     at: async (name) => {
-      const place = await workplace(running(), families[name], acceptsNoWayBack)
+      const place = await workplace(running(), families[name])
       places.push(place)
       return place
     },

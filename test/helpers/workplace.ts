@@ -34,8 +34,10 @@ export interface Workplace {
   write(name: string, text: string): Promise<string>
   /** Any command. */
   run(args: readonly string[], options?: LockstepOptions): Promise<Ended>
-  /** `rotate start` of `CU:app_crypto` to `NEW_PASSWORD`, with `--yes --json` and what is given here. */
+  /** `rotate start` of `CU:app_crypto` from `OLD_PASSWORD` to `NEW_PASSWORD`, with `--yes --json` and what is given here. */
   start(args?: readonly string[], options?: LockstepOptions): Promise<Ended>
+  /** The same without `--current-password`: the old password is in the store, or unknown. */
+  startWithoutOld(args?: readonly string[], options?: LockstepOptions): Promise<Ended>
   /** `rotate resume --json` with officer and store. */
   resume(args?: readonly string[], options?: LockstepOptions): Promise<Ended>
   rollback(args?: readonly string[], options?: LockstepOptions): Promise<Ended>
@@ -55,16 +57,8 @@ export interface Workplace {
   remove(): Promise<void>
 }
 
-/**
- * @param fleet where the family's HSMs are
- * @param acceptsNoWayBack whether every start that knows no current password goes on where there are only two units,
- * which `--yes` does not cover
- */
-export const workplace = async (
-  fleet: RunningFleet,
-  family: TestFamily | SingleFamily,
-  acceptsNoWayBack = false,
-): Promise<Workplace> => {
+/** @param fleet where the family's HSMs are */
+export const workplace = async (fleet: RunningFleet, family: TestFamily | SingleFamily): Promise<Workplace> => {
   const folder = await mkdtemp(join(tmpdir(), 'lockstep-e2e-'))
   const [stateDir, tempDir] = [join(folder, 'state'), join(folder, 'temp')]
   await mkdir(tempDir)
@@ -110,6 +104,21 @@ export const workplace = async (
       hsms.filter(({ clusterId }) => clusterId === id).sort((a, b) => a.hsmId.localeCompare(b.hsmId)),
     )
   const truth = async (options = {}) => ofFamily((await fleet.state(options)).hsms)
+  const startWithoutOld: Workplace['start'] = (args = [], options) =>
+    run(
+      [
+        'rotate',
+        'start',
+        ...(named(args, '--plan') ? [] : unnamed(clusterFlags, args)),
+        ...(named(args, '--user') || named(args, '--plan') ? [] : ['--user=CU:app_crypto']),
+        ...(named(args, '--new-password') ? [] : ['--new-password=env:NEW']),
+        ...again(args),
+        '--yes',
+        '--json',
+        ...args,
+      ],
+      options,
+    )
   return {
     folder,
     stateDir,
@@ -125,21 +134,8 @@ export const workplace = async (
     },
     run,
     start: (args = [], options) =>
-      run(
-        [
-          'rotate',
-          'start',
-          ...(named(args, '--plan') ? [] : unnamed(clusterFlags, args)),
-          ...(named(args, '--user') || named(args, '--plan') ? [] : ['--user=CU:app_crypto']),
-          ...(named(args, '--new-password') ? [] : ['--new-password=env:NEW']),
-          ...again(args),
-          ...(acceptsNoWayBack && !named(args, '--current-password') ? ['--accept-no-way-back'] : []),
-          '--yes',
-          '--json',
-          ...args,
-        ],
-        options,
-      ),
+      startWithoutOld([...unnamed(['--current-password=env:OLD'], args), ...args], options),
+    startWithoutOld,
     resume: (args = [], options) => run(['rotate', 'resume', ...again(args), '--json', ...args], options),
     rollback: (args = [], options) => run(['rotate', 'rollback', ...again(args), '--json', ...args], options),
     repair: (args, options) =>

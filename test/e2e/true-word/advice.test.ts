@@ -1,10 +1,10 @@
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, test } from '@jest/globals'
-import { cliFamily, USER } from '../../helpers/cli-rotation.js'
+import { USER } from '../../helpers/cli-rotation.js'
 import type { Ended } from '../../helpers/lockstep.js'
 import { endOf, falseClaims, saidBy, stateByHsm } from '../../helpers/observed.js'
-import { OLD_PASSWORD, cmuFamily as testFamily } from '../../helpers/payments.js'
+import { cmuFamily, OLD_PASSWORD, testFamily } from '../../helpers/payments.js'
 import { sharedFleet } from '../../helpers/shared-fleet.js'
 import { story } from '../../helpers/story.js'
 import { NEW_PASSWORD, type Workplace } from '../../helpers/workplace.js'
@@ -43,20 +43,20 @@ const recover = (place: Workplace) =>
 
 describe('a journal that is lost', () => {
   const fleet = sharedFleet({
-    lost: testFamily('lost', { source: 2 }),
-    early: testFamily('early', { source: 1, destination: 2 }),
-    known: cliFamily('known', { source: 1, destination: 1, third: 1 }),
+    lost: cmuFamily('lost', { source: 2 }),
+    early: cmuFamily('early', { source: 1, destination: 2 }),
+    known: testFamily('known', { source: 1, destination: 1, third: 1 }),
   })
   const lose = (place: Workplace) => rm(join(place.stateDir, 'rotations'), { recursive: true })
 
   describe('while its credential is in the store', () => {
     const left = story(async () => {
       const place = await fleet.at('lost')
-      const { rotationId } = (await place.start(['--pause-before=restore-point'])).json
+      const { rotationId } = (await place.startWithoutOld(['--pause-before=restore-point'])).json
       await lose(place)
       return {
         place,
-        start: await place.start(),
+        start: await place.startWithoutOld(),
         status: await place.status(),
         named: await place.status(['--rotation', rotationId]),
         resume: await place.run(['rotate', 'resume', '--rotation', rotationId, ...place.againFlags, '--json']),
@@ -89,7 +89,7 @@ describe('a journal that is lost', () => {
     const place = await fleet.at('early')
     const [, drifted = ''] = (await place.hsmIds()).destination
     await fleet.fault('set-password', '--user', USER, '--password', 'env:TEST_DRIFTED', '--hsm', drifted)
-    expect((await place.start(['--pause-before=change'])).exitCode).toBe(4)
+    expect((await place.startWithoutOld(['--pause-before=change'])).exitCode).toBe(4)
     await lose(place)
     const recovered = await recover(place)
     expect(endOf(recovered)).toEqual([4, 'paused', 'RECOVERED'])
@@ -115,13 +115,13 @@ describe('a journal that is lost', () => {
 
 describe('where nothing gives the old credential back', () => {
   const fleet = sharedFleet(
-    { cmu: testFamily('cmu', { source: 1, destination: 2 }) },
+    { cmu: cmuFamily('cmu', { source: 1, destination: 2 }) },
     { behaviour: { syncUserExisting: 'refuse' } },
   )
 
   test('a refused rollback advises what is not refused, and what it advises ends the rotation', async () => {
     const place = await fleet.at('cmu')
-    const paused = await place.start(['--accept-no-way-back', '--pause-before=verify'])
+    const paused = await place.startWithoutOld(['--accept-no-way-back', '--pause-before=verify'])
     expect(endOf(paused)).toEqual([4, 'paused', 'PAUSED_AS_ASKED'])
     const words = (await place.run(['rotate', 'status'])).stderr
     expect(words).not.toContain('rotate rollback')

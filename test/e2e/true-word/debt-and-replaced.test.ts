@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals'
-import { cliFamily, USER } from '../../helpers/cli-rotation.js'
+import { USER } from '../../helpers/cli-rotation.js'
 import { endOf, everyHsm, holdersOf, stateByHsm } from '../../helpers/observed.js'
-import { cmuFamily as testFamily } from '../../helpers/payments.js'
+import { cmuFamily, testFamily } from '../../helpers/payments.js'
 import { sharedFleet } from '../../helpers/shared-fleet.js'
 import { story } from '../../helpers/story.js'
 import { NEW_PASSWORD } from '../../helpers/workplace.js'
@@ -11,9 +11,9 @@ const KNOWN = '--current-password=env:OLD'
 const SOON = '--silence-timeout=1'
 const REASON = '--reason=its rack has no power'
 const fleet = sharedFleet({
-  cmu: testFamily('cmu', { source: 2, destination: 1 }),
-  cli: cliFamily('cli', { source: 3, destination: 1 }),
-  refusing: testFamily('refusing', { source: 2, destination: 1 }),
+  cmu: cmuFamily('cmu', { source: 2, destination: 1 }),
+  cli: testFamily('cli', { source: 3, destination: 1 }),
+  refusing: cmuFamily('refusing', { source: 2, destination: 1 }),
 })
 
 /** Completed but for one HSM of the source, in whose place AWS then puts another one, made from an old backup. */
@@ -32,7 +32,7 @@ describe.each(['cmu', 'cli'] as const)('a debt whose HSM was replaced, through %
     const { place, debt, newcomer, started } = await replacedDebt(name)
     const paused = await place.resume(['--pause-before=verify'])
     const status = await place.status()
-    const second = await place.start(['--new-password=generate'])
+    const second = await place.startWithoutOld(['--new-password=generate'])
     const resumed = await place.resume()
     return {
       ...{ debt, newcomer, started, paused, status, second, resumed },

@@ -1,15 +1,15 @@
 import { describe, expect, test } from '@jest/globals'
-import { cliFamily, USER } from '../../helpers/cli-rotation.js'
+import { USER } from '../../helpers/cli-rotation.js'
 import { endOf } from '../../helpers/observed.js'
-import { cmuFamily as testFamily } from '../../helpers/payments.js'
+import { cmuFamily, testFamily } from '../../helpers/payments.js'
 import { sharedFleet } from '../../helpers/shared-fleet.js'
 import { story } from '../../helpers/story.js'
 import { NEW_PASSWORD } from '../../helpers/workplace.js'
 
 const fleet = sharedFleet({
-  cmu: testFamily('cmu', { source: 2, destination: 2 }),
-  cli: cliFamily('cli', { source: 1, destination: 3 }),
-  unsaid: testFamily('unsaid', { source: 2, destination: 2 }),
+  cmu: cmuFamily('cmu', { source: 2, destination: 2 }),
+  cli: testFamily('cli', { source: 1, destination: 3 }),
+  unsaid: cmuFamily('unsaid', { source: 2, destination: 2 }),
 })
 
 /** A rotation that left an HSM behind which turns out to lack the user. */
@@ -19,7 +19,7 @@ const leftBehind = async (name: 'cmu' | 'cli' | 'unsaid', more: readonly string[
   await fleet.fault('missing-user', '--user', USER, '--hsm', debt)
   await fleet.fault('unreachable', '--hsm', debt)
   const allowed = [`--allow-unreachable=${debt}`, '--reason=its rack has no power', '--current-password=env:OLD']
-  const started = await place.start([...allowed, ...more])
+  const started = await place.startWithoutOld([...allowed, ...more])
   await fleet.fault('unreachable', '--hsm', debt, '--off')
   return { place, debt, started }
 }

@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals'
-import { cliFamily, USER } from '../../helpers/cli-rotation.js'
+import { USER } from '../../helpers/cli-rotation.js'
 import { clusterIn, endOf, falseClaims } from '../../helpers/observed.js'
-import { OLD_PASSWORD, cmuFamily as testFamily } from '../../helpers/payments.js'
+import { cmuFamily, OLD_PASSWORD, testFamily } from '../../helpers/payments.js'
 import { sharedFleet } from '../../helpers/shared-fleet.js'
 import { NEW_PASSWORD } from '../../helpers/workplace.js'
 
@@ -10,14 +10,14 @@ process.env['TEST_DRIFTED'] = 'TEST-drifted-1'
 
 describe('by cloudhsm_mgmt_util, an HSM that joined from an older backup while copies refuse', () => {
   const families = {
-    same: testFamily('same', { source: 1, destination: 2 }),
-    older: testFamily('older', { source: 1, destination: 2 }),
+    same: cmuFamily('same', { source: 1, destination: 2 }),
+    older: cmuFamily('older', { source: 1, destination: 2 }),
   }
   const fleet = sharedFleet(families, { behaviour: { syncUserExisting: 'refuse' } })
 
   test('does not keep a rotation without anything new from being closed', async () => {
     const place = await fleet.at('same')
-    expect(endOf(await place.start())).toEqual([4, 'paused', 'NO_WAY_BACK'])
+    expect(endOf(await place.startWithoutOld())).toEqual([4, 'paused', 'NO_WAY_BACK'])
     await fleet.fault('added', '--cluster', clusterIn(families.same.source), '--users', 'original')
     expect((await place.resume()).exitCode).toBe(4)
     const back = await place.rollback()
@@ -28,7 +28,7 @@ describe('by cloudhsm_mgmt_util, an HSM that joined from an older backup while c
 
   test('is not called old where it holds something older still', async () => {
     const place = await fleet.at('older')
-    expect(endOf(await place.start())).toEqual([4, 'paused', 'NO_WAY_BACK'])
+    expect(endOf(await place.startWithoutOld())).toEqual([4, 'paused', 'NO_WAY_BACK'])
     const cluster = clusterIn(families.older.destination)
     const [joined = ''] = (await fleet.fault('added', '--cluster', cluster, '--users', 'original')).hsms
     await fleet.fault('set-password', '--user', USER, '--password', 'env:TEST_DRIFTED', '--hsm', joined)
@@ -43,14 +43,14 @@ describe('by cloudhsm_mgmt_util, an HSM that joined from an older backup while c
 
 describe('by cloudhsm-cli, a copy that leaves the password, and one HSM of three lost in the login that would show it', () => {
   const fleet = sharedFleet(
-    { lost: cliFamily('lost', { source: 3, destination: 1, third: 1 }) },
+    { lost: testFamily('lost', { source: 3, destination: 1, third: 1 }) },
     { behaviour: { userReplicateExisting: 'ignore' } },
   )
 
   test('is no proof that the old credential came back; forward still ends new', async () => {
     const place = await fleet.at('lost')
     const [first = ''] = (await place.hsmIds()).source
-    expect((await place.start(['--pause-before=canary'])).exitCode).toBe(4)
+    expect((await place.startWithoutOld(['--pause-before=canary'])).exitCode).toBe(4)
     await fleet.fault('drop', '--operation', 'login', '--user', USER, '--nth', '1', '--hsm', first)
     const back = await place.rollback()
     expect(await falseClaims(place, back.json, PASSWORDS)).toEqual([])
@@ -68,13 +68,13 @@ describe('by cloudhsm-cli, a copy that leaves the password, and one HSM of three
 
 describe('by cloudhsm-cli, an HSM that was added and lacks the user', () => {
   const families = {
-    rehearsed: cliFamily('rehearsed', { source: 1, destination: 2 }),
+    rehearsed: testFamily('rehearsed', { source: 1, destination: 2 }),
   }
   const fleet = sharedFleet(families)
 
   test('is never called old, and the rollback ends', async () => {
     const place = await fleet.at('rehearsed')
-    expect((await place.start(['--accept-no-way-back', '--pause-before=change'])).exitCode).toBe(4)
+    expect((await place.startWithoutOld(['--accept-no-way-back', '--pause-before=change'])).exitCode).toBe(4)
     const cluster = clusterIn(families.rehearsed.destination)
     const [joined = ''] = (await fleet.fault('added', '--cluster', cluster, '--users', 'original')).hsms
     await fleet.fault('missing-user', '--user', USER, '--hsm', joined)

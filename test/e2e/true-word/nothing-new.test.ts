@@ -1,7 +1,7 @@
 import { describe, expect, test } from '@jest/globals'
-import { cliFamily, USER } from '../../helpers/cli-rotation.js'
+import { USER } from '../../helpers/cli-rotation.js'
 import { endOf, onHsms } from '../../helpers/observed.js'
-import { OLD_PASSWORD, cmuFamily as testFamily } from '../../helpers/payments.js'
+import { cmuFamily, OLD_PASSWORD, testFamily } from '../../helpers/payments.js'
 import { sharedFleet } from '../../helpers/shared-fleet.js'
 import type { Workplace } from '../../helpers/workplace.js'
 
@@ -16,14 +16,14 @@ const expectClosed = async (place: Workplace): Promise<void> => {
 describe('a rotation that stopped with nothing new, as copies refuse and no current credential is known', () => {
   const fleet = sharedFleet(
     {
-      back: testFamily('back', { source: 2, destination: 1 }),
-      locked: testFamily('locked', { source: 1, destination: 2 }),
+      back: cmuFamily('back', { source: 2, destination: 1 }),
+      locked: cmuFamily('locked', { source: 1, destination: 2 }),
     },
     { behaviour: { syncUserExisting: 'refuse' } },
   )
   const stopped = async (name: 'back' | 'locked') => {
     const place = await fleet.at(name)
-    expect(endOf(await place.start())).toEqual([4, 'paused', 'NO_WAY_BACK'])
+    expect(endOf(await place.startWithoutOld())).toEqual([4, 'paused', 'NO_WAY_BACK'])
     const { source, destination } = await place.hsmIds()
     return { place, hsms: onHsms([source.at(-1) ?? '', destination.at(-1) ?? '']) }
   }
@@ -45,11 +45,11 @@ describe('a rotation that stopped with nothing new, as copies refuse and no curr
 })
 
 describe('through cloudhsm-cli', () => {
-  const fleet = sharedFleet({ cli: cliFamily('cli', { source: 3, destination: 2 }) })
+  const fleet = sharedFleet({ cli: testFamily('cli', { source: 3, destination: 2 }) })
 
   test('one that was paused before anything was written is closed after HSMs of both clusters were away', async () => {
     const place = await fleet.at('cli')
-    expect((await place.start(['--accept-no-way-back', '--pause-before=rehearse'])).exitCode).toBe(4)
+    expect((await place.startWithoutOld(['--accept-no-way-back', '--pause-before=rehearse'])).exitCode).toBe(4)
     const { source, destination } = await place.hsmIds()
     const hsms = onHsms([source.at(-1) ?? '', ...destination])
     await fleet.fault('unreachable', ...hsms)

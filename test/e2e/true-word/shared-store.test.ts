@@ -1,18 +1,19 @@
 import { copyFile, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, test } from '@jest/globals'
-import { cliFamily, USER } from '../../helpers/cli-rotation.js'
+import { USER } from '../../helpers/cli-rotation.js'
 import { clusterIn, endOf, hsmsIn, onHsms, saidBy } from '../../helpers/observed.js'
+import { testFamily } from '../../helpers/payments.js'
 import { sharedFleet } from '../../helpers/shared-fleet.js'
 import { story } from '../../helpers/story.js'
 import type { Workplace } from '../../helpers/workplace.js'
 
 const KNOWN = '--current-password=env:OLD'
 const NEXT_PASSWORD = 'TEST-next-1'
-const family = cliFamily('shared', { source: 1, destination: 2, third: 1 })
+const family = testFamily('shared', { source: 1, destination: 2, third: 1 })
 const { source, destination } = family
 const third = family.third ?? ''
-const fleet = sharedFleet({ shared: family, copied: cliFamily('copied', { source: 1, destination: 1 }) })
+const fleet = sharedFleet({ shared: family, copied: testFamily('copied', { source: 1, destination: 1 }) })
 
 /** The user's password as the store has it, or the code of the refusal. */
 const stored = async (place: Workplace, ...flags: readonly string[]): Promise<string> => {

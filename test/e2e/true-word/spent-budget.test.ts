@@ -1,17 +1,17 @@
 import { describe, expect, test } from '@jest/globals'
-import { cliFamily, USER } from '../../helpers/cli-rotation.js'
+import { USER } from '../../helpers/cli-rotation.js'
 import type { Ended } from '../../helpers/lockstep.js'
 import { endOf, failuresByHsm, kindsOfCells, mostFailures, onHsms } from '../../helpers/observed.js'
-import { OLD_PASSWORD } from '../../helpers/payments.js'
+import { OLD_PASSWORD, testFamily } from '../../helpers/payments.js'
 import { sharedFleet } from '../../helpers/shared-fleet.js'
 import { story } from '../../helpers/story.js'
 import { NEW_PASSWORD } from '../../helpers/workplace.js'
 
 const KNOWN = '--current-password=env:OLD'
 const fleet = sharedFleet({
-  forward: cliFamily('forward', { source: 1, destination: 3 }),
-  back: cliFamily('back', { source: 2, destination: 1 }),
-  goingback: cliFamily('goingback', { source: 1, destination: 2 }),
+  forward: testFamily('forward', { source: 1, destination: 3 }),
+  back: testFamily('back', { source: 2, destination: 1 }),
+  goingback: testFamily('goingback', { source: 1, destination: 2 }),
 })
 /** From its so manyth login on the user is refused there, right password or not, and each refusal is counted. */
 const refuse = (hsmIds: readonly string[], from: number) =>

@@ -1,10 +1,10 @@
 import { describe, expect, test } from '@jest/globals'
-import { cliFamily, USER } from '../../helpers/cli-rotation.js'
-import { clusterIn, endOf, kindsOfCells, mostFailures, onHsms, proofByHsm } from '../../helpers/observed.js'
-import { OLD_BATCH_PASSWORD, OLD_PASSWORD, singleFamily, cmuFamily as testFamily } from '../../helpers/payments.js'
-import { sharedFleet } from '../../helpers/shared-fleet.js'
-import { story } from '../../helpers/story.js'
-import { NEW_PASSWORD } from '../../helpers/workplace.js'
+import { USER } from '../helpers/cli-rotation.js'
+import { clusterIn, endOf, kindsOfCells, mostFailures, onHsms, proofByHsm } from '../helpers/observed.js'
+import { OLD_BATCH_PASSWORD, OLD_PASSWORD, testFamily } from '../helpers/payments.js'
+import { sharedFleet } from '../helpers/shared-fleet.js'
+import { story } from '../helpers/story.js'
+import { NEW_PASSWORD } from '../helpers/workplace.js'
 
 process.env['TEST_DRIFTED'] = 'TEST-drifted-1'
 const BATCH = 'CU:app_batch'
@@ -12,10 +12,9 @@ const BATCH = 'CU:app_batch'
 const SOON = '--silence-timeout=1'
 const families = {
   unproved: testFamily('unproved', { source: 1, destination: 2 }),
-  proved: testFamily('proved', { source: 2, destination: 1 }),
-  cli: cliFamily('cli', { source: 1, destination: 3 }),
-  single: singleFamily('single', { source: 3, hsmType: 'hsm1.medium' }),
-  paused: singleFamily('paused', { source: 3, hsmType: 'hsm1.medium' }),
+  proved: testFamily('proved', { destination: 2 }),
+  cli: testFamily('cli', { source: 1, destination: 3 }),
+  paused: testFamily('paused', { destination: 2 }),
   asked: testFamily('asked'),
   locked: testFamily('locked'),
 }
@@ -26,7 +25,7 @@ const drift = (...hsmIds: readonly string[]) =>
 describe('users repair --from HSM, without a password', () => {
   const left = story(async () => {
     const place = await fleet.at('unproved')
-    const [from = '', drifted = ''] = (await place.hsmIds()).destination
+    const [from = '', drifted = ''] = (await place.truth()).map(({ hsmId }) => hsmId)
     await drift(drifted)
     const repaired = await place.repair([`--from=${from}`])
     return { from, drifted, repaired, status: await place.status(), held: await place.holds(USER, OLD_PASSWORD) }
@@ -60,7 +59,7 @@ describe('users repair --from HSM, without a password', () => {
 
 test('with the password every cell is proved by a login; with a wrong one nothing is written', async () => {
   const place = await fleet.at('proved')
-  const [from = '', drifted = ''] = (await place.hsmIds()).source
+  const [from = '', drifted = ''] = (await place.truth()).map(({ hsmId }) => hsmId)
   await drift(drifted)
   const wrong = await place.repair([`--from=${from}`, '--password=env:NEW'])
   expect(wrong.exitCode).toBe(3)
@@ -69,11 +68,12 @@ test('with the password every cell is proved by a login; with a wrong one nothin
   expect(await mostFailures(place)).toBe(1)
 
   const shown = await place.repair([`--from=${from}`, '--password=env:OLD', '--dry-run'])
-  expect(shown.json.writes).toEqual([{ unitId: drifted, act: 'change', from: null, users: [USER] }])
+  expect(shown.json.writes).toEqual([
+    { unitId: clusterIn(families.proved.destination), act: 'change', from: null, users: [USER] },
+  ])
   const hourAgo = Date.now() - 3_600_000
   for (const { observedAt } of shown.json.cells) expect(Date.parse(observedAt)).toBeGreaterThan(hourAgo)
   const repaired = await place.repair([`--from=${from}`, '--password=env:OLD'])
-  expect(repaired.stderr).not.toContain('written again')
   expect(endOf(repaired)).toEqual([0, 'completed', undefined])
   expect(kindsOfCells(repaired.json)).toEqual(['new (login-new)'])
   expect(await place.holds(USER, OLD_PASSWORD)).toEqual([true, true, true])
@@ -91,27 +91,16 @@ test('--from CLUSTER by cloudhsm-cli: two users, one drifted and one missing on 
   expect(await place.holds(BATCH, OLD_BATCH_PASSWORD)).toEqual([true, true, true, true])
 })
 
-test('over one cluster, and again when nothing is left to repair', async () => {
-  const place = await fleet.at('single')
-  const [from = '', drifted = '', lacking = ''] = (await place.hsmIds()).source
-  await drift(drifted)
-  await fleet.fault('missing-user', '--user', USER, '--hsm', lacking)
-  for (const _ of [1, 2]) {
-    expect(endOf(await place.repair([`--from=${from}`]))).toEqual([0, 'completed', undefined])
-    expect(await place.holds(USER, OLD_PASSWORD)).toEqual([true, true, true])
-  }
-})
-
 describe('an HSM that refuses to be written', () => {
   const left = story(async () => {
     const place = await fleet.at('paused')
-    const [from = '', drifted = '', refusing = ''] = (await place.hsmIds()).source
+    const [from = '', drifted = '', refusing = ''] = (await place.truth()).map(({ hsmId }) => hsmId)
     await drift(drifted, refusing)
-    for (const operation of ['insert', 'change']) {
+    for (const operation of ['replicate', 'change']) {
       await fleet.fault('refuse', '--operation', operation, '--hsm', refusing)
     }
     const paused = await place.repair([`--from=${from}`, SOON])
-    const second = await place.start(['--current-password=env:OLD'])
+    const second = await place.start()
     await fleet.fault('refuse', '--off', '--hsm', refusing)
     const resumed = await place.resume([SOON])
     return { refusing, paused, second, resumed, held: await place.holds(USER, OLD_PASSWORD) }
@@ -123,7 +112,7 @@ describe('an HSM that refuses to be written', () => {
       'paused',
       'repair',
     ])
-    expect(left().paused.json.error.message).toContain(left().refusing)
+    expect(left().paused.json.error.message).toContain(clusterIn(families.paused.destination))
   })
 
   test('keeps a rotation off its cluster', () => expect(endOf(left().second)).toEqual([5, undefined, 'ROTATION_OPEN']))

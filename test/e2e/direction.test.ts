@@ -1,18 +1,18 @@
 import { describe, expect, test } from '@jest/globals'
-import { USER } from '../../helpers/cli-rotation.js'
-import { endOf } from '../../helpers/observed.js'
-import { OLD_PASSWORD, cmuFamily as testFamily } from '../../helpers/payments.js'
-import { sharedFleet } from '../../helpers/shared-fleet.js'
-import { story } from '../../helpers/story.js'
+import { USER } from '../helpers/cli-rotation.js'
+import { endOf } from '../helpers/observed.js'
+import { OLD_PASSWORD, testFamily } from '../helpers/payments.js'
+import { sharedFleet } from '../helpers/shared-fleet.js'
+import { story } from '../helpers/story.js'
 
 const fleet = sharedFleet({
-  cmu: testFamily('cmu', { source: 2, destination: 1 }),
+  back: testFamily('back', { source: 2, destination: 1 }),
 })
 
 describe('a rotation that is paused, and then a rollback that is', () => {
   const left = story(async () => {
-    const place = await fleet.at('cmu')
-    const started = await place.start(['--current-password=env:OLD', '--pause-before=verify'])
+    const place = await fleet.at('back')
+    const started = await place.start(['--pause-before=finalize'])
     const [away = ''] = (await place.hsmIds()).destination
     await fleet.fault('unreachable', '--hsm', away)
     const paused = await place.rollback()

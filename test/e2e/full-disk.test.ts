@@ -2,27 +2,27 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { describe, expect, test } from '@jest/globals'
-import { USER } from '../../helpers/cli-rotation.js'
-import { projectPath } from '../../helpers/lockstep.js'
-import { endOf, everyHsm } from '../../helpers/observed.js'
-import { cmuFamily as testFamily } from '../../helpers/payments.js'
-import { sharedFleet } from '../../helpers/shared-fleet.js'
-import { story } from '../../helpers/story.js'
-import { NEW_PASSWORD } from '../../helpers/workplace.js'
+import { USER } from '../helpers/cli-rotation.js'
+import { projectPath } from '../helpers/lockstep.js'
+import { endOf, everyHsm } from '../helpers/observed.js'
+import { testFamily } from '../helpers/payments.js'
+import { sharedFleet } from '../helpers/shared-fleet.js'
+import { story } from '../helpers/story.js'
+import { NEW_PASSWORD } from '../helpers/workplace.js'
 
 const PRELOADED = `--import=${pathToFileURL(projectPath('test/support/half-a-line.mjs'))}`
 const families = {
-  once: testFamily('once', { source: 3, destination: 1 }),
-  stays: testFamily('stays', { source: 3, destination: 1 }),
+  once: testFamily('once', { source: 2, destination: 1 }),
+  stays: testFamily('stays', { source: 2, destination: 1 }),
 }
 const fleet = sharedFleet(families)
 
-/** The disk is full while the source's siblings are written side by side. */
+/** The disk is full right after the first command to the source is announced. */
 const fullDisk = async (name: keyof typeof families, more: Readonly<Record<string, string>> = {}) => {
   const place = await fleet.at(name)
   const [, sibling = ''] = (await place.hsmIds()).source
   const env = { NODE_OPTIONS: PRELOADED, HALF_A_LINE: sibling, ...more }
-  const started = await place.start(['--current-password=env:OLD', '--silence-timeout=5'], { env })
+  const started = await place.start(['--silence-timeout=5'], { env })
   const [journal = ''] = (await place.kept()).rotations
   const text = await readFile(join(place.stateDir, 'rotations', journal), 'utf8')
   const status = await place.status()

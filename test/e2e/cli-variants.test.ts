@@ -1,22 +1,18 @@
 import { describe, expect, test } from '@jest/globals'
-import { cliFamily, expectCompleted, failuresOf, USER } from '../../helpers/cli-rotation.js'
-import { sharedFleet } from '../../helpers/shared-fleet.js'
+import { expectCompleted, expectRolledBack, failuresOf, USER } from '../helpers/cli-rotation.js'
+import { testFamily } from '../helpers/payments.js'
+import { sharedFleet } from '../helpers/shared-fleet.js'
 
 describe('where one HSM in the file does not lead to the others', () => {
   const fleet = sharedFleet(
-    { alone: cliFamily('alone', { destination: 2 }), wrong: cliFamily('wrong', { source: 3 }) },
+    { alone: testFamily('alone', { source: 2, destination: 2 }), wrong: testFamily('wrong', { source: 3 }) },
     { behaviour: { cliDiscovery: false, userReplicateExisting: 'ignore' } },
-    { acceptsNoWayBack: true },
   )
 
-  test('each HSM is asked by a login of its own, and a refusal ends the asking in its cluster', async () => {
+  test('a rotation completes on every HSM', async () => {
     const place = await fleet.at('alone')
-    const started = await place.start(['--current-password=env:OLD'])
-    await expectCompleted(place, started, 'change', 'hsm')
-    // The canary's first HSM refused what was not copied; a change cleared its count.
-    expect(started.json.failedLogins).toBe(1)
-    expect(started.json.wayBack).toEqual({ bySync: false, byCurrent: true })
-    expect((await place.run(['rotate', 'status'])).stdout).not.toContain(', cluster)')
+    const started = await place.start()
+    await expectCompleted(place, started)
   })
 
   test('users list, drift and prove with a configuration of cloudhsm-cli', async () => {
@@ -54,7 +50,7 @@ describe('where one HSM in the file does not lead to the others', () => {
     ])
     expect(await failuresOf(place)).toEqual([1, 0, 0, 1])
 
-    const started = await place.start(['--current-password=env:OLD', '--pause-before=change'])
+    const started = await place.start(['--pause-before=change'])
     expect([started.exitCode, started.json.error.code]).toEqual([4, 'PAUSED_AS_ASKED'])
     const list2 = await place.run(['rotate', 'list', '--json'])
     expect([list2.exitCode, JSON.stringify(list2.json)]).toEqual([0, expect.stringContaining(started.json.rotationId)])
@@ -65,9 +61,8 @@ describe('where one HSM in the file does not lead to the others', () => {
 
 describe('a program that cannot be told another configuration', () => {
   const fleet = sharedFleet(
-    { fixed: cliFamily('fixed', { destination: 2 }) },
+    { fixed: testFamily('fixed', { source: 2, destination: 2 }) },
     { behaviour: { cliConfigOption: false } },
-    { acceptsNoWayBack: true },
   )
 
   test('reads its fixed file: refused while that does not list the clusters, proved per cluster once it does', async () => {
@@ -82,7 +77,7 @@ describe('a program that cannot be told another configuration', () => {
       expect(advice).toContain(`lockstep config generate --source ${cluster.split('=')[1]} --out ${path}   `)
       expect((await place.run(advice.split('   ')[0].split(' ').slice(1))).exitCode).toBe(0)
     }
-    await expectCompleted(place, await place.start([], { env }), 'sync')
+    await expectCompleted(place, await place.start([], { env }))
     const prove = ['users', 'prove', ...place.clusterFlags, `--user=${USER}`, '--password=env:NEW']
     const proved = await place.run(prove, { env })
     expect([proved.exitCode, proved.stdout.match(/ yes( \(cluster\))?/g)]).toEqual([0, Array(4).fill(' yes (cluster)')])
@@ -90,21 +85,31 @@ describe('a program that cannot be told another configuration', () => {
 })
 
 describe.each([
-  ['5.14.0', 'user replicate came with 5.15.0'],
-  ['5.11.0', 'the choice of a cluster came with 5.12.0'],
+  ['5.14.0', '5.15.0'],
+  ['5.11.0', '5.12.0'],
 ])('version %s', (cliVersion, words) => {
-  const fleet = sharedFleet(
-    { old: cliFamily('old', { source: 1 }) },
-    { behaviour: { cliVersion } },
-    { acceptsNoWayBack: true },
-  )
+  const fleet = sharedFleet({ old: testFamily('old', { source: 1 }) }, { behaviour: { cliVersion } })
 
   test('is too old for what is asked, and that is said before anything is changed', async () => {
     const place = await fleet.at('old')
     const before = await place.truth()
-    const ended = await place.start()
+    const ended = await place.startWithoutOld(['--accept-no-way-back'])
     expect([ended.exitCode, ended.json.error.code]).toEqual([3, 'CLI_TOO_OLD'])
     expect(ended.json.error.message).toContain(words)
     expect(await place.truth()).toEqual(before)
+  })
+})
+
+describe.each(['refuse', 'ignore'])('if user replicate treats an existing user with "%s"', (userReplicateExisting) => {
+  const fleet = sharedFleet(
+    { three: testFamily('three', { destination: 2, third: 1 }) },
+    { behaviour: { userReplicateExisting } },
+  )
+
+  test('a rotation rolls back, and the next one completes', async () => {
+    const place = await fleet.at('three')
+    expect((await place.start(['--pause-before=finalize'])).exitCode).toBe(4)
+    await expectRolledBack(place, await place.rollback())
+    await expectCompleted(place, await place.start())
   })
 })

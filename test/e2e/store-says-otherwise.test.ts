@@ -1,22 +1,20 @@
 import { describe, expect, test } from '@jest/globals'
-import { cliFamily, USER } from '../../helpers/cli-rotation.js'
-import type { Ended } from '../../helpers/lockstep.js'
-import { clusterIn, endOf, holdersOf, mostFailures, saidBy } from '../../helpers/observed.js'
-import { cmuFamily as testFamily } from '../../helpers/payments.js'
-import { sharedFleet } from '../../helpers/shared-fleet.js'
-import { story } from '../../helpers/story.js'
-import { NEW_PASSWORD, type Workplace } from '../../helpers/workplace.js'
+import { USER } from '../helpers/cli-rotation.js'
+import type { Ended } from '../helpers/lockstep.js'
+import { clusterIn, endOf, holdersOf, mostFailures, saidBy } from '../helpers/observed.js'
+import { testFamily } from '../helpers/payments.js'
+import { sharedFleet } from '../helpers/shared-fleet.js'
+import { story } from '../helpers/story.js'
+import { NEW_PASSWORD, type Workplace } from '../helpers/workplace.js'
 
 const NEXT_PASSWORD = 'TEST-next-1'
 const env = { NEXT: NEXT_PASSWORD }
-const KNOWN = '--current-password=env:OLD'
 const families = {
-  cmu: testFamily('cmu', { source: 1, destination: 2 }),
-  cli: cliFamily('cli', { source: 1, destination: 2 }),
+  joined: testFamily('joined', { source: 1, destination: 2 }),
   debt: testFamily('debt', { source: 2, destination: 1 }),
 }
 const fleet = sharedFleet(families)
-const again = (place: Workplace) => place.start(['--new-password=env:NEXT'], { env })
+const again = (place: Workplace) => place.startWithoutOld(['--new-password=env:NEXT'], { env })
 
 /** The same command again and again, and what it cost. */
 const repeated = async (place: Workplace, times: number) => {
@@ -29,21 +27,18 @@ const repeated = async (place: Workplace, times: number) => {
   return { ended, failures }
 }
 
-describe.each([
-  'cmu',
-  'cli',
-] as const)('an HSM joined from an old backup and lacks CURRENT of the store: %s', (name) => {
+describe('an HSM joined from an old backup and lacks CURRENT of the store', () => {
   const left = story(async () => {
-    const place = await fleet.at(name)
-    await place.start([KNOWN])
-    const cluster = clusterIn(name === 'cmu' ? families.cmu.source : families.cli.destination)
-    const [joined = ''] = (await fleet.fault('added', '--cluster', cluster, '--users', 'original')).hsms
-    const { ended, failures } = await repeated(place, name === 'cmu' ? 4 : 2)
+    const place = await fleet.at('joined')
+    await place.start()
+    const cluster = clusterIn(families.joined.destination)
+    await fleet.fault('added', '--cluster', cluster, '--users', 'original')
+    const { ended, failures } = await repeated(place, 2)
     const repaired = await place.repair(['--to-current'])
     const current = await holdersOf(place, NEW_PASSWORD)
     const next = await again(place)
     const held = await place.holds(USER, NEXT_PASSWORD)
-    return { place, joined, cluster, ended, failures, repaired, current, next, held }
+    return { place, cluster, ended, failures, repaired, current, next, held }
   })
 
   test('start is refused each time, and says the same', () => {
@@ -51,7 +46,7 @@ describe.each([
   })
 
   test('it names where the credential comes from, and where it is refused', () => {
-    const asked = name === 'cmu' ? left().joined : left().cluster
+    const asked = left().cluster
     for (const one of left().ended) {
       expect(one.json.error.message).toContain(`file:${left().place.storePath}`)
       expect(one.json.error.message).toContain(asked)
@@ -84,7 +79,7 @@ describe('a debt of the last rotation, whose HSM is back', () => {
     const place = await fleet.at('debt')
     const [, debt = ''] = (await place.hsmIds()).source
     await fleet.fault('unreachable', '--hsm', debt)
-    const first = await place.start([KNOWN, `--allow-unreachable=${debt}`, '--reason=its rack has no power'])
+    const first = await place.start([`--allow-unreachable=${debt}`, '--reason=its rack has no power'])
     await fleet.fault('unreachable', '--hsm', debt, '--off')
     const { ended, failures } = await repeated(place, 2)
     const repaired = await place.repair(['--to-current'])

@@ -1,18 +1,17 @@
 import { join } from 'node:path'
 import { beforeAll, describe, expect, test } from '@jest/globals'
 import { generateX25519Identity } from 'age-encryption'
-import { cliFamily, USER } from '../../helpers/cli-rotation.js'
-import { endOf, onHsms } from '../../helpers/observed.js'
-import { cmuFamily as testFamily } from '../../helpers/payments.js'
-import { sharedFleet } from '../../helpers/shared-fleet.js'
-import { NEW_PASSWORD, type Workplace } from '../../helpers/workplace.js'
+import { USER } from '../helpers/cli-rotation.js'
+import { endOf, onHsms } from '../helpers/observed.js'
+import { testFamily } from '../helpers/payments.js'
+import { sharedFleet } from '../helpers/shared-fleet.js'
+import { NEW_PASSWORD, type Workplace } from '../helpers/workplace.js'
 
 const KNOWN = '--current-password=env:OLD'
 const OFFICER_WRONG = { env: { OFFICER: 'TEST-officer-other' } }
 const families = {
-  cmu: testFamily('cmu', { source: 1, destination: 2 }),
-  cli: cliFamily('cli', { source: 2, destination: 1 }),
-  back: cliFamily('back', { source: 2, destination: 1 }),
+  forward: testFamily('forward', { source: 1, destination: 2 }),
+  back: testFamily('back', { source: 2, destination: 1 }),
   officer: testFamily('officer'),
   early: testFamily('early'),
 }
@@ -65,7 +64,7 @@ const OBSTACLES = {
     naming: /credential/i,
   }),
   'a utility that is not there': async ({ folder }) => ({
-    env: { LOCKSTEP_CMU: join(folder, 'no-utility'), LOCKSTEP_CLOUDHSM_CLI: join(folder, 'no-utility') },
+    env: { LOCKSTEP_CLOUDHSM_CLI: join(folder, 'no-utility') },
     naming: 'no-utility',
   }),
 } as const satisfies Readonly<Record<string, (place: Workplace) => Promise<Obstacle>>>
@@ -94,14 +93,13 @@ const IN_SHORT: readonly ObstacleName[] = [
 ]
 
 describe.each([
-  ['resume', 'cmu', IN_DETAIL],
-  ['resume', 'cli', IN_SHORT],
+  ['resume', 'forward', IN_DETAIL],
   ['rollback', 'back', IN_SHORT],
 ] as const)('%s of a rotation that has changed something: %s', (command, name, obstacles) => {
   let place: Workplace
   beforeAll(async () => {
     place = await fleet.at(name)
-    await place.start([KNOWN, '--pause-before=canary'])
+    await place.start(['--pause-before=canary'])
   })
 
   test.each(obstacles)('exit 4 for %s', (obstacle) => expectStopped(place, command, obstacle))
@@ -109,7 +107,7 @@ describe.each([
 
 test('exit 4 for an officer who is refused, and afterwards', async () => {
   const place = await fleet.at('officer')
-  expect((await place.start([KNOWN, '--pause-before=canary'])).exitCode).toBe(4)
+  expect((await place.start(['--pause-before=canary'])).exitCode).toBe(4)
   expect(endOf(await place.resume([], OFFICER_WRONG))).toEqual([4, 'paused', 'OFFICER_REFUSED'])
   expect(endOf(await place.rollback([], OFFICER_WRONG))).toEqual([4, 'paused', 'OFFICER_REFUSED_BEFORE'])
   const resumed = await place.resume(['--retry-officer'])
@@ -119,10 +117,10 @@ test('exit 4 for an officer who is refused, and afterwards', async () => {
 
 test('the boundary is the intent to store: exit 3 before it, 4 behind it though no HSM was written to', async () => {
   const place = await fleet.at('early')
-  expect((await place.start([KNOWN, '--pause-before=store-pending'])).exitCode).toBe(4)
+  expect((await place.start(['--pause-before=store-pending'])).exitCode).toBe(4)
   const again = [KNOWN, '--new-password=env:NEW']
   expect((await place.resume([...again, '--officer-password=env:NEW'])).exitCode).toBe(3)
-  expect((await place.resume([...again, '--retry-officer', '--pause-before=rehearse'])).exitCode).toBe(4)
+  expect((await place.resume([...again, '--retry-officer', '--pause-before=change'])).exitCode).toBe(4)
   const refused = await place.resume(['--officer-password=env:NEW', '--retry-officer'])
   expect(endOf(refused)).toEqual([4, 'paused', 'OFFICER_REFUSED'])
 })

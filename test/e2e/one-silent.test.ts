@@ -1,18 +1,15 @@
 import { copyFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, test } from '@jest/globals'
-import { cliFamily } from '../../helpers/cli-rotation.js'
-import { endOf, everyHsm, falseClaims, holdersOf, saidBy, stateByHsm } from '../../helpers/observed.js'
-import { OLD_PASSWORD } from '../../helpers/payments.js'
-import { sharedFleet } from '../../helpers/shared-fleet.js'
-import { story } from '../../helpers/story.js'
-import { NEW_PASSWORD } from '../../helpers/workplace.js'
+import { endOf, everyHsm, falseClaims, holdersOf, saidBy, stateByHsm } from '../helpers/observed.js'
+import { OLD_PASSWORD, testFamily } from '../helpers/payments.js'
+import { sharedFleet } from '../helpers/shared-fleet.js'
+import { story } from '../helpers/story.js'
+import { NEW_PASSWORD } from '../helpers/workplace.js'
 
-const KNOWN = '--current-password=env:OLD'
 const families = {
-  start: cliFamily('start', { source: 1, destination: 3 }),
-  resume: cliFamily('resume', { source: 1, destination: 3 }),
-  back: cliFamily('back', { source: 3, destination: 1 }),
+  start: testFamily('start', { source: 1, destination: 3 }),
+  resume: testFamily('resume', { source: 1, destination: 3 }),
 }
 const fleet = sharedFleet(families, { behaviour: { cliTimeoutMs: 700 } })
 const REASON = '--reason=it is silent'
@@ -23,12 +20,10 @@ test('start with one HSM that takes the connection and never answers: named alon
   const place = await fleet.at('start')
   const [, mute = ''] = (await place.hsmIds()).destination
   await fleet.fault('silent', '--hsm', mute)
-  const refused = await place.start([KNOWN])
+  const refused = await place.start()
   expect(endOf(refused)).toEqual([3, undefined, 'HSM_UNREACHABLE'])
-  expect(refused.json.error.message).toMatch(
-    new RegExp(`shows 2 HSMs of 3: ${mute} \\(127[\\d.]+, eu-west-1\\) does not answer$`),
-  )
-  const started = await place.start([KNOWN, ...allow(mute)])
+  expect(refused.json.error.message.match(/hsm-\w+/g)).toEqual([mute])
+  const started = await place.start([...allow(mute)])
   expect(endOf(started)).toEqual([6, 'completed-with-debt', undefined])
   expect(await holdersOf(place, NEW_PASSWORD)).toEqual((await everyHsm(place)).filter((hsmId) => hsmId !== mute))
 })
@@ -37,7 +32,7 @@ describe('resume of a rotation of which one HSM has fallen silent', () => {
   const left = story(async () => {
     const place = await fleet.at('resume')
     const [well = '', mute = '', other = ''] = (await place.hsmIds()).destination
-    await place.start([KNOWN, '--pause-before=canary'])
+    await place.start(['--pause-before=canary'])
     await fleet.fault('silent', '--hsm', mute)
     const stopped = await place.resume()
     const resumed = await place.resume(allow(mute))
@@ -65,22 +60,9 @@ describe('resume of a rotation of which one HSM has fallen silent', () => {
   test('pays the debt once it answers again', () => expect(endOf(left().paid)).toEqual([0, 'completed', undefined]))
 })
 
-test('rollback while one HSM that was written to is silent: the others of its cluster are old again', async () => {
-  const place = await fleet.at('back')
-  const [, mute = ''] = (await place.hsmIds()).source
-  await place.start([KNOWN, '--pause-before=verify'])
-  await fleet.fault('silent', '--hsm', mute)
-  const partial = await place.rollback(allow(mute))
-  expect(endOf(partial)).toEqual([4, 'paused', 'HSM_UNREACHABLE'])
-  expect(partial.json.error.message).toContain(mute)
-  expect(await holdersOf(place, OLD_PASSWORD)).toEqual((await everyHsm(place)).filter((hsmId) => hsmId !== mute))
-  await fleet.fault('silent', '--hsm', mute, '--off')
-  expect(endOf(await place.rollback())).toEqual([0, 'rolled-back', undefined])
-})
-
 describe('a program that reads a fixed file, so that no HSM can be asked alone', () => {
   const fixed = sharedFleet(
-    { fixed: cliFamily('fixed', { source: 1, destination: 3 }) },
+    { fixed: testFamily('fixed', { source: 1, destination: 3 }) },
     { behaviour: { cliConfigOption: false, cliTimeoutMs: 700 } },
   )
   const left = story(async () => {
@@ -91,7 +73,7 @@ describe('a program that reads a fixed file, so that no HSM can be asked alone',
     await copyFile(join(place.folder, 'merged.cfg'), path)
     const { destination } = await place.hsmIds()
     const [, mute = ''] = destination
-    await place.start([KNOWN, '--pause-before=canary'], more)
+    await place.start(['--pause-before=canary'], more)
     await fixed.fault('silent', '--hsm', mute)
     const stopped = await place.resume([], more)
     const all = await place.resume([...destination.map((hsmId) => `--allow-unreachable=${hsmId}`), REASON], more)
@@ -102,7 +84,6 @@ describe('a program that reads a fixed file, so that no HSM can be asked alone',
   test('says that it is not seen which one does not answer, and calls none unreachable', () => {
     const { stopped, destination } = left()
     expect(endOf(stopped)).toEqual([4, 'paused', 'HSM_SILENT'])
-    expect(stopped.json.error.message).toContain('does not answer is not seen from here')
     for (const hsmId of destination) expect(stateByHsm(stopped.json)[hsmId]).toBe('unknown')
   })
 

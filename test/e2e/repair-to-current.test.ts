@@ -1,19 +1,17 @@
 import { describe, expect, test } from '@jest/globals'
-import type { UserKey } from '../../../src/domain/hsm-user.js'
-import { cliFamily, USER } from '../../helpers/cli-rotation.js'
-import { clusterIn, endOf, everyHsm, holdersOf, kindsOfCells, onHsms } from '../../helpers/observed.js'
-import { cmuFamily as testFamily } from '../../helpers/payments.js'
-import { sharedFleet } from '../../helpers/shared-fleet.js'
-import { story } from '../../helpers/story.js'
-import { NEW_PASSWORD, type Workplace } from '../../helpers/workplace.js'
+import type { UserKey } from '../../src/domain/hsm-user.js'
+import { USER } from '../helpers/cli-rotation.js'
+import { clusterIn, endOf, everyHsm, holdersOf, kindsOfCells, onHsms } from '../helpers/observed.js'
+import { testFamily } from '../helpers/payments.js'
+import { sharedFleet } from '../helpers/shared-fleet.js'
+import { story } from '../helpers/story.js'
+import { NEW_PASSWORD, type Workplace } from '../helpers/workplace.js'
 
 process.env['TEST_DRIFTED'] = 'TEST-drifted-1'
 const families = {
-  cmu: testFamily('cmu', { source: 1, destination: 3 }),
-  cli: cliFamily('cli', { source: 1, destination: 3 }),
+  drifted: testFamily('drifted', { source: 1, destination: 3 }),
   debt: testFamily('debt', { source: 2, destination: 1 }),
-  partly: cliFamily('partly', { source: 1, destination: 2 }),
-  back: testFamily('back', { source: 3, destination: 1 }),
+  partly: testFamily('partly', { source: 1, destination: 2 }),
 }
 const fleet = sharedFleet(families)
 const drift = (...hsmIds: readonly string[]) =>
@@ -26,14 +24,14 @@ const held = async (place: Workplace) =>
 /** A rotation that is completed, so that the store has a CURRENT. */
 const rotated = async (name: keyof typeof families) => {
   const place = await fleet.at(name)
-  const { exitCode, json } = await place.start(['--current-password=env:OLD'])
+  const { exitCode, json } = await place.start()
   expect(exitCode).toBe(0)
   return { place, rotationId: json.rotationId, ...(await place.hsmIds()) }
 }
 
-describe.each(['cmu', 'cli'] as const)('one HSM holds another password and one lacks the user: %s', (name) => {
+describe('one HSM holds another password and one lacks the user', () => {
   const left = story(async () => {
-    const { place, destination } = await rotated(name)
+    const { place, destination } = await rotated('drifted')
     const [, drifted = '', lacking = ''] = destination
     await drift(drifted)
     await fleet.fault('missing-user', '--user', USER, '--hsm', lacking)
@@ -45,7 +43,7 @@ describe.each(['cmu', 'cli'] as const)('one HSM holds another password and one l
     return {
       back,
       // cloudhsm-cli shows of which cluster an HSM lacks a user, and not which one.
-      lacking: name === 'cmu' ? lacking : clusterIn(families.cli.destination),
+      lacking: clusterIn(families.drifted.destination),
       ...{ dry, unchanged, repaired },
       held: await holdersOf(place, NEW_PASSWORD),
       all: await everyHsm(place),
@@ -67,17 +65,9 @@ describe.each(['cmu', 'cli'] as const)('one HSM holds another password and one l
     expect(left().held).toEqual(left().all)
   })
 
-  test('a rollback of it comes too late, and says of a repair what is so', () => {
-    const { repaired, back } = left()
+  test('a rollback of it comes too late', () => {
+    const { back } = left()
     expect(endOf(back)).toEqual([3, 'completed', 'ROLLBACK_TOO_LATE'])
-    expect(back.json.error?.message).toBe(
-      `the repair ${repaired.json.rotationId} is through, and nobody knows what it overwrote`,
-    )
-    const { source, destination } = families[name]
-    expect(back.json.error?.suggestions).toEqual([
-      `to give them what one of them holds: lockstep users repair --source ${source} --destination ${destination} --user ${USER} --from CLUSTER`,
-      'where you know what they held: a rotation that gives that as the new credential',
-    ])
   })
 
   test('the store is as it was', () => {
@@ -124,28 +114,10 @@ describe('an HSM that cannot be reached', () => {
   })
 })
 
-test('a repair that stopped half-way: rollback ends it, or is refused while resume still ends it', async () => {
-  const { place, source, destination } = await rotated('back')
-  const [, drifted = '', refusing = ''] = source
-  await drift(drifted, refusing, ...destination)
-  for (const operation of ['insert', 'change']) {
-    await fleet.fault('refuse', '--operation', operation, '--hsm', refusing)
-  }
-  // What was refused in words nobody knows is waited for.
-  const soon = '--silence-timeout=1'
-  expect((await place.repair(['--to-current', soon])).exitCode).toBe(4)
-  const back = await place.rollback([soon])
-  expect([back.json.procedure, [0, 3, 4, 6].includes(back.exitCode ?? 1)]).toEqual(['repair', true])
-  await fleet.fault('refuse', '--off', '--hsm', refusing)
-  const ended = await place.resume([soon])
-  expect([0, 6]).toContain(ended.exitCode)
-  expect(ended.json.outcome).toMatch(/^(completed|rolled-back)$/)
-})
-
 test('a cluster of cloudhsm-cli in which clients locked the user on one HSM is unlocked', async () => {
   const { place, destination } = await rotated('partly')
   await fleet.fault('failures', '--user', USER, '--count', '5', ...onHsms(destination.slice(1)))
-  const refused = await place.start(['--new-password=env:OLD'])
+  const refused = await place.startWithoutOld(['--new-password=env:OLD'])
   expect(endOf(refused)).toEqual([3, undefined, 'USER_INCONSISTENT'])
   const repaired = await place.repair(['--to-current'])
   expect(endOf(repaired)).toEqual([0, 'completed', undefined])

@@ -1,17 +1,16 @@
 import { describe, expect, test } from '@jest/globals'
-import { cliFamily, USER } from '../../helpers/cli-rotation.js'
-import { endOf, everyHsm, holdersOf, onHsms, saidBy, stateByHsm } from '../../helpers/observed.js'
-import { OLD_PASSWORD } from '../../helpers/payments.js'
-import { sharedFleet } from '../../helpers/shared-fleet.js'
-import { story } from '../../helpers/story.js'
-import { NEW_PASSWORD } from '../../helpers/workplace.js'
+import { USER } from '../helpers/cli-rotation.js'
+import { endOf, everyHsm, holdersOf, onHsms, saidBy, stateByHsm } from '../helpers/observed.js'
+import { OLD_PASSWORD, testFamily } from '../helpers/payments.js'
+import { sharedFleet } from '../helpers/shared-fleet.js'
+import { story } from '../helpers/story.js'
+import { NEW_PASSWORD } from '../helpers/workplace.js'
 
-const KNOWN = '--current-password=env:OLD'
 const REASON = 'a rack has no power'
 const fleet = sharedFleet({
-  start: cliFamily('start', { source: 3, destination: 3 }),
-  resume: cliFamily('resume', { source: 3, destination: 1 }),
-  back: cliFamily('back', { source: 3, destination: 1 }),
+  start: testFamily('start', { source: 3, destination: 3 }),
+  resume: testFamily('resume', { source: 3, destination: 1 }),
+  back: testFamily('back', { source: 3, destination: 1 }),
 })
 const without = (all: readonly string[], some: readonly string[]) => all.filter((hsmId) => !some.includes(hsmId))
 const allow = (hsmIds: readonly string[]) => [
@@ -25,7 +24,7 @@ describe('start with one HSM of three down in one cluster, and two of three in t
     const { source, destination } = await place.hsmIds()
     const down = [source[2] ?? '', destination[0] ?? '', destination[1] ?? ''].sort()
     await fleet.fault('unreachable', ...onHsms(down))
-    const started = await place.start([KNOWN, ...allow(down)])
+    const started = await place.start([...allow(down)])
     const held = await holdersOf(place, NEW_PASSWORD)
     await fleet.fault('unreachable', ...onHsms(down), '--off')
     const settled = await place.resume()
@@ -57,7 +56,7 @@ describe('start with one HSM of three down in one cluster, and two of three in t
 test('resume of a rotation of whose source one HSM went down: named with the flag, then completed with debt', async () => {
   const place = await fleet.at('resume')
   const down = (await place.hsmIds()).source.slice(2)
-  expect((await place.start([KNOWN, '--pause-before=change'])).exitCode).toBe(4)
+  expect((await place.start(['--pause-before=change'])).exitCode).toBe(4)
   await fleet.fault('unreachable', ...onHsms(down))
   const stopped = await place.resume()
   expect(endOf(stopped)).toEqual([4, 'paused', 'HSM_UNREACHABLE'])
@@ -72,7 +71,7 @@ describe('rollback while one HSM that was written to is down', () => {
   const left = story(async () => {
     const place = await fleet.at('back')
     const down = (await place.hsmIds()).source.slice(2)
-    const started = await place.start([KNOWN, '--pause-before=verify'])
+    const started = await place.start(['--pause-before=finalize'])
     await fleet.fault('unreachable', ...onHsms(down))
     const partial = await place.rollback(allow(down))
     const old = await holdersOf(place, OLD_PASSWORD)

@@ -1,0 +1,50 @@
+import { readFile, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { USER } from './cli-rotation.js'
+import type { Ended } from './lockstep.js'
+import type { RunningFleet } from './simulator.js'
+import { NEW_PASSWORD, type Workplace } from './workplace.js'
+
+const TIMEOUT_MS = 50_000
+
+/** Polls until the result is truthy. */
+export const until = async <T>(look: () => Promise<T>): Promise<T> => {
+  for (const deadline = Date.now() + TIMEOUT_MS; Date.now() < deadline; await sleep(20)) {
+    const seen = await look()
+    if (seen) return seen
+  }
+  throw new Error(`never came true: ${look}`)
+}
+
+export interface Hold {
+  readonly flag: string
+  /** Waits until the run is held. @returns its process ID */
+  reached(): Promise<number>
+  release(): Promise<void>
+}
+
+/** A hook that holds the first run before its first write, so that a test doesn't race against it. */
+export const holdBeforeChange = ({ folder }: Workplace): Hold => {
+  const path = join(folder, 'held')
+  // The hook outlives a signal to its group, and doesn't keep the program's output open.
+  const prepare = `trap "" INT HUP; exec >/dev/null 2>&1; mkdir "${path}.once" || exit 0`
+  return {
+    flag: `--before-change=${prepare}; echo $PPID > "${path}"; while [ -e "${path}" ]; do sleep 0.05; done`,
+    reached: () => until(() => readFile(path, 'utf8').then(Number, () => 0)),
+    release: () => rm(path),
+  }
+}
+
+/** Starts a rotation and kills it with SIGKILL once the source has executed a write that it hasn't answered. */
+export const killedInWrite = async (place: Workplace, fleet: RunningFleet): Promise<Ended> => {
+  const [hsmId = ''] = (await place.hsmIds()).source
+  const hold = holdBeforeChange(place)
+  await fleet.fault('die-after', '--operation', 'change', '--nth', '1', '--hsm', hsmId)
+  const started = place.start([hold.flag], { ownProcess: true })
+  const pid = await hold.reached()
+  await hold.release()
+  await until(async () => (await place.holds(USER, NEW_PASSWORD))[0])
+  process.kill(pid, 'SIGKILL')
+  return started
+}
