@@ -89,11 +89,11 @@ describe('refused for what this machine lacks (exit 3)', () => {
   test('the utility is another program', async () => {
     const path = await place.write('other', '#!/bin/sh\necho "This is something else."\n')
     await chmod(path, 0o755)
-    const ended = await place.start(['--silence-timeout=2'], {
-      env: { LOCKSTEP_CLOUDHSM_CLI: path },
+    const ended = await place.start([], {
+      env: { LOCKSTEP_CLOUDHSM_CLI: path, LOCKSTEP_CLOUDHSM_CLI_CONFIG: `${path}.cfg` },
     })
     expect(ended.exitCode).toBe(3)
-    expect(ended.json.error.transcript).toContain('This is something else.')
+    expect(ended.json.error.suggestions[0]).toContain(path)
   })
 
   test('the state directory cannot be written', async () => {

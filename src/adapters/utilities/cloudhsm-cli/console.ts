@@ -1,5 +1,6 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { OperatorError, refusal } from '../../../domain/errors.js'
 import type { HsmConsole, HsmSession } from '../../../domain/hsm-console.js'
 import type { RosterEntry } from '../../../domain/roster.js'
 import { endedBy } from '../process/ended-by.js'
@@ -125,13 +126,18 @@ const askingAlone =
 
 /** What the session is about. A file that is fixed leads to all HSMs of a cluster, whichever were asked for. */
 const partsFor = async (
-  { configOption }: CliProgram,
+  { path, version, configOption }: CliProgram,
   { fixedConfig = DEFAULT_CLI_CONFIG, roster }: CloudHsmCliOptions,
   servers: readonly RosterEntry[],
 ): Promise<readonly ClusterPart[]> => {
   const parts = clusterParts(servers, roster)
   if (configOption !== null) return parts
-  await requireFixedConfig(fixedConfig, parts)
+  await requireFixedConfig(fixedConfig, parts).catch((error: unknown) => {
+    if (version !== null || !(error instanceof OperatorError)) throw error
+    // Without a version and without --config, it's probably another program.
+    const check = `check LOCKSTEP_CLOUDHSM_CLI: "${path}" prints no version and may not be CloudHSM CLI`
+    throw refusal(error.code, error.message, [check, ...error.suggestions], error)
+  })
   return parts.map((part) => ({ ...part, listed: part.whole }))
 }
 
