@@ -2,17 +2,17 @@ import type { JournalEntry } from '../../src/domain/rotation/journal-entry.js'
 import { counted } from './boundary.js'
 import type { KilledRun } from './crash-case.js'
 import { Site } from './site.js'
-import { SMALLEST_CMU, unitsOf, type Variant } from './variant.js'
+import { SMALLEST_CLI, unitsOf, type Variant } from './variant.js'
 
 /** The runs of a variant that are killed at each of their boundaries. */
 export const killedRunsOf = (variant: Variant): readonly KilledRun[] =>
   variant.killed.map((command) => ({ start, rollback, resume, repair })[command](variant))
 
 /** A rotation from its first line to its last. */
-export const start = (variant: Variant): KilledRun => ({
+const start = (variant: Variant): KilledRun => ({
   variant,
   command: 'start',
-  boundaries: variant === SMALLEST_CMU ? 'all-and-torn' : variant.boundaries,
+  boundaries: variant === SMALLEST_CLI ? 'all-and-torn' : variant.boundaries,
   prepare: async () => {},
 })
 

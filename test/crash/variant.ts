@@ -45,7 +45,7 @@ const hsm1 = (hsms: number): VariantCluster => ({ hsmType: 'hsm1.medium', hsms }
 const hsm2m = (hsms: number): VariantCluster => ({ hsmType: 'hsm2m.medium', hsms })
 
 /** The smallest fleet of cloudhsm_mgmt_util. */
-export const SMALLEST_CMU: Variant = {
+const SMALLEST_CMU: Variant = {
   name: 'cmu, 1+1: syncUser overwrites',
   clusters: [hsm1(1), hsm1(1)],
   unit: 'hsm',
@@ -72,7 +72,7 @@ const CMU = { ...SMALLEST_CMU, boundaries: 'effects' } as const
 const CLI = { ...SMALLEST_CLI, boundaries: 'effects' } as const
 
 /** The copy is refused with a new password only, and by then nothing can give the old one back. */
-export const REPLICATE_REFUSES: Variant = {
+const REPLICATE_REFUSES: Variant = {
   ...CLI,
   name: 'cloudhsm-cli, 1+1: replicate refuses',
   copy: 'refuse',
@@ -80,14 +80,14 @@ export const REPLICATE_REFUSES: Variant = {
 }
 
 /** Every change is approved, and every login of the officer signed. */
-export const SIGNED_CMU: Variant = {
+const SIGNED_CMU: Variant = {
   ...CMU,
   name: 'cmu, 1+1, old password known: two officers approve, syncUser overwrites',
   signed: true,
   currentKnown: true,
   killed: ['start', 'rollback'],
 }
-export const SIGNED_CLI: Variant = {
+const SIGNED_CLI: Variant = {
   ...CLI,
   name: 'cloudhsm-cli, 1+1, old password known: two officers approve, replicate is refused for it',
   signed: true,

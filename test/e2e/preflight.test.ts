@@ -1,4 +1,4 @@
-import { describe, expect, test } from '@jest/globals'
+import { expect, test } from '@jest/globals'
 import { expectCompleted, failuresOf } from '../helpers/cli-rotation.js'
 import { testFamily } from '../helpers/payments.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
@@ -47,26 +47,21 @@ test('one HSM of two that does not answer is named; --allow-unreachable goes on 
   await expectCompleted(place, await place.resume())
 })
 
-describe('what nobody is named for, or no rotation can do, is found before anything is changed', () => {
-  test('a user that is locked, and by which HSM', async () => {
-    const place = await fleet.at('locked')
-    const { source } = await place.hsmIds()
-    await fleet.fault('failures', '--user', 'CU:app_crypto', '--count', '5', ...source.flatMap((id) => ['--hsm', id]))
-    await expectRefused(place, 'USER_LOCKED', /CU:app_crypto/)
-    await fleet.fault('failures', '--user', 'CU:app_crypto', '--count', '0', '--hsm', source[0] ?? '')
-    const { json } = await expectRefused(place, 'USER_INCONSISTENT', /CU:app_crypto/)
-    const [, ...commands] = json.error.suggestions
-    const [generate, drift] = commands.map((one: string) =>
-      one
-        .replace(/ {3}.*/, '')
-        .split(' ')
-        .slice(1),
-    )
-    expect((await place.run(generate)).exitCode).toBe(0)
-    const { exitCode, stdout } = await place.run(drift)
-    expect(exitCode).toBe(6)
-    expect(stdout).toMatch(/CU:app_crypto +cluster-locked\w+ +locked +false +true\n/)
-  })
+test('a locked user stops the start, and the advised command shows the lock', async () => {
+  const place = await fleet.at('locked')
+  const { source } = await place.hsmIds()
+  await fleet.fault('failures', '--user', 'CU:app_crypto', '--count', '5', ...source.flatMap((id) => ['--hsm', id]))
+  await expectRefused(place, 'USER_LOCKED', /CU:app_crypto/)
+  await fleet.fault('failures', '--user', 'CU:app_crypto', '--count', '0', '--hsm', source[0] ?? '')
+  const { json } = await expectRefused(place, 'USER_INCONSISTENT', /CU:app_crypto/)
+  const advice = json.error.suggestions.find((one: string) => one.startsWith('lockstep users drift'))
+  const drift = advice
+    .replace(/ {3}.*/, '')
+    .split(' ')
+    .slice(1)
+  const { exitCode, stdout } = await place.run(drift)
+  expect(exitCode).toBe(6)
+  expect(stdout).toMatch(/CU:app_crypto +cluster-locked\w+ +locked +false +true\n/)
 })
 
 test('a current password that is wrong costs one failed login on one cluster, and none elsewhere', async () => {

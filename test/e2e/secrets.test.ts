@@ -73,10 +73,19 @@ test('no password is in a file, in the output, or visible to other processes, wh
   )
   await fleet.fault('refuse', '--operation', 'change', '--hsm', stop, '--off')
   const resumed = await search.during((watch) =>
-    place.resume(['--officer=admin', '--officer-password=env:OFFICER', ...euOfficer, '--silence-timeout=3'], {
-      env: { OFFICER, EU_OFFICER, DEBUG: '*' },
-      ...watch,
-    }),
+    place.resume(
+      [
+        '--officer=admin',
+        '--officer-password=env:OFFICER',
+        ...euOfficer,
+        '--before-change=true',
+        '--silence-timeout=3',
+      ],
+      {
+        env: { OFFICER, EU_OFFICER, DEBUG: '*' },
+        ...watch,
+      },
+    ),
   )
 
   // Then

@@ -93,7 +93,8 @@ describe('Ctrl-C', () => {
   test('while the program still gathers what it needs: exit 130, and of a rotation that was begun its document and 4', async () => {
     const place = await fleet.at('starting')
     // The command that prints the password interrupts the program that waits for it.
-    const interrupting = '--officer-password=command:kill -INT $PPID; sleep 1'
+    const interrupting =
+      '--officer-password=command:kill -INT $PPID; while kill -0 $PPID; do sleep 0.05; done 2>/dev/null'
     const started = await place.start([interrupting], { ownProcess: true })
     expect([started.exitCode, started.json.error.code, Object.keys(started.json)]).toEqual([
       130,

@@ -21,7 +21,6 @@ const fleet = sharedFleet({
     destinationFields: { users: [{ type: 'CO', name: 'admin', twoFactor: true }] },
   }),
   quorum: testFamily('quorum', { destinationFields: { quorum: 3 } }),
-  mute: testFamily('mute'),
   later: testFamily('later'),
 })
 
@@ -114,15 +113,6 @@ describe('what several people have to do (exit 3)', () => {
       code: 'QUORUM_REQUIRED',
       naming: 'eu-west-1/cluster-quorum',
     })
-  })
-
-  test('whether there is a quorum cannot be read: said, and gone on', async () => {
-    const place = await fleet.at('mute')
-    const [hsmId = ''] = (await place.hsmIds()).source
-    await fleet.fault('refuse', '--operation', 'quorum', '--hsm', hsmId)
-    const started = await place.start()
-    expect(started.exitCode).toBe(0)
-    expect(started.stderr).toMatch(/quorum/)
   })
 
   test('a quorum that is set in the middle of a rotation stops only what needs it', async () => {

@@ -41,7 +41,8 @@ export const killedInWrite = async (place: Workplace, fleet: RunningFleet): Prom
   const [hsmId = ''] = (await place.hsmIds()).source
   const hold = holdBeforeChange(place)
   await fleet.fault('die-after', '--operation', 'change', '--nth', '1', '--hsm', hsmId)
-  const started = place.start([hold.flag], { ownProcess: true })
+  // A killed program can't remove its temporary files.
+  const started = place.start([hold.flag], { ownProcess: true, env: { TMPDIR: place.folder } })
   const pid = await hold.reached()
   await hold.release()
   await until(async () => (await place.holds(USER, NEW_PASSWORD))[0])

@@ -23,9 +23,10 @@ type Weights = readonly [number, number]
  * `npm run soak -- --processes`: rotates back to back, by the two utilities in turn, each command and each utility in a process
  * of its own.
  * @param untilMs when to stop, as `Date.now()` counts
+ * @param most the largest number of rotations
  * @returns what went wrong, or null
  */
-export const rotateBackToBack = async (untilMs: number): Promise<string | null> => {
+export const rotateBackToBack = async (untilMs: number, most: number): Promise<string | null> => {
   const home = await mkdtemp(join(tmpdir(), 'lockstep-soak-'))
   const families = [
     testFamily('first', { source: 2, destination: 2, hsmType: 'hsm1.medium' }),
@@ -36,7 +37,7 @@ export const rotateBackToBack = async (untilMs: number): Promise<string | null> 
   try {
     await mkdir(join(home, 'temp'))
     const connected = await descriptorsOf(simulator)
-    for (let turn = 0; Date.now() < untilMs; turn += 1) {
+    for (let turn = 0; turn < most && Date.now() < untilMs; turn += 1) {
       const at = turn % families.length
       const peakMb = await rotate(simulator, families[at] as TestFamily, home, turn)
       const left = await leftBehind(simulator, home, connected)

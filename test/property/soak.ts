@@ -42,7 +42,7 @@ const soak = async (): Promise<number> => {
   const minutes = number(values.minutes, '--minutes') ?? (most === null ? 10 : null)
   const end = minutes === null ? Number.POSITIVE_INFINITY : Date.now() + minutes * 60_000
   if (values.processes === true) {
-    const wrong = await rotateBackToBack(end)
+    const wrong = await rotateBackToBack(end, most ?? Number.POSITIVE_INFINITY)
     process.stdout.write(wrong === null ? '' : `${wrong}\n`)
     return wrong === null ? 0 : 1
   }

@@ -17,6 +17,7 @@ const fleet = sharedFleet({
   back: cmuFamily('back', QUORUM),
   unsigned: cmuFamily('unsigned', { destinationFields: { quorum: 2 } }),
   cloning: cmuFamily('cloning', { destinationFields: { cloningQuorum: 2 } }),
+  mute: cmuFamily('mute'),
   mfa: cmuFamily('mfa', { users: [userWithMfa] }),
 })
 
@@ -51,4 +52,13 @@ test('a user with MFA keeps it through a CMU rotation', async () => {
   await expectCompleted(place, await place.start(signing))
   const unsigned = await place.startWithoutOld(['--new-password=generate'])
   expect(endOf(unsigned)).toEqual([3, undefined, 'USER_HAS_REGISTRATION'])
+})
+
+test('a CMU rotation warns and completes if the quorum cannot be read', async () => {
+  const place = await fleet.at('mute')
+  const [hsmId = ''] = (await place.hsmIds()).source
+  await fleet.fault('refuse', '--operation', 'quorum', '--hsm', hsmId)
+  const started = await place.start()
+  expect(started.exitCode).toBe(0)
+  expect(started.stderr).toMatch(/quorum/)
 })

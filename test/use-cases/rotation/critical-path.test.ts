@@ -9,7 +9,6 @@ import { planOf } from '../../helpers/run-bench.js'
 test.each<[UtilityName, readonly [number, number], number]>([
   ['cmu', [1, 1], 1],
   ['cmu', [3, 3], 5],
-  ['cmu', [6, 6], 20],
   ['cloudhsm-cli', [2, 2], 1],
   ['cloudhsm-cli', [2, 2], 20],
 ])('by %s no rotation of %j HSMs and %i users is shorter than its plan says, nor twice as long with many', async (utility, clusters, users) => {

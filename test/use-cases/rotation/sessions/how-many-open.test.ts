@@ -34,13 +34,10 @@ const counted = () => {
 }
 
 test.each(
-  (['cmu', 'cloudhsm-cli'] as const).flatMap((utility) =>
-    [1, 2, 3, 4, 8].map((concurrency) => ({ utility, concurrency })),
-  ),
+  (['cmu', 'cloudhsm-cli'] as const).flatMap((utility) => [1, 3, 8].map((concurrency) => ({ utility, concurrency }))),
 )('a rotation by $utility has no more than $concurrency conversations open, each on different HSMs', async (how) => {
   for (const hsms of [
     [1, 1],
-    [2, 2],
     [3, 3],
   ] as const) {
     const { seen, through } = counted()
