@@ -90,7 +90,7 @@ describe('refused for what this machine lacks (exit 3)', () => {
     const path = await place.write('other', '#!/bin/sh\necho "This is something else."\n')
     await chmod(path, 0o755)
     const ended = await place.start([], {
-      env: { LOCKSTEP_CLOUDHSM_CLI: path, LOCKSTEP_CLOUDHSM_CLI_CONFIG: `${path}.cfg` },
+      env: { LOCKSTEP_CLOUDHSM_CLI: path },
     })
     expect(ended.exitCode).toBe(3)
     expect(ended.json.error.suggestions[0]).toContain(path)

@@ -31,7 +31,7 @@ test('a rotation is seen while it happens, by who runs it and by who watches', a
   )
   const running = await run.until(/, waiting \d+ s.*changed 0\/1.*› waiting.*new 0\/4.*failed logins/s)
   const watch = lockstepOnScreen(['rotate', 'status', '--watch'], where)
-  const watched = await watch.until(/old \(login-current.*new 0\/4.*failed logins/)
+  const watched = await watch.until(/old \(login-current.*new 0\/4.*failed logins/s)
   await fleet.fault(...session, '--off')
   expect(await Promise.all([run.ended, watch.ended])).toEqual([0, 0])
   for (const [name, screen] of Object.entries({ running, watched })) {
