@@ -29,6 +29,7 @@ export interface ClusterOfficer {
  * cluster holds for all that are not named. A password of which nothing is said is asked for on a terminal.
  * @param clusters all that take part
  * @param perhaps clusters that may take part later, and of which an officer may be named
+ * @param skipped clusters whose officer may be named, but isn't needed
  * @throws {OperatorError} exit 2: `FLAG_MISSING`, `OFFICER_MALFORMED`, `BAD_CLUSTER_REFERENCE`, `LITERAL_SECRET`,
  * `OFFICER_FOR_NOBODY`, `OFFICER_TWICE`, `OFFICER_MISSING`, `OFFICER_PASSWORD_MISSING`
  */
@@ -36,8 +37,9 @@ export const readOfficers = (
   flags: SomeFlagValues<'OFFICER'>,
   clusters: readonly ClusterRef[],
   perhaps: readonly ClusterRef[] = [],
+  skipped: readonly ClusterRef[] = [],
 ): readonly ClusterOfficer[] => {
-  const all = [...clusters, ...perhaps]
+  const all = [...clusters, ...perhaps, ...skipped]
   const officers = perCluster(
     OFFICER,
     requireFlag(flags.officer, OFFICER, `${OFFICER} admin`).map(parseClusterOfficer),
@@ -50,7 +52,7 @@ export const readOfficers = (
     ),
     all,
   )
-  return all.flatMap((cluster): readonly ClusterOfficer[] => {
+  return [...clusters, ...perhaps].flatMap((cluster): readonly ClusterOfficer[] => {
     const own = passwords.of.get(cluster.clusterId)
     const user = officers.of.get(cluster.clusterId) ?? officers.common
     const form = own ?? passwords.common

@@ -153,13 +153,18 @@ export abstract class ReopenCommand extends RotationCommand {
       )
     }
     const given = readPasswordFlag('--current-password', flags['current-password'])
-    const officers = readOfficers(flags, clusters, lost)
+    const skipped = plan.leftOut.map(refOf)
+    const officers = readOfficers(flags, clusters, lost, skipped)
     if (goesBack && known.direction !== 'back' && !flags.yes) {
       await this.askFirst(ledger, given.forms.length > 0, silenceLimits(flags, config.utility).commandMs)
     }
     const secrets = await this.wiring.secrets()
     const officerOf = await resolveOfficers(officers, secrets)
-    const signing = await readSigning(flags, { clusters: [...clusters, ...lost], officers, users }, this.wiring)
+    const signing = await readSigning(
+      flags,
+      { clusters: [...clusters, ...lost, ...skipped], officers, users },
+      this.wiring,
+    )
     // A repair that copies what an HSM holds has none.
     const store = facts.store === null ? NO_STORE : await this.openStore(flags, secrets, { mayBeNew })
     const currentPasswords = await resolvePasswords(given, users, secrets)

@@ -31,9 +31,23 @@ const forTheNamed = (given: Said, settings: Settings): readonly string[] => {
  * and so has a user. A wrong one would cost a failed login on each HSM.
  */
 export const withoutTheirs = (settings: Settings, said: Said): Settings => {
-  const changed = { ...withoutOtherOfficers(settings, said), ...withoutOtherUsers(settings, said) }
+  const changed = {
+    ...withoutOtherOfficers(settings, said),
+    ...withoutOtherUsers(settings, said),
+    ...withoutSkippedClusters(settings, said),
+  }
   const all = Object.entries({ ...settings, ...changed })
   return Object.fromEntries(all.filter(([, setting]) => !Array.isArray(setting) || setting.length > 0))
+}
+
+/** `--leave-out` takes a cluster out of the family for this run. If that is the source, the first destination replaces it. */
+const withoutSkippedClusters = (settings: Settings, said: Said): Settings => {
+  const idOf = (text: string) => readClusterRef(text)?.clusterId
+  const skipped = textsOf(said['leave-out']).map(idOf)
+  if (skipped.length === 0 || said['source'] !== undefined) return {}
+  const clusters = [...textsOf(settings['source']), ...textsOf(settings['destination'])]
+  const [source, ...destination] = clusters.filter((text) => !skipped.includes(idOf(text)))
+  return source === undefined ? {} : { source, destination }
 }
 
 const withoutOtherOfficers = (settings: Settings, said: Said): Settings => {

@@ -83,3 +83,12 @@ describe("somebody else's password is not taken from the defaults", () => {
     expect(besidesTheGiven('officer-password', given, left)).toEqual([`${EU}=env:EVA`, 'env:ADMIN'])
   })
 })
+
+test("--leave-out removes a family's cluster, and a destination replaces a skipped source", () => {
+  const [us, ap] = ['us-east-1/cluster-aaaaaaaaaaa', 'ap-south-1/cluster-ccccccccccc']
+  const without = (...clusters: string[]) =>
+    withoutTheirs({ source: us, destination: [EU, ap] }, { 'leave-out': clusters })
+  expect(without('cluster-bbbbbbbbbbb')).toEqual({ source: us, destination: [ap] })
+  expect(without(us)).toEqual({ source: EU, destination: [ap] })
+  expect(without(EU, ap)).toEqual({ source: us })
+})

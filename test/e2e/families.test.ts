@@ -8,6 +8,7 @@ import { STORE_RECIPIENT } from '../helpers/store-key.js'
 import { NEW_PASSWORD, type Workplace } from '../helpers/workplace.js'
 
 const families = {
+  skip: testFamily('skip', { source: 1, destination: 1 }),
   whole: testFamily('whole', { source: 2, destination: 1 }),
   pasted: testFamily('pasted', { source: 2, destination: 1 }),
   asked: testFamily('asked', { source: 2, destination: 1 }),
@@ -149,4 +150,15 @@ test('a flag comes before the environment, and that before the file', async () =
   expect((await place.run(['users', 'list', 'layers', '--json'])).exitCode).toBe(0)
   const { json } = await place.run(['users', 'list', 'layers', '--json', '--endpoint-url=/of/the/flag'])
   expect(json.error.message).toContain('/of/the/flag')
+})
+
+test("a family's cluster can be left out although it has its own admin password", async () => {
+  const place = await fleet.at('skip')
+  await described(place, 'skip')
+  const { destination } = families.skip
+  const skip = [`--leave-out=${destination}`, `--officer-password=${destination}=env:NOT_SET`]
+  const pause = ['--current-password=env:OLD', '--pause-before=change', '--yes']
+  expect((await place.run(['rotate', 'start', 'skip', ...skip, ...pause])).exitCode).toBe(4)
+  expect((await place.run(['rotate', 'resume', 'skip'])).exitCode).toBe(0)
+  expect(await place.holds('CU:app_crypto', NEW_PASSWORD)).toEqual([true, false])
 })

@@ -124,8 +124,13 @@ ${exitCodes({
     const next = readPasswordFlag('--new-password', flags['new-password'])
     const given = readPasswordFlag('--current-password', flags['current-password'])
     const clusters = [target.request.source, ...target.request.destinations]
-    const officers = readOfficers(flags, clusters)
-    const signing = await readSigning(flags, { clusters, officers, users: target.users }, this.wiring)
+    const { leaveOut } = target.request
+    const officers = readOfficers(flags, clusters, [], leaveOut)
+    const signing = await readSigning(
+      flags,
+      { clusters: [...clusters, ...leaveOut], officers, users: target.users },
+      this.wiring,
+    )
     const secrets = await this.wiring.secrets()
     const officerOf = await resolveOfficers(officers, secrets)
     const store = await this.openStore(flags, secrets)
@@ -191,8 +196,17 @@ ${exitCodes({
   ): Promise<Staff | null> {
     if (flags.officer === undefined) return null
     const clusters = [request.source, ...request.destinations]
-    const officers = readOfficers({ ...flags, 'officer-password': flags['officer-password'] ?? ['prompt'] }, clusters)
-    const signing = await readSigning(flags, { clusters, officers, users }, this.wiring)
+    const officers = readOfficers(
+      { ...flags, 'officer-password': flags['officer-password'] ?? ['prompt'] },
+      clusters,
+      [],
+      request.leaveOut,
+    )
+    const signing = await readSigning(
+      flags,
+      { clusters: [...clusters, ...request.leaveOut], officers, users },
+      this.wiring,
+    )
     const known = new Map(officers.map(({ cluster, user }) => [cluster.clusterId, user]))
     return { signing, officerOf: (clusterId) => known.get(clusterId) ?? { type: 'CO', name: '' } }
   }

@@ -70,7 +70,7 @@ describe('DescribeClusters', () => {
     expect(nock.isDone()).toBe(true)
   })
 
-  test('reads the fields that are newer than the installed client', async () => {
+  test('reads mode, HSM type and IPv6 address', async () => {
     const [cluster] = fixture('two-regions-one-family')['eu-west-1']?.Clusters ?? []
     const hsms = [{ ...cluster?.Hsms?.[1], EniIpV6: '2001:DB8:0:0::5', HsmType: 'hsm2m.medium' }, cluster?.Hsms?.[0]]
     const HsmTypeRollbackExpiration = 1_796_000_000.5
@@ -357,7 +357,7 @@ describe('an endpoint of its own', () => {
 describe('DescribeBackups', () => {
   const [record] = fixture('two-regions-one-family')['eu-west-1']?.Backups ?? []
 
-  test('recovers the account out of the ARN the installed client drops', async () => {
+  test('recovers the account out of the ARN', async () => {
     aws('DescribeBackups').reply(200, { Backups: [record] })
     expect(await (await open()).describeBackups(['backup-bbbbbbbbbb2'])).toEqual([
       {
