@@ -20,7 +20,12 @@ export const openConfigFile = async (path: string): Promise<ConfigFile> => {
   const text = stats === null ? '' : await textOf(path)
   const config = text === '' ? null : parseConfig(path, text)
   const indent = /^[ \t]+(?=\S)/m.exec(text)?.[0] ?? 4
-  const render = ({ document }: UtilityConfig) => `${JSON.stringify(document, null, indent)}\n`
+  const render = ({ document }: UtilityConfig) => {
+    const rendered = `${JSON.stringify(document, null, indent)}\n`
+    // Another cluster in the file may already have the address of a new HSM.
+    parseConfig(`${path}, if updated,`, rendered)
+    return rendered
+  }
   const access = stats === null ? { mode: 0o600 } : { mode: stats.mode & 0o7777, owner: stats }
   return {
     config,

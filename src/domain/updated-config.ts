@@ -1,4 +1,3 @@
-import { isIP } from 'node:net'
 import { shortAddress } from './address.js'
 import { type CliCluster, type CliConfigDocument, clusterElement, serverElement } from './cli-config.js'
 import type { UtilityConfig } from './config-files.js'
@@ -48,5 +47,6 @@ const updatedCliConfig = (document: CliConfigDocument, hsms: Roster): CliConfigD
   return { ...document, clusters }
 }
 
-/** A new installation has a placeholder instead of an address. */
-const isPlaceholder = ({ cluster }: CliCluster): boolean => cluster.servers.every(({ hostname }) => !isIP(hostname))
+/** A new installation has a placeholder, such as %%HSM_IP_ADDRESS%%, instead of an address. */
+const isPlaceholder = ({ cluster }: CliCluster): boolean =>
+  cluster.servers.every(({ hostname }) => !/^[\w.:-]+$/.test(hostname))

@@ -38,7 +38,11 @@ export const generateConfig = (clusters: ClusterChoice, { existing, ...request }
     ])
   }
   const config = existing === null ? newConfig(utility, clusters) : updatedConfig(existing, roster)
-  const notes = [...inactive.map((text) => `skipped: ${text}`), ...otherClusters(config, roster)]
+  const notes = [
+    ...inactive.map((text) => `skipped: ${text}`),
+    ...otherClusters(config, roster),
+    ...disabledServers(config),
+  ]
   return { config, servers: roster, skipped, warnings: [...clusters.warnings, ...warnings, ...notes] }
 }
 
@@ -52,3 +56,8 @@ const otherClusters = (config: UtilityConfig, hsms: Roster): string[] =>
     .map(({ cluster }) => cluster.cluster_id ?? `a cluster at ${cluster.servers[0]?.hostname}`)
     .filter((name) => !hsms.some(({ clusterId }) => clusterId === name))
     .map((name) => `the file also lists ${name}, which wasn't checked or changed`)
+
+const disabledServers = (config: UtilityConfig): string[] =>
+  (config.utility === 'cmu' ? [] : config.document.clusters)
+    .flatMap(({ cluster }) => cluster.servers.filter(({ enable }) => enable === false))
+    .map(({ hostname }) => `${hostname} has "enable": false, so changes made with this file may miss that HSM`)

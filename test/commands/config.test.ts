@@ -77,6 +77,18 @@ test.each([{}, { cluster_id: b.clusterId }])('another cluster in the file stays,
   expect(await addresses()).toEqual(['10.2.0.2', '10.1.0.2', '10.1.0.3'])
 })
 
+test('an update that would list an address twice is refused', async () => {
+  const before = JSON.stringify(cliConfig([server('10.1.0.2')], { cluster_id: b.clusterId }))
+  await writeFile(out, before)
+  expect([...(await refusal([a])), await text()]).toEqual([2, 'CONFIG_MALFORMED', before])
+})
+
+test('a disabled server with a DNS name stays, with a warning', async () => {
+  await writeFile(out, JSON.stringify(cliConfig([{ ...server('hsm.example.com'), enable: false }])))
+  expect((await generate([a])).stderr).toContain('hsm.example.com has "enable": false')
+  expect(await addresses()).toContain('hsm.example.com')
+})
+
 test('a file that lists an HSM by its IPv6 address is up to date', async () => {
   await writeFile(out, JSON.stringify(cliConfig([server('FD00:0::2')], { cluster_id: a.clusterId })))
   const hsms = [hsmOf('a', 2, { eniIpV6: 'fd00::2' as EniIp })]
