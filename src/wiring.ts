@@ -219,14 +219,8 @@ export const wiring: Wiring = {
     return hookCommands(commands, process.env)
   },
   notifier: async (notifying, news, say) => {
-    const [{ openNotifier }, { recipientsOf }] = await Promise.all([
-      import('./adapters/notification/notifier.js'),
-      import('./adapters/notification/recipients.js'),
-    ])
-    const recipients = await recipientsOf(notifying, (name, { message }) =>
-      say(`--notify ${name} is told of nothing: ${message}`),
-    )
-    return openNotifier(news, recipients, say)
+    const { openNotifier } = await import('./adapters/notification/notifier.js')
+    return openNotifier(news, notifying, say)
   },
   leftovers: async () => {
     const { leftoverProcesses } = await import('./adapters/lock/leftover-processes.js')

@@ -11,6 +11,8 @@ const MOST_OUTPUT = 64 * 1024
 /** A command of the operator, which gets each message as JSON on its standard input. */
 export const commandTarget = (command: string, env: NodeJS.ProcessEnv): Target => ({
   name: `command:${command}`,
+  // Enough for the notification in progress and the last one.
+  waitAtExitMs: 2 * LONGEST_MS,
   check: async () => {},
   send: async (notification) => {
     const { ending } = await runShell(command, {

@@ -1,7 +1,8 @@
+import type { Notifying } from '../../domain/notification/notify-form.js'
 import type { RunNews } from '../../domain/notification/run-news.js'
 import type { Follower } from '../../domain/rotation/picture/follower.js'
+import { openTargets } from './open-targets.js'
 import { Outbox } from './outbox.js'
-import { openTarget, type Recipient } from './recipient.js'
 
 /**
  * Tells people elsewhere what of a run is worth it, each by itself.
@@ -9,10 +10,12 @@ import { openTarget, type Recipient } from './recipient.js'
  */
 export const openNotifier = async (
   news: RunNews,
-  recipients: readonly Recipient[],
+  notifying: Notifying,
   say: (text: string) => void,
 ): Promise<Follower> => {
-  const targets = await Promise.all(recipients.map((recipient) => openTarget(recipient, process.env)))
+  const targets = await openTargets(notifying, (name, { message }) =>
+    say(`--notify ${name} is told of nothing: ${message}`),
+  )
   const all = targets.map((target) => new Outbox(target, say))
   let isChecked = false
   return {

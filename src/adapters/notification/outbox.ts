@@ -5,8 +5,8 @@ import { type Target, Undelivered } from './target.js'
 /** How long is waited before a message is sent again, at first and at most, in milliseconds. */
 const BACKOFF_MS = { first: 500, most: 60_000 } as const
 
-/** How long the program waits at its end for what is left, in milliseconds; less where it is known that nobody is there. */
-const LAST_MS = { usual: 5_000, unreached: 2_000 } as const
+/** How long the program waits at its end for what is left, in milliseconds. */
+const LAST_MS = 5_000
 
 /**
  * What one target is still to be told, in order: each message is sent until it is taken or refused for good. Whoever adds one waits
@@ -23,8 +23,6 @@ export class Outbox {
   #work: Promise<void> = Promise.resolve()
   #isAtWork = false
   #isClosing = false
-  /** Whether somebody has ever answered. */
-  #isReached = false
   #trouble: string | null = null
 
   /** @param say tells the operator */
@@ -43,12 +41,11 @@ export class Outbox {
     if (!this.#isAtWork) this.#work = this.#deliver()
   }
 
-  /** Waits until everything is delivered, but not for long; where nobody ever answered, for one more try. */
+  /** Waits until everything is delivered, but not for long. A target that doesn't answer gets one more try. */
   async end(): Promise<void> {
     this.#isClosing = true
     this.#wake.abort()
-    const isUnreached = this.#trouble !== null && !this.#isReached
-    const timeout = sleep(isUnreached ? LAST_MS.unreached : LAST_MS.usual, undefined, this.#over)
+    const timeout = sleep(this.#target.waitAtExitMs ?? LAST_MS, undefined, this.#over)
     await Promise.race([this.#work, timeout.catch(() => undefined)])
     this.close()
   }
@@ -72,14 +69,12 @@ export class Outbox {
       try {
         await this.#target.send(next, this.#over.signal)
         this.#left.shift()
-        this.#isReached = true
         pauseMs = BACKOFF_MS.first
       } catch (error) {
         if (this.#over.signal.aborted) break
         this.#note(error)
-        this.#isReached ||= error instanceof Undelivered && error.isAnswered
         if (error instanceof Undelivered && error.isFinal) this.#lost.push(...this.#left.splice(0, 1))
-        else if (this.#isClosing && !this.#isReached) break
+        else if (this.#isClosing && !(error instanceof Undelivered && error.isAnswered)) break
         else pauseMs = await this.#pause(pauseMs)
       }
     }

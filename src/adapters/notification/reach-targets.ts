@@ -1,7 +1,6 @@
 import type { NotifyForm, Notifying } from '../../domain/notification/notify-form.js'
 import type { Reached } from '../../use-cases/doctor/host.js'
-import { openTarget } from './recipient.js'
-import { recipientsOf } from './recipients.js'
+import { openTargets } from './open-targets.js'
 import { Undelivered } from './target.js'
 
 /** Whether a command would have to be run, or somebody asked. */
@@ -13,11 +12,10 @@ const needsMore = (form: NotifyForm): boolean =>
 export const reachTargets = async (notifying: Notifying): Promise<readonly Reached[]> => {
   const forms = notifying.forms.filter((form) => !needsMore(form))
   const lost: Reached[] = []
-  const recipients = await recipientsOf({ ...notifying, forms }, (name, { message }) =>
+  const targets = await openTargets({ ...notifying, forms }, (name, { message }) =>
     lost.push({ name, trouble: message, advice: [] }),
   )
-  const reached = recipients.map(async (recipient): Promise<Reached> => {
-    const target = await openTarget(recipient, process.env)
+  const reached = targets.map(async (target): Promise<Reached> => {
     const { name } = target
     try {
       await target.check(new AbortController().signal)

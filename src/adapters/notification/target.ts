@@ -4,6 +4,8 @@ import type { Notification } from '../../domain/notification/notification.js'
 export interface Target {
   /** As `--notify` names it; nothing of it is a secret. */
   readonly name: string
+  /** How long the program waits for it before exiting, if a few seconds are too short. */
+  readonly waitAtExitMs?: number
   /**
    * Finds out whether it is there, and tells nobody.
    * @throws {Undelivered}

@@ -9,10 +9,10 @@ const PATIENCE = { connectionTimeout: 5_000, requestTimeout: 10_000 } as const
 /** Answers that may be other ones a moment later. */
 const PASSING: readonly number[] = [408, 425, 429]
 
-export interface Webhook {
+interface Webhook {
   /** As messages have it: the address itself may hold a secret. */
   readonly name: string
-  readonly url: string
+  readonly url: URL
   /** Signs each message by HMAC-SHA256; null where nobody checks it. */
   readonly key: string | null
 }
@@ -21,8 +21,7 @@ export interface Webhook {
  * A webhook: each message is posted as JSON, the way AWS's own clients would take here, through the same proxy and trusting the same
  * authorities.
  */
-export const webhook = ({ name, url: address, key }: Webhook, env: NodeJS.ProcessEnv): Target => {
-  const url = new URL(address)
+export const webhook = ({ name, url, key }: Webhook, env: NodeJS.ProcessEnv): Target => {
   const handler = new AwsHttpHandler(null, env, PATIENCE)
   const ask = async (method: string, headers: Record<string, string>, body: string, abortSignal: AbortSignal) => {
     const request = new HttpRequest({

@@ -18,7 +18,7 @@ test('a webhook behind a proxy, with a certificate of its own authority, is told
   // Any host will do that has a certificate there.
   await using aws = await startAwsBehindProxy(await newFolder(), { services: { dynamodb: take } })
   const env = { HTTPS_PROXY: `http://127.0.0.1:${aws.port}`, AWS_CA_BUNDLE: aws.caFile }
-  const hook = webhook({ name: 'hook', url: 'https://dynamodb.eu-west-1.amazonaws.com/hook', key: null }, env)
+  const hook = webhook({ name: 'hook', url: new URL('https://dynamodb.eu-west-1.amazonaws.com/hook'), key: null }, env)
   await hook.send(message, signal)
   hook.close()
   expect([aws.asked, bodies]).toEqual([['CONNECT dynamodb.eu-west-1.amazonaws.com:443'], [JSON.stringify(message)]])
@@ -31,7 +31,7 @@ test.each([
   [503, false],
 ])('a message that is answered by HTTP %i has not arrived; whether it never will: %j', async (status, isFinal) => {
   await using receiver = await startReceiver(() => status)
-  const hook = webhook({ name: 'hook', url: receiver.url, key: null }, {})
+  const hook = webhook({ name: 'hook', url: new URL(receiver.url), key: null }, {})
   await expect(hook.send(message, signal)).rejects.toMatchObject({ message: `it answers HTTP ${status}`, isFinal })
   hook.close()
 })

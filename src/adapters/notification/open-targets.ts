@@ -5,20 +5,24 @@ import {
   refusePlainHttp,
 } from '../../domain/notification/notify-form.js'
 import { dispensableSecrets } from '../secret-source/secret-source.js'
-import type { Recipient } from './recipient.js'
+import { commandTarget } from './command.js'
+import type { Target } from './target.js'
 
 /**
  * Whom `--notify` names. A webhook whose secrets cannot be fetched is left out: it must keep nobody from going back, nor be told
  * without a signature.
  * @param leaveOut told which, and why
  */
-export const recipientsOf = async (
+export const openTargets = async (
   notifying: Notifying,
   leaveOut: (name: string, why: Error) => void,
-): Promise<readonly Recipient[]> => {
-  const found = notifying.forms.map(async (form): Promise<readonly Recipient[]> => {
+): Promise<readonly Target[]> => {
+  const found = notifying.forms.map(async (form): Promise<readonly Target[]> => {
     try {
-      return [form.kind === 'webhook' ? await withSecrets(form, notifying) : form]
+      if (form.kind === 'command') return [commandTarget(form.command, process.env)]
+      if (form.kind === 'webhook') return [await openWebhook(form, notifying)]
+      const { snsTopic } = await import('./sns.js')
+      return [snsTopic(form.arn, process.env)]
     } catch (error) {
       leaveOut(form.kind === 'webhook' ? form.name : form.kind, error as Error)
       return []
@@ -27,10 +31,10 @@ export const recipientsOf = async (
   return (await Promise.all(found)).flat()
 }
 
-const withSecrets = async (
+const openWebhook = async (
   { name, url: said }: Extract<NotifyForm, { kind: 'webhook' }>,
   { key: form }: Notifying,
-): Promise<Recipient> => {
+): Promise<Target> => {
   // Whoever goes on with a rotation of somebody else need not know its webhooks.
   const secrets = dispensableSecrets()
   const address = { flag: '--notify', what: 'address of a webhook' }
@@ -38,5 +42,6 @@ const withSecrets = async (
   refusePlainHttp(url)
   const use = { flag: '--notify-secret', what: 'key that signs notifications' }
   const key = form === null ? null : (await secrets.resolve(form, use)).reveal()
-  return { kind: 'webhook', name, url: url.href, key }
+  const { webhook } = await import('./webhook.js')
+  return webhook({ name, url, key }, process.env)
 }
