@@ -12,6 +12,7 @@ import { type MergedClusters, mergedRoster } from '../domain/merged-roster.js'
 import type { DiscoveryScope } from '../domain/ports.js'
 import type { RotationFacts } from '../domain/rotation/journal-entry.js'
 import type { PlanFile } from '../domain/rotation/plan-file.js'
+import type { Settings } from '../domain/settings.js'
 import { chooseUtility, type UtilityChoice, type UtilityName } from '../domain/utility/utility.js'
 import { type ClusterChoiceRequest, checkClusterRefs, chooseClusters } from '../use-cases/choose-clusters.js'
 import { knownFamilies } from '../use-cases/known-members.js'
@@ -23,6 +24,7 @@ import { discoveryScope } from './discovery-scope.js'
 import type { FlagValues, SomeFlagValues } from './options/flags.js'
 import { requireFlag } from './options/required.js'
 import { parseClusterRef } from './options/values.js'
+import { clustersOf } from './which-rotation.js'
 
 /** Flags that say what a rotation is about, as oclif hands them over. */
 export type TargetFlagValues = FlagValues<'CLUSTERS' | 'AWS' | 'user'> &
@@ -48,13 +50,14 @@ export interface FoundTarget {
 /**
  * Reads what the rotation is about from flags, or from a plan file in their place.
  * @param wholeFamily whether every known member of the family has to be named or left out
+ * @param family a cluster that it lists has to catch up if it is left out
  * @throws {OperatorError} exit 2
  */
 export const readTarget = async (
   flags: TargetFlagValues,
   file: PlanFile | null,
   wiring: Wiring,
-  { wholeFamily = true } = {},
+  { wholeFamily = true, family = null }: { wholeFamily?: boolean; family?: Settings | null } = {},
 ): Promise<RotationTarget> => {
   const plan = file?.plan ?? null
   const planned = file?.lost ?? []
@@ -69,6 +72,7 @@ export const readTarget = async (
     requireFamilyNamed: wholeFamily,
     lostIsDebt: wholeFamily,
     isPlanned: plan !== null,
+    knownBefore: family === null ? [] : clustersOf(family),
   }
   checkClusterRefs(request)
   const isForHsms = (flags['allow-unreachable'] ?? []).length > 0

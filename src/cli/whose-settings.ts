@@ -44,9 +44,12 @@ export const withoutTheirs = (settings: Settings, said: Said): Settings => {
 const withoutSkippedClusters = (settings: Settings, said: Said): Settings => {
   const idOf = (text: string) => readClusterRef(text)?.clusterId
   const skipped = textsOf(said['leave-out']).map(idOf)
-  if (skipped.length === 0 || said['source'] !== undefined) return {}
-  const clusters = [...textsOf(settings['source']), ...textsOf(settings['destination'])]
-  const [source, ...destination] = clusters.filter((text) => !skipped.includes(idOf(text)))
+  if (skipped.length === 0) return {}
+  const named = [...skipped, ...textsOf(said['source']).map(idOf)]
+  const clusters = [...textsOf(settings['source']), ...textsOf(settings['destination'])].filter(
+    (text) => !named.includes(idOf(text)),
+  )
+  const [source, ...destination] = [...textsOf(said['source']), ...clusters]
   return source === undefined ? {} : { source, destination }
 }
 

@@ -90,5 +90,9 @@ test("--leave-out removes a family's cluster, and a destination replaces a skipp
     withoutTheirs({ source: us, destination: [EU, ap] }, { 'leave-out': clusters })
   expect(without('cluster-bbbbbbbbbbb')).toEqual({ source: us, destination: [ap] })
   expect(without(us)).toEqual({ source: EU, destination: [ap] })
+  expect(withoutTheirs({ source: us, destination: [EU, ap] }, { source: ap, 'leave-out': [us] })).toEqual({
+    source: ap,
+    destination: [EU],
+  })
   expect(without(EU, ap)).toEqual({ source: us })
 })

@@ -152,13 +152,13 @@ test('a flag comes before the environment, and that before the file', async () =
   expect(json.error.message).toContain('/of/the/flag')
 })
 
-test("a family's cluster can be left out although it has its own admin password", async () => {
+test("a family's cluster can be left out with a reason, and its admin's password isn't read", async () => {
   const place = await fleet.at('skip')
   await described(place, 'skip')
   const { destination } = families.skip
   const skip = [`--leave-out=${destination}`, `--officer-password=${destination}=env:NOT_SET`]
-  const pause = ['--current-password=env:OLD', '--pause-before=change', '--yes']
-  expect((await place.run(['rotate', 'start', 'skip', ...skip, ...pause])).exitCode).toBe(4)
-  expect((await place.run(['rotate', 'resume', 'skip'])).exitCode).toBe(0)
+  const start = ['rotate', 'start', 'skip', ...skip, '--current-password=env:OLD', '--yes', '--json']
+  expect((await place.run(start)).json.error.code).toBe('REASON_MISSING')
+  expect((await place.run([...start, '--reason=outage'])).exitCode).toBe(6)
   expect(await place.holds('CU:app_crypto', NEW_PASSWORD)).toEqual([true, false])
 })

@@ -40,7 +40,7 @@ ${exitCodes({ 0: 'planned', 2: 'a flag is wrong', 3: 'a fact found by asking for
     const path = flags.out ?? null
     const toFile = path !== null && path !== '-'
     if (toFile) await this.wiring.checkPlanWritable(path)
-    const target = await readTarget(flags, null, this.wiring)
+    const target = await readTarget(flags, null, this.wiring, { family: this.family })
     const { chosen, config } = await this.find(target)
     const hsms = await this.console(flags, config, chosen.roster)
     await this.noteSupport(hsms)

@@ -92,7 +92,7 @@ ${exitCodes({
         ],
       )
     }
-    const target = await readTarget(flags, planFile, this.wiring)
+    const target = await readTarget(flags, planFile, this.wiring, { family: this.family })
     const rules = {
       lockoutLimit: flags['lockout-limit'],
       createMissing: flags['create-missing'],
