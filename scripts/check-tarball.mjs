@@ -4,7 +4,6 @@ import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { JsonStrictValidator } from '@cyclonedx/cyclonedx-library/Validation'
 
 // Older versions have known "high" or "critical" advisories. The list is kept by hand and may be incomplete: the registry
@@ -19,7 +18,7 @@ const LEAST_VERSIONS = {
   yaml: '2.2.2', // CVE-2023-2251
 }
 
-const root = join(dirname(fileURLToPath(import.meta.url)), '..')
+const root = join(import.meta.dirname, '..')
 const folder = realpathSync(mkdtempSync(join(tmpdir(), 'lockstep-host-')))
 const [prefix, home] = ['prefix', 'home'].map((name) => join(folder, name))
 

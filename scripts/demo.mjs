@@ -4,11 +4,10 @@ import { spawn, spawnSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { copyFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { dirname, join, relative } from 'node:path'
+import { join, relative } from 'node:path'
 import { createInterface } from 'node:readline'
-import { fileURLToPath } from 'node:url'
 
-const root = join(dirname(fileURLToPath(import.meta.url)), '..')
+const root = join(import.meta.dirname, '..')
 const [lockstep, simulator] = ['bin/run.js', 'bin/lockstep-sim.js'].map((file) => join(root, file))
 const fleet = join('fixtures', 'fleets', 'two-regions.yaml')
 const home = mkdtempSync(join(tmpdir(), 'lockstep-demo-'))

@@ -1,10 +1,10 @@
 // The picture of a report for the docs, from the page that npm start leaves in dist. Needs a Chromium, which is not fetched.
 // pngquant --strip --force --output docs/report.png 48 docs/report.png   leaves a third of it.
-import { dirname, join } from 'node:path'
-import { fileURLToPath, pathToFileURL } from 'node:url'
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { chromium } from 'playwright-core'
 
-const root = join(dirname(fileURLToPath(import.meta.url)), '..')
+const root = join(import.meta.dirname, '..')
 const { browserPath } = await import(pathToFileURL(join(root, 'dist/test/helpers/browser.js')).href)
 const executablePath = browserPath()
 if (executablePath === null) throw new Error('no Chromium is on the PATH, and LOCKSTEP_TEST_BROWSER names none')

@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { refusal } from '../domain/errors.js'
 import type { HookFacts, HookName, Hooks } from '../domain/hooks.js'
 import { childEnvironment } from './shell/child-environment.js'
@@ -18,10 +19,7 @@ export const hookCommands = (commands: HookCommands, environment: NodeJS.Process
       stdio: ['ignore', output, output],
       env: { ...childEnvironment(environment), ...variablesOf(hook, facts) },
     })
-    const [code, signal] = await new Promise<[number | null, string | null]>((resolve, reject) => {
-      child.once('error', reject)
-      child.once('exit', (...ended) => resolve(ended))
-    })
+    const [code, signal] = await once(child, 'exit')
     if (code === 0) return
     throw refusal('HOOK_FAILED', `the --${hook} command ended with ${code ?? signal}`, [
       `check the command: ${command}`,

@@ -87,7 +87,7 @@ const REPAIRED: readonly Field[] = ['presence', 'coverage', 'userId', 'loginFail
 const isTaken = (user: HsmUserRef, { matrix, roster, clusters, lockoutLimit }: DriftFacts): boolean => {
   try {
     const rules = { ...REPAIR_RULES, lockoutLimit }
-    eligibleUsers([user], matrix, [], rules, { roster, clusters, leftOut: [] })
+    eligibleUsers([user], matrix, [], rules, { roster, clusters })
     return true
   } catch (error) {
     if (error instanceof OperatorError) return false

@@ -349,5 +349,7 @@ const warningsOf = (
 ): string[] => [
   ...gapsIn(discovery).map((gap) => `not every Region was seen, members of the family may be missing: ${gap}`),
   ...unseen.map((ref) => `${showClusterRef(ref)} is left out and was not seen`),
-  ...verdicts.filter(({ waived }) => waived).map((one) => `clone proof waived for ${one.destination}: ${one.missing}`),
+  ...verdicts
+    .filter(({ waived }) => waived)
+    .map((one) => `can't verify that ${one.destination} is a clone: ${one.missing}`),
 ]

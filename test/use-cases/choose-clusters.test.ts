@@ -192,7 +192,7 @@ describe('chooseClusters', () => {
     expect(refused.suggestions.at(-1)).toContain('separately: --source')
     const choice = chooseClusters(discovery, request(A, [B], { waiveCloneProof: true }))
     expect(choice.verdicts).toMatchObject([{ verdict: 'unknown', waived: true }])
-    expect(choice.warnings[0]).toMatch(/^clone proof waived for cluster-bbbbbbbbbbb: /)
+    expect(choice.warnings[0]).toMatch(/^can't verify that cluster-bbbbbbbbbbb is a clone: /)
   })
 
   describe('a family of three', () => {

@@ -48,8 +48,6 @@ export const ageBox = (keys: StoreKeys): AgeBox => {
     encrypter.setPassphrase(passphrase.reveal())
     encrypter.setScryptWorkFactor(keys.workFactor ?? SCRYPT_WORK_FACTOR)
     decrypter.addPassphrase(passphrase.reveal())
-    // The byte order mark of a file once counted as part of it: such a store opens, and the next write seals it without.
-    decrypter.addPassphrase(`\ufeff${passphrase.reveal()}`)
   } else {
     if (recipients.length === 0 && identity === undefined) {
       throw usageError('STORE_KEYS', 'nothing says how the store is encrypted', [HOW])

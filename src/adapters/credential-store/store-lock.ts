@@ -1,4 +1,5 @@
 import { realpath } from 'node:fs/promises'
+import { basename, dirname, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { EXIT, OperatorError } from '../../domain/errors.js'
 import { sha256Of } from '../../domain/sha256.js'
@@ -13,7 +14,8 @@ const LOOK_MS = 50
  * @throws {OperatorError} `STORE_BUSY` (exit 5)
  */
 export const withStoreLock = async (path: string, work: () => Promise<void>): Promise<void> => {
-  const name = `lockstep-store/${sha256Of(await realpath(path).catch(() => path))}`
+  const real = await realpath(path).catch(async () => join(await realpath(dirname(path)), basename(path)))
+  const name = `lockstep-store/${sha256Of(real)}`
   for (const since = performance.now(); ; await sleep(LOOK_MS)) {
     const lock = await listenOn(name)
     if (lock !== null) return work().finally(() => lock.close())

@@ -14,7 +14,7 @@ export default class ClustersList extends BaseCommand {
 
 ${exitCodes({
   0: 'every Region answered; a Region that is not enabled counts only where it was named',
-  2: 'a flag or the targets file is wrong',
+  2: 'a flag or the accounts file is wrong',
   3: 'no credentials, or not one Region answered',
   6: 'the list is partial: some Region did not answer, or records contradict one another',
 })}`

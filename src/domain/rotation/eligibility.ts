@@ -1,4 +1,4 @@
-import { askForDrift, type ListedClusters } from '../ask-for-drift.js'
+import { clusterFlags, type KnownCluster } from '../cluster.js'
 import { type OperatorError, refusal } from '../errors.js'
 import { findUser, type HsmUser, type HsmUserRef, officerType, sameName, sameUser, userKey } from '../hsm-user.js'
 import type { ClusterId, HsmId } from '../ids.js'
@@ -33,7 +33,9 @@ export interface Eligible {
 }
 
 /** Where HSMs are, and how they are found again. */
-export interface Where extends ListedClusters {
+export interface Where {
+  /** The source first. */
+  readonly clusters: readonly KnownCluster[]
   readonly roster: Roster
 }
 
@@ -244,7 +246,7 @@ const refuseByRow = (ref: HsmUserRef, hsmId: HsmId, row: HsmUser, rules: Eligibi
               'where it is locked on some HSM, an officer unlocks it by user change-password; find out first which client uses a wrong password',
             ]
           : []),
-        ...askForDrift(place, 'shows on which HSM, and what repairs it'),
+        `lockstep users drift ${clusterFlags(place.clusters)}   shows on which HSM, and what repairs it`,
       ],
     )
   }

@@ -172,18 +172,6 @@ describe('a passphrase', () => {
     expect(await (await openCredentialStore(store, passphrase(text))).read('current')).toBeNull()
   })
 
-  test('that a file once brought along with its byte order mark still opens the store, which is then sealed without', async () => {
-    const path = join(await folder(), 'store.age')
-    const empty = renderStore(NO_CREDENTIALS)
-    await writeFile(path, await ageBox(passphrase('\ufeffTEST-passphrase')).seal(empty))
-    const store = await openCredentialStore(`file:${path}`, passphrase('TEST-passphrase'))
-    await store.putPending(credentialsOf(R1, { 'CU:a': CANARY }))
-    const error = await operatorErrorOf(async () =>
-      ageBox(passphrase('\ufeffTEST-passphrase')).open(await readFile(path), 'it'),
-    )
-    expect(error.code).toBe('STORE_LOCKED')
-  })
-
   test('is asked for once it is known whether the store is new; one that must exist asks for none', async () => {
     const store = await at()
     const told: boolean[] = []

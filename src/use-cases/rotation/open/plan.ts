@@ -95,11 +95,10 @@ export const planRotation = async (
     console.utility,
   )
   const source = chosen.roster.filter((entry) => entry.role === 'source').map((entry) => entry.hsmId)
-  const { roster, lost = [] } = chosen
-  const leftOut = [...chosen.leftOut, ...lost]
+  const { roster } = chosen
   const clusters = [chosen.source, ...chosen.destinations]
   const migrations = migrationsOf(clusters)
-  const eligible = eligibleUsers(users, matrix, source, rules, { roster, clusters, leftOut })
+  const eligible = eligibleUsers(users, matrix, source, rules, { roster, clusters })
   const plan: RotationPlan = {
     utility: console.utility,
     source: planned(chosen.source),
