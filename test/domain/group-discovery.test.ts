@@ -7,6 +7,8 @@ import type { Cluster } from '../../src/domain/cluster.js'
 import { groupDiscovery } from '../../src/domain/group-discovery.js'
 import type { ClusterId, RegionName, Sha256 } from '../../src/domain/ids.js'
 
+fc.configureGlobal({ seed: 1 })
+
 const LETTERS = ['a', 'b', 'c', 'd', 'e', 'f']
 const idOf = (letter: string): ClusterId => `cluster-${letter.repeat(11)}` as ClusterId
 const region = fc.constantFrom<RegionName[]>('eu-west-1' as RegionName, 'us-east-1' as RegionName)

@@ -4,6 +4,8 @@ import { type ConfigDocument, deriveSessionConfig, mergedConfig } from '../../sr
 import { clusterOf, hsmOf, twoClones } from '../helpers/clusters.js'
 import { operatorErrorOf } from '../helpers/errors.js'
 
+fc.configureGlobal({ seed: 1 })
+
 const { a, b } = twoClones('hsm1.medium')
 const hostnames = (document: ConfigDocument) => document.servers.map(({ hostname }) => hostname)
 

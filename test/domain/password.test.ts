@@ -4,6 +4,8 @@ import { brokenPasswordRule, generatePassword, requireNewPassword, requireTypabl
 import { Secret } from '../../src/domain/secret.js'
 import { operatorErrorOf, shownParts } from '../helpers/errors.js'
 
+fc.configureGlobal({ seed: 1 })
+
 describe('rules for a new password', () => {
   test.each(['12345678', 'x'.repeat(32), 'a!"#$%&\'()*+,./;<=>?@[]^_`{|}~', 'prompt-8'])('%j is accepted', (text) => {
     expect(brokenPasswordRule(new Secret(text))).toBeNull()

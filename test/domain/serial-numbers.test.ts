@@ -3,6 +3,8 @@ import fc from 'fast-check'
 import type { ClusterId, HsmId } from '../../src/domain/ids.js'
 import { contradiction, type SerialObservation, shownBy } from '../../src/domain/serial-numbers.js'
 
+fc.configureGlobal({ seed: 1 })
+
 const [A, B] = ['cluster-aaaaaaaaaaa', 'cluster-bbbbbbbbbbb'] as [ClusterId, ClusterId]
 const HSMS = ['hsm-a', 'hsm-b', 'hsm-c', 'hsm-d', 'hsm-e'] as HsmId[]
 /** The number an HSM really has. */

@@ -1,6 +1,8 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, test } from '@jest/globals'
+import { until } from '../helpers/hold.js'
+import { onHsms } from '../helpers/observed.js'
 import { OFFICER_PASSWORD, OLD_PASSWORD, testFamily } from '../helpers/payments.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
 import { APPROVERS, keyFlags, keyOf, openssl, packetsIn, peopleAt, signingFlags } from '../helpers/signers.js'
@@ -48,6 +50,8 @@ const approverFlags = (dir: string, signerOf = (name: string) => openssl(dir, na
 
 const atStick = (place: Workplace): string => join(place.folder, 'stick')
 
+const requested = (folder: string, count: number) => until(async () => (await packetsIn(folder)).length >= count)
+
 const isUnchanged = async (place: Workplace): Promise<void> => {
   expect(new Set(await place.holds(USER, OLD_PASSWORD))).toEqual(new Set([true]))
 }
@@ -58,19 +62,15 @@ test('an approval that expires while people sign becomes a new packet', async ()
   const hsms = await all(place)
   await fleet.fault('tokens-expire', '--ms', '1500', ...hsms)
   const folder = atStick(place)
-  // Whoever is asked first is not there, and comes when the second packet is.
-  const people = await peopleAt(folder, dir, { who: ['alice'] })
-  let late: Promise<unknown> | null = null
-  const started = await place.start([...approverFlags(dir, () => `packet:${folder}`)], {
-    onStderr: (text) => {
-      if (!/packet is \S+\/002-/.test(text)) return
-      late ??= fleet
-        .fault('tokens-expire', '--off', ...hsms)
-        .then(() => people.leave())
-        .then(() => peopleAt(folder, dir))
-    },
-  })
-  await ((await late) as unknown as typeof people).leave()
+  // One signature isn't enough, so the first request expires.
+  const early = await peopleAt(folder, dir, { who: ['alice'] })
+  const running = place.start(approverFlags(dir, () => `packet:${folder}`))
+  await requested(folder, 2)
+  await fleet.fault('tokens-expire', '--off', ...hsms)
+  await early.leave()
+  const late = await peopleAt(folder, dir)
+  const started = await running
+  await late.leave()
   expect([started.json.error, started.exitCode]).toEqual([undefined, 0])
   expect(started.json.packets[0]).toMatchObject({ number: 1, end: 'expired' })
   expect((await packetsIn(folder)).length).toBeGreaterThan(2)
@@ -103,22 +103,16 @@ test('a login that is lost while people sign: nothing is written, and resume ask
   const { source } = await place.hsmIds()
   const signing = approverFlags(dir, () => `packet:${folder}`)
   await peopleAt(folder, dir, { who: [] }).then((nobody) => nobody.leave())
-  let back: Promise<{ leave(): Promise<void> }> | null = null
-  const lose = async () => {
-    const one = source.flatMap((hsmId) => ['--hsm', hsmId])
-    await fleet.fault('unreachable', ...one)
-    await fleet.fault('unreachable', '--off', ...one)
-    return peopleAt(folder, dir)
-  }
-  const started = await place.start([...signing], {
-    onStderr: (text) => {
-      if (text.includes('to be signed')) back ??= lose()
-    },
-  })
+  const running = place.start(signing)
+  await requested(folder, 1)
+  await fleet.fault('unreachable', ...onHsms(source))
+  await fleet.fault('unreachable', '--off', ...onHsms(source))
+  const people = await peopleAt(folder, dir)
+  const started = await running
   expect(started.exitCode).toBe(4)
   await isUnchanged(place)
   const resumed = await place.resume(signing)
-  await (await (back as unknown as Promise<{ leave(): Promise<void> }>)).leave()
+  await people.leave()
   expect([resumed.json.error, resumed.exitCode]).toEqual([undefined, 0])
 }, 60_000)
 

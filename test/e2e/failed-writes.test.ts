@@ -1,5 +1,6 @@
 import { expect, test } from '@jest/globals'
 import { expectCompleted, failuresOf, statesOf, USER } from '../helpers/cli-rotation.js'
+import { until } from '../helpers/hold.js'
 import { OLD_PASSWORD, testFamily } from '../helpers/payments.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
 import { NEW_PASSWORD } from '../helpers/workplace.js'
@@ -73,14 +74,12 @@ test('a user that is logged in: paused, and --wait-for-drain goes on once it has
   await fleet.fault('logged-in', '--user', USER, ...hsms)
   const paused = await place.start()
   expect([paused.exitCode, paused.json.stage, paused.json.error.code]).toEqual([4, 'change', 'USER_LOGGED_IN'])
-  const left = fleet.running
-  let gone: Promise<unknown> | null = null
-  const resumed = await place.resume(['--wait-for-drain=20s'], {
-    onStderr: (text) => {
-      if (/logged in/.test(text)) gone ??= left.fault('logged-in', '--user', USER, ...hsms, '--off')
-    },
-  })
-  await gone
+  const changes = async () => (await place.truth({ counters: true }))[0]?.operations?.change ?? 0
+  const before = await changes()
+  const running = place.resume(['--wait-for-drain=40s'])
+  await until(async () => (await changes()) > before)
+  await fleet.fault('logged-in', '--user', USER, ...hsms, '--off')
+  const resumed = await running
   await expectCompleted(place, resumed)
 })
 

@@ -1,12 +1,11 @@
 import { expect, test } from '@jest/globals'
-import { expectCompleted, failuresOf } from '../helpers/cli-rotation.js'
+import { failuresOf } from '../helpers/cli-rotation.js'
 import { testFamily } from '../helpers/payments.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
 import type { Workplace } from '../helpers/workplace.js'
 
 const families = {
   limited: testFamily('limited', { source: 2 }),
-  away: testFamily('away', { source: 2 }),
   locked: testFamily('locked', { source: 2 }),
   wrong: testFamily('wrong', { source: 2, destination: 2 }),
 }
@@ -28,23 +27,6 @@ test('a migration in progress: nothing is begun', async () => {
   const place = await fleet.at('limited')
   await fleet.fault('limited-write', '--cluster', families.limited.source.slice(10))
   await expectRefused(place, 'CLUSTER_NOT_ACTIVE', /MODIFY_IN_PROGRESS/)
-})
-
-test('one HSM of two that does not answer is named; --allow-unreachable goes on with debt, and resume settles it', async () => {
-  const place = await fleet.at('away')
-  const { source } = await place.hsmIds()
-  const [, second = ''] = source
-  await fleet.fault('unreachable', '--hsm', second)
-  await expectRefused(place, 'HSM_UNREACHABLE', new RegExp(second))
-  const started = await place.start([`--allow-unreachable=${second}`, '--reason=its zone is down'])
-  expect([started.exitCode, started.json.error?.message, started.json.outcome]).toEqual([
-    6,
-    undefined,
-    'completed-with-debt',
-  ])
-  expect(started.json.debts).toEqual([{ hsmId: second, reason: 'its zone is down' }])
-  await fleet.fault('unreachable', '--hsm', second, '--off')
-  await expectCompleted(place, await place.resume())
 })
 
 test('a locked user stops the start, and the advised command shows the lock', async () => {

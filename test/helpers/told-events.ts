@@ -4,7 +4,13 @@ import type { RunEvent } from '../../src/domain/rotation/picture/run-event.js'
 import type { Ended } from './lockstep.js'
 import { publishedParser } from './published-schema.js'
 
-const parseEvent = publishedParser<RunEvent>('events', { strictTypes: false, strictRequired: false })
+// Every suite of the whole program compiles this, so compiling must be cheap.
+const parseEvent = publishedParser<RunEvent>('events', {
+  strictTypes: false,
+  strictRequired: false,
+  validateSchema: false,
+  code: { optimize: false },
+})
 
 const TELLING = ['rotate start', 'rotate resume', 'rotate rollback', 'users repair']
 

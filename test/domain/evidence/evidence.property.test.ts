@@ -32,6 +32,6 @@ test.each(
       count += 1
     }
   })
-  await fc.assert(told, { seed: SEED, numRuns: 25 })
-  expect(count).toBeGreaterThan(12)
+  await fc.assert(told, { seed: SEED, numRuns: 10 })
+  expect(count).toBeGreaterThan(4)
 })

@@ -8,6 +8,8 @@ import { rotationOf } from '../../../src/domain/rotation/rotation.js'
 import { untouchedUnits } from '../../../src/domain/rotation/way-back.js'
 import { APP, factsOf, hsm, rosterOf } from '../../helpers/rotation.js'
 
+fc.configureGlobal({ seed: 1 })
+
 const HSMS = [hsm('a'), hsm('b'), hsm('c')] as const
 const PROCESS = { pid: 7, startedAt: '2026-03-01T03:15:00.000Z' }
 const REFUSED: Answer = { kind: 'refused', reason: 'user-logged-in', text: 'no' }

@@ -3,6 +3,8 @@ import fc from 'fast-check'
 import { assignParts, partsAmong, unitsOf } from '../../../src/domain/rotation/plan.js'
 import { rosterOf } from '../../helpers/rotation.js'
 
+fc.configureGlobal({ seed: 1 })
+
 /** A rotation of some HSMs, those that are left of it, and those that hold the new credential. */
 const remains = fc
   .record({

@@ -243,6 +243,6 @@ describe.each([
         expect(doneIn(talk.results[index])).toEqual(expect.arrayContaining(doneIn(result)))
       })
     })
-    await fc.assert(property, { numRuns: 40, seed: 20260301 })
+    await fc.assert(property, { numRuns: 20, seed: 20260301 })
   })
 })

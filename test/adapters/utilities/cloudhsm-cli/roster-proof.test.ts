@@ -12,6 +12,8 @@ import type { HsmId } from '../../../../src/domain/ids.js'
 import type { RosterEntry } from '../../../../src/domain/roster.js'
 import { rosterOf } from '../../../helpers/rotation.js'
 
+fc.configureGlobal({ seed: 1 })
+
 const idsOf = (servers: readonly RosterEntry[]): readonly HsmId[] => servers.map(({ hsmId }) => hsmId)
 
 /** A cluster, what was asked of it, who is silent, and how the program finds HSMs. */
