@@ -1,7 +1,7 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, test } from '@jest/globals'
-import { until } from '../helpers/hold.js'
+import { holdBeforeChange, until } from '../helpers/hold.js'
 import { onHsms } from '../helpers/observed.js'
 import { OFFICER_PASSWORD, OLD_PASSWORD, testFamily } from '../helpers/payments.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
@@ -160,15 +160,13 @@ test('Ctrl-C while people sign pauses, and does not wait for them', async () => 
   const { dir } = fleet.running
   const folder = atStick(place)
   await peopleAt(folder, dir, { who: [] }).then((nobody) => nobody.leave())
-  let isAsked = false
-  const paused = await place.start([...approverFlags(dir, () => `packet:${folder}`)], {
-    ownProcess: true,
-    onStderr: (text, pid) => {
-      if (isAsked || !text.includes('to be signed')) return
-      isAsked = true
-      process.kill(pid, 'SIGINT')
-    },
-  })
+  const hold = holdBeforeChange(place)
+  const running = place.start([hold.flag, ...approverFlags(dir, () => `packet:${folder}`)], { ownProcess: true })
+  const pid = await hold.reached()
+  await hold.release()
+  await requested(folder, 1)
+  process.kill(pid, 'SIGINT')
+  const paused = await running
   expect([paused.exitCode, paused.json.error.code]).toEqual([4, 'INTERRUPTED'])
   await isUnchanged(place)
 })
