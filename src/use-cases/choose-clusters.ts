@@ -70,11 +70,10 @@ export interface DestinationVerdict extends CloneVerdict {
  */
 export const chooseClusters = (discovery: Discovery, request: ClusterChoiceRequest): ClusterChoice => {
   checkClusterRefs(request)
-  const source = findCluster(discovery, request.source)
-  const destinations = request.destinations.map((ref) => findDestination(discovery, ref, request))
+  const source = findNamed(discovery, request.source, request)
+  const destinations = request.destinations.map((ref) => findNamed(discovery, ref, request))
   const { leftOut, leftOutUnseen } = findLeftOut(discovery, request)
-  refuseUnusable(source)
-  for (const cluster of destinations) orWithoutIt(refOf(cluster), request, () => refuseUnusable(cluster))
+  for (const cluster of [source, ...destinations]) orWithoutIt(refOf(cluster), request, () => refuseUnusable(cluster))
   const verdicts = destinations.map((destination) => judgeDestination(discovery, source, destination, request))
   const family = familyOf(discovery, source.clusterId)
   const known = membersKnown(request.knownFamilies ?? [], family?.family ?? source.clusterId, [
@@ -162,21 +161,23 @@ const findLeftOut = (
 }
 
 /** One that is not found because its Region did not answer may be left out. */
-const findDestination = (discovery: Discovery, ref: ClusterRef, request: ClusterChoiceRequest): Cluster =>
+const findNamed = (discovery: Discovery, ref: ClusterRef, request: ClusterChoiceRequest): Cluster =>
   gapsIn(discovery, ref.region).length > 0
     ? orWithoutIt(ref, request, () => findCluster(discovery, ref))
     : findCluster(discovery, ref)
 
-/** Does something with a destination; where it is refused for now, the others need not wait for it. */
+/** Does something with a cluster; where it is refused for now, the others need not wait for it. */
 const orWithoutIt = <T>(ref: ClusterRef, request: ClusterChoiceRequest, work: () => T): T => {
   try {
     return work()
   } catch (error) {
-    if (!(error instanceof OperatorError)) throw error
-    const named = `--destination ${showClusterRef(ref)}`
+    if (!(error instanceof OperatorError) || request.destinations.length === 0) throw error
     const advice = request.requireFamilyNamed
-      ? onThePlan(request, `to go on without it: ${leaveOut([ref], request)} in the place of ${named}`)
-      : `to go on without it: leave ${named} out`
+      ? onThePlan(
+          request,
+          `to go on without it: ${leaveOut([ref], request)}   with FAMILY, or with --source and --destination for the others`,
+        )
+      : 'to continue without it: name only the others, with --source and --destination and no FAMILY'
     throw withAdvice(error, [...error.suggestions, advice])
   }
 }

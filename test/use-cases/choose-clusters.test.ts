@@ -118,11 +118,11 @@ describe('chooseClusters', () => {
     const advice = async (lostIsDebt: boolean) =>
       (await refusalOf(() => chooseClusters(discovery, { ...asked, lostIsDebt }))).suggestions.at(-1)
     expect(await advice(false)).toBe(
-      `to go on without it: --leave-out eu-west-1/${B} in the place of --destination eu-west-1/${B}`,
+      `to go on without it: --leave-out eu-west-1/${B}   with FAMILY, or with --source and --destination for the others`,
     )
-    expect(await advice(true)).toContain(`--leave-out eu-west-1/${B} --reason TEXT in the place of`)
+    expect(await advice(true)).toContain(`--leave-out eu-west-1/${B} --reason TEXT`)
     const free = await refusalOf(() => chooseClusters(discovery, { ...asked, requireFamilyNamed: false }))
-    expect(free.suggestions.at(-1)).toBe(`to go on without it: leave --destination eu-west-1/${B} out`)
+    expect(free.suggestions.at(-1)).toContain('name only the others')
   })
 
   test('a cluster by itself is a choice, unless members of its family would be forgotten', async () => {

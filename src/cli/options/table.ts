@@ -239,7 +239,7 @@ export const OPTIONS = {
   },
   HOOKS: {
     'before-change': {
-      help: "Command to run before each run's first change; the run pauses if it fails",
+      help: "Command to run before the rotation's first change; it pauses if it fails",
       value: 'CMD',
       key: true,
       remembered: 'rotation',

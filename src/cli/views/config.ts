@@ -11,11 +11,12 @@ interface ConfigResult {
 
 export const renderConfigResult = ({ path, utility, servers, diff, changed }: ConfigResult, isNew: boolean): string => {
   if (diff === '') return `${path} is up to date`
-  if (!changed) return isNew ? `${path} is missing or empty` : `${diff}\n${path} is out of date`
+  const shown = diff.replaceAll('\t', '  ')
+  if (!changed) return isNew ? `${path} is missing or empty` : `${shown}\n${path} is out of date`
   // Only CMU addresses HSMs by server ID.
   const columns = (row: string[]) => row.slice(utility === 'cmu' ? 0 : 1)
   const rows = servers.map((hsm) => columns([String(hsm.serverId), hsm.hsmId, hsm.eniIp, hsm.region, hsm.clusterId]))
   const head = columns(['SERVER', 'HSM', 'ENI IP', 'REGION', 'CLUSTER'])
   const table = renderTable(head, rows, tableStyle(), ['REGION', 'CLUSTER'])
-  return isNew ? `${table}\nWrote ${path} for ${utility}` : `${diff}\n${table}\nUpdated ${path}`
+  return isNew ? `${table}\nWrote ${path} for ${utility}` : `${shown}\n${table}\nUpdated ${path}`
 }

@@ -35,11 +35,11 @@ ${exitCodes({
 
   async run() {
     const { args, flags } = await this.parse(ConfigGenerate)
-    const example = `lockstep config generate ${args.family ?? '--source CLUSTER --destination CLUSTER'} --out merged.cfg`
+    const example = `lockstep config generate ${args.family ?? '--source CLUSTER --destination CLUSTER'} --out merged.cfg${flags.check ? ' --check' : ''}`
     const source = parseClusterRef(requireFlag(flags.source, '--source', example))
     const destinations = (flags.destination ?? []).map(parseClusterRef)
     const path = requireFlag(flags.out, '--out', example)
-    if (path === '-' && flags.check) throw usageError('USAGE', '--check needs a file', [`${example} --check`])
+    if (path === '-' && flags.check) throw usageError('USAGE', '--check needs a file', [example])
     const named = { source, destinations, leaveOut: [], waiveCloneProof: false, requireFamilyNamed: false }
     checkClusterRefs(named)
     const file = path === '-' ? null : await this.wiring.configFile(path)

@@ -53,11 +53,13 @@ export const textOf = (told: Untold, stands: RotationDocument | null, paid: read
 }
 
 /** What is told of, and whose it is. */
-const named = ({ family, rotationId, users }: Untold, stands: RotationDocument | null): string => {
+const named = ({ event, family, rotationId, users }: Untold, stands: RotationDocument | null): string => {
   const what = stands?.procedure === 'repair' ? 'repair' : 'rotation'
   const whose = family ?? cutShort(users)
   const id = [what, rotationId ?? '', ...(whose === '' ? [] : ['of', whose])].filter((word) => word !== '').join(' ')
-  return stands?.direction === 'back' ? `Rollback of ${id}` : `${id[0]?.toUpperCase()}${id.slice(1)}`
+  return event === 'rollback-started' || stands?.direction === 'back'
+    ? `Rollback of ${id}`
+    : `${id[0]?.toUpperCase()}${id.slice(1)}`
 }
 
 /** Parts that say something, on one line. */
