@@ -1,7 +1,21 @@
+// Slow suites run only if a pattern matches them. `npm test -- .` runs every suite, as .ci/run does.
+const SLOW = [
+  // Replayed stories and special cases of the engine.
+  'stories-that-went-wrong',
+  'evidence.property',
+  'e2e/true-word/',
+  // Pages run in a shell, and other people's programs.
+  'test/readme',
+  'report/in-browser',
+  'e2e/aws-cli',
+]
+const hasPattern = process.argv.slice(2).some((arg) => !arg.startsWith('-'))
+
 export default {
   testEnvironment: 'node',
   roots: ['<rootDir>/dist/test'],
   testMatch: ['**/*.test.js'],
+  testPathIgnorePatterns: hasPattern ? [] : SLOW,
   transform: {},
   setupFiles: ['<rootDir>/test/support/console.mjs'],
   setupFilesAfterEnv: ['<rootDir>/test/support/network.mjs'],
