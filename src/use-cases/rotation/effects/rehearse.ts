@@ -107,20 +107,29 @@ const isNoObstacle = (
 export const mayChangeInstead = ({ ledger, parts }: RotationRun): boolean =>
   wayBackOf(ledger).byCurrent || ledger.acceptedNoWayBack || parts.options.acceptNoWayBack
 
+const WITHOUT_CURRENT = 'if you do not know the current password: resume with --accept-no-way-back'
+
 const adviceFor = (run: RotationRun, answer: FailedAnswer, { suggestions }: Pause): readonly string[] => {
   if (answer.kind === 'refused' && answer.reason === 'inconsistent') {
-    return [...suggestions, 'where it is locked on some of them, a change unlocks it: resume with --current-password']
+    return [
+      ...suggestions,
+      'where it is locked on some of them, a change unlocks it: resume with --current-password',
+      WITHOUT_CURRENT,
+    ]
   }
+  if (answer.kind === 'refused' && answer.reason === 'copy-refused') return [...suggestions, WITHOUT_CURRENT]
   if (answer.kind === 'refused') return suggestions
   if (answer.partly === true) {
     return [
       ...suggestions,
       'if it stays so, the HSMs may hold different passwords, and a change sets them: resume with --current-password',
+      WITHOUT_CURRENT,
     ]
   }
   if (!officersDiffer(run)) return suggestions
   return [
     `the clusters have different officers, and AWS does not say whether ${run.words.copy} works then; a change does: resume with --current-password`,
+    WITHOUT_CURRENT,
   ]
 }
 
