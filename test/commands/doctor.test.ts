@@ -235,7 +235,7 @@ describe('each thing that is amiss is told, with what to do', () => {
       /^failure cloudhsm-cli: .*cannot run on this machine: .*libssl\.so\.3.* \| ldd /,
     ],
     ['that is too old for several clusters', 'echo 5.11.0', [], /^failure cloudhsm-cli: .*came with 5\.12\.0/],
-    ['that is too old for copies', 'echo 5.14.0', [], /^warning cloudhsm-cli: .*user replicate/],
+    ['that is too old for copies', 'echo 5.14.0', [], /^failure cloudhsm-cli: .*user replicate/],
     ['that is out of support', 'echo 5.16.2', [], /^warning cloudhsm-cli: .*out of support.*install the newest/],
     [
       'of Client SDK 3 that wants another glibc',
