@@ -1,7 +1,21 @@
+// Slow suites run only if a pattern matches them. `npm test -- .` runs every suite, as .ci/run does.
+const SLOW = [
+  // Replayed stories and special cases of the engine.
+  'stories-that-went-wrong',
+  'evidence.property',
+  'e2e/true-word/',
+  // Pages run in a shell, and other people's programs.
+  'test/readme',
+  'report/in-browser',
+  'e2e/aws-cli',
+]
+const hasPattern = process.argv.slice(2).some((arg) => !arg.startsWith('-'))
+
 export default {
   testEnvironment: 'node',
   roots: ['<rootDir>/dist/test'],
   testMatch: ['**/*.test.js'],
+  testPathIgnorePatterns: hasPattern ? [] : SLOW,
   transform: {},
   setupFiles: ['<rootDir>/test/support/console.mjs'],
   setupFilesAfterEnv: ['<rootDir>/test/support/network.mjs'],
@@ -9,7 +23,7 @@ export default {
   collectCoverageFrom: ['dist/src/**/*.js'],
   randomize: true,
   // For two cores: some tests wait for programs, or for time to pass.
-  maxWorkers: 5,
+  maxWorkers: 4,
   // A busy machine may take longer than half a second to end a process.
   workerGracefulExitTimeout: 5_000,
   // A test that drives real child processes waits for events, not for time; this is only the upper bound.
