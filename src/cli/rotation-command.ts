@@ -1,5 +1,5 @@
 import { hostname } from 'node:os'
-import type { Errors, Interfaces } from '@oclif/core'
+import type { Interfaces } from '@oclif/core'
 import type { LockChoice } from '../adapters/rotation-state.js'
 import { systemUser } from '../adapters/system-user.js'
 import { noteWorkDone } from '../adapters/terminal/output.js'
@@ -24,7 +24,7 @@ import type { RollbackOutlook } from '../use-cases/rotation/open/rollback-outloo
 import { RollbackRefused } from '../use-cases/rotation/open/rollback-refused.js'
 import type { StartPorts } from '../use-cases/rotation/ports.js'
 import { attendedConsole } from './attended-console.js'
-import { BaseCommand, exitCodeOf, type Given, renderError, type Words } from './base-command.js'
+import { BaseCommand, type Given, renderError, type Words } from './base-command.js'
 import { FollowedRun } from './followed-run.js'
 import { eventReader, notified, type OpenFollower } from './followers.js'
 import { interruption } from './interrupted.js'
@@ -179,13 +179,6 @@ export abstract class RotationCommand extends BaseCommand {
   protected async notify(flags: SomeFlagValues<'NOTIFICATIONS' | 'dry-run'>): Promise<void> {
     if (flags['dry-run'] === true) readNotifying(flags)
     else await this.tell(await notified(flags, this.#family, this.wiring, this.#followed.say))
-  }
-
-  protected override async catch(error: Errors.CLIError & { code?: string; suggestions?: string[] }): Promise<unknown> {
-    if (exitCodeOf(error) === EXIT.unexpected) {
-      this.#followed.tellEnd(this.#shown, EXIT.unexpected, this.describe(error))
-    }
-    return super.catch(error)
   }
 
   /** A list on a terminal, lines elsewhere; both on stderr. @param plain lines on a terminal too */
