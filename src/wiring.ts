@@ -166,6 +166,7 @@ export const wiring: Wiring = {
     return handOver(form, secret, { force, env: process.env, argv: process.argv, timeoutMs: 60_000 })
   },
   console: async ({ config, roster, startupMs, commandMs }) => {
+    const { configPath, configuredProgram } = await import('./adapters/utilities/installed-config.js')
     const { patientConsole } = await import('./use-cases/patient-console.js')
     const clock = { now: () => new Date(), wait: (ms: number) => sleep(ms) }
     if (config.utility === 'cloudhsm-cli') {
@@ -174,8 +175,8 @@ export const wiring: Wiring = {
         import('./domain/cli-config.js'),
       ])
       const console = cloudHsmCli({
-        path: process.env['LOCKSTEP_CLOUDHSM_CLI'] || undefined,
-        fixedConfig: process.env['LOCKSTEP_CLOUDHSM_CLI_CONFIG'] || undefined,
+        path: configuredProgram(config.utility),
+        fixedConfig: configPath(config.utility),
         configFor: (servers, logFile) => deriveCliSessionConfig(config.document, servers, logFile),
         roster,
         limits: { startupMs, commandMs, goodbyeMs: 5_000 },
@@ -190,7 +191,7 @@ export const wiring: Wiring = {
       import('./domain/merged-config.js'),
     ])
     const console = managementUtility({
-      path: process.env['LOCKSTEP_CMU'] || undefined,
+      path: configuredProgram(config.utility),
       configFor: (servers) => deriveSessionConfig(document, servers),
       limits: { startupMs, commandMs, goodbyeMs: 5_000 },
       environment: process.env,

@@ -1,19 +1,17 @@
 import { installedConfig } from '../adapters/utilities/installed-config.js'
-import { mergedCliConfig } from '../domain/cli-config.js'
 import { refOf } from '../domain/cluster.js'
-import type { UtilityConfig } from '../domain/config-files.js'
+import { newConfig } from '../domain/config-files.js'
 import { usageError } from '../domain/errors.js'
 import type { HsmUserRef } from '../domain/hsm-user.js'
 import { sameUser, userKey } from '../domain/hsm-user.js'
 import { parseUserRef } from '../domain/hsm-user-text.js'
 import { descentsOf } from '../domain/lineage.js'
-import { mergedConfig } from '../domain/merged-config.js'
-import { type MergedClusters, mergedRoster } from '../domain/merged-roster.js'
+import { mergedRoster } from '../domain/merged-roster.js'
 import type { DiscoveryScope } from '../domain/ports.js'
 import type { RotationFacts } from '../domain/rotation/journal-entry.js'
 import type { PlanFile } from '../domain/rotation/plan-file.js'
 import type { Settings } from '../domain/settings.js'
-import { chooseUtility, type UtilityChoice, type UtilityName } from '../domain/utility/utility.js'
+import { chooseUtility, type UtilityChoice } from '../domain/utility/utility.js'
 import { type ClusterChoiceRequest, checkClusterRefs, chooseClusters } from '../use-cases/choose-clusters.js'
 import { knownFamilies } from '../use-cases/known-members.js'
 import { type LeavingOut, splitLeftOut } from '../use-cases/lost-clusters.js'
@@ -113,16 +111,9 @@ export const findTarget = async (
   const lineage = descentsOf(discovery, taking)
   return {
     chosen: { source, destinations, leftOut, lost, unseenRegions, family, roster: merged.roster, lineage },
-    config: await mergedFor(utility, { source, destinations }),
+    config: newConfig({ source, destinations }, (await installedConfig(utility)) ?? { utility }),
     warnings: [...choice.warnings, ...warnings],
   }
-}
-
-const mergedFor = async (utility: UtilityName, clusters: MergedClusters): Promise<UtilityConfig> => {
-  const base = (await installedConfig(utility)) ?? { utility, document: undefined }
-  return base.utility === 'cmu'
-    ? { utility: 'cmu', document: mergedConfig(clusters, base.document).document }
-    : { utility: 'cloudhsm-cli', document: mergedCliConfig(clusters, base.document).document }
 }
 
 const EXAMPLE = '--source us-east-1/cluster-aaaaaaaaaaa'

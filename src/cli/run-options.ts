@@ -2,7 +2,7 @@ import { usageError } from '../domain/errors.js'
 import { type HsmId, isHsmId } from '../domain/ids.js'
 import type { RotationFacts } from '../domain/rotation/journal-entry.js'
 import { REPAIR } from '../domain/rotation/procedures/repair.js'
-import { ROLLBACK_STAGES, STAGES, type Stage } from '../domain/rotation/stage.js'
+import { ROLLBACK_STAGES, ROTATE_STAGES, type Stage } from '../domain/rotation/stage.js'
 import type { UtilityName } from '../domain/utility/utility.js'
 import type { RunOptions } from '../use-cases/rotation/ports.js'
 import type { FlagValues, SomeFlagValues } from './options/flags.js'
@@ -26,9 +26,6 @@ export const silenceLimits = (
   startupMs: (flags['silence-timeout'] ?? SILENCE_S[utility].startup) * 1000,
   commandMs: (flags['silence-timeout'] ?? SILENCE_S[utility].command) * 1000,
 })
-
-/** Nothing is written down before store-pending, so there is nothing to pause. */
-const ROTATE_STAGES: readonly Stage[] = STAGES.filter((stage) => stage !== 'preflight')
 
 export const REPAIR_STAGES: readonly Stage[] = [...new Set(REPAIR.map(({ stage }) => stage))]
 

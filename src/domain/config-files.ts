@@ -1,5 +1,9 @@
 import type { CliConfigDocument } from './cli-config.js'
+import { mergedCliConfig } from './cli-config.js'
 import type { ConfigDocument } from './merged-config.js'
+import { mergedConfig } from './merged-config.js'
+import type { MergedClusters } from './merged-roster.js'
+import type { UtilityName } from './utility/utility.js'
 
 /** A client config, in the format of its utility. */
 export type UtilityConfig =
@@ -15,3 +19,12 @@ export interface ConfigFile {
   /** Replaces the file atomically. Keeps its owner, mode and indentation. */
   write(config: UtilityConfig): Promise<void>
 }
+
+/** A client config that lists only these clusters, with the settings of `base`, or AWS's defaults if it has no document. */
+export const newConfig = (
+  clusters: MergedClusters,
+  base: UtilityConfig | { utility: UtilityName; document?: never },
+): UtilityConfig =>
+  base.utility === 'cmu'
+    ? { utility: 'cmu', document: mergedConfig(clusters, base.document).document }
+    : { utility: 'cloudhsm-cli', document: mergedCliConfig(clusters, base.document).document }

@@ -1,12 +1,11 @@
-import { mergedCliConfig } from '../domain/cli-config.js'
 import { showCluster } from '../domain/cluster.js'
 import type { UtilityConfig } from '../domain/config-files.js'
+import { newConfig } from '../domain/config-files.js'
 import { refusal } from '../domain/errors.js'
-import { mergedConfig } from '../domain/merged-config.js'
 import { mergedRoster } from '../domain/merged-roster.js'
 import type { Roster } from '../domain/roster.js'
 import { updatedConfig } from '../domain/updated-config.js'
-import { chooseUtility, type UtilityChoice, type UtilityName } from '../domain/utility/utility.js'
+import { chooseUtility, type UtilityChoice } from '../domain/utility/utility.js'
 import type { ClusterChoice } from './choose-clusters.js'
 
 interface GenerateRequest {
@@ -37,7 +36,7 @@ export const generateConfig = (clusters: ClusterChoice, { existing, ...request }
       'or add --skip-inactive: changes made with this file may then miss that HSM',
     ])
   }
-  const config = existing === null ? newConfig(utility, clusters) : updatedConfig(existing, roster)
+  const config = existing === null ? newConfig(clusters, { utility }) : updatedConfig(existing, roster)
   const notes = [
     ...inactive.map((text) => `skipped: ${text}`),
     ...otherClusters(config, roster),
@@ -45,11 +44,6 @@ export const generateConfig = (clusters: ClusterChoice, { existing, ...request }
   ]
   return { config, servers: roster, skipped, warnings: [...clusters.warnings, ...warnings, ...notes] }
 }
-
-const newConfig = (utility: UtilityName, clusters: ClusterChoice): UtilityConfig =>
-  utility === 'cmu'
-    ? { utility, document: mergedConfig(clusters).document }
-    : { utility, document: mergedCliConfig(clusters).document }
 
 const otherClusters = (config: UtilityConfig, hsms: Roster): string[] =>
   (config.utility === 'cmu' ? [] : config.document.clusters)

@@ -5,9 +5,20 @@ import type { UtilityName } from '../../domain/utility/utility.js'
 import { DEFAULT_CLI_CONFIG } from './cloudhsm-cli/cli-path.js'
 
 const LOCATIONS = {
-  'cloudhsm-cli': { variable: 'LOCKSTEP_CLOUDHSM_CLI_CONFIG', usual: DEFAULT_CLI_CONFIG },
-  cmu: { variable: 'LOCKSTEP_CMU_CONFIG', usual: '/opt/cloudhsm/etc/cloudhsm_mgmt_util.cfg' },
+  'cloudhsm-cli': {
+    program: 'LOCKSTEP_CLOUDHSM_CLI',
+    variable: 'LOCKSTEP_CLOUDHSM_CLI_CONFIG',
+    usual: DEFAULT_CLI_CONFIG,
+  },
+  cmu: { program: 'LOCKSTEP_CMU', variable: 'LOCKSTEP_CMU_CONFIG', usual: '/opt/cloudhsm/etc/cloudhsm_mgmt_util.cfg' },
 } as const
+
+/** The utility's path, if the environment sets one. */
+export const configuredProgram = (utility: UtilityName, env = process.env): string | undefined =>
+  env[LOCATIONS[utility].program] || undefined
+
+export const configPath = (utility: UtilityName, env = process.env): string =>
+  env[LOCATIONS[utility].variable] || LOCATIONS[utility].usual
 
 /**
  * This host's client config. Sessions take certificates and other settings from it, but their HSMs from AWS.
@@ -16,7 +27,7 @@ const LOCATIONS = {
  */
 export const installedConfig = async (utility: UtilityName): Promise<UtilityConfig | null> => {
   const { variable, usual } = LOCATIONS[utility]
-  const path = process.env[variable] || usual
+  const path = configPath(utility)
   if (path === usual && !existsSync(path)) return null
   const { readConfig } = await import('../config-file.js')
   const config = await readConfig(path)

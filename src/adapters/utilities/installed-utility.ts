@@ -1,9 +1,9 @@
 import { OperatorError } from '../../domain/errors.js'
 import type { UtilityName } from '../../domain/utility/utility.js'
 import type { InstalledUtility } from '../../use-cases/doctor/host.js'
-import { DEFAULT_CLI_CONFIG } from './cloudhsm-cli/cli-path.js'
 import { type CliProgram, inspectProgram, requireSince } from './cloudhsm-cli/program.js'
 import { utilityPath } from './cmu/utility-path.js'
+import { configPath, configuredProgram } from './installed-config.js'
 import { askProgram } from './process/ask-program.js'
 import { cannotRun } from './process/cannot-run.js'
 import { utilityEnvironment } from './process/environment.js'
@@ -16,13 +16,13 @@ export const installedUtility = async (
   utility: UtilityName,
   env: NodeJS.ProcessEnv = process.env,
 ): Promise<InstalledUtility> => {
-  if (utility === 'cmu') return installedCmu(env['LOCKSTEP_CMU'] || undefined, env)
-  const program = await inspectProgram(env['LOCKSTEP_CLOUDHSM_CLI'] || undefined, utilityEnvironment(env))
+  if (utility === 'cmu') return installedCmu(configuredProgram(utility, env), env)
+  const program = await inspectProgram(configuredProgram(utility, env), utilityEnvironment(env))
   requireSince(program, 'the choice of a cluster')
   return {
     path: program.path,
     version: program.version?.join('.') ?? null,
-    fixedConfig: program.configOption === null ? env['LOCKSTEP_CLOUDHSM_CLI_CONFIG'] || DEFAULT_CLI_CONFIG : null,
+    fixedConfig: program.configOption === null ? configPath(utility, env) : null,
     cannotCopy: copyTrouble(program),
   }
 }

@@ -19,3 +19,6 @@ export const STAGES = [
 export const ROLLBACK_STAGES = ['restore', 'verify', 'discard'] as const
 
 export type Stage = (typeof STAGES)[number] | (typeof ROLLBACK_STAGES)[number]
+
+/** Nothing is written down before store-pending, so there is nothing to pause. */
+export const ROTATE_STAGES: readonly Stage[] = STAGES.filter((stage) => stage !== 'preflight')
