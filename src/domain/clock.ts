@@ -1,6 +1,6 @@
-/** Time, so that tests need not wait for it. */
+/** Time, so that tests don't have to wait for it. */
 export interface Clock {
   now(): Date
-  /** Returns after so many milliseconds. */
-  wait(ms: number): Promise<void>
+  /** Returns after `ms` milliseconds, or as soon as `signal` aborts. Never rejects. */
+  wait(ms: number, signal?: AbortSignal): Promise<void>
 }

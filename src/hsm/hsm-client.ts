@@ -1,0 +1,151 @@
+import type { HsmUser, HsmUserRef } from '../domain/hsm-user.js'
+import type { HsmId } from '../domain/ids.js'
+import type { Secret } from '../domain/secret.js'
+import type { UtilityName } from '../domain/utility/utility.js'
+import type { Target, TargetId, Where } from './target.js'
+
+/** One of AWS's two utilities, run as a program. */
+export interface HsmClient {
+  readonly utility: UtilityName
+  /** How long the client waits for the answer to a command. No command is assumed to take effect later than that. */
+  readonly responseTimeoutMs: number
+  /** For example `5.17.1`; null if the program doesn't say. */
+  version(): Promise<string | null>
+  /**
+   * Connects to these targets and checks that their HSMs are the ones that AWS lists.
+   * @param signal ends connecting, and later any command that only reads, with a `disconnected` failure
+   * @throws {HsmFailure}
+   * @throws {OperatorError} if the program is missing, too old or can't run
+   */
+  open(targets: readonly Target[], signal: AbortSignal): Promise<HsmSession>
+}
+
+/**
+ * A running utility. Commands run one at a time, and are repeated for a while if an HSM is busy.
+ * `done` and `refused` mean that every HSM of the target was still connected after the command.
+ * Every method but `close` throws `HsmFailure` if the session breaks; after that it can only be closed.
+ */
+export interface HsmSession {
+  /** Needs no login. CloudHSM CLI shows one merged list for each cluster. */
+  listUsers(): Promise<ReadonlyMap<TargetId, readonly HsmUser[]>>
+  /** Needs no login. */
+  quorum(target: Target): Promise<Quorum>
+  /** One attempt. Call it through the `LoginGate` only. */
+  login(target: Target, user: HsmUserRef, password: Secret, options: CommandOptions): Promise<Answer>
+  /** Ends every login of this session. */
+  logout(): Promise<void>
+  /** `user change-password` or `changePswd`. Needs an admin login. With `mfa`, it registers MFA again. */
+  setPassword(target: Target, user: HsmUserRef, password: Secret, options: CommandOptions): Promise<Answer>
+  /** `user create` or `createUser`. Needs an admin login. HSMs of a cluster that have the user keep it as it is. */
+  createUser(target: Target, user: HsmUserRef, password: Secret, options: CommandOptions): Promise<Answer>
+  /** `user replicate` or `syncUser`, which needs the user's ID on `from`. Needs an admin login on both. */
+  replicate(from: Target, to: Target, user: HsmUser, options: CommandOptions): Promise<Answer>
+  /**
+   * Generates a quorum token, which lives as long as the admin's login. Deletes the admin's earlier token.
+   * @returns null if the utility takes no approval for this operation
+   */
+  requestApproval(target: Target, operation: keyof Quorum, admin: HsmUserRef): Promise<ApprovalToken | null>
+  /** Submits signatures. The HSMs may not check them until the operation is sent. */
+  approve(target: Target, token: ApprovalToken, signatures: readonly ApproverSignature[]): Promise<Answer>
+  /** Waits for the program to end, unless CloudHSM CLI is still writing. Never throws, and can be called twice. */
+  close(): Promise<void>
+}
+
+export interface CommandOptions {
+  /**
+   * Awaited just before the last input of each attempt, which is after any MFA signature. Until then no HSM has
+   * received the command. If it or `mfa.sign` throws, the session is ended and the error passes through.
+   */
+  readonly beforeSend: () => Promise<void>
+  readonly mfa?: Mfa | undefined
+  readonly approval?: ApprovalToken | undefined
+}
+
+/** How many admins must approve an operation. 0 and 1 mean that it needs no approval. */
+export interface Quorum {
+  /** Changing a password or creating a user. */
+  readonly change: number
+  readonly replicate: number
+}
+
+/** What a target answered. `text` is the utility's own message, without secrets. */
+export type Answer =
+  | { readonly kind: 'done' }
+  /** No HSM of the target changed. */
+  | { readonly kind: 'refused'; readonly reason: RefusalReason; readonly text: string }
+  /** Every HSM answered, and some or all of them failed. Nothing more can take effect. */
+  | { readonly kind: 'failed'; readonly text: string }
+  /** The command may have taken effect, and still may. */
+  | { readonly kind: 'unknown'; readonly text: string }
+
+export type RefusalReason =
+  /** The password is wrong or the user is locked; an HSM doesn't say which. It counts as a failed login. */
+  | 'login-refused'
+  | 'user-logged-in'
+  | 'no-such-user'
+  | 'user-exists'
+  /** No reason given: the user is a different one there, or the clusters aren't clones. */
+  | 'replication-refused'
+  /** The HSMs of one cluster disagree about the user. */
+  | 'inconsistent'
+  /** The operation needs approvals, or other ones than it got. */
+  | 'quorum'
+  /** Still busy after the retries. It doesn't count as a failed login. */
+  | 'busy'
+
+/** A file that the utility wrote for signing. */
+export interface UnsignedToken {
+  readonly file: Uint8Array
+  /** 32 bytes each: one digest for all HSMs, or one for each HSM. */
+  readonly digests: readonly { readonly hsmId: HsmId | null; readonly digest: Uint8Array }[]
+}
+
+export interface Mfa {
+  /** PEM. */
+  readonly publicKey: string
+  /** Whether a password change also registers the key as the user's quorum key. */
+  readonly isQuorumKey: boolean
+  /** Returns one signature for each digest. The session stays open meanwhile. */
+  readonly sign: (token: UnsignedToken) => Promise<readonly Uint8Array[]>
+}
+
+export interface ApprovalToken extends UnsignedToken {
+  /** The session's name for it. */
+  readonly id: string
+  /** How long it's still valid. */
+  readonly leftMs: number
+}
+
+export interface ApproverSignature {
+  readonly name: string
+  readonly signature: Uint8Array
+}
+
+export type HsmFailureKind =
+  /** An HSM refuses connections. */
+  | 'unreachable'
+  /** The response timeout passed, or an HSM that accepts connections is missing from the session. */
+  | 'not-responding'
+  /** The utility ended or lost a connection. A new session may work. */
+  | 'disconnected'
+  /** An address leads to another HSM than before, or the cluster has more HSMs than AWS listed. */
+  | 'hsms-changed'
+  | 'busy'
+  /** The utility printed something unknown, or runs in limited commands mode. */
+  | 'not-understood'
+
+/** A session broke. If `beforeSend` was called, the command may have taken effect. */
+export class HsmFailure extends Error {
+  override readonly name = 'HsmFailure'
+
+  constructor(
+    readonly kind: HsmFailureKind,
+    message: string,
+    /** `hsmIds` has only the HSMs that are known to be at fault, and is empty if only the cluster is known. */
+    readonly where: Where,
+    /** The last lines of the session, without secrets. */
+    readonly transcript = '',
+  ) {
+    super(message)
+  }
+}

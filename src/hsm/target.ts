@@ -1,0 +1,43 @@
+import type { ClusterId, EniIp, HsmId, RegionName } from '../domain/ids.js'
+import type { UtilityName } from '../domain/utility/utility.js'
+
+/** An HSM that a utility can connect to. */
+export interface HsmEndpoint {
+  readonly hsmId: HsmId
+  readonly eniIp: EniIp
+  /** Only if it has a second address. A client config may list either one. */
+  readonly eniIpV6?: EniIp
+}
+
+export type TargetId = ClusterId | HsmId
+
+/** What one write reaches: a cluster with CloudHSM CLI, a single HSM with CMU. */
+export interface Target {
+  readonly id: TargetId
+  readonly clusterId: ClusterId
+  readonly region: RegionName
+  /** A command counts only if it reached all of these. Never empty. */
+  readonly hsms: readonly HsmEndpoint[]
+  /** Other HSMs that AWS lists in the cluster, skipped or not ACTIVE. CloudHSM CLI may find them by itself. */
+  readonly ignored: readonly HsmId[]
+}
+
+/** Splits the HSMs of one cluster into the targets of a utility. */
+export const targetsOf = (utility: UtilityName, cluster: Omit<Target, 'id'>): readonly Target[] => {
+  if (cluster.hsms.length === 0) return []
+  if (utility === 'cloudhsm-cli') return [{ ...cluster, id: cluster.clusterId }]
+  return cluster.hsms.map((hsm) => ({ ...cluster, id: hsm.hsmId, hsms: [hsm], ignored: [] }))
+}
+
+/** Some HSMs of one cluster, as messages and journals name them. */
+export interface Where {
+  readonly region: RegionName
+  readonly clusterId: ClusterId
+  readonly hsmIds: readonly HsmId[]
+}
+
+export const whereOf = ({ region, clusterId, hsms }: Target): Where => ({
+  region,
+  clusterId,
+  hsmIds: hsms.map(({ hsmId }) => hsmId),
+})

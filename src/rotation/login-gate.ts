@@ -1,0 +1,144 @@
+import { type HsmUser, type HsmUserRef, userKey } from '../domain/hsm-user.js'
+import type { Secret } from '../domain/secret.js'
+import type { Answer, CommandOptions, HsmSession } from '../hsm/hsm-client.js'
+import { type Target, whereOf } from '../hsm/target.js'
+import { ProblemError } from './problem.js'
+
+/** The failed login that locks a user, unless `--lockout-limit` says otherwise. */
+export const DEFAULT_LOCKOUT_LIMIT = 5
+
+/** The logins of one user on one target since the last successful login or password change. */
+export interface Failures {
+  readonly refused: number
+  /** Sent without a clear answer. They may have failed. */
+  readonly unanswered: number
+  /** When the last one was refused: UTC, ISO 8601. */
+  readonly refusedAt: string | null
+}
+
+export const NO_FAILURES: Failures = { refused: 0, unanswered: 0, refusedAt: null }
+
+/**
+ * Remembers failures for all who share the state folder or the lock table. User names ignore case.
+ * Both methods throw `OperatorError` if they can't do their work: a forgotten failure may be the one that locks.
+ */
+export interface FailedLogins {
+  read(user: HsmUserRef, target: Pick<Target, 'id' | 'clusterId'>): Promise<Failures>
+  /** Returns when the result is on disk. Writes nothing if `change` changes nothing; may call it more than once. */
+  update(
+    user: HsmUserRef,
+    target: Pick<Target, 'id' | 'clusterId'>,
+    change: (failures: Failures) => Failures,
+  ): Promise<void>
+}
+
+export interface Login {
+  readonly target: Target
+  /** As the target listed it. */
+  readonly user: HsmUser
+  readonly password: Secret
+  readonly mfa?: CommandOptions['mfa']
+  readonly isAdmin?: boolean
+}
+
+/** Whether the user is locked. CloudHSM CLI says so; CMU shows the number of failed logins. */
+export const isLocked = (user: HsmUser, limit: number): boolean =>
+  user.locked === true || user.inconsistent.includes('locked') || (user.loginFailureCount ?? 0) >= limit
+
+/** Makes every login of one command, so that lockstep never locks a user or an admin. */
+export class LoginGate {
+  /** For each user and password: what became of it on the first target that gave a clear answer. */
+  readonly #trials = new Map<string, Promise<'accepted' | 'open' | Target>>()
+
+  constructor(
+    private readonly memory: FailedLogins,
+    private readonly options: { readonly lockoutLimit: number; readonly retryAdmin?: boolean; now(): Date },
+  ) {}
+
+  /**
+   * Logs in with a password that may be wrong. It's tried on one target at a time until one accepts it. If the first
+   * clear answer is a refusal, no other target is asked.
+   * @returns the answer, or the target that refused the password earlier
+   * @throws {ProblemError} as `login`
+   */
+  async loginOneFirst(session: HsmSession, login: Login): Promise<Answer | { kind: 'refused-by'; target: Target }> {
+    const key = `${login.user.name.toLowerCase()} ${login.password.reveal()}`
+    const earlier = this.#trials.get(key) ?? Promise.resolve('open' as const)
+    const result = earlier.then(async (trial) => {
+      if (typeof trial !== 'string') return { kind: 'refused-by', target: trial } as const
+      return this.login(session, login, trial === 'accepted')
+    })
+    const trial = async () => {
+      if ((await earlier) !== 'open') return earlier
+      const answer = await result.catch(() => null)
+      if (answer?.kind === 'done') return 'accepted'
+      return answer?.kind === 'refused' && answer.reason === 'login-refused' ? login.target : 'open'
+    }
+    this.#trials.set(key, trial())
+    return result
+  }
+
+  /**
+   * Logs in once, unless a failure would be the one before the one that locks.
+   * @param acceptedElsewhere a clone accepted the password, so unanswered logins with it most likely succeeded
+   * @throws {ProblemError} `USER_LOCKED`, `LOCKOUT_RISK`, `ADMIN_LOGIN_FAILED`; then no login was made
+   */
+  async login(session: HsmSession, login: Login, acceptedElsewhere = false): Promise<Answer> {
+    const { target, user, password, mfa } = login
+    await this.#check(login, acceptedElsewhere)
+
+    const count = (unanswered: number) => (failures: Failures) => ({
+      ...failures,
+      unanswered: Math.max(0, failures.unanswered + unanswered),
+    })
+    let noted = false
+    // Noted first, because this process may be killed before the answer. An HSM that counts failures doesn't need it.
+    const beforeSend = async () => {
+      if (noted || user.loginFailureCount !== null) return
+      await this.memory.update(user, target, count(+1))
+      noted = true
+    }
+    const answer = await session.login(target, user, password, { mfa, beforeSend })
+
+    if (answer.kind === 'done') await this.clear(user, target)
+    if (answer.kind !== 'refused') return answer
+    await this.memory.update(user, target, (before) => {
+      const failures = noted ? count(-1)(before) : before
+      if (answer.reason !== 'login-refused') return failures
+      return { ...failures, refused: failures.refused + 1, refusedAt: this.options.now().toISOString() }
+    })
+    return answer
+  }
+
+  /** How many logins of this user may have failed on the target, as far as lockstep remembers. */
+  async remembered(user: HsmUserRef, target: Target): Promise<number> {
+    const { refused, unanswered } = await this.memory.read(user, target)
+    return refused + unanswered
+  }
+
+  /** A successful login or a password change resets the HSM's count. */
+  clear(user: HsmUserRef, target: Target): Promise<void> {
+    return this.memory.update(user, target, () => NO_FAILURES)
+  }
+
+  async #check({ target, user, isAdmin = false }: Login, acceptedElsewhere: boolean): Promise<void> {
+    const { lockoutLimit, retryAdmin } = this.options
+    const facts = { where: whereOf(target), user: userKey(user), isAdmin }
+    if (isLocked(user, lockoutLimit)) throw new ProblemError({ code: 'USER_LOCKED', ...facts })
+
+    const remembered = await this.memory.read(user, target)
+    // A scheduler would repeat a wrong admin password until the admin is locked.
+    if (isAdmin && remembered.refused > 0 && !retryAdmin) {
+      throw new ProblemError({
+        code: 'ADMIN_LOGIN_FAILED',
+        where: facts.where,
+        admin: user.name,
+        at: remembered.refusedAt,
+      })
+    }
+    const unanswered = acceptedElsewhere || user.loginFailureCount !== null ? 0 : remembered.unanswered
+    const failures = user.loginFailureCount ?? remembered.refused + unanswered
+    if (failures + 1 >= lockoutLimit - 1)
+      throw new ProblemError({ code: 'LOCKOUT_RISK', ...facts, failures, unanswered })
+  }
+}

@@ -1,0 +1,168 @@
+import type { Problem } from './problem.js'
+
+/** What this run has seen of one user on one target. Every run begins with nothing. */
+export interface Progress {
+  /** The HSMs that have the password: they took a write, or accepted a login before any write. */
+  reached: readonly string[]
+  /** A login with the password succeeded after that. */
+  verified: boolean
+  /** The password isn't there yet: a login was refused since the last write, or the rotation is new. */
+  needsWrite: boolean
+  /** A login was refused after a write. */
+  refused: boolean
+  /** A write was refused because the user is logged in. */
+  inUse: boolean
+  /** Why this run can't continue here. */
+  error: Problem | null
+}
+
+/** All that `nextSteps` knows. Users and targets are indexes. */
+export interface Knowledge {
+  readonly record: { readonly id: string; readonly back: boolean; readonly repeat: boolean; readonly verified: boolean }
+  /** For each user: whether it has this rotation's pending password, and which rotation its current one comes from. */
+  readonly store: readonly { readonly pending: boolean; readonly currentFrom: string | null }[]
+  /** In the order of their groups. */
+  readonly targets: readonly {
+    /** The HSMs that AWS lists, without the skipped ones. */
+    readonly hsms: readonly string[]
+    readonly group: number
+    /** Whether a write needs signatures. */
+    readonly quorum: boolean
+    /** Whether any run of this rotation may have changed its cluster. */
+    readonly written: boolean
+  }[]
+  /** By user, then by target. */
+  readonly progress: readonly (readonly Progress[])[]
+  /** What this run has done. `entered` is the last group that it has begun, or -1. */
+  readonly did: {
+    readonly waited: boolean
+    readonly entered: number
+    readonly ranBeforeHook: boolean
+    readonly drained: boolean
+    readonly refreshed: boolean
+    readonly ranAfterHook: boolean
+  }
+}
+
+/** The group after all others, which has no targets. */
+export const FINALIZE = Number.MAX_SAFE_INTEGER
+
+type TargetStep = { readonly step: 'setPassword' | 'login' | 'drain'; readonly user: number; readonly target: number }
+
+export type Step =
+  | TargetStep
+  | { readonly step: 'store' | 'promote' | 'discard'; readonly user: number }
+  | { readonly step: 'enter'; readonly group: number }
+  | { readonly step: 'wait' | 'runBeforeHook' | 'refresh' | 'runAfterHook' }
+  | { readonly step: 'pause'; readonly obstacles: readonly Obstacle[] }
+
+export interface Obstacle {
+  readonly user: number
+  readonly target: number
+  readonly reason: Problem | 'USER_LOGGED_IN' | 'NOT_VERIFIED'
+}
+
+/**
+ * Decides what a run does next: set the password on every target, verify it by a login, read AWS's list again, finish.
+ * Returns every step that may run now, at most one for each target. A step stays in the list until it's done.
+ *
+ * `test/model` runs this function through every order of events. A rule is a line that ends with its [name]; the comment
+ * above it says what happens without it, and `npm run model -- --without NAME` shows that.
+ */
+export const nextSteps = (known: Knowledge): readonly Step[] => {
+  const { record, store, did } = known
+  // The previous owner's last command arrives after our login, and changes the password again.
+  if (!did.waited) return [{ step: 'wait' }] // [wait]
+
+  const users = [...store.keys()]
+  const promoted = store.some(({ currentFrom }) => currentFrom === record.id)
+  let back = record.back
+  // The first user's new password is already current. A rollback would restore the old one for the second user only.
+  if (promoted) back = false // [finish]
+
+  let changing = !promoted
+  // Only --after-change had failed. Applications would have to stop again for a password that is verified.
+  if (record.verified) changing = false // [only-hook]
+  if (changing) {
+    const unstored = back ? [] : users.filter((user) => !store[user]?.pending)
+    if (unstored.length > 0) return unstored.map((user) => ({ step: 'store', user }))
+
+    const { steps, obstacles } = targetSteps(known, back)
+    if (steps.length > 0) return steps
+    // AWS added an HSM from an older backup during the rotation. It would keep the old password.
+    if (!did.refreshed) return [{ step: 'refresh' }] // [refresh]
+    if (obstacles.length > 0) return [{ step: 'pause', obstacles }]
+    if (!back && did.entered < FINALIZE) return [{ step: 'enter', group: FINALIZE }]
+  }
+
+  let keepsCurrent = back
+  // The previous password would be replaced by a second copy of the current one.
+  if (record.repeat) keepsCurrent = true // [repeat]
+  const unpromoted = keepsCurrent ? [] : users.filter((user) => store[user]?.currentFrom !== record.id)
+  if (unpromoted.length > 0) return unpromoted.map((user) => ({ step: 'promote', user }))
+  // The hook runs while the record exists, so that a later run repeats it if this one is killed.
+  if (!did.ranAfterHook) return [{ step: 'runAfterHook' }]
+
+  const others = users.filter((user) => user > 0 && store[user]?.pending)
+  // The record is in the first user's secret. Killed after that one, another user's pending password has no record.
+  if (others.length > 0) return others.map((user) => ({ step: 'discard', user })) // [record-last]
+  return [{ step: 'discard', user: 0 }]
+}
+
+/** The steps of the first group that isn't verified yet. A rollback is one group. */
+const targetSteps = (known: Knowledge, back: boolean): { steps: readonly Step[]; obstacles: readonly Obstacle[] } => {
+  const { targets, store, did } = known
+  const steps: TargetStep[] = []
+  const obstacles: Obstacle[] = []
+  let openGroup: number | null = null
+
+  for (const [target, { hsms, group, written }] of targets.entries()) {
+    // The source refuses the new password, and every other cluster gets it anyway.
+    if (!back && openGroup !== null && group !== openGroup) break // [groups]
+    // A rollback would wait for a silent Region that this rotation never changed.
+    if (back && !written) continue // [unwritten]
+    if (hsms.length === 0) continue
+
+    for (const user of store.keys()) {
+      const next = userStep(known, user, target)
+      if (next === 'done') continue
+      openGroup ??= group
+      if (next === 'setPassword' || next === 'login' || next === 'drain') {
+        steps.push({ step: next, user, target })
+        break
+      }
+      obstacles.push({ user, target, reason: next })
+    }
+  }
+
+  if (steps.length === 0 || openGroup === null) return { steps, obstacles }
+  if (!back && did.entered < openGroup) return { steps: [{ step: 'enter', group: openGroup }], obstacles }
+  const writes = steps.some(({ step }) => step === 'setPassword')
+  return { steps: writes && !did.ranBeforeHook ? [{ step: 'runBeforeHook' }] : steps, obstacles }
+}
+
+const userStep = (
+  { targets, progress, did }: Knowledge,
+  user: number,
+  target: number,
+): TargetStep['step'] | Obstacle['reason'] | 'done' => {
+  const { hsms, quorum } = targets[target] as Knowledge['targets'][number]
+  const { reached, verified, needsWrite, refused, inUse, error } = progress[user]?.[target] as Progress
+  if (error !== null) return error
+
+  if (hsms.every((hsm) => reached.includes(hsm))) {
+    if (verified) return 'done'
+    // It was set again since the refused login. The next run verifies it.
+    return refused ? 'NOT_VERIFIED' : 'login'
+  }
+
+  // If every HSM accepts the password, it counts as set.
+  let loginFirst = false
+  // Applications already use this password. They would have to stop although nothing has to change.
+  if (inUse) loginFirst = true // [login-if-in-use]
+  // The process was killed after the write. Approvers would have to sign again for the same password.
+  if (quorum) loginFirst = true // [login-before-signing]
+  if (loginFirst && !needsWrite) return 'login'
+  if (!inUse) return 'setPassword'
+  return did.drained ? 'USER_LOGGED_IN' : 'drain'
+}

@@ -1,0 +1,60 @@
+import type { KnownCluster } from '../clusters/inventory.js'
+import type { UserKey } from '../domain/hsm-user.js'
+import type { ClusterId, HsmId, RotationId } from '../domain/ids.js'
+import type { UtilityName } from '../domain/utility/utility.js'
+import type { Checkpoint } from './journal/journal.js'
+import type { Owner } from './owner.js'
+import type { Problem } from './problem.js'
+import type { Rollout } from './targets.js'
+
+/** `hsmId` is null if the whole cluster is skipped. */
+export interface Skipped {
+  readonly clusterId: ClusterId
+  readonly hsmId: HsmId | null
+  readonly reason: string | null
+}
+
+/** A checkpoint of the journal that contains this run. Each machine has a journal of its own. */
+export interface RunCheckpoint extends Checkpoint {
+  readonly runId: string
+  readonly host: string
+}
+
+/** All that a machine needs to continue a rotation. It's part of the first user's pending version in the store. */
+export interface PendingRecord {
+  readonly rotationId: RotationId
+  readonly family: string | null
+  /** UTC, ISO 8601. */
+  readonly startedAt: string
+  readonly utility: UtilityName
+  /** The source first. Includes skipped clusters. */
+  readonly clusters: readonly KnownCluster[]
+  readonly users: readonly UserKey[]
+  readonly rollout: Rollout
+  readonly createMissing: boolean
+  /** It sets the store's current password again, and promotes nothing. */
+  readonly repeat: boolean
+  /** Every target accepted the store's current passwords in preflight. */
+  readonly knowsOld: boolean
+  readonly direction: 'forward' | 'back'
+  readonly skipped: readonly Skipped[]
+  /** The clusters that may have been changed. A cluster is added before its first write. */
+  readonly written: readonly ClusterId[]
+  /** Only `--after-change` is left to do. */
+  readonly verified: boolean
+  readonly owner: Owner
+  /** Set if the owner has paused. None of its commands can arrive after `quietAt` (UTC, ISO 8601). */
+  readonly held: {
+    readonly problems: readonly Problem[]
+    readonly quietAt: string
+    readonly checkpoint: RunCheckpoint | null
+  } | null
+}
+
+/** How a rotation ended. The store keeps it without a label, so that every machine can tell. */
+export interface Ending {
+  readonly outcome: 'completed' | 'rolled-back'
+  readonly endedAt: string
+  readonly record: PendingRecord
+  readonly checkpoint: RunCheckpoint
+}

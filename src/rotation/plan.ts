@@ -1,0 +1,38 @@
+import type { KnownCluster } from '../clusters/inventory.js'
+import type { UserKey } from '../domain/hsm-user.js'
+import type { UtilityName } from '../domain/utility/utility.js'
+import type { Where } from '../hsm/target.js'
+import type { Skipped } from './pending-record.js'
+import type { Group, Rollout } from './targets.js'
+
+/** Whether `rotate rollback` would restore the old password. `possible` is null if that isn't known. */
+export interface RollbackVerdict {
+  readonly possible: boolean | null
+  readonly reason:
+    | 'old-password-known'
+    | 'nothing-written'
+    | 'old-password-unknown'
+    | 'too-late'
+    | 'ended'
+    | 'not-checked'
+}
+
+/** What a rotation would do, as far as AWS and the HSMs show it. */
+export interface Plan {
+  readonly utility: UtilityName
+  readonly utilityVersion: string | null
+  /** `userId` is set if the utility shows IDs and the user has the same one everywhere. */
+  readonly users: readonly { readonly user: UserKey; readonly userId: number | null; readonly mfa: boolean }[]
+  /** The source first. Includes skipped clusters. */
+  readonly clusters: readonly KnownCluster[]
+  readonly skipped: readonly Skipped[]
+  readonly rollout: Rollout
+  readonly groups: readonly Group[]
+  /** It sets the store's current password again. */
+  readonly repeat: boolean
+  /** Users that `--create-missing` creates. */
+  readonly missing: readonly { readonly user: UserKey; readonly where: Where }[]
+  /** Targets on which `needed` admins must approve each change, also in a rollback. */
+  readonly quorums: readonly { readonly where: Where; readonly needed: number }[]
+  readonly rollback: RollbackVerdict
+}

@@ -1,0 +1,78 @@
+import type { ExitCode } from '../domain/errors.js'
+import type { UserKey } from '../domain/hsm-user.js'
+import type { RotationId } from '../domain/ids.js'
+import type { Where } from '../hsm/target.js'
+import type { Owner } from './owner.js'
+import type { Stage } from './targets.js'
+
+type At<Code extends string, Facts = unknown> = { readonly code: Code; readonly where: Where } & Readonly<Facts>
+type Of<Code extends string, Facts = unknown> = { readonly code: Code } & Readonly<Facts>
+
+/** A target can't be used. `--skip` continues without it. `where.hsmIds` is empty if only the cluster can be named. */
+export type TargetProblem =
+  | At<'REGION_NOT_RESPONDING', { detail: string }>
+  | At<'CLUSTER_NOT_FOUND'>
+  /** `state` is AWS's word, or `without HSMs`. */
+  | At<'CLUSTER_NOT_ACTIVE' | 'HSM_NOT_ACTIVE', { state: string }>
+  | At<'HSM_UNREACHABLE' | 'HSM_NOT_RESPONDING' | 'HSM_BUSY' | 'HSMS_CHANGED', { detail: string }>
+  | At<'UTILITY_FAILED', { detail: string; transcript: string }>
+
+export type AdminProblem =
+  | At<'ADMIN_NOT_FOUND' | 'ADMIN_NEEDS_MFA', { admin: string }>
+  /** `at` is the time of an earlier run's failed login, or null if this run made it. */
+  | At<'ADMIN_LOGIN_FAILED', { admin: string; at: string | null }>
+  /** `failures` includes `unanswered` logins, which may have failed. A limit of `failures + 3` allows one more. */
+  | At<'LOCKOUT_RISK', { user: UserKey; isAdmin: boolean; failures: number; unanswered: number }>
+  | At<'QUORUM_REQUIRED', { needed: number; approvers: readonly string[] }>
+  | At<'NOT_APPROVED', { detail: string }>
+
+export type UserProblem =
+  | Of<'USER_NOT_FOUND', { user: UserKey; similar: readonly string[] }>
+  | Of<'USER_NOT_ROTATABLE', { user: UserKey; reason: 'admin' | 'service' | 'kms' | 'quorum-key' }>
+  | At<'USER_MISSING' | 'USER_NEEDS_MFA' | 'USER_LOGGED_IN' | 'NOT_VERIFIED', { user: UserKey }>
+  | At<'USER_INCONSISTENT', { user: UserKey; attributes: readonly string[] }>
+  | At<'USER_LOCKED', { user: UserKey; isAdmin: boolean }>
+  | At<'OLD_PASSWORD_REFUSED', { user: UserKey; typed: boolean }>
+  | At<'CHANGE_FAILED', { user: UserKey; detail: string }>
+
+export type RunProblem =
+  | Of<'CLONE_NOT_LISTED', { clones: readonly Where[] }>
+  | Of<'BAD_SKIP', { value: string; known: readonly string[] }>
+  | Of<'EVERYTHING_SKIPPED' | 'CONFIRMATION_REQUIRED' | 'DECLINED' | 'INTERRUPTED' | 'NO_ROTATION'>
+  /** A start needs `--current-password` or `--no-rollback`. */
+  | Of<'OLD_PASSWORD_UNKNOWN', { user: UserKey }>
+  | Of<'NEW_PASSWORD_MISSING', { user: UserKey }>
+  /** `--new-password current` or `store:VERSION` names what the store doesn't have. */
+  | Of<'PASSWORD_NOT_IN_STORE', { user: UserKey; version: string }>
+  /** `resume --new-password` is too late, or the rotation doesn't set a new password. */
+  | Of<'CANNOT_REPLACE_PASSWORD'>
+  | Of<'STORE_OF_OTHER_CLUSTERS', { user: UserKey; clusters: readonly string[] }>
+  /** `rotationId` is null if another tool added the pending version. */
+  | Of<'ROTATION_IN_PROGRESS', { rotationId: RotationId | null; user: UserKey }>
+  | Of<'OWNER_MAY_BE_RUNNING' | 'KILLED', { owner: Owner }>
+  | Of<'TAKEN_OVER', { owner: Owner | null }>
+  | Of<'PAUSE_REQUESTED', { before: Stage }>
+  | Of<'HOOK_FAILED', { hook: 'before-change' | 'after-change'; detail: string }>
+  /** The old password isn't known, and something was written. */
+  | Of<'CANNOT_ROLL_BACK'>
+  /** `versions` has the old password of each user, as far as the store knows them. */
+  | Of<'ROLLBACK_TOO_LATE', { versions: Readonly<Record<UserKey, string>> }>
+  /** The rotation has ended, and `skipped` HSMs may have another password. */
+  | Of<'HSMS_SKIPPED'>
+  /** The store has neither the pending record nor a note of how the rotation ended. */
+  | Of<'RECORD_MISSING'>
+  | Of<'JOURNAL_MODIFIED'>
+  /** An `OperatorError` of the store, the journal, a lock or the host. */
+  | Of<'EXTERNAL', { cause: { code: string; message: string; suggestions: readonly string[]; exitCode: ExitCode } }>
+
+/** What stops a rotation, as plain facts. The sentences and next commands are in `cli/advice`. */
+export type Problem = TargetProblem | AdminProblem | UserProblem | RunProblem
+
+/** Carries a problem out of a step. */
+export class ProblemError extends Error {
+  override readonly name = 'ProblemError'
+
+  constructor(readonly problem: Problem) {
+    super(problem.code)
+  }
+}

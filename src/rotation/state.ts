@@ -1,0 +1,188 @@
+import type { KnownCluster } from '../clusters/inventory.js'
+import type { UserKey } from '../domain/hsm-user.js'
+import type { ClusterId, HsmId } from '../domain/ids.js'
+import type { Where } from '../hsm/target.js'
+import type { Entry, RotationEvent, RotationStep } from './events.js'
+import type { PendingRecord } from './pending-record.js'
+import type { Plan } from './plan.js'
+import type { Problem } from './problem.js'
+import type { Group } from './targets.js'
+
+export type PasswordState = 'new' | 'old' | 'unchanged' | 'missing' | 'unknown'
+
+/** What is known about one user on one HSM. */
+export interface HsmUserState {
+  readonly state: PasswordState
+  readonly verifiedAt: string | null
+  /** Null until the HSM has listed its users. */
+  readonly locked: boolean | null
+  /** What it was before a write that has no answer yet. */
+  readonly beforeWrite?: HsmUserState
+}
+
+type RunEvent = Extract<RotationEvent, { type: 'run' }>
+
+/** What a journal says about a rotation. It's for people and scripts; the engine decides nothing from it. */
+export interface RotationState {
+  record: PendingRecord
+  /** This machine's runs, oldest first. */
+  readonly runs: RunEvent[]
+  plan: Plan | null
+  clusters: readonly KnownCluster[]
+  groups: readonly Group[]
+  step: RotationStep
+  /** By `hsmUserKey`. Use `hsmUserOf` to read it. */
+  readonly hsmUsers: Map<string, HsmUserState>
+  /** Whether each HSM answered when the last run asked it. */
+  readonly answers: Map<HsmId, boolean>
+  /** Whether the pending record was ever seen in the store. */
+  begun: boolean
+  promoted: boolean
+  finished: { readonly outcome: 'completed' | 'rolled-back'; readonly at: string } | null
+  /** How the last run ended; null while it runs, or if it was killed. */
+  stopped: { readonly problems: readonly Problem[]; readonly at: string } | null
+}
+
+const hsmUserKey = (user: UserKey, hsmId: HsmId): string => `${user} ${hsmId}`
+
+const UNKNOWN: HsmUserState = { state: 'unknown', verifiedAt: null, locked: null }
+const UNCHANGED: HsmUserState = { ...UNKNOWN, state: 'unchanged' }
+
+/** An HSM that no event names may have been added from another HSM of its cluster. */
+export const hsmUserOf = (state: RotationState, user: UserKey, clusterId: ClusterId, hsmId: HsmId): HsmUserState =>
+  state.hsmUsers.get(hsmUserKey(user, hsmId)) ?? (state.record.written.includes(clusterId) ? UNKNOWN : UNCHANGED)
+
+/** What a pending record says by itself, without a journal. */
+export const stateOf = (record: PendingRecord): RotationState => ({
+  record,
+  runs: [],
+  plan: null,
+  clusters: record.clusters,
+  groups: [],
+  step: 'preflight',
+  hsmUsers: new Map(),
+  answers: new Map(),
+  begun: false,
+  promoted: false,
+  finished: null,
+  stopped: null,
+})
+
+/** Takes in a record from the store. If another machine has worked since, nothing that this one saw is known any more. */
+export const applyRecord = (state: RotationState, record: PendingRecord): void => {
+  if (!state.runs.some(({ owner }) => owner.runId === record.owner.runId)) {
+    state.hsmUsers.clear()
+    state.answers.clear()
+    state.clusters = record.clusters
+    state.step = record.direction === 'back' ? 'rollback' : record.written.length > 0 ? 'rollout' : 'store'
+  }
+  state.record = record
+  state.begun = true
+}
+
+/**
+ * Adds one entry to a state, in place.
+ * @param before null for the first entry of a journal, which is always a `run`
+ */
+export const applyEntry = (before: RotationState | null, { at, event }: Entry): RotationState => {
+  const state = before ?? stateOf((event as RunEvent).record)
+  const update = (user: UserKey, where: Where, change: (known: HsmUserState) => HsmUserState) => {
+    for (const hsmId of where.hsmIds) {
+      state.hsmUsers.set(hsmUserKey(user, hsmId), change(hsmUserOf(state, user, where.clusterId, hsmId)))
+    }
+  }
+
+  switch (event.type) {
+    case 'run':
+      if (event.command !== 'start') applyRecord(state, event.record)
+      state.runs.push(event)
+      state.answers.clear()
+      state.finished = state.stopped = null
+      break
+    case 'record':
+      applyRecord(state, event.record)
+      break
+    case 'plan':
+      state.plan = event.plan
+      break
+    case 'targets':
+      state.clusters = event.clusters
+      state.groups = event.groups
+      break
+    case 'step':
+      state.step = event.step
+      break
+    case 'listed':
+      for (const hsmId of event.where.hsmIds) state.answers.set(hsmId, true)
+      for (const user of state.record.users) {
+        update(user, event.where, (known) => {
+          const locked = event.locked.includes(user)
+          if (event.missing.includes(user)) return { ...UNKNOWN, state: 'missing', locked }
+          return known.state === 'missing' ? { ...UNKNOWN, locked } : { ...known, locked }
+        })
+      }
+      break
+    case 'problem':
+      markSilent(state, event.problem)
+      break
+    case 'write':
+      update(event.user, event.where, (known) => ({ ...UNKNOWN, beforeWrite: known.beforeWrite ?? known }))
+      markWritten(state, event.where)
+      break
+    case 'answer':
+      update(event.user, event.where, ({ beforeWrite = UNKNOWN }) => {
+        return event.answer.kind === 'refused' ? beforeWrite : UNKNOWN
+      })
+      break
+    case 'login':
+      if (event.password !== 'admin') update(event.user, event.where, (known) => afterLogin(known, event, at))
+      break
+    case 'store':
+      if (event.action === 'promoted') state.promoted = true
+      if (event.action === 'replaced') forgetNew(state, event.user)
+      break
+    case 'finished':
+      state.finished = { outcome: event.outcome, at }
+      break
+    case 'stopped':
+      state.stopped = { problems: event.problems, at }
+      break
+  }
+  return state
+}
+
+const afterLogin = (
+  known: HsmUserState,
+  event: Extract<RotationEvent, { type: 'login' }>,
+  at: string,
+): HsmUserState => {
+  const password = event.password as 'new' | 'old'
+  if (event.result === 'accepted') return { state: password, verifiedAt: at, locked: false }
+  return event.result === 'refused' && known.state === password ? UNKNOWN : known
+}
+
+/** The record follows a moment later. With CloudHSM CLI, a write also reaches skipped HSMs that happen to answer. */
+const markWritten = (state: RotationState, { clusterId, hsmIds }: Where): void => {
+  const { record } = state
+  if (!record.written.includes(clusterId)) state.record = { ...record, written: [...record.written, clusterId] }
+  if (record.utility === 'cmu') return
+  const others = state.clusters.find((cluster) => cluster.clusterId === clusterId)?.hsmIds ?? []
+  for (const hsmId of others.filter((id) => !hsmIds.includes(id))) {
+    for (const user of record.users) state.hsmUsers.delete(hsmUserKey(user, hsmId))
+  }
+}
+
+/** If only the cluster is named, it isn't known which of its HSMs answer. */
+const markSilent = (state: RotationState, problem: Problem): void => {
+  if (problem.code !== 'HSM_UNREACHABLE' && problem.code !== 'HSM_NOT_RESPONDING') return
+  const { clusterId, hsmIds } = problem.where
+  const cluster = state.clusters.find((known) => known.clusterId === clusterId)
+  if (hsmIds.length === 0) for (const hsmId of cluster?.hsmIds ?? []) state.answers.delete(hsmId)
+  for (const hsmId of hsmIds) state.answers.set(hsmId, false)
+}
+
+const forgetNew = (state: RotationState, user: UserKey): void => {
+  for (const [key, known] of state.hsmUsers) {
+    if (key.startsWith(`${user} `) && known.state === 'new') state.hsmUsers.set(key, UNKNOWN)
+  }
+}

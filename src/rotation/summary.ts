@@ -1,0 +1,123 @@
+import type { KnownCluster } from '../clusters/inventory.js'
+import { groupBy } from '../domain/group-by.js'
+import type { UserKey } from '../domain/hsm-user.js'
+import type { ClusterId, HsmId, RegionName, RotationId } from '../domain/ids.js'
+import type { RotationStep } from './events.js'
+import type { PendingRecord, Skipped } from './pending-record.js'
+import type { RollbackVerdict } from './plan.js'
+import type { Problem } from './problem.js'
+import { hsmUserOf, type PasswordState, type RotationState } from './state.js'
+
+export type Outcome = 'planned' | 'refused' | 'running' | 'paused' | 'completed' | 'rolled-back'
+
+/** One user on those HSMs of a cluster of which the same is known. */
+export interface HsmUserRow {
+  readonly user: UserKey
+  readonly clusterId: ClusterId
+  readonly region: RegionName
+  readonly hsmIds: readonly HsmId[]
+  readonly state: PasswordState
+  /** Null if the last run didn't ask, or couldn't tell. */
+  readonly answers: boolean | null
+  readonly locked: boolean | null
+  readonly verifiedAt: string | null
+}
+
+/** The JSON of every rotation command, except that `cli/advice` turns `problems` into `error`. Counts are HSMs. */
+export interface Summary {
+  readonly schemaVersion: 1
+  readonly rotationId: RotationId
+  readonly family: string | null
+  readonly users: readonly UserKey[]
+  readonly direction: 'forward' | 'back'
+  readonly outcome: Outcome
+  readonly step: RotationStep
+  readonly startedAt: string
+  readonly endedAt: string | null
+  readonly clusters: readonly {
+    readonly clusterId: ClusterId
+    readonly region: RegionName
+    readonly account: string | null
+    readonly hsms: number
+    /** HSMs on which every user is `new`. */
+    readonly new: number
+  }[]
+  readonly hsmUsers: readonly HsmUserRow[]
+  readonly skipped: readonly Skipped[]
+  readonly rollback: RollbackVerdict
+  /** The first one is the one to show. Empty if nothing is wrong. */
+  readonly problems: readonly Problem[]
+}
+
+/** The one answer to "can we go back?". The plan, `status` and `rollback` itself all use it. */
+export const rollbackVerdict = (record: PendingRecord, promoted: boolean): RollbackVerdict => {
+  if (promoted || (record.verified && record.direction === 'forward')) return { possible: false, reason: 'too-late' }
+  if (record.knowsOld) return { possible: true, reason: 'old-password-known' }
+  if (record.written.length === 0) return { possible: true, reason: 'nothing-written' }
+  return { possible: false, reason: 'old-password-unknown' }
+}
+
+/** @param running whether the process of the last run is still working; otherwise a run without an end was killed */
+export const summarize = (state: RotationState, running = false): Summary => {
+  const { record, clusters } = state
+  const outcome = outcomeOf(state, running)
+  const hasEnded = outcome !== 'running' && outcome !== 'paused'
+  const isNew = (clusterId: ClusterId) => (hsmId: HsmId) =>
+    record.users.every((user) => hsmUserOf(state, user, clusterId, hsmId).state === 'new')
+  return {
+    schemaVersion: 1,
+    rotationId: record.rotationId,
+    family: record.family,
+    users: record.users,
+    direction: state.promoted ? 'forward' : record.direction,
+    outcome,
+    step: state.step,
+    startedAt: record.startedAt,
+    endedAt: hasEnded ? (state.finished?.at ?? state.stopped?.at ?? null) : null,
+    clusters: clusters.map(({ clusterId, region, account, hsmIds }) => ({
+      clusterId,
+      region,
+      account,
+      hsms: hsmIds.length,
+      new: hsmIds.filter(isNew(clusterId)).length,
+    })),
+    hsmUsers: record.users.flatMap((user) => clusters.flatMap((cluster) => rowsOf(state, user, cluster))),
+    skipped: record.skipped,
+    rollback: rollbackOf(state, outcome),
+    problems: problemsOf(state, running),
+  }
+}
+
+const outcomeOf = ({ stopped, finished, begun, plan }: RotationState, running: boolean): Outcome => {
+  if (stopped === null) return running ? 'running' : 'paused'
+  if (finished !== null) return finished.outcome
+  if (begun) return 'paused'
+  return plan !== null && stopped.problems.length === 0 ? 'planned' : 'refused'
+}
+
+const problemsOf = ({ stopped, finished, record, runs }: RotationState, running: boolean): readonly Problem[] => {
+  if (stopped === null) return running ? [] : [{ code: 'KILLED', owner: runs.at(-1)?.owner ?? record.owner }]
+  const hasSkipped = finished !== null && record.skipped.length > 0
+  return hasSkipped ? [...stopped.problems, { code: 'HSMS_SKIPPED' }] : stopped.problems
+}
+
+const rollbackOf = (state: RotationState, outcome: Outcome): RollbackVerdict => {
+  if (outcome === 'planned' && state.plan !== null) return state.plan.rollback
+  if (outcome === 'refused' || outcome === 'rolled-back') return { possible: false, reason: 'ended' }
+  return rollbackVerdict(state.record, state.promoted || outcome === 'completed')
+}
+
+const rowsOf = (state: RotationState, user: UserKey, { clusterId, region, hsmIds }: KnownCluster): HsmUserRow[] => {
+  const factsOf = (hsmId: HsmId) => {
+    const known = hsmUserOf(state, user, clusterId, hsmId)
+    const answers = state.answers.get(hsmId) ?? null
+    return { state: known.state, answers, locked: known.locked, verifiedAt: known.verifiedAt }
+  }
+  return [...groupBy(hsmIds, (hsmId) => Object.values(factsOf(hsmId)).join()).values()].map((same) => ({
+    user,
+    clusterId,
+    region,
+    hsmIds: same,
+    ...factsOf(same[0]),
+  }))
+}

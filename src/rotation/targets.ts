@@ -1,0 +1,104 @@
+import type { KnownCluster, Listing } from '../clusters/inventory.js'
+import { addressOf, type Hsm, isDeleted, secondAddress } from '../domain/cluster.js'
+import { groupBy } from '../domain/group-by.js'
+import type { HsmId } from '../domain/ids.js'
+import type { UtilityName } from '../domain/utility/utility.js'
+import { type Target, targetsOf } from '../hsm/target.js'
+
+export const STAGES = ['source', 'canary', 'rollout', 'finalize'] as const
+export type Stage = (typeof STAGES)[number]
+
+export const ROLLOUTS = ['one-region-at-a-time', 'all-at-once'] as const
+export type Rollout = (typeof ROLLOUTS)[number]
+
+/** Targets that are changed in parallel. */
+export interface Group {
+  readonly stage: Exclude<Stage, 'finalize'>
+  readonly targets: readonly PlannedTarget[]
+}
+
+export interface PlannedTarget extends Target {
+  /** With CMU: the target of an earlier group from which `syncUser` replicates the users. */
+  readonly origin?: Target
+}
+
+/** Why AWS's list keeps lockstep from using a cluster, or some of its HSMs. */
+export type Unusable = { readonly hsmIds: readonly HsmId[] } & (
+  | { readonly code: 'REGION_NOT_RESPONDING'; readonly detail: string }
+  | { readonly code: 'CLUSTER_NOT_FOUND' }
+  | { readonly code: 'CLUSTER_NOT_ACTIVE' | 'HSM_NOT_ACTIVE'; readonly state: string }
+)
+
+/** A cluster is DEGRADED if one of its HSMs is; the others can be used. */
+const USABLE_CLUSTER_STATES = ['ACTIVE', 'DEGRADED']
+
+/**
+ * Turns what AWS says about a cluster into targets.
+ * @param inUse HSMs that the run already works with. They stay targets whatever their state, and must answer.
+ * @returns `targets` is null if nothing can be said about them
+ */
+export const readListing = (
+  utility: UtilityName,
+  { clusterId, region }: KnownCluster,
+  listing: Listing,
+  { skipped, inUse }: { skipped: readonly (HsmId | null)[]; inUse: readonly HsmId[] },
+): { targets: readonly Target[] | null; unusable: readonly Unusable[] } => {
+  const wholeCluster = (unusable: Unusable) => ({ targets: null, unusable: [unusable] })
+  if (listing.kind === 'not-found') return wholeCluster({ code: 'CLUSTER_NOT_FOUND', hsmIds: [] })
+  if (listing.kind === 'no-answer') {
+    return wholeCluster({ code: 'REGION_NOT_RESPONDING', hsmIds: [], detail: listing.detail })
+  }
+  if (!USABLE_CLUSTER_STATES.includes(listing.state) && !isDeleted(listing)) {
+    return wholeCluster({ code: 'CLUSTER_NOT_ACTIVE', hsmIds: [], state: listing.state })
+  }
+
+  const unusable: Unusable[] = []
+  const hsms = existingHsms(listing).flatMap((hsm) => {
+    const { hsmId, state } = hsm
+    if (skipped.includes(hsmId)) return []
+    const eniIp = addressOf(hsm)
+    if (eniIp !== null && (state === 'ACTIVE' || inUse.includes(hsmId)))
+      return [{ hsmId, eniIp, ...secondAddress(hsm) }]
+    unusable.push({ code: 'HSM_NOT_ACTIVE', hsmIds: [hsmId], state: state === 'ACTIVE' ? 'without an address' : state })
+    return []
+  })
+  const ignored = listing.hsms.map(({ hsmId }) => hsmId).filter((id) => !hsms.some(({ hsmId }) => hsmId === id))
+  return { targets: targetsOf(utility, { clusterId, region, hsms, ignored }), unusable }
+}
+
+/** The HSMs of a listing that aren't deleted, or about to be. */
+export const existingHsms = (listing: { readonly hsms: readonly Hsm[] }): readonly Hsm[] =>
+  listing.hsms.filter((hsm) => !isDeleted(hsm))
+
+/**
+ * Orders the work: the first target, then a canary in another cluster, then the others.
+ * @param targets the source cluster's first
+ * @param isLate whether a target didn't answer when the run began. Those come last.
+ */
+export const groupsOf = (
+  utility: UtilityName,
+  targets: readonly Target[],
+  rollout: Rollout,
+  isLate: (target: Target) => boolean,
+): readonly Group[] => {
+  const late = targets.filter(isLate)
+  const [source, ...others] = targets.filter((target) => !isLate(target))
+  const canary = others.find(({ clusterId }) => clusterId !== source?.clusterId) ?? others[0]
+  const rest = others.filter((target) => target !== canary)
+  const waves = rollout === 'all-at-once' ? [rest] : [...groupBy(rest, ({ region }) => region).values()]
+
+  const groups: Group[] = []
+  const add = (stage: Group['stage'], members: readonly Target[]) => {
+    // Each HSM does one thing at a time, so the replications of a group come from as many HSMs as possible.
+    const origins = utility === 'cmu' ? groups.flatMap((group) => group.targets).reverse() : []
+    const withOrigin = (target: Target, index: number): PlannedTarget => {
+      const origin = targets.find(({ id }) => id === origins[index % origins.length]?.id)
+      return origin === undefined ? target : { ...target, origin }
+    }
+    if (members.length > 0) groups.push({ stage, targets: members.map(withOrigin) })
+  }
+  add('source', source === undefined ? [] : [source])
+  add('canary', canary === undefined ? [] : [canary])
+  for (const wave of [...waves, late]) add('rollout', wave)
+  return groups
+}

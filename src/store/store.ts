@@ -1,0 +1,55 @@
+import type { UserKey } from '../domain/hsm-user.js'
+import type { ClusterId, RotationId } from '../domain/ids.js'
+import type { Secret } from '../domain/secret.js'
+
+/** In Secrets Manager: AWSPENDING, AWSCURRENT and AWSPREVIOUS. */
+export type Label = 'pending' | 'current' | 'previous'
+
+/** One version of one user's secret. It never changes once it's written. */
+export interface Version {
+  /** 32 to 64 characters, chosen by the writer. In Secrets Manager it's the `VersionId`. */
+  readonly versionId: string
+  /** Null if the version only holds a record, or fills an empty secret. */
+  readonly password: Secret | null
+  /** The rotation that set the password; null if it was typed, or written by another tool. */
+  readonly rotationId: RotationId | null
+  /** The clusters that the password is for; empty if another tool wrote it. */
+  readonly clusters: readonly ClusterId[]
+  /** UTC, ISO 8601. */
+  readonly createdAt: string
+  /** The version whose password this one restores. */
+  readonly restores?: string
+  /** JSON that belongs to the rotation engine. It has no secrets. */
+  readonly record?: unknown
+}
+
+/** One version can be both pending and current. */
+export type Labels = Readonly<Record<Label, Version | null>>
+
+/**
+ * Keeps one secret for each user; names ignore case. Every change is a compare-and-set: it names the version that has
+ * the label now, and returns false if another version has it. It returns true only after reading the change back.
+ * Every method throws `OperatorError` if the store can't be read or written. Calls may overlap.
+ */
+export interface Store {
+  /** Where it is, for messages. */
+  readonly description: string
+  /** Whether it's lost together with this machine. */
+  readonly onThisMachine: boolean
+  /** Checks that the secrets of these users can be written, without changing them. */
+  checkWritable(users: readonly UserKey[]): Promise<void>
+  /** The users that have a secret. Empty if the store can't list them. */
+  users(): Promise<readonly UserKey[]>
+  /** Never answers from a cache that could be outdated. It's called before each write to an HSM. */
+  read(user: UserKey): Promise<Labels>
+  /** Finds a version with or without a label. A store may forget old versions that have none. */
+  find(user: UserKey, versionId: string): Promise<Version | null>
+  /** Adds a version with a label. The version that was current becomes previous. */
+  put(user: UserKey, label: 'pending' | 'current', version: Version, replaces: string | null): Promise<boolean>
+  /** Makes an existing version current; it stays pending too. The version that was current becomes previous. */
+  promote(user: UserKey, versionId: string, replaces: string | null): Promise<boolean>
+  /** Removes the pending label from this version. */
+  discard(user: UserKey, versionId: string): Promise<boolean>
+  /** Adds a version without a label. Does nothing if its ID exists. */
+  archive(user: UserKey, version: Version): Promise<void>
+}
