@@ -4,36 +4,13 @@ import { jsonPieces } from '../adapters/terminal/json-pieces.js'
 import { writePieces } from '../adapters/terminal/output.js'
 import { painted } from '../adapters/terminal/painted.js'
 import { pasteable } from '../adapters/terminal/pasteable.js'
-import { printable, printableLines } from '../adapters/terminal/printable.js'
+import { printableLines } from '../adapters/terminal/printable.js'
 import { EXIT, OperatorError } from '../domain/errors.js'
 import { nearest } from '../domain/nearest.js'
-import type { RotationDocument } from '../domain/rotation/outcome.js'
 import type { Settings } from '../domain/settings.js'
 import { type Wiring, wiring } from '../wiring.js'
 import { refuseDiagnostics } from './diagnostics.js'
-import { renderTranscript } from './views/transcript.js'
-
-/** The document every failing `--json` command prints before a rotation exists. */
-export interface ErrorDocument {
-  readonly error: NonNullable<RotationDocument['error']>
-}
-
-/** `error` as scripts read it; never a stack trace. */
-export const errorDocument = (error: Error & { code?: unknown; suggestions?: unknown }): ErrorDocument['error'] => ({
-  code: typeof error.code === 'string' ? error.code : isUsage(error) ? 'USAGE' : 'UNEXPECTED',
-  message: error.message,
-  suggestions: Array.isArray(error.suggestions) ? error.suggestions.map(String) : [],
-  ...(error instanceof OperatorError && error.transcript !== undefined ? { transcript: error.transcript } : {}),
-})
-
-/** Exit code an error ends the program with: its own, or 1. oclif's parser errors carry 2. */
-export const exitCodeOf = (error: unknown): number => {
-  if (error instanceof OperatorError) return error.exitCode
-  const oclif = (error as { oclif?: { exit?: unknown } } | null)?.oclif
-  return typeof oclif?.exit === 'number' ? oclif.exit : EXIT.unexpected
-}
-
-const isUsage = (error: unknown): boolean => exitCodeOf(error) === EXIT.usage
+import { type ErrorReport, exitCodeOf, nextStepOf, renderError, reportOf } from './error-report.js'
 
 /** Flags or arguments as they were read. */
 export type Words = Record<string, unknown>
@@ -114,23 +91,22 @@ export abstract class BaseCommand extends Command {
     ux.stderr(inWidth(pasteable(printableLines(text)), process.stderr.columns))
   }
 
-  protected override toErrorJson(error: unknown): ErrorDocument {
+  protected override toErrorJson(error: unknown): { error: ErrorReport } {
     return { error: this.describe(error as Error) }
   }
 
   /** A mistake in the command line is answered at least by where the flags are explained. */
-  protected describe(error: Error): ErrorDocument['error'] {
-    const described = errorDocument(error)
-    if (described.suggestions.length > 0 || !isUsage(error)) return described
+  protected describe(error: Error): ErrorReport {
+    const described = reportOf(error)
+    if (described.next.length > 0 || exitCodeOf(error) !== EXIT.usage) return described
     const [, typed] = /^Nonexistent flags?: --([^\s,]+)/.exec(error.message) ?? []
     const flags = typed === undefined ? [] : nearest(typed, Object.keys(this.ctor.flags))
     return {
       ...described,
       message: error.message.replace(/\nSee more help.*/s, '').replace(/\s*\n\s*/g, ' '),
-      suggestions: [
-        ...flags.map((flag) => `did you mean --${flag}?`),
-        `lockstep ${this.id?.replaceAll(':', ' ')} --help`,
-      ],
+      next: [...flags.map((flag) => `Did you mean --${flag}?`), `lockstep ${this.id?.replaceAll(':', ' ')} --help`].map(
+        nextStepOf,
+      ),
     }
   }
 
@@ -146,13 +122,4 @@ export abstract class BaseCommand extends Command {
     if (process.env['DEBUG'] && !(error instanceof OperatorError)) this.note(error.stack ?? '')
     return undefined
   }
-}
-
-/** An error in words, with what can be done about it. */
-export const renderError = ({ code, message, suggestions, transcript }: ErrorDocument['error']): string => {
-  const lines = [`Error: ${printable(message)}`, `Code: ${code}`]
-  if (suggestions.length > 0) lines.push('Try this:', ...suggestions.map((suggestion) => `  * ${suggestion}`))
-  if (transcript !== undefined) lines.push(renderTranscript(transcript))
-  if (code === 'UNEXPECTED') lines.push('This is a fault of lockstep; set DEBUG=1 to see where, and please report it.')
-  return lines.join('\n')
 }

@@ -8,7 +8,7 @@ export const wantsJson = (argv: readonly string[]): boolean => {
 
 /** Ends the program on Ctrl-C before a command listens for it, and for commands that only read. */
 export const leaveEarly = (argv: readonly string[]): void => {
-  const error = { code: 'INTERRUPTED', message: NOTHING_CHANGED, suggestions: [] }
+  const error = { code: 'INTERRUPTED', message: NOTHING_CHANGED, next: [] }
   if (wantsJson(argv)) process.stdout.write(`${JSON.stringify({ error }, null, 2)}\n`)
   else process.stderr.write(`Error: ${error.message}\nCode: ${error.code}\n`)
   process.exit(EXIT.interrupted)

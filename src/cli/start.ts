@@ -46,20 +46,20 @@ const fail = async (
 ): Promise<void> => {
   // Its way to end `--help` and the like.
   if (error.oclif?.exit === 0) return
-  const [{ printableJson, printableLines }, { errorDocument, exitCodeOf, renderError }] = await Promise.all([
+  const [{ printableJson, printableLines }, { reportOf, exitCodeOf, renderError }] = await Promise.all([
     import('../adapters/terminal/printable.js'),
-    import('./base-command.js'),
+    import('./error-report.js'),
   ])
   // The framework ends an unknown command with 2, or with 127 once a hook looks at it; here it is 2.
   const isUnknown = error.oclif?.exit === 2 || error.oclif?.exit === 127
   const told = isUnknown ? await unknown(argv, read) : error
   if (wantsJson(argv)) {
-    process.stdout.write(`${printableJson(JSON.stringify({ error: errorDocument(told) }, null, 2))}\n`)
+    process.stdout.write(`${printableJson(JSON.stringify({ error: reportOf(told) }, null, 2))}\n`)
     process.exitCode = exitCodeOf(told)
     return
   }
   if (isUnknown) {
-    process.stderr.write(`${printableLines(renderError(errorDocument(told)))}\n`)
+    process.stderr.write(`${printableLines(renderError(reportOf(told)))}\n`)
     process.exitCode = exitCodeOf(told)
     return
   }

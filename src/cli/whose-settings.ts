@@ -11,16 +11,16 @@ type Said = Readonly<Record<string, unknown>>
 export const besidesTheGiven = (name: string, given: Said, settings: Settings): readonly string[] | null => {
   const others = textsOf(settings[name])
   if (optionNamed(name)?.per === undefined || others.length === 0) return null
-  const own = name === 'officer-password' ? forTheNamed(given, settings) : textsOf(given[name])
+  const own = name === 'admin-password' ? forTheNamed(given, settings) : textsOf(given[name])
   const scopes = own.map(scopeOf)
   return scopes.includes('') ? null : [...own, ...others.filter((text) => !scopes.includes(scopeOf(text)))]
 }
 
 /** Who names an officer of one cluster and a password means that officer, and not the one who works on the others. */
 const forTheNamed = (given: Said, settings: Settings): readonly string[] => {
-  const officers = textsOf(given['officer'])
-  const passwords = textsOf(given['officer-password'])
-  if (officers.length === 0 || officers.some(isForAll) || !textsOf(settings['officer']).some(isForAll)) return passwords
+  const officers = textsOf(given['admin'])
+  const passwords = textsOf(given['admin-password'])
+  if (officers.length === 0 || officers.some(isForAll) || !textsOf(settings['admin']).some(isForAll)) return passwords
   return passwords.flatMap((text) =>
     isForAll(text) ? officers.map((officer) => `${scopeText(officer)}=${text}`) : text,
   )
@@ -43,7 +43,7 @@ export const withoutTheirs = (settings: Settings, said: Said): Settings => {
 /** `--leave-out` takes a cluster out of the family for this run. If that is the source, the first destination replaces it. */
 const withoutSkippedClusters = (settings: Settings, said: Said): Settings => {
   const idOf = (text: string) => readClusterRef(text)?.clusterId
-  const skipped = textsOf(said['leave-out']).map(idOf)
+  const skipped = textsOf(said['skip']).map(idOf)
   if (skipped.length === 0) return {}
   const named = [...skipped, ...textsOf(said['source']).map(idOf)]
   const clusters = [...textsOf(settings['source']), ...textsOf(settings['destination'])].filter(
@@ -54,7 +54,7 @@ const withoutSkippedClusters = (settings: Settings, said: Said): Settings => {
 }
 
 const withoutOtherOfficers = (settings: Settings, said: Said): Settings => {
-  const [before, named] = [textsOf(settings['officer']), textsOf(said['officer'])]
+  const [before, named] = [textsOf(settings['admin']), textsOf(said['admin'])]
   if (before.length === 0 || named.length === 0) return {}
   const scopes = named.map(scopeOf)
   const after = scopes.includes('') ? named : [...named, ...before.filter((text) => !scopes.includes(scopeOf(text)))]
@@ -63,8 +63,8 @@ const withoutOtherOfficers = (settings: Settings, said: Said): Settings => {
   // Of whom no password is known, it is asked for.
   const asked = named.filter((text) => !isForAll(text) && !isTheSame(scopeOf(text)))
   return {
-    'officer-password': [...left('officer-password'), ...asked.map((text) => `${scopeText(text)}=prompt`)],
-    'officer-mfa': left('officer-mfa'),
+    'admin-password': [...left('admin-password'), ...asked.map((text) => `${scopeText(text)}=prompt`)],
+    'admin-mfa': left('admin-mfa'),
   }
 }
 

@@ -68,4 +68,4 @@ export const refusal = (
 ): OperatorError => new OperatorError(code, message, { suggestions, exitCode: EXIT.refused, cause })
 
 /** What is said of an interrupt before anything is begun that could change an HSM. */
-export const NOTHING_CHANGED = 'interrupted; no HSM was changed'
+export const NOTHING_CHANGED = 'interrupted; this command changed nothing'

@@ -32,16 +32,16 @@ export const parseUserRef = (text: string): HsmUserRef => {
   if (type !== undefined && NAME.test(name)) return { type, name }
   const why = at < 0 ? 'has no user type' : type === undefined ? 'has an unknown user type' : 'has no valid user name'
   throw usageError('USER_MALFORMED', `the user "${text}" ${why}`, [
-    'write it as CU:name (crypto user) or CO:name (crypto officer); a name has 1 to 31 letters, digits or "_"',
+    'write it as CU:name (crypto user) or CO:name (admin); a name has 1 to 31 letters, digits or "_"',
   ])
 }
 
 /**
- * Reads the name of the officer: `admin`, or with its type as `CO:admin`.
- * @throws {OperatorError} `OFFICER_MALFORMED` (exit 2)
+ * Reads the name of the admin: `admin`, or with its type as `CO:admin`.
+ * @throws {OperatorError} `ADMIN_MALFORMED` (exit 2)
  */
-export const parseOfficer = (text: string): HsmUserRef => {
+export const parseAdmin = (text: string): HsmUserRef => {
   const user = text.includes(':') ? parseUserRef(text) : { type: 'CO' as const, name: text }
   if (NAME.test(user.name) && (user.type === 'CO' || user.type === 'PCO')) return user
-  throw usageError('OFFICER_MALFORMED', `"${text}" does not name a crypto officer`, ['--officer admin'])
+  throw usageError('ADMIN_MALFORMED', `"${text}" isn't the name of an admin`, ['--admin admin'])
 }

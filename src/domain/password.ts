@@ -2,7 +2,6 @@ import { randomInt as cryptoRandomInt } from 'node:crypto'
 import { usageError } from './errors.js'
 import { invisibleIn } from './invisible-characters.js'
 import { type Mistake, mistakeIn } from './mistaken-password.js'
-import type { PasswordPolicy } from './rotation/provenance.js'
 import { Secret } from './secret.js'
 
 /**
@@ -20,7 +19,7 @@ const GENERATED_LENGTH = 28
 const CLASSES = ['ABCDEFGHIJKLMNOPQRSTUVWXYZ', 'abcdefghijklmnopqrstuvwxyz', '0123456789'] as const
 
 /** How `generatePassword` makes one, for those who want to know how hard it is to guess. */
-export const GENERATED: PasswordPolicy = {
+export const GENERATED = {
   length: GENERATED_LENGTH,
   alphabet: CLASSES.join(''),
   bits: Math.floor(GENERATED_LENGTH * Math.log2(CLASSES.join('').length)),

@@ -11,10 +11,16 @@ export type SecretForm =
   | { readonly kind: 'command'; readonly command: string }
   | { readonly kind: 'secretsmanager'; readonly id: string; readonly key: string | null }
 
-/** What a flag that takes `[USER=]SECRET` says about one user, or about every user where `user` is null. */
-export interface UserSecretForm {
+/** Where a new password comes from. */
+export type NewPasswordForm =
+  | SecretForm
+  | { readonly kind: 'generate' | 'current' }
+  | { readonly kind: 'store'; readonly versionId: string }
+
+/** What a flag that takes `[USER=]SECRET` says about one user, or about every user if `user` is null. */
+export interface UserSecretForm<Form = SecretForm> {
   readonly user: HsmUserRef | null
-  readonly form: SecretForm | { readonly kind: 'generate' }
+  readonly form: Form
 }
 
 /** What a flag that takes `[CLUSTER=]SECRET` says about one cluster, or about every one where `cluster` is null. */
@@ -28,7 +34,7 @@ const VARIABLE = /^[A-Za-z_][A-Za-z0-9_]*$/
 
 /**
  * Reads where a password comes from. The text is not repeated in the error: it may be the password.
- * @param flag as it is typed, e.g. `--officer-password`
+ * @param flag as it is typed, e.g. `--admin-password`
  * @throws {OperatorError} `LITERAL_SECRET` (exit 2)
  */
 export const parseSecretForm = (text: string, flag: string): SecretForm => {
@@ -38,22 +44,30 @@ export const parseSecretForm = (text: string, flag: string): SecretForm => {
 }
 
 /**
- * Reads `[USER=]SECRET`. A user is looked for only where the text is no SECRET by itself, because paths and commands
- * may hold `=` too.
- * @param generate whether the word `generate` is allowed, which stands for a password made by this program
+ * Reads `[USER=]SECRET`.
  * @throws {OperatorError} `LITERAL_SECRET` (exit 2)
  */
-export const parseUserSecret = (text: string, flag: string, { generate = false } = {}): UserSecretForm => {
-  const read = (secret: string) =>
-    generate && secret === 'generate' ? ({ kind: 'generate' } as const) : formOf(secret)
+export const parseUserSecret = (text: string, flag: string): UserSecretForm => perUser(text, flag, formOf, FORMS)
+
+/** Like `parseUserSecret`, but also accepts `generate`, `current` and `store:VERSION`. */
+export const parseNewPassword = (text: string, flag: string): UserSecretForm<NewPasswordForm> =>
+  perUser(text, flag, newPasswordFormOf, `${FORMS}, generate, current, store:VERSION`)
+
+/** Looks for a user only if the text isn't a SECRET by itself, because paths and commands may contain `=` too. */
+const perUser = <Form>(text: string, flag: string, read: (text: string) => Form | null, forms: string) => {
   const whole = read(text)
   if (whole !== null) return { user: null, form: whole }
   const at = text.indexOf('=')
   const user = text.slice(0, Math.max(at, 0))
   const form = isUserText(user) ? read(text.slice(at + 1)) : null
-  if (form === null)
-    throw literal(flag, generate ? `${FORMS}, generate` : FORMS, `for one user alone: ${flag} CU:app_crypto=env:NAME`)
+  if (form === null) throw literal(flag, forms, `For one user: ${flag} CU:app_crypto=env:NAME`)
   return { user: parseUserRef(user), form }
+}
+
+const newPasswordFormOf = (text: string): NewPasswordForm | null => {
+  if (text === 'generate' || text === 'current') return { kind: text }
+  const [, versionId] = /^store:([\w-]+)$/.exec(text) ?? []
+  return versionId === undefined ? formOf(text) : { kind: 'store', versionId }
 }
 
 /**
@@ -67,8 +81,7 @@ export const parseClusterSecret = (text: string, flag: string): ClusterSecretFor
   const own = cluster === null ? null : formOf(text.slice(at + 1))
   if (own !== null) return { cluster, value: own }
   const value = formOf(text)
-  if (value === null)
-    throw literal(flag, FORMS, `for one cluster alone: ${flag} eu-west-1/cluster-abcdefghijk=env:NAME`)
+  if (value === null) throw literal(flag, FORMS, `For one cluster: ${flag} eu-west-1/cluster-abcdefghijk=env:NAME`)
   return { cluster: null, value }
 }
 
@@ -100,9 +113,8 @@ const secretsManagerForm = (text: string): SecretForm | null => {
 }
 
 const literal = (flag: string, forms: string, narrower?: string) =>
-  usageError('LITERAL_SECRET', `${flag} names where a secret comes from; the secret itself is not accepted there`, [
-    `accepted forms: ${forms}`,
-    // Nobody types a key.
-    `${flag} prompt`,
+  usageError('LITERAL_SECRET', `${flag} doesn't accept the secret itself`, [
+    `Say where it comes from: ${forms}`,
+    `To enter it at a prompt: ${flag} prompt`,
     ...(narrower === undefined ? [] : [narrower]),
   ])

@@ -3,7 +3,6 @@ import { join } from 'node:path'
 import { regionCatalogue } from '../../adapters/cloudhsm-api/regions.js'
 import { stateDirectory } from '../../adapters/state-directory.js'
 import { isRotationId } from '../../domain/ids.js'
-import { ROTATE_STAGES } from '../../domain/rotation/stage.js'
 import { type Choices, complete } from './complete.js'
 
 /**
@@ -18,7 +17,6 @@ export const answerCompletion = (typed: readonly string[], read: (path: string) 
   const values = {
     ID: rotations,
     FAMILY: families,
-    STAGE: () => ROTATE_STAGES,
     REGION: () => regionCatalogue().all,
   }
   const { words, pathFrom } = complete(typed, { commands, topics, values })

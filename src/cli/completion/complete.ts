@@ -21,7 +21,7 @@ export interface Choices {
 const FORMS: Readonly<Record<string, string>> = {
   SECRET: 'prompt|env:NAME|file:PATH|command:CMD|secretsmanager:ID',
   STORE: 'file:PATH|secretsmanager:ID|command:CMD',
-  SIGNER: 'packet:DIR|command:CMD',
+  SIGNER: 'dir:DIR|command:CMD',
 }
 const PATHS = ['FILE', 'PATH', 'DIR']
 

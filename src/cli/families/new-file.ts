@@ -10,7 +10,7 @@ import { jsonSchema } from './family-schema.js'
 /** What holds for every family, where it is known already. */
 interface Known {
   readonly user?: readonly string[] | undefined
-  readonly officer?: string | undefined
+  readonly admin?: string | undefined
   readonly store?: string | undefined
 }
 
@@ -56,7 +56,7 @@ const unwritable = (path: string, error: unknown): OperatorError =>
     ['--file FILE   in a folder that can be written'],
   )
 
-const textOf = (families: readonly FoundFamily[], { user, officer, store }: Known): string => {
+const textOf = (families: readonly FoundFamily[], { user, admin, store }: Known): string => {
   const line = (key: string, value: unknown, example: string) =>
     value === undefined ? `  # ${key}: ${example}` : `  ${stringify({ [key]: value }, FLOW).trimEnd()}`
   return [
@@ -65,8 +65,8 @@ const textOf = (families: readonly FoundFamily[], { user, officer, store }: Know
     'version: 1',
     'defaults:',
     line('user', user, 'CU:app_crypto'),
-    line('officer', officer, 'admin'),
-    '  officer-password: prompt',
+    line('admin', admin, 'admin'),
+    '  admin-password: prompt',
     '  new-password: generate',
     line('store', store, 'file:/secure/credentials.age'),
     '  every: 90d',

@@ -1,9 +1,7 @@
 import { parseUserRef } from '../../domain/hsm-user-text.js'
 import { parseLockForm } from '../../domain/lock-form.js'
 import { parseNotifyForm } from '../../domain/notification/notify-form.js'
-import { DEFAULT_LOCKOUT_LIMIT } from '../../domain/rotation/login-budget.js'
-import { SPREADS } from '../../domain/rotation/plan.js'
-import { parseClusterSecret, parseSecretForm, parseUserSecret } from '../../domain/secret-form.js'
+import { parseClusterSecret, parseNewPassword, parseSecretForm, parseUserSecret } from '../../domain/secret-form.js'
 import {
   parseApprover,
   parseApproverKey,
@@ -12,8 +10,8 @@ import {
 } from '../../domain/signing/signer-form.js'
 import { parseStoreForm } from '../../domain/store-form.js'
 import { UTILITY_CHOICES } from '../../domain/utility/utility.js'
-import { REPORT_FORMATS } from '../report-format.js'
-import { parseClusterOfficer, parseClusterRef, parseTime } from './values.js'
+import { DEFAULT_LOCKOUT_LIMIT } from '../../rotation/login-gate.js'
+import { parseClusterAdmin, parseClusterRef, parseTime } from './values.js'
 
 /** One flag. With neither `value` nor `choices` it is a switch. */
 export interface Option {
@@ -33,15 +31,13 @@ export interface Option {
   readonly dependsOn?: string[]
   /** Makes it a key of `lockstep.yaml`; a function also validates the value there. Consent for one run is never a key. */
   readonly key?: true | ((text: string, flag: string) => unknown)
-  /** The journal keeps it for `resume` and `rollback`; with `clusters` also for a later `users repair`. */
-  readonly remembered?: 'rotation' | 'clusters'
 }
 
 /** Every flag of every command, by help group and in the order of `--help`. */
 export const OPTIONS = {
   CLUSTERS: {
-    source: { help: 'Cluster that comes first', value: 'CLUSTER', key: parseClusterRef },
-    destination: { help: 'Clone that comes next', value: 'CLUSTER', multiple: true, key: parseClusterRef },
+    source: { help: 'Cluster to change first', value: 'CLUSTER', key: parseClusterRef },
+    destination: { help: 'Clone to change next', value: 'CLUSTER', multiple: true, key: parseClusterRef },
     utility: {
       help: "AWS's program to use; auto picks cmu only if all HSMs are hsm1.medium",
       choices: UTILITY_CHOICES,
@@ -55,44 +51,39 @@ export const OPTIONS = {
     plan: {
       help: 'Plan to carry out, if the clusters still match it',
       value: 'FILE',
-      exclusive: ['source', 'destination', 'user', 'leave-out'],
+      exclusive: ['source', 'destination', 'user', 'rollout', 'skip'],
     },
     rotation: { help: 'Rotation, as rotate list shows it', value: 'ID' },
     since: { help: "Rotation to compare with, instead of the family's last one", value: 'ID' },
-    'leave-out': { help: 'Clone to skip', value: 'CLUSTER', multiple: true, key: parseClusterRef },
     'create-missing': { help: "Create the user on HSMs that don't have it", key: true },
     from: { help: 'Where to replicate users from', value: 'HSM|CLUSTER' },
-    'to-current': { help: "Set the store's current password on every HSM" },
-    stage: { help: 'Which password to copy', choices: ['pending', 'current', 'previous'] },
-    cluster: { help: 'Cluster whose password to copy, if the store has several', value: 'CLUSTER' },
+    label: { help: 'Which password to copy', choices: ['pending', 'current', 'previous'], default: 'current' },
     due: { help: 'List only the families that are due' },
     'skip-inactive': { help: "Skip HSMs that aren't ACTIVE" },
   },
-  OFFICER: {
-    officer: {
+  ADMIN: {
+    admin: {
       help: 'HSM admin who makes the change',
       value: 'NAME',
       per: 'CLUSTER',
       multiple: true,
-      key: parseClusterOfficer,
-      remembered: 'clusters',
+      key: parseClusterAdmin,
     },
-    'officer-password': {
+    'admin-password': {
       help: "That admin's password",
       value: 'SECRET',
       per: 'CLUSTER',
       multiple: true,
       key: parseClusterSecret,
-      remembered: 'clusters',
     },
   },
   PASSWORDS: {
     'new-password': {
-      help: "New password; once a rotation has started, only if the store doesn't have it",
-      value: 'SECRET|generate',
+      help: 'New password; current and store:VERSION take it from the store',
+      value: 'SECRET|generate|current|store:VERSION',
       per: 'USER',
       multiple: true,
-      key: (text: string, flag: string) => parseUserSecret(text, flag, { generate: true }),
+      key: parseNewPassword,
     },
     'current-password': {
       help: 'Old password; makes a rollback possible',
@@ -108,26 +99,22 @@ export const OPTIONS = {
       help: 'Where to keep passwords: file:PATH, secretsmanager:ID or command:CMD',
       value: 'STORE',
       key: parseStoreForm,
-      remembered: 'clusters',
     },
     'store-passphrase': {
       help: 'Passphrase of a file store',
       value: 'SECRET',
       key: parseSecretForm,
-      remembered: 'clusters',
     },
     'store-recipient': {
       help: 'age recipient to encrypt a file store to',
       value: 'KEY',
       multiple: true,
       key: true,
-      remembered: 'clusters',
     },
     'store-identity': {
       help: 'age identity that decrypts a file store',
       value: 'SECRET',
       key: parseSecretForm,
-      remembered: 'clusters',
     },
   },
   SIGNER: {
@@ -138,87 +125,68 @@ export const OPTIONS = {
   PACE: {
     'dry-run': { help: 'Show what would change and stop' },
     yes: { help: "Don't ask for confirmation", char: 'y' },
-    spread: {
+    rollout: {
       help: 'How the Regions after the canary are changed',
-      choices: SPREADS,
+      choices: ['one-region-at-a-time', 'all-at-once'],
       default: 'one-region-at-a-time',
       key: true,
     },
-    bake: {
-      help: 'Wait before each wave; pause if applications use the old password, e.g. 5m',
+    'bake-time': {
+      help: 'How long to wait between Regions, e.g. 5m',
       value: 'TIME',
       key: parseTime,
-      remembered: 'rotation',
     },
-    'pause-before': { help: 'Pause before this stage', value: 'STAGE' },
+    'pause-before': { help: 'Pause before this step', choices: ['source', 'canary', 'rollout', 'finalize'] },
     'wait-for-drain': {
       help: 'How long to wait for a logged-in user to log out',
       value: 'TIME',
       default: '0s',
       key: parseTime,
-      remembered: 'rotation',
     },
   },
   FAILURES: {
-    'allow-unreachable': {
-      help: "HSM to skip if it can't be reached; needs --reason",
-      value: 'HSM',
-      multiple: true,
-      dependsOn: ['reason'],
-    },
-    'retry-officer': { help: "Try the admin's password again after a failed login" },
-    'accept-no-way-back': { help: "Continue even if you won't be able to roll back" },
-    'overwrite-other': { help: 'Overwrite a password that was changed outside this rotation' },
-    'accept-new-serials': {
-      help: 'Cluster in which AWS replaced an HSM under the same ID',
-      value: 'CLUSTER',
-      multiple: true,
-    },
+    skip: { help: 'Continue without this HSM, cluster or Region', value: 'HSM|CLUSTER|REGION', multiple: true },
+    'retry-admin': { help: "Try the admin's password again after a failed login" },
+    'no-rollback': { help: "Continue even if you won't be able to roll back" },
     'lockout-limit': {
       help: 'Number of failed logins that locks a user',
       value: 'N',
       range: [3, 50],
       default: DEFAULT_LOCKOUT_LIMIT,
       key: true,
-      remembered: 'clusters',
     },
-    'silence-timeout': {
+    'response-timeout': {
       help: 'How long to wait for an HSM; by default 180, with cmu 30 (120 to connect)',
       value: 'SECONDS',
       range: [1, 3600],
       key: true,
-      remembered: 'clusters',
     },
     lock: {
       help: 'Table that shares locks and failed logins with other hosts',
       value: 'dynamodb:TABLE',
       env: 'LOCKSTEP_LOCK',
       key: parseLockForm,
-      remembered: 'clusters',
     },
   },
   APPROVALS: {
     approver: {
-      help: 'Admin who can approve for a quorum; SIGNER is packet:DIR or command:CMD',
+      help: 'Admin who can approve for a quorum; SIGNER is dir:DIR or command:CMD',
       value: '[CLUSTER=]NAME=SIGNER',
       multiple: true,
       key: parseApprover,
-      remembered: 'clusters',
     },
     'approver-key': {
       help: "A signer's public key, as registered on the HSMs",
       value: 'NAME=FILE',
       multiple: true,
       key: parseApproverKey,
-      remembered: 'clusters',
     },
-    'officer-mfa': {
+    'admin-mfa': {
       help: "Who signs the admin's MFA token",
       value: 'SIGNER',
       per: 'CLUSTER',
       multiple: true,
       key: parseOfficerFactor,
-      remembered: 'clusters',
     },
     'user-mfa': {
       help: "Who signs a rotated user's MFA token",
@@ -226,29 +194,25 @@ export const OPTIONS = {
       per: 'USER',
       multiple: true,
       key: parseUserFactor,
-      remembered: 'clusters',
     },
     'wait-for-approval': {
       help: 'How long to wait for each signing request',
       value: 'TIME',
       default: '30m',
       key: parseTime,
-      remembered: 'clusters',
     },
     'allow-self-approval': { help: 'Let the admin who makes the change approve it too', key: true },
   },
   HOOKS: {
     'before-change': {
-      help: "Command to run before the rotation's first change; it pauses if it fails",
+      help: 'Command to run before the first change of each run; a failure pauses',
       value: 'CMD',
       key: true,
-      remembered: 'rotation',
     },
     'after-change': {
       help: 'Command to run after the rotation has completed or was rolled back',
       value: 'CMD',
       key: true,
-      remembered: 'rotation',
     },
   },
   NOTIFICATIONS: {
@@ -257,18 +221,16 @@ export const OPTIONS = {
       value: 'webhook:URL|sns:ARN|command:CMD',
       multiple: true,
       key: parseNotifyForm,
-      remembered: 'clusters',
     },
     'notify-secret': {
       help: 'Key that signs webhook requests',
       value: 'SECRET',
       key: parseSecretForm,
-      remembered: 'clusters',
     },
   },
   RECORD: {
     reason: { help: 'Why you rotate, or why you skip an HSM or cluster', value: 'TEXT' },
-    ticket: { help: 'Change or incident number, e.g. CHG0042', value: 'TEXT', remembered: 'rotation' },
+    ticket: { help: 'Change or incident number, e.g. CHG0042', value: 'TEXT' },
   },
   AWS: {
     region: {
@@ -277,20 +239,18 @@ export const OPTIONS = {
       multiple: true,
       key: true,
     },
-    profile: { help: 'AWS profile', value: 'NAME', multiple: true, key: true, remembered: 'clusters' },
-    'role-arn': { help: 'Role to assume', value: 'ARN', key: true, remembered: 'clusters' },
+    profile: { help: 'AWS profile', value: 'NAME', multiple: true, key: true },
+    'role-arn': { help: 'Role to assume', value: 'ARN', key: true },
     accounts: {
       help: 'YAML file with accounts: [{profile, regions, roleArn, externalId}]',
       value: 'FILE',
       key: true,
-      remembered: 'clusters',
     },
     'endpoint-url': {
       help: "Endpoint to use instead of AWS's",
       value: 'URL',
       env: 'AWS_ENDPOINT_URL',
       key: true,
-      remembered: 'clusters',
     },
   },
   OUTPUT: {
@@ -298,7 +258,10 @@ export const OPTIONS = {
     check: { help: 'Only compare the file with what AWS reports' },
     to: { help: 'Where to copy the password', value: 'file:PATH|command:CMD' },
     force: { help: 'Replace an existing file' },
-    format: { help: 'Format; by default the extension of --out decides, else markdown', choices: REPORT_FORMATS },
+    format: {
+      help: 'Format; by default the extension of --out decides, else markdown',
+      choices: ['html', 'markdown', 'json', 'bundle'],
+    },
     events: { help: 'Write progress as JSON Lines; - is stdout', value: 'FILE|-' },
     watch: { help: 'Show progress while a process works on the rotation' },
     'print-policy': { help: 'Print the least IAM policy that these flags need, and stop' },

@@ -1,7 +1,7 @@
 import { type ClusterRef, readClusterRef } from '../../domain/cluster.js'
 import { usageError } from '../../domain/errors.js'
 import type { HsmUserRef } from '../../domain/hsm-user.js'
-import { parseOfficer } from '../../domain/hsm-user-text.js'
+import { parseAdmin } from '../../domain/hsm-user-text.js'
 import { isRotationId, type RotationId } from '../../domain/ids.js'
 
 /** @throws {OperatorError} exit 2: `BAD_CLUSTER_REFERENCE` */
@@ -25,10 +25,10 @@ const slipIn = (text: string): string[] => {
 }
 
 /** Parses `[CLUSTER=]NAME`. */
-export const parseClusterOfficer = (text: string): { cluster: ClusterRef | null; value: HsmUserRef } => {
+export const parseClusterAdmin = (text: string): { cluster: ClusterRef | null; value: HsmUserRef } => {
   const at = text.indexOf('=')
-  if (at < 0) return { cluster: null, value: parseOfficer(text) }
-  return { cluster: parseClusterRef(text.slice(0, at)), value: parseOfficer(text.slice(at + 1)) }
+  if (at < 0) return { cluster: null, value: parseAdmin(text) }
+  return { cluster: parseClusterRef(text.slice(0, at)), value: parseAdmin(text.slice(at + 1)) }
 }
 
 /** @throws {OperatorError} `ROTATION_MALFORMED` (exit 2) */

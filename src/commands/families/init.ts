@@ -18,7 +18,7 @@ interface InitDocument {
 export default class FamiliesInit extends BaseCommand {
   static override summary = 'Write a families file from the clusters that AWS reports.'
   static override description = `${paragraph(
-    'Each family of clones gets its clusters, and lines to complete: users, officer, where passwords come from, store. Beside',
+    'Each family of clones gets its clusters, and lines to complete: users, admin, where passwords come from, store. Beside',
     'the file stands its schema, by which editors complete and check it. Name the families as you speak of them, and keep',
     'both files in version control: there is no secret in them. A file that is there already is not touched.',
   )}
@@ -30,9 +30,9 @@ ${exitCodes({
 })}`
   static override examples = [
     '<%= config.bin %> <%= command.id %>',
-    '<%= config.bin %> <%= command.id %> --user CU:app_crypto --officer admin --store file:credentials.age',
+    '<%= config.bin %> <%= command.id %> --user CU:app_crypto --admin admin --store file:credentials.age',
   ]
-  static override flags = { ...singleFlagsOf('officer'), ...flagsOf('AWS', 'file', 'user', 'store') }
+  static override flags = { ...singleFlagsOf('admin'), ...flagsOf('AWS', 'file', 'user', 'store') }
 
   async run(): Promise<InitDocument> {
     const { flags } = await this.parse(FamiliesInit)
