@@ -1,37 +1,47 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { refusal } from '../domain/errors.js'
-import type { HookFacts, HookName, Hooks } from '../domain/hooks.js'
+import type { PendingRecord } from '../rotation/pending-record.js'
+import type { HookOutcome, RotationPorts } from '../rotation/ports.js'
 import { childEnvironment } from './shell/child-environment.js'
 import { isLost } from './terminal/output.js'
 
-/** What is run for each hook; nothing for one without a command. */
-export type HookCommands = { readonly [Name in HookName]?: string | undefined }
+type HookName = keyof RotationPorts['hooks']
 
-/** Hooks as shell commands. What they print goes to stderr unchanged: they are the operator's own programs. */
-export const hookCommands = (commands: HookCommands, environment: NodeJS.ProcessEnv): Hooks => ({
-  async run(hook, facts) {
-    const command = commands[hook]
-    if (command === undefined) return
-    // A program that writes to a closed pipe would end.
-    const output = isLost(process.stderr) ? 'ignore' : process.stderr
-    const child = spawn('/bin/sh', ['-c', command], {
-      stdio: ['ignore', output, output],
-      env: { ...childEnvironment(environment), ...variablesOf(hook, facts) },
-    })
+/** Runs `--before-change` and `--after-change` in a shell. Their output goes to stderr unchanged. */
+export const hookCommands = (
+  flags: { readonly [Name in HookName]?: string | undefined },
+  environment: NodeJS.ProcessEnv = process.env,
+): RotationPorts['hooks'] => {
+  const hook = (name: HookName) => {
+    const command = flags[name]
+    if (!command) return {}
+    const runHook = (record: PendingRecord, outcome?: HookOutcome) =>
+      run(command, { ...childEnvironment(environment), ...variablesOf(record, outcome), LOCKSTEP_HOOK: name })
+    return { [name]: runHook }
+  }
+  return { ...hook('before-change'), ...hook('after-change') }
+}
+
+const run = async (command: string, env: NodeJS.ProcessEnv): Promise<string | null> => {
+  // Writing to a closed pipe would kill the hook.
+  const output = isLost(process.stderr) ? 'ignore' : process.stderr
+  try {
+    const child = spawn('/bin/sh', ['-c', command], { stdio: ['ignore', output, output], env })
     const [code, signal] = await once(child, 'exit')
-    if (code === 0) return
-    throw refusal('HOOK_FAILED', `the --${hook} command ended with ${code ?? signal}`, [
-      `check the command: ${command}`,
-    ])
-  },
-})
+    if (code === 0) return null
+    return code === null ? `killed by ${signal}` : `exit code ${code}`
+  } catch (error) {
+    return (error as Error).message
+  }
+}
 
-const variablesOf = (hook: HookName, { rotationId, plan, outcome }: HookFacts): Record<string, string> => ({
-  LOCKSTEP_HOOK: hook,
-  LOCKSTEP_ROTATION: rotationId,
-  LOCKSTEP_USERS: plan.users.map((user) => user.key).join(' '),
-  LOCKSTEP_SOURCE: `${plan.source.region}/${plan.source.clusterId}`,
-  LOCKSTEP_DESTINATIONS: plan.destinations.map(({ region, clusterId }) => `${region}/${clusterId}`).join(' '),
-  ...(outcome === undefined ? {} : { LOCKSTEP_OUTCOME: outcome }),
-})
+const variablesOf = ({ rotationId, users, clusters }: PendingRecord, outcome?: HookOutcome): NodeJS.ProcessEnv => {
+  const [source, ...destinations] = clusters.map(({ region, clusterId }) => `${region}/${clusterId}`)
+  return {
+    LOCKSTEP_ROTATION: rotationId,
+    LOCKSTEP_USERS: users.join(' '),
+    LOCKSTEP_SOURCE: source,
+    LOCKSTEP_DESTINATIONS: destinations.join(' '),
+    LOCKSTEP_OUTCOME: outcome,
+  }
+}

@@ -1,8 +1,7 @@
 import type { ClusterId, RotationId } from './ids.js'
 
-/** Who holds a lock. */
 export interface LockHolder {
-  /** Null until the rotation has got its ID. */
+  /** Null for `users sync`. */
   readonly rotationId: RotationId | null
   readonly user: string
   readonly host: string
@@ -11,45 +10,37 @@ export interface LockHolder {
   readonly since: string
 }
 
-/** Locks on every cluster of a run. Held until released, or until the process that took them is gone. */
+/** The locks on all clusters of a run. They end with `release`, or with the process. */
 export interface HeldLock {
-  /** Writes down which rotation holds the locks. */
-  name(rotationId: RotationId): Promise<void>
   /**
-   * Called before each command to an HSM, so it is cheap: a lease is checked here and renewed only near its end.
-   * @throws {OperatorError} `LOCK_LOST` when somebody else took a lock over, or may do so before a command has ended
+   * Called before each write to an HSM. It's cheap: a lease is renewed here only near its end.
+   * @throws {OperatorError} `LOCK_LOST` if another process took a lock, or could before the write has ended
    */
   assertHeld(): Promise<void>
   /** Never throws. */
   release(): Promise<void>
 }
 
-/** One rotation per cluster at a time. */
+/** One run for each cluster at a time. */
 export interface ClusterLocks {
   /**
-   * Takes the locks of all clusters, in sorted order, or none of them.
-   * @param rotationId the rotation that is taken up again; its own locks may be taken over once their holder is gone
-   * @throws {OperatorError} `LOCKED` (exit 5), saying by whom and since when
+   * Locks all clusters or none.
+   * @throws {OperatorError} `LOCKED` (exit 5), which names the holder
    */
-  acquire(clusterIds: readonly ClusterId[], rotationId?: RotationId): Promise<HeldLock>
+  acquire(clusterIds: readonly ClusterId[], rotationId: RotationId | null): Promise<HeldLock>
 }
 
-/** A lock that a rotation holds, or left behind. */
+/** A lock that is held, or that a killed process left in the lock table. */
 export interface FoundLock {
   readonly clusterId: ClusterId
   readonly holder: LockHolder
-  /** Whether its process runs: unknown on another machine that gives no sign of life. */
+  /** `unknown`: it's on another host, and its lease has expired. */
   readonly process: 'runs' | 'gone' | 'unknown'
-  /** Where it was found, for people. */
-  readonly place: string
-  /** Whether it runs out by itself once its holder renews it no more. */
-  readonly leased: boolean
-  /** Removes exactly this lock. @returns false when it was taken anew or released meanwhile */
-  remove(): Promise<boolean>
+  /** Removes a lease. Returns false if it has another holder by now. Null for a lock that only its process can end. */
+  readonly remove: (() => Promise<boolean>) | null
 }
 
-/** Looks for what `rotate unlock` removes. */
 export interface LockFinder {
-  /** Locks of one rotation; or of every one, those included that has no journal yet. */
+  /** The locks of one rotation, or all. */
   find(rotationId?: RotationId): Promise<readonly FoundLock[]>
 }

@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto'
 import { link, open, realpath, rename, rm, writeFile } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { requireReplaceable, type Written } from './replaceable.js'
+import { syncFolder } from './sync-folder.js'
 
 /** Who may use a file. */
 interface Kept {
@@ -85,13 +86,4 @@ export const probeFolderOf = async (path: string): Promise<void> => {
   const probe = join(dirname(target), `.${basename(target)}.${process.pid}.${randomBytes(4).toString('hex')}`)
   await (await open(probe, 'wx', 0o600)).close()
   await rm(probe, { force: true })
-}
-
-const syncFolder = async (folder: string): Promise<void> => {
-  const handle = await open(folder, 'r')
-  try {
-    await handle.sync()
-  } finally {
-    await handle.close()
-  }
 }

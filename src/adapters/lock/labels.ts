@@ -3,28 +3,27 @@ import type { LockHolder } from '../../domain/cluster-lock.js'
 import type { ClusterId, RotationId } from '../../domain/ids.js'
 import { namesListenedOn } from './abstract-socket.js'
 
-/** Who holds a lock, as everybody on this machine can read it. */
+/** Says who holds a lock. Every account on this machine can read it. */
 export interface Label {
-  /** Of the lock. */
+  /** The lock's name. */
   readonly name: string
   readonly clusterId: ClusterId
   readonly holder: LockHolder
 }
 
-/** The longest name there is. The user comes last: a long one is cut off. */
-const LONGEST = 107
+const LONGEST_NAME = 107
 
-/** The name of the socket that says who holds a lock: that of the lock, process, time, rotation and user. */
+/** The name of a label's socket. The user comes last, because a long name is cut off. */
 export const labelOf = (name: string, { pid, since, rotationId, user }: LockHolder): string =>
   [name, pid, Date.parse(since).toString(36), rotationId ?? '', user.replace(/[^\w.@-]/g, '_')]
     .join('/')
-    .slice(0, LONGEST)
+    .slice(0, LONGEST_NAME)
 
 const LABEL = /^(lockstep\/([\w-]+)\/[^/]+)\/(\d+)\/([0-9a-z]{8})\/(r-[\w-]+)?\/([\w.@-]+)$/
 
-/** Every lock that is held on this machine, by cluster. One that has just got its rotation may stand there twice, with it first. */
-export const labels = async (): Promise<readonly Label[]> => {
-  const found = (await namesListenedOn()).flatMap((text): Label[] => {
+/** The labels of all locks on this machine, sorted by cluster. */
+export const labels = async (): Promise<readonly Label[]> =>
+  (await namesListenedOn()).toSorted().flatMap((text): Label[] => {
     const [, name = '', clusterId = '', pid, since = '', rotationId = null, user = ''] = LABEL.exec(text) ?? []
     if (name === '') return []
     const holder = {
@@ -36,6 +35,3 @@ export const labels = async (): Promise<readonly Label[]> => {
     }
     return [{ name, clusterId: clusterId as ClusterId, holder }]
   })
-  const rank = ({ name, holder }: Label) => `${name} ${holder.rotationId === null ? 1 : 0}`
-  return found.toSorted((a, b) => (rank(a) < rank(b) ? -1 : 1))
-}

@@ -2,27 +2,19 @@ import type { LockHolder } from '../../domain/cluster-lock.js'
 import { EXIT, OperatorError } from '../../domain/errors.js'
 import type { ClusterId } from '../../domain/ids.js'
 
-/** The refusal that tells who holds a cluster, since when, and what was done last. */
-export const lockedBy = (
-  clusterId: ClusterId,
-  holder: LockHolder,
-  lastAction: string | null,
-  suggestions: readonly string[],
-): OperatorError =>
-  new OperatorError(
-    'LOCKED',
-    `${clusterId} is in use by ${holder.rotationId ?? 'a rotation that is being prepared'}: ${holder.user}@${holder.host}, ` +
-      `process ${holder.pid}, since ${holder.since}${lastAction === null ? '' : `, last action: ${lastAction}`}`,
-    { exitCode: EXIT.locked, suggestions },
-  )
-
-/** What somebody can do who is kept off. @param isHere whether the journal of the rotation is */
-export const following = ({ rotationId }: LockHolder, isHere: boolean): string =>
-  isHere && rotationId !== null ? `lockstep rotate status --rotation ${rotationId}` : 'wait until it ends'
-
-/** The error for a lock that is not held any more, or may not be before the next command has ended. */
-export const lockLost = (what: string): OperatorError =>
-  new OperatorError('LOCK_LOST', what, {
+export const lockedBy = (clusterId: ClusterId, holder: LockHolder, advice: readonly string[] = []): OperatorError => {
+  const { rotationId, user, host, pid, since } = holder
+  return new OperatorError('LOCKED', `${clusterId} is in use by ${rotationId ?? 'lockstep users sync'}`, {
     exitCode: EXIT.locked,
-    suggestions: ['lockstep rotate list   shows whether another rotation works on it'],
+    suggestions: [
+      `Wait for process ${pid} of ${user} on ${host} to end. It has held the lock since ${since}.`,
+      ...advice,
+    ],
+  })
+}
+
+export const lockLost = (message: string): OperatorError =>
+  new OperatorError('LOCK_LOST', message, {
+    exitCode: EXIT.locked,
+    suggestions: ['Before you continue, check whether another host is working on these clusters.'],
   })

@@ -14,10 +14,6 @@ export const locksTogether = (near: Locks, far: Locks): Locks => ({
       throw error
     }
     return {
-      async name(id) {
-        await first.name(id)
-        await second.name(id)
-      },
       async assertHeld() {
         await first.assertHeld()
         await second.assertHeld()

@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { hostname } from 'node:os'
 
 /** Names one process for good: its number alone may be given to another process later. */
@@ -30,35 +30,15 @@ export const isGone = (identity: ProcessIdentity): boolean => {
   return identity.startTicks !== null && ticks !== null && ticks !== identity.startTicks
 }
 
-/** Clock ticks of `/proc` per second, on every Linux there is. */
-const TICKS_PER_SECOND = 100
-
-/**
- * Whether a running process was started at about that time. Where the system does not tell, the answer is no: a
- * process that may be somebody else's is not touched.
- */
-export const startedAround = (pid: number, atMs: number, toleranceMs: number): boolean => {
-  const ticks = Number(startTicks(pid) ?? Number.NaN)
-  const uptime = Number(readOrNull('/proc/uptime')?.split(' ')[0] ?? Number.NaN)
-  const startedMs = Date.now() - (uptime - ticks / TICKS_PER_SECOND) * 1000
-  return Math.abs(startedMs - atMs) <= toleranceMs
-}
-
 /** Whether there is a process with this number. */
 export const isRunning = (pid: number): boolean => {
   try {
     process.kill(pid, 0)
     return true
   } catch (error) {
-    // EPERM: it runs, as somebody else.
+    // EPERM: it runs as another user.
     return (error as NodeJS.ErrnoException).code === 'EPERM'
   }
-}
-
-/** Processes of a group, whose leader may be gone. */
-export const groupMembers = (group: number): readonly number[] => {
-  const pids = readdirSync('/proc').filter((name) => /^\d+$/.test(name))
-  return pids.map(Number).filter((pid) => statFields(pid)[2] === String(group))
 }
 
 const bootId = (): string | null => readOrNull('/proc/sys/kernel/random/boot_id')

@@ -21,7 +21,6 @@ export interface SharedHolder extends LockHolder, ProcessIdentity {
   readonly claim: string
   /** How often the holder shows that it lives, in milliseconds. */
   readonly heartbeatMs: number
-  readonly lastAction: string | null
 }
 
 /** One item: a cluster. It stays when the lock is released, so that the fencing token never goes back. */
@@ -35,8 +34,8 @@ export interface LockItem {
   readonly renewals: number
   /** By the holder's clock, milliseconds since 1970. */
   readonly leaseUntil: number
-  /** What is noted of logins that its HSMs refused; null where nothing ever was. */
-  readonly refusedLogins: string | null
+  /** JSON, or null if no login was ever counted. */
+  readonly failedLogins: string | null
 }
 
 /** What a taker saw and wants to be still true. */
@@ -64,7 +63,7 @@ export class LockTable {
     return this.#table
   }
 
-  /** Null where nobody ever locked the cluster or was refused there. */
+  /** Null if the table has no item for the cluster. */
   async get(clusterId: ClusterId): Promise<LockItem | null> {
     const item = await this.#item(clusterId)
     return item === undefined ? null : itemOf(item)
@@ -72,7 +71,7 @@ export class LockTable {
 
   /**
    * Takes the lock where it is free, or where it is still exactly as `seen`.
-   * @returns the fencing token, null when somebody else was first
+   * @returns the fencing token, or null if another process was first
    */
   async take(
     clusterId: ClusterId,
@@ -95,12 +94,11 @@ export class LockTable {
   }
 
   /** @returns false when the lock is not the one with this fencing token any more */
-  async renew(clusterId: ClusterId, fence: number, holder: SharedHolder, leaseUntil: number): Promise<boolean> {
+  async renew(clusterId: ClusterId, fence: number, leaseUntil: number): Promise<boolean> {
     const answer = await this.#update(clusterId, {
-      set: 'SET holder = :holder, leaseUntil = :until, renewals = renewals + :one',
+      set: 'SET leaseUntil = :until, renewals = renewals + :one',
       where: 'fence = :fence AND attribute_exists(holder)',
       values: {
-        ':holder': { S: JSON.stringify(holder) },
         ':until': number(leaseUntil),
         ':one': number(1),
         ':fence': number(fence),
@@ -120,20 +118,19 @@ export class LockTable {
   }
 
   /**
-   * Notes what HSMs of a cluster refused, whoever holds its lock.
-   * @param seen what was noted there before
-   * @returns false when something else is by now
+   * Works with or without the cluster's lock.
+   * @returns false if the text isn't `seen` any more
    */
-  async noteRefusals(clusterId: ClusterId, text: string, seen: string | null): Promise<boolean> {
+  async setFailedLogins(clusterId: ClusterId, text: string, seen: string | null): Promise<boolean> {
     const answer = await this.#update(clusterId, {
-      set: 'SET refusedLogins = :text',
-      where: seen === null ? 'attribute_not_exists(refusedLogins)' : 'refusedLogins = :seen',
+      set: 'SET failedLogins = :text',
+      where: seen === null ? 'attribute_not_exists(failedLogins)' : 'failedLogins = :seen',
       values: { ':text': { S: text }, ...(seen !== null && { ':seen': { S: seen } }) },
     })
     return answer !== null
   }
 
-  /** Every cluster anybody ever locked. */
+  /** Every cluster that was ever locked. */
   async all(): Promise<readonly LockItem[]> {
     const found: LockItem[] = []
     try {
@@ -179,35 +176,33 @@ export class LockTable {
   #fail(error: unknown): never {
     if (error instanceof OperatorError) throw error
     if (error instanceof NoAccess) {
-      throw refusal('LOCK_UNREACHABLE', `the lock in the table ${this.#table} cannot be asked: ${error.message}`, [
+      throw refusal('LOCK_UNREACHABLE', `can't use the lock table ${this.#table}: ${error.message}`, [
         ...error.advice,
         WITHOUT,
       ])
     }
     const { name, message } = error as Error
     if (name === 'ResourceNotFoundException') {
-      throw refusal('LOCK_TABLE', `there is no table ${this.#table} for the lock`, [makeTable(this.#table)])
+      throw refusal('LOCK_TABLE', `the lock table ${this.#table} doesn't exist`, [makeTable(this.#table)])
     }
     if (name === 'ValidationException' && /key/i.test(message)) {
-      throw refusal('LOCK_TABLE', `the key of the table ${this.#table} is another one than the text "clusterId"`, [
-        makeTable('OTHER'),
+      throw refusal('LOCK_TABLE', `the key of the lock table ${this.#table} must be the string "clusterId"`, [
+        makeTable('lockstep-locks'),
       ])
     }
-    throw refusal('LOCK_UNREACHABLE', `the lock in the table ${this.#table} cannot be asked: ${name}: ${message}`, [
-      'allow dynamodb:GetItem, UpdateItem and Scan on the table',
-      'AWS_REGION says where it is, unless --lock gives its ARN',
+    throw refusal('LOCK_UNREACHABLE', `can't use the lock table ${this.#table}: ${name}: ${message}`, [
+      'Allow dynamodb:GetItem, UpdateItem and Scan on the table.',
+      "If the table isn't in AWS_REGION, give --lock its ARN.",
       WITHOUT,
     ])
   }
 }
 
-const WITHOUT =
-  "where its Region is lost, add --lock ''   to go on without it: then see to it yourself that nobody else works on these clusters"
+const WITHOUT = "If its Region is down, add --lock '' and make sure that no other host works on these clusters."
 
 const makeTable = (table: string): string =>
   `aws dynamodb create-table --table-name ${table} --attribute-definitions AttributeName=clusterId,AttributeType=S --key-schema AttributeName=clusterId,KeyType=HASH --billing-mode PAY_PER_REQUEST`
 
-/** What is kept of a journal has the ID of its rotation where others have that of a cluster. */
 const keyOf = (key: ClusterId): Record<string, AttributeValue> => ({ clusterId: { S: key } })
 
 const number = (value: number): AttributeValue => ({ N: String(value) })
@@ -218,5 +213,5 @@ const itemOf = (item: Record<string, AttributeValue>): LockItem => ({
   fence: Number(item['fence']?.N ?? 0),
   renewals: Number(item['renewals']?.N ?? 0),
   leaseUntil: Number(item['leaseUntil']?.N ?? 0),
-  refusedLogins: item['refusedLogins']?.S ?? null,
+  failedLogins: item['failedLogins']?.S ?? null,
 })

@@ -1,0 +1,89 @@
+import { mkdir, open, readdir, rename, truncate } from 'node:fs/promises'
+import { join } from 'node:path'
+import { syncFolder } from '../../adapters/files/sync-folder.js'
+import { stateDirectory } from '../../adapters/state-directory.js'
+import { OperatorError, refusal } from '../../domain/errors.js'
+import { isRotationId, type RotationId } from '../../domain/ids.js'
+import { EMPTY, parseLine } from './chain.js'
+import type { Checkpoint, Journals, OnEntry } from './journal.js'
+import { type JournalEnd, JournalFile, unwritable } from './journal-file.js'
+import { readLines } from './read-lines.js'
+
+const SUFFIX = '.jsonl'
+const NO_JOURNAL = { checkpoint: EMPTY, bytes: 0, tornBytes: 0 }
+
+const defaultFolder = (): string => join(stateDirectory(), 'rotations')
+
+export const journalPath = (rotationId: RotationId, folder = defaultFolder()): string =>
+  join(folder, `${rotationId}${SUFFIX}`)
+
+/** Journals as files of JSON Lines. See docs/adr/0003. */
+export const journalDirectory = (folder = defaultFolder()): Journals => ({
+  async list() {
+    const names = await readdir(folder).catch((error: unknown) => ifMissing(folder, error, []))
+    return names
+      .filter((name) => name.endsWith(SUFFIX))
+      .map((name) => name.slice(0, -SUFFIX.length))
+      .filter(isRotationId)
+      .sort()
+  },
+
+  async read(rotationId, onEntry, after = EMPTY) {
+    await readJournal(journalPath(rotationId, folder), onEntry, after)
+  },
+
+  async open(rotationId) {
+    const path = journalPath(rotationId, folder)
+    try {
+      await mkdir(folder, { recursive: true, mode: 0o700 })
+      const end = await prepare(path)
+      await (await open(path, 'a', 0o600)).close()
+      await syncFolder(folder)
+      return new JournalFile(path, await open(path, 'a'), end)
+    } catch (error) {
+      throw unwritable(path, error)
+    }
+  },
+})
+
+const readJournal = async (path: string, onEntry: OnEntry, after: Checkpoint) => {
+  let checkpoint = after
+  let lineNumber = 0
+  const onLine = (line: Buffer) => {
+    lineNumber += 1
+    if (lineNumber <= after.entries) return
+    const parsed = parseLine(line, checkpoint)
+    if (parsed === null) {
+      throw refusal('JOURNAL_BROKEN', `line ${lineNumber} of ${path} doesn't follow from the line before it`, [
+        'The journal is damaged or was modified. If you have a copy, restore it.',
+        'lockstep can resume or roll back without it, from the store.',
+      ])
+    }
+    checkpoint = parsed.checkpoint
+    onEntry(parsed.entry, checkpoint)
+  }
+  const length = await readLines(path, onLine).catch((error: unknown) => ifMissing(path, error, NO_JOURNAL))
+  return { ...length, checkpoint }
+}
+
+/** Leaves a file that can be appended to, or none. */
+const prepare = async (path: string): Promise<JournalEnd> => {
+  try {
+    const end = await readJournal(path, () => undefined, EMPTY)
+    if (end.tornBytes > 0) await truncate(path, end.bytes)
+    return end
+  } catch (error) {
+    if (!(error instanceof OperatorError && error.code === 'JOURNAL_BROKEN')) throw error
+    await rename(path, `${path}.broken-${new Date().toISOString().replaceAll(/[-:.]/g, '')}`)
+    return NO_JOURNAL
+  }
+}
+
+const ifMissing = <T>(path: string, error: unknown, fallback: T): T => {
+  const { code, syscall, message } = error as NodeJS.ErrnoException
+  if (syscall === undefined) throw error
+  if (code === 'ENOENT') return fallback
+  throw refusal('JOURNAL_UNREADABLE', `can't read ${path}: ${message}`, [
+    'Make it readable for this user, or set LOCKSTEP_STATE_DIR to the folder that has your journals.',
+  ])
+}
