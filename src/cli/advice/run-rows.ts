@@ -1,0 +1,248 @@
+import { cutShort } from '../../domain/cut-short.js'
+import { EXIT } from '../../domain/errors.js'
+import type { UserKey } from '../../domain/hsm-user.js'
+import type { Owner } from '../../rotation/owner.js'
+import type { RunProblem } from '../../rotation/problem.js'
+import type { Summary } from '../../rotation/summary.js'
+import { clusterRef, type Next, type Rows, type Situation, step } from './situation.js'
+
+const formatOwner = ({ pid, user, host }: Owner): string => `process ${pid} of ${user}@${host}`
+
+const retry = (text: string) => (_: unknown, situation: Situation) => [step(text, situation.retry())]
+
+/** An `OperatorError`'s suggestion: a command, with or without words three spaces after it, or an instruction. */
+export const nextOfSuggestion = (suggestion: string): Next => {
+  const [command = '', text = 'Run'] = suggestion.split(/ {3}(?:# )?/)
+  const isPasteable = /^(lockstep|aws) /.test(command) && !/[ :=][A-Z]{2,}( |$)|…/.test(command)
+  return isPasteable ? step(text, command) : step(suggestion)
+}
+
+/** After a rollback, only those skipped HSMs are behind that the rotation may have changed. */
+const isAnyBehind = ({ outcome, hsmUsers }: Summary): boolean =>
+  outcome === 'completed' || hsmUsers.some(({ state }) => state === 'new' || state === 'unknown')
+
+/** The run as a whole can't begin or continue, or has ended with issues. */
+export const RUN_ROWS: Rows<RunProblem> = {
+  CLONE_NOT_LISTED: {
+    meaning: 'A clone of the source is neither a destination nor skipped',
+    message: ({ clones }) => [
+      `${cutShort(clones.map(clusterRef), ', ', 1)} ${clones.length === 1 ? 'is also a clone' : 'are also clones'}`,
+    ],
+    next: ({ clones }, situation) => {
+      const typed = situation.typed('destination')
+      const skip = [...situation.typed('skip'), ...clones.map(({ clusterId }) => clusterId)]
+      // --destination replaces the list of a family or a plan.
+      const isListedElsewhere =
+        situation.typed('plan').length > 0 || (situation.line.family !== null && typed.length === 0)
+      return [
+        isListedElsewhere
+          ? step('Add it to the destinations in lockstep.yaml, or make a new plan.')
+          : step('Change it too', situation.retry({ destination: [...typed, ...clones.map(clusterRef)] })),
+        step('Or leave it on the old password', situation.retry({ skip })),
+      ]
+    },
+  },
+  BAD_SKIP: {
+    meaning: '`--skip` names no HSM, cluster or Region of the rotation',
+    exitCode: EXIT.usage,
+    rollback: false,
+    message: ({ value, known }) => [
+      `--skip ${value} isn't part of this rotation`,
+      `You can skip ${cutShort(known, ', ', 12)}.`,
+    ],
+    next: ({ value }, situation) => [
+      step('Run without it', situation.retry({ skip: situation.typed('skip').filter((skip) => skip !== value) })),
+    ],
+  },
+  EVERYTHING_SKIPPED: {
+    meaning: '`--skip` leaves no HSM',
+    message: () => ['no HSM is left after --skip'],
+    next: (_, situation) => [step('Run without --skip', situation.retry({ skip: false }))],
+  },
+  CONFIRMATION_REQUIRED: {
+    meaning: 'There is no terminal to ask on, and no `--yes`',
+    message: () => ["can't ask for confirmation without a terminal"],
+    next: (_, situation) => [step('Confirm in advance', situation.retry({ yes: true }))],
+  },
+  DECLINED: {
+    meaning: 'You answered no',
+    message: () => ['you declined'],
+    next: retry('To be asked again'),
+  },
+  INTERRUPTED: {
+    meaning: 'Ctrl-C, SIGTERM or SIGHUP stopped the run; the exit code is 130 if nothing had changed',
+    message: () => ['interrupted'],
+    next: (_, situation) => [step(situation.hasBegun ? 'Continue' : 'Start again', situation.retry())],
+  },
+  NO_ROTATION: {
+    meaning: 'Neither the journal directory nor the store has the rotation',
+    message: () => ['no rotation found', 'If it ran on another host, name its family or its --store.'],
+    next: () => [step("See this host's rotations", 'lockstep rotate list')],
+  },
+  OLD_PASSWORD_UNKNOWN: {
+    meaning: "The store doesn't have the old password, and neither `--current-password` nor `--no-rollback` is given",
+    message: ({ user }) => [`the old password of ${user} isn't known`, "Without it, you can't roll back."],
+    next: (_, situation) => {
+      const forOthers = situation.typed('current-password').filter((value) => /^\w+:\w+=/.test(value))
+      return [
+        step('Enter it at a prompt', situation.retry({ 'current-password': [...forOthers, 'prompt'] })),
+        step('Or rotate without a rollback', situation.retry({ 'no-rollback': true })),
+      ]
+    },
+  },
+  NEW_PASSWORD_MISSING: {
+    meaning: 'The new password never reached the store',
+    message: ({ user }) => [`the store has no new password for ${user}`],
+    next: (_, situation) => [
+      step('Have one generated', situation.retry({ 'new-password': 'generate' })),
+      step('Or enter one', situation.retry({ 'new-password': 'prompt' })),
+    ],
+  },
+  PASSWORD_NOT_IN_STORE: {
+    meaning: "`--new-password current` or `store:VERSION` names a password that the store doesn't have",
+    message: ({ user, version }) => [`the store has no password "${version}" for ${user}`],
+    next: (_, situation) => [
+      step('Have a new one generated', situation.retry({ 'new-password': 'generate' })),
+      step('Or enter one', situation.retry({ 'new-password': 'prompt' })),
+    ],
+  },
+  CANNOT_REPLACE_PASSWORD: {
+    meaning: '`resume --new-password` is too late, or the rotation sets no new password',
+    exitCode: EXIT.refused,
+    message: () => ["this rotation's password can't be replaced", 'Finish this rotation, then start another.'],
+    next: retry('Finish it'),
+  },
+  STORE_OF_OTHER_CLUSTERS: {
+    meaning: "The store's password is for other clusters",
+    message: ({ user, clusters }) => [
+      `the stored password of ${user} is for other clusters`,
+      `It is for ${cutShort(clusters)}.`,
+    ],
+    next: (_, situation) => [
+      step('Name those clusters too, or use another --store.'),
+      step('Then run', situation.retry()),
+    ],
+  },
+  ROTATION_IN_PROGRESS: {
+    meaning: 'The store already has a pending password for the user',
+    exitCode: EXIT.paused,
+    rollback: false,
+    message: ({ rotationId, user }) => [
+      rotationId === null
+        ? `another tool has added a pending password for ${user}`
+        : `rotation ${rotationId} of ${user} isn't finished`,
+    ],
+    next: ({ rotationId }, situation) => {
+      if (rotationId === null) return [step('Let it finish, or remove that label. Then run', situation.retry())]
+      const notOurs = { skip: false, reason: false, ticket: false, 'pause-before': false }
+      return [
+        step('Continue it', situation.onRotation('rotate resume', notOurs, rotationId)),
+        step('Or see how far it got', situation.onRotation('rotate status', {}, rotationId)),
+      ]
+    },
+  },
+  OWNER_MAY_BE_RUNNING: {
+    meaning: 'A process on another host may still be working on the rotation',
+    exitCode: EXIT.locked,
+    rollback: false,
+    message: ({ owner }) => [
+      `${formatOwner(owner)} may still be running`,
+      `It has had the rotation since ${owner.since}.`,
+    ],
+    next: (_, situation) => {
+      const replacements = situation.line.command === 'rotate resume' && situation.typed('new-password')
+      return [step('If it has stopped, take over', situation.retry({ 'new-password': replacements, yes: true }))]
+    },
+  },
+  KILLED: {
+    meaning: "The last run didn't record how it ended",
+    message: ({ owner }) => [`${formatOwner(owner)} was killed or crashed`],
+    next: retry('Continue'),
+  },
+  TAKEN_OVER: {
+    meaning: 'Another process took the rotation over, or ended it',
+    exitCode: EXIT.locked,
+    rollback: false,
+    message: ({ owner }) => [`${owner === null ? 'another process' : formatOwner(owner)} took over`],
+    next: (_, situation) => [
+      situation.hasBegun
+        ? step('See how far it got', situation.onRotation('rotate status'))
+        : step('Try again', situation.retry()),
+    ],
+  },
+  PAUSE_REQUESTED: {
+    meaning: 'The rotation reached `--pause-before`',
+    message: ({ before }) => [`reached --pause-before ${before}`],
+    next: (_, situation) => [step('Continue', situation.retry({ 'pause-before': false }))],
+  },
+  HOOK_FAILED: {
+    meaning: '`--before-change` or `--after-change` failed',
+    message: ({ hook, detail }) => [`the --${hook} command failed`, detail],
+    next: ({ hook }, situation) => [
+      step(
+        hook === 'after-change' ? 'Fix it, then run only that command again' : 'Fix it, then run',
+        situation.retry(),
+      ),
+    ],
+  },
+  CANNOT_ROLL_BACK: {
+    meaning: "HSMs may have changed, and the old password isn't known",
+    exitCode: EXIT.refused,
+    message: () => ["can't roll back, because the old password isn't known"],
+    next: retry('Finish the rotation'),
+  },
+  ROLLBACK_TOO_LATE: {
+    meaning: 'The new password had already become current',
+    message: () => ["too late to roll back: the new password is already the store's current one"],
+    next: ({ versions }, situation) => {
+      if (situation.summary?.outcome === 'paused') return [step('Finish the rotation first', situation.retry())]
+      const users = Object.keys(versions) as UserKey[]
+      if (users.length === 0) return [step('Enter the old password for a new rotation', situation.startAgain('prompt'))]
+      const passwords = users.map((user) => situation.forUser(user, `store:${versions[user]}`))
+      return [step('Restore the old password with a new rotation', situation.startAgain(passwords, users))]
+    },
+  },
+  HSMS_SKIPPED: {
+    meaning: 'The rotation has ended without some HSMs',
+    message: (_, { summary }) => {
+      const skipped = (summary?.skipped ?? []).map(({ clusterId, hsmId }) => hsmId ?? clusterId)
+      return [
+        `skipped ${cutShort(skipped, ', ', 2)}`,
+        summary !== null && isAnyBehind(summary) ? 'Skipped HSMs may have another password.' : '',
+      ]
+    },
+    next: (_, situation) => [
+      situation.summary !== null &&
+        isAnyBehind(situation.summary) &&
+        step('Catch up when they are back', situation.startAgain('current')),
+    ],
+  },
+  RECORD_MISSING: {
+    meaning: "The store has neither the rotation's pending record nor how it ended",
+    rollback: false,
+    message: () => ['the store has no record of this rotation', 'Check that it is the right store.'],
+    next: (_, situation) => [
+      step("Set the store's current password on every HSM", situation.startAgain('current')),
+      step(
+        'Or see which HSMs accept a password',
+        situation.onClusters('users verify', { user: situation.summary?.users.slice(0, 1) ?? [], password: 'prompt' }),
+      ),
+    ],
+  },
+  JOURNAL_MODIFIED: {
+    meaning: "The journal doesn't match the checkpoint in the store",
+    message: () => [
+      "the journal doesn't match the checkpoint in the store",
+      "It was modified, so don't rely on what it says. Resume and rollback don't read it.",
+    ],
+    next: (_, situation) => [situation.summary?.outcome === 'paused' && step('Continue', situation.retry())],
+  },
+  EXTERNAL: {
+    meaning: 'The store, the journal, a lock or this host failed; the error has the code of that failure',
+    message: ({ cause }) => [cause.message],
+    next: ({ cause }, situation) => [
+      ...cause.suggestions.map(nextOfSuggestion),
+      step('When that is fixed, run', situation.retry()),
+    ],
+  },
+}

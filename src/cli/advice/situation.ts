@@ -1,0 +1,104 @@
+import type { ExitCode } from '../../domain/errors.js'
+import type { UserKey } from '../../domain/hsm-user.js'
+import type { Where } from '../../hsm/target.js'
+import type { Problem } from '../../rotation/problem.js'
+import type { Summary } from '../../rotation/summary.js'
+import { type CommandLine, type FlagChanges, formatCommand, typedValues } from './command-line.js'
+
+/** One thing to do next. `command` is null if you have to fill something in, or use another tool. */
+export interface Next {
+  readonly text: string
+  readonly command: string | null
+}
+
+/** The advice for one code. */
+export interface Row<P> {
+  /** For the list of codes in `docs/scripts.md`. */
+  readonly meaning: string
+  /** Without it, the outcome decides: 3 if refused, 4 if paused. A rotation that has ended always exits with 6. */
+  readonly exitCode?: ExitCode
+  /** Offers `--skip` for the target. */
+  readonly skip?: true
+  /** A paused rotation offers its rollback, unless this is false. */
+  readonly rollback?: false
+  /** A fragment of at most 80 characters, then whole sentences. Empty lines are dropped. */
+  message(problem: P, situation: Situation): readonly [headline: string, ...sentences: string[]]
+  next(problem: P, situation: Situation): readonly (Next | false)[]
+}
+
+/** A row for every code of these problems. */
+export type Rows<P extends Problem> = { readonly [Code in P['code']]: Row<P & { readonly code: Code }> }
+
+export const step = (text: string, command: string | null = null): Next => ({ text, command })
+
+/** `hsm-a (eu-west-1)` for one HSM, otherwise the cluster. */
+export const formatWhere = ({ region, clusterId, hsmIds }: Where): string =>
+  `${hsmIds.length === 1 ? hsmIds[0] : clusterId} (${region})`
+
+export const clusterRef = ({ region, clusterId }: Omit<Where, 'hsmIds'>): string => `${region}/${clusterId}`
+
+/** Builds the commands that work in the state that a rotation is in. */
+export class Situation {
+  /** @param summary null outside a rotation */
+  constructor(
+    readonly summary: Summary | null,
+    readonly line: CommandLine,
+  ) {}
+
+  /** Whether the pending record was written. */
+  get hasBegun(): boolean {
+    return this.summary !== null && this.summary.outcome !== 'refused' && this.summary.outcome !== 'planned'
+  }
+
+  /** The command that continues. A rollback that stopped before it turned the record is still a rollback. */
+  get retryCommand(): string {
+    const { summary, line } = this
+    if (summary === null) return line.command
+    if (!this.hasBegun) return line.command === 'rotate plan' ? line.command : 'rotate start'
+    const goesBack = summary.direction === 'back' || line.command === 'rotate rollback'
+    return goesBack && summary.rollback.possible === true ? 'rotate rollback' : 'rotate resume'
+  }
+
+  typed(flag: string): readonly string[] {
+    return typedValues(this.line, flag)
+  }
+
+  retry(changes: FlagChanges = {}): string {
+    return this.hasBegun
+      ? this.onRotation(this.retryCommand, changes)
+      : formatCommand(this.line, this.retryCommand, changes)
+  }
+
+  /** `rotate resume`, `rollback` or `status`. A repeated `--new-password` would replace the pending password. */
+  onRotation(command: string, changes: FlagChanges = {}, rotationId = this.summary?.rotationId): string {
+    const isNamed = this.line.family === null || this.typed('rotation').length > 0
+    const rotation = isNamed && (rotationId ?? false)
+    return formatCommand(this.line, command, { rotation, 'new-password': false, 'dry-run': false, ...changes })
+  }
+
+  /** Another command for the clusters of this rotation. */
+  onClusters(command: string, changes: FlagChanges = {}): string {
+    const [source, ...destination] = (this.summary?.clusters ?? []).map(clusterRef)
+    const isFamily = this.line.family !== null && this.typed('plan').length === 0
+    const clusters = isFamily || source === undefined ? {} : { source, destination, plan: false }
+    return formatCommand(this.line, command, { ...clusters, ...changes })
+  }
+
+  /** A new rotation after this one, on all of its HSMs. */
+  startAgain(newPassword: string | readonly string[], users = this.summary?.users ?? []): string {
+    return this.onClusters('rotate start', {
+      skip: false,
+      reason: false,
+      'pause-before': false,
+      'current-password': false,
+      'no-rollback': false,
+      user: users,
+      'new-password': newPassword,
+    })
+  }
+
+  /** A flag's value for one user, if the rotation has several. */
+  forUser(user: UserKey, value: string): string {
+    return this.summary?.users.length === 1 ? value : `${user}=${value}`
+  }
+}

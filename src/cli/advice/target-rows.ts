@@ -1,0 +1,76 @@
+import { cutShort } from '../../domain/cut-short.js'
+import type { Where } from '../../hsm/target.js'
+import type { TargetProblem } from '../../rotation/problem.js'
+import { formatWhere, type Rows, type Situation, step } from './situation.js'
+
+const formatHsms = ({ region, clusterId, hsmIds }: Where): string =>
+  `${hsmIds.length === 0 ? `an HSM of ${clusterId}` : cutShort(hsmIds, ', ', 1)} (${region})`
+
+const retryWhen = (condition: string) => (_: unknown, situation: Situation) => [
+  step(`${situation.hasBegun ? 'Continue' : 'Try again'} ${condition}`, situation.retry()),
+]
+
+/** A target can't be used. */
+export const TARGET_ROWS: Rows<TargetProblem> = {
+  REGION_NOT_RESPONDING: {
+    meaning: "AWS didn't list the clusters of a Region",
+    skip: true,
+    message: ({ where, detail }) => [`can't get the list of HSMs from AWS in ${where.region}`, detail],
+    next: retryWhen('when the Region is back'),
+  },
+  CLUSTER_NOT_FOUND: {
+    meaning: "AWS answered, but doesn't list the cluster",
+    skip: true,
+    message: ({ where }) => [
+      `AWS doesn't list ${where.clusterId} in ${where.region}`,
+      'Your AWS credentials may belong to another account.',
+    ],
+    next: retryWhen('with credentials for its account'),
+  },
+  CLUSTER_NOT_ACTIVE: {
+    meaning: "A cluster isn't ACTIVE, or has no HSMs",
+    skip: true,
+    message: ({ where, state }) => [`${where.clusterId} (${where.region}) is ${state}`],
+    next: retryWhen('when the cluster has an ACTIVE HSM'),
+  },
+  HSM_NOT_ACTIVE: {
+    meaning: "An HSM isn't ACTIVE",
+    skip: true,
+    message: ({ where, state }) => [`${formatHsms(where)} is ${state}`],
+    next: retryWhen('when the HSM is ACTIVE'),
+  },
+  HSM_UNREACHABLE: {
+    meaning: "The utility can't connect to an HSM",
+    skip: true,
+    message: ({ where, detail }) => [`can't reach ${formatHsms(where)}`, detail],
+    next: retryWhen('when the HSM is back'),
+  },
+  HSM_NOT_RESPONDING: {
+    meaning: "An HSM didn't answer within `--response-timeout`",
+    skip: true,
+    message: ({ where, detail }) => [`no answer from ${formatHsms(where)}`, detail],
+    next: retryWhen('when the HSM is back'),
+  },
+  HSM_BUSY: {
+    meaning: 'An HSM stayed busy through all retries',
+    skip: true,
+    message: ({ where, detail }) => [`${formatWhere(where)} is too busy`, detail],
+    next: retryWhen('when it has less load'),
+  },
+  HSMS_CHANGED: {
+    meaning: "The HSMs that answer aren't those that AWS lists",
+    skip: true,
+    message: ({ where, detail }) => [`the HSMs of ${where.clusterId} (${where.region}) don't match AWS's list`, detail],
+    next: retryWhen('when AWS has finished changing the cluster'),
+  },
+  UTILITY_FAILED: {
+    meaning: "AWS's utility ended, or printed something unexpected",
+    skip: true,
+    message: ({ where, detail, transcript }) => [
+      `AWS's utility failed on ${formatWhere(where)}`,
+      detail,
+      ...transcript.split('\n').map((line) => line && `  | ${line}`),
+    ],
+    next: retryWhen('when the cause is fixed'),
+  },
+}

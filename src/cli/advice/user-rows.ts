@@ -1,0 +1,175 @@
+import { counted } from '../../domain/counted.js'
+import type { AdminProblem, UserProblem } from '../../rotation/problem.js'
+import { formatWhere, type Next, type Rows, type Situation, step } from './situation.js'
+
+const NOT_ROTATABLE = {
+  admin: 'It is the admin who makes the change. Use another --admin.',
+  service: 'AWS CloudHSM itself uses it.',
+  kms: 'AWS KMS manages its password for a custom key store.',
+  'quorum-key': 'It has a quorum key, which a password change would remove.',
+}
+
+/** Ways past an old password that preflight can't verify. Setting a password also unlocks the user. */
+const withoutOldPassword = (
+  situation: Situation,
+  isTyped = situation.typed('current-password').length > 0,
+): readonly Next[] => {
+  if (situation.hasBegun) return [step('Fix the applications, then set the password again', situation.retry())]
+  if (situation.retryCommand !== 'rotate start') {
+    return [step('A rotation sets the password and resets the failed logins.')]
+  }
+  return [
+    isTyped
+      ? step('Check --current-password, then run', situation.retry())
+      : step("Set the store's current password on every HSM first", situation.retry({ 'new-password': 'current' })),
+    step('Or rotate without a rollback', situation.retry({ 'current-password': false, 'no-rollback': true })),
+  ]
+}
+
+const thenRetry = (text: string, situation: Situation) => [step(text), step('Then run', situation.retry())]
+
+/** The admin can't log in, or lacks approvals. */
+export const ADMIN_ROWS: Rows<AdminProblem> = {
+  ADMIN_NOT_FOUND: {
+    meaning: '`--admin` names no admin of the cluster',
+    skip: true,
+    message: ({ admin, where }) => [`${formatWhere(where)} has no admin "${admin}"`],
+    next: ({ where }, situation) => thenRetry(`Name its admin with --admin ${where.clusterId}=NAME.`, situation),
+  },
+  ADMIN_NEEDS_MFA: {
+    meaning: 'The admin has MFA, and `--admin-mfa` is missing',
+    message: ({ admin, where }) => [`admin "${admin}" needs MFA on ${formatWhere(where)}`],
+    next: (_, situation) => thenRetry('Name a signer with --admin-mfa dir:DIR or command:CMD.', situation),
+  },
+  ADMIN_LOGIN_FAILED: {
+    meaning: "The admin's password was rejected, now or in an earlier run",
+    message: ({ admin, where, at }) => [
+      at === null
+        ? `${formatWhere(where)} rejected the login of admin "${admin}"`
+        : `the last login of admin "${admin}" to ${formatWhere(where)} failed`,
+      at === null ? '' : `That was at ${at}.`,
+      "lockstep won't retry by itself, because failed logins lock the admin.",
+    ],
+    next: (_, situation) => [step('Check the password, then run', situation.retry({ 'retry-admin': true }))],
+  },
+  LOCKOUT_RISK: {
+    meaning: 'Another failed login would bring a user or an admin too close to being locked',
+    message: ({ user, where, failures, unanswered }) => [
+      `${user} is close to being locked on ${formatWhere(where)}`,
+      `lockstep counts ${counted(failures, 'failed login')}, and didn't try another.`,
+      unanswered > 0 ? `${unanswered} of them got no answer, and may have succeeded.` : '',
+    ],
+    next: ({ isAdmin, failures }, situation) => {
+      if (!isAdmin) return withoutOldPassword(situation)
+      return [
+        step("Warning: a wrong password may lock the admin, and a cluster's only admin can't be unlocked."),
+        step(
+          'If you are sure of the password, allow one more login',
+          situation.retry({ 'lockout-limit': String(failures + 3), 'retry-admin': true }),
+        ),
+      ]
+    },
+  },
+  QUORUM_REQUIRED: {
+    meaning: 'A quorum must approve, and `--approver` names too few admins',
+    message: ({ where, needed, approvers }) => [
+      `${formatWhere(where)} needs the approval of ${needed} admins`,
+      approvers.length === 0 ? 'No approver is available.' : `Available approvers: ${approvers.join(', ')}.`,
+    ],
+    next: (_, situation) => thenRetry('Name each with --approver NAME=dir:DIR or NAME=command:CMD.', situation),
+  },
+  NOT_APPROVED: {
+    meaning: "Signatures didn't arrive in time, or the HSMs rejected them",
+    message: ({ where, detail }) => [`signatures are missing for ${formatWhere(where)}`, detail],
+    next: (_, situation) => [step('Request them again', situation.retry())],
+  },
+}
+
+/** A user can't be changed or verified. */
+export const USER_ROWS: Rows<UserProblem> = {
+  USER_NOT_FOUND: {
+    meaning: 'No HSM has the user',
+    message: ({ user, similar }) => [
+      `no HSM has the user ${user}`,
+      similar.length === 0 ? '' : `Did you mean ${similar.join(' or ')}?`,
+    ],
+    next: (_, situation) => [step('See which users there are', situation.onClusters('users list'))],
+  },
+  USER_NOT_ROTATABLE: {
+    meaning: 'The user is the working admin, belongs to AWS, or has a quorum key',
+    message: ({ user, reason }) => [`lockstep can't rotate ${user}`, NOT_ROTATABLE[reason]],
+    next: ({ user }, situation) => thenRetry(`Remove ${user} from --user or lockstep.yaml.`, situation),
+  },
+  USER_MISSING: {
+    meaning: "Some HSMs don't have the user",
+    skip: true,
+    message: ({ user, where }) => [`${user} is missing on ${formatWhere(where)}`],
+    next: (_, situation) => [
+      situation.retryCommand.startsWith('rotate') && situation.retryCommand !== 'rotate rollback'
+        ? step('Create it there', situation.retry({ 'create-missing': true }))
+        : step('Create it there, then run', situation.retry()),
+    ],
+  },
+  USER_NEEDS_MFA: {
+    meaning: 'The user has MFA, and `--user-mfa` is missing',
+    message: ({ user, where }) => [`${user} needs MFA on ${formatWhere(where)}`],
+    next: ({ user }, situation) => thenRetry(`Name a signer with --user-mfa ${user}=SIGNER.`, situation),
+  },
+  USER_LOGGED_IN: {
+    meaning: 'An application is logged in as the user',
+    message: ({ user, where }) => [
+      `${user} is logged in to ${formatWhere(where)}`,
+      "AWS can't change the password of a logged-in user.",
+    ],
+    next: (_, situation) => [step('Stop the application, then run', situation.retry())],
+  },
+  NOT_VERIFIED: {
+    meaning: 'A login with the password that was just set failed',
+    skip: true,
+    message: ({ user, where }) => [
+      `${formatWhere(where)} rejected ${user} after the change`,
+      'An application that still uses another password may have locked the user.',
+    ],
+    next: (_, situation) => [step('Set and verify the password again', situation.retry())],
+  },
+  USER_INCONSISTENT: {
+    meaning: "The user's attributes differ between HSMs",
+    skip: true,
+    message: ({ user, where, attributes }) => [
+      `${user} differs between HSMs on ${formatWhere(where)}`,
+      `What differs: ${attributes.join(', ')}.`,
+    ],
+    next: (_, situation) => [step("Make them the same with AWS's utility, then run", situation.retry())],
+  },
+  USER_LOCKED: {
+    meaning: 'Failed logins have locked a user or an admin',
+    skip: true,
+    message: ({ user, where }) => [`${user} is locked on ${formatWhere(where)}`],
+    next: ({ isAdmin }, situation) =>
+      isAdmin
+        ? [step('Have another admin change its password, then run', situation.retry({ 'retry-admin': true }))]
+        : withoutOldPassword(situation),
+  },
+  OLD_PASSWORD_REFUSED: {
+    meaning: "An HSM rejected the old password, so a rollback couldn't restore it",
+    message: ({ user, where, typed }) => [
+      `${formatWhere(where)} rejected the old password of ${user}`,
+      `lockstep tried ${typed ? '--current-password' : "the store's current password"}, which a rollback would set.`,
+    ],
+    next: ({ typed }, situation) => withoutOldPassword(situation, typed),
+  },
+  CHANGE_FAILED: {
+    meaning: 'An HSM refused or failed the change',
+    skip: true,
+    message: ({ user, where, detail }) => [`can't change ${user} on ${formatWhere(where)}`, detail],
+    next: ({ user }, situation) => [
+      step('Try again', situation.retry()),
+      situation.retryCommand === 'rotate resume' &&
+        situation.summary?.direction === 'forward' &&
+        step(
+          'Or, if the HSM rejects this password, use another',
+          situation.retry({ 'new-password': situation.forUser(user, 'generate') }),
+        ),
+    ],
+  },
+}
