@@ -1,100 +1,71 @@
-import type { StoreKeys } from '../adapters/credential-store/age-box.js'
 import { canAsk } from '../adapters/secret-source/prompt.js'
 import { secretVariable } from '../adapters/shell/secret-variables.js'
-import { OperatorError, usageError } from '../domain/errors.js'
-import { isShortPassphrase, PASSPHRASE_LENGTH, UnfitPassphrase } from '../domain/passphrase.js'
+import { usageError } from '../domain/errors.js'
+import { invisibleIn } from '../domain/invisible-characters.js'
+import { mistakeIn } from '../domain/mistaken-password.js'
 import type { Secret } from '../domain/secret.js'
-import { parseSecretForm } from '../domain/secret-form.js'
+import { parseSecretForm, type SecretForm } from '../domain/secret-form.js'
 import type { SecretSource } from '../domain/secret-source.js'
+import type { StoreKeys } from '../store/age-box.js'
 import type { SomeFlagValues } from './options/flags.js'
 
-/** What is known of the store whose keys are fetched, and who is told about them: said once they have opened it. */
-interface Opening {
-  readonly isNew: boolean
-  readonly note: (text: string) => void
+/** Where the key of a file store comes from: an identity if there are recipients, otherwise a passphrase. */
+export interface KeySource {
+  readonly form: SecretForm
+  readonly recipients: readonly string[] | undefined
 }
 
-/**
- * Fetches what opens a store. Nothing contradicts a slip in the passphrase of a new one, and it would lock up the only
- * copy of a new credential: so it is asked for twice, and what is new is said.
- * @param text as `--store` has it
- * @throws {OperatorError} `LITERAL_SECRET`, `STORE_KEYS` (exit 2), and the source's own
- */
-export const storeKeys = async (
-  text: string,
-  flags: SomeFlagValues<'STORE'>,
-  source: SecretSource,
-  { isNew, note }: Opening,
-): Promise<StoreKeys> => {
-  const said = flags['store-passphrase'] ?? (text.startsWith('file:') ? unsaidPassphrase(flags) : undefined)
-  const passphrase = said === undefined ? undefined : await fetchPassphrase(said, source, isNew)
-  const identity =
-    flags['store-identity'] === undefined
-      ? undefined
-      : await source.resolve(parseSecretForm(flags['store-identity'], '--store-identity'), {
-          flag: '--store-identity',
-          what: 'age identity of the credential store',
-          wholeText: true,
-        })
-  if (isNew) note(`${text} is a new store: nothing but the keys given now will open it.`)
-  else if (passphrase !== undefined && isShortPassphrase(passphrase)) {
-    note(`The passphrase of ${text} has fewer than ${PASSPHRASE_LENGTH} characters, which a new store would not take.`)
-  }
-  return {
-    ...(passphrase === undefined ? {} : { passphrase }),
-    ...(identity === undefined ? {} : { identity }),
-    recipients: flags['store-recipient'] ?? [],
-  }
-}
+/** A copy of the file allows unlimited guesses. */
+const MIN_PASSPHRASE_LENGTH = 12
 
-/** How often a passphrase is asked for. */
-const TRIES = 3
-
-/**
- * Opens a store. Where somebody types its passphrase, a slip is no reason to begin all over again.
- * @param told why it is asked for once more
- */
-export const untilTyped = async <T>(
-  source: SecretSource,
-  open: (source: SecretSource) => Promise<T>,
-  told: (error: OperatorError) => void,
-): Promise<T> => {
-  for (let attempt = 1; ; attempt += 1) {
-    let isTyped = false
-    const watched: SecretSource = {
-      resolve: (form, use) => {
-        isTyped ||= form.kind === 'prompt'
-        return source.resolve(form, use)
-      },
-    }
-    try {
-      return await open(watched)
-    } catch (error) {
-      const isLocked = error instanceof OperatorError && error.code === 'STORE_LOCKED'
-      const isSlip = isLocked || error instanceof UnfitPassphrase
-      if (!isSlip || !isTyped || attempt === TRIES) throw error
-      told(error)
-    }
-  }
-}
-
-/** The environment has it, or somebody is there who knows it. */
-const unsaidPassphrase = (flags: SomeFlagValues<'STORE'>): string | undefined => {
-  if (secretVariable('LOCKSTEP_STORE_PASSPHRASE')) return 'env:LOCKSTEP_STORE_PASSPHRASE'
-  const hasOtherKeys = flags['store-identity'] !== undefined || flags['store-recipient'] !== undefined
-  return !hasOtherKeys && canAsk() ? 'prompt' : undefined
-}
-
-const fetchPassphrase = async (said: string, source: SecretSource, isNew: boolean): Promise<Secret> => {
-  const form = parseSecretForm(said, '--store-passphrase')
-  const use = {
-    flag: '--store-passphrase',
-    what: `passphrase of the ${isNew ? 'new ' : ''}credential store`,
-    confirm: isNew,
-  }
-  const passphrase = await source.resolve(form, use)
-  if (!isNew || form.kind !== 'command' || passphrase.equals(await source.resolve(form, use))) return passphrase
-  throw usageError('STORE_KEYS', 'the command that --store-passphrase names prints another passphrase each time', [
-    'name one that reads a passphrase, not one that makes it: nothing would open the store again',
+const keysError = (message: string) =>
+  usageError('STORE_KEYS', message, [
+    'Use --store-passphrase (or LOCKSTEP_STORE_PASSPHRASE), or --store-recipient with --store-identity.',
   ])
+
+/** @throws {OperatorError} `STORE_KEYS`, `LITERAL_SECRET` */
+export const keySourceOf = (flags: SomeFlagValues<'STORE'>, mayPrompt: boolean): KeySource => {
+  const { 'store-passphrase': passphrase, 'store-identity': identity, 'store-recipient': recipients } = flags
+  if ((identity === undefined) !== (recipients === undefined)) {
+    throw keysError('--store-recipient and --store-identity need each other')
+  }
+  if (identity !== undefined && passphrase !== undefined) {
+    throw keysError('a store has a passphrase or recipients, not both')
+  }
+  const variable = secretVariable('LOCKSTEP_STORE_PASSPHRASE') ? 'env:LOCKSTEP_STORE_PASSPHRASE' : undefined
+  const text = identity ?? passphrase ?? variable ?? (canAsk() ? 'prompt' : undefined)
+  if (text === undefined || (text === 'prompt' && !mayPrompt)) throw keysError('the store needs a passphrase or a key')
+  return { form: parseSecretForm(text, identity === undefined ? '--store-passphrase' : '--store-identity'), recipients }
+}
+
+/** A wrong passphrase for a new store would lock away the only copy of a password, so it's fetched twice. */
+export const fetchKeys = async (source: KeySource, secrets: SecretSource, isNew: boolean): Promise<StoreKeys> => {
+  const { form, recipients } = source
+  if (recipients !== undefined) {
+    const use = { flag: '--store-identity', what: 'age identity of the store', wholeText: true }
+    return { recipients, identity: await secrets.resolve(form, use) }
+  }
+  const use = { flag: '--store-passphrase', what: `passphrase of the ${isNew ? 'new ' : ''}store`, confirm: isNew }
+  const passphrase = await secrets.resolve(form, use)
+  if (!isNew) return { passphrase }
+  if (form.kind === 'command' && !passphrase.equals(await secrets.resolve(form, use))) {
+    throw usageError('STORE_KEYS', 'the command of --store-passphrase prints another passphrase each time', [
+      'Use a command that reads a saved passphrase.',
+    ])
+  }
+  checkNewPassphrase(passphrase)
+  return { passphrase }
+}
+
+const checkNewPassphrase = (passphrase: Secret): void => {
+  const unfit = (reason: string, advice: string) =>
+    usageError('STORE_KEYS', `the passphrase of the new store ${reason}`, [advice])
+  const text = passphrase.reveal()
+  const mistake = mistakeIn(text, '')
+  if (mistake !== null) throw unfit(mistake.looks, mistake.instead)
+  const invisible = invisibleIn(text)
+  if (invisible !== null) throw unfit(`has ${invisible}`, 'Type it instead of pasting it.')
+  if ([...text].length < MIN_PASSPHRASE_LENGTH) {
+    throw unfit(`has fewer than ${MIN_PASSPHRASE_LENGTH} characters`, 'openssl rand -base64 24')
+  }
 }

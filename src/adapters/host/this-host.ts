@@ -1,10 +1,10 @@
 import { tmpdir } from 'node:os'
 import type { ClusterSource } from '../../domain/ports.js'
+import { checkStoreFile } from '../../store/file-store.js'
 import type { Host } from '../../use-cases/doctor/host.js'
 import { callerOf, sessionOf } from '../aws/caller.js'
 import { clockAhead } from '../aws/clock.js'
 import { regionCatalogue } from '../cloudhsm-api/regions.js'
-import { requireStorePlace } from '../credential-store/age-file-store.js'
 import { journals } from '../journals.js'
 import { checkLockTable } from '../lock/dynamodb/check-table.js'
 import { secretSource } from '../secret-source/secret-source.js'
@@ -44,7 +44,7 @@ export const thisHost = (source: ClusterSource): Host => {
       await secretSource({ warn, mayAsk: () => false }).resolve(form, use)
       return warnings
     },
-    checkStorePlace: requireStorePlace,
+    checkStorePlace: checkStoreFile,
     checkLock: async ({ table }, clusterIds) => {
       const { LockTable } = await import('../lock/dynamodb/lock-table.js')
       return checkLockTable(new LockTable(table, process.env), clusterIds)

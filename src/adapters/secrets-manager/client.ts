@@ -2,31 +2,34 @@ import { SecretsManagerClient } from '@aws-sdk/client-secrets-manager'
 import { credentialsFor } from '../aws/credentials.js'
 import { AwsHttpHandler } from '../aws/http-handler.js'
 
-/** A client for one secret, and the Region it asks, where that is known beforehand. */
-export interface SecretClient {
-  readonly client: SecretsManagerClient
-  readonly region: string | undefined
+/** How to reach a secret. The environment decides what's missing. */
+export interface SecretAccess {
+  /** An ARN overrides it. */
+  readonly region?: string | undefined
+  readonly profile?: string | undefined
+  readonly roleArn?: string | undefined
+  readonly endpointUrl?: string | undefined
 }
 
 /**
- * An ARN names its own Region; for a name the SDK's usual ways decide (`AWS_REGION`, then the profile). The endpoint is
- * `AWS_ENDPOINT_URL`'s where that is set.
- * @param id name or ARN of the secret
+ * A client for a secret, and its Region unless only the profile knows it.
+ * @param id a name, or `arn:PARTITION:secretsmanager:REGION:ACCOUNT:secret:NAME`
  */
-export const secretClient = (id: string, env: NodeJS.ProcessEnv): SecretClient => {
-  const region = regionOf(id) ?? (env['AWS_REGION'] || env['AWS_DEFAULT_REGION'] || undefined)
-  const endpoint = env['AWS_ENDPOINT_URL_SECRETS_MANAGER'] || env['AWS_ENDPOINT_URL'] || undefined
-  // Which Node the SDK will want some day is no news for an operator in the middle of a rotation.
+export const secretClient = (id: string, env: NodeJS.ProcessEnv, access: SecretAccess = {}) => {
+  const { profile = null, roleArn } = access
+  const ofArn = id.startsWith('arn:') ? id.split(':')[3] : undefined
+  const region = ofArn || access.region || env['AWS_REGION'] || env['AWS_DEFAULT_REGION'] || undefined
+  const endpointUrl = access.endpointUrl || env['AWS_ENDPOINT_URL'] || undefined
+  const endpoint = env['AWS_ENDPOINT_URL_SECRETS_MANAGER'] || endpointUrl
+  // The SDK's warning about future versions of Node would interrupt the progress display.
   process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true'
   const client = new SecretsManagerClient({
-    ...(region === undefined ? {} : { region }),
-    ...(endpoint === undefined ? {} : { endpoint }),
-    credentials: credentialsFor({ profile: null }, { region, endpointUrl: env['AWS_ENDPOINT_URL'] || undefined }),
+    ...(region !== undefined && { region }),
+    ...(endpoint !== undefined && { endpoint }),
+    ...(profile !== null && { profile }),
+    credentials: credentialsFor({ profile, ...(roleArn !== undefined && { roleArn }) }, { region, endpointUrl }),
     maxAttempts: 3,
-    requestHandler: new AwsHttpHandler(null, env, { connectionTimeout: 5_000, requestTimeout: 10_000 }),
+    requestHandler: new AwsHttpHandler(profile, env, { connectionTimeout: 5_000, requestTimeout: 10_000 }),
   })
   return { client, region }
 }
-
-/** `arn:PARTITION:secretsmanager:REGION:ACCOUNT:secret:NAME` */
-const regionOf = (id: string): string | undefined => (id.startsWith('arn:') ? id.split(':')[3] || undefined : undefined)

@@ -8,7 +8,7 @@ import {
   parseOfficerFactor,
   parseUserFactor,
 } from '../../domain/signing/signer-form.js'
-import { parseStoreForm } from '../../domain/store-form.js'
+import { parseStoreForm } from '../../store/store-form.js'
 import { UTILITY_CHOICES } from '../../domain/utility/utility.js'
 import { DEFAULT_LOCKOUT_LIMIT } from '../../rotation/login-gate.js'
 import { parseClusterAdmin, parseClusterRef, parseTime } from './values.js'

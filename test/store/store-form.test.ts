@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals'
-import { parseStoreForm } from '../../src/domain/store-form.js'
+import { parseStoreForm } from '../../src/store/store-form.js'
 import { operatorErrorOf } from '../helpers/errors.js'
 
 test('a file, a secret and a command can be stores', () => {

@@ -1,0 +1,51 @@
+import { isDeepStrictEqual } from 'node:util'
+import { childEnvironment } from '../adapters/shell/child-environment.js'
+import { runShell } from '../adapters/shell/run-shell.js'
+import { refusal } from '../domain/errors.js'
+import { formatDocument, parseDocument, parseJson, StoreDocument } from './document.js'
+import { DocumentStore } from './document-store.js'
+import type { Store } from './store.js'
+
+const TIMEOUT_MS = 60_000
+const MAX_BYTES = 16 * 1024 * 1024
+
+/** A store behind a shell command; docs/stores.md has the protocol. It has no lock, so two writers can collide. */
+export const commandStore = (command: string, env: NodeJS.ProcessEnv = process.env): Store => {
+  const description = `command:${command}`
+
+  const run = async (action: 'read' | 'write', input = ''): Promise<string> => {
+    const { ending, stdout } = await runShell(command, {
+      env: { ...childEnvironment(env), LOCKSTEP_STORE_ACTION: action },
+      input,
+      timeoutMs: TIMEOUT_MS,
+      largest: MAX_BYTES,
+    })
+    if (ending === null) return stdout.toString().trim()
+    throw refusal(
+      action === 'read' ? 'STORE_UNREADABLE' : 'STORE_UNWRITABLE',
+      `can't ${action} the store: ${description} ${ending}`,
+      [`To see its error, run it yourself with LOCKSTEP_STORE_ACTION=${action}.`],
+    )
+  }
+
+  return new DocumentStore({
+    description,
+    onThisMachine: false,
+    // Only a write can tell, and the first one comes before any HSM is changed.
+    checkWritable: async () => {},
+    withLock: (work) => work(),
+    async load() {
+      const text = await run('read')
+      return text === '' ? new StoreDocument() : parseDocument(text, description)
+    },
+    async save(document) {
+      const text = formatDocument(document)
+      await run('write', text)
+      if (isDeepStrictEqual(parseJson(await run('read')), parseJson(text))) return
+      throw refusal('STORE_NOT_READ_BACK', `${description} didn't return what was written`, [
+        'With LOCKSTEP_STORE_ACTION=read, it must print what it got with LOCKSTEP_STORE_ACTION=write.',
+        'Run only one rotation at a time with this store.',
+      ])
+    },
+  })
+}

@@ -1,0 +1,111 @@
+import { setImmediate } from 'node:timers/promises'
+import type { UserKey } from '../domain/hsm-user.js'
+import { StoreDocument } from './document.js'
+import type { Labels, Store, Version } from './store.js'
+import { archive, type Change, discard, findVersion, labelsOf, promote, put } from './user-secret.js'
+
+/** Where a document is kept. */
+export interface Medium extends Pick<Store, 'description' | 'onThisMachine' | 'checkWritable'> {
+  load(): Promise<StoreDocument>
+  /** Returns after reading it back. */
+  save(document: StoreDocument): Promise<void>
+  /** Keeps other writers out, if the medium can. */
+  withLock<T>(work: () => Promise<T>): Promise<T>
+}
+
+interface Request {
+  readonly user: UserKey
+  readonly change: Change
+  accepted: boolean
+}
+
+interface Batch {
+  readonly requests: Request[]
+  readonly result: Promise<StoreDocument>
+}
+
+/**
+ * A store that is one document. Calls join the next batch, which loads once and saves at most once. Batches run one
+ * at a time, so no call is answered from a load that began before it.
+ */
+export class DocumentStore implements Store {
+  readonly description: string
+  readonly onThisMachine: boolean
+  #next: Batch | null = null
+  #last: Promise<unknown> = Promise.resolve()
+
+  constructor(private readonly medium: Medium) {
+    this.description = medium.description
+    this.onThisMachine = medium.onThisMachine
+  }
+
+  checkWritable(users: readonly UserKey[]): Promise<void> {
+    return this.medium.checkWritable(users)
+  }
+
+  async users(): Promise<readonly UserKey[]> {
+    return (await this.#batch().result).entries.map(([user]) => user)
+  }
+
+  async read(user: UserKey): Promise<Labels> {
+    return labelsOf((await this.#batch().result).get(user))
+  }
+
+  async find(user: UserKey, versionId: string): Promise<Version | null> {
+    return findVersion((await this.#batch().result).get(user), versionId)
+  }
+
+  put(user: UserKey, label: 'pending' | 'current', version: Version, replaces: string | null): Promise<boolean> {
+    return this.#change(user, put(label, version, replaces))
+  }
+
+  promote(user: UserKey, versionId: string, replaces: string | null): Promise<boolean> {
+    return this.#change(user, promote(versionId, replaces))
+  }
+
+  discard(user: UserKey, versionId: string): Promise<boolean> {
+    return this.#change(user, discard(versionId))
+  }
+
+  async archive(user: UserKey, version: Version): Promise<void> {
+    await this.#change(user, archive(version))
+  }
+
+  async #change(user: UserKey, change: Change): Promise<boolean> {
+    const request = { user, change, accepted: false }
+    const { requests, result } = this.#batch()
+    requests.push(request)
+    await result
+    return request.accepted
+  }
+
+  #batch(): Batch {
+    if (this.#next !== null) return this.#next
+    const requests: Request[] = []
+    const result = this.#last.then(async () => {
+      // Lets the callers that the last batch answered join this one.
+      await setImmediate()
+      this.#next = null
+      return requests.length === 0 ? this.medium.load() : this.medium.withLock(() => this.#apply(requests))
+    })
+    this.#last = result.catch(() => undefined)
+    this.#next = { requests, result }
+    return this.#next
+  }
+
+  async #apply(requests: readonly Request[]): Promise<StoreDocument> {
+    // A copy, because the medium may have cached what it loaded.
+    const document = new StoreDocument((await this.medium.load()).entries)
+    let isChanged = false
+    for (const request of requests) {
+      const before = document.get(request.user)
+      const after = request.change(before)
+      request.accepted = after !== null
+      if (after === null || after === before) continue
+      document.set(request.user, after)
+      isChanged = true
+    }
+    if (isChanged) await this.medium.save(document)
+    return document
+  }
+}

@@ -1,0 +1,94 @@
+import { z } from 'zod'
+import { refusal } from '../domain/errors.js'
+import type { UserKey } from '../domain/hsm-user.js'
+import { Secret } from '../domain/secret.js'
+import type { Version } from './store.js'
+import { EMPTY_SECRET, type UserSecret } from './user-secret.js'
+
+const FORMAT = 'lockstep-store/1'
+
+/** The content of a file store or a command store. */
+export class StoreDocument {
+  /** By the user in lowercase. */
+  readonly #secrets = new Map<string, readonly [UserKey, UserSecret]>()
+
+  constructor(entries: Iterable<readonly [UserKey, UserSecret]> = []) {
+    for (const [user, secret] of entries) this.set(user, secret)
+  }
+
+  get entries(): readonly (readonly [UserKey, UserSecret])[] {
+    return [...this.#secrets.values()]
+  }
+
+  get(user: UserKey): UserSecret {
+    return this.#secrets.get(user.toLowerCase())?.[1] ?? EMPTY_SECRET
+  }
+
+  set(user: UserKey, secret: UserSecret): void {
+    this.#secrets.set(user.toLowerCase(), [user, secret])
+  }
+}
+
+/** The fields of a version that aren't secret. */
+export const metadataSchema = z.object({
+  versionId: z.string(),
+  rotationId: z.string().nullable(),
+  clusters: z.array(z.string()),
+  createdAt: z.string(),
+  restores: z.string().optional(),
+  record: z.unknown().optional(),
+})
+
+const versionSchema = metadataSchema
+  .extend({ password: z.string().nullable() })
+  .transform(({ password, ...rest }) => ({ ...rest, password: password === null ? null : new Secret(password) }))
+  .transform((version) => version as unknown as Version)
+
+const documentSchema = z.object({
+  format: z.literal(FORMAT),
+  users: z.record(
+    z.string(),
+    z.object({
+      pending: versionSchema.nullable(),
+      current: versionSchema.nullable(),
+      previous: versionSchema.nullable(),
+      retired: z.array(versionSchema),
+      archived: z.array(versionSchema),
+    }),
+  ),
+})
+
+/** One line of JSON that contains the passwords. */
+export const formatDocument = (document: StoreDocument): string => {
+  const users = document.entries.map(([user, { pending, current, previous, retired, archived }]) => [
+    user,
+    {
+      pending: reveal(pending),
+      current: reveal(current),
+      previous: reveal(previous),
+      retired: retired.map(reveal),
+      archived: archived.map(reveal),
+    },
+  ])
+  return JSON.stringify({ format: FORMAT, users: Object.fromEntries(users) })
+}
+
+const reveal = (version: Version | null) => version && { ...version, password: version.password?.reveal() ?? null }
+
+/** @throws {OperatorError} `STORE_MALFORMED` */
+export const parseDocument = (text: string, description: string): StoreDocument => {
+  const { data } = documentSchema.safeParse(parseJson(text))
+  if (data === undefined) {
+    throw refusal('STORE_MALFORMED', `${description} doesn't contain a lockstep store`, ['Check --store.'])
+  }
+  return new StoreDocument(Object.entries(data.users).map(([user, secret]) => [user as UserKey, secret]))
+}
+
+/** Undefined if the text isn't JSON. The parser's error is dropped because it quotes the text. */
+export const parseJson = (text: string): unknown => {
+  try {
+    return JSON.parse(text)
+  } catch {
+    return undefined
+  }
+}

@@ -1,0 +1,191 @@
+import {
+  DescribeSecretCommand,
+  type DescribeSecretResponse,
+  GetSecretValueCommand,
+  PutSecretValueCommand,
+  type SecretsManagerClient,
+  UpdateSecretVersionStageCommand,
+} from '@aws-sdk/client-secrets-manager'
+import { NoAccess } from '../../adapters/aws/no-access.js'
+import { type OperatorError, refusal } from '../../domain/errors.js'
+import type { Label } from '../store.js'
+import type { StoredValue } from './secret-value.js'
+
+const STAGES = { pending: 'AWSPENDING', current: 'AWSCURRENT', previous: 'AWSPREVIOUS' } as const
+
+/**
+ * A new version needs a label, and `PutSecretValue` takes it from whichever version has it. So one label serves all
+ * runs, and those that are killed can't use up the 20 labels of a secret.
+ */
+const TEMPORARY_STAGE = 'LOCKSTEP_NEW'
+
+/** The pauses before further attempts if AWS throttles, or doesn't show a write yet. */
+const RETRY_MS = [50, 200, 800, 2000]
+
+export interface Connection {
+  readonly client: SecretsManagerClient
+  readonly region: string | undefined
+  readonly wait: (ms: number) => Promise<unknown>
+}
+
+/** The ID of the version that has each label. */
+export type Holders = Readonly<Record<Label, string | null>>
+
+/** The calls to one secret. They hide eventual consistency and lost answers, as far as a client can. */
+export class AwsSecret {
+  /** The last answer of `DescribeSecret`. */
+  details: DescribeSecretResponse = {}
+  /** Versions never change. Null: it has a label but no value, which `RotateSecret` can leave behind. */
+  readonly #values = new Map<string, StoredValue | null>()
+  /** Where each label was before this process moved it. An answer that shows it there is probably outdated. */
+  readonly #movedFrom = new Map<Label, string | null>()
+
+  constructor(
+    readonly id: string,
+    private readonly aws: Connection,
+  ) {}
+
+  /** A command of the AWS CLI for this secret. */
+  command(action: string, flag = '--secret-id'): string {
+    const region = this.aws.region === undefined ? '' : ` --region ${this.aws.region}`
+    return `aws secretsmanager ${action}${region} ${flag} ${this.id}`
+  }
+
+  async holders(): Promise<Holders> {
+    const isFresh = (holders: Holders) => [...this.#movedFrom].every(([label, from]) => holders[label] !== from)
+    const holders = await this.#until(() => this.#describe(), isFresh)
+    if (!isFresh(holders)) this.#movedFrom.clear()
+    return holders
+  }
+
+  /** Null if there's no such version. */
+  async find(versionId: string): Promise<StoredValue | null> {
+    const known = this.#values.get(versionId)
+    if (known) return known
+    const command = new GetSecretValueCommand({ SecretId: this.id, VersionId: versionId })
+    try {
+      const { SecretString: text = '', CreatedDate = new Date(0) } = await this.#send((client) => client.send(command))
+      const value = { versionId, text, createdAt: CreatedDate.toISOString() }
+      this.#values.set(versionId, value)
+      return value
+    } catch (error) {
+      if ((error as Error).name === 'ResourceNotFoundException') return null
+      throw this.#failure(error, 'read')
+    }
+  }
+
+  /** Like `find`, but waits for a version that's known to exist. */
+  async value(versionId: string): Promise<StoredValue | null> {
+    if (this.#values.has(versionId)) return this.find(versionId)
+    const value = await this.#until(() => this.find(versionId), Boolean)
+    this.#values.set(versionId, value)
+    return value
+  }
+
+  /**
+   * Adds a version, reads it back, and runs `then` while it has the temporary label. The first version of a secret
+   * becomes AWSCURRENT in any case.
+   */
+  async add<T>(versionId: string, text: string, then: () => Promise<T>): Promise<T> {
+    const SecretId = this.id
+    const put = new PutSecretValueCommand({
+      SecretId,
+      ClientRequestToken: versionId,
+      SecretString: text,
+      VersionStages: [TEMPORARY_STAGE],
+    })
+    await this.#send((client) => client.send(put)).catch((error) => Promise.reject(this.#failure(error, 'write')))
+    if ((await this.value(versionId))?.text !== text) throw this.#notReadBack()
+    const result = await then()
+    const remove = { SecretId, VersionStage: TEMPORARY_STAGE, RemoveFromVersionId: versionId }
+    // If this fails, the next version takes the label.
+    await this.#send((client) => client.send(new UpdateSecretVersionStageCommand(remove))).catch(() => undefined)
+    return result
+  }
+
+  /** Compare-and-set: AWS refuses unless `from` has the label. Removes the label if `to` is null. */
+  async move(label: Label, from: string | null, to: string | null): Promise<boolean> {
+    const command = new UpdateSecretVersionStageCommand({
+      SecretId: this.id,
+      VersionStage: STAGES[label],
+      RemoveFromVersionId: from ?? undefined,
+      MoveToVersionId: to ?? undefined,
+    })
+    const failure = await this.#send((client) => client.send(command)).then(
+      () => this.#notReadBack(),
+      (error) => this.#failure(error, 'write'),
+    )
+    // Only the labels tell the outcome: if an answer is lost, the SDK repeats the call and AWS refuses the repetition.
+    this.#movedFrom.set(label, from)
+    const holder = (await this.holders())[label]
+    if (holder === from) throw failure
+    return holder === to
+  }
+
+  async #describe(): Promise<Holders> {
+    const command = new DescribeSecretCommand({ SecretId: this.id })
+    this.details = await this.#send((client) => client.send(command)).catch((error) => {
+      throw this.#failure(error, 'read')
+    })
+    if (this.details.DeletedDate !== undefined) {
+      throw refusal('STORE_MISSING', `the secret ${this.id} is scheduled for deletion`, [
+        this.command('restore-secret'),
+      ])
+    }
+    const versions = Object.entries(this.details.VersionIdsToStages ?? {})
+    const holder = (label: Label) => versions.find(([, stages]) => stages.includes(STAGES[label]))?.[0] ?? null
+    return { pending: holder('pending'), current: holder('current'), previous: holder('previous') }
+  }
+
+  /** The SDK's own retries aren't enough for many users: AWS allows 50 writes a second. */
+  async #send<T>(call: (client: SecretsManagerClient) => Promise<T>): Promise<T> {
+    for (const ms of RETRY_MS) {
+      try {
+        return await call(this.aws.client)
+      } catch (error) {
+        if ((error as Error).name !== 'ThrottlingException') throw error
+        await this.aws.wait(ms)
+      }
+    }
+    return call(this.aws.client)
+  }
+
+  /** Returns the last result, even if it isn't accepted. */
+  async #until<T>(attempt: () => Promise<T>, accept: (result: T) => boolean): Promise<T> {
+    for (const ms of RETRY_MS) {
+      const result = await attempt()
+      if (accept(result)) return result
+      await this.aws.wait(ms)
+    }
+    return attempt()
+  }
+
+  #notReadBack(): OperatorError {
+    return refusal('STORE_NOT_READ_BACK', `the secret ${this.id} didn't return what was written`, [
+      this.command('describe-secret'),
+    ])
+  }
+
+  #failure(error: unknown, action: 'read' | 'write'): OperatorError {
+    const { name, message } = error as Error
+    const secret = `the secret ${this.id}${this.aws.region === undefined ? '' : ` (${this.aws.region})`}`
+    const code = action === 'read' ? 'STORE_UNREADABLE' : 'STORE_UNWRITABLE'
+    const failure = (reason: string, ...advice: string[]) =>
+      refusal(code, `can't ${action} ${secret}: ${reason}`, advice)
+    if (error instanceof NoAccess) return failure(message, ...error.advice)
+    if (name === 'ResourceNotFoundException' && action === 'read') {
+      const advice = this.id.startsWith('arn:') ? 'Check the ARN.' : this.command('create-secret', '--name')
+      return refusal('STORE_MISSING', `${secret} doesn't exist`, [advice])
+    }
+    if (name === 'AccessDeniedException') {
+      return failure(
+        'access denied',
+        'Allow secretsmanager:DescribeSecret, GetSecretValue, PutSecretValue and UpdateSecretVersionStage on it.',
+        'With your own KMS key, also allow kms:Decrypt and kms:GenerateDataKey.',
+      )
+    }
+    if (/region is missing/i.test(message)) return failure('its Region is unknown', 'Set AWS_REGION, or use its ARN.')
+    // AWS's message about a write may quote the value.
+    return failure(action === 'read' ? `${name}: ${message}` : name)
+  }
+}

@@ -1,0 +1,223 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import pLimit from 'p-limit'
+import { type SecretAccess, secretClient } from '../../adapters/secrets-manager/client.js'
+import { refusal, usageError } from '../../domain/errors.js'
+import { sameName, type UserKey } from '../../domain/hsm-user.js'
+import { isUserText } from '../../domain/hsm-user-text.js'
+import type { Labels, Store, Version } from '../store.js'
+import { AwsSecret, type Connection, type Holders } from './aws-secret.js'
+import { formatValue, parseValue, type SecretValue } from './secret-value.js'
+
+export interface SecretsOptions extends SecretAccess {
+  readonly family: string | null
+  readonly users: readonly UserKey[]
+  readonly wait?: Connection['wait']
+}
+
+/** `labels` is what callers see, and `holders` what AWS has. They differ if another tool has written to the secret. */
+interface Snapshot {
+  readonly holders: Holders
+  readonly labels: Labels
+  readonly isPendingElsewhere: boolean
+  readonly otherKeys: object
+}
+
+const USERS_AT_ONCE = 12
+
+/** The version that fills an empty secret. It has only the username. */
+const FILLER_ID = '00000000-0000-4000-8000-000000000000'
+
+/**
+ * One secret in AWS Secrets Manager for each user. The secrets must exist.
+ * @throws {OperatorError} `STORE_MALFORMED_NAME`
+ */
+export const secretsManagerStore = (id: string, options: SecretsOptions): Store => {
+  const { family, users, wait = sleep } = options
+  if (family === null && id.includes('{family}')) {
+    throw usageError('STORE_MALFORMED_NAME', '--store contains {family}, but no family is named')
+  }
+  if (users.length > 1 && !id.includes('{user}')) {
+    throw usageError('STORE_MALFORMED_NAME', 'each user needs its own secret, so --store needs {user}', [
+      `--store 'secretsmanager:${id}/{user}'`,
+    ])
+  }
+  const connection = { ...secretClient(id, process.env, options), wait }
+  return new SecretsManagerStore(id.replaceAll('{family}', family ?? ''), connection)
+}
+
+class SecretsManagerStore implements Store {
+  readonly onThisMachine = false
+  readonly #secrets = new Map<string, AwsSecret>()
+  readonly #limit = pLimit(USERS_AT_ONCE)
+
+  constructor(
+    private readonly id: string,
+    private readonly connection: Connection,
+  ) {}
+
+  /** Names Region and account once AWS has answered. */
+  get description(): string {
+    const [first] = this.#secrets.values()
+    const arn = first?.details.ARN
+    if (arn === undefined || this.id.startsWith('arn:')) return `secretsmanager:${this.id}`
+    return `secretsmanager:${this.id.includes('{user}') ? arn.replace(/(?<=:secret:).*/, this.id) : arn}`
+  }
+
+  /** A missing permission to write shows only at the first write, which comes before any HSM is changed. */
+  async checkWritable(users: readonly UserKey[]): Promise<void> {
+    const check = async (secret: AwsSecret, snapshot: Snapshot) => {
+      const { ARN = '', PrimaryRegion, RotationEnabled } = secret.details
+      if (PrimaryRegion !== undefined && PrimaryRegion !== ARN.split(':')[3]) {
+        throw refusal('STORE_UNWRITABLE', `the secret ${secret.id} is a read-only replica`, [
+          `Use the ARN of the secret in ${PrimaryRegion}. If that Region is lost, promote the replica:`,
+          secret.command('stop-replication-to-replica'),
+        ])
+      }
+      if (RotationEnabled) {
+        throw refusal('STORE_UNWRITABLE', `AWS's automatic rotation is on for the secret ${secret.id}`, [
+          secret.command('cancel-rotate-secret'),
+        ])
+      }
+      refuseOtherRotation(secret, snapshot)
+    }
+    await Promise.all(users.map((user) => this.#with(user, check)))
+  }
+
+  async users(): Promise<readonly UserKey[]> {
+    if (this.id.includes('{user}')) return []
+    const values = await valuesOf(this.#secret(''))
+    const user = [values.pending, values.current, values.previous].find((value) => value?.user)?.user
+    return user && isUserText(user) ? [user] : []
+  }
+
+  read(user: UserKey): Promise<Labels> {
+    return this.#with(user, async (_, { labels }) => labels)
+  }
+
+  async find(user: UserKey, versionId: string): Promise<Version | null> {
+    // AWS rejects other lengths with a validation error.
+    if (versionId.length < 32 || versionId.length > 64) return null
+    const secret = this.#secret(user)
+    const stored = await this.#limit(() => secret.find(versionId))
+    const value = stored && parseValue(stored)
+    return value && !isOtherUser(value, user) ? value.version : null
+  }
+
+  put(user: UserKey, label: 'pending' | 'current', version: Version, replaces: string | null): Promise<boolean> {
+    const { versionId } = version
+    return this.#with(user, async (secret, snapshot) => {
+      const holder = snapshot.labels[label]?.versionId ?? null
+      if (holder === versionId || holder !== replaces) return holder === versionId
+      const text = formatValue(user, version, snapshot.otherKeys)
+      if (label === 'current') return secret.add(versionId, text, () => makeCurrent(secret, snapshot, versionId))
+      refuseOtherRotation(secret, snapshot)
+      await fillIfEmpty(secret, snapshot, user)
+      return secret.add(versionId, text, () => secret.move('pending', snapshot.holders.pending, versionId))
+    })
+  }
+
+  promote(user: UserKey, versionId: string, replaces: string | null): Promise<boolean> {
+    return this.#with(user, async (secret, snapshot) => {
+      if (snapshot.holders.current === versionId) return true
+      if ((snapshot.labels.current?.versionId ?? null) !== replaces) return false
+      return (await secret.find(versionId)) !== null && makeCurrent(secret, snapshot, versionId)
+    })
+  }
+
+  discard(user: UserKey, versionId: string): Promise<boolean> {
+    return this.#with(user, async (secret, { labels: { pending } }) => {
+      if (pending === null) return true
+      return pending.versionId === versionId && secret.move('pending', versionId, null)
+    })
+  }
+
+  archive(user: UserKey, version: Version): Promise<void> {
+    return this.#with(user, async (secret, snapshot) => {
+      if ((await secret.find(version.versionId)) !== null) return
+      await fillIfEmpty(secret, snapshot, user)
+      await secret.add(version.versionId, formatValue(user, version), async () => {})
+    })
+  }
+
+  #with<T>(user: UserKey, work: (secret: AwsSecret, snapshot: Snapshot) => Promise<T>): Promise<T> {
+    const secret = this.#secret(user)
+    return this.#limit(async () => work(secret, await snapshotOf(secret, user)))
+  }
+
+  #secret(user: string): AwsSecret {
+    const id = this.id.replaceAll('{user}', nameOf(user).toLowerCase())
+    const secret = this.#secrets.get(id) ?? new AwsSecret(id, this.connection)
+    this.#secrets.set(id, secret)
+    return secret
+  }
+}
+
+const nameOf = (user: string): string => user.slice(user.indexOf(':') + 1)
+
+const isOtherUser = (value: SecretValue, user: UserKey): boolean =>
+  value.user !== null && !sameName(nameOf(value.user), nameOf(user))
+
+const valuesOf = async (secret: AwsSecret) => {
+  const holders = await secret.holders()
+  const parsed = async (versionId: string | null) => {
+    const stored = versionId === null ? null : await secret.value(versionId)
+    return stored && parseValue(stored)
+  }
+  const [pending, current, previous] = await Promise.all([
+    parsed(holders.pending),
+    parsed(holders.current),
+    parsed(holders.previous),
+  ])
+  return { holders, pending, current, previous }
+}
+
+const snapshotOf = async (secret: AwsSecret, user: UserKey): Promise<Snapshot> => {
+  const { holders, pending, current, previous } = await valuesOf(secret)
+  const named = [current, pending, previous].find((value) => value?.user)
+  if (named && isOtherUser(named, user)) {
+    throw refusal('STORE_OTHER_USER', `the secret ${secret.id} belongs to another user than ${user}`, [
+      'Check --store. With {user} in it, each user has its own secret.',
+    ])
+  }
+  // It may be an unrelated secret, which a rotation would overwrite.
+  if (current !== null && !named) {
+    throw refusal('STORE_MALFORMED', `the secret ${secret.id} has no "username"`, [
+      `Check --store. The secret must be empty, or JSON such as {"username": "${nameOf(user)}"}.`,
+    ])
+  }
+  const older = previous && !isOtherUser(previous, user) ? previous : null
+  const [lastGood, beforeThat] = current?.version ? [current, older] : [older ?? current, null]
+  return {
+    holders,
+    labels: {
+      pending: pending?.isOurs ? pending.version : null,
+      current: lastGood?.version ?? null,
+      previous: beforeThat?.version ?? null,
+    },
+    isPendingElsewhere: pending !== null && !pending.isOurs && holders.pending !== holders.current,
+    otherKeys: lastGood?.otherKeys ?? {},
+  }
+}
+
+const refuseOtherRotation = (secret: AwsSecret, { isPendingElsewhere, holders }: Snapshot): void => {
+  if (!isPendingElsewhere) return
+  const remove = `--version-stage AWSPENDING --remove-from-version-id ${holders.pending}`
+  throw refusal('FOREIGN_PENDING', `another tool has a pending version in the secret ${secret.id}`, [
+    'If that tool no longer needs it, remove its label:',
+    `${secret.command('update-secret-version-stage')} ${remove}`,
+  ])
+}
+
+/** AWS makes the first version of a secret AWSCURRENT, and applications must not get a pending password. */
+const fillIfEmpty = async (secret: AwsSecret, { holders }: Snapshot, user: UserKey): Promise<void> => {
+  if (holders.current !== null) return
+  await secret.add(FILLER_ID, JSON.stringify({ username: nameOf(user).toLowerCase() }), async () => {})
+}
+
+const makeCurrent = async (secret: AwsSecret, { holders, labels }: Snapshot, versionId: string): Promise<boolean> => {
+  if (!(await secret.move('current', holders.current, versionId))) return false
+  // AWSPREVIOUS has followed to the version that was AWSCURRENT. If that one is unusable, the last good one gets it.
+  const lastGood = labels.current?.versionId ?? holders.current
+  if (lastGood !== holders.current) await secret.move('previous', holders.current, lastGood)
+  return true
+}

@@ -1,0 +1,31 @@
+import { homedir } from 'node:os'
+import { join, resolve } from 'node:path'
+import { usageError } from '../domain/errors.js'
+
+/** The value of `--store`. An `id` is a name or an ARN, and may contain `{user}` and `{family}`. */
+export type StoreForm =
+  | { readonly kind: 'file'; readonly path: string }
+  | { readonly kind: 'secretsmanager'; readonly id: string }
+  | { readonly kind: 'command'; readonly command: string }
+
+/** @throws {OperatorError} `STORE_MALFORMED_NAME` */
+export const parseStoreForm = (text: string): StoreForm => {
+  const [, kind, rest = ''] = /^(\w+):(.*\S.*)$/s.exec(text) ?? []
+  if (kind === 'file') return { kind, path: rest }
+  if (kind === 'command') return { kind, command: rest }
+  if (kind !== 'secretsmanager') {
+    throw usageError('STORE_MALFORMED_NAME', `--store "${text}" isn't a store`, [
+      '--store file:/path/to/passwords.age',
+      '--store secretsmanager:NAME',
+      "--store 'command:/path/to/program'",
+    ])
+  }
+  if (!rest.includes('#')) return { kind, id: rest }
+  throw usageError('STORE_MALFORMED_NAME', `--store "${text}" names a key, but a store is a whole secret`, [
+    `--store secretsmanager:${rest.split('#')[0]}`,
+  ])
+}
+
+/** A shell doesn't expand `~/` after `file:`. */
+export const absolutePath = (path: string): string =>
+  path.startsWith('~/') ? join(homedir(), path.slice(2)) : resolve(path)
