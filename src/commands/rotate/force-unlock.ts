@@ -1,59 +1,46 @@
-import { noteWorkDone } from '../../adapters/terminal/output.js'
+import { lockedBy } from '../../adapters/lock/locked-by.js'
+import { rotationLocks } from '../../adapters/rotation-state.js'
+import { BaseCommand } from '../../cli/base-command.js'
 import { exitCodes } from '../../cli/exit-codes.js'
 import { flagsOf } from '../../cli/options/flags.js'
+import { requireFlag } from '../../cli/options/required.js'
 import { parseRotationId } from '../../cli/options/values.js'
-import { RotationCommand } from '../../cli/rotation-command.js'
-import type { LockFinder } from '../../domain/cluster-lock.js'
-import { usageError } from '../../domain/errors.js'
+import { refusal } from '../../domain/errors.js'
 import type { ClusterId, RotationId } from '../../domain/ids.js'
-import { lockedRotations } from '../../use-cases/rotation/rotation-holder.js'
-import { unlockRotation } from '../../use-cases/rotation/unlock-rotation.js'
+import { parseLockForm } from '../../domain/lock-form.js'
 
-interface Unlocked {
-  readonly rotationId: RotationId
-  readonly removed: readonly ClusterId[]
-}
-
-export default class RotateUnlock extends RotationCommand {
-  static override summary = 'Remove the locks that a rotation left behind.'
+export default class RotateForceUnlock extends BaseCommand {
+  static override summary = 'Remove the locks that a killed rotation left in the lock table.'
   static override description =
-    `Seldom needed: the lock on this machine ends with its process, and resume and rollback take over the shared ones of a
-process that is certainly gone. Refused while the holder runs. Where it ran on another machine that gives no sign of life,
-you are asked whether it is gone.
+    `You rarely need it: locks on this host end with their process, and the next run takes over an expired lease.
 
-${exitCodes({
-  0: 'removed, or the rotation that --rotation names holds none',
-  2: 'a flag is wrong, or --rotation is missing',
-  3: 'declined; no lock was removed',
-  5: 'the holder runs',
-})}`
-  static override usage = ['--rotation ID']
+${exitCodes({ 0: 'removed, or there were none', 2: 'usage', 3: 'declined', 5: 'the process may still be running' })}`
+  static override usage = ['--rotation ID --lock dynamodb:TABLE']
   static override examples = [
-    '<%= config.bin %> <%= command.id %> --rotation r-20260301-031500-k7q2 --lock dynamodb:hsm-rotations --yes',
+    '<%= config.bin %> <%= command.id %> --rotation r-20260301-031500-k7q2 --lock dynamodb:hsm-rotations',
   ]
   static override flags = flagsOf('rotation', 'lock', 'yes')
 
-  async run(): Promise<Unlocked> {
-    const { flags } = await this.parse(RotateUnlock)
-    const lockForm = this.lockForm(flags)
-    const named = flags.rotation === undefined ? null : parseRotationId(flags.rotation)
-    const locks = await this.wiring.lockFinder(this.lockChoice(lockForm, {}, 'cmu'))
-    const rotationId = named ?? (await this.whichIsMeant(locks))
-    const removed = await unlockRotation(rotationId, locks, await this.wiring.operator(flags.yes))
-    noteWorkDone()
-    if (!this.jsonEnabled()) {
-      this.log(removed.length === 0 ? `${rotationId} holds no lock` : `unlocked: ${removed.join(', ')}`)
-    }
-    return { rotationId, removed }
-  }
+  async run(): Promise<{ rotationId: RotationId; removed: readonly ClusterId[] }> {
+    const { flags } = await this.parse(RotateForceUnlock)
+    const rotationId = parseRotationId(requireFlag(flags.rotation, '--rotation', 'lockstep rotate list'))
+    const shared = flags.lock ? { form: parseLockForm(flags.lock), commandMs: 0, notice: () => undefined } : undefined
+    const locks = await (await rotationLocks({ shared })).find(rotationId)
 
-  /** @throws {OperatorError} `FLAG_MISSING` (exit 2), naming the rotations that it can be */
-  private async whichIsMeant(locks: LockFinder): Promise<never> {
-    const locked = await lockedRotations(await this.wiring.journals(), locks)
-    throw usageError(
-      'FLAG_MISSING',
-      `--rotation is missing${locked.length === 0 ? ': no rotation that is known here has left a shared lock behind, and those of this machine end with their process' : ''}`,
-      locked.length === 0 ? ['lockstep rotate list'] : locked.map((rotationId) => `--rotation ${rotationId}`),
-    )
+    const running = locks.find(({ process }) => process === 'runs')
+    if (running !== undefined) {
+      const advice = running.remove === null ? [] : ['If that process has stopped, its lease expires within minutes.']
+      throw lockedBy(running.clusterId, running.holder, advice)
+    }
+    const { pid, host } = locks.find(({ process }) => process === 'unknown')?.holder ?? {}
+    const question = `Has process ${pid} on ${host} stopped? If it still runs, two rotations could change the same HSMs.`
+    if (host !== undefined && !(await (await this.wiring.operator(flags.yes)).confirm(question))) {
+      throw refusal('DECLINED', 'no lock was removed', [`If process ${pid} on ${host} has stopped, add --yes.`])
+    }
+
+    const removed: ClusterId[] = []
+    for (const { clusterId, remove } of locks) if (await remove?.()) removed.push(clusterId)
+    this.log(removed.length === 0 ? `${rotationId} holds no lock` : `Unlocked ${removed.join(', ')}`)
+    return { rotationId, removed }
   }
 }

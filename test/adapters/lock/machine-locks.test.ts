@@ -5,91 +5,68 @@ import { hostname, userInfo } from 'node:os'
 import { describe, expect, test } from '@jest/globals'
 import { socketPath } from '../../../src/adapters/lock/abstract-socket.js'
 import { machineLocks } from '../../../src/adapters/lock/machine-locks.js'
-import type { ClusterId, RotationId } from '../../../src/domain/ids.js'
+import type { ClusterId } from '../../../src/domain/ids.js'
 import { gone } from '../../helpers/cli-bench.js'
 import { operatorErrorOf } from '../../helpers/errors.js'
 import { lockedAt, ownRotation, ownService } from '../../helpers/own-service.js'
 
-const AT = new Date('2026-03-01T03:15:00Z')
 const [one, two] = ['cluster-aaaaaaaaaaa', 'cluster-bbbbbbbbbbb'] as [ClusterId, ClusterId]
 
-/** An account of this machine. @param journals last actions of the rotations whose journals it has */
-const accountAt = (endpointUrl: string | undefined, journals: Readonly<Record<RotationId, string>> = {}) =>
-  machineLocks({ endpointUrl, now: () => AT, lastAction: async (rotationId) => journals[rotationId] ?? null })
-
 describe('locks on clusters', () => {
-  test('another account is told who and since when, and what it did last if its journal is here', async () => {
+  test('a second taker learns who holds the lock', async () => {
     const [service, rotation] = [ownService(), ownRotation()]
-    const journals = { [rotation]: 'change of CU:app' }
-    const held = await accountAt(service, journals).acquire([one])
-    const early = await operatorErrorOf(() => accountAt(service).acquire([one]))
-    expect(early.message).toContain(`${one} is in use by a rotation that is being prepared: `)
-    await held.name(rotation)
-    const error = await operatorErrorOf(() => accountAt(service).acquire([two, one]))
-    expect([error.code, error.exitCode, error.message]).toEqual([
-      'LOCKED',
-      5,
-      `${one} is in use by ${rotation}: ${userInfo().username}@${hostname()}, process ${process.pid}, since ${AT.toISOString()}`,
-    ])
-    expect(error.suggestions).toEqual(['wait until it ends'])
-    const same = await operatorErrorOf(() => accountAt(service, journals).acquire([one]))
-    expect(same.message).toContain(', last action: change of CU:app')
-    expect(same.suggestions).toEqual([`lockstep rotate status --rotation ${rotation}`])
+    const held = await machineLocks(service).acquire([one], rotation)
+    const error = await operatorErrorOf(() => machineLocks(service).acquire([two, one], null))
+    expect([error.code, error.exitCode, error.message]).toEqual(['LOCKED', 5, `${one} is in use by ${rotation}`])
+    expect(error.suggestions[0]).toContain(`process ${process.pid} of ${userInfo().username} on ${hostname()}`)
     await held.release()
   })
 
   test('a refused taker leaves no lock behind, and a released one can be taken', async () => {
     const service = ownService()
-    const held = await accountAt(service).acquire([two])
-    await operatorErrorOf(() => accountAt(service).acquire([one, two]))
+    const held = await machineLocks(service).acquire([two], null)
+    await operatorErrorOf(() => machineLocks(service).acquire([one, two], null))
     expect(await lockedAt(service)).toEqual([two])
     await held.release()
     expect(await lockedAt(service)).toEqual([])
-    const again = await accountAt(service).acquire([two, one, two])
+    const again = await machineLocks(service).acquire([two, one, two], null)
     expect(await lockedAt(service)).toEqual([one, two])
     await again.release()
   })
 
   test('of many takers at once exactly one gets it', async () => {
     const service = ownService()
-    const results = await Promise.allSettled(Array.from({ length: 20 }, () => accountAt(service).acquire([one, two])))
+    const results = await Promise.allSettled(
+      Array.from({ length: 20 }, () => machineLocks(service).acquire([one, two], null)),
+    )
     const won = results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []))
     expect(won).toHaveLength(1)
     await won[0]?.release()
   })
 
   test('clusters of two simulators are others in spite of their IDs; whatever way leads to AWS, they are the same', async () => {
-    const held = [await accountAt(ownService()).acquire([one]), await accountAt(ownService()).acquire([one])]
+    const held = [
+      await machineLocks(ownService()).acquire([one], null),
+      await machineLocks(ownService()).acquire([one], null),
+    ]
     const own = `cluster-${ownRotation().slice(-4).replace(/\d/g, 'x')}machine` as ClusterId
-    held.push(await accountAt(undefined).acquire([own]))
+    held.push(await machineLocks(undefined).acquire([own], null))
     for (const way of ['https://vpce-1.cloudhsmv2.eu-west-1.vpce.amazonaws.com', 'http://proxy.example:8080']) {
-      expect((await operatorErrorOf(() => accountAt(way).acquire([own]))).code).toBe('LOCKED')
+      expect((await operatorErrorOf(() => machineLocks(way).acquire([own], null))).code).toBe('LOCKED')
     }
     for (const lock of held) await lock.release()
   })
 
   test('are found by their rotation, from every account', async () => {
     const [service, rotation] = [ownService(), ownRotation()]
-    const held = await accountAt(service).acquire([two, one])
-    await held.name(rotation)
-    const found = await accountAt(undefined).find(rotation)
+    const held = await machineLocks(service).acquire([two, one], rotation)
+    const found = await machineLocks(undefined).find(rotation)
     expect(found.map(({ clusterId, process }) => [clusterId, process])).toEqual([
       [one, 'runs'],
       [two, 'runs'],
     ])
     await held.release()
-    expect(await accountAt(undefined).find(rotation)).toEqual([])
-  })
-
-  test('are found before they have a rotation, where nobody asks for a certain one', async () => {
-    const service = ownService()
-    const held = await accountAt(service).acquire([one])
-    const found = async (at: string) =>
-      (await accountAt(at).find()).filter(({ holder }) => holder.pid === process.pid && holder.rotationId === null)
-    expect(await found(service)).toMatchObject([{ clusterId: one, process: 'runs' }])
-    expect(await found(ownService())).toEqual([])
-    await held.release()
-    expect(await found(service)).toEqual([])
+    expect(await machineLocks(undefined).find(rotation)).toEqual([])
   })
 
   test('a program that is none of ours is not driven out, and how to find it is said', async () => {
@@ -97,8 +74,8 @@ describe('locks on clusters', () => {
     const name = `lockstep/${one}/${new URL(service).host}`
     const stranger = createServer().listen(socketPath(name))
     await once(stranger, 'listening')
-    const error = await operatorErrorOf(() => accountAt(service).acquire([one]))
-    expect([error.code, error.exitCode, error.suggestions[0]]).toEqual(['LOCKED', 5, `sudo ss -xlp | grep ${name}`])
+    const error = await operatorErrorOf(() => machineLocks(service).acquire([one], null))
+    expect([error.code, error.exitCode, error.suggestions[1]]).toEqual(['LOCKED', 5, `sudo ss -xlp | grep ${name}`])
     stranger.close()
   })
 
@@ -113,8 +90,8 @@ const takenElsewhere = (service: string, then: string) => {
   const program = `
     const { machineLocks } = await import(${moduleAt('lock/machine-locks.js')})
     const { startInTerminal } = await import(${moduleAt('utilities/process/terminal.js')})
-    const locks = machineLocks({ endpointUrl: '${service}', now: () => new Date(), lastAction: async () => null })
-    await locks.acquire(['${one}'])
+    const locks = machineLocks('${service}')
+    await locks.acquire(['${one}'], null)
     ${then}`
   return spawn(process.execPath, ['--input-type=module', '-e', program], { stdio: ['ignore', 'pipe', 'inherit'] })
 }
@@ -130,11 +107,11 @@ describe('the lock of another process', () => {
     const [line] = await once(holder.stdout, 'data')
     const utility = Number(String(line))
     holder.kill('SIGSTOP')
-    const error = await operatorErrorOf(() => accountAt(service).acquire([one]))
-    expect(error.message).toContain(`process ${holder.pid}, since `)
+    const error = await operatorErrorOf(() => machineLocks(service).acquire([one], null))
+    expect(error.suggestions[0]).toContain(`process ${holder.pid} `)
     holder.kill('SIGKILL')
     await once(holder, 'exit')
-    const held = await accountAt(service).acquire([one])
+    const held = await machineLocks(service).acquire([one], null)
     expect(() => process.kill(utility, 0)).not.toThrow()
     await held.release()
     process.kill(-utility, 'SIGKILL')

@@ -1,0 +1,44 @@
+import { expect, test } from '@jest/globals'
+import { LockTable } from '../../src/adapters/lock/dynamodb/lock-table.js'
+import { leaseTimes, sharedLocks } from '../../src/adapters/lock/dynamodb/shared-locks.js'
+import { machineLocks } from '../../src/adapters/lock/machine-locks.js'
+import type { ClusterId } from '../../src/domain/ids.js'
+import { lockTables } from '../helpers/lock-tables.js'
+import { ownRotation, ownService } from '../helpers/own-service.js'
+import { run } from '../helpers/run-command.js'
+
+const [one, two] = ['cluster-aaaaaaaaaaa', 'cluster-bbbbbbbbbbb'] as [ClusterId, ClusterId]
+const tables = lockTables()
+
+const forceUnlock = async (...argv: string[]) => {
+  const { stdout, exitCode } = await run(['rotate', 'force-unlock', '--json', ...argv])
+  const { error, removed } = JSON.parse(stdout)
+  return [exitCode, error?.code ?? removed]
+}
+
+test('force-unlock refuses while the rotation runs on this host', async () => {
+  const rotation = ownRotation()
+  const held = await machineLocks(ownService()).acquire([one], rotation)
+  expect(await forceUnlock('--rotation', rotation, '--yes')).toEqual([5, 'LOCKED'])
+  await held.release()
+  expect(await forceUnlock('--rotation', rotation)).toEqual([0, []])
+})
+
+test("force-unlock removes another host's lease only if it has expired and you confirm", async () => {
+  const table = new LockTable(await tables.create(), tables.env)
+  const takenAt = (wall: number) =>
+    sharedLocks({
+      table,
+      times: leaseTimes(0),
+      self: { host: 'elsewhere', bootId: 'b', pid: 1, startTicks: '1', pidNamespace: null, user: 'u' },
+      clock: { wall: () => wall, steady: () => 0, sleep: async () => {} },
+    })
+  const [running, killed] = [ownRotation(), ownRotation()]
+  await takenAt(Date.now()).acquire([one], running)
+  await takenAt(0).acquire([two], killed)
+  const lock = ['--lock', `dynamodb:${table.name}`]
+  expect(await forceUnlock('--rotation', running, ...lock, '--yes')).toEqual([5, 'LOCKED'])
+  expect(await forceUnlock('--rotation', killed, ...lock)).toEqual([3, 'DECLINED'])
+  expect(await forceUnlock('--rotation', killed, ...lock, '--yes')).toEqual([0, [two]])
+  expect((await table.all()).flatMap(({ holder }) => holder?.rotationId ?? [])).toEqual([running])
+})

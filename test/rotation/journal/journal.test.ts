@@ -1,0 +1,133 @@
+import { createHash } from 'node:crypto'
+import { appendFile, readdir, readFile, stat, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { describe, expect, test } from '@jest/globals'
+import type { RotationId } from '../../../src/domain/ids.js'
+import type { Entry } from '../../../src/rotation/events.js'
+import { EMPTY } from '../../../src/rotation/journal/chain.js'
+import type { Checkpoint } from '../../../src/rotation/journal/journal.js'
+import { journalDirectory, journalPath } from '../../../src/rotation/journal/journal-directory.js'
+import { JournalFile } from '../../../src/rotation/journal/journal-file.js'
+import { tempFolders } from '../../helpers/temp-folder.js'
+
+const newFolder = tempFolders()
+const ID = 'r-20260301-031500-k7q2' as RotationId
+const entry = (error: string): Entry => ({
+  at: '2026-03-01T03:15:00.000Z',
+  event: { type: 'hook', hook: 'before-change', error },
+})
+
+const directoryWith = async (...texts: string[]) => {
+  const folder = join(await newFolder(), 'rotations')
+  const journals = journalDirectory(folder)
+  const append = async (...more: string[]) => {
+    const journal = await journals.open(ID)
+    return Promise.all(more.map((text) => journal.append(entry(text)))).finally(() => journal.close())
+  }
+  const read = async (after?: Checkpoint) => {
+    const entries: Entry[] = []
+    await journals.read(ID, (found) => entries.push(found), after)
+    return entries
+  }
+  return { folder, path: journalPath(ID, folder), journals, append, read, checkpoints: await append(...texts) }
+}
+
+describe('the journal directory', () => {
+  test('each line of a private file has the hash of the line before it', async () => {
+    const { path, checkpoints } = await directoryWith('a', 'b')
+    const lines = (await readFile(path, 'utf8')).trimEnd().split('\n')
+    const [first, second] = lines.map((line) => createHash('sha256').update(line).digest('hex'))
+    expect(lines.map((line) => JSON.parse(line))).toEqual([
+      { seq: 1, ...entry('a'), previous: '0'.repeat(64) },
+      { seq: 2, ...entry('b'), previous: first },
+    ])
+    expect(checkpoints.at(-1)).toEqual({ entries: 2, sha256: second })
+    expect((await stat(path)).mode & 0o777).toBe(0o600)
+  })
+
+  test('read returns long entries whole, and only those after a checkpoint', async () => {
+    const texts = ['a', 'ü'.repeat(400_000), 'c']
+    const { read, checkpoints } = await directoryWith(...texts)
+    expect(await read()).toEqual(texts.map(entry))
+    expect(await read(checkpoints[1])).toEqual([entry('c')])
+  })
+
+  test('a missing folder has no journals and no entries', async () => {
+    const journals = journalDirectory(join(await newFolder(), 'missing'))
+    expect(await journals.list()).toEqual([])
+    await journals.read(ID, () => expect('an entry').toBe('none'))
+  })
+
+  test('a torn last line is ignored, and the next writer removes it', async () => {
+    const { path, append, read } = await directoryWith('a')
+    await appendFile(path, '{"seq":2,"at')
+    expect(await read()).toEqual([entry('a')])
+    await append('b')
+    expect(await read()).toEqual([entry('a'), entry('b')])
+  })
+
+  test.each([
+    ['modified', (text: string) => text.replace('"a"', '"x"'), 2],
+    ['removed', (text: string) => text.slice(text.indexOf('\n') + 1), 1],
+    ['not JSON', (text: string) => `${text}null\n`, 3],
+  ])('a journal with a line that is %s is broken, and the next writer keeps it', async (_, damage, line) => {
+    const { folder, path, journals, append, read } = await directoryWith('a', 'b')
+    const damaged = damage(await readFile(path, 'utf8'))
+    await writeFile(path, damaged)
+    await expect(read()).rejects.toMatchObject({
+      code: 'JOURNAL_BROKEN',
+      message: expect.stringMatching(`^line ${line} `),
+    })
+    await append('c')
+    expect([await journals.list(), await read()]).toEqual([[ID], [entry('c')]])
+    const kept = (await readdir(folder)).find((name) => name.includes('.broken-'))
+    expect(await readFile(join(folder, kept ?? ''), 'utf8')).toBe(damaged)
+  })
+
+  test('a writer stops if another process has appended since it opened the journal', async () => {
+    const { journals, append, read } = await directoryWith('a')
+    const stale = await journals.open(ID)
+    await append('b')
+    await expect(stale.append(entry('c'))).rejects.toMatchObject({ code: 'JOURNAL_UNWRITABLE' })
+    await stale.close()
+    expect(await read()).toEqual([entry('a'), entry('b')])
+  })
+
+  test('a file in the place of the folder is an error for the operator', async () => {
+    const journals = journalDirectory((await directoryWith('a')).path)
+    await expect(journals.list()).rejects.toMatchObject({ code: 'JOURNAL_UNREADABLE' })
+    await expect(journals.open(ID)).rejects.toMatchObject({ code: 'JOURNAL_UNWRITABLE' })
+  })
+})
+
+describe('a journal file', () => {
+  const onDisk = () => {
+    const disk = { calls: [] as string[], size: 0, isFull: false }
+    const file = {
+      stat: async () => ({ size: disk.size }),
+      appendFile: async (data: string | Uint8Array) => {
+        if (disk.isFull) throw new Error('no space left')
+        disk.size += data.length
+        disk.calls.push('write')
+      },
+      datasync: () => new Promise(setImmediate).then(() => void disk.calls.push('synced')),
+      close: async () => undefined,
+    }
+    return { disk, journal: new JournalFile('path', file, { checkpoint: EMPTY, bytes: 0 }) }
+  }
+
+  test('overlapping appends share one fsync, and return after it', async () => {
+    const { disk, journal } = onDisk()
+    await Promise.all(['a', 'b'].map((text) => journal.append(entry(text)).then(() => disk.calls.push(text))))
+    expect(disk.calls).toEqual(['write', 'synced', 'a', 'b'])
+  })
+
+  test('nothing is written after a failed write, even if the disk has room again', async () => {
+    const { disk, journal } = onDisk()
+    disk.isFull = true
+    await expect(journal.append(entry('a'))).rejects.toMatchObject({ code: 'JOURNAL_UNWRITABLE' })
+    disk.isFull = false
+    await expect(journal.append(entry('b'))).rejects.toMatchObject({ code: 'JOURNAL_UNWRITABLE' })
+    expect(disk.calls).toEqual([])
+  })
+})
