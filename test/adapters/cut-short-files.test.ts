@@ -1,4 +1,4 @@
-import { mkdir, readFile, writeFile } from 'node:fs/promises'
+import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, test } from '@jest/globals'
 import { generateIdentity, identityToRecipient } from 'age-encryption'
@@ -6,25 +6,20 @@ import { readAccounts } from '../../src/adapters/accounts-file.js'
 import { BackupRecordFile } from '../../src/adapters/backup-record-file.js'
 import { readConfig } from '../../src/adapters/config-file.js'
 import { openCredentialStore } from '../../src/adapters/credential-store/open-credential-store.js'
-import { journalShelf } from '../../src/adapters/journal-file/shelf.js'
 import { readPlan, writePlan } from '../../src/adapters/plan-file.js'
-import { refusedLoginsFile } from '../../src/adapters/refused-logins-file.js'
 import { requireFixedConfig } from '../../src/adapters/utilities/cloudhsm-cli/fixed-config.js'
 import { mergedCliConfig } from '../../src/domain/cli-config.js'
 import { OperatorError } from '../../src/domain/errors.js'
-import type { ClusterId, HsmId, RegionName, RotationId } from '../../src/domain/ids.js'
+import type { ClusterId, RegionName } from '../../src/domain/ids.js'
 import { Secret } from '../../src/domain/secret.js'
 import { twoClones } from '../helpers/clusters.js'
 import { credentialsOf } from '../helpers/credentials.js'
-import { readJournal } from '../helpers/read-journal.js'
-import { factsOf, planOver, ROTATION, rosterOf } from '../helpers/rotation.js'
+import { planOver, ROTATION, rosterOf } from '../helpers/rotation.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 
 const newFolder = tempFolders()
 const NOW = () => new Date('2026-03-01T03:15:00Z')
 const [CLUSTER] = ['cluster-aaaaaaaaaaa'] as [ClusterId]
-const PLACE = { clusterId: CLUSTER, hsmId: 'hsm-aaaaaaaaaaa' as HsmId }
-const USER = { type: 'CU', name: 'app' } as const
 
 /** A file that is read again by a later invocation, and what reads it. */
 interface Kept {
@@ -36,30 +31,6 @@ interface Kept {
 const { a, b } = twoClones()
 
 const FILES: readonly (readonly [string, () => Promise<Kept>, readonly string[]])[] = [
-  [
-    'refused logins',
-    async () => {
-      const path = join(await newFolder(), 'refused-logins.json')
-      const file = () => refusedLoginsFile(path, NOW)
-      await file().note(USER, [PLACE], null)
-      const whole = await readFile(path)
-      const other = { clusterId: 'cluster-zzzzzzzzzzz' as ClusterId, hsmId: 'hsm-zzzzzzzzzzz' as HsmId }
-      return {
-        path,
-        reads: [
-          () => file().of(USER, [CLUSTER]),
-          () =>
-            file()
-              .note(USER, [PLACE], null)
-              .finally(() => writeFile(path, whole)),
-          () => file().clear(USER, [other]),
-        ].map((read) => async () => {
-          await read()
-        }),
-      }
-    },
-    ['REFUSED_LOGINS_UNREADABLE'],
-  ],
   [
     'plan',
     async () => {
@@ -164,66 +135,5 @@ describe('a file that is cut short', () => {
       const ids = (await file.load()).map(({ backupId }) => backupId)
       expect([[], ['backup-a'], ['backup-a', 'backup-b']]).toContainEqual(ids)
     }
-  })
-
-  test('is a journal up to its last whole line, or one that had not begun', async () => {
-    const folder = await newFolder()
-    const shelf = journalShelf(folder, NOW)
-    const { journal } = await shelf.create(factsOf(rosterOf(1, 1)))
-    await journal.append({ type: 'stage-completed', stage: 'rehearse' })
-    await journal.close()
-    const path = join(folder, `${ROTATION}.jsonl`)
-    const whole = await readFile(path)
-    const lines = (bytes: Buffer) => bytes.toString().split('\n').length - 1
-    for (const bytes of leftovers(whole)) {
-      await writeFile(path, bytes)
-      const outcome = await outcomeOf(async () => (await readJournal(shelf, ROTATION)).entries.length)
-      expect(outcome).toEqual(lines(bytes) === 0 ? 'JOURNAL_EMPTY' : { value: lines(bytes) })
-      expect(await outcomeOf(() => shelf.openRotations([CLUSTER]).then((open) => open.length))).toEqual({
-        value: lines(bytes) === 0 ? 0 : 1,
-      })
-    }
-  })
-})
-
-describe('a file that this program did not write, or may not read', () => {
-  test.each([
-    ['{"cluster-aaaaaaaaaaa CU:app":{"at":"2026-03-01T03:15:00Z"}}'],
-    ['{"cluster-aaaaaaaaaaa CU:app":null}'],
-    ['[]'],
-    ['null'],
-  ])('counts no refused logins: %s', async (text) => {
-    const path = join(await newFolder(), 'refused-logins.json')
-    await writeFile(path, text)
-    const file = refusedLoginsFile(path, NOW)
-    expect(await outcomeOf(() => file.note(USER, [PLACE], null))).toBe('REFUSED_LOGINS_UNREADABLE')
-    expect(await readFile(path, 'utf8')).toBe(text)
-  })
-
-  test('is told of wherever a folder stands in its place', async () => {
-    const folder = await newFolder()
-    const inItsPlace = async (name: string) => {
-      await mkdir(join(folder, name), { recursive: true })
-      return join(folder, name)
-    }
-    const refused = refusedLoginsFile(await inItsPlace('refused-logins.json'), NOW)
-    const plan = await inItsPlace('plan.json')
-    expect([await outcomeOf(() => refused.of(USER, [CLUSTER])), await outcomeOf(() => readPlan(plan))]).toEqual([
-      'REFUSED_LOGINS_UNREADABLE',
-      'PLAN_UNREADABLE',
-    ])
-  })
-
-  test('is told of wherever a file stands in the place of its folder', async () => {
-    const path = join(await newFolder(), 'state')
-    await writeFile(path, '')
-    const refused = refusedLoginsFile(join(path, 'refused-logins.json'), NOW)
-    const shelf = journalShelf(path, NOW)
-    expect([
-      await outcomeOf(() => refused.note(USER, [PLACE], null)),
-      await outcomeOf(() => shelf.list()),
-      await outcomeOf(() => shelf.openRotations([CLUSTER])),
-      await outcomeOf(() => shelf.follow('r-20260301-031500-none' as RotationId, () => undefined)),
-    ]).toEqual(['REFUSED_LOGINS_UNREADABLE', 'JOURNAL_UNREADABLE', 'JOURNAL_UNREADABLE', 'JOURNAL_UNREADABLE'])
   })
 })

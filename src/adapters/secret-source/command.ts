@@ -29,7 +29,6 @@ export const fromCommand = async (command: string, use: SecretUse, settings: Com
   if (typeof read !== 'string') return read
   throw refusal('SECRET_COMMAND', `the command that ${use.flag} names for the ${use.what} ${read}`, [
     'run it by hand: it must print the password as its first line, without asking anything, and end with status 0',
-    'it gets few variables of the environment; LOCKSTEP_PASS_ENV=NAME,NAME passes on more',
   ])
 }
 

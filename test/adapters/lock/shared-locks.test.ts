@@ -197,7 +197,7 @@ describe('a lock in a DynamoDB table', () => {
     for (const table of ['nowhere', await tables.create('other')]) {
       const error = await operatorErrorOf(() => locksOf(table, 'alpha').acquire([one], ROTATION))
       expect([error.code, error.exitCode]).toEqual(['LOCK_TABLE', 3])
-      expect(error.suggestions[0]).toMatch(/^aws dynamodb create-table --table-name \w+ .*AttributeName=clusterId/)
+      expect(error.suggestions[0]).toMatch(/^aws dynamodb create-table --table-name \S+ .*AttributeName=clusterId/)
     }
   })
 

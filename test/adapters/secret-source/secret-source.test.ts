@@ -153,7 +153,7 @@ describe('a secret from a command', () => {
     expect(secret.reveal()).toBe('hello-x')
   })
 
-  test('it sees an allow-list of variables, what the operator names, and no credential in either', async () => {
+  test('a command gets the environment without the variables that passwords come from', async () => {
     const source = secretSource({
       env: {
         PATH: process.env['PATH'],
@@ -161,16 +161,11 @@ describe('a secret from a command', () => {
         OLD_PW: CANARY,
         LOCKSTEP_STORE_PASSPHRASE: CANARY,
         VAULT_TOKEN: 'kept',
-        KEEP: 'kept too',
-        OTHER: 'unknown to it',
-        LOCKSTEP_PASS_ENV: 'KEEP, NEW_PW, LOCKSTEP_STORE_PASSPHRASE',
       },
       argv: ['node', 'lockstep', '--new-password', 'CU:a=env:NEW_PW', '--current-password=env:OLD_PW'],
     })
     const seen = await source.resolve(form('command:env'), { ...use, wholeText: true })
     expect(seen.reveal()).toContain('VAULT_TOKEN=kept')
-    expect(seen.reveal()).toContain('KEEP=kept too')
-    expect(seen.reveal()).not.toContain('OTHER')
     expect(seen.reveal()).not.toContain(CANARY)
   })
 
