@@ -25,6 +25,7 @@ export interface Approvals {
   /**
    * Runs `write` once `needed` admins have approved it, or at once if `needed` is less than 2. An approval that the HSMs
    * didn't use, because the user was logged in for example, serves for the next call. One that expired is requested again.
+   * After a `quorum` refusal it reads the quorum again and repeats `write`, and returns the third such refusal.
    * @throws {NotApproved}
    */
   withQuorum(
@@ -44,7 +45,10 @@ export type OpenApprovals = (run: {
   readonly onEvent: (event: ApprovalEvent) => Promise<void>
 }) => Approvals
 
-/** `request` numbers the signing requests of one run, from 1. */
+/**
+ * `request` numbers the signing requests of one run, from 1. A request is announced a second time, with `folders`, if
+ * people have to sign in the place of a program.
+ */
 export type ApprovalEvent =
   | {
       readonly type: 'signing-requested'

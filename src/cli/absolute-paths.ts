@@ -2,8 +2,8 @@ import { resolve } from 'node:path'
 import type { Setting, Settings } from '../domain/settings.js'
 import { optionNamed } from './options/table.js'
 
-/** A SECRET, STORE or SIGNER that names a file or a folder, behind up to two names: `CLUSTER=NAME=packet:DIR`; or behind `webhook:`. */
-const PLACE = /^((?:webhook:|(?:(?!command:|env:|secretsmanager:)[^=]*=){0,2})(?:file|packet):)(.+)$/
+/** A SECRET, STORE or SIGNER that names a file or a folder, behind up to two names: `CLUSTER=NAME=dir:DIR`; or behind `webhook:`. */
+const PLACE = /^((?:webhook:|(?:(?!command:|env:|secretsmanager:)[^=]*=){0,2})(?:file|dir):)(.+)$/
 
 /**
  * Settings whose relative paths hold wherever they are used. Commands are left as they are: they run where the program does.

@@ -1,148 +1,145 @@
-import type { ClusterRef } from '../domain/cluster.js'
-import { showClusterRef } from '../domain/cluster.js'
-import { type OperatorError, usageError } from '../domain/errors.js'
-import { type HsmUserRef, sameName, sameUser, userKey } from '../domain/hsm-user.js'
-import { parseUserRef } from '../domain/hsm-user-text.js'
-import type { Approver, Signer } from '../domain/signing/signer.js'
+import { resolve } from 'node:path'
+import { systemClock } from '../adapters/rotation-state.js'
+import type { OpenApprovals } from '../approvals/approvals.js'
+import { commandSigner } from '../approvals/command-signer.js'
+import { directorySigner } from '../approvals/directory-signer.js'
+import { readPublicKey } from '../approvals/key-file.js'
+import { openApprovals } from '../approvals/open-approvals.js'
+import type { Approver, Signer } from '../approvals/signer.js'
 import {
-  type ApproverForm,
+  parseAdminMfa,
   parseApprover,
   parseApproverKey,
-  parseOfficerFactor,
-  parseUserFactor,
+  parseUserMfa,
   type SignerForm,
-} from '../domain/signing/signer-form.js'
-import type { Signing } from '../use-cases/rotation/ceremonies/signing.js'
-import type { Wiring } from '../wiring.js'
-import { isMeant } from './officers.js'
-import type { FlagValues, SomeFlagValues } from './options/flags.js'
+} from '../approvals/signer-form.js'
+import { type ClusterRef, showClusterRef } from '../domain/cluster.js'
+import { usageError } from '../domain/errors.js'
+import { type HsmUserRef, sameName, sameUser, userKey } from '../domain/hsm-user.js'
+import type { ClusterId } from '../domain/ids.js'
 import { parseTime } from './options/values.js'
 
-/** Flags that say who signs, as oclif hands them over. */
-export type SigningFlagValues = SomeFlagValues<'APPROVALS'> & FlagValues<'wait-for-approval'>
+export interface ApprovalFlags {
+  readonly approver?: readonly string[] | undefined
+  readonly 'approver-key'?: readonly string[] | undefined
+  readonly 'admin-mfa'?: readonly string[] | undefined
+  readonly 'user-mfa'?: readonly string[] | undefined
+  readonly 'wait-for-approval': string
+  readonly 'allow-self-approval'?: boolean | undefined
+}
 
-/** Who takes part in what is signed. */
-export interface SigningFor {
-  /** All that take part, or may later. */
+/** What the command works on. */
+interface Scope {
   readonly clusters: readonly ClusterRef[]
-  /** The officer of each cluster. */
-  readonly officers: readonly { readonly cluster: ClusterRef; readonly user: HsmUserRef }[]
+  readonly admins: readonly { readonly cluster: ClusterRef; readonly user: HsmUserRef }[]
   readonly users: readonly HsmUserRef[]
 }
 
-/** What flags say of who signs, read but not opened. */
-interface SigningForms {
-  readonly approvers: readonly ApproverForm[]
-  readonly officers: readonly Omit<ApproverForm, 'name'>[]
-  readonly users: readonly { readonly user: HsmUserRef; readonly signer: SignerForm }[]
+/**
+ * Reads who signs what, with their public keys.
+ * @throws {OperatorError} exit 2: `SIGNER_MALFORMED`, `SIGNER_TWICE`, `SIGNER_UNUSED`, `KEY_MISSING`, `BAD_TIME`,
+ * `REQUEST_UNWRITABLE`, and those of `readKeys`
+ */
+export const readApprovals = async (flags: ApprovalFlags, scope: Scope): Promise<OpenApprovals> => {
+  const approverForms = (flags.approver ?? []).map(parseApprover)
+  const adminForms = (flags['admin-mfa'] ?? []).map(parseAdminMfa)
+  const userForms = (flags['user-mfa'] ?? []).map(parseUserMfa)
+  const waitMs = parseTime(flags['wait-for-approval'], '--wait-for-approval')
+  checkClusters('--approver', approverForms, scope)
+  checkClusters('--admin-mfa', adminForms, scope)
+  checkUsers(userForms, scope)
+
+  const open = approverOpener(await readKeys(flags['approver-key'] ?? []))
+  const approvers: (ForCluster & Approver)[] = []
+  for (const { cluster, name, signer } of approverForms) approvers.push({ cluster, ...(await open(name, signer)) })
+  const mfaOwners: (ForCluster & Approver & { user: HsmUserRef })[] = []
+  for (const { cluster, user } of scope.admins) {
+    const [form] = forCluster(adminForms, cluster.clusterId)
+    if (form !== undefined) mfaOwners.push({ cluster, user, ...(await open(user.name, form.signer)) })
+  }
+  for (const { user, signer } of userForms) mfaOwners.push({ cluster: null, user, ...(await open(user.name, signer)) })
+
+  return openApprovals(
+    {
+      approvers: (clusterId) =>
+        forCluster(approvers, clusterId).filter(
+          (approver, _, all) => all.find(({ name }) => sameName(name, approver.name)) === approver,
+        ),
+      mfa: (clusterId, user) => forCluster(mfaOwners, clusterId).find((owner) => sameUser(owner.user, user)),
+      waitMs,
+      allowSelfApproval: flags['allow-self-approval'] ?? false,
+    },
+    systemClock,
+  )
 }
 
-/**
- * Reads who signs what, with everybody's public key.
- * @throws {OperatorError} exit 2: `SIGNER_MALFORMED`, `SIGNER_TWICE`, `SIGNER_FOR_NOBODY`, `KEY_MISSING`, `KEY_SHARED`, `BAD_TIME`,
- * `PACKET_UNWRITABLE`, and those of reading a key
- */
-export const readSigning = async (flags: SigningFlagValues, about: SigningFor, wiring: Wiring): Promise<Signing> => {
-  const forms: SigningForms = {
-    approvers: (flags.approver ?? []).map(parseApprover),
-    officers: (flags['officer-mfa'] ?? []).map(parseOfficerFactor),
-    users: (flags['user-mfa'] ?? []).map(parseUserFactor),
-  }
-  const waitMs = parseTime(flags['wait-for-approval'], '--wait-for-approval')
-  refuseForNobody(forms, about)
-  const keys = await readKeys(flags['approver-key'] ?? [], wiring)
-  const signers = new Map<string, Promise<Signer>>()
-  const open = async (name: string, form: SignerForm, flag: string): Promise<Approver> => {
+interface ForCluster {
+  /** Null for every cluster. */
+  readonly cluster: ClusterRef | null
+}
+
+/** Those given for this cluster come before those given for all. */
+const forCluster = <T extends ForCluster>(all: readonly T[], clusterId: ClusterId): readonly T[] => [
+  ...all.filter(({ cluster }) => cluster?.clusterId === clusterId),
+  ...all.filter(({ cluster }) => cluster === null),
+]
+
+const approverOpener = (keys: ReadonlyMap<string, string>) => {
+  const directories = new Map<string, Signer>()
+  return async (name: string, { kind, value }: SignerForm): Promise<Approver> => {
     const publicKey = keys.get(name.toLowerCase())
-    if (publicKey === undefined) throw keyMissing(name, flag)
-    const key = JSON.stringify(form)
-    const opening = signers.get(key) ?? wiring.signer(form)
-    signers.set(key, opening)
-    return { name, publicKey, signer: await opening }
-  }
-  const approvers = await Promise.all(
-    forms.approvers.map(async ({ cluster, name, signer }) => ({
-      cluster,
-      approver: await open(name, signer, '--approver'),
-    })),
-  )
-  const officers = new Map<string, Approver>()
-  for (const { cluster, user } of about.officers) {
-    const own = forms.officers.find((one) => one.cluster !== null && isMeant(cluster, one.cluster))
-    const form = own ?? forms.officers.find((one) => one.cluster === null)
-    if (form !== undefined) officers.set(cluster.clusterId, await open(user.name, form.signer, '--officer-mfa'))
-  }
-  const users = await Promise.all(
-    forms.users.map(async ({ user, signer }) => ({ user, approver: await open(user.name, signer, '--user-mfa') })),
-  )
-  return {
-    approversOn: (clusterId) => {
-      const own = approvers.filter(({ cluster }) => cluster?.clusterId === clusterId).map(({ approver }) => approver)
-      const common = approvers.filter(({ cluster }) => cluster === null).map(({ approver }) => approver)
-      return [...own, ...common.filter(({ name }) => !own.some((one) => sameName(one.name, name)))]
-    },
-    officerFactorOn: (clusterId) => officers.get(clusterId) ?? null,
-    userFactor: (key) => users.find(({ user }) => sameUser(user, parseUserRef(key)))?.approver ?? null,
-    waitMs,
-    maySelfApprove: flags['allow-self-approval'] ?? false,
+    if (publicKey === undefined) {
+      throw usageError('KEY_MISSING', `can't check the signatures of ${name} without a public key`, [
+        `--approver-key ${name}=FILE`,
+      ])
+    }
+    if (kind === 'command') return { name, publicKey, signer: commandSigner(value) }
+    const signer = directories.get(resolve(value)) ?? (await directorySigner(value))
+    directories.set(resolve(value), signer)
+    return { name, publicKey, signer }
   }
 }
 
 /**
  * Public keys by name, in lower case.
- * @throws {OperatorError} exit 2: `KEY_MALFORMED`, `KEY_TWICE`, `KEY_SHARED`, and those of reading one
+ * @throws {OperatorError} exit 2: `KEY_MALFORMED`, `KEY_TWICE`, `KEY_SHARED`, and those of `readPublicKey`
  */
-export const readKeys = async (texts: readonly string[], wiring: Wiring): Promise<ReadonlyMap<string, string>> => {
+const readKeys = async (values: readonly string[]): Promise<ReadonlyMap<string, string>> => {
   const keys = new Map<string, string>()
-  for (const { name, path } of texts.map(parseApproverKey)) {
+  for (const { name, path } of values.map(parseApproverKey)) {
     if (keys.has(name.toLowerCase())) throw usageError('KEY_TWICE', `--approver-key is given twice for ${name}`)
-    const publicKey = await wiring.publicKey(path, '--approver-key')
-    const other = [...keys].find(([, known]) => known === publicKey)
-    // One person would be counted as two.
-    if (other !== undefined) {
-      throw usageError('KEY_SHARED', `--approver-key gives ${name} the same key as ${other[0]}`, [
-        'each of them has a key of their own: compare the files',
-      ])
-    }
+    const publicKey = await readPublicKey(path)
+    const [other] = [...keys].find(([, known]) => known === publicKey) ?? []
+    // One person would count as two.
+    if (other !== undefined) throw usageError('KEY_SHARED', `${name} and ${other} have the same --approver-key`)
     keys.set(name.toLowerCase(), publicKey)
   }
   return keys
 }
 
-const refuseForNobody = ({ approvers, officers, users }: SigningForms, about: SigningFor): void => {
-  const flagged = [
-    ...approvers.map(({ cluster, name }) => ({ flag: '--approver', cluster, of: name.toLowerCase() })),
-    ...officers.map(({ cluster }) => ({ flag: '--officer-mfa', cluster, of: '' })),
-    ...users.map(({ user }) => ({ flag: '--user-mfa', cluster: null, of: userKey(user).toLowerCase() })),
-  ]
-  const seen = new Set<string>()
-  for (const { flag, cluster, of } of flagged) {
-    if (cluster !== null && !about.clusters.some((one) => isMeant(one, cluster))) {
-      throw usageError(
-        'SIGNER_FOR_NOBODY',
-        `${flag} names ${showClusterRef(cluster)}, which takes no part`,
-        about.clusters.map((one) => `${flag} ${showClusterRef(one)}=${flag === '--approver' ? 'NAME=' : ''}SIGNER`),
-      )
-    }
-    const key = `${flag} ${cluster?.clusterId ?? ''} ${of}`
-    if (seen.has(key)) throw usageError('SIGNER_TWICE', `${flag} is given twice for ${whom(of, cluster)}`)
-    seen.add(key)
+const checkClusters = (flag: string, forms: readonly (ForCluster & { name?: string })[], scope: Scope): void => {
+  for (const { cluster } of forms) {
+    if (cluster === null || scope.clusters.some(({ clusterId }) => clusterId === cluster.clusterId)) continue
+    throw usageError('SIGNER_UNUSED', `${flag} names ${showClusterRef(cluster)}, which isn't one of the clusters`, [
+      `The clusters are ${scope.clusters.map(showClusterRef).join(', ')}.`,
+    ])
   }
-  const stranger = users.find(({ user }) => !about.users.some((one) => sameUser(one, user)))
-  if (stranger === undefined) return
-  throw usageError('SIGNER_FOR_NOBODY', `--user-mfa names ${userKey(stranger.user)}, which takes no part`, [
-    ...about.users.map((user) => `--user-mfa ${userKey(user)}=SIGNER`),
-  ])
+  const keys = forms.map(({ name, cluster }) => `${name ?? 'the admin'} on ${cluster?.clusterId ?? 'all clusters'}`)
+  refuseTwice(flag, keys)
 }
 
-const whom = (of: string, cluster: ClusterRef | null): string => {
-  const where = cluster === null ? 'every cluster that is not named' : showClusterRef(cluster)
-  return of === '' ? where : `${of}${cluster === null ? '' : ` on ${where}`}`
+const checkUsers = (forms: readonly { readonly user: HsmUserRef }[], scope: Scope): void => {
+  for (const { user } of forms) {
+    if (scope.users.some((known) => sameUser(known, user))) continue
+    throw usageError('SIGNER_UNUSED', `--user-mfa names ${userKey(user)}, which isn't one of the users`, [
+      `The users are ${scope.users.map(userKey).join(', ')}.`,
+    ])
+  }
+  const keys = forms.map(({ user }) => userKey(user))
+  refuseTwice('--user-mfa', keys)
 }
 
-const keyMissing = (name: string, flag: string): OperatorError =>
-  usageError(
-    'KEY_MISSING',
-    `${flag} names ${name}, and no public key of ${name} is given, so that nobody could check what is signed`,
-    [`--approver-key ${name}=FILE`],
-  )
+const refuseTwice = (flag: string, keys: readonly string[]): void => {
+  const twice = keys.find((key, at) => keys.findIndex((other) => sameName(key, other)) < at)
+  if (twice !== undefined) throw usageError('SIGNER_TWICE', `${flag} is given twice for ${twice}`)
+}

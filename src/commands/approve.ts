@@ -1,55 +1,42 @@
 import { Args } from '@oclif/core'
-import { keepSignatures, readPacket } from '../adapters/signers/packet-files.js'
+import { readRequest } from '../approvals/read-request.js'
+import { signRequest } from '../approvals/sign-request.js'
+import { codeOf, formatFacts } from '../approvals/signing-request.js'
 import { BaseCommand } from '../cli/base-command.js'
-import { exitCodes, paragraph } from '../cli/exit-codes.js'
+import { exitCodes } from '../cli/exit-codes.js'
 import { flagsOf } from '../cli/options/flags.js'
 import { requireFlag } from '../cli/options/required.js'
-import { aboutPacketInWords } from '../domain/signing/what-to-do.js'
-import { nameOfAsked, signPacket } from '../use-cases/approve.js'
-
-/** What was signed, and where the signature stands. */
-interface Approved {
-  readonly path: string
-  readonly name: string
-  readonly signature: string
-}
+import { parseSecretForm } from '../domain/secret-form.js'
 
 export default class Approve extends BaseCommand {
-  static override summary = 'Sign a packet that a quorum or MFA requires.'
-  static override description = `${paragraph(
-    'Shows what it is, asks, signs, and checks its own signature. It speaks to no HSM and to no network, so that it may be',
-    'done on a machine that has neither. A packet is a folder with WHAT.txt in it.',
-  )}
+  static override summary = 'Sign a request for a quorum or MFA.'
+  static override description = `Shows the signing request and asks before it signs. It needs no network.
 
 ${exitCodes({
   0: 'signed',
-  2: 'a flag is wrong, or there is nothing to sign',
-  3: 'declined, or it was changed, is over, or is not for you; nothing was signed',
+  2: "a flag is wrong, or DIR isn't a signing request",
+  3: 'not signed: declined, modified, expired, or not for you',
 })}`
   static override usage = ['DIR --as NAME --key FILE|command:CMD']
-  static override examples = [
-    '<%= config.bin %> <%= command.id %> /media/stick/r-20260301-031500-k7q2/001-cluster-aaaaaaaaaaa-change-password --as alice --key alice.key',
-  ]
-  static override args = {
-    dir: Args.string({
-      description: 'Folder of a packet.',
-      required: true,
-    }),
-  }
+  static override examples = ['<%= config.bin %> <%= command.id %> . --as alice --key alice.key']
+  static override args = { dir: Args.string({ description: 'Folder that contains REQUEST.txt', required: true }) }
   static override flags = flagsOf('SIGNER', 'yes')
 
-  async run(): Promise<Approved> {
+  async run(): Promise<{ path: string; name: string; signature: string }> {
     const { args, flags } = await this.parse(Approve)
-    const as = requireFlag(flags.as, '--as', '--as NAME, as the operator knows you')
-    const keySource = requireFlag(flags.key, '--key', '--key FILE')
-    // Show the request before the key's passphrase is prompted for.
-    const packet = await readPacket(args.dir)
-    this.note(aboutPacketInWords(packet))
-    const name = nameOfAsked(packet, as, new Date())
-    const key = await this.wiring.signingKey(keySource, as, flags['key-passphrase'])
-    const signatures = await signPacket(packet, { name, key, operator: await this.wiring.operator(flags.yes) })
-    const signature = await keepSignatures(args.dir, name, signatures)
-    this.log(`signed as ${name}: ${signature}`)
-    return { path: args.dir, name, signature }
+    const name = requireFlag(flags.as, '--as', '--as NAME')
+    const key = requireFlag(flags.key, '--key', '--key FILE')
+    const passphrase = parseSecretForm(flags['key-passphrase'], '--key-passphrase')
+    const use = { flag: '--key-passphrase', what: `passphrase of the key of ${name}` }
+    const request = await readRequest(args.dir, new Date())
+    this.note(`${formatFacts(request)}\nCode     ${codeOf(request)}`)
+    const signed = await signRequest(args.dir, request, {
+      name,
+      key,
+      askPassphrase: async () => (await this.wiring.secrets()).resolve(passphrase, use),
+      confirm: async (question) => (await this.wiring.operator(flags.yes)).confirm(question),
+    })
+    this.log(`Signed as ${signed.name}: ${signed.signature}`)
+    return { path: args.dir, ...signed }
   }
 }

@@ -1,5 +1,5 @@
 import { createPrivateKey, generateKeyPairSync, type KeyObject } from 'node:crypto'
-import { signatureFault } from '../../src/domain/signing/signature.js'
+import { checkSignatures } from '../../src/approvals/signature.js'
 
 /** A pair of keys as people have them in files, made for this run of the tests. */
 export interface KeyPair {
@@ -11,7 +11,7 @@ export interface KeyPair {
 
 const made = new Map<string, KeyPair>()
 
-/** The pair of somebody, the same for each test of a file. */
+/** The same pair for each test of a file. */
 export const keysOf = (name: string): KeyPair => {
   const known = made.get(name)
   if (known !== undefined) return known
@@ -26,4 +26,4 @@ export const keysOf = (name: string): KeyPair => {
 }
 
 export const isSignedBy = (publicKey: string, digest: Uint8Array, signature: Uint8Array): boolean =>
-  signatureFault({ name: 'signer', publicKey }, digest, signature, { keys: [], digests: [] }) === null
+  typeof checkSignatures(signature, [digest], { name: 'signer', publicKey }) !== 'string'

@@ -3,73 +3,60 @@ import { mkdir, readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
-import type { Packet } from '../../src/domain/signing/packet.js'
+import type { SigningRequest } from '../../src/approvals/signing-request.js'
 
-/** Officers who may approve, beside `admin`, who does the work. */
+/** Admins who can approve what `admin` does. */
 export const APPROVERS = ['alice', 'bob', 'carol'] as const
 
-/** Where the simulator in this folder keeps the keys that it made for its users. */
+/** Where the simulator in `dir` keeps the keys of its users. */
 export const keyOf = (dir: string, name: string, kind: 'key' | 'pem' = 'key'): string =>
   join(dir, 'keys', `${name}.${kind}`)
 
-/** A program that signs as one of them. */
+/** A SIGNER that signs with one of those keys. */
 export const openssl = (dir: string, name: string): string =>
   `command:openssl pkeyutl -sign -inkey ${keyOf(dir, name)} -pkeyopt digest:sha256`
 
-/** Public keys of all who sign. */
 export const keyFlags = (dir: string, names: readonly string[] = ['admin', ...APPROVERS]): readonly string[] =>
   names.map((name) => `--approver-key=${name}=${keyOf(dir, name, 'pem')}`)
 
-/**
- * Flags with which three officers approve, and `admin` signs each login.
- * @param signerOf how each of them signs; by openssl where it is not said
- */
+/** Flags with which three admins approve, and `admin` signs each login. */
 export const signingFlags = (
   dir: string,
   signerOf: (name: string) => string = (name) => openssl(dir, name),
 ): readonly string[] => [
   ...APPROVERS.map((name) => `--approver=${name}=${signerOf(name)}`),
-  `--officer-mfa=${signerOf('admin')}`,
+  `--admin-mfa=${signerOf('admin')}`,
   ...keyFlags(dir),
 ]
 
-/** People who take packets from a folder. */
 export interface People {
-  /** What was signed, in order: `alice change-password`. */
+  /** What was signed, in order: `alice set-password`. */
   readonly signed: readonly string[]
-  /** They sign no more. */
   leave(): Promise<void>
 }
 
 /**
- * People who sign what is put to a folder, by the line of openssl that stands in each packet.
+ * People who sign the requests that appear in `folder`, as many of them as are needed.
  * @param dir of the simulator that has their keys
- * @param paceMs how long each of them takes
- * @param who may sign; as many as are needed do
  */
 export const peopleAt = async (
   folder: string,
   dir: string,
-  { paceMs = 50, who = ['admin', ...APPROVERS] }: { paceMs?: number; who?: readonly string[] } = {},
+  { who = ['admin', ...APPROVERS] }: { who?: readonly string[] } = {},
 ): Promise<People> => {
   await mkdir(folder, { recursive: true })
   const signed: string[] = []
-  const done = new Set<string>()
-  let isOver = false
+  const seen = new Set<string>()
+  let hasLeft = false
   const work = (async () => {
-    while (!isOver) {
-      for (const packet of await packetsIn(folder)) {
-        if (done.has(packet)) continue
-        done.add(packet)
-        // Nobody waits for it any more.
-        if ((await readFile(join(packet, 'WHAT.txt'), 'utf8')).startsWith('This packet is')) continue
-        const { approvers, needed, operation } = JSON.parse(
-          await readFile(join(packet, 'request.json'), 'utf8'),
-        ) as Packet
-        for (const name of approvers.filter((one) => who.includes(one)).slice(0, needed)) {
-          await sleep(paceMs)
-          await signByHand(packet, name, keyOf(dir, name))
-          signed.push(`${name} ${operation}`)
+    while (!hasLeft) {
+      for (const request of await requestsIn(folder)) {
+        if (seen.has(request)) continue
+        seen.add(request)
+        const json = await readFile(join(request, 'request.json'), 'utf8')
+        const { signers, needed, operation } = JSON.parse(json) as SigningRequest
+        for (const name of signers.filter((signer) => who.includes(signer)).slice(0, needed)) {
+          if (await signByHand(request, name, keyOf(dir, name))) signed.push(`${name} ${operation}`)
         }
       }
       await sleep(20)
@@ -78,25 +65,24 @@ export const peopleAt = async (
   return {
     signed,
     leave: async () => {
-      isOver = true
+      hasLeft = true
       await work
     },
   }
 }
 
-/** Every packet below a folder. */
-export const packetsIn = async (folder: string): Promise<readonly string[]> => {
-  // One that is being put there has another name for a moment.
-  const entries = await readdir(folder, { recursive: true, withFileTypes: true }).catch(() => [])
-  return entries
-    .flatMap(({ name, parentPath }) => (name === 'request.json' && !/\.\d+$/.test(parentPath) ? [parentPath] : []))
+/** The signing requests in a directory, oldest first. */
+export const requestsIn = async (folder: string): Promise<readonly string[]> =>
+  (await readdir(folder))
+    .filter((name) => !name.startsWith('.'))
     .sort()
-}
+    .map((name) => join(folder, name))
 
-/** Signs a packet as its WHAT.txt says it, with the name and the key put in. */
-export const signByHand = async (packet: string, name: string, key: string): Promise<void> => {
-  const what = await readFile(join(packet, 'WHAT.txt'), 'utf8')
-  const line = what.split('\n').find((one) => one.includes('openssl pkeyutl'))
-  if (line === undefined) throw new Error(`${packet} says nothing of openssl: ${what}`)
-  await promisify(execFile)('/bin/sh', ['-c', line], { cwd: packet, env: { ...process.env, NAME: name, KEY: key } })
+/** Runs the openssl line of `REQUEST.txt`. False if the request is closed. */
+export const signByHand = async (request: string, name: string, key: string): Promise<boolean> => {
+  const text = await readFile(join(request, 'REQUEST.txt'), 'utf8')
+  const line = text.split('\n').find((candidate) => candidate.includes('openssl pkeyutl'))
+  if (line === undefined) return false
+  await promisify(execFile)('/bin/sh', ['-c', line], { cwd: request, env: { ...process.env, NAME: name, KEY: key } })
+  return true
 }

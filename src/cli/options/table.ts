@@ -1,13 +1,8 @@
+import { parseAdminMfa, parseApprover, parseApproverKey, parseUserMfa } from '../../approvals/signer-form.js'
 import { parseUserRef } from '../../domain/hsm-user-text.js'
 import { parseLockForm } from '../../domain/lock-form.js'
 import { parseNotifyForm } from '../../domain/notification/notify-form.js'
 import { parseClusterSecret, parseNewPassword, parseSecretForm, parseUserSecret } from '../../domain/secret-form.js'
-import {
-  parseApprover,
-  parseApproverKey,
-  parseOfficerFactor,
-  parseUserFactor,
-} from '../../domain/signing/signer-form.js'
 import { parseStoreForm } from '../../store/store-form.js'
 import { UTILITY_CHOICES } from '../../domain/utility/utility.js'
 import { DEFAULT_LOCKOUT_LIMIT } from '../../rotation/login-gate.js'
@@ -186,14 +181,14 @@ export const OPTIONS = {
       value: 'SIGNER',
       per: 'CLUSTER',
       multiple: true,
-      key: parseOfficerFactor,
+      key: parseAdminMfa,
     },
     'user-mfa': {
       help: "Who signs a rotated user's MFA token",
       value: 'USER=SIGNER',
       per: 'USER',
       multiple: true,
-      key: parseUserFactor,
+      key: parseUserMfa,
     },
     'wait-for-approval': {
       help: 'How long to wait for each signing request',

@@ -1,0 +1,188 @@
+import type { Clock } from '../domain/clock.js'
+import { OperatorError } from '../domain/errors.js'
+import { groupBy } from '../domain/group-by.js'
+import { sameName, type UserKey } from '../domain/hsm-user.js'
+import type { Where } from '../hsm/target.js'
+import { type ApprovalEvent, NotApproved } from './approvals.js'
+import { checkSignatures } from './signature.js'
+import type { Approver, PostedRequest, ProgramSigner } from './signer.js'
+import { codeOf, describeRequest, digestsOf, type SigningRequest } from './signing-request.js'
+
+const POLL_MS = 500
+
+/** After this long the next signer is asked too. A program may hang, or wait for a person to touch a key. */
+const SLOW_MS = 10_000
+
+/** By approver, one signature for each digest. */
+export type Signatures = ReadonlyMap<string, readonly Uint8Array[]>
+
+export interface Collecting {
+  readonly request: SigningRequest & Where & { readonly user: UserKey }
+  /** The file as the utility wrote it. */
+  readonly token: Uint8Array
+  readonly approvers: readonly Approver[]
+  readonly clock: Clock
+  readonly signal: AbortSignal
+  readonly onEvent: (event: ApprovalEvent) => Promise<void>
+}
+
+/**
+ * Asks as many programs as needed, and people if programs are too few, fail or are slow. Checks every signature.
+ * @returns null if the request expired
+ * @throws {NotApproved} if too few signers are left, or `signal` aborted
+ */
+export const collectSignatures = async (collecting: Collecting): Promise<Signatures | null> => {
+  const collector = new Collector(collecting)
+  let reason: 'signed' | 'expired' | 'canceled' = 'canceled'
+  try {
+    const signatures = await collector.collect()
+    reason = signatures === null ? 'expired' : 'signed'
+    return signatures
+  } finally {
+    await collector.close(reason)
+  }
+}
+
+class Collector {
+  readonly #signed = new Map<string, readonly Uint8Array[]>()
+  readonly #closing = new AbortController()
+  readonly #unasked: Approver[]
+  /** Programs whose result is not yet checked. `result` is what one printed, or its error. */
+  readonly #running = new Map<Approver, { readonly since: number; readonly ended: Promise<void>; result?: unknown }>()
+  /** Null until people are asked. */
+  #people: Approver[] | null = null
+  readonly #posted: PostedRequest[] = []
+  /** Wrong files of the last poll. One that is still being written isn't reported. */
+  #wrongFiles = new Set<string>()
+  readonly #rejections = new Set<string>()
+
+  constructor(private readonly job: Collecting) {
+    this.#unasked = job.approvers.filter(({ signer }) => 'sign' in signer)
+  }
+
+  async collect(): Promise<Signatures | null> {
+    const { request, clock, signal } = this.job
+    if (this.#unasked.length >= request.needed) await this.#announce()
+    do {
+      if (signal.aborted) throw new NotApproved(`interrupted while ${describeRequest(request)}`)
+      await this.#askMore()
+      const programs = [...this.#running.values()].map(({ ended }) => ended)
+      await Promise.race([...programs, clock.wait(POLL_MS, AbortSignal.any([signal, this.#closing.signal]))])
+      await this.#checkPrograms()
+      await this.#checkFolders()
+      if (this.#signed.size >= request.needed) return this.#signed
+    } while (clock.now().getTime() < Date.parse(request.expiresAt))
+    return null
+  }
+
+  async close(reason: Parameters<PostedRequest['close']>[0]): Promise<void> {
+    this.#closing.abort()
+    await Promise.all([...this.#running.values()].map(({ ended }) => ended))
+    for (const posted of this.#posted) await posted.close(reason)
+  }
+
+  async #askMore(): Promise<void> {
+    const { request, clock } = this.job
+    const now = clock.now().getTime()
+    const prompt = [...this.#running.values()].filter(({ since }) => now - since < SLOW_MS)
+    const missing = Math.max(0, request.needed - this.#signed.size - prompt.length)
+    const programs = this.#unasked.splice(0, missing)
+    for (const approver of programs) this.#run(approver, now)
+    if (programs.length < missing) this.#people ??= await this.#askPeople()
+    const people = (this.#people ?? []).filter(({ name }) => !this.#signed.has(name))
+    if (this.#signed.size + this.#running.size + people.length >= request.needed) return
+    throw new NotApproved(`${describeRequest(request)}, but signing failed: ${[...this.#rejections].join('; ')}`)
+  }
+
+  #run(approver: Approver, since: number): void {
+    const keep = (result: unknown) => void this.#running.set(approver, { since, ended, result })
+    const signing = (approver.signer as ProgramSigner).sign(this.job.request, approver.name, this.#closing.signal)
+    const ended: Promise<void> = signing.then(keep, keep)
+    this.#running.set(approver, { since, ended })
+  }
+
+  /** @returns those who can find the request */
+  async #askPeople(): Promise<Approver[]> {
+    const { request, token, approvers } = this.job
+    const asked: Approver[] = []
+    const failures = new Map<string, unknown>()
+    for (const [signer, people] of groupBy(approvers, (approver) => approver.signer)) {
+      if (!('post' in signer)) continue
+      try {
+        this.#posted.push(await signer.post(request, token))
+        asked.push(...people)
+      } catch (error) {
+        for (const { name } of people) failures.set(name, error)
+      }
+    }
+    if (asked.length + failures.size > 0) await this.#announce()
+    for (const [name, error] of failures) await this.#reject(name, messageOf(error))
+    return asked
+  }
+
+  async #checkPrograms(): Promise<void> {
+    for (const [approver, { result }] of this.#running) {
+      if (result === undefined) continue
+      this.#running.delete(approver)
+      const problem = result instanceof Uint8Array ? await this.#accept(approver.name, result) : messageOf(result)
+      if (problem !== null) await this.#reject(approver.name, problem)
+    }
+  }
+
+  async #checkFolders(): Promise<void> {
+    const wrongFiles = new Set<string>()
+    for (const posted of this.#posted) {
+      for (const [name, answer] of await posted.answers()) {
+        const problem = await this.#accept(name, answer)
+        if (problem === null) continue
+        const file = `${name} ${Buffer.from(answer).toString('base64')}`
+        wrongFiles.add(file)
+        if (this.#wrongFiles.has(file)) await this.#reject(name, problem)
+      }
+    }
+    this.#wrongFiles = wrongFiles
+  }
+
+  /** @returns what is wrong with the answer, if anything */
+  async #accept(name: string, answer: Uint8Array): Promise<string | null> {
+    const { request, approvers, onEvent } = this.job
+    const approver = approvers.find((candidate) => sameName(candidate.name, name))
+    if (approver === undefined) return `${name}.sig isn't named after one of ${request.signers.join(', ')}`
+    if (this.#signed.has(approver.name) || this.#signed.size >= request.needed) return null
+    const signatures = checkSignatures(answer, digestsOf(request), approver, approvers)
+    if (typeof signatures === 'string') return signatures
+    this.#signed.set(approver.name, signatures)
+    await onEvent({ type: 'signed', request: request.number, by: approver.name })
+    return null
+  }
+
+  async #reject(by: string, detail: string): Promise<void> {
+    if (this.#rejections.has(`${by}: ${detail}`)) return
+    this.#rejections.add(`${by}: ${detail}`)
+    await this.job.onEvent({ type: 'signature-rejected', request: this.job.request.number, by, detail })
+  }
+
+  #announce(): Promise<void> {
+    const { request, onEvent } = this.job
+    const { number, kind, operation, user, region, clusterId, hsmIds, signers, needed, expiresAt } = request
+    return onEvent({
+      type: 'signing-requested',
+      request: number,
+      kind,
+      operation,
+      user,
+      where: { region, clusterId, hsmIds },
+      signers,
+      needed,
+      folders: this.#posted.map(({ folder }) => folder),
+      code: codeOf(request),
+      expiresAt,
+    })
+  }
+}
+
+/** Rethrows a bug. */
+const messageOf = (error: unknown): string => {
+  if (error instanceof OperatorError) return error.message
+  throw error
+}

@@ -1,0 +1,59 @@
+import { createPrivateKey, createPublicKey, type KeyObject } from 'node:crypto'
+import { readFile } from 'node:fs/promises'
+import { fileTrouble } from '../adapters/files/trouble.js'
+import { usageError } from '../domain/errors.js'
+import type { Secret } from '../domain/secret.js'
+
+/** Source: AWS CloudHSM User Guide, `quorum-auth-chsm-cli-first-time`. */
+const RSA_BITS = 2048
+
+const PRIVATE = /-----BEGIN [A-Z ]*PRIVATE KEY-----/
+const ENCRYPTED = /BEGIN ENCRYPTED PRIVATE KEY|Proc-Type: 4,ENCRYPTED/
+
+/**
+ * @returns PEM, the same for the same key however its file is formatted
+ * @throws {OperatorError} `KEY_UNREADABLE`, `KEY_IS_PRIVATE`, `KEY_UNFIT` (exit 2)
+ */
+export const readPublicKey = async (path: string): Promise<string> => {
+  const pem = await readPem(path)
+  if (PRIVATE.test(pem)) {
+    throw usageError('KEY_IS_PRIVATE', `${path} is a private key, which only its owner should have`, [
+      `Ask its owner for the public key: openssl pkey -in ${path} -pubout`,
+    ])
+  }
+  const key = parseKey(path, () => createPublicKey(pem), "isn't a public key in PEM")
+  return key.export({ type: 'spki', format: 'pem' }).toString()
+}
+
+/**
+ * @param askPassphrase called only if the key is encrypted
+ * @throws {OperatorError} `KEY_UNREADABLE`, `KEY_IS_PUBLIC`, `KEY_UNFIT` (exit 2)
+ */
+export const readPrivateKey = async (path: string, askPassphrase: () => Promise<Secret>): Promise<KeyObject> => {
+  const key = await readPem(path)
+  if (!PRIVATE.test(key) && key.includes('-----BEGIN PUBLIC KEY-----')) {
+    throw usageError('KEY_IS_PUBLIC', `${path} is a public key, but signing needs the private key`)
+  }
+  if (!ENCRYPTED.test(key)) return parseKey(path, () => createPrivateKey(key), "isn't a private key in PEM")
+  const passphrase = (await askPassphrase()).reveal()
+  return parseKey(path, () => createPrivateKey({ key, passphrase }), "can't be opened with this passphrase")
+}
+
+const readPem = (path: string): Promise<string> =>
+  readFile(path, 'utf8').catch((error: unknown) => {
+    throw usageError('KEY_UNREADABLE', `can't read the key: ${path} ${fileTrouble(error)}`)
+  })
+
+const parseKey = (path: string, parse: () => KeyObject, failure: string): KeyObject => {
+  let key: KeyObject
+  try {
+    key = parse()
+  } catch {
+    // OpenSSL's own message could quote the key.
+    throw usageError('KEY_UNFIT', `${path} ${failure}`)
+  }
+  if (key.asymmetricKeyType === 'rsa' && key.asymmetricKeyDetails?.modulusLength === RSA_BITS) return key
+  throw usageError('KEY_UNFIT', `${path} isn't an RSA key with ${RSA_BITS} bits`, [
+    'Use the key that is registered on the HSMs.',
+  ])
+}

@@ -1,0 +1,80 @@
+import { readdir, readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { z } from 'zod'
+import { fileTrouble } from '../adapters/files/trouble.js'
+import * as cli from '../adapters/utilities/cloudhsm-cli/token-formats.js'
+import * as cmu from '../adapters/utilities/cmu/token-formats.js'
+import { refusal, usageError } from '../domain/errors.js'
+import { shellWord } from '../domain/shell-word.js'
+import { CLOSED, digestsOf, formatRequest, type SigningRequest } from './signing-request.js'
+
+/** Names and IDs only, so that no value can pass for another line of `REQUEST.txt`. */
+const word = z.string().regex(/^[\w:.-]+$/)
+const REQUEST = z.strictObject({
+  version: z.literal(1),
+  number: z.int().min(1),
+  rotationId: word.nullable(),
+  kind: z.enum(['quorum', 'mfa']),
+  operation: z.enum(['login', 'set-password', 'create-user', 'replicate']),
+  user: word,
+  password: z.enum(['new', 'old']).nullable(),
+  region: word,
+  clusterId: word,
+  hsmIds: z.array(word).min(1),
+  requester: word,
+  signers: z.array(word).min(1),
+  needed: z.int().min(1),
+  digests: z.array(z.strictObject({ hsmId: word.nullable(), sha256: z.string().regex(/^[0-9a-f]{64}$/) })).min(1),
+  expiresAt: z.iso.datetime(),
+})
+
+const TOKEN_READERS = [cli.readQuorumToken, cli.readFactorToken, cmu.readQuorumToken, cmu.readFactorToken]
+
+const LOOK_FOR_NEWER = 'If the operator is still waiting, there is a newer request next to this one.'
+
+/**
+ * Reads a signing request that can still be signed, and checks that its three files agree.
+ * @throws {OperatorError} `REQUEST_UNREADABLE` (exit 2); `REQUEST_CLOSED`, `REQUEST_MODIFIED`, `REQUEST_EXPIRED` (exit 3)
+ */
+export const readRequest = async (folder: string, now: Date): Promise<SigningRequest> => {
+  const read = (file: string) =>
+    readFile(join(folder, file)).catch(async (error: unknown) => {
+      const message = `${folder} isn't a signing request: ${file} ${fileTrouble(error)}`
+      throw usageError('REQUEST_UNREADABLE', message, await suggestRequestsIn(folder))
+    })
+  const text = String(await read('REQUEST.txt'))
+  if (text.startsWith(CLOSED)) throw refusal('REQUEST_CLOSED', 'this signing request is closed', [LOOK_FOR_NEWER])
+  const [json, token] = [String(await read('request.json')), await read('token')]
+  const request = orNull(() => REQUEST.parse(JSON.parse(json)))
+  if (request === null || text !== formatRequest(request)) throw modified("REQUEST.txt and request.json don't agree")
+  const digests = Buffer.concat(digestsOf(request))
+  const tokens = TOKEN_READERS.flatMap((readToken) => orNull(() => readToken(token)) ?? [])
+  if (!tokens.some((found) => digests.equals(Buffer.concat(found.digests.map(({ digest }) => digest))))) {
+    throw modified("its digests aren't those of its token")
+  }
+  if (Date.parse(request.expiresAt) > now.getTime()) return request
+  throw refusal('REQUEST_EXPIRED', `this signing request expired at ${request.expiresAt}`, [LOOK_FOR_NEWER])
+}
+
+const orNull = <T>(read: () => T): T | null => {
+  try {
+    return read()
+  } catch {
+    return null
+  }
+}
+
+const modified = (detail: string) =>
+  refusal('REQUEST_MODIFIED', `this signing request was modified: ${detail}`, [
+    "Don't sign it. Tell the operator, and find out who can write to its folder.",
+  ])
+
+const suggestRequestsIn = async (directory: string): Promise<readonly string[]> => {
+  const commands: string[] = []
+  for (const name of (await readdir(directory).catch(() => [])).sort().reverse()) {
+    const folder = join(directory, name)
+    const text = await readFile(join(folder, 'REQUEST.txt'), 'utf8').catch(() => CLOSED)
+    if (!text.startsWith(CLOSED)) commands.push(`lockstep approve ${shellWord(folder)} --as NAME --key FILE`)
+  }
+  return commands.length > 0 ? commands.slice(0, 5) : ['Name the folder that contains REQUEST.txt.']
+}

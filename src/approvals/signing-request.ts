@@ -1,0 +1,87 @@
+import { counted } from '../domain/counted.js'
+import { sha256Of } from '../domain/sha256.js'
+import type { Subject } from './approvals.js'
+
+/** One thing to sign, as `request.json` has it. */
+export interface SigningRequest {
+  /** Counted from 1 in each run. */
+  readonly number: number
+  readonly rotationId: string | null
+  readonly kind: 'quorum' | 'mfa'
+  readonly operation: Subject['operation']
+  readonly user: string
+  readonly password: Subject['password']
+  readonly region: string
+  readonly clusterId: string
+  readonly hsmIds: readonly string[]
+  /** The admin who makes the change, or the user that logs in. */
+  readonly requester: string
+  /** Who may sign, and how many of them must. */
+  readonly signers: readonly string[]
+  readonly needed: number
+  /** SHA-256, hexadecimal: one for all HSMs, or one for each. */
+  readonly digests: readonly { readonly hsmId: string | null; readonly sha256: string }[]
+  /** UTC, ISO 8601. */
+  readonly expiresAt: string
+}
+
+export const digestsOf = ({ digests }: SigningRequest): readonly Buffer[] =>
+  digests.map(({ sha256 }) => Buffer.from(sha256, 'hex'))
+
+/** What is signed, in one sentence without a full stop. */
+export const describeRequest = (request: SigningRequest): string => {
+  const { kind, operation, user, password, requester, signers, needed } = request
+  const where = `${request.region}/${request.clusterId} (${counted(request.hsmIds.length, 'HSM')})`
+  const who = needed === signers.length ? signers.join(', ') : `${needed} of ${signers.join(', ')}`
+  const change = {
+    login: `log in as ${user}`,
+    'set-password': password === 'old' ? `restore the old password of ${user}` : `set a new password for ${user}`,
+    'create-user': `create ${user}`,
+    replicate: `replicate ${user} with its password`,
+  }[operation]
+  const signature = kind === 'mfa' ? 'an MFA signature' : 'approval'
+  return `${requester} needs ${signature} from ${who} to ${change} on ${where}`
+}
+
+/** The first lines of `REQUEST.txt`. */
+export const formatFacts = (request: SigningRequest): string => `${describeRequest(request)}.
+
+Request  ${request.number}${request.rotationId === null ? '' : ` of rotation ${request.rotationId}`}
+HSMs     ${request.hsmIds.join(', ')}
+Expires  ${request.expiresAt}`
+
+/** `REQUEST.txt`. It contains the digests, so its hash covers what people read and what they sign. */
+export const formatRequest = (request: SigningRequest): string => {
+  const [name] = request.signers
+  const digests = digestsOf(request).map((digest) => digest.toString('base64'))
+  return `${formatFacts(request)}
+
+Sign only if you expect this request, and the operator's screen shows the code
+that this command prints:
+
+  openssl dgst -sha256 -r REQUEST.txt | cut -c 1-16
+
+Set your name (${request.signers.join(' or ')}) and the path of your private key:
+
+  NAME=${name} KEY=${name}.key
+
+Then sign in this folder:
+
+  lockstep approve . --as $NAME --key $KEY
+
+Or, without lockstep:
+
+  for d in ${digests.join(' ')}; do echo $d | openssl base64 -d | openssl pkeyutl -sign -inkey "\${KEY:?}" -pkeyopt digest:sha256 | openssl base64 -A; echo; done > "\${NAME:?}.sig"
+
+Both write a file with your name, such as ${name}.sig. lockstep reads it from here.
+`
+}
+
+/** How `REQUEST.txt` begins once the request needs no more signatures. */
+export const CLOSED = 'This signing request is closed'
+
+/** What operator and approver read to each other, such as `4f2a 91c3 07de b1c0`. */
+export const codeOf = (request: SigningRequest): string =>
+  sha256Of(formatRequest(request))
+    .slice(0, 16)
+    .replace(/.{4}(?=.)/g, '$& ')

@@ -1,0 +1,39 @@
+import { mkdir, symlink, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { expect, test } from '@jest/globals'
+import { commandSigner } from '../../src/approvals/command-signer.js'
+import { directorySigner } from '../../src/approvals/directory-signer.js'
+import { sha256 } from '../../src/domain/sha256.js'
+import { tempFolders } from '../helpers/temp-folder.js'
+import { requestOf, TOKEN } from './fixtures.js'
+
+const newFolder = tempFolders()
+
+const digests = ['hsm-a', 'hsm-b'].map((hsmId) => ({ hsmId, sha256: sha256(hsmId).toString('hex') }))
+const runSigner = async (command: string) =>
+  Buffer.from(await commandSigner(command).sign(requestOf({ digests }), 'alice', new AbortController().signal))
+
+test('a signing command gets each digest on stdin and the request in its environment', async () => {
+  expect(await runSigner('cat')).toEqual(Buffer.concat([sha256('hsm-a'), sha256('hsm-b')]))
+  const printed = await runSigner('echo $LOCKSTEP_REQUEST_APPROVER $LOCKSTEP_REQUEST_HSM')
+  expect(String(printed)).toBe('alice hsm-a\nalice hsm-b\n')
+})
+
+test('a signing command that exits with an error fails', async () => {
+  await expect(runSigner('exit 3')).rejects.toMatchObject({ code: 'SIGNER_FAILED' })
+})
+
+test('only regular .sig files with content are answers, and their names are safe to show', async () => {
+  const posted = await (await directorySigner(await newFolder())).post(requestOf(), TOKEN)
+  const files = { 'ALICE.SIG': 'signed', 'empty.sig': '', '._alice.sig': 'by macOS', '\u001b[2J.sig': 'hostile' }
+  for (const [name, text] of Object.entries(files)) await writeFile(join(posted.folder, name), text)
+  await symlink('token', join(posted.folder, 'bob.sig'))
+  expect([...(await posted.answers()).keys()].sort()).toEqual(['??2J', 'ALICE'])
+})
+
+test.each(['link', 'missing'])('dir:%s is refused', async (name) => {
+  const folder = await newFolder()
+  await mkdir(join(folder, 'real'))
+  await symlink('real', join(folder, 'link'))
+  await expect(directorySigner(join(folder, name))).rejects.toMatchObject({ code: 'REQUEST_UNWRITABLE' })
+})
