@@ -4,7 +4,7 @@ import type { SomeFlagValues } from './options/flags.js'
 
 /** @throws {OperatorError} `NOTIFY_MALFORMED`, `NOTIFY_WITHOUT_TLS`, `LITERAL_SECRET` (exit 2) */
 export const readNotifying = (flags: SomeFlagValues<'NOTIFICATIONS'>): Notifying => {
-  // An empty one tells nobody, also where a journal or a family names some.
+  // An empty value turns off the family's notifications.
   const forms = (flags.notify ?? []).filter((text) => text !== '').map(parseNotifyForm)
   const secret = flags['notify-secret']
   for (const form of forms) {

@@ -5,7 +5,7 @@ import { type Target, Undelivered } from './target.js'
 /** How long a command may take, in milliseconds. */
 const LONGEST_MS = 30_000
 
-/** More output than that ends it, in bytes; nobody reads it. */
+/** In bytes. More output ends the command. */
 const MOST_OUTPUT = 64 * 1024
 
 /** A command of the operator, which gets each message as JSON on its standard input. */

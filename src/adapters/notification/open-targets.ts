@@ -9,9 +9,8 @@ import { commandTarget } from './command.js'
 import type { Target } from './target.js'
 
 /**
- * Whom `--notify` names. A webhook whose secrets cannot be fetched is left out: it must keep nobody from going back, nor be told
- * without a signature.
- * @param leaveOut told which, and why
+ * Opens what `--notify` names. A webhook whose secrets can't be read is left out, so that it neither blocks a rollback nor
+ * gets unsigned messages.
  */
 export const openTargets = async (
   notifying: Notifying,
@@ -35,7 +34,7 @@ const openWebhook = async (
   { name, url: said }: Extract<NotifyForm, { kind: 'webhook' }>,
   { key: form }: Notifying,
 ): Promise<Target> => {
-  // Whoever goes on with a rotation of somebody else need not know its webhooks.
+  // An operator who resumes a colleague's rotation may not have these secrets.
   const secrets = dispensableSecrets()
   const address = { flag: '--notify', what: 'address of a webhook' }
   const url = said instanceof URL ? said : parseHookUrl((await secrets.resolve(said, address)).reveal())

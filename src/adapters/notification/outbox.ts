@@ -1,17 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Notification } from '../../domain/notification/notification.js'
-import { type Target, Undelivered } from './target.js'
+import { type Notification, type Target, Undelivered } from './target.js'
 
-/** How long is waited before a message is sent again, at first and at most, in milliseconds. */
+/** The pause before a retry. */
 const BACKOFF_MS = { first: 500, most: 60_000 } as const
 
-/** How long the program waits at its end for what is left, in milliseconds. */
+/** How long the program waits for undelivered messages before it exits. */
 const LAST_MS = 5_000
 
-/**
- * What one target is still to be told, in order: each message is sent until it is taken or refused for good. Whoever adds one waits
- * for nothing.
- */
+/** Delivers one target's messages in order, in the background. Each is retried until it's accepted or finally refused. */
 export class Outbox {
   readonly #target: Target
   readonly #say: (text: string) => void
@@ -25,15 +21,9 @@ export class Outbox {
   #isClosing = false
   #trouble: string | null = null
 
-  /** @param say tells the operator */
   constructor(target: Target, say: (text: string) => void) {
     this.#target = target
     this.#say = say
-  }
-
-  /** Tells the operator early where nobody is there; nobody waits for it. */
-  check(): void {
-    this.#target.check(this.#over.signal).catch((error: unknown) => this.#note(error))
   }
 
   add(notification: Notification): void {
@@ -58,7 +48,7 @@ export class Outbox {
     this.#target.close()
     const unconfirmed = [...this.#lost, ...this.#left].map(({ event }) => event)
     if (unconfirmed.length === 0) return
-    const why = this.#trouble ?? 'there was no time for it'
+    const why = this.#trouble ?? 'no time was left'
     this.#say(`--notify ${this.#target.name} did not confirm: ${unconfirmed.join(', ')} (${why})`)
   }
 
@@ -81,21 +71,19 @@ export class Outbox {
     this.#isAtWork = false
   }
 
-  /** @returns how long the next one is */
+  /** @returns the length of the next pause */
   async #pause(ms: number): Promise<number> {
     this.#wake = new AbortController()
     await sleep(ms, undefined, this.#wake).catch(() => undefined)
     return this.#isClosing ? BACKOFF_MS.first : Math.min(2 * ms, BACKOFF_MS.most)
   }
 
-  /** Says once what is wrong there, as long as something can still be done about it. */
+  /** Reports the first failure, while the operator can still fix it. */
   #note(error: unknown): void {
-    if (this.#over.signal.aborted) return
     const isFirst = this.#trouble === null
     const { message, isFinal = false } = error as Partial<Undelivered> & Error
     this.#trouble = message
     if (!isFirst || this.#isClosing) return
-    const next = isFinal ? '' : ', and it is tried again'
-    this.#say(`--notify ${this.#target.name} cannot be told: ${message}; the work goes on${next}`)
+    this.#say(`Can't notify ${this.#target.name}: ${message}. The run continues${isFinal ? '' : ', and retries'}.`)
   }
 }

@@ -3,12 +3,12 @@ import type { Reached } from '../../use-cases/doctor/host.js'
 import { openTargets } from './open-targets.js'
 import { Undelivered } from './target.js'
 
-/** Whether a command would have to be run, or somebody asked. */
+/** Whether checking it would run a command or show a prompt. */
 const needsMore = (form: NotifyForm): boolean =>
   form.kind === 'command' ||
   (form.kind === 'webhook' && !(form.url instanceof URL) && ['command', 'prompt'].includes(form.url.kind))
 
-/** Asks each target whether it is there, and tells it nothing; but for those that need a command for it. */
+/** Checks the targets for `doctor`, without sending a message. */
 export const reachTargets = async (notifying: Notifying): Promise<readonly Reached[]> => {
   const forms = notifying.forms.filter((form) => !needsMore(form))
   const lost: Reached[] = []

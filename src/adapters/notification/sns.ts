@@ -50,7 +50,7 @@ const optionsFor = (arn: string, env: NodeJS.ProcessEnv) => {
   }
 }
 
-/** Who may send need not be allowed to look: then somebody is there, and the first message shows the rest. */
+/** A role that may publish may still be denied `GetTopicAttributes`. */
 const isThere = async (answer: Promise<unknown>): Promise<void> => {
   await answer.catch((error: Error) => {
     if (error.name === 'NotFoundException') throw new Undelivered('AWS knows none of that name', { isFinal: true })

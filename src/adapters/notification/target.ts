@@ -1,13 +1,23 @@
-import type { Notification } from '../../domain/notification/notification.js'
+/** One message, without secrets. It also has the keys of the rotation's document; see `docs/scripts.md`. */
+export interface Notification {
+  /** The same in every retry. */
+  readonly id: string
+  readonly event: string
+  /** One line for people. */
+  readonly text: string
+  readonly family: string | null
+  readonly rotationId: string | null
+  readonly outcome: string | null
+}
 
-/** A place where people are told. */
+/** One value of `--notify`. */
 export interface Target {
-  /** As `--notify` names it; nothing of it is a secret. */
+  /** For messages; it has no secret. */
   readonly name: string
   /** How long the program waits for it before exiting, if a few seconds are too short. */
   readonly waitAtExitMs?: number
   /**
-   * Finds out whether it is there, and tells nobody.
+   * Checks that it can be reached, without sending a message.
    * @throws {Undelivered}
    */
   check(signal: AbortSignal): Promise<void>
@@ -16,14 +26,14 @@ export interface Target {
   close(): void
 }
 
-/** A message did not arrive; why, as the end of a sentence. */
+/** A message didn't arrive. */
 export class Undelivered extends Error {
   override readonly name = 'Undelivered'
-  /** Whether somebody is there, who may take it a moment later. */
+  /** The receiver answered, so a quick retry may succeed. */
   readonly isAnswered: boolean
-  /** Whether the same message would be refused again. */
+  /** The same message would be refused again. */
   readonly isFinal: boolean
-  /** What mends it; commands to paste, or plain instructions. */
+  /** Commands to paste, or plain instructions. */
   readonly advice: readonly string[]
 
   constructor(message: string, { isFinal = false, isAnswered = false, advice = [] as readonly string[] } = {}) {

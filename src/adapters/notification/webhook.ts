@@ -13,14 +13,11 @@ interface Webhook {
   /** As messages have it: the address itself may hold a secret. */
   readonly name: string
   readonly url: URL
-  /** Signs each message by HMAC-SHA256; null where nobody checks it. */
+  /** Signs each message by HMAC-SHA256. */
   readonly key: string | null
 }
 
-/**
- * A webhook: each message is posted as JSON, the way AWS's own clients would take here, through the same proxy and trusting the same
- * authorities.
- */
+/** Posts each message as JSON, with the proxy and certificate authorities that AWS's clients use. */
 export const webhook = ({ name, url, key }: Webhook, env: NodeJS.ProcessEnv): Target => {
   const handler = new AwsHttpHandler(null, env, PATIENCE)
   const ask = async (method: string, headers: Record<string, string>, body: string, abortSignal: AbortSignal) => {
@@ -40,7 +37,7 @@ export const webhook = ({ name, url, key }: Webhook, env: NodeJS.ProcessEnv): Ta
   }
   return {
     name,
-    // Whatever it answers, somebody is there.
+    // Any HTTP status shows that it's reachable.
     check: async (signal) => void (await ask('HEAD', {}, '', signal)),
     send: async (notification, signal) => {
       const body = JSON.stringify(notification)

@@ -3,7 +3,7 @@ import { Secret } from '../../domain/secret.js'
 import type { SecretUse } from '../../domain/secret-source.js'
 import { printable } from '../terminal/printable.js'
 import { forQuestion, unlessInterrupted } from '../terminal/question.js'
-import { isDrawing } from '../terminal/stage-list.js'
+import { isDrawing } from '../terminal/live-list.js'
 
 /**
  * Asks one question without showing the answer.

@@ -1,3 +1,4 @@
+import { isSecretHook } from '../../domain/notification/notify-form.js'
 import { shellWord } from '../../domain/shell-word.js'
 
 /** How lockstep was called. For `status` and reports, `flags` are those of the rotation's last run. */
@@ -63,7 +64,9 @@ export const typedValues = (line: CommandLine, flag: string): readonly string[] 
 export const formatCommand = (line: CommandLine, command: string, changes: FlagChanges = {}): string => {
   const isRepeated = ({ name }: Flag) =>
     command === line.command ? !OUTPUT.includes(name) : (CARRIED_OVER[command] ?? []).includes(name)
-  const repeated = parseFlags(line.flags).filter((flag) => isRepeated(flag) && !(flag.name in changes))
+  const repeated = parseFlags(line.flags).filter(
+    (flag) => isRepeated(flag) && !(flag.name in changes) && !flag.values.some(isSecretHook),
+  )
   const changed = Object.entries(changes).flatMap(([name, change]): Flag[] => {
     if (typeof change === 'boolean') return change ? [{ name, values: [] }] : []
     return [change].flat().map((value) => ({ name, values: [value] }))

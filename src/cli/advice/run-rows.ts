@@ -4,18 +4,12 @@ import type { UserKey } from '../../domain/hsm-user.js'
 import type { Owner } from '../../rotation/owner.js'
 import type { RunProblem } from '../../rotation/problem.js'
 import type { Summary } from '../../rotation/summary.js'
-import { clusterRef, type Next, type Rows, type Situation, step } from './situation.js'
+import { nextStepOf } from '../error-report.js'
+import { clusterRef, type Rows, type Situation, step } from './situation.js'
 
 const formatOwner = ({ pid, user, host }: Owner): string => `process ${pid} of ${user}@${host}`
 
 const retry = (text: string) => (_: unknown, situation: Situation) => [step(text, situation.retry())]
-
-/** An `OperatorError`'s suggestion: a command, with or without words three spaces after it, or an instruction. */
-export const nextOfSuggestion = (suggestion: string): Next => {
-  const [command = '', text = 'Run'] = suggestion.split(/ {3}(?:# )?/)
-  const isPasteable = /^(lockstep|aws) /.test(command) && !/[ :=][A-Z]{2,}( |$)|…/.test(command)
-  return isPasteable ? step(text, command) : step(suggestion)
-}
 
 /** After a rollback, only those skipped HSMs are behind that the rotation may have changed. */
 const isAnyBehind = ({ outcome, hsmUsers }: Summary): boolean =>
@@ -241,7 +235,7 @@ export const RUN_ROWS: Rows<RunProblem> = {
     meaning: 'The store, the journal, a lock or this host failed; the error has the code of that failure',
     message: ({ cause }) => [cause.message],
     next: ({ cause }, situation) => [
-      ...cause.suggestions.map(nextOfSuggestion),
+      ...cause.suggestions.map(nextStepOf),
       step('When that is fixed, run', situation.retry()),
     ],
   },

@@ -12,7 +12,7 @@ export type NotifyForm =
 /** Who is to be told, and how. */
 export interface Notifying {
   readonly forms: readonly NotifyForm[]
-  /** Signs what webhooks get; null where nobody checks it. */
+  /** Signs what webhooks get. */
   readonly key: SecretForm | null
 }
 
@@ -47,7 +47,7 @@ export const parseNotifyForm = (text: string): NotifyForm => {
       throw usageError('NOTIFY_MALFORMED', '--notify wants webhook: before an address', EXAMPLES.slice(1, 3))
     default:
       // A slip in front of an address that may hold a secret.
-      throw malformed(at < 0 ? text : `${text.slice(0, at)}:…`, 'names nobody who could be told')
+      throw malformed(at < 0 ? text : `${text.slice(0, at)}:…`, "isn't sns:ARN, webhook:URL or command:CMD")
   }
 }
 
@@ -84,10 +84,10 @@ export const parseHookUrl = (text: string): URL => {
   ])
 }
 
-/** What services make up so that nobody guesses it: long, of letters and digits. */
+/** A long run of letters and digits. */
 const TOKEN = /^(?=.*\d)(?=.*[a-z])[\w.~-]{16,}$/i
 
-/** Whether the address of a webhook looks like a secret itself, as those of chat services are: whoever has it can write there. */
+/** Whether the address of a webhook looks like a secret itself, as those of chat services are. */
 export const isSecretHook = (text: string): boolean => {
   const at = /^webhook:(?=https?:)/i.exec(text)?.[0].length ?? 0
   if (at === 0 || !URL.canParse(text.slice(at))) return false

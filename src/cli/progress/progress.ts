@@ -1,0 +1,129 @@
+import { counted } from '../../domain/counted.js'
+import { durationInWords } from '../../domain/duration.js'
+import type { Where } from '../../hsm/target.js'
+import type { Entry, RotationEvent, RotationStep } from '../../rotation/events.js'
+import { hsmUserOf, type RotationState } from '../../rotation/state.js'
+import { headlineOf } from '../advice/advise.js'
+import { formatWhere } from '../advice/situation.js'
+import { StepWork } from './step-work.js'
+
+/** Something to tell the operator. */
+export type News = { readonly step: RotationStep; readonly text: string } & (
+  | { readonly kind: 'target' | 'notice' }
+  | { readonly kind: 'step'; readonly succeeded: boolean }
+)
+
+const WAITS = {
+  'unanswered-command': 'an earlier command may still reach an HSM',
+  'bake-time': 'bake time',
+  drain: 'an application is still logged in',
+}
+
+export const formatTime = (at: string): string => at.replace(/\.\d+/, '')
+
+export const waitingFor = (where: Where, giveUpAt: Date): string =>
+  `No answer yet from ${formatWhere(where)}. Giving up at ${formatTime(giveUpAt.toISOString())}`
+
+/** Follows a run's entries, and says which of them are news. Both the terminal and plain lines show these. */
+export class Progress {
+  /** Null between steps. */
+  work: StepWork | null = null
+  state: RotationState | null = null
+  #count: string | null = null
+
+  onEvent({ at, event }: Entry, state: RotationState): readonly News[] {
+    // `status --watch` joins in the middle of a step.
+    if (this.state === null) this.work = new StepWork(state.step)
+    this.state = state
+    this.#count = null
+    switch (event.type) {
+      case 'run':
+        this.work = new StepWork('preflight')
+        return []
+      case 'step':
+        return event.step === this.work?.step ? [] : this.#endStep(state, true, new StepWork(event.step))
+      case 'plan':
+        return this.work?.step === 'preflight' ? this.#endStep(state, true) : []
+      case 'stopped': {
+        const [problem] = event.problems
+        if (problem?.code !== 'PAUSE_REQUESTED') return this.#endStep(state, !problem || state.finished !== null)
+        if (problem.before === this.work?.step) this.work = null
+        return this.#endStep(state, true)
+      }
+    }
+    const step = this.work?.step ?? state.step
+    const target = this.work?.onEvent(event, state) ?? null
+    const notice = noticeOf(at, event)
+    if (target !== null) return [{ kind: 'target', step, text: target }]
+    return notice === null ? [] : [{ kind: 'notice', step, text: notice }]
+  }
+
+  /** For example "3 of 11 HSMs have the new password". It's computed on demand, since it looks at every user. */
+  get count(): string {
+    this.#count ??= this.state === null ? '' : countOf(this.state)
+    return this.#count
+  }
+
+  #endStep(state: RotationState, reachedEnd: boolean, next: StepWork | null = null): readonly News[] {
+    const { work } = this
+    this.work = next
+    if (work === null) return []
+    const { step } = work
+    const succeeded = reachedEnd && !work.hasProblems
+    return [
+      ...work.unverified().map((text) => ({ kind: 'target', step, text }) as const),
+      { kind: 'step', step, succeeded, text: work.result(state, succeeded) },
+    ]
+  }
+}
+
+const countOf = (state: RotationState): string => {
+  const isBack = state.step === 'rollback'
+  const wanted = isBack ? ['old', 'unchanged'] : ['new']
+  const hsms = state.clusters.flatMap(({ clusterId, hsmIds }) =>
+    hsmIds.map((hsmId) =>
+      state.record.users.every((user) => wanted.includes(hsmUserOf(state, user, clusterId, hsmId).state)),
+    ),
+  )
+  const done = hsms.filter(Boolean).length
+  return `${done} of ${counted(hsms.length, 'HSM')} verified with the ${isBack ? 'old password, or unchanged' : 'new password'}`
+}
+
+const noticeOf = (at: string, event: RotationEvent): string | null => {
+  switch (event.type) {
+    case 'problem':
+      return headlineOf(event.problem)
+    case 'wait': {
+      const duration = durationInWords(Date.parse(event.until) - Date.parse(at))
+      return `Waiting ${duration}, until ${formatTime(event.until)}: ${WAITS[event.reason]}`
+    }
+    case 'hook':
+      return event.error === null ? `--${event.hook} succeeded` : `--${event.hook} failed`
+    case 'signing-requested':
+      if (event.folders.length === 0) return null
+      return [
+        `Signing request ${event.request}: ${describeRequest(event)}`,
+        ...event.folders.map((folder) => `  Folder  ${folder}`),
+        `  Code    ${event.code} (tell it to the signers yourself)`,
+      ].join('\n')
+    case 'signed':
+      return `${event.by} signed request ${event.request}`
+    case 'signature-rejected':
+      return `No valid signature from ${event.by} for request ${event.request}: ${event.detail}`
+    default:
+      return null
+  }
+}
+
+const OPERATIONS = {
+  login: 'the login of',
+  'set-password': 'changing',
+  'create-user': 'creating',
+  replicate: 'replicating',
+}
+
+export const describeRequest = (request: Extract<RotationEvent, { type: 'signing-requested' }>): string => {
+  const { needed, signers, operation, user, where, expiresAt } = request
+  const who = `${needed < signers.length ? `${needed} of ` : ''}${signers.join(', ')}`
+  return `${who} must approve ${OPERATIONS[operation]} ${user} on ${formatWhere(where)} by ${formatTime(expiresAt)}`
+}

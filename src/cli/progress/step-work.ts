@@ -1,0 +1,99 @@
+import { counted } from '../../domain/counted.js'
+import type { UserKey } from '../../domain/hsm-user.js'
+import type { Where } from '../../hsm/target.js'
+import type { RotationEvent, RotationStep } from '../../rotation/events.js'
+import type { RotationState } from '../../rotation/state.js'
+
+interface TargetWork {
+  readonly where: Where
+  readonly verified: Set<UserKey>
+  /** A write succeeded. */
+  changed: boolean
+  /** Users whose last write has no clear answer. */
+  readonly unclear: Set<UserKey>
+  isDone: boolean
+}
+
+const nameOf = ({ region, clusterId, hsmIds }: Where): string =>
+  `${region} ${hsmIds.length === 1 ? hsmIds[0] : clusterId}`
+
+/** What has happened in one step of one run. */
+export class StepWork {
+  readonly #targets = new Map<string, TargetWork>()
+  #adminLoggedIn = false
+  hasProblems = false
+
+  constructor(readonly step: RotationStep) {}
+
+  /** @returns a target's line, once all of its users are verified */
+  onEvent(event: RotationEvent, state: RotationState): string | null {
+    if (event.type === 'problem') this.hasProblems = true
+    if (event.type === 'login' && event.password === 'admin') {
+      this.#adminLoggedIn ||= event.result === 'accepted'
+      return null
+    }
+    if (this.step === 'preflight' || (event.type !== 'write' && event.type !== 'answer' && event.type !== 'login')) {
+      return null
+    }
+
+    const target = this.#targetAt(event.where)
+    if (event.type === 'write') {
+      target.isDone = false
+      target.verified.delete(event.user)
+      target.unclear.add(event.user)
+    } else if (event.type === 'answer') {
+      target.changed ||= event.answer.kind === 'done'
+      if (event.answer.kind === 'done' || event.answer.kind === 'refused') target.unclear.delete(event.user)
+    } else if (event.result === 'accepted' && !target.isDone) {
+      target.isDone = target.verified.add(event.user).size === state.record.users.length
+      if (target.isDone) return `${nameOf(target.where)} ${target.changed ? 'changed, ' : ''}login succeeded`
+    }
+    return null
+  }
+
+  /** A line for each target that was written to, but isn't verified. */
+  unverified(): readonly string[] {
+    return [...this.#targets.values()]
+      .filter(({ isDone, changed, unclear }) => !isDone && (changed || unclear.size > 0))
+      .map(({ where, unclear }) =>
+        unclear.size > 0
+          ? `${nameOf(where)} may have changed: no clear answer`
+          : `${nameOf(where)} changed, not verified`,
+      )
+  }
+
+  /** What the step is doing now. */
+  activity(state: RotationState): string {
+    if (this.step === 'preflight') return `${counted(reachable(state), 'HSM')} reachable so far`
+    const [first, ...others] = [...this.#targets.values()].filter(({ isDone }) => !isDone)
+    if (first === undefined) return ''
+    const { length } = state.record.users
+    const users = length > 1 ? ` user ${first.verified.size + 1} of ${length}` : ''
+    return `${nameOf(first.where)} changing${users}${others.length > 0 ? `, and ${others.length} more` : ''}`
+  }
+
+  /** What came of the step. */
+  result(state: RotationState, succeeded: boolean): string {
+    if (this.step === 'preflight') {
+      return `${counted(reachable(state), 'HSM')} reachable${this.#adminLoggedIn ? ', admin logged in' : ''}`
+    }
+    const done = [...this.#targets.values()].filter(({ isDone }) => isDone).map(({ where }) => where)
+    const hsms = counted(new Set(done.flatMap(({ hsmIds }) => hsmIds)).size, 'HSM')
+    if (!succeeded) return done.length === 0 ? 'stopped' : `stopped after ${hsms}`
+    if (this.step === 'store') return state.record.repeat ? "using the store's current password" : 'new password stored'
+    if (this.step === 'finalize') return state.promoted ? 'new password is current' : 'done'
+    const [first, second] = done
+    if (first === undefined) return 'nothing to change'
+    return `${second === undefined ? nameOf(first) : hsms}, login succeeded`
+  }
+
+  #targetAt(where: Where): TargetWork {
+    const key = where.hsmIds.join()
+    const known = this.#targets.get(key)
+    const target = known ?? { where, verified: new Set(), changed: false, unclear: new Set(), isDone: false }
+    this.#targets.set(key, target)
+    return target
+  }
+}
+
+const reachable = ({ answers }: RotationState): number => [...answers.values()].filter(Boolean).length
