@@ -1,0 +1,178 @@
+import { counted } from '../../domain/counted.js'
+import { parseUserRef } from '../../domain/hsm-user-text.js'
+import type { ClusterId } from '../../domain/ids.js'
+import { shellWord } from '../../domain/shell-word.js'
+import type { Target } from '../../hsm/target.js'
+import { code, codeBlock, table, text } from '../../report/markdown-text.js'
+import type { Plan } from '../../rotation/plan.js'
+import type { PlannedTarget } from '../../rotation/targets.js'
+
+// The commands are those of the AWS CloudHSM User Guide, in its references for CloudHSM CLI and for CMU.
+
+type Admins = ReadonlyMap<ClusterId, string>
+type PlannedUser = Plan['users'][number]
+
+const CONFIG = 'merged.cfg'
+
+/** The plan as Markdown, with every command that a person needs to carry it out by hand. */
+export const renderRunbook = (plan: Plan, { admins }: { admins: Admins }): string => {
+  const isCmu = plan.utility === 'cmu'
+  const hsms = targetsIn(plan).flatMap((target) => target.hsms)
+  const skipped = plan.skipped.map(({ clusterId, hsmId }) => hsmId ?? clusterId)
+  const users = plan.users.map(({ user }) => user).join(', ')
+  const paragraphs = [
+    `# Change the password of ${text(users)} on ${counted(hsms.length, 'HSM')}`,
+    '## Prepare',
+    [
+      '- Save the new password in your secret store first, and keep the old one.',
+      "- Stop the applications. AWS can't change the password of a user that is logged in.",
+      '- If a command fails, stop there. About five failed logins lock a user or an admin.',
+      `- With MFA, add ${code(isCmu ? '-2fa FILE' : 'mfa-token-sign --token FILE')} to the login, and sign that file.`,
+      ...(skipped.length > 0 ? [`- Skipped: ${skipped.join(', ')}. If the client config lists their HSMs, remove them.`] : []),
+    ].join('\n'),
+    'Write the client config:',
+    codeBlock([configCommand(plan)], 'sh'),
+    ...(isCmu ? cmuStart(plan) : []),
+    ...(plan.quorums.length > 0 ? approvalSteps(isCmu) : []),
+    ...plan.groups.flatMap(({ stage, targets }, index) => [
+      `## Step ${index + 1}: ${stage}`,
+      ...(isCmu ? cmuSteps(plan, targets, admins) : targets.flatMap((target) => cliSteps(plan, target, admins))),
+    ]),
+    '## Finish',
+    ...(isCmu ? [codeBlock(['quit'], 'text')] : []),
+    'If AWS has added an HSM meanwhile, change the password there too. Then start the applications with the new password.',
+    '## To roll back',
+    'Repeat the steps that you began, and enter the old password instead of the new one. If a step created a user, change its password instead.',
+  ]
+  return `${paragraphs.join('\n\n')}\n`
+}
+
+const targetsIn = ({ groups }: Plan): readonly PlannedTarget[] => groups.flatMap(({ targets }) => targets)
+
+const configCommand = (plan: Plan): string => {
+  const used = new Set(targetsIn(plan).map(({ clusterId }) => clusterId))
+  const flags = plan.clusters
+    .filter(({ clusterId }) => used.has(clusterId))
+    .map(({ profile, region, clusterId }, index) => {
+      const reference = `${profile === null ? '' : `${profile}:`}${region}/${clusterId}`
+      return `${index === 0 ? '--source' : '--destination'} ${shellWord(reference)}`
+    })
+  if (plan.skipped.some(({ hsmId }) => hsmId !== null)) flags.push('--skip-inactive')
+  return `lockstep config generate ${flags.join(' ')} --utility ${plan.utility} --out ${CONFIG}`
+}
+
+const approvalSteps = (isCmu: boolean): readonly string[] => [
+  '## Get approvals',
+  'A token serves for one change, and is valid for about ten minutes while you stay logged in. Each approver signs it:',
+  ...(isCmu
+    ? [
+        codeBlock(['openssl dgst -sha256 -sign NAME.key -out NAME.sig token'], 'sh'),
+        `Before ${code('approveToken')}, write ${code('approval.txt')}, with the last three lines once for each approver:`,
+        codeBlock([
+          'Multi Token File Path = token;',
+          'Token File Path = ;',
+          'Number of Approvals = COUNT;',
+          'Approver Type = 2;',
+          'Approver Name = NAME;',
+          'Approval File = NAME.sig;',
+        ]),
+      ]
+    : [
+        codeBlock(
+          ['jq -r .token token.json | openssl base64 -d | openssl pkeyutl -sign -inkey NAME.key -pkeyopt digest:sha256 | openssl base64 -A'],
+          'sh',
+        ),
+        `Before the change, add each signature to the list ${code('signatures')} in ${code('token.json')}:`,
+        codeBlock(['{"username": "NAME", "role": "admin", "signature": "SIGNATURE"}'], 'json'),
+      ]),
+]
+
+const isAt = (target: Target, { hsmIds }: { readonly hsmIds: readonly string[] }): boolean =>
+  target.hsms.some(({ hsmId }) => hsmIds.includes(hsmId))
+
+const quorumOf = ({ quorums }: Plan, target: Target): number =>
+  quorums.find(({ where }) => isAt(target, where))?.needed ?? 0
+
+const isMissing = ({ missing }: Plan, target: Target, { user }: PlannedUser): boolean =>
+  missing.some((entry) => entry.user === user && isAt(target, entry.where))
+
+const adminOf = (admins: Admins, { clusterId }: Target): string => admins.get(clusterId) ?? 'ADMIN'
+
+const approvalsNote = (needed: number): string => (needed > 0 ? ` Each change needs ${needed} approvals.` : '')
+
+const cliSteps = (plan: Plan, target: Target, admins: Admins): readonly string[] => {
+  const needed = quorumOf(plan, target)
+  const flagsOf = ({ user }: PlannedUser) => {
+    const { type, name } = parseUserRef(user)
+    return `--username ${name} --role ${type === 'CU' ? 'crypto-user' : 'admin'}`
+  }
+  const change = (user: PlannedUser): readonly string[] => {
+    const verb = user.mfa ? 'change-mfa token-sign --token mfa.json' : 'change-password'
+    const command = `user ${isMissing(plan, target, user) ? 'create' : verb} ${flagsOf(user)}`
+    if (needed === 0) return [command]
+    return ['quorum token-sign generate --service user --token token.json', `${command} --approval token.json`]
+  }
+  const login = `login --username ${adminOf(admins, target)} --role admin`
+  return [
+    `Connect to ${target.clusterId} (${target.region}):`,
+    codeBlock([`cloudhsm-cli interactive --config ${CONFIG} --cluster-id ${target.clusterId}`], 'sh'),
+    `Log in as the admin, and set the new password.${approvalsNote(needed)}`,
+    codeBlock([login, ...plan.users.flatMap(change), 'logout'], 'text'),
+    `Log in with the new password. ${code('cluster hsm-info')} must list ${counted(target.hsms.length, 'HSM')}, or the change may have missed one.`,
+    codeBlock([...plan.users.flatMap((user) => [`login ${flagsOf(user)}`, 'cluster hsm-info', 'logout']), 'quit'], 'text'),
+  ]
+}
+
+/** In the order of `lockstep config generate`, so that the index is the server ID. */
+const serversOf = (plan: Plan): readonly Target[] =>
+  plan.clusters.flatMap(({ clusterId }) =>
+    targetsIn(plan)
+      .filter((target) => target.clusterId === clusterId)
+      .sort((first, second) => (first.id < second.id ? -1 : 1)),
+  )
+
+const cmuStart = (plan: Plan): readonly string[] => [
+  'Start CMU, which calls an admin a crypto officer:',
+  codeBlock([`cloudhsm_mgmt_util ${CONFIG}`], 'sh'),
+  'Check that it connects to these servers. If an ID or an address differs, stop and make a new plan.',
+  table(
+    ['Server ID', 'Address', 'HSM', 'Cluster', 'Region'],
+    serversOf(plan).map(({ id, hsms, clusterId, region }, index) => [`${index}`, `${hsms[0]?.eniIp}`, id, clusterId, region]),
+  ),
+]
+
+const cmuSteps = (plan: Plan, targets: readonly PlannedTarget[], admins: Admins): readonly string[] => {
+  const serverIds = serversOf(plan).map(({ id }) => id)
+  const serverOf = ({ id }: Target) => serverIds.indexOf(id)
+  const on = (target: Target, commands: readonly string[]) =>
+    commands.length === 0 ? [] : [`server ${serverOf(target)}`, ...commands, 'exit']
+  const wordsOf = ({ user }: PlannedUser) => user.replace(':', ' ')
+
+  const change = (target: PlannedTarget): readonly string[] => {
+    const { origin } = target
+    const needsApproval = quorumOf(plan, target) > 0
+    // AWS doesn't say whether syncUser takes an approval, or replicates MFA.
+    const synced = origin && !needsApproval ? plan.users.filter(({ userId, mfa }) => userId !== null && !mfa) : []
+    const approve = needsApproval ? [`getToken 3 ${adminOf(admins, target)} token`, 'approveToken approval.txt'] : []
+    const set = (user: PlannedUser) => [
+      ...approve,
+      `${isMissing(plan, target, user) ? 'createUser' : 'changePswd'} ${wordsOf(user)} -hpswd${user.mfa ? ' -2fa mfa.json' : ''}`,
+    ]
+    const syncs = synced.map(({ userId }) => `syncUser ${userId} ${serverOf(target)}`)
+    return [...on(origin ?? target, syncs), ...on(target, plan.users.filter((user) => !synced.includes(user)).flatMap(set))]
+  }
+
+  const involved = new Map(targets.flatMap((target) => [target.origin ?? target, target]).map((target) => [target.id, target]))
+  const logins = [...involved.values()].flatMap((target) => on(target, [`loginHSM CO ${adminOf(admins, target)} -hpswd`]))
+  const logouts = [...involved.values()].flatMap((target) => on(target, ['logoutHSM']))
+  const changes = targets.flatMap(change)
+  const verify = plan.users.flatMap((user) => [`loginHSM ${wordsOf(user)} -hpswd`, 'logoutHSM'])
+  const fallback = `If ${code('syncUser')} or a login after it fails, run ${code('changePswd TYPE NAME -hpswd')} on that server instead.`
+  return [
+    `Log in as the admin, and set the new password.${approvalsNote(Math.max(...targets.map((target) => quorumOf(plan, target))))}`,
+    codeBlock([...logins, ...changes, ...logouts], 'text'),
+    'Log in with the new password:',
+    codeBlock(targets.flatMap((target) => on(target, verify)), 'text'),
+    ...(changes.some((command) => command.startsWith('syncUser')) ? [fallback] : []),
+  ]
+}

@@ -1,0 +1,58 @@
+import type { RotationId } from '../domain/ids.js'
+import type { RotationState } from '../rotation/state.js'
+import { hasSkipped, isCompleted, madeNewPassword, rotationsOf, type Subject } from './rotation-history.js'
+
+export interface Family extends Subject {
+  readonly name: string
+  /** How old its passwords may become; null without `every`. */
+  readonly everyMs: number | null
+}
+
+/** One family in the JSON of `families list`. Times are UTC, ISO 8601. */
+export interface ListedFamily extends Subject {
+  readonly name: string
+  /** The rotation that set its oldest password; null if a user has had none on one of its clusters. */
+  readonly lastRotation: { readonly rotationId: RotationId; readonly startedAt: string } | null
+  /** Null without `every` or `lastRotation`. */
+  readonly dueAt: string | null
+  readonly open: readonly RotationId[]
+  /** Empty if nothing is due. */
+  readonly next: readonly { readonly text: string; readonly command: string }[]
+}
+
+/** @param rotations of this machine, oldest first */
+export const listFamily = (family: Family, rotations: readonly RotationState[], now: Date): ListedFamily => {
+  const { name, clusterIds, users, everyMs } = family
+  const histories = clusterIds.flatMap((clusterId) =>
+    users.map((user) => ({ clusterId, history: rotationsOf(rotations, { clusterIds: [clusterId], users: [user] }) })),
+  )
+  const newest = histories.map(({ history }) => history.findLast(madeNewPassword))
+  const last = newest.includes(undefined) ? undefined : rotations.find((state) => newest.includes(state))?.record
+  const dueAt = last === undefined || everyMs === null ? null : new Date(Date.parse(last.startedAt) + everyMs)
+  const open = rotationsOf(rotations, family).filter(isOpen)
+  const needsCatchingUp = histories.some(({ clusterId, history }) => {
+    const completed = history.findLast(isCompleted)
+    return completed !== undefined && hasSkipped(completed, clusterId)
+  })
+
+  const nextOf = (): ListedFamily['next'] => {
+    const step = (text: string, command: string) => [{ text, command: `lockstep rotate ${command}` }]
+    if (open.length > 0) return step('a rotation is open', `resume ${name}`)
+    if (everyMs !== null && dueAt === null) return step('no rotation on this host', `start ${name}`)
+    if (dueAt !== null && dueAt <= now) return step('the password is too old', `start ${name}`)
+    return needsCatchingUp ? step('HSMs were skipped', `start ${name} --new-password current`) : []
+  }
+  return {
+    name,
+    clusterIds,
+    users,
+    lastRotation: last === undefined ? null : { rotationId: last.rotationId, startedAt: last.startedAt },
+    dueAt: dueAt?.toISOString() ?? null,
+    open: open.map(({ record }) => record.rotationId),
+    next: nextOf(),
+  }
+}
+
+/** After a failed `--after-change`, the pending record stays until `resume` has run the hook. */
+const isOpen = ({ finished, stopped }: RotationState): boolean =>
+  finished === null || stopped === null || stopped.problems.some(({ code }) => code === 'HOOK_FAILED')

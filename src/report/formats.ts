@@ -1,0 +1,31 @@
+import { extname } from 'node:path'
+import { usageError } from '../domain/errors.js'
+import { shellWord } from '../domain/shell-word.js'
+
+export const REPORT_FORMATS = ['html', 'markdown', 'json', 'bundle'] as const
+export type ReportFormat = (typeof REPORT_FORMATS)[number]
+
+const EXTENSIONS: Readonly<Record<string, ReportFormat>> = {
+  '.html': 'html',
+  '.htm': 'html',
+  '.md': 'markdown',
+  '.json': 'json',
+  '.tar': 'bundle',
+}
+
+/**
+ * The format that `--format` names, or else the extension of `--out`.
+ * @param out undefined for stdout
+ * @throws {OperatorError} `FORMAT_MISSING` (exit 2)
+ */
+export const formatOf = (format: ReportFormat | undefined, out: string | undefined): ReportFormat => {
+  if (format !== undefined) return format
+  if (out === undefined) return 'markdown'
+  const implied = EXTENSIONS[extname(out).toLowerCase()]
+  if (implied !== undefined) return implied
+  const renamed = (extension: string) => shellWord(out.slice(0, out.length - extname(out).length) + extension)
+  throw usageError('FORMAT_MISSING', `can't tell the format from the name "${out}"`, [
+    `For a page that a browser can print as PDF, use --out ${renamed('.html')}`,
+    'The other extensions are .md, .json and .tar.',
+  ])
+}

@@ -1,0 +1,114 @@
+import { counted } from '../../domain/counted.js'
+import { sha256 } from '../../domain/sha256.js'
+import { formatWhere, type Incident } from '../incidents.js'
+import type { Fact, Report } from '../report.js'
+import { type Run, signingRequestsOf } from '../runs.js'
+import { formatClock, formatTime } from '../times.js'
+import { factList, limited, Markup, markup, section, table } from './markup.js'
+import { passwordsSection } from './passwords.js'
+import { STYLE } from './style.js'
+import { timeline } from './timeline.js'
+
+const POLICY = `default-src 'none'; style-src 'sha256-${sha256(STYLE).toString('base64')}'; base-uri 'none'; form-action 'none'`
+
+const SIGNS = {
+  good: markup`<circle cx="16" cy="16" r="15" class="fill"/><path d="M9 16.6l4.8 4.8L23.4 11" class="cut"/>`,
+  issues: markup`<path d="M16 2L31 29H1z" class="fill"/><path d="M16 11v9m0 3.6v.4" class="cut"/>`,
+  open: markup`<rect x="1" y="1" width="30" height="30" rx="5" class="fill"/><path d="M11.5 9.5v13m9-13v13" class="cut"/>`,
+} as const
+
+/** One file that loads nothing and runs no script. */
+export const renderHtml = (report: Report): string =>
+  markup`<!doctype html>
+<html lang="en">
+<head>
+<meta charset="utf-8">
+<meta http-equiv="Content-Security-Policy" content="${POLICY}">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<title>${report.summary.rotationId}: ${report.summary.outcome}</title>
+<style>${new Markup(STYLE)}</style>
+</head>
+<body>
+<main>
+${header(report)}
+${report.next.length > 0 && nextSection(report)}
+${passwordsSection(report)}
+${report.runs.length > 0 && [runsSection(report), incidentsSection(report)]}
+${journalSection(report)}
+</main>
+</body>
+</html>
+`.text
+
+const header = ({ summary, status, verdict, remarks, facts }: Report): Markup =>
+  markup`<header class="${status}">
+<p class="over">Rotation of HSM passwords <code>${summary.rotationId}</code> all times are UTC</p>
+<h1><svg class="sign" viewBox="0 0 32 32" aria-hidden="true">${SIGNS[status]}</svg><span>${verdict}</span></h1>
+${remarks.length > 0 && markup`<ul class="remarks">${remarks.map((remark) => markup`<li>${remark}</li>`)}</ul>`}
+${factList(facts)}
+</header>`
+
+const nextSection = ({ next }: Report): Markup =>
+  section(
+    'next',
+    'What to do next',
+    next.map(({ text, command }) => markup`<p>${text}</p>${command !== null && markup`<pre><code>${command}</code></pre>`}`),
+  )
+
+const runsSection = ({ runs, summary }: Report): Markup =>
+  section('runs', 'Who did what, and when', [
+    runs.map(
+      (run) => markup`<div class="run">
+<h3>${run.command} <small>by</small> ${run.owner.user} <small>on</small> ${run.owner.host} <small>${formatTime(run.from)}</small></h3>
+${factList(factsOf(run))}
+${timeline(run, summary.startedAt)}
+${signatures(run, summary.startedAt)}</div>`,
+    ),
+    markup`<p class="note">In the lane of a cluster, a thick bar includes writes, and a thin one only logins.</p>`,
+  ])
+
+const factsOf = ({ invocation, record }: Run): readonly Fact[] => {
+  const facts: readonly Fact[] = [
+    ['Admin', invocation.admins.join(', ')],
+    ['AWS identity', invocation.identities.join(', ')],
+    ['Store', invocation.store],
+    ['Programs', `lockstep ${invocation.version}, ${record.utility}`],
+    ['Ticket', invocation.ticket ?? ''],
+    ['Reason', invocation.reason ?? ''],
+  ]
+  return facts.filter(([, value]) => value !== '')
+}
+
+const signatures = (run: Run, startedAt: string): Markup =>
+  limited(signingRequestsOf(run), 'the journal', (requests) => {
+    const rows = requests.map(({ at, kind, operation, user, where, signedBy, needed }) => [
+      formatClock(at, startedAt),
+      `${kind === 'mfa' ? 'MFA' : 'Quorum'}: ${operation} ${user} on ${formatWhere(where)}`,
+      `${signedBy.join(', ') || 'no one'} (${needed} needed)`,
+    ])
+    return rows.length > 0 && table(['Time', 'Signing request', 'Signed by'], rows)
+  })
+
+const incidentsSection = ({ incidents, summary }: Report): Markup => {
+  const time = (at: string) => markup`<time datetime="${at}">${formatClock(at, summary.startedAt)}</time>`
+  const item = ({ at, text, resolution }: Incident) =>
+    markup`<li>${time(at)}<div><p>${text}</p>
+${resolution !== undefined && markup`<p class="resolution">${time(resolution.at)} ${resolution.text}</p>`}</div></li>\n`
+  return section(
+    'incidents',
+    'What happened on the way',
+    incidents.length === 0
+      ? markup`<p>The journal shows no pause, no failed login and no failed write.</p>`
+      : limited(incidents, 'the journal', (shown) => markup`<ol class="incidents">${shown.map(item)}</ol>`),
+  )
+}
+
+const journalSection = ({ checkpoint, journalCheck }: Report): Markup =>
+  section(
+    'journal',
+    'Journal',
+    checkpoint === null
+      ? markup`<p>This machine has no journal of the rotation. The report shows only what the store says.</p>`
+      : markup`<p>The journal has ${counted(checkpoint.entries, 'line')}, each with the hash of the one before it. ${journalCheck}</p>
+<dl class="facts"><div><dt>Checkpoint (SHA-256 of the last line)</dt><dd><code>${checkpoint.sha256}</code></dd></div></dl>`,
+  )

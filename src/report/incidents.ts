@@ -1,0 +1,120 @@
+import { groupBy } from '../domain/group-by.js'
+import type { UserKey } from '../domain/hsm-user.js'
+import type { ClusterId, HsmId } from '../domain/ids.js'
+import type { Where } from '../hsm/target.js'
+import type { Entry } from '../rotation/events.js'
+import type { Problem } from '../rotation/problem.js'
+import { type EventOf, eventsOf, type Run } from './runs.js'
+
+/** Something that a smooth rotation doesn't have. Times are UTC, ISO 8601. */
+export interface Incident {
+  readonly at: string
+  readonly text: string
+  /** The later login that settled it. */
+  resolution?: { readonly at: string; readonly text: string }
+}
+
+export type DescribeProblem = (problem: Problem) => string
+
+/** Oldest first. */
+export const incidentsOf = (runs: readonly Run[], describe: DescribeProblem): readonly Incident[] => {
+  const entries = runs.flatMap((run) => run.entries)
+  const histories = groupBy(eventsOf(entries, 'write', 'answer', 'login'), ({ user, where }) => `${user} ${where.clusterId}`)
+  return [
+    ...[...histories.values()].flatMap(passwordIncidents),
+    ...hsmChanges(entries),
+    ...runs.flatMap((run) => runIncidents(run, runs, describe)),
+  ].sort((first, second) => first.at.localeCompare(second.at))
+}
+
+export const formatWhere = ({ region, clusterId, hsmIds }: Where): string =>
+  `${hsmIds.length === 1 ? hsmIds[0] : clusterId} (${region})`
+
+type PasswordEvent = EventOf<'write' | 'answer' | 'login'> & { readonly at: string }
+
+/** @param history of one user on one cluster */
+const passwordIncidents = (history: readonly PasswordEvent[]): readonly Incident[] => {
+  const byHsm = groupBy(history, ({ where }) => where.hsmIds[0])
+  return history.flatMap((event) => {
+    const sameTarget = byHsm.get(event.where.hsmIds[0]) ?? history
+    const index = sameTarget.indexOf(event)
+    const text = describeEvent(event, sameTarget.slice(0, index), sameTarget[index + 1])
+    if (text === null) return []
+    const later = history.slice(history.indexOf(event) + 1).filter(({ where }) => covers(where, event.where))
+    return [{ at: event.at, text, ...resolutionIn(later) }]
+  })
+}
+
+const covers = (outer: Where, inner: Where): boolean => inner.hsmIds.every((hsmId) => outer.hsmIds.includes(hsmId))
+
+const isAccepted = (event: PasswordEvent): event is PasswordEvent & { type: 'login' } =>
+  event.type === 'login' && event.result === 'accepted'
+
+const describeEvent = (event: PasswordEvent, before: readonly PasswordEvent[], next?: PasswordEvent): string | null => {
+  const where = formatWhere(event.where)
+  if (event.type === 'write') {
+    return next?.type === 'answer' ? null : `The journal has no answer to a write of ${event.user} on ${where}.`
+  }
+  if (event.type === 'answer') {
+    const { answer } = event
+    if (answer.kind === 'done') return null
+    const result = { refused: 'was refused', failed: 'failed', unknown: 'got no clear answer' }[answer.kind]
+    return `A write of ${event.user} on ${where} ${result}: ${answer.text}`
+  }
+  if (event.result === 'accepted') return null
+  const login = `A login of ${event.user} to ${where}${event.password === 'admin' ? '' : ` with the ${event.password} password`}`
+  if (event.result === 'unknown') return `${login} got no clear answer.`
+  const last = before.at(-1)
+  const hadWorked = last !== undefined && isAccepted(last) && last.password === event.password
+  return hadWorked && event.password !== 'admin'
+    ? `${login} failed, after one had succeeded. The password may have been changed by others.`
+    : `${login} failed.`
+}
+
+const resolutionIn = (later: readonly PasswordEvent[]): Pick<Incident, 'resolution'> => {
+  const login = later.find(isAccepted)
+  if (login === undefined) return {}
+  const wasSet = later.slice(0, later.indexOf(login)).some((event) => event.type === 'answer' && event.answer.kind === 'done')
+  const text = wasSet
+    ? `The ${login.password} password was set, and a login succeeded.`
+    : `A login${login.password === 'admin' ? '' : ` with the ${login.password} password`} succeeded.`
+  return { resolution: { at: login.at, text } }
+}
+
+const hsmChanges = (entries: readonly Entry[]): readonly Incident[] => {
+  const known = new Map<ClusterId, readonly HsmId[]>()
+  return eventsOf(entries, 'targets').flatMap(({ at, clusters }) =>
+    clusters.flatMap(({ clusterId, region, hsmIds }) => {
+      // The list is also empty if AWS didn't answer.
+      if (hsmIds.length === 0) return []
+      const before = known.get(clusterId) ?? hsmIds
+      known.set(clusterId, hsmIds)
+      const changed = (verb: string, from: readonly HsmId[], without: readonly HsmId[]) =>
+        from.filter((id) => !without.includes(id)).map((id) => ({ at, text: `${id} was ${verb} ${clusterId} (${region}).` }))
+      return [...changed('added to', hsmIds, before), ...changed('deleted from', before, hsmIds)]
+    }),
+  )
+}
+
+const runIncidents = (run: Run, runs: readonly Run[], describe: DescribeProblem): readonly Incident[] => {
+  // By text, because a run lists a problem again when it stops, and lists the users of a target more than once.
+  const incidents = new Map<string, Incident>()
+  const add = (at: string, text: string) => incidents.has(text) || incidents.set(text, { at, text })
+  const locked = (user: UserKey, where: Where) => `${user} was locked on ${formatWhere(where)}.`
+
+  const { user, host, runId } = run.record.owner
+  if (!runs.some(({ owner }) => owner.runId === runId)) {
+    add(run.from, `${user} on ${host} had worked on this rotation. That run isn't in this journal.`)
+  }
+  for (const { at, event } of run.entries) {
+    if (event.type === 'problem') add(at, describe(event.problem))
+    if (event.type === 'stopped') for (const problem of event.problems) add(at, describe(problem))
+    if (event.type === 'listed') for (const name of event.locked) add(at, locked(name, event.where))
+    if (event.type === 'signature-rejected') add(at, `The signature of ${event.by} was rejected: ${event.detail}`)
+    if (event.type === 'store' && event.action === 'replaced') add(at, `The new password of ${event.user} was replaced.`)
+  }
+  if (run !== runs.at(-1) && run.entries.at(-1)?.event.type !== 'stopped') {
+    add(run.until, `The run of process ${run.owner.pid} on ${run.owner.host} has no last entry. It may have been killed.`)
+  }
+  return [...incidents.values()]
+}

@@ -1,0 +1,50 @@
+import { counted } from '../domain/counted.js'
+import { cutShort } from '../domain/cut-short.js'
+import { code, codeBlock, table, text } from './markdown-text.js'
+import type { Report } from './report.js'
+import { formatClock } from './times.js'
+import { formatState } from './user-groups.js'
+import { formatUsers } from './verdict.js'
+
+/** The length of a list that still fits in a ticket. */
+const MAX_ITEMS = 20
+
+const SIGNS = { good: '✅', issues: '⚠️', open: '⏸️' } as const
+
+/** For a ticket or a chat, in GitHub's Markdown. */
+export const renderMarkdown = (report: Report): string => {
+  const { summary, checkpoint } = report
+  const clock = (at: string) => formatClock(at, summary.startedAt)
+  const rows = report.userGroups.flatMap((group) =>
+    group.rows.map((row) => [
+      formatUsers(group.users),
+      `${row.region} ${row.clusterId}`,
+      cutShort(row.hsmIds),
+      formatState(row),
+      row.verifiedAt === null ? '' : clock(row.verifiedAt),
+    ]),
+  )
+  const incidents = report.incidents.map(({ at, text: what, resolution }) => {
+    return `${clock(at)} ${what}${resolution === undefined ? '' : ` → ${clock(resolution.at)} ${resolution.text}`}`
+  })
+  const paragraphs = [
+    `**${SIGNS[report.status]} ${text(report.verdict)}**`,
+    `Rotation ${code(summary.rotationId)}. All times are UTC.`,
+    list(report.remarks),
+    table(['Users', 'Cluster', 'HSMs', 'Password', 'Verified'], rows.slice(0, MAX_ITEMS)),
+    omitted(rows),
+    ...report.next.flatMap((step) => [text(step.text), step.command === null ? '' : codeBlock([step.command], 'sh')]),
+    list(report.facts.map(([name, value]) => `${name}: ${value}`)),
+    incidents.length === 0 ? '' : `What happened on the way:\n\n${list(incidents)}`,
+    checkpoint === null
+      ? 'This machine has no journal of the rotation.'
+      : `Journal: ${counted(checkpoint.entries, 'line')}, checkpoint ${code(checkpoint.sha256)}. ${report.journalCheck}`,
+  ]
+  return `${paragraphs.filter((paragraph) => paragraph !== '').join('\n\n')}\n`
+}
+
+const list = (items: readonly string[]): string =>
+  [...items.slice(0, MAX_ITEMS).map(text), omitted(items)].flatMap((item) => (item === '' ? [] : `- ${item}`)).join('\n')
+
+const omitted = ({ length }: readonly unknown[]): string =>
+  length > MAX_ITEMS ? `${length - MAX_ITEMS} more aren't shown. See the HTML report.` : ''

@@ -1,0 +1,35 @@
+import { groupBy } from '../domain/group-by.js'
+import type { Entry, RotationEvent } from '../rotation/events.js'
+
+export type EventOf<Type extends RotationEvent['type']> = Extract<RotationEvent, { type: Type }>
+
+/** The part of a journal that one `start`, `resume` or `rollback` wrote. Times are UTC, ISO 8601. */
+export interface Run extends EventOf<'run'> {
+  readonly from: string
+  readonly until: string
+  readonly entries: readonly Entry[]
+}
+
+export const runsOf = (journal: readonly Entry[]): readonly Run[] => {
+  let number = 0
+  const parts = groupBy(journal, ({ event }) => (event.type === 'run' ? ++number : number))
+  return [...parts.values()].map((entries) => ({
+    ...(entries[0].event as EventOf<'run'>),
+    from: entries[0].at,
+    until: (entries.at(-1) ?? entries[0]).at,
+    entries,
+  }))
+}
+
+/** The events of some types, each with its time. */
+export const eventsOf = <Type extends RotationEvent['type']>(entries: readonly Entry[], ...types: Type[]) =>
+  entries.flatMap(({ at, event }) => (types.includes(event.type as Type) ? [{ at, ...(event as EventOf<Type>) }] : []))
+
+/** The signing requests of a run, each with the approvers who signed it. */
+export const signingRequestsOf = ({ entries }: Run) => {
+  const signatures = groupBy(eventsOf(entries, 'signed'), ({ request }) => request)
+  return eventsOf(entries, 'signing-requested').map((event) => ({
+    ...event,
+    signedBy: signatures.get(event.request)?.map(({ by }) => by) ?? [],
+  }))
+}
