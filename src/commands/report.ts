@@ -1,49 +1,59 @@
 import { noteWorkDone, writePieces } from '../adapters/terminal/output.js'
+import { documentOf, headlineOf } from '../cli/advice/advise.js'
 import { BaseCommand } from '../cli/base-command.js'
 import { exitCodes, paragraph } from '../cli/exit-codes.js'
 import { familyArg } from '../cli/families/family-arg.js'
 import { flagsOf } from '../cli/options/flags.js'
-import { formatOf } from '../cli/report-format.js'
-import { whichRotation } from '../cli/which-rotation.js'
-import type { Report as RotationReport } from '../domain/evidence/report/report.js'
+import { parseRotationId } from '../cli/options/values.js'
+import { usageError } from '../domain/errors.js'
+import { formatOf } from '../report/formats.js'
+import { renderReport } from '../report/render-report.js'
+import { readJournal, reportOf } from '../report/report.js'
+import { writeReport } from '../report/report-file.js'
+import { journalDirectory } from '../rotation/journal/journal-directory.js'
+import { readStatus } from '../rotation/status.js'
 
 export default class Report extends BaseCommand {
-  static override summary =
-    'Tell how a rotation went: a page for auditors, a note for a ticket, a document for programs.'
+  static override summary = 'Write the report of a rotation, for auditors, a ticket or a program.'
   static override description = `${paragraph(
-    'Reads the journal alone, and says nothing that does not stand there. The page is one file that asks nobody for anything; it can be',
-    'printed, sent and kept. Without --rotation it is the newest rotation of FAMILY, the only open one, or else the newest.',
+    "Reads this host's journal, and compares it with the checkpoint in the store if it can open the store.",
+    'A bundle is a tar file with journal, plan, report and SHA256SUMS. Finds the rotation as "rotate status" does.',
   )}
 
 ${exitCodes({
-  0: 'told, however the rotation went',
-  2: 'a flag is wrong, or FILE cannot be written',
-  3: 'no such rotation, or a journal that cannot be read',
+  0: 'written, whatever the outcome of the rotation',
+  2: "a flag is wrong, or FILE can't be written",
+  3: "no such rotation, or its journal can't be read",
 })}`
   static override examples = [
-    '<%= config.bin %> <%= command.id %> --out report.html',
+    '<%= config.bin %> <%= command.id %> payments --out report.html',
     '<%= config.bin %> <%= command.id %> payments --format markdown',
-    '<%= config.bin %> <%= command.id %> --rotation r-20260301-031500-k7q2 --out report.json',
+    '<%= config.bin %> <%= command.id %> --rotation r-20260301-031500-k7q2 --format bundle --out evidence.tar',
   ]
   static override args = familyArg
   static override flags = flagsOf('file', 'rotation', 'format', 'out')
 
-  async run(): Promise<RotationReport> {
+  async run() {
     const { flags } = await this.parse(Report)
     const out = flags.out === '-' ? undefined : flags.out
     const format = formatOf(flags.format, out)
-    const shelf = await this.wiring.journals()
-    const rotationId = await whichRotation(flags.rotation, this.family, this.wiring)
-    const [{ readReport }, { renderReport }] = await Promise.all([
-      import('../use-cases/evidence/read-report.js'),
-      import('../cli/views/report/render-report.js'),
-    ])
-    const report = await readReport(shelf, rotationId)
+    if (format === 'bundle' && out === undefined) {
+      throw usageError('FLAG_MISSING', 'a bundle needs a file', ['Name it, for example with --out evidence.tar'])
+    }
+    const journals = journalDirectory()
+    const rotationId = parseRotationId(flags.rotation ?? (await journals.list()).at(-1) ?? '')
+    const status = await readStatus({ rotationId, users: [] }, { journals, store: null, isRunning: async () => false })
+    const line = { command: 'report', family: null, flags: [] }
+
+    const document = documentOf(status.summary, line)
+    const journal = await readJournal(journalDirectory(), status.summary.rotationId)
+    const report = reportOf(status, journal, { describe: headlineOf, next: document.error?.next ?? [] })
+    const content = await renderReport(report, document, format)
     if (out !== undefined) {
-      await this.wiring.writeReport(out, renderReport(report, format))
+      await writeReport(out, content, format === 'bundle' ? 'bundle' : 'report')
       noteWorkDone()
-      this.log(`${report.verdict.sentence}\nwritten to ${out}`)
-    } else if (!this.jsonEnabled()) writePieces([renderReport(report, format)])
-    return report
+      this.log(`${report.verdict}\nWrote ${out}`)
+    } else if (!this.jsonEnabled()) writePieces([content.toString()])
+    return document
   }
 }

@@ -1,6 +1,6 @@
 import type { BackupRecord } from './backup-record.js'
 
-/** A backup that AWS has now, with what becomes of it. Times are UTC, ISO 8601, by AWS's clock. */
+/** A backup that AWS has now. Times are UTC, ISO 8601, by AWS's clock. */
 export interface ClusterBackup extends BackupRecord {
   /** Profile and role that showed it; null for the default provider chain, and where no role was assumed. */
   readonly profile: string | null
@@ -9,8 +9,4 @@ export interface ClusterBackup extends BackupRecord {
   readonly state: string
   /** When its cluster was backed up; a copy has the time of what it is a copy of. Null where AWS does not say. */
   readonly createdAt: string | null
-  /** Only AWS's retention policy is kept from deleting it. */
-  readonly neverExpires: boolean
-  /** When it is gone for good; null unless somebody has deleted it. */
-  readonly deletedAt: string | null
 }

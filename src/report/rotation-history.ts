@@ -1,6 +1,24 @@
 import { sameName, type UserKey } from '../domain/hsm-user.js'
 import type { ClusterId } from '../domain/ids.js'
+import { OperatorError } from '../domain/errors.js'
+import type { Journals } from '../rotation/journal/journal.js'
 import type { RotationState } from '../rotation/state.js'
+import { readState } from '../rotation/status.js'
+
+/** This machine's rotations, oldest first, without those whose journal can't be read. */
+export const readRotations = async (journals: Journals, warn: (text: string) => void): Promise<RotationState[]> => {
+  const rotations: RotationState[] = []
+  for (const rotationId of await journals.list()) {
+    try {
+      const state = await readState(journals, rotationId)
+      if (state !== null) rotations.push(state)
+    } catch (error) {
+      if (!(error instanceof OperatorError)) throw error
+      warn(`Warning: ignoring ${rotationId}: ${error.message}`)
+    }
+  }
+  return rotations
+}
 
 /** What the rotations of a family have in common. Two families can have the same clusters and different users. */
 export interface Subject {

@@ -16,7 +16,8 @@ export const verdictOf = (summary: Summary, { utility, repeat }: PendingRecord):
   const total = countHsms(summary)
   const count = (...states: PasswordState[]) =>
     total - new Set(hsmUsers.flatMap(({ state, hsmIds }) => (states.includes(state) ? [] : hsmIds))).size
-  const hsms = counted(total, 'HSM')
+  // A cluster has no HSMs in the journal if its Region never answered.
+  const hsms = counted(total, summary.clusters.some((cluster) => cluster.hsms === 0) ? 'known HSM' : 'HSM')
 
   if (outcome === 'refused' || outcome === 'planned') return `The rotation of ${users} didn't start. It changed no HSM.`
   if (outcome === 'completed' && count('new') === total && skipped.length === 0) {

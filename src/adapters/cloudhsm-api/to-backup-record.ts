@@ -35,6 +35,4 @@ export const toClusterBackup = (from: RawRecord, { region, profile, roleArn }: P
   roleArn: roleArn ?? null,
   state: textIn(from['BackupState']) ?? 'UNKNOWN',
   createdAt: timeIn(from['CreateTimestamp']),
-  neverExpires: from['NeverExpires'] === true,
-  deletedAt: timeIn(from['DeleteTimestamp']),
 })

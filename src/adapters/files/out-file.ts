@@ -34,6 +34,7 @@ const FOREIGN = /\.(pdf|docx?|xlsx?|zip|gz|tgz)$/i
 
 const ENDINGS: Partial<Record<Written, string>> = {
   plan: '.json',
+  bundle: '.tar',
   report: '.html, which a browser prints as PDF',
 }
 

@@ -4,6 +4,8 @@ import { UnfitFile } from './trouble.js'
 
 /** What is known by its content, so that nothing else takes its place. */
 const KNOWN = {
+  // First, because it contains the marks of other kinds.
+  bundle: { is: 'an evidence bundle', mark: /^r-\d{8}-\d{6}-[a-z0-9]{4}\/SHA256SUMS/ },
   store: { is: 'a credential store', mark: /^(age-encryption\.org\/|-----BEGIN AGE ENCRYPTED FILE)/ },
   key: { is: 'a private key', mark: /^(AGE-SECRET-KEY-1|-----BEGIN [A-Z ]*PRIVATE KEY)/m },
   plan: { is: 'a plan', mark: /^(?=.*"createdAt"\s*:).*"plan"\s*:/s },

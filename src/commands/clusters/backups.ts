@@ -3,63 +3,60 @@ import { discoveryScope } from '../../cli/discovery-scope.js'
 import { exitCodes, paragraph } from '../../cli/exit-codes.js'
 import { familyArg } from '../../cli/families/family-arg.js'
 import { flagsOf } from '../../cli/options/flags.js'
-import { requireFlag } from '../../cli/options/required.js'
 import { parseRotationId } from '../../cli/options/values.js'
+import { renderBackups } from '../../cli/views/backups.js'
+import { renderProblems, renderRemedies } from '../../cli/views/clusters.js'
 import { soughtBy } from '../../cli/which-rotation.js'
 import { isGap } from '../../domain/clone-family.js'
 import { refOf } from '../../domain/cluster.js'
-import { EXIT } from '../../domain/errors.js'
-import type { BackupsDocument } from '../../use-cases/backups-since.js'
-import { newestRotation } from '../../use-cases/rotation/find-rotation.js'
+import { EXIT, refusal } from '../../domain/errors.js'
+import { listBackups } from '../../report/backups.js'
+import { madeNewPassword, readRotations, rotationsOf } from '../../report/rotation-history.js'
+import { journalDirectory } from '../../rotation/journal/journal-directory.js'
 import { scopeForClusters } from '../../use-cases/scope-for-clusters.js'
 
 export default class ClustersBackups extends BaseCommand {
-  static override summary = 'Say which backups still hold the password that a rotation replaced.'
+  static override summary = 'List the backups that still have the password from before a rotation.'
   static override description = `${paragraph(
-    'A backup holds the users of its cluster with their passwords, and so does each copy of it. This compares when AWS made them',
-    'with what the journals of this machine say of each HSM. Reads only.',
+    "A backup has the users and passwords of its time. This compares its time with a completed rotation in this host's",
+    'journals: the one that --rotation names, or else the last one. It changes nothing.',
   )}
 
 ${exitCodes({
-  0: 'no backup holds the old password',
+  0: 'no backup has the old password',
   2: 'a flag is wrong',
-  3: 'no such rotation, or one that left no new password; or AWS could not be asked',
-  6: 'some backup holds the old password, or may; or some Region did not answer',
+  3: "no completed rotation, or AWS didn't answer",
+  6: "a backup has the old password or may have it, or a Region didn't answer",
 })}`
   static override examples = [
     '<%= config.bin %> <%= command.id %> payments',
-    '<%= config.bin %> <%= command.id %> --since r-20260301-031500-k7q2',
-    '<%= config.bin %> <%= command.id %> --since r-20260301-031500-k7q2 --json',
+    '<%= config.bin %> <%= command.id %> --rotation r-20260301-031500-k7q2 --json',
   ]
   static override args = familyArg
-  static override flags = flagsOf('AWS', 'file', 'since')
+  static override flags = flagsOf('AWS', 'file', 'rotation')
 
-  async run(): Promise<BackupsDocument> {
+  async run() {
     const { flags } = await this.parse(ClustersBackups)
-    const rotationId =
-      flags.since === undefined && this.family !== null
-        ? await newestRotation(await this.wiring.journals(), { ...soughtBy(this.family), isNew: true })
-        : parseRotationId(requireFlag(flags.since, '--since', 'lockstep rotate list   shows rotations'))
-    const asked = await discoveryScope(flags, this.wiring)
-    const { readHistories } = await import('../../use-cases/rotation/read-histories.js')
-    const histories = await readHistories(await this.wiring.journals(), rotationId)
-    const { facts, plan } = histories.rotation.ledger
-    const clusters = [plan.source, ...plan.destinations, ...plan.leftOut, ...facts.lostClusters]
-    const scope = scopeForClusters(asked, clusters.map(refOf))
-    const discovery = await (await this.wiring.clusterSource()).discover({ ...scope, withEveryBackup: true })
-    const { backupsSince } = await import('../../use-cases/backups-since.js')
-    const document = backupsSince(discovery, histories)
-    const { renderBackups, renderWhatToDo } = await import('../../cli/views/backups.js')
-    const { renderProblems, renderRemedies } = await import('../../cli/views/clusters.js')
-    if (!this.jsonEnabled()) this.log(renderBackups(document))
-    for (const line of [...renderProblems(discovery), ...renderRemedies(discovery)]) this.note(line)
-    if (scope.regions.length > 0) {
-      this.note(`Asked were ${scope.regions.join(', ')} alone: copies may lie in other Regions.`)
+    const named = flags.rotation === undefined ? null : parseRotationId(flags.rotation)
+    const all = await readRotations(journalDirectory(), (text) => this.note(text))
+    const rotation = (this.family === null ? all : rotationsOf(all, soughtBy(this.family)))
+      .filter(({ record }) => named === null || record.rotationId === named)
+      .findLast(madeNewPassword)
+    if (rotation === undefined) {
+      const message = `found no completed rotation ${named ?? 'to a new password'} on this host`
+      throw refusal('NO_COMPLETED_ROTATION', message, ['lockstep rotate list   see the rotations'])
     }
-    const whatToDo = renderWhatToDo(document)
-    if (whatToDo !== null && !this.jsonEnabled()) this.note(`\n${whatToDo}`)
-    const isClean = document.backups.every(({ holds }) => holds === 'new') && !discovery.problems.some(isGap)
-    if (!isClean) process.exitCode = EXIT.differences
-    return document
+    const { rotationId, users, clusters } = rotation.record
+
+    const scope = scopeForClusters(await discoveryScope(flags, this.wiring), clusters.map(refOf))
+    const discovery = await (await this.wiring.clusterSource()).discover({ ...scope, withEveryBackup: true })
+    const backups = listBackups(discovery, rotation, all.slice(all.indexOf(rotation) + 1))
+    this.log(renderBackups(rotationId, backups))
+    for (const line of [...renderProblems(discovery), ...renderRemedies(discovery)]) this.note(line)
+    if (scope.regions.length > 0) this.note(`Checked only ${scope.regions.join(', ')}. Other Regions may have copies.`)
+    if (backups.some(({ password }) => password !== 'new') || discovery.problems.some(isGap)) {
+      process.exitCode = EXIT.differences
+    }
+    return { rotationId, users, backups, problems: discovery.problems }
   }
 }

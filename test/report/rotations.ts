@@ -1,0 +1,105 @@
+import { documentOf, headlineOf } from '../../src/cli/advice/advise.js'
+import type { KnownCluster } from '../../src/clusters/inventory.js'
+import type { UserKey } from '../../src/domain/hsm-user.js'
+import type { RotationId } from '../../src/domain/ids.js'
+import type { Where } from '../../src/hsm/target.js'
+import { reportOf, type Status } from '../../src/report/report.js'
+import type { Entry, Invocation, RotationEvent, WhichPassword } from '../../src/rotation/events.js'
+import type { PendingRecord } from '../../src/rotation/pending-record.js'
+import type { Problem } from '../../src/rotation/problem.js'
+import { applyEntry, type RotationState } from '../../src/rotation/state.js'
+import { summarize } from '../../src/rotation/summary.js'
+import { twoClones } from '../helpers/clusters.js'
+
+// Hand-made journals of CU:app on two clones: A has three HSMs, B has two.
+
+export const APP = 'CU:app' as UserKey
+
+export const [A, B] = Object.values(twoClones()).map(({ clusterId, region, hsms }) => {
+  return { clusterId, region, profile: null, account: null, hsmIds: hsms.map(({ hsmId }) => hsmId) }
+}) as unknown as [KnownCluster, KnownCluster]
+
+export const recordOf = (change: Partial<PendingRecord> = {}): PendingRecord => ({
+  rotationId: 'r-20260301-031500-test' as RotationId,
+  family: 'payments',
+  startedAt: '2026-03-01T03:15:00.000Z',
+  utility: 'cloudhsm-cli',
+  clusters: [A, B],
+  users: [APP],
+  rollout: 'all-at-once',
+  createMissing: false,
+  repeat: false,
+  knowsOld: true,
+  direction: 'forward',
+  skipped: [],
+  written: [],
+  verified: false,
+  owner: { runId: 'run-1', user: 'alice', host: 'bastion', pid: 4711, since: '', responseTimeoutMs: 1 },
+  held: null,
+  ...change,
+})
+
+/** The first events of a run. @param found the record that it finds in the store */
+export const begin = (
+  command: 'start' | 'resume' | 'rollback',
+  record = recordOf(),
+  { found = record, ...change }: Partial<Invocation> & { found?: PendingRecord } = {},
+): RotationEvent[] => {
+  const invocation: Invocation = {
+    ...{ family: 'payments', flags: [], version: '1.0.0', store: 'file:passwords.age' },
+    ...{ admins: ['admin'], identities: [], reason: null, ticket: null, ...change },
+  }
+  return [
+    { type: 'run', command, owner: record.owner, invocation, record: found },
+    { type: 'targets', clusters: record.clusters, groups: [] },
+    { type: 'step', step: 'source' },
+    { type: 'record', record },
+  ]
+}
+
+export const write = (where: Where, password: WhichPassword = 'new', user = APP): RotationEvent => {
+  return { type: 'write', user, where, password, operation: 'set-password' }
+}
+
+export const login = (where: Where, result: 'accepted' | 'refused', password: WhichPassword = 'new', user = APP) =>
+  ({ type: 'login', user, where, password, result }) as const
+
+/** Sets and verifies a password. */
+export const change = (where: Where, password: WhichPassword = 'new', user = APP): RotationEvent[] => [
+  write(where, password, user),
+  { type: 'answer', user, where, answer: { kind: 'done' } },
+  login(where, 'accepted', password, user),
+]
+
+export const stop = (...problems: Problem[]): RotationEvent => ({ type: 'stopped', problems })
+
+export const finish = (outcome: 'completed' | 'rolled-back' = 'completed'): RotationEvent[] => [
+  { type: 'finished', outcome, elsewhere: false },
+  stop(),
+]
+
+/** A whole rotation, on the clusters that the record doesn't skip. */
+export const completed = (record = recordOf()): RotationEvent[] => [
+  ...begin('start', record),
+  ...record.clusters
+    .filter(({ clusterId }) => !record.skipped.some((skipped) => skipped.clusterId === clusterId))
+    .flatMap((cluster) => record.users.flatMap((user) => change(cluster, 'new', user))),
+  ...finish(),
+]
+
+/** One event a second, from the start of the rotation. */
+export const entriesOf = (events: readonly RotationEvent[]): Entry[] => {
+  const start = Date.parse((events[0] as RotationEvent & { type: 'run' }).record.startedAt)
+  return events.map((event, second) => ({ at: new Date(start + second * 1000).toISOString(), event }))
+}
+
+export const stateAfter = (events: readonly RotationEvent[]) =>
+  entriesOf(events).reduce<RotationState | null>(applyEntry, null) as RotationState
+
+export const reportAfter = (events: readonly RotationEvent[], journalCheck: Status['journalCheck'] = 'intact') => {
+  const state = stateAfter(events)
+  const summary = summarize(state)
+  const journal = { entries: entriesOf(events), checkpoint: { entries: events.length, sha256: 'c'.repeat(64) } }
+  const { error } = documentOf(summary, { command: 'report', family: 'payments', flags: [] })
+  return reportOf({ state, summary, journalCheck }, journal, { describe: headlineOf, next: error?.next ?? [] })
+}
