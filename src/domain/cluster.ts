@@ -43,8 +43,6 @@ export interface Cluster {
   readonly mode: string | null
   /** Bare backup ID; null for a cluster created fresh. */
   readonly sourceBackupId: string | null
-  /** After how many days AWS deletes its backups, but for the last one; absent where AWS does not say. */
-  readonly backupRetentionDays?: number
   /** SHA-256 of the parsed cluster certificate (DER), null when absent or unreadable. */
   readonly certificateFingerprint: Sha256 | null
   /** That certificate itself, as PEM; absent where the fingerprint is null. */

@@ -7,7 +7,11 @@ const BLOCK = 512
  * @param folder with a slash and a file name, at most 100 bytes
  * @param modifiedAt UTC, ISO 8601
  */
-export const bundleOf = (folder: string, files: Readonly<Record<string, string | Buffer>>, modifiedAt: string): Buffer => {
+export const bundleOf = (
+  folder: string,
+  files: Readonly<Record<string, string | Buffer>>,
+  modifiedAt: string,
+): Buffer => {
   const sums = Object.entries(files).map(([name, content]) => `${sha256Of(content)}  ${name}\n`)
   const members = Object.entries({ SHA256SUMS: sums.join(''), ...files }).flatMap(([name, content]) => {
     const bytes = Buffer.from(content)

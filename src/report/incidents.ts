@@ -19,7 +19,10 @@ export type DescribeProblem = (problem: Problem) => string
 /** Oldest first. */
 export const incidentsOf = (runs: readonly Run[], describe: DescribeProblem): readonly Incident[] => {
   const entries = runs.flatMap((run) => run.entries)
-  const histories = groupBy(eventsOf(entries, 'write', 'answer', 'login'), ({ user, where }) => `${user} ${where.clusterId}`)
+  const histories = groupBy(
+    eventsOf(entries, 'write', 'answer', 'login'),
+    ({ user, where }) => `${user} ${where.clusterId}`,
+  )
   return [
     ...[...histories.values()].flatMap(passwordIncidents),
     ...hsmChanges(entries),
@@ -74,7 +77,9 @@ const describeEvent = (event: PasswordEvent, before: readonly PasswordEvent[], n
 const resolutionIn = (later: readonly PasswordEvent[]): Pick<Incident, 'resolution'> => {
   const login = later.find(isAccepted)
   if (login === undefined) return {}
-  const wasSet = later.slice(0, later.indexOf(login)).some((event) => event.type === 'answer' && event.answer.kind === 'done')
+  const wasSet = later
+    .slice(0, later.indexOf(login))
+    .some((event) => event.type === 'answer' && event.answer.kind === 'done')
   const text = wasSet
     ? `The ${login.password} password was set, and a login succeeded.`
     : `A login${login.password === 'admin' ? '' : ` with the ${login.password} password`} succeeded.`
@@ -90,7 +95,9 @@ const hsmChanges = (entries: readonly Entry[]): readonly Incident[] => {
       const before = known.get(clusterId) ?? hsmIds
       known.set(clusterId, hsmIds)
       const changed = (verb: string, from: readonly HsmId[], without: readonly HsmId[]) =>
-        from.filter((id) => !without.includes(id)).map((id) => ({ at, text: `${id} was ${verb} ${clusterId} (${region}).` }))
+        from
+          .filter((id) => !without.includes(id))
+          .map((id) => ({ at, text: `${id} was ${verb} ${clusterId} (${region}).` }))
       return [...changed('added to', hsmIds, before), ...changed('deleted from', before, hsmIds)]
     }),
   )
@@ -111,10 +118,14 @@ const runIncidents = (run: Run, runs: readonly Run[], describe: DescribeProblem)
     if (event.type === 'stopped') for (const problem of event.problems) add(at, describe(problem))
     if (event.type === 'listed') for (const name of event.locked) add(at, locked(name, event.where))
     if (event.type === 'signature-rejected') add(at, `The signature of ${event.by} was rejected: ${event.detail}`)
-    if (event.type === 'store' && event.action === 'replaced') add(at, `The new password of ${event.user} was replaced.`)
+    if (event.type === 'store' && event.action === 'replaced')
+      add(at, `The new password of ${event.user} was replaced.`)
   }
   if (run !== runs.at(-1) && run.entries.at(-1)?.event.type !== 'stopped') {
-    add(run.until, `The run of process ${run.owner.pid} on ${run.owner.host} has no last entry. It may have been killed.`)
+    add(
+      run.until,
+      `The run of process ${run.owner.pid} on ${run.owner.host} has no last entry. It may have been killed.`,
+    )
   }
   return [...incidents.values()]
 }

@@ -44,7 +44,9 @@ export const renderMarkdown = (report: Report): string => {
 }
 
 const list = (items: readonly string[]): string =>
-  [...items.slice(0, MAX_ITEMS).map(text), omitted(items)].flatMap((item) => (item === '' ? [] : `- ${item}`)).join('\n')
+  [...items.slice(0, MAX_ITEMS).map(text), omitted(items)]
+    .flatMap((item) => (item === '' ? [] : `- ${item}`))
+    .join('\n')
 
 const omitted = ({ length }: readonly unknown[]): string =>
   length > MAX_ITEMS ? `${length - MAX_ITEMS} more aren't shown. See the HTML report.` : ''

@@ -13,7 +13,11 @@ import { eventsOf } from './runs.js'
  * @param document the JSON of every rotation command
  * @throws {OperatorError} `NO_JOURNAL` for a bundle
  */
-export const renderReport = async (report: Report, document: object, format: ReportFormat): Promise<string | Buffer> => {
+export const renderReport = async (
+  report: Report,
+  document: object,
+  format: ReportFormat,
+): Promise<string | Buffer> => {
   if (format === 'bundle') return renderBundle(report, document)
   if (format === 'json') return renderJson(document)
   return format === 'html' ? renderHtml(report) : renderMarkdown(report)

@@ -1,6 +1,6 @@
+import { OperatorError } from '../domain/errors.js'
 import { sameName, type UserKey } from '../domain/hsm-user.js'
 import type { ClusterId } from '../domain/ids.js'
-import { OperatorError } from '../domain/errors.js'
 import type { Journals } from '../rotation/journal/journal.js'
 import type { RotationState } from '../rotation/state.js'
 import { readState } from '../rotation/status.js'

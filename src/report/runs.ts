@@ -28,7 +28,9 @@ export const eventsOf = <Type extends RotationEvent['type']>(entries: readonly E
 /** The signing requests of a run, each with the approvers who signed it. */
 export const signingRequestsOf = ({ entries }: Run) => {
   const signatures = groupBy(eventsOf(entries, 'signed'), ({ request }) => request)
-  return eventsOf(entries, 'signing-requested').map((event) => ({
+  // A request is repeated if people must sign instead of a program that failed.
+  const requests = groupBy(eventsOf(entries, 'signing-requested'), ({ request }) => request)
+  return [...requests.values()].map(([event]) => ({
     ...event,
     signedBy: signatures.get(event.request)?.map(({ by }) => by) ?? [],
   }))

@@ -31,7 +31,10 @@ test('report prints Markdown, with the ticket and the comparison of journal and 
 test('tar and sha256sum accept a bundle, which has the journal, the plan and the document of status', async () => {
   expect((await report('--out=evidence.tar')).exitCode).toBe(0)
   execFileSync('tar', ['xf', 'evidence.tar'], { cwd: place.folder })
-  const checked = execFileSync('sha256sum', ['-c', 'SHA256SUMS'], { cwd: join(place.folder, rotationId), env: { PATH: process.env['PATH'] } })
+  const checked = execFileSync('sha256sum', ['-c', 'SHA256SUMS'], {
+    cwd: join(place.folder, rotationId),
+    env: { PATH: process.env['PATH'] },
+  })
   expect(String(checked)).toBe('journal.jsonl: OK\nplan.json: OK\nreport.html: OK\nreport.json: OK\n')
   expect(await read(`${rotationId}/journal.jsonl`)).toBe(await readFile(journal, 'utf8'))
   expect(JSON.parse(await read(`${rotationId}/report.json`))).toEqual((await place.status()).json)
@@ -58,5 +61,7 @@ test('clusters backups exits with 6, and advises deleting a backup once it has a
   await fleet.fault('backed-up', `--cluster=${source}`, '--ms=3600000')
   const { exitCode, stdout } = await place.run(['clusters', 'backups', '--region=us-east-1'])
   expect(exitCode).toBe(6)
-  expect(stdout.match(/aws cloudhsmv2 .*/g)).toEqual([expect.stringMatching(/--region us-east-1 --backup-id backup-\w+$/)])
+  expect(stdout.match(/aws cloudhsmv2 .*/g)).toEqual([
+    expect.stringMatching(/--region us-east-1 --backup-id backup-\w+$/),
+  ])
 })

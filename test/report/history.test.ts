@@ -57,10 +57,18 @@ test.each<[string, RotationState[], string | undefined]>([
   ['a recent rotation', [rotated(1), rotated(15)], undefined],
   ['an old rotation', [rotated(1)], 'start payments'],
   ['only a recent repeat', [rotated(1), rotated(15, { repeat: true })], 'start payments'],
-  ['only a recent rollback', [stateAfter([...begin('start', recordOn(15)), ...finish('rolled-back')])], 'start payments'],
+  [
+    'only a recent rollback',
+    [stateAfter([...begin('start', recordOn(15)), ...finish('rolled-back')])],
+    'start payments',
+  ],
   ['a recent rotation of one cluster', [rotated(1), rotated(15, { clusters: [A] })], 'start payments'],
   ['a recent rotation of another user', [rotated(15, { users: ['CU:other' as UserKey] })], 'start payments'],
-  ['an open rotation', [rotated(15), stateAfter([...begin('start'), stop({ code: 'INTERRUPTED' })])], 'resume payments'],
+  [
+    'an open rotation',
+    [rotated(15), stateAfter([...begin('start'), stop({ code: 'INTERRUPTED' })])],
+    'resume payments',
+  ],
   ['a skipped cluster', [rotated(15, WITHOUT_B)], 'start payments --new-password current'],
   ['a cluster that caught up', [rotated(15, WITHOUT_B), rotated(16, { repeat: true })], undefined],
 ])('a family with %s gets the right next command', (_, rotations, command) => {

@@ -15,7 +15,10 @@ const HOSTILE = '<img src=x onerror=document.title="taken">"\'><script>document.
 const record = recordOf({ users: [APP, HOSTILE as UserKey], skipped: [{ ...B, hsmId: null, reason: HOSTILE }] })
 const html = renderHtml(
   reportAfter([
-    ...begin('start', record, { reason: HOSTILE, identities: ['arn:aws:sts::111122223333:assumed-role/rotation/alice'] }),
+    ...begin('start', record, {
+      reason: HOSTILE,
+      identities: ['arn:aws:sts::111122223333:assumed-role/rotation/alice'],
+    }),
     {
       ...{ type: 'signing-requested', request: 1, kind: 'quorum', operation: 'set-password', user: APP, where: A },
       ...{ signers: [], needed: 2, folders: [], code: '', expiresAt: '' },

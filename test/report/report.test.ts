@@ -13,7 +13,12 @@ const OTHER_MACHINE = { ...SECOND_RUN, owner: { ...SECOND_RUN.owner, runId: 'run
 
 describe('the verdict', () => {
   test.each<[string, RotationEvent[], string, string]>([
-    ['completed', completed(), 'good', 'The password of CU:app was changed on all 5 HSMs. A login to each cluster succeeded.'],
+    [
+      'completed',
+      completed(),
+      'good',
+      'The password of CU:app was changed on all 5 HSMs. A login to each cluster succeeded.',
+    ],
     [
       'repeated',
       completed(recordOf({ repeat: true, utility: 'cmu' })),
@@ -28,7 +33,13 @@ describe('the verdict', () => {
     ],
     [
       'paused between two users',
-      [...begin('start', recordOf({ users: [APP, BATCH] })), ...change(A), ...change(A, 'new', BATCH), ...change(B), PAUSED],
+      [
+        ...begin('start', recordOf({ users: [APP, BATCH] })),
+        ...change(A),
+        ...change(A, 'new', BATCH),
+        ...change(B),
+        PAUSED,
+      ],
       'open',
       'The rotation of CU:app and CU:batch is paused. The new password is verified on 3 of 5 HSMs.',
     ],
@@ -49,7 +60,10 @@ describe('the verdict', () => {
   })
 
   test("of a modified journal doesn't repeat what the journal claims", () => {
-    expect(reportAfter(completed(), 'modified')).toMatchObject({ status: 'open', verdict: expect.stringMatching('modified') })
+    expect(reportAfter(completed(), 'modified')).toMatchObject({
+      status: 'open',
+      verdict: expect.stringMatching('modified'),
+    })
   })
 })
 

@@ -23,7 +23,6 @@ export const toCluster = (from: RawRecord, place: Place): Cluster => {
     hsmTypeRollbackExpiration: timeIn(from['HsmTypeRollbackExpiration']),
     mode: textIn(from['Mode']),
     sourceBackupId: bareBackupId(from['SourceBackupId']),
-    ...retentionIn(from['BackupRetentionPolicy']),
     ...certificateIn(from['Certificates']),
     hsms: recordsIn(from['Hsms'] ?? [], `HSMs of ${clusterId}`)
       .map((hsm) => toHsm(hsm, clusterId))
@@ -57,13 +56,6 @@ const addressIn = (value: unknown, isAddress: (text: string) => boolean, hsmId: 
     throw new BadAnswer(`${hsmId} has the address ${quoted(value)}, which is none`)
   }
   return shortAddress(value) as EniIp
-}
-
-/** A number of days, sent as text. */
-const retentionIn = (policy: unknown): Pick<Cluster, 'backupRetentionDays'> => {
-  const { Type: type, Value: value } = (policy ?? {}) as RawRecord
-  const days = Number(textIn(value) ?? Number.NaN)
-  return type === 'DAYS' && Number.isInteger(days) ? { backupRetentionDays: days } : {}
 }
 
 /** The API takes an ARN where it wants a backup, and might give one back. */

@@ -49,7 +49,6 @@ export const OPTIONS = {
       exclusive: ['source', 'destination', 'user', 'rollout', 'skip'],
     },
     rotation: { help: 'Rotation, as rotate list shows it', value: 'ID' },
-    since: { help: "Rotation to compare with, instead of the family's last one", value: 'ID' },
     'create-missing': { help: "Create the user on HSMs that don't have it", key: true },
     from: { help: 'Where to replicate users from', value: 'HSM|CLUSTER' },
     label: { help: 'Which password to copy', choices: ['pending', 'current', 'previous'], default: 'current' },

@@ -28,7 +28,9 @@ export const renderRunbook = (plan: Plan, { admins }: { admins: Admins }): strin
       "- Stop the applications. AWS can't change the password of a user that is logged in.",
       '- If a command fails, stop there. About five failed logins lock a user or an admin.',
       `- With MFA, add ${code(isCmu ? '-2fa FILE' : 'mfa-token-sign --token FILE')} to the login, and sign that file.`,
-      ...(skipped.length > 0 ? [`- Skipped: ${skipped.join(', ')}. If the client config lists their HSMs, remove them.`] : []),
+      ...(skipped.length > 0
+        ? [`- Skipped: ${skipped.join(', ')}. If the client config lists their HSMs, remove them.`]
+        : []),
     ].join('\n'),
     'Write the client config:',
     codeBlock([configCommand(plan)], 'sh'),
@@ -79,7 +81,9 @@ const approvalSteps = (isCmu: boolean): readonly string[] => [
       ]
     : [
         codeBlock(
-          ['jq -r .token token.json | openssl base64 -d | openssl pkeyutl -sign -inkey NAME.key -pkeyopt digest:sha256 | openssl base64 -A'],
+          [
+            'jq -r .token token.json | openssl base64 -d | openssl pkeyutl -sign -inkey NAME.key -pkeyopt digest:sha256 | openssl base64 -A',
+          ],
           'sh',
         ),
         `Before the change, add each signature to the list ${code('signatures')} in ${code('token.json')}:`,
@@ -119,7 +123,10 @@ const cliSteps = (plan: Plan, target: Target, admins: Admins): readonly string[]
     `Log in as the admin, and set the new password.${approvalsNote(needed)}`,
     codeBlock([login, ...plan.users.flatMap(change), 'logout'], 'text'),
     `Log in with the new password. ${code('cluster hsm-info')} must list ${counted(target.hsms.length, 'HSM')}, or the change may have missed one.`,
-    codeBlock([...plan.users.flatMap((user) => [`login ${flagsOf(user)}`, 'cluster hsm-info', 'logout']), 'quit'], 'text'),
+    codeBlock(
+      [...plan.users.flatMap((user) => [`login ${flagsOf(user)}`, 'cluster hsm-info', 'logout']), 'quit'],
+      'text',
+    ),
   ]
 }
 
@@ -137,7 +144,13 @@ const cmuStart = (plan: Plan): readonly string[] => [
   'Check that it connects to these servers. If an ID or an address differs, stop and make a new plan.',
   table(
     ['Server ID', 'Address', 'HSM', 'Cluster', 'Region'],
-    serversOf(plan).map(({ id, hsms, clusterId, region }, index) => [`${index}`, `${hsms[0]?.eniIp}`, id, clusterId, region]),
+    serversOf(plan).map(({ id, hsms, clusterId, region }, index) => [
+      `${index}`,
+      `${hsms[0]?.eniIp}`,
+      id,
+      clusterId,
+      region,
+    ]),
   ),
 ]
 
@@ -159,11 +172,18 @@ const cmuSteps = (plan: Plan, targets: readonly PlannedTarget[], admins: Admins)
       `${isMissing(plan, target, user) ? 'createUser' : 'changePswd'} ${wordsOf(user)} -hpswd${user.mfa ? ' -2fa mfa.json' : ''}`,
     ]
     const syncs = synced.map(({ userId }) => `syncUser ${userId} ${serverOf(target)}`)
-    return [...on(origin ?? target, syncs), ...on(target, plan.users.filter((user) => !synced.includes(user)).flatMap(set))]
+    return [
+      ...on(origin ?? target, syncs),
+      ...on(target, plan.users.filter((user) => !synced.includes(user)).flatMap(set)),
+    ]
   }
 
-  const involved = new Map(targets.flatMap((target) => [target.origin ?? target, target]).map((target) => [target.id, target]))
-  const logins = [...involved.values()].flatMap((target) => on(target, [`loginHSM CO ${adminOf(admins, target)} -hpswd`]))
+  const involved = new Map(
+    targets.flatMap((target) => [target.origin ?? target, target]).map((target) => [target.id, target]),
+  )
+  const logins = [...involved.values()].flatMap((target) =>
+    on(target, [`loginHSM CO ${adminOf(admins, target)} -hpswd`]),
+  )
   const logouts = [...involved.values()].flatMap((target) => on(target, ['logoutHSM']))
   const changes = targets.flatMap(change)
   const verify = plan.users.flatMap((user) => [`loginHSM ${wordsOf(user)} -hpswd`, 'logoutHSM'])
@@ -172,7 +192,10 @@ const cmuSteps = (plan: Plan, targets: readonly PlannedTarget[], admins: Admins)
     `Log in as the admin, and set the new password.${approvalsNote(Math.max(...targets.map((target) => quorumOf(plan, target))))}`,
     codeBlock([...logins, ...changes, ...logouts], 'text'),
     'Log in with the new password:',
-    codeBlock(targets.flatMap((target) => on(target, verify)), 'text'),
+    codeBlock(
+      targets.flatMap((target) => on(target, verify)),
+      'text',
+    ),
     ...(changes.some((command) => command.startsWith('syncUser')) ? [fallback] : []),
   ]
 }

@@ -52,7 +52,9 @@ const nextSection = ({ next }: Report): Markup =>
   section(
     'next',
     'What to do next',
-    next.map(({ text, command }) => markup`<p>${text}</p>${command !== null && markup`<pre><code>${command}</code></pre>`}`),
+    next.map(
+      ({ text, command }) => markup`<p>${text}</p>${command !== null && markup`<pre><code>${command}</code></pre>`}`,
+    ),
   )
 
 const runsSection = ({ runs, summary }: Report): Markup =>

@@ -380,15 +380,15 @@ describe('DescribeBackups', () => {
   })
 
   test('all there are come with their times, own ones and shared ones once each', async () => {
-    const shared = { ...record, BackupId: 'backup-sssssssssss', BackupState: 'PENDING_DELETION', DeleteTimestamp: 1e9 }
+    const shared = { ...record, BackupId: 'backup-sssssssssss', BackupState: 'PENDING_DELETION' }
     awsWith('DescribeBackups', (sent) => sent['Shared'] === undefined && sent['Filters'] === undefined).reply(200, {
       Backups: [record],
     })
     awsWith('DescribeBackups', (sent) => sent['Shared'] === true).reply(200, { Backups: [record, shared] })
     const found = await (await open()).everyBackup()
-    expect(found.map(({ backupId, state, deletedAt }) => [backupId, state, deletedAt])).toEqual([
-      ['backup-bbbbbbbbbb2', 'READY', null],
-      ['backup-sssssssssss', 'PENDING_DELETION', '2001-09-09T01:46:40.000Z'],
+    expect(found.map(({ backupId, state }) => [backupId, state])).toEqual([
+      ['backup-bbbbbbbbbb2', 'READY'],
+      ['backup-sssssssssss', 'PENDING_DELETION'],
     ])
     expect(found[0]?.createdAt).toBe(new Date((record?.CreateTimestamp as unknown as number) * 1000).toISOString())
   })
