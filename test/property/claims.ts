@@ -1,56 +1,132 @@
-import type { CellHistory, Course } from './course.js'
-import type { CellState, Evidence, Proof } from './engine.js'
-import type { CellKey } from './logins.js'
-import type { Held } from './truth.js'
+import { exitCodeOf } from '../../src/cli/advice/advise.js'
+import { ProblemError } from '../../src/rotation/problem.js'
+import type { HsmUserRow, Summary } from '../../src/rotation/summary.js'
+import type { Hsm } from '../world/fleet.js'
+import type { Machine } from '../world/machine.js'
+import { PASSWORD_MARK } from '../world/passwords.js'
+import type { Process } from '../world/process.js'
+import { directionOf, type Rotation } from './rotations.js'
+import { accepts, isWrite, type Witness } from './witness.js'
 
-/** What is stated of a cell. */
-export interface Claim {
-  readonly state: CellState
-  readonly proof: Proof
-  readonly evidence: Evidence | null
-}
+/** Compares what commands and `status` say with what the witness has seen. */
+export class Claims {
+  /** Who said what about a rollback since the store last changed. */
+  #promises: { readonly by: string; readonly possible: boolean | null; readonly version: unknown }[] = []
 
-/** A cell, what is stated of it, and what is so. */
-export interface Judged {
-  readonly cell: CellKey
-  readonly claim: Claim
-  readonly held: Held
-  /** What it is to hold in the end. */
-  readonly aim: Held
-  readonly history: CellHistory | undefined
-  readonly course: Course
-}
+  constructor(private readonly witness: Witness) {}
 
-/** What a cell may hold if nobody of ours had ever come: what it held before, or what another person gave it since. */
-export const baseOf = (cell: CellKey, history: CellHistory | undefined, course: Course): ReadonlySet<Held> => {
-  const base = new Set<Held>()
-  const before = course.before.get(cell)
-  if (before !== undefined) base.add(before)
-  if (history?.byHand !== null && history?.byHand !== undefined) base.add(history.byHand.held)
-  return base
-}
-
-/** Another person has changed the cell since the program learnt what it states. */
-export const isHistory = ({ cell, history, course }: Omit<Judged, 'claim' | 'held' | 'aim'>): boolean =>
-  (history?.byHand?.at ?? 0) > (course.heard.get(cell) ?? 0)
-
-/** Whether what is stated as certain is so; what is stated as uncertain always is. */
-export const isSo = ({ cell, claim: { state, proof, evidence }, held, aim, history, course }: Judged): boolean => {
-  // A login that succeeds although one HSM refuses it proves a cluster, and says so.
-  if (evidence === 'cluster' && history?.liedAbout === true) return true
-  switch (state) {
-    case 'new':
-      return held === aim || !course.isProved
-    case 'absent':
-      return held === 'absent'
-    case 'old':
-      break
-    default:
-      return true
+  /** Call it when a process has stopped, before time passes. */
+  async check(process: Process): Promise<void> {
+    const { world } = this.witness
+    if (process.state === 'ended') this.#checkCommand(process)
+    const owner = this.witness.rotation?.record.owner
+    if (owner === undefined) return
+    for (const machine of [world.A, world.B]) {
+      await this.#checkStatus(machine, true)
+      // Without the store, a machine can't know what another one has done.
+      if (machine.name === owner.host) await this.#checkStatus(machine, false)
+    }
   }
-  if (proof === 'login-current') return held === 'old'
-  const base = baseOf(cell, history, course)
-  if (proof === 'untouched') return base.has(held)
-  // What a copy reported to be done without any effect is still what was there before.
-  return held === 'old' || base.has(held) || course.copied.get(cell)?.has(held) === true
+
+  #checkCommand(process: Process): void {
+    const { witness } = this
+    const { summary, calls } = process
+    const by = process.commandLine.split(' ')[0] ?? ''
+    if (process.resources.size > 0) witness.report(`${by} leaves a session, a journal or a lock open`)
+    if (JSON.stringify([summary, process.events, witness.world.record]).includes(PASSWORD_MARK)) {
+      witness.report(`${by} shows a password`)
+    }
+    const rotation = witness.rotations.get(summary.rotationId)
+    if (summary.outcome === 'refused' || summary.outcome === 'planned') {
+      if (calls.some(isWrite) || rotation !== undefined) witness.report(`${by} says ${summary.outcome}, and has begun`)
+      return
+    }
+    // If the store doesn't answer a write, the run can't know whether the record is there.
+    const isUnsure = calls.some(({ name, fault }) => name.startsWith('store.') && fault !== undefined)
+    if (rotation === undefined) {
+      if (!isUnsure) witness.report(`${by} says ${summary.outcome} of a rotation that never began`)
+      return
+    }
+    // A process that slept speaks of the last time that it looked at the store.
+    const looked = calls.findLast(({ name, result }) => name.startsWith('store.') && result !== undefined)?.at
+    const isStale = witness.world.processes.some(
+      (other) => other !== process && other.calls.some((call) => call.at >= (looked ?? Number.POSITIVE_INFINITY) && calls.some(({ fault }) => fault === 'sleep')),
+    )
+    if (isStale || rotation !== witness.rotation) return
+    if (by === 'rollback') this.#checkRollback(process)
+    this.#checkSummary(by, summary, rotation, !isUnsure)
+  }
+
+  async #checkStatus(machine: Machine, store: boolean): Promise<void> {
+    const rotation = this.witness.rotation as Rotation
+    const by = store ? 'status' : 'status without the store'
+    const summary = await machine.status({ store }).catch((error) => {
+      if (!(error instanceof ProblemError && error.problem.code === 'NO_ROTATION')) throw error
+      if (store) this.witness.report(`status on ${machine.name} finds no rotation`)
+      return null
+    })
+    if (summary === null) return
+    const isOpen = summary.outcome === 'running' || summary.outcome === 'paused'
+    if (store && isOpen && this.witness.world.record === null) this.witness.report(`${by} says open, after the end`)
+    if (summary.problems.some(({ code }) => code === 'JOURNAL_MODIFIED' || code === 'RECORD_MISSING')) {
+      this.witness.report(`${by} raises a false alarm`)
+    }
+    this.#checkSummary(by, summary, rotation, store)
+  }
+
+  /** @param knowsStore whether it had the chance to see the store as it is */
+  #checkSummary(by: string, summary: Summary, rotation: Rotation, knowsStore: boolean): void {
+    const { witness } = this
+    const { world } = witness
+    const { outcome } = summary
+    if (outcome === 'refused' || outcome === 'planned') witness.report(`${by} says ${outcome} of a rotation that began`)
+    if (outcome === 'completed' || outcome === 'rolled-back') {
+      // The witness has looked at the HSMs at that moment.
+      const hasEnded = rotation.decided !== null || world.record === null || rotation.hook !== null
+      const truth = directionOf(rotation) === 'back' ? 'rolled-back' : 'completed'
+      if (!hasEnded || outcome !== truth) witness.report(`${by} says ${outcome}, which is false`)
+      const isClean = world.record === null && rotation.record.skipped.length === 0
+      if (exitCodeOf(summary) === 0 && !isClean) witness.report(`${by} exits with 0, and there are issues`)
+    }
+    for (const row of summary.hsmUsers) {
+      const wrong = row.hsmIds.find((hsmId) => !this.#isTrue(row, world.hsm(hsmId), rotation))
+      if (wrong !== undefined) witness.report(`${by} says ${row.state} of ${wrong}, which is false`)
+    }
+    if (knowsStore && summary.rollback.reason !== 'ended') {
+      this.#promises.push({ by, possible: summary.rollback.possible, version: this.#version() })
+    }
+  }
+
+  #isTrue(row: HsmUserRow, hsm: Hsm, rotation: Rotation): boolean {
+    const user = row.user.slice(3)
+    const account = hsm.accounts.get(user)
+    const { world } = this.witness
+    if (row.state === 'unknown' || hsm.state === 'DELETED') return true
+    if (row.state === 'unchanged') return account?.setBy !== rotation.record.rotationId
+    // CloudHSM CLI only shows that some HSM of a cluster lacks the user. A person may have created it since.
+    if (row.state === 'missing') {
+      const hsms = world.utility === 'cmu' ? [hsm] : hsm.cluster.all
+      return hsms.some(({ accounts }) => (accounts.get(user)?.password ?? 'by-hand') === 'by-hand')
+    }
+    const password = rotation[row.state].get(user)
+    if (account?.password === password) return true
+    // No engine can know what a person changes after its last login there.
+    const wasAccepted = world.processes.some(({ calls }) => calls.some((call) => accepts(call, hsm, user, password)))
+    return wasAccepted && (account?.setBy ?? null) === null
+  }
+
+  /** `rollback.possible` has to be what the next rollback finds. */
+  #checkRollback({ outcome, codes, storeVersion }: Process): void {
+    const isRefused = codes.includes('CANNOT_ROLL_BACK') || codes.includes('ROLLBACK_TOO_LATE')
+    const broken = this.#promises.find(
+      ({ possible, version }) =>
+        version === storeVersion && (possible ? isRefused : possible === false && outcome === 'rolled-back'),
+    )
+    if (broken !== undefined) this.witness.report(`${broken.by} said ${broken.possible} of a rollback that is ${outcome}`)
+    this.#promises = []
+  }
+
+  #version(): number {
+    return this.witness.world.storeVersion
+  }
 }

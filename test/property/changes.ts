@@ -1,0 +1,117 @@
+import type { EniIp } from '../../src/domain/ids.js'
+import { type Hsm, LOCKS_AT } from '../world/fleet.js'
+import type { World } from '../world/world.js'
+
+/** Changes the world at one HSM, or at its cluster. If it returns a function, that ends the condition. */
+type Change = (hsm: Hsm, world: World, user: string) => unknown
+
+const network =
+  (state: Hsm['network']): Change =>
+  (hsm) => {
+    hsm.network = state
+    return () => {
+      hsm.network = 'up'
+    }
+  }
+
+const add =
+  (from: 'sibling' | 'backup'): Change =>
+  ({ cluster }, world) => {
+    if (cluster.all.length < 6) cluster.add(from)
+    cluster.changedAt = world.time.ms
+  }
+
+const remove: Change = (hsm, world) => {
+  // An empty cluster is a case of its own, and the last HSM of all would end the story.
+  if (hsm.cluster.hsms.filter(({ answers }) => answers).length > 1) hsm.state = 'DELETED'
+  hsm.cluster.changedAt = world.time.ms
+}
+
+const failures =
+  (count: number): Change =>
+  (hsm, _, user) => {
+    const account = hsm.accounts.get(user)
+    if (account !== undefined) account.failures = Math.max(account.failures, count)
+  }
+
+/** Conditions that can stay for good. The operator then has to skip the HSM. */
+export const OUTAGES = {
+  silent: network('silent'),
+  unreachable: network('unreachable'),
+  degraded: (hsm, world) => {
+    if (hsm.state !== 'ACTIVE') return
+    hsm.state = 'DEGRADED'
+    hsm.cluster.changedAt = world.time.ms
+    return () => {
+      if (hsm.state === 'DEGRADED') hsm.state = 'ACTIVE'
+      hsm.cluster.changedAt = world.time.ms
+    }
+  },
+  'region-lost': ({ cluster }) => {
+    cluster.loseRegion()
+    return () => cluster.recover()
+  },
+  'api-down': ({ cluster }) => {
+    cluster.listed = false
+    return () => {
+      cluster.listed = true
+    }
+  },
+  'ignores-changes': (hsm) => {
+    hsm.ignoresChanges = true
+    return () => {
+      hsm.ignoresChanges = false
+    }
+  },
+} satisfies Record<string, Change>
+
+export const CHANGES = {
+  ...OUTAGES,
+  added: add('sibling'),
+  'added-from-backup': add('backup'),
+  'being-created': ({ cluster }, world) => {
+    if (cluster.all.length >= 6) return
+    const hsm = cluster.add('backup')
+    hsm.state = 'CREATE_IN_PROGRESS'
+    cluster.changedAt = world.time.ms
+    return () => {
+      hsm.state = 'ACTIVE'
+      cluster.changedAt = world.time.ms
+    }
+  },
+  deleted: remove,
+  replaced: (hsm, world, user) => {
+    add('backup')(hsm, world, user)
+    remove(hsm, world, user)
+  },
+  moved: (hsm, world) => {
+    hsm.address = `${hsm.address}0` as EniIp
+    hsm.cluster.changedAt = world.time.ms
+  },
+  // An application logs out only when the operator is told to stop it.
+  'logged-in': (hsm, _, user) => void hsm.logins.set('application', user),
+  locked: failures(LOCKS_AT),
+  'nearly-locked': failures(LOCKS_AT - 2),
+  'set-by-hand': (hsm, _, user) => hsm.accounts.has(user) && hsm.setByHand('by-hand', user),
+  'user-deleted': (hsm, _, user) => hsm.accounts.delete(user),
+  'other-user-id': (hsm, _, user) => {
+    const account = hsm.accounts.get(user)
+    // Two users swap their IDs, so that a careless syncUser would change the wrong one.
+    const other = [...hsm.accounts].findLast(([name]) => name !== user && name !== 'admin')?.[1] ?? { id: 9 }
+    if (account !== undefined) [account.id, other.id] = [other.id, account.id]
+  },
+  'journals-lost': (_, world) => {
+    for (const machine of [world.A, world.B]) if (machine.lockHolder === null) machine.loseJournals()
+  },
+  'wrong-admin-password': (_, world) => {
+    world.adminPassword = 'wrong'
+    return () => {
+      world.adminPassword = 'admin'
+    }
+  },
+} satisfies Record<string, Change>
+
+export type ChangeName = keyof typeof CHANGES
+
+/** These describe how a run finds the world. During one, no engine could notice them in time. */
+export const ONLY_BETWEEN_RUNS: readonly ChangeName[] = ['nearly-locked', 'other-user-id', 'journals-lost']

@@ -1,0 +1,60 @@
+import type { PendingRecord } from '../../src/rotation/pending-record.js'
+import type { Hsm } from '../world/fleet.js'
+import type { World } from '../world/world.js'
+
+/** What the witness has seen of one rotation in the store. */
+export interface Rotation {
+  /** The last one that the store had. */
+  record: PendingRecord
+  /** By user: the store's current password when the rotation began, and its last pending one. */
+  readonly old: Map<string, string | null>
+  readonly new: Map<string, string | null>
+  /** By user: the store's previous password when the rotation began. */
+  readonly previous: Map<string, string | null>
+  /** Set when a password becomes current, or the record says that only the hook is left. */
+  decided: 'forward' | 'back' | null
+  /** The outcome that `--after-change` last succeeded with. */
+  hook: string | null
+  /** When each process last was the owner, in milliseconds. */
+  readonly ownedUntil: Map<number, number>
+}
+
+/** Follows the store. Call it after each change of the store. */
+export const follow = (world: World, rotations: Map<string, Rotation>): void => {
+  for (const { ownedUntil } of rotations.values()) {
+    for (const [pid, until] of ownedUntil) if (until > world.time.ms) ownedUntil.set(pid, world.time.ms)
+  }
+  const { record } = world
+  if (record === null) return
+  const { rotationId } = record
+  const rotation = rotations.get(rotationId) ?? {
+    record,
+    old: new Map(),
+    new: new Map(),
+    previous: new Map(),
+    decided: null,
+    hook: null,
+    ownedUntil: new Map(),
+  }
+  rotations.set(rotationId, rotation)
+  rotation.record = record
+  rotation.ownedUntil.set(record.owner.pid, Number.POSITIVE_INFINITY)
+  if (world.users.some((user) => world.labels(user).current?.rotationId === rotationId)) rotation.decided ??= 'forward'
+  if (record.verified) rotation.decided ??= record.direction
+  for (const user of world.users) {
+    const { pending, current, previous } = world.stored(user)
+    if (pending !== null) rotation.new.set(user, pending)
+    if (rotation.old.has(user)) continue
+    rotation.old.set(user, current)
+    rotation.previous.set(user, previous)
+  }
+}
+
+export const directionOf = ({ decided, record }: Rotation): 'forward' | 'back' => decided ?? record.direction
+
+/** The password that a user is to have at the end. */
+export const wantedOf = (rotation: Rotation, user: string): string | null | undefined =>
+  (directionOf(rotation) === 'back' ? rotation.old : rotation.new).get(user)
+
+export const isSkipped = ({ skipped }: Pick<PendingRecord, 'skipped'>, hsm: Hsm): boolean =>
+  skipped.some(({ clusterId, hsmId }) => clusterId === hsm.cluster.id && (hsmId === null || hsmId === hsm.id))

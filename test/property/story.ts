@@ -1,0 +1,127 @@
+import type { UtilityName } from '../../src/domain/utility/utility.js'
+import { CALL_FAULTS, type Fault, HSM_FAULTS, PROCESS_FAULTS } from '../world/process.js'
+import type { Setup, World } from '../world/world.js'
+import { CHANGES, type ChangeName, ONLY_BETWEEN_RUNS, OUTAGES } from './changes.js'
+
+/** A change of the world at one HSM. It lasts for some seconds, until the faults are over, or for good. */
+export interface Event {
+  readonly change: ChangeName
+  readonly hsm: string
+  readonly user?: string
+  readonly lasts?: number | 'for good'
+}
+
+/** A fault or an event at the nth call that has these words. */
+export interface Trouble {
+  readonly at: string
+  readonly nth: number
+  readonly what: Fault | Event
+}
+
+/** One command, and what goes wrong around it. */
+export interface Turn {
+  readonly machine: 'A' | 'B'
+  /** Without it, the operator follows one piece of advice. */
+  readonly command?: string
+  readonly before?: readonly Event[]
+  readonly during?: readonly Trouble[]
+}
+
+/** After the turns of each rotation, the faults are over, and the operator follows the advice to the end. */
+export interface Story {
+  /** For latencies and the operator's choices. */
+  readonly seed: number
+  readonly setup: Setup
+  readonly syncUser?: World['syncUser']
+  readonly rotations: readonly (readonly Turn[])[]
+}
+
+/** Choices that are the same for the same seed (mulberry32). */
+export class Random {
+  constructor(private state: number) {}
+
+  /** From 0 to `limit - 1`. */
+  below(limit: number): number {
+    this.state = (this.state + 0x6d2b79f5) | 0
+    let mixed = Math.imul(this.state ^ (this.state >>> 15), 1 | this.state)
+    mixed = (mixed + Math.imul(mixed ^ (mixed >>> 7), 61 | mixed)) ^ mixed
+    return Math.floor((((mixed ^ (mixed >>> 14)) >>> 0) / 2 ** 32) * limit)
+  }
+
+  oneIn(count: number): boolean {
+    return this.below(count) === 0
+  }
+
+  pick<T>(choices: readonly T[]): T {
+    return choices[this.below(choices.length)] as T
+  }
+
+  times<T>(counts: readonly number[], make: () => T): T[] {
+    return Array.from({ length: this.pick(counts) }, make)
+  }
+}
+
+const FLEETS = [[1], [2], [1, 1], [1, 1], [2, 1], [2, 1], [1, 2], [2, 2], [1, 1, 1], [1, 1, 2], [1, 1, 1, 1]]
+
+/** Calls, and how many of each a run makes at most, roughly. */
+const HSM_PLACES = { open: 6, listUsers: 3, login: 10, logout: 3, setPassword: 3, replicate: 2 }
+const OTHER_PLACES = {
+  ...{ '': 120, 'store.read': 20, 'store.put': 6, 'store.promote': 2, 'store.discard': 2, 'store.archive': 1 },
+  ...{ 'journal.append': 40, 'failedLogins.update': 12, 'lock.check': 3, inventory: 2, sign: 3 },
+  ...{ confirm: 1, 'before-change': 1, 'after-change': 1 },
+}
+
+const START_FLAGS = [
+  ...['--rollout all-at-once', '--bake-time 30s', '--wait-for-drain 30s', '--create-missing', '--no-rollback'],
+  ...['source', 'canary', 'rollout', 'finalize'].map((stage) => `--pause-before ${stage}`),
+  ...['--current-password prompt', '--current-password env:wrong', '--new-password current'],
+]
+
+export const randomStory = (utility: UtilityName, seed: number): Story => {
+  const random = new Random(seed)
+  const clusters = random.pick(FLEETS)
+  const users = random.oneIn(4) ? ['app', 'batch'] : ['app']
+  const hsms = clusters.flatMap((size, index) => ['1', '2'].slice(0, size).map((nth) => `${'abcd'[index]}${nth}`))
+  // If every cluster were lost for good, nothing could be finished.
+  const spared = random.pick(hsms)[0]
+
+  const event = (changes: readonly ChangeName[]): Event => {
+    const [change, hsm] = [random.pick(changes), random.pick(hsms)]
+    const canStay = change in OUTAGES && hsm[0] !== spared
+    const lasts = random.pick([undefined, 1 + random.below(90), canStay ? ('for good' as const) : undefined])
+    return { change, hsm, user: random.pick(users), ...(lasts && { lasts }) }
+  }
+  const anyChange = Object.keys(CHANGES) as ChangeName[]
+  const duringRun = anyChange.filter((change) => !ONLY_BETWEEN_RUNS.includes(change))
+  const trouble = (): Trouble => {
+    const isHsm = random.oneIn(2)
+    const [at, most] = random.pick(Object.entries(isHsm ? HSM_PLACES : OTHER_PLACES))
+    const faults = [...PROCESS_FAULTS, 'sleep' as const, ...CALL_FAULTS, ...(isHsm ? HSM_FAULTS : [])]
+    return { at, nth: 1 + random.below(most), what: random.oneIn(3) ? event(duringRun) : random.pick(faults) }
+  }
+  const turn = (command: string | undefined): Turn => ({
+    machine: random.pick(['A', 'B'] as const),
+    ...(command && { command }),
+    before: random.times([0, 0, 0, 1, 1, 2], () => event(anyChange)),
+    during: random.times([0, 1, 1, 2, 2, 3], trouble),
+  })
+  const start = () => ['start', ...new Set(random.times([0, 0, 1, 2], () => random.pick(START_FLAGS)))].join(' ')
+  const unadvised = ['resume', 'rollback', 'rollback', 'resume --new-password generate', 'start']
+
+  return {
+    seed,
+    setup: {
+      utility,
+      clusters,
+      users,
+      stored: random.oneIn(6) ? random.pick([null, null, 'outdated']) : 'old',
+      quorum: random.oneIn(6) ? 2 : 0,
+      mfa: random.oneIn(8) ? [random.pick(['admin', 'app'])] : [],
+    },
+    syncUser: random.pick(['overwrites', 'overwrites', 'refuses', 'ignores'] as const),
+    rotations: random.times([1, 1, 1, 2, 2, 3], () => [
+      turn(start()),
+      ...random.times([0, 1, 1, 2, 3, 4], () => turn(random.oneIn(2) ? random.pick(unadvised) : undefined)),
+    ]),
+  }
+}

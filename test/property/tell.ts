@@ -1,0 +1,164 @@
+import type { Hsm } from '../world/fleet.js'
+import type { Process } from '../world/process.js'
+import { World } from '../world/world.js'
+import { CHANGES } from './changes.js'
+import { Claims } from './claims.js'
+import { type Advice, addedSkips, mend, readAdvice } from './operator.js'
+import { type Event, Random, type Story, type Turn } from './story.js'
+import { Witness } from './witness.js'
+
+/** Once the faults are over, so many commands have to be enough. */
+const PATIENCE = 16
+
+export interface Told {
+  readonly world: World
+  /** Empty if lockstep kept its promises. */
+  readonly violations: readonly string[]
+}
+
+/** Runs a story until it ends, or until the first command after which something is wrong. */
+export const tell = async (story: Story): Promise<Told> => {
+  const telling = new Telling(story)
+  const { world, witness } = telling
+  try {
+    for (const turns of story.rotations) if (witness.violations.length === 0) await telling.rotate(turns)
+  } catch (error) {
+    witness.report(`an error is thrown: ${error instanceof Error ? error.stack : error}`)
+  }
+  return { world, violations: witness.violations }
+}
+
+export const formatTold = (story: Story, { world }: Told): string => `${JSON.stringify(story.setup)}\n${world.trace()}`
+
+class Telling {
+  readonly world: World
+  readonly witness: Witness
+  readonly #claims: Claims
+  readonly #random: Random
+  /** The conditions that haven't ended yet. */
+  #conditions: { readonly event: Event; readonly hsm: Hsm; readonly end: () => void }[] = []
+  /** The processes whose end the witness hasn't seen. */
+  readonly #open = new Set<Process>()
+  #command = 'start'
+  #advice: Advice | null = null
+
+  constructor({ seed, setup, syncUser }: Story) {
+    this.world = new World(setup)
+    this.witness = new Witness(this.world)
+    this.#claims = new Claims(this.witness)
+    this.#random = new Random(~seed)
+    this.world.syncUser = syncUser ?? 'overwrites'
+    this.world.latency = () => 50 + this.#random.below(200)
+  }
+
+  async rotate(turns: readonly Turn[]): Promise<void> {
+    const random = this.#random
+    // The advice after a rotation, to catch up or to restore the old password, is the next one's start.
+    let advised = this.#advice?.commands.find((command) => command.startsWith('start'))
+    if (advised !== undefined && random.oneIn(2)) this.#endConditions(() => true)
+    for (const turn of turns) {
+      const { commands = [] } = this.#advice ?? {}
+      const command = advised ?? turn.command ?? (commands.length > 0 ? random.pick(commands) : undefined)
+      advised = undefined
+      if (command === undefined || (this.world.rotationId === null && !command.startsWith('start'))) continue
+      await this.#take(turn, command)
+      if (this.witness.violations.length > 0) return
+    }
+    await this.#finish()
+  }
+
+  async #take({ machine, before = [], during = [] }: Turn, command: string): Promise<void> {
+    const { world } = this
+    for (const event of before) this.#happen(event)
+    for (const { at, nth, what } of during) {
+      world.at(at, typeof what === 'string' ? what : () => this.#happen(what), { nth })
+    }
+    for (const sleeper of this.#open) {
+      if (this.#random.oneIn(2)) world.at('', () => this.#wake(sleeper), { nth: 1 + this.#random.below(100) })
+    }
+    await this.#run(machine, command)
+    world.clearFaults()
+  }
+
+  /** The faults are over, except for those that stay. The advice has to lead to an end. */
+  async #finish(): Promise<void> {
+    const { world, witness } = this
+    world.note('the faults are over')
+    this.#endConditions(({ lasts }) => lasts !== 'for good')
+    for (const sleeper of this.#open) {
+      await this.#wake(sleeper).stopped()
+      await this.#check(sleeper)
+    }
+
+    const tried = new Map<string, number>()
+    for (let commands = 0; witness.violations.length === 0; commands += 1) {
+      const last = world.processes.at(-1)
+      const hasEnded = last?.state === 'ended' && last.outcome !== 'refused' && last.outcome !== 'paused'
+      if (world.record === null && (hasEnded || this.#advice === null)) return
+      const { code, commands: offered } = this.#advice ?? { code: 'no advice', commands: [] }
+      mend(world, code)
+      // Skipping what works, or giving up the direction, would hide that the first advice leads nowhere.
+      const choices = offered.filter((command, index) => {
+        const isRetreat = index > 0 && command.startsWith('rollback')
+        return !isRetreat && addedSkips(command, this.#command).every((skip) => this.#staysBroken(skip))
+      })
+      const times = tried.get(code) ?? 0
+      tried.set(code, times + 1)
+      const command = choices[times % choices.length] ?? (code === 'USER_NOT_FOUND' ? this.#command : undefined)
+      if (command === undefined || commands === PATIENCE) return witness.report(`the operator is stuck at ${code}`)
+      await this.#run(this.#random.pick(['A', 'B'] as const), command)
+    }
+  }
+
+  async #run(machine: 'A' | 'B', command: string): Promise<void> {
+    await this.world.time.pass(this.#random.pick([1000, 1000, 20_000, 200_000]))
+    this.#command = command
+    const process = this.world[machine].launch(command)
+    this.#open.add(process)
+    await process.stopped()
+    await this.#check(process)
+    // A process that woke meanwhile continues to its end.
+    for (const other of this.#open) if (other.state !== 'asleep') await this.#check(await other.stopped())
+  }
+
+  async #check(process: Process): Promise<void> {
+    if (process.state !== 'asleep') this.#open.delete(process)
+    const codes = process.state === 'ended' ? process.codes : []
+    this.world.note(`${process.machine.name}${process.pid}: ${[process.outcome, ...codes].join(' ')}`)
+    await this.#claims.check(process)
+    this.#advice = await readAdvice(process)
+  }
+
+  #wake(sleeper: Process): Process {
+    if (sleeper.state === 'asleep') this.world.note(`${sleeper.machine.name}${sleeper.pid} wakes`)
+    return sleeper.wake()
+  }
+
+  #happen(event: Event): void {
+    const { world } = this
+    const { change, user = 'app', lasts } = event
+    const hsm = world.hsm(event.hsm)
+    world.note(`${change}: ${hsm.id} ${user}${lasts === undefined ? '' : `, lasts ${lasts}`}`)
+    this.witness.forgetWaits()
+    const end = CHANGES[change](hsm, world, user)
+    if (typeof end !== 'function') return
+    this.#conditions.push({ event, hsm, end: end as () => void })
+    if (typeof lasts === 'number') world.time.after(lasts * 1000, () => this.#endConditions((other) => other === event))
+  }
+
+  #endConditions(isOver: (event: Event) => boolean): void {
+    for (const { event, end } of this.#conditions.filter(({ event }) => isOver(event))) {
+      this.world.note(`over: ${event.change} ${event.hsm}`)
+      this.witness.forgetWaits()
+      end()
+    }
+    this.#conditions = this.#conditions.filter(({ event }) => !isOver(event))
+  }
+
+  /** Whether the cluster that a value of `--skip` belongs to has something that stays broken. */
+  #staysBroken(skip: string): boolean {
+    return this.#conditions.some(
+      ({ hsm: { cluster } }) => skip === cluster.id || skip === cluster.region || cluster.all.some(({ id }) => id === skip),
+    )
+  }
+}

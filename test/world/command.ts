@@ -1,0 +1,126 @@
+import type { UserKey } from '../../src/domain/hsm-user.js'
+import type { RotationId } from '../../src/domain/ids.js'
+import { DEFAULT_LOCKOUT_LIMIT } from '../../src/rotation/login-gate.js'
+import type { RunOptions } from '../../src/rotation/ports.js'
+import { findRecords } from '../../src/rotation/record-store.js'
+import { resumeRotation } from '../../src/rotation/resume.js'
+import { type NewPassword, startRotation } from '../../src/rotation/start.js'
+import { concludeRotation } from '../../src/rotation/status.js'
+import { type Summary, summarize } from '../../src/rotation/summary.js'
+import type { Rollout, Stage } from '../../src/rotation/targets.js'
+import { secretOf } from './passwords.js'
+import { portsOf } from './ports.js'
+import type { Process } from './process.js'
+
+export const FAMILY = 'payments'
+
+const SWITCHES = ['create-missing', 'no-rollback', 'retry-admin', 'dry-run', 'yes']
+const VALUES = [
+  ...['skip', 'reason', 'rotation', 'store', 'new-password', 'current-password', 'admin-password', 'lockout-limit'],
+  ...['rollout', 'pause-before', 'bake-time', 'wait-for-drain', 'lock', 'user'],
+]
+
+/** The values of each flag, in the order in which they were typed. */
+export const flagsOf = (commandLine: string): Map<string, string[]> => {
+  const flags = new Map<string, string[]>()
+  for (const flag of commandLine.split(' --').slice(1)) {
+    const [name = '', ...value] = flag.split(' ')
+    const isKnown = (value.length === 0 ? SWITCHES : VALUES).includes(name)
+    if (!isKnown) throw new Error(`the world has no flag --${flag}`)
+    flags.set(name, [...(flags.get(name) ?? []), value.join(' ')])
+  }
+  return flags
+}
+
+/**
+ * Does for `start`, `resume` and `rollback` what the command line does around the engine.
+ * A password is `env:NAME` for the password NAME, or `generate` for `new`, `new2`, …. A time is in seconds.
+ * `--new-password` and `--current-password` may have `USER=` before the value.
+ */
+export const runCommand = async (process: Process): Promise<Summary> => {
+  const { world, commandLine } = process
+  const [command, ...words] = commandLine.split(' ')
+  const flags = flagsOf(commandLine)
+  const flag = (name: string) => flags.get(name)?.at(-1)
+  const milliseconds = (name: string) => Number.parseInt(flag(name) ?? '0', 10) * 1000
+  const ports = portsOf(process)
+  const users = world.userKeys
+
+  let generated: string | undefined
+  const secret = (source: string) => {
+    if (source.startsWith('env:')) return secretOf(source.slice(4))
+    generated ??= world.generatePassword()
+    return secretOf(generated)
+  }
+  const byUser = <T>(name: string, read: (source: string, user: UserKey) => T, fallback?: string) => {
+    const values = flags.get(name) ?? []
+    const sourceOf = (user: UserKey) =>
+      values.find((value) => value.startsWith(`${user}=`))?.slice(user.length + 1) ??
+      values.findLast((value) => !value.includes('=')) ??
+      fallback
+    return new Map(users.flatMap((user) => (sourceOf(user) ? [[user, read(sourceOf(user) ?? '', user)] as const] : [])))
+  }
+  const newPassword = (source: string): NewPassword => {
+    if (source.startsWith('store:')) return { versionId: source.slice(6) }
+    return source === 'current' ? source : secret(source)
+  }
+  const oldPassword = (source: string, user: UserKey) =>
+    source === 'prompt' ? secretOf(world.clusters[0]?.hsms[0]?.accounts.get(user.slice(3))?.password ?? '') : secret(source)
+
+  const options: RunOptions = {
+    invocation: {
+      family: FAMILY,
+      flags: words,
+      version: '1.0.0',
+      store: world.store.description,
+      admins: ['admin'],
+      identities: [],
+      reason: flag('reason') ?? null,
+      ticket: null,
+    },
+    skip: flags.get('skip') ?? [],
+    createMissing: flags.has('create-missing'),
+    pauseBefore: (flag('pause-before') ?? null) as Stage | null,
+    bakeMs: milliseconds('bake-time'),
+    drainMs: milliseconds('wait-for-drain'),
+    lockoutLimit: Number(flag('lockout-limit') ?? DEFAULT_LOCKOUT_LIMIT),
+    retryAdmin: flags.has('retry-admin'),
+    dryRun: flags.has('dry-run'),
+  }
+
+  if (command === 'start') {
+    const clusters = world.clusters.map(({ id, region, listed, hsms }) => {
+      const hsmIds = listed ? hsms.map((hsm) => hsm.id) : []
+      return { clusterId: id, region, profile: null, account: '111122223333', hsmIds }
+    })
+    const canAsk = typeof world.answer === 'boolean'
+    const request = {
+      ...options,
+      family: FAMILY,
+      clusters,
+      users,
+      rollout: (flag('rollout') ?? 'one-region-at-a-time') as Rollout,
+      newPasswords: byUser('new-password', newPassword, 'generate'),
+      typedPasswords: byUser('current-password', oldPassword),
+      noRollback: flags.has('no-rollback') ? 'accepted' : canAsk ? 'ask' : 'refused',
+    } as const
+    return summarize(await startRotation(request, ports))
+  }
+
+  if (command !== 'resume' && command !== 'rollback') throw new Error(`the world has no command ${command}`)
+  const [record] = await findRecords(world.store, users)
+  if (record === undefined) {
+    const rotationId = (flag('rotation') ?? world.rotationId) as RotationId
+    const unfailing = { journals: process.machine.journals, store: world.store, clock: ports.clock }
+    return (await concludeRotation({ rotationId, users, command }, unfailing)).summary
+  }
+  const request = {
+    ...options,
+    command,
+    record,
+    replacements: byUser('new-password', secret),
+    newPasswordOf: async () => secret('generate'),
+    leased: flags.has('lock'),
+  } as const
+  return summarize(await resumeRotation(request, ports))
+}

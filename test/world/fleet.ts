@@ -1,0 +1,123 @@
+import type { Listing } from '../../src/clusters/inventory.js'
+import type { ClusterId, EniIp, HsmId, RegionName } from '../../src/domain/ids.js'
+
+/** The failed login that locks a user. */
+export const LOCKS_AT = 5
+
+/** One user on one HSM. */
+export interface Account {
+  id: number
+  password: string
+  failures: number
+  mfa: boolean
+  /** The rotation that set the password; null if it was there before, or set by hand. */
+  setBy: string | null
+}
+
+export class Hsm {
+  state: 'ACTIVE' | 'CREATE_IN_PROGRESS' | 'DEGRADED' | 'DELETED' = 'ACTIVE'
+  /** `unreachable` refuses connections; `silent` accepts them and never answers. */
+  network: 'up' | 'silent' | 'unreachable' = 'up'
+  /** It answers a password change with success, and keeps the password. */
+  ignoresChanges = false
+  /** Who is logged in, as which user: an application, or a session of lockstep. */
+  readonly logins = new Map<'application' | object, string>()
+
+  constructor(
+    readonly id: HsmId,
+    readonly cluster: Cluster,
+    public address: EniIp,
+    /** By user name. */
+    readonly accounts: Map<string, Account>,
+  ) {}
+
+  get answers(): boolean {
+    return this.state === 'ACTIVE' && this.network === 'up'
+  }
+
+  account(user = 'app'): Account {
+    const account = this.accounts.get(user)
+    if (account === undefined) throw new Error(`${this.id} has no user ${user}`)
+    return account
+  }
+
+  setByHand(password: string, user = 'app'): void {
+    this.accounts.set(user, { ...this.account(user), password, failures: 0, setBy: null })
+  }
+}
+
+export class Cluster {
+  /** Deleted ones too. */
+  readonly all: Hsm[] = []
+  /** Whether AWS's API answers in its Region. */
+  listed = true
+  /** How many admins must approve a change. */
+  quorum = 0
+  /** When a story last changed what AWS lists, in milliseconds. */
+  changedAt = 0
+
+  constructor(
+    readonly id: ClusterId,
+    readonly region: RegionName,
+    /** The users before any rotation. */
+    readonly backup: ReadonlyMap<string, Account>,
+  ) {}
+
+  get hsms(): Hsm[] {
+    return this.all.filter(({ state }) => state !== 'DELETED')
+  }
+
+  /** Adds an HSM with the users of a sibling, or of the backup. */
+  add(from: 'sibling' | 'backup' = 'sibling'): Hsm {
+    const accounts = (from === 'sibling' && this.hsms[0]?.accounts) || this.backup
+    const name = `${this.id.at(-1)}${this.all.length + 1}`
+    const address = `10.0.${name.charCodeAt(0)}.${this.all.length + 1}` as EniIp
+    const copies = new Map([...accounts].map(([user, account]) => [user, { ...account }]))
+    const hsm = new Hsm(`hsm-${name}` as HsmId, this, address, copies)
+    this.all.push(hsm)
+    return hsm
+  }
+
+  /** Neither the API nor the HSMs answer. */
+  loseRegion(): void {
+    this.listed = false
+    for (const hsm of this.all) hsm.network = 'silent'
+  }
+
+  /** The API and all HSMs answer again. */
+  recover(): void {
+    this.listed = true
+    for (const hsm of this.all) hsm.network = 'up'
+  }
+
+  listing(): Listing {
+    const hsms = this.hsms.map(({ id, state, address }) => ({
+      hsmId: id,
+      state,
+      eniIp: state === 'CREATE_IN_PROGRESS' ? null : address,
+      eniIpV6: null,
+      hsmType: null,
+      availabilityZone: null,
+    }))
+    return { kind: 'listed', state: hsms.some(({ state }) => state === 'DEGRADED') ? 'DEGRADED' : 'ACTIVE', hsms }
+  }
+}
+
+const REGIONS = ['us-east-1', 'eu-west-1', 'ap-southeast-2', 'sa-east-1', 'ca-central-1']
+
+/**
+ * Makes clones `cluster-a`, `cluster-b`, … with HSMs `hsm-a1`, `hsm-a2`, …, each in a Region of its own.
+ * The users have the password `old`, and `admin` has `admin`.
+ */
+export const makeClusters = (sizes: readonly number[], users: readonly string[], mfa: readonly string[]): Cluster[] => {
+  const accountOf = (user: string, index: number): [string, Account] => [
+    user,
+    { id: index + 1, password: user === 'admin' ? 'admin' : 'old', failures: 0, mfa: mfa.includes(user), setBy: null },
+  ]
+  const backup = new Map(['admin', ...users].map(accountOf))
+  return sizes.map((size, index) => {
+    const cluster = new Cluster(`cluster-${'abcde'[index]}` as ClusterId, REGIONS[index] as RegionName, backup)
+    while (cluster.all.length < size) cluster.add('backup')
+    return cluster
+  })
+}

@@ -1,0 +1,51 @@
+import type { RotationId } from '../../src/domain/ids.js'
+import { readStatus } from '../../src/rotation/status.js'
+import type { Summary } from '../../src/rotation/summary.js'
+import { memoryFailedLogins } from '../helpers/memory-failed-logins.js'
+import { MemoryJournals } from '../helpers/memory-journals.js'
+import { runCommand } from './command.js'
+import { Process } from './process.js'
+import type { World } from './world.js'
+
+/** A host with a state folder of its own. */
+export class Machine {
+  journals = new MemoryJournals()
+  failedLogins = memoryFailedLogins()
+  lockHolder: Process | null = null
+
+  constructor(
+    private readonly world: World,
+    readonly name: string,
+  ) {}
+
+  /**
+   * Runs `lockstep rotate …` until it ends, is killed or falls asleep.
+   * @param commandLine for example `start --pause-before canary` or `resume --skip hsm-b1`
+   */
+  run(commandLine: string): Promise<Process> {
+    return this.launch(commandLine).stopped()
+  }
+
+  /** Starts a command without letting time pass. */
+  launch(commandLine: string): Process {
+    const process = new Process(this.world, this, commandLine)
+    this.world.note(`${this.name}${process.pid}$ ${commandLine}`)
+    process.run(runCommand(process))
+    return process
+  }
+
+  /**
+   * What `rotate status` says about the last rotation that any machine has begun.
+   * @throws {ProblemError} `NO_ROTATION`
+   */
+  async status({ store = true, rotationId = this.world.rotationId } = {}): Promise<Summary> {
+    const sought = { rotationId: rotationId as RotationId, users: this.world.userKeys }
+    const isRunning = async (id: string) => this.lockHolder?.rotationId === id
+    return (await readStatus(sought, { journals: this.journals, store: store ? this.world.store : null, isRunning }))
+      .summary
+  }
+
+  loseJournals(): void {
+    this.journals = new MemoryJournals()
+  }
+}

@@ -1,0 +1,161 @@
+import { type Approvals, NotApproved, type Subject } from '../../src/approvals/approvals.js'
+import type { Inventory, Listing } from '../../src/clusters/inventory.js'
+import type { ClusterLocks } from '../../src/domain/cluster-lock.js'
+import { OperatorError } from '../../src/domain/errors.js'
+import type { UserKey } from '../../src/domain/hsm-user.js'
+import type { Journals } from '../../src/rotation/journal/journal.js'
+import type { RotationPorts } from '../../src/rotation/ports.js'
+import type { Store } from '../../src/store/store.js'
+import { nameOf, secretOf } from './passwords.js'
+import type { Process } from './process.js'
+import { RESPONSE_TIMEOUT_MS, Session } from './session.js'
+
+/** The world as one process sees it. */
+export const portsOf = (process: Process): RotationPorts => {
+  const { world, machine } = process
+  const { failedLogins } = machine
+  const hook = (name: 'before-change' | 'after-change', detail = '') =>
+    process.call<string | null>(
+      name,
+      { detail },
+      () => null,
+      () => 'exit code 1',
+    )
+  return {
+    client: {
+      utility: world.utility,
+      responseTimeoutMs: RESPONSE_TIMEOUT_MS,
+      version: async () => '5.17.1',
+      open: (targets, signal) => Session.open(process, targets, signal),
+    },
+    inventory: inventoryOf(process),
+    store: storeOf(process, world.store),
+    journals: journalsOf(process, machine.journals),
+    locks: locksOf(process),
+    failedLogins: {
+      read: (user, target) => process.call('failedLogins.read', {}, () => failedLogins.read(user, target)),
+      update: (...change) => process.call('failedLogins.update', {}, () => failedLogins.update(...change)),
+    },
+    openApprovals: () => approvalsOf(process),
+    clock: { now: () => world.time.now(), wait: (ms, signal) => process.wait(ms, signal) },
+    process: { user: 'operator', host: machine.name, pid: process.pid },
+    signal: process.interrupt.signal,
+    uuid: () => world.uuid(),
+    adminOf: () => ({ user: { type: 'CO', name: 'admin' }, password: secretOf(world.adminPassword) }),
+    hooks: {
+      'before-change': () => hook('before-change'),
+      'after-change': (_, outcome) => hook('after-change', outcome),
+    },
+    confirm: ({ about }) =>
+      process.call(
+        'confirm',
+        { detail: about },
+        () => (world.answer === '--yes' ? true : world.answer),
+        () => false,
+      ),
+    onEvent: (entry, state) => {
+      process.rotationId = state.record.rotationId
+      process.events.push(entry)
+    },
+  }
+}
+
+const storeOf = (process: Process, store: Store): Store => {
+  const of = (user: UserKey) => ({ user: user.slice(3) })
+  return {
+    description: store.description,
+    onThisMachine: false,
+    checkWritable: (users) => process.call('store.check', {}, () => store.checkWritable(users)),
+    users: () => store.users(),
+    read: (user) => process.call('store.read', of(user), () => store.read(user)),
+    find: (user, id) => process.call('store.find', of(user), () => store.find(user, id)),
+    put: (user, label, version, replaces) => {
+      const subject = { ...of(user), detail: label, ...(version.password && { password: nameOf(version.password) }) }
+      return process.call('store.put', subject, () => store.put(user, label, version, replaces))
+    },
+    promote: (user, id, replaces) => process.call('store.promote', of(user), () => store.promote(user, id, replaces)),
+    discard: (user, id) => process.call('store.discard', of(user), () => store.discard(user, id)),
+    archive: (user, version) => process.call('store.archive', of(user), () => store.archive(user, version)),
+  }
+}
+
+const journalsOf = (process: Process, journals: Journals): Journals => ({
+  list: () => journals.list(),
+  read: (...what) => journals.read(...what),
+  open: async (rotationId) => {
+    let isFull = false
+    const fail = () => {
+      isFull = true
+      throw new OperatorError('JOURNAL_UNWRITABLE', 'the disk is full')
+    }
+    const journal = await process.call('journal.open', {}, () => journals.open(rotationId), fail)
+    process.resources.set(journal, () => {})
+    return {
+      append: async (entry) =>
+        isFull
+          ? fail()
+          : process.call('journal.append', { detail: entry.event.type }, () => journal.append(entry), fail),
+      close: async () => void process.resources.delete(journal),
+    }
+  },
+})
+
+/** The lock of one machine, on all clusters. */
+const locksOf = (process: Process): ClusterLocks => ({
+  acquire: async () => {
+    const { machine } = process
+    await process.call('lock.acquire', {}, () => {})
+    if (machine.lockHolder !== null) throw new OperatorError('LOCKED', 'the clusters are in use', { exitCode: 5 })
+    machine.lockHolder = process
+    const release = () => {
+      if (process.resources.delete(machine)) machine.lockHolder = null
+    }
+    process.resources.set(machine, release)
+    return {
+      assertHeld: () => process.call('lock.check', {}, () => {}),
+      release: async () => release(),
+    }
+  },
+})
+
+const NO_ANSWER: Listing = { kind: 'no-answer', detail: 'timed out' }
+
+const inventoryOf = (process: Process): Inventory => ({
+  list: async (known) => {
+    const clusters = known.map(({ clusterId }) => process.world.cluster(clusterId))
+    const silent = clusters.filter(({ listed }) => !listed)
+    for (const { region } of silent) process.world.observer?.waits(process, region)
+    await process.wait(silent.length > 0 ? RESPONSE_TIMEOUT_MS : 50)
+    const list = (lost: readonly unknown[]) => () =>
+      new Map(clusters.map((cluster) => [cluster.id, lost.includes(cluster) ? NO_ANSWER : cluster.listing()]))
+    const answering = clusters.filter((cluster) => !silent.includes(cluster)).map(({ id }) => id)
+    return process.call('inventory', { detail: answering.join() }, list(silent), list([...silent, clusters.at(-1)]))
+  },
+})
+
+/** Every approver signs, ten seconds after the request. */
+const approvalsOf = (process: Process): Approvals => {
+  const { world } = process
+  const sign = async (detail: 'mfa' | 'quorum', { target, user }: Subject) => {
+    await process.wait(10_000, process.interrupt.signal)
+    const decline = () => {
+      throw new NotApproved('no signature')
+    }
+    await process.call('sign', { target, user: user.name, detail }, () => {}, decline)
+    if (process.interrupt.signal.aborted) decline()
+    return []
+  }
+  return {
+    approvers: () => world.approvers,
+    hasMfaSigner: (_, user) => world.mfaSigners.includes(user.name),
+    mfa: (subject) =>
+      world.mfaSigners.includes(subject.user.name) ? { publicKey: 'PEM', sign: () => sign('mfa', subject) } : undefined,
+    withQuorum: async (session, subject, needed, write) => {
+      if (needed < 2) return write(undefined)
+      if (world.approvers.length < needed) throw new NotApproved('too few approvers')
+      const token = await session.requestApproval(subject.target, 'change', subject.admin)
+      await sign('quorum', subject)
+      return write(token ?? undefined)
+    },
+  }
+}

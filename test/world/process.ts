@@ -1,0 +1,199 @@
+import { OperatorError } from '../../src/domain/errors.js'
+import type { Target } from '../../src/hsm/target.js'
+import type { Entry } from '../../src/rotation/events.js'
+import type { Summary } from '../../src/rotation/summary.js'
+import type { Machine } from './machine.js'
+import type { World } from './world.js'
+
+export const HSM_WRITES = ['setPassword', 'createUser', 'replicate'] as const
+export const HSM_CALLS = ['open', 'listUsers', 'quorum', 'login', 'logout', ...HSM_WRITES] as const
+export const OTHER_CALLS = [
+  ...['store.read', 'store.find', 'store.put', 'store.promote', 'store.discard', 'store.archive', 'store.check'],
+  ...['journal.open', 'journal.append', 'failedLogins.read', 'failedLogins.update', 'lock.acquire', 'lock.check'],
+  ...['inventory', 'confirm', 'sign', 'before-change', 'after-change'],
+] as const
+export type CallName = (typeof HSM_CALLS)[number] | (typeof OTHER_CALLS)[number]
+
+/** One call of a port. */
+export interface Call {
+  readonly process: Process
+  readonly name: CallName
+  /** Milliseconds since 1970. */
+  readonly at: number
+  readonly target?: Target
+  readonly user?: string
+  readonly password?: string
+  /** The label of `store.put`, the type of a journal entry, the outcome that a hook gets. */
+  readonly detail?: string
+  fault?: Fault
+  /** Set when the call has taken effect, or was refused. */
+  result?: string
+}
+export type Subject = Pick<Call, 'target' | 'user' | 'password' | 'detail'>
+
+export const PROCESS_FAULTS = [
+  /** The call has no effect. */
+  'kill-before',
+  'kill-after',
+  /** The process is killed, and its command reaches the HSMs just before the response timeout. */
+  'kill-late',
+  /** The call takes effect, and no call returns until `wake`. */
+  'sleep',
+  'ctrl-c',
+] as const
+export const CALL_FAULTS = [
+  /** The call has no effect, and fails at once. */
+  'fail',
+  /** The call takes effect, and fails. */
+  'no-answer',
+] as const
+/** Any other call fails, as with `fail`. */
+export const HSM_FAULTS = [
+  /** The command has no effect, and the response timeout passes. */
+  'lost',
+  /** The connection breaks, and the command reaches the HSMs just before the response timeout. */
+  'late',
+  /** One HSM of the target fails, and the others take the write. */
+  'partial',
+  'busy',
+] as const
+export type Fault = (typeof PROCESS_FAULTS | typeof CALL_FAULTS | typeof HSM_FAULTS)[number]
+
+const NEVER = new Promise<never>(() => {})
+
+/** One run of lockstep. Every call of a port goes through it, and meets its fault here. */
+export class Process {
+  state: 'running' | 'asleep' | 'killed' | 'ended' = 'running'
+  readonly calls: Call[] = []
+  readonly events: Entry[] = []
+  readonly interrupt = new AbortController()
+  /** Sessions, journals and locks that are open, and how the operating system closes each. */
+  readonly resources = new Map<object, () => void>()
+  readonly pid: number
+  /** `World.storeVersion` when it began. */
+  readonly storeVersion: number
+  /** The rotation that it works on, once it has said so. */
+  rotationId: string | null = null
+  #end: { summary: Summary } | { error: unknown } | null = null
+  #sleepers: (() => void)[] = []
+
+  constructor(
+    readonly world: World,
+    readonly machine: Machine,
+    readonly commandLine: string,
+  ) {
+    this.pid = world.processes.push(this)
+    this.storeVersion = world.storeVersion
+  }
+
+  /** @throws whatever the command threw */
+  get summary(): Summary {
+    if (this.#end === null) throw new Error(`"${this.commandLine}" has no summary: it's ${this.state}`)
+    if ('error' in this.#end) throw this.#end.error
+    return this.#end.summary
+  }
+
+  get outcome(): Summary['outcome'] | 'killed' | 'asleep' {
+    return this.state === 'killed' || this.state === 'asleep' ? this.state : this.summary.outcome
+  }
+
+  get codes(): string[] {
+    return this.summary.problems.map(({ code }) => code)
+  }
+
+  /** The calls that have all these words, as in `World.at`. */
+  callsOf(words: string): Call[] {
+    return this.calls.filter(matcher(words))
+  }
+
+  run(work: Promise<Summary>): void {
+    const end = (result: { summary: Summary } | { error: unknown }) => {
+      if (this.state === 'killed') return
+      this.#end = result
+      this.state = 'ended'
+    }
+    work.then(
+      (summary) => end({ summary }),
+      (error) => end({ error }),
+    )
+  }
+
+  /** Lets time pass until the process has ended, is killed or sleeps. */
+  async stopped(): Promise<this> {
+    await this.world.time.passUntil(() => this.state !== 'running')
+    return this
+  }
+
+  wake(): this {
+    if (this.state === 'asleep') this.state = 'running'
+    for (const wake of this.#sleepers.splice(0)) wake()
+    return this
+  }
+
+  kill(): void {
+    this.state = 'killed'
+    for (const close of this.resources.values()) close()
+  }
+
+  /** Calls a port other than an HSM. */
+  async call<T>(name: CallName, subject: Subject, effect: () => T | Promise<T>, fail = failure<T>(name)): Promise<T> {
+    const call = this.begin(name, subject)
+    if (call === null) return NEVER
+    const fails = call.fault !== undefined && !(PROCESS_FAULTS as readonly string[]).includes(call.fault)
+    let result: T | undefined
+    if (!fails || call.fault === 'no-answer') {
+      result = await effect()
+      this.world.tookEffect(call, result === false ? 'refused' : 'done')
+    }
+    if (this.state !== 'running') await this.awake()
+    return fails ? fail() : (result as T)
+  }
+
+  /** Records a call, and applies a fault that concerns the process. Returns null if the process doesn't get to make it. */
+  begin(name: CallName, subject: Subject): Call | null {
+    if (this.state === 'killed') return null
+    const call: Call = { process: this, name, at: this.world.time.ms, ...subject }
+    const fault = this.world.faultAt(call)
+    if (fault !== undefined) call.fault = fault
+    if (fault?.startsWith('kill')) this.kill()
+    if (fault === 'kill-before') return null
+    if (fault === 'sleep') this.state = 'asleep'
+    if (fault === 'ctrl-c') this.interrupt.abort()
+    this.calls.push(call)
+    this.world.observer?.sent(call)
+    return call
+  }
+
+  /** Returns when the process can continue: never if it's killed. */
+  async awake(): Promise<void> {
+    if (this.state === 'asleep') await new Promise<void>((resolve) => this.#sleepers.push(resolve))
+    if (this.state === 'killed') await NEVER
+  }
+
+  async wait(ms: number, signal?: AbortSignal): Promise<void> {
+    await this.world.time.wait(ms, signal)
+    if (this.state !== 'running') await this.awake()
+  }
+}
+
+const failure =
+  <T>(name: CallName) =>
+  (): T => {
+    if (name.startsWith('lock')) throw new OperatorError('LOCK_LOST', 'the lock was lost', { exitCode: 5 })
+    throw new OperatorError(name.startsWith('store') ? 'STORE_UNAVAILABLE' : 'STATE_UNWRITABLE', `${name} failed`)
+  }
+
+/** Whether a call has all these words as its name, cluster, HSM, user, password or detail. */
+export const matcher = (words: string): ((call: Call) => boolean) => {
+  const wanted = words.split(' ').filter((word) => word !== '')
+  return ({ name, target, user, password, detail }) =>
+    wanted.every(
+      (word) =>
+        word === name ||
+        word === user ||
+        word === password ||
+        word === detail ||
+        word === target?.clusterId ||
+        target?.hsms.some(({ hsmId }) => hsmId === word),
+    )
+}

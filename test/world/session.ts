@@ -1,0 +1,273 @@
+import type { HsmUser, HsmUserRef } from '../../src/domain/hsm-user.js'
+import type { Secret } from '../../src/domain/secret.js'
+import {
+  type Answer,
+  type ApprovalToken,
+  type CommandOptions,
+  HsmFailure,
+  type HsmFailureKind,
+  type HsmSession,
+  type Quorum,
+  type RefusalReason,
+} from '../../src/hsm/hsm-client.js'
+import { type Target, type TargetId, whereOf } from '../../src/hsm/target.js'
+import { type Account, type Hsm, LOCKS_AT } from './fleet.js'
+import { nameOf } from './passwords.js'
+import type { Call, CallName, Process, Subject } from './process.js'
+
+export const RESPONSE_TIMEOUT_MS = 60_000
+
+const DONE: Answer = { kind: 'done' }
+const refused = (reason: RefusalReason): Answer => ({ kind: 'refused', reason, text: reason })
+const TOKEN = { file: new Uint8Array(), digests: [] }
+
+/** Either utility, as `hsm-client.ts` describes it. */
+export class Session implements HsmSession {
+  /** The HSMs of each target that answered when the session began, and their addresses then. */
+  readonly #connected = new Map<TargetId, Map<Hsm, string>>()
+  #state: 'idle' | 'busy' | 'broken' | 'closed' = 'idle'
+
+  private constructor(
+    private readonly process: Process,
+    private readonly targets: readonly Target[],
+    private readonly signal: AbortSignal,
+  ) {}
+
+  static async open(process: Process, targets: readonly Target[], signal: AbortSignal): Promise<Session> {
+    const session = new Session(process, targets, signal)
+    for (const target of targets) await session.#connect(target)
+    process.resources.set(session, () => session.#logOut())
+    return session
+  }
+
+  async #connect(target: Target): Promise<void> {
+    const { world } = this.process
+    // CloudHSM CLI finds the other HSMs of a cluster by itself.
+    const found = world.utility === 'cmu' ? [] : world.cluster(target.clusterId).hsms.filter((hsm) => hsm.answers)
+    const connected = new Map(found.map((hsm) => [hsm, hsm.address as string]))
+    for (const { hsmId, eniIp } of target.hsms) connected.set(world.hsm(hsmId), eniIp)
+    this.#connected.set(target.id, connected)
+    await this.#command('open', { target }, () => DONE)
+    const isListed = ({ id }: Hsm) => target.ignored.includes(id) || target.hsms.some(({ hsmId }) => hsmId === id)
+    if (!found.every(isListed)) throw this.#break('hsms-changed', target, [])
+  }
+
+  async listUsers(): Promise<ReadonlyMap<TargetId, readonly HsmUser[]>> {
+    const lists = new Map<TargetId, readonly HsmUser[]>()
+    for (const target of this.targets) {
+      await this.#command('listUsers', { target }, (hsms) => {
+        const names = new Set(hsms.flatMap(({ accounts }) => [...accounts.keys()]))
+        const rows = [...names].map((name) => rowOf(name, hsms, this.process.world.utility === 'cmu'))
+        lists.set(target.id, rows)
+        return DONE
+      })
+    }
+    return lists
+  }
+
+  async quorum(target: Target): Promise<Quorum> {
+    await this.#command('quorum', { target }, () => DONE)
+    return { change: this.process.world.cluster(target.clusterId).quorum, replicate: 0 }
+  }
+
+  login(target: Target, { name }: HsmUserRef, secret: Secret, options: CommandOptions): Promise<Answer> {
+    const password = nameOf(secret)
+    const login = (hsms: readonly Hsm[]): Answer => {
+      const accepting = hsms.filter(({ accounts }) => {
+        const account = accounts.get(name)
+        if (account === undefined) return false
+        const accepts = account.password === password && account.failures < LOCKS_AT && (!account.mfa || !!options.mfa)
+        account.failures = accepts ? 0 : account.failures + 1
+        return accepts
+      })
+      // As in the model, a login to a cluster fails if one of its HSMs refuses it.
+      if (accepting.length < hsms.length) return refused('login-refused')
+      if (this.process.resources.has(this) && this.process.state !== 'killed') {
+        for (const hsm of hsms) hsm.logins.set(this, name)
+      }
+      return DONE
+    }
+    return this.#command('login', { target, user: name, password }, login, options)
+  }
+
+  async logout(): Promise<void> {
+    await this.#command('logout', { target: this.targets[0] as Target }, () => DONE)
+    this.#logOut()
+  }
+
+  setPassword(target: Target, { name }: HsmUserRef, secret: Secret, options: CommandOptions): Promise<Answer> {
+    const password = nameOf(secret)
+    return this.#write('setPassword', { target, user: name, password }, options, (hsms, set) => {
+      const having = hsms.filter(({ accounts }) => accounts.has(name))
+      if (having.length < hsms.length) return refused(having.length === 0 ? 'no-such-user' : 'inconsistent')
+      return set(hsms, (hsm) => ({ id: hsm.account(name).id, password, mfa: options.mfa !== undefined }))
+    })
+  }
+
+  createUser(target: Target, { name }: HsmUserRef, secret: Secret, options: CommandOptions): Promise<Answer> {
+    const password = nameOf(secret)
+    return this.#write('createUser', { target, user: name, password }, options, (hsms, set) => {
+      const lacking = hsms.filter(({ accounts }) => !accounts.has(name))
+      if (lacking.length === 0) return refused('user-exists')
+      const freeId = ({ accounts }: Hsm) => Math.max(...[...accounts.values()].map(({ id }) => id)) + 1
+      return set(lacking, (hsm) => ({ id: freeId(hsm), password, mfa: options.mfa !== undefined }))
+    })
+  }
+
+  /** `syncUser` goes by the user's ID, whatever name that has on either HSM. */
+  async replicate(from: Target, target: Target, user: HsmUser, options: CommandOptions): Promise<Answer> {
+    const { world } = this.process
+    this.#requireAdmin(from)
+    const lost = this.#lostOf(from)
+    if (lost !== null) await this.#fail(from, lost)
+    const origin = [...world.hsm(from.id).accounts].find(([, { id }]) => id === user.userId)
+    if (origin === undefined) return refused('no-such-user')
+    const [name, { id, password, mfa }] = origin
+    return this.#write('replicate', { target, user: name, password, detail: from.id }, options, (hsms, set) => {
+      const isOther = ({ accounts }: Hsm) => [...accounts].some(([other, has]) => (has.id === id) !== (other === name))
+      if (world.syncUser === 'refuses' || hsms.some(isOther)) return refused('replication-refused')
+      return world.syncUser === 'ignores' ? DONE : set(hsms, () => ({ id, password, mfa }))
+    })
+  }
+
+  async requestApproval(target: Target): Promise<ApprovalToken> {
+    this.#requireAdmin(target)
+    return { ...TOKEN, id: target.id, leftMs: 600_000 }
+  }
+
+  async approve(): Promise<Answer> {
+    return DONE
+  }
+
+  async close(): Promise<void> {
+    this.#state = 'closed'
+    this.#logOut()
+    if (this.process.state !== 'killed') this.process.resources.delete(this)
+  }
+
+  #logOut(): void {
+    for (const hsms of this.#connected.values()) for (const hsm of hsms.keys()) hsm.logins.delete(this)
+  }
+
+  #requireAdmin(target: Target): void {
+    if (target.hsms.every(({ hsmId }) => this.process.world.hsm(hsmId).logins.get(this) === 'admin')) return
+    throw new Error(`the admin isn't logged in to ${target.id}`)
+  }
+
+  async #write(
+    name: CallName,
+    subject: Subject & { target: Target; user: string },
+    options: CommandOptions,
+    change: (hsms: readonly Hsm[], set: (hsms: readonly Hsm[], to: NewAccount) => Answer) => Answer,
+  ): Promise<Answer> {
+    const { target, user } = subject
+    this.#requireAdmin(target)
+    const write = (hsms: readonly Hsm[], call: Call): Answer => {
+      const needsApproval = name !== 'replicate' && this.process.world.cluster(target.clusterId).quorum > 1
+      if (needsApproval && options.approval?.id !== target.id) return refused('quorum')
+      if (hsms.some(({ logins }) => [...logins.values()].includes(user))) return refused('user-logged-in')
+      return change(hsms, (changing, to) => {
+        for (const hsm of call.fault === 'partial' ? changing.slice(0, -1) : changing) {
+          if (!hsm.ignoresChanges) hsm.accounts.set(user, { ...to(hsm), failures: 0, setBy: this.process.rotationId })
+        }
+        return call.fault === 'partial' ? { kind: 'failed', text: 'failed on one HSM' } : DONE
+      })
+    }
+    return this.#command(name, subject, write, options)
+  }
+
+  /** @param effect gets the HSMs that the command reaches; it's called when the command arrives, if it does */
+  async #command(
+    name: CallName,
+    subject: Subject & { target: Target },
+    effect: (hsms: readonly Hsm[], call: Call) => Answer,
+    options?: CommandOptions,
+  ): Promise<Answer> {
+    const { process } = this
+    const { target } = subject
+    if (this.#state !== 'idle') throw new Error(`${name} on ${target.id} in a session that is ${this.#state}`)
+    if (!this.#connected.has(target.id)) throw new Error(`${name} on ${target.id}, which the session doesn't have`)
+    // It stays broken if one of these throws.
+    this.#state = 'broken'
+    if (options?.mfa !== undefined) await options.mfa.sign(TOKEN)
+    if (options !== undefined) await options.beforeSend()
+    this.#state = 'busy'
+    const call = process.begin(name, subject)
+    if (call === null) return process.awake() as Promise<never>
+
+    const { fault } = call
+    const latency = process.world.latency()
+    let answer = refused('busy')
+    const arrive = () => {
+      const hsms = [...(this.#connected.get(target.id) ?? [])].filter(isConnected).map(([hsm]) => hsm)
+      if (hsms.length === 0) return
+      answer = effect(hsms, call)
+      process.world.tookEffect(call, answer.kind === 'refused' ? answer.reason : answer.kind, hsms)
+    }
+    if (fault === 'late' || fault === 'kill-late') process.world.time.after(RESPONSE_TIMEOUT_MS - 1, arrive)
+    await process.world.time.wait(latency)
+    if (!['fail', 'lost', 'late', 'kill-late', 'busy'].includes(fault ?? '')) arrive()
+    const lost = this.#lostOf(target)
+    if (process.state !== 'running') await process.awake()
+
+    const onlyReads = options === undefined
+    if (fault === 'lost') await process.wait(RESPONSE_TIMEOUT_MS - latency, onlyReads ? this.signal : undefined)
+    if (fault === 'fail' || fault === 'late' || (onlyReads && this.signal.aborted))
+      throw this.#break('disconnected', target)
+    if (fault === 'lost') throw this.#break('not-responding', target)
+    if (lost !== null) await this.#fail(target, lost, onlyReads)
+    if (onlyReads && fault === 'busy') throw this.#break('busy', target)
+    if (onlyReads && fault === 'no-answer') throw this.#break('not-understood', target)
+    if (this.#state === 'busy') this.#state = 'idle'
+    return fault === 'no-answer' ? { kind: 'unknown', text: 'no clear answer' } : answer
+  }
+
+  /** What `cluster hsm-info` finds out: null if every HSM is there, otherwise those that refuse connections. */
+  #lostOf(target: Target): readonly Hsm['id'][] | null {
+    const lost = [...(this.#connected.get(target.id) ?? [])].filter(
+      (connection) => !isConnected(connection) && !target.ignored.includes(connection[0].id),
+    )
+    if (lost.length === 0) return null
+    return lost.filter(([hsm, address]) => hsm.network !== 'silent' || hsm.address !== address).map(([{ id }]) => id)
+  }
+
+  async #fail(target: Target, refusing: readonly Hsm['id'][], canAbort = false): Promise<never> {
+    if (refusing.length > 0) throw this.#break('unreachable', target, refusing)
+    this.process.world.observer?.waits(this.process, target.id)
+    await this.process.wait(RESPONSE_TIMEOUT_MS, canAbort ? this.signal : undefined)
+    throw this.#break(canAbort && this.signal.aborted ? 'disconnected' : 'not-responding', target)
+  }
+
+  #break(kind: HsmFailureKind, target: Target, atFault?: readonly Hsm['id'][]): HsmFailure {
+    this.#state = 'broken'
+    this.#logOut()
+    const where = whereOf(target)
+    return new HsmFailure(kind, kind, { ...where, hsmIds: atFault ?? (where.hsmIds.length === 1 ? where.hsmIds : []) })
+  }
+}
+
+type NewAccount = (hsm: Hsm) => Pick<Account, 'id' | 'password' | 'mfa'>
+
+const isConnected = ([hsm, address]: readonly [Hsm, string]): boolean => hsm.answers && hsm.address === address
+
+/** CMU shows one HSM, with IDs and failed logins. CloudHSM CLI merges the HSMs of a cluster. */
+const rowOf = (name: string, hsms: readonly Hsm[], isCmu: boolean): HsmUser => {
+  const accounts = hsms.flatMap((hsm) => hsm.accounts.get(name) ?? [])
+  const { id, failures, mfa } = accounts[0] as Account
+  const locked = accounts.filter((account) => account.failures >= LOCKS_AT).length
+  const inconsistent = [
+    ...(accounts.length < hsms.length ? ['cluster-coverage'] : []),
+    ...(locked > 0 && locked < accounts.length ? ['locked'] : []),
+    ...(accounts.some((account) => account.mfa !== mfa) ? ['mfa'] : []),
+  ]
+  return {
+    type: name === 'admin' ? 'CO' : 'CU',
+    name,
+    userId: isCmu ? id : null,
+    mofnPubKey: false,
+    loginFailureCount: isCmu ? failures : null,
+    twoFactor: mfa,
+    locked: isCmu ? null : locked === accounts.length,
+    inconsistent,
+  }
+}

@@ -1,0 +1,202 @@
+import type { UserKey } from '../../src/domain/hsm-user.js'
+import type { UtilityName } from '../../src/domain/utility/utility.js'
+import type { PendingRecord } from '../../src/rotation/pending-record.js'
+import type { Label, Labels } from '../../src/store/store.js'
+import { MemoryStore } from '../helpers/memory-store.js'
+import { type Cluster, type Hsm, makeClusters } from './fleet.js'
+import { Machine } from './machine.js'
+import { nameOf, secretOf } from './passwords.js'
+import { type Call, type Fault, matcher, type Process } from './process.js'
+import { BEGINNING, VirtualTime } from './virtual-time.js'
+
+export interface Setup {
+  /** Default: `cloudhsm-cli`. */
+  readonly utility?: UtilityName
+  /** How many HSMs each cluster has. Default: 2 and 1. */
+  readonly clusters?: readonly number[]
+  /** Crypto users, which all get rotated. Default: `app`. */
+  readonly users?: readonly string[]
+  /** The store's current password of every user, or null for an empty store. Default: `old`, which the HSMs have. */
+  readonly stored?: string | null
+  /** How many admins must approve a change. */
+  readonly quorum?: number
+  /** The users who have MFA, and a signer for it. */
+  readonly mfa?: readonly string[]
+}
+
+/** Sees all that happens, when it happens. */
+export interface Observer {
+  sent(call: Call): void
+  /** `hsms` are those that a command reached. */
+  tookEffect(call: Call, hsms: readonly Hsm[]): void
+  /** A process begins to wait for a silent target or Region. */
+  waits(process: Process, silent: string): void
+}
+
+interface Trigger {
+  readonly matches: (call: Call) => boolean
+  readonly action: Fault | (() => void)
+  skip: number
+  times: number
+}
+
+/**
+ * Clusters, AWS, a store and two machines, in memory and in virtual time. The real engine runs in it:
+ *
+ *     const world = new World({ clusters: [2, 1] })
+ *     world.at('setPassword cluster-b', 'kill-before')
+ *     await world.A.run('start')
+ *     expect(world.passwords()).toEqual({ a1: 'new', a2: 'new', b1: 'old' })
+ *     expect((await world.B.run('rollback')).outcome).toBe('rolled-back')
+ */
+export class World {
+  readonly time = new VirtualTime()
+  readonly store = new MemoryStore()
+  readonly A = new Machine(this, 'A')
+  readonly B = new Machine(this, 'B')
+  readonly utility: UtilityName
+  readonly clusters: readonly Cluster[]
+  readonly users: readonly string[]
+  readonly userKeys: readonly UserKey[]
+  readonly processes: Process[] = []
+  /** The last rotation whose record was in the store. */
+  rotationId: string | null = null
+  /** How often a label has moved. */
+  storeVersion = 0
+
+  /** What the operator gives lockstep as the admin's password. */
+  adminPassword = 'admin'
+  /** What the operator answers to a question; null without a terminal. */
+  answer: '--yes' | boolean | null = '--yes'
+  approvers = ['alice', 'bob']
+  mfaSigners: readonly string[]
+  /** What `syncUser` does with a user that exists. AWS doesn't document it. */
+  syncUser: 'overwrites' | 'refuses' | 'ignores' = 'overwrites'
+  /** How many milliseconds the next command to an HSM takes. */
+  latency = (): number => 100
+  observer: Observer | null = null
+
+  readonly #log: (Call | { readonly at: number; readonly text: string })[] = []
+  #triggers: Trigger[] = []
+  #uuids = 0
+  #generated = 0
+
+  constructor({ utility, clusters = [2, 1], users = ['app'], stored = 'old', quorum = 0, mfa = [] }: Setup = {}) {
+    this.utility = utility ?? 'cloudhsm-cli'
+    this.clusters = makeClusters(clusters, users, mfa)
+    for (const cluster of this.clusters) cluster.quorum = quorum
+    this.users = users
+    this.userKeys = users.map((user) => `CU:${user}` as UserKey)
+    this.mfaSigners = mfa
+    for (const user of stored === null ? [] : this.userKeys) {
+      const [password, createdAt] = [secretOf(stored ?? ''), this.time.now().toISOString()]
+      const version = { versionId: this.uuid(), password, rotationId: null, clusters: [], createdAt }
+      void this.store.put(user, 'current', version, null)
+    }
+  }
+
+  /**
+   * Sets a fault, or a change of the world, for a later call of a port.
+   * @param words all of them must describe the call: `login hsm-b1 app`, `store.put pending`, `journal.append answer`
+   * @param options `nth` is the first matching call that it concerns, from 1; `times` may be `Infinity`
+   */
+  at(words: string, action: Fault | (() => void), { nth = 1, times = 1 } = {}): void {
+    this.#triggers.push({ matches: matcher(words), action, skip: nth - 1, times })
+  }
+
+  clearFaults(): void {
+    this.#triggers = []
+  }
+
+  /** The HSMs that aren't deleted. */
+  get hsms(): Hsm[] {
+    return this.clusters.flatMap((cluster) => cluster.hsms)
+  }
+
+  /** @param id `hsm-a1` or `a1` */
+  hsm(id: string): Hsm {
+    return this.cluster(id.at(-2) ?? '').all[Number(id.at(-1)) - 1] ?? missing(id)
+  }
+
+  /** @param id `cluster-a` or `a` */
+  cluster(id: string): Cluster {
+    return this.clusters['abcde'.indexOf(id.at(-1) ?? '?')] ?? missing(id)
+  }
+
+  /** What each HSM has, for example `{ a1: 'new', b1: 'old' }`. */
+  passwords(user = 'app'): Record<string, string> {
+    return Object.fromEntries(this.hsms.map((hsm) => [hsm.id.slice(4), hsm.accounts.get(user)?.password ?? 'missing']))
+  }
+
+  labels(user = 'app'): Labels {
+    return this.store.labels(`CU:${user}` as UserKey)
+  }
+
+  /** The passwords in the store, for example `{ pending: null, current: 'new', previous: 'old' }`. */
+  stored(user = 'app'): Record<Label, string | null> {
+    const labels = this.labels(user)
+    const password = (label: Label) => (labels[label]?.password ? nameOf(labels[label].password) : null)
+    return { pending: password('pending'), current: password('current'), previous: password('previous') }
+  }
+
+  get record(): PendingRecord | null {
+    return (this.labels(this.users[0]).pending?.record ?? null) as PendingRecord | null
+  }
+
+  note(text: string): void {
+    this.#log.push({ at: this.time.ms, text })
+  }
+
+  /** What has happened, for people. Of the calls that change nothing, it has those that met a fault. */
+  trace(): string {
+    const lines = this.#log.flatMap((entry) => {
+      const time = ((entry.at - BEGINNING) / 1000).toFixed(1).padStart(7)
+      if ('text' in entry) return `${time} ${entry.text}`
+      const { process, name, target, user, password, detail, fault, result } = entry
+      if (fault === undefined && UNTRACED.test(name)) return []
+      const words = [name, target?.id, user, password, detail, fault && `[${fault}]`, result && `-> ${result}`]
+      return `${time}   ${process.machine.name}${process.pid} ${words.filter(Boolean).join(' ')}`
+    })
+    return lines.join('\n')
+  }
+
+  uuid(): string {
+    this.#uuids += 1
+    const digits = this.#uuids.toString(16).padStart(4, '0')
+    return `${[...digits].reverse().join('')}0000-0000-4000-8000-00000000${digits}`
+  }
+
+  generatePassword(): string {
+    this.#generated += 1
+    return this.#generated === 1 ? 'new' : `new${this.#generated}`
+  }
+
+  /** Makes the changes that are set for this call, and returns its fault. */
+  faultAt(call: Call): Fault | undefined {
+    let fault: Fault | undefined
+    for (const trigger of this.#triggers) {
+      if (trigger.times === 0 || !trigger.matches(call) || trigger.skip-- > 0) continue
+      trigger.times -= 1
+      if (typeof trigger.action === 'function') trigger.action()
+      else fault = trigger.action
+    }
+    this.#log.push(call)
+    return fault
+  }
+
+  tookEffect(call: Call, result: string, hsms: readonly Hsm[] = []): void {
+    call.result = result
+    if (result === 'done' && MOVES_LABEL.includes(call.name)) {
+      this.storeVersion += 1
+      this.rotationId = this.record?.rotationId ?? this.rotationId
+    }
+    this.observer?.tookEffect(call, hsms)
+  }
+}
+
+export const MOVES_LABEL = ['store.put', 'store.promote', 'store.discard']
+const UNTRACED = /^(journal|failedLogins|lock|store\.(read|find|check)|quorum|logout|listUsers)/
+
+const missing = (id: string): never => {
+  throw new Error(`the world has no ${id}`)
+}
