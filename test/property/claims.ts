@@ -50,7 +50,11 @@ export class Claims {
     // A process that slept speaks of the last time that it looked at the store.
     const looked = calls.findLast(({ name, result }) => name.startsWith('store.') && result !== undefined)?.at
     const isStale = witness.world.processes.some(
-      (other) => other !== process && other.calls.some((call) => call.at >= (looked ?? Number.POSITIVE_INFINITY) && calls.some(({ fault }) => fault === 'sleep')),
+      (other) =>
+        other !== process &&
+        other.calls.some(
+          (call) => call.at >= (looked ?? Number.POSITIVE_INFINITY) && calls.some(({ fault }) => fault === 'sleep'),
+        ),
     )
     if (isStale || rotation !== witness.rotation) return
     if (by === 'rollback') this.#checkRollback(process)
@@ -122,7 +126,8 @@ export class Claims {
       ({ possible, version }) =>
         version === storeVersion && (possible ? isRefused : possible === false && outcome === 'rolled-back'),
     )
-    if (broken !== undefined) this.witness.report(`${broken.by} said ${broken.possible} of a rollback that is ${outcome}`)
+    if (broken !== undefined)
+      this.witness.report(`${broken.by} said ${broken.possible} of a rollback that is ${outcome}`)
     this.#promises = []
   }
 

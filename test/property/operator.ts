@@ -15,7 +15,12 @@ const PRINTED = new RegExp(`^lockstep rotate (start|resume|rollback|status) ${FA
 const adviceOf = (summary: Summary, command: string, flags: readonly string[]): Advice | null => {
   const advice = advise(summary, { command: `rotate ${command}`, family: FAMILY, flags })
   if (advice === null) return null
-  const commands = advice.next.flatMap(({ command }) => PRINTED.exec(command ?? '')?.slice(1).join('') ?? [])
+  const commands = advice.next.flatMap(
+    ({ command }) =>
+      PRINTED.exec(command ?? '')
+        ?.slice(1)
+        .join('') ?? [],
+  )
   return { code: advice.code, commands }
 }
 

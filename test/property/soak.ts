@@ -25,6 +25,8 @@ for (const utility of utilitiesOf(values.utility)) {
   for (let seed = first; seed < first + cases; seed += 1) {
     await tally.tell(randomStory(utility, seed), () => `npm run soak -- --utility ${utility} --seed ${seed} --cases 1`)
   }
-  process.stdout.write(`${utility}: ${cases} stories from seed ${first} in ${Math.round((Date.now() - began) / 1000)} s\n`)
+  process.stdout.write(
+    `${utility}: ${cases} stories from seed ${first} in ${Math.round((Date.now() - began) / 1000)} s\n`,
+  )
 }
 process.exitCode = tally.print()

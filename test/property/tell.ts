@@ -158,7 +158,8 @@ class Telling {
   /** Whether the cluster that a value of `--skip` belongs to has something that stays broken. */
   #staysBroken(skip: string): boolean {
     return this.#conditions.some(
-      ({ hsm: { cluster } }) => skip === cluster.id || skip === cluster.region || cluster.all.some(({ id }) => id === skip),
+      ({ hsm: { cluster } }) =>
+        skip === cluster.id || skip === cluster.region || cluster.all.some(({ id }) => id === skip),
     )
   }
 }

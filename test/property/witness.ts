@@ -87,7 +87,8 @@ export class Witness implements Observer {
     }
     // syncUser copies whatever its origin has, and a person may have changed that since the login there.
     const isByHand = call.name === 'replicate' && this.world.hsm(call.detail ?? '').account(user).setBy === null
-    if (!isByHand && !this.#stored.has(`${user} ${password}`)) this.report(`${target.id} gets a password before the store`)
+    if (!isByHand && !this.#stored.has(`${user} ${password}`))
+      this.report(`${target.id} gets a password before the store`)
     if (!process.calls.some(({ name, result }) => name === 'before-change' && result === 'done')) {
       this.report('a run writes before --before-change')
     }
@@ -119,7 +120,10 @@ export class Witness implements Observer {
 
     if (process.commandLine.startsWith('start')) {
       const [source, canary] = new Set(hsms.map(({ cluster }) => cluster))
-      const before = [source, canary].slice(0, source?.id === target.clusterId ? 0 : canary?.id === target.clusterId ? 1 : 2)
+      const before = [source, canary].slice(
+        0,
+        source?.id === target.clusterId ? 0 : canary?.id === target.clusterId ? 1 : 2,
+      )
       const open = before.find((cluster) => !cluster?.hsms.some(isVerified))
       if (open !== undefined) this.report(`${target.id} is written before ${open.id} is verified`)
     }

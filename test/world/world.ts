@@ -2,6 +2,7 @@ import type { UserKey } from '../../src/domain/hsm-user.js'
 import type { UtilityName } from '../../src/domain/utility/utility.js'
 import type { PendingRecord } from '../../src/rotation/pending-record.js'
 import type { Label, Labels } from '../../src/store/store.js'
+import { labelsOf } from '../../src/store/user-secret.js'
 import { MemoryStore } from '../helpers/memory-store.js'
 import { type Cluster, type Hsm, makeClusters } from './fleet.js'
 import { Machine } from './machine.js'
@@ -129,7 +130,7 @@ export class World {
   }
 
   labels(user = 'app'): Labels {
-    return this.store.labels(`CU:${user}` as UserKey)
+    return labelsOf(this.store.document.get(`CU:${user}` as UserKey))
   }
 
   /** The passwords in the store, for example `{ pending: null, current: 'new', previous: 'old' }`. */
