@@ -10,7 +10,7 @@ export const utilitiesOf = (flag: string | undefined): readonly UtilityName[] =>
 
 /** Tells stories, and counts in which ways they go wrong. */
 export class Tally {
-  #passed = 0
+  #told = 0
   #failed = 0
   /** By violation, without its IDs: how often, and the shortest story. */
   readonly #kinds = new Map<string, { count: number; trace: string; again: string }>()
@@ -19,7 +19,8 @@ export class Tally {
   async tell(story: Story, again: () => string): Promise<void> {
     const told = await tell(story)
     const kind = told.violations[0]?.split('\n')[0]?.replace(/(hsm|cluster)-\w+|\w+-\w+-\d|\b(app|batch)\b/g, '…')
-    if (kind === undefined) return void (this.#passed += 1)
+    this.#told += 1
+    if (kind === undefined) return
     this.#failed += 1
     const trace = formatTold(story, told)
     const known = this.#kinds.get(kind) ?? { count: 0, trace, again: again() }
@@ -33,7 +34,7 @@ export class Tally {
     const lines = [
       ...kinds.slice(0, 1).map(([, { trace }]) => trace),
       ...kinds.map(([kind, { count, again }]) => `${count} × ${kind}\n    ${again}`),
-      `${this.#passed} passed, ${this.#failed} failed`,
+      `${this.#told - this.#failed} passed, ${this.#failed} failed`,
     ]
     process.stdout.write(`${lines.join('\n')}\n`)
     return this.#failed === 0 ? 0 : 1

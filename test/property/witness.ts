@@ -83,7 +83,8 @@ export class Witness implements Observer {
     const rotation = this.rotations.get(process.rotationId ?? '')
     const ownedUntil = rotation?.ownedUntil.get(process.pid) ?? 0
     if (rotation === undefined || ownedUntil + RECORD_IS_FRESH_MS < call.at) {
-      return this.report(`a process writes to ${target.id} without owning the record`)
+      this.report(`a process writes to ${target.id} without owning the record`)
+      return
     }
     // syncUser copies whatever its origin has, and a person may have changed that since the login there.
     const isByHand = call.name === 'replicate' && this.world.hsm(call.detail ?? '').account(user).setBy === null
@@ -172,7 +173,7 @@ export class Witness implements Observer {
 
   #checkHook({ process, detail = '', fault }: Call): void {
     const rotation = this.rotations.get(process.rotationId ?? '')
-    if (rotation === undefined) return this.report('--after-change runs without a rotation')
+    if (rotation === undefined) throw new Error('--after-change runs without a rotation')
     if (rotation.decided === null) this.#checkHsms(process, rotation, '--after-change runs')
     const completed = rotation.record.skipped.length > 0 ? 'completed-with-issues' : 'completed'
     const outcome = directionOf(rotation) === 'back' ? 'rolled-back' : completed
