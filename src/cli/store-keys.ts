@@ -66,6 +66,6 @@ const checkNewPassphrase = (passphrase: Secret): void => {
   const invisible = invisibleIn(text)
   if (invisible !== null) throw unfit(`has ${invisible}`, 'Type it instead of pasting it.')
   if ([...text].length < MIN_PASSPHRASE_LENGTH) {
-    throw unfit(`has fewer than ${MIN_PASSPHRASE_LENGTH} characters`, 'openssl rand -base64 24')
+    throw unfit(`has fewer than ${MIN_PASSPHRASE_LENGTH} characters`, 'openssl rand -base64 24   generate one')
   }
 }

@@ -106,6 +106,6 @@ const unwritable =
     if (error instanceof OperatorError) throw error
     const subject = error instanceof UnfitFile ? 'it' : dirname(path)
     throw refusal('STORE_UNWRITABLE', `can't write the store ${path}: ${subject} ${fileTrouble(error)}`, [
-      error.code === 'ENOENT' ? `mkdir -m 700 -p ${dirname(path)}` : 'Fix that, or check --store.',
+      error.code === 'ENOENT' ? `mkdir -m 700 -p ${dirname(path)}   create the folder` : 'Fix that, or check --store.',
     ])
   }

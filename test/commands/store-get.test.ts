@@ -1,171 +1,80 @@
-import { chmod, readdir, readFile, stat, symlink, writeFile } from 'node:fs/promises'
+import { readdir, readFile, stat, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { beforeEach, describe, expect, test } from '@jest/globals'
-import type { ClusterId } from '../../src/domain/ids.js'
-import { credentialsOf } from '../helpers/credentials.js'
-import { MemoryCredentialStore } from '../helpers/memory-credential-store.js'
-import { ROTATION } from '../helpers/rotation.js'
+import { beforeEach, expect, test } from '@jest/globals'
+import { Secret } from '../../src/domain/secret.js'
+import { ageBox } from '../../src/store/age-box.js'
+import { fileStore } from '../../src/store/file-store.js'
 import { run } from '../helpers/run-command.js'
+import { STORE_IDENTITY, STORE_RECIPIENT } from '../helpers/store-key.js'
 import { tempFolders } from '../helpers/temp-folder.js'
+import { APP, idOf, versionOf } from '../helpers/versions.js'
 
 const newFolder = tempFolders()
-const CANARY = 'TEST-SECRET-store-get'
-let store: MemoryCredentialStore
+const identity = new Secret(STORE_IDENTITY)
+let folder: string
+let out: string
 
 beforeEach(async () => {
-  store = new MemoryCredentialStore()
-  await store.putPending(
-    credentialsOf(ROTATION, { 'CU:app': CANARY }),
-    credentialsOf(ROTATION, { 'CU:app': `${CANARY}-old` }),
-  )
+  folder = await newFolder()
+  out = join(folder, 'password')
+  const store = fileStore(join(folder, 'store.age'), await ageBox({ recipients: [STORE_RECIPIENT], identity }))
+  await store.put(APP, 'current', versionOf('old'), null)
+  await store.put(APP, 'pending', versionOf('new'), null)
 })
 
-// The runner splits words at blanks again.
-const get = (stage: string, to: string, ...more: string[]) =>
-  run(
-    ['store', 'get', '--store', 'file:x', '--user', 'CU:APP', '--stage', stage, '--to', `"${to}"`, '--json', ...more],
-    {
-      openStore: async () => store,
-    },
-  )
-
-describe('store get', () => {
-  test('writes the credential alone into a file that only its owner can read', async () => {
-    const path = join(await newFolder(), 'password')
-    const { stdout, stderr, exitCode } = await get('pending', `file:${path}`)
-    expect([exitCode, stderr]).toEqual([0, ''])
-    expect(JSON.parse(stdout)).toEqual({ user: 'CU:APP', stage: 'pending', rotationId: ROTATION, to: `file:${path}` })
-    expect(await readFile(path, 'utf8')).toBe(CANARY)
-    expect((await stat(path)).mode & 0o777).toBe(0o600)
+const get = async (to: string, ...words: string[]) => {
+  const store = [`--store=file:${folder}/store.age`, `--store-recipient=${STORE_RECIPIENT}`, '--store-identity=env:KEY']
+  // The runner splits unquoted words at spaces.
+  const { stdout, stderr, exitCode } = await run(['store', 'get', ...words, ...store, '--to', `"${to}"`, '--json'], {
+    secrets: async () => ({ resolve: async () => identity }),
   })
+  expect(stdout + stderr).not.toContain('TEST-SECRET')
+  const json = JSON.parse(stdout)
+  return { json, stderr, ending: [exitCode, json.error?.code] }
+}
 
-  test('replaces a file only when told to, and then closes it to others', async () => {
-    const folder = await newFolder()
-    const path = join(folder, 'password')
-    await writeFile(path, 'kept')
-    await chmod(path, 0o644)
-    const refused = await get('current', `file:${path}`)
-    expect([refused.exitCode, JSON.parse(refused.stdout).error.code]).toEqual([3, 'FILE_EXISTS'])
-    expect(await readFile(path, 'utf8')).toBe('kept')
-    expect((await get('current', `file:${path}`, '--force')).exitCode).toBe(0)
-    expect(await readFile(path, 'utf8')).toBe(`${CANARY}-old`)
-    expect((await stat(path)).mode & 0o777).toBe(0o600)
-    expect(await readdir(folder)).toEqual(['password'])
-  })
+test("store get writes the only user's current password to a private file, and warns of the rotation", async () => {
+  const { json, stderr } = await get(`file:${out}`)
+  expect(json).toMatchObject({ user: 'CU:app', label: 'current', versionId: idOf('old'), to: `file:${out}` })
+  expect(stderr).toContain('A rotation is in progress')
+  expect([await readFile(out, 'utf8'), (await stat(out)).mode & 0o777]).toEqual(['TEST-SECRET-old', 0o600])
+})
 
-  test('says so where a newer password is on its way, which some HSMs hold by now', async () => {
-    const path = join(await newFolder(), 'password')
-    expect((await get('pending', `file:${path}`)).stderr).toBe('')
-    const { exitCode, stderr } = await get('current', `file:${path}`, '--force')
-    expect(exitCode).toBe(0)
-    expect(stderr).toContain(`${ROTATION} is giving CU:APP a newer password, which is --stage pending`)
-  })
+test('store get --label pending sends that password to the stdin of a command', async () => {
+  const { ending, stderr } = await get(`command:cat > ${out}`, '--label=pending', '--user=CU:APP')
+  expect([ending, stderr, await readFile(out, 'utf8')]).toEqual([[0, undefined], '', 'TEST-SECRET-new'])
+})
 
-  test('asks for which cluster where several hold different ones', async () => {
-    const path = join(await newFolder(), 'password')
-    await store.promote(ROTATION)
-    const clusterId = 'cluster-ccccccccccc' as ClusterId
-    const another = { ...credentialsOf('r-20260401-031500-next', { 'CU:app': 'TEST-next' }), clusters: [clusterId] }
-    await store.putPending(another)
-    await store.promote(another.rotationId)
-    const { exitCode, stdout } = await get('current', `file:${path}`)
-    expect([exitCode, JSON.parse(stdout).error]).toEqual([
-      3,
-      expect.objectContaining({
-        code: 'SEVERAL_CREDENTIALS',
-        suggestions: [
-          `--cluster ${clusterId}   of r-20260401-031500-next`,
-          `--cluster cluster-aaaaaaaaaaa or cluster-bbbbbbbbbbb   of ${ROTATION}`,
-        ],
-      }),
-    ])
-    expect((await get('current', `file:${path}`, '--cluster', 'cluster-bbbbbbbbbbb')).exitCode).toBe(0)
-    expect(await readFile(path, 'utf8')).toBe(CANARY)
-  })
+test('store get replaces a file only with --force, and makes it private', async () => {
+  await writeFile(out, 'kept', { mode: 0o644 })
+  expect([(await get(`file:${out}`)).ending, await readFile(out, 'utf8')]).toEqual([[3, 'FILE_EXISTS'], 'kept'])
+  await get(`file:${out}`, '--force')
+  expect([await readFile(out, 'utf8'), (await stat(out)).mode & 0o777]).toEqual(['TEST-SECRET-old', 0o600])
+})
 
-  test('does not write through a link that leads nowhere', async () => {
-    const folder = await newFolder()
-    await symlink(join(folder, 'elsewhere'), join(folder, 'link'))
-    expect((await get('current', `file:${join(folder, 'link')}`)).exitCode).toBe(3)
-    expect(await readdir(folder)).toEqual(['link'])
-  })
+test('store get --force neither replaces the store nor follows a broken link', async () => {
+  await symlink(join(folder, 'elsewhere'), out)
+  for (const path of [join(folder, 'store.age'), out]) {
+    expect((await get(`file:${path}`, '--force')).ending).toEqual([3, 'TO_UNWRITABLE'])
+  }
+  expect(await readdir(folder)).toEqual(['password', 'store.age'])
+})
 
-  test('gives it to a command on standard input', async () => {
-    const path = join(await newFolder(), 'got')
-    expect((await get('pending', `command:cat > '${path}'`)).exitCode).toBe(0)
-    expect(await readFile(path, 'utf8')).toBe(CANARY)
-  })
+test("store get FAMILY copies the password only if it's for that family's clusters", async () => {
+  const family = (id: string) => ({ source: `us-east-1/cluster-${id.repeat(11)}`, user: ['CU:app'] })
+  const file = join(folder, 'lockstep.yaml')
+  await writeFile(file, JSON.stringify({ version: 1, families: { ours: family('a'), theirs: family('b') } }))
+  expect((await get(`file:${out}`, 'theirs', `--file=${file}`)).ending).toEqual([3, 'NOT_IN_STORE'])
+  expect((await get(`file:${out}`, 'ours', `--file=${file}`)).ending).toEqual([0, undefined])
+})
 
-  test('a command that fails is an error without its output', async () => {
-    const { stdout, stderr, exitCode } = await get('pending', 'command:cat; cat >&2; exit 9')
-    expect([exitCode, stderr]).toEqual([3, ''])
-    expect(JSON.parse(stdout).error).toMatchObject({
-      code: 'TO_COMMAND',
-      message: 'the command that --to names ended with status 9',
-    })
-  })
-
-  test('replaces no store and no plan, --force or not', async () => {
-    const path = join(await newFolder(), 'other')
-    for (const [text, kind] of [
-      ['age-encryption.org/v1\n', 'a credential store'],
-      ['{"createdAt": "2026", "plan": {}}', 'a plan'],
-    ]) {
-      await writeFile(path, String(text))
-      for (const force of [[], ['--force']]) {
-        const { stdout, exitCode } = await get('current', `file:${path}`, ...force)
-        expect([exitCode, JSON.parse(stdout).error]).toMatchObject([
-          3,
-          {
-            code: 'TO_UNWRITABLE',
-            message: `${path} cannot be written: it is ${kind}, which a credential does not replace`,
-          },
-        ])
-      }
-      expect(await readFile(path, 'utf8')).toBe(text)
-    }
-  })
-
-  test('tells a store that is not there from an empty one', async () => {
-    const path = join(await newFolder(), 'credentials.age')
-    const words = ['store', 'get', '--store', `file:${path}`, '--user', 'CU:app', '--stage', 'current', '--json']
-    const missing = await run([...words, '--store-passphrase', 'prompt', '--to', 'file:/nowhere/x'])
-    expect([missing.exitCode, JSON.parse(missing.stdout).error]).toMatchObject([
-      3,
-      { code: 'STORE_MISSING', message: `there is no credential store ${path}` },
-    ])
-    store = new MemoryCredentialStore()
-    const empty = await get('current', 'file:/nowhere/x')
-    expect([empty.exitCode, JSON.parse(empty.stdout).error]).toMatchObject([
-      3,
-      { code: 'NOT_IN_STORE', message: 'file:test is there, and holds no credential of anybody yet' },
-    ])
-  })
-
-  test('what the store does not hold is named', async () => {
-    const none = await get('previous', 'file:/nowhere/x')
-    expect([none.exitCode, JSON.parse(none.stdout).error]).toEqual([
-      3,
-      {
-        code: 'NOT_IN_STORE',
-        message: 'file:test holds no previous credential of CU:APP',
-        suggestions: ['it holds no previous credential at all'],
-      },
-    ])
-  })
-
-  test.each([
-    ['stdout', 'TO_MALFORMED'],
-    ['file:', 'TO_MALFORMED'],
-    ['file:-', 'TO_MALFORMED'],
-    ['command: ', 'TO_MALFORMED'],
-  ])('--to %s is a mistake', async (to, code) => {
-    const { stdout, exitCode } = await get('pending', to)
-    expect([exitCode, JSON.parse(stdout).error.code]).toEqual([2, code])
-  })
-
-  test('a folder that is missing is an error for the operator', async () => {
-    const { stdout, exitCode } = await get('pending', 'file:/nowhere/password')
-    expect([exitCode, JSON.parse(stdout).error.code]).toEqual([3, 'TO_UNWRITABLE'])
-  })
+test.each([
+  ['command:true', '--label=previous', 3, 'NOT_IN_STORE'],
+  ['command:true', '--user=CU:other', 3, 'NOT_IN_STORE'],
+  ['command:cat; exit 9', '--label=current', 3, 'TO_COMMAND'],
+  ['file:/missing/password', '--label=current', 3, 'TO_UNWRITABLE'],
+  ['stdout', '--label=current', 2, 'TO_MALFORMED'],
+  ['file:-', '--label=current', 2, 'TO_MALFORMED'],
+])('store get --to %j %s exits with %i, %s', async (to, flag, exitCode, code) => {
+  expect((await get(to, flag)).ending).toEqual([exitCode, code])
 })

@@ -1,101 +1,71 @@
 import { noteWorkDone } from '../../adapters/terminal/output.js'
+import { BaseCommand } from '../../cli/base-command.js'
 import { exitCodes } from '../../cli/exit-codes.js'
 import { familyArg } from '../../cli/families/family-arg.js'
+import { openStore } from '../../cli/open-store.js'
 import { flagsOf, singleFlagsOf } from '../../cli/options/flags.js'
 import { requireFlag } from '../../cli/options/required.js'
 import { parseClusterRef } from '../../cli/options/values.js'
-import { RotationCommand } from '../../cli/rotation-command.js'
-import { clustersOf } from '../../cli/which-rotation.js'
-import { type CredentialStage, type CredentialStore, keptIn } from '../../domain/credential-store.js'
-import { differentFor } from '../../domain/credential-versions.js'
 import { refusal } from '../../domain/errors.js'
-import { parseHandOverForm } from '../../domain/hand-over-form.js'
-import { type UserKey, userKey } from '../../domain/hsm-user.js'
+import { userKey } from '../../domain/hsm-user.js'
 import { parseUserRef } from '../../domain/hsm-user-text.js'
-import type { RotationId } from '../../domain/ids.js'
+import { copyPassword, parseDestination } from '../../store/copy-password.js'
 
-interface HandedOver {
-  readonly user: UserKey
-  readonly stage: CredentialStage
-  /** The rotation that gave it; null for credentials that were proved before any. */
-  readonly rotationId: RotationId | null
-  readonly to: string
-}
-
-const STAGES: readonly CredentialStage[] = ['pending', 'current', 'previous']
-
-export default class StoreGet extends RotationCommand {
-  static override summary = 'Hand one credential out of the store to a file or a command.'
+export default class StoreGet extends BaseCommand {
+  static override summary = 'Copy a password from the store to a file or a command.'
   static override description =
-    `Never to the screen. A file gets mode 0600 and holds the credential alone, without a line end; a command gets it on
-its standard input. PENDING is what a rotation is giving out, CURRENT is in force, PREVIOUS was in force before. Where clusters
-were rotated by themselves, a user may have several: --cluster says which.
+    `The password is never printed. A file gets mode 0600 and no newline; a command gets the password on stdin.
 
-${exitCodes({
-  0: 'handed over',
-  2: 'a flag is wrong',
-  3: 'there is no such store, it does not hold the credential, or that could not be handed over',
-})}`
-  static override usage = ['--store STORE --user CU:NAME --stage pending|current|previous --to file:PATH|command:CMD']
+${exitCodes({ 0: 'copied', 2: 'a flag is wrong', 3: "the store doesn't have the password, or copying failed" })}`
+  static override usage = ['FAMILY [--user CU:NAME] [--label LABEL] --to file:PATH|command:CMD']
   static override examples = [
-    '<%= config.bin %> <%= command.id %> payments --stage current --to file:password',
-    '<%= config.bin %> <%= command.id %> --store secretsmanager:hsm/payments --user CU:app_crypto --stage current --to file:/run/app/hsm-password',
-    "<%= config.bin %> <%= command.id %> --store file:credentials.age --store-passphrase prompt --user CU:app_crypto --stage pending --to 'command:vault kv put secret/hsm password=-'",
+    '<%= config.bin %> <%= command.id %> payments --to file:app-password',
+    "<%= config.bin %> <%= command.id %> --store secretsmanager:hsm/payments --label pending --to 'command:vault kv put secret/hsm password=-'",
   ]
   static override args = familyArg
-  static override flags = { ...singleFlagsOf('user'), ...flagsOf('STORE', 'file', 'stage', 'cluster', 'to', 'force') }
+  static override flags = {
+    ...singleFlagsOf('user'),
+    ...flagsOf('STORE', 'file', 'label', 'to', 'force', 'region', 'profile', 'role-arn', 'endpoint-url'),
+  }
 
-  async run(): Promise<HandedOver> {
-    const { flags } = await this.parse(StoreGet)
-    const user = parseUserRef(requireFlag(flags.user, '--user', '--user CU:app_crypto'))
-    const stage = requireFlag(flags.stage, '--stage', '--stage current')
+  async run(): Promise<object> {
+    const { args, flags } = await this.parse(StoreGet)
+    const { label } = flags
     const to = requireFlag(flags.to, '--to', '--to file:PATH')
-    const form = parseHandOverForm(to)
-    const store = await this.openStore(flags, await this.wiring.secrets(), { write: false })
-    const version = await store.read(stage)
-    const ofFamily = this.family === null ? undefined : clustersOf(this.family)
-    const clusterIds = flags.cluster === undefined ? ofFamily : [parseClusterRef(flags.cluster).clusterId]
-    const [found, ...others] = differentFor(keptIn(version), userKey(user), clusterIds)
-    if (found === undefined) {
-      if (await isEmpty(store)) {
-        throw refusal('NOT_IN_STORE', `${store.description} is there, and holds no credential of anybody yet`, [
-          'check --store: a rotation keeps the first ones there',
-        ])
-      }
-      const known = [...(version?.users.keys() ?? [])]
-      const where = clusterIds === undefined ? '' : ` for ${clusterIds.join()}`
-      const elsewhere = differentFor(keptIn(version), userKey(user)).flatMap(({ source }) => source.clusters)
-      throw refusal('NOT_IN_STORE', `${store.description} holds no ${stage} credential of ${userKey(user)}${where}`, [
-        elsewhere.length > 0
-          ? `it holds one for ${[...new Set(elsewhere)].join(', ')}`
-          : known.length === 0
-            ? `it holds no ${stage} credential at all`
-            : `it holds those of ${known.join(', ')}`,
+    const destination = parseDestination(to)
+    const named = flags.user === undefined ? [] : [userKey(parseUserRef(flags.user))]
+    const clusters = [this.family?.['source'] ?? [], this.family?.['destination'] ?? []]
+      .flat()
+      .map((text) => parseClusterRef(String(text)))
+    const store = await openStore(flags, {
+      family: args.family ?? null,
+      users: named,
+      region: clusters[0]?.region ?? undefined,
+      mayCreate: false,
+      secrets: await this.wiring.secrets(),
+      note: (text) => this.note(text),
+    })
+    const users = named.length > 0 || this.family !== null ? named : await store.users()
+    const user = requireFlag(users.length === 1 ? users[0] : undefined, '--user', `--user ${users[0] ?? 'CU:NAME'}`)
+
+    const { [label]: version, pending } = await store.read(user)
+    if (!version?.password) {
+      throw refusal('NOT_IN_STORE', `${store.description} has no ${label} password of ${user}`, [
+        'Check --store, --user and --label.',
       ])
     }
-    if (others.length > 0) {
-      throw refusal(
-        'SEVERAL_CREDENTIALS',
-        `${store.description} holds different ${stage} credentials of ${userKey(user)} for different clusters`,
-        [found, ...others].map(
-          ({ source }) => `--cluster ${source.clusters.join(' or ')}   of ${source.rotationId ?? source.startedAt}`,
-        ),
-      )
+    const isOfFamily = clusters.some(({ clusterId }) => version.clusters.includes(clusterId))
+    if (clusters.length > 0 && version.clusters.length > 0 && !isOfFamily) {
+      throw refusal('NOT_IN_STORE', `the password of ${user} in ${store.description} is for other clusters`, [
+        `It's for ${version.clusters.join(', ')}. Check --store.`,
+      ])
     }
-    const newer = stage === 'pending' ? null : await store.read('pending')
-    if (newer?.rotationId != null && differentFor(keptIn(newer), userKey(user), clusterIds).length > 0) {
-      this.note(
-        `${newer.rotationId} is giving ${userKey(user)} a newer password, which is --stage pending: HSMs that have it refuse this one. Which those are: lockstep rotate status --rotation ${newer.rotationId}`,
-      )
-    }
-    await this.wiring.handOver(form, found.secret, flags.force)
+    await copyPassword(version.password, destination, flags.force)
     noteWorkDone()
-    if (!this.jsonEnabled()) this.note(`the ${stage} credential of ${userKey(user)} was handed to ${to}`)
-    return { user: userKey(user), stage, rotationId: found.source.rotationId, to }
+    if (!this.jsonEnabled()) this.note(`Copied the ${label} password of ${user} to ${to}`)
+    if (pending?.password && !pending.password.equals(version.password)) {
+      this.note('A rotation is in progress. HSMs that it has changed accept only the pending password.')
+    }
+    return { user, label, versionId: version.versionId, rotationId: version.rotationId, to }
   }
-}
-
-const isEmpty = async (store: CredentialStore): Promise<boolean> => {
-  for (const stage of STAGES) if ((await store.read(stage))?.users.size) return false
-  return true
 }

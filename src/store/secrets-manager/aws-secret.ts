@@ -45,10 +45,10 @@ export class AwsSecret {
     private readonly aws: Connection,
   ) {}
 
-  /** A command of the AWS CLI for this secret. */
-  command(action: string, flag = '--secret-id'): string {
+  /** Advice to run a command of the AWS CLI on this secret. */
+  advice(text: string, action: string, flag = '--secret-id'): string {
     const region = this.aws.region === undefined ? '' : ` --region ${this.aws.region}`
-    return `aws secretsmanager ${action}${region} ${flag} ${this.id}`
+    return `aws secretsmanager ${action} ${flag} ${this.id}${region}   ${text}`
   }
 
   async holders(): Promise<Holders> {
@@ -129,7 +129,7 @@ export class AwsSecret {
     })
     if (this.details.DeletedDate !== undefined) {
       throw refusal('STORE_MISSING', `the secret ${this.id} is scheduled for deletion`, [
-        this.command('restore-secret'),
+        this.advice('restore it', 'restore-secret'),
       ])
     }
     const versions = Object.entries(this.details.VersionIdsToStages ?? {})
@@ -162,7 +162,7 @@ export class AwsSecret {
 
   #notReadBack(): OperatorError {
     return refusal('STORE_NOT_READ_BACK', `the secret ${this.id} didn't return what was written`, [
-      this.command('describe-secret'),
+      this.advice('see its versions', 'describe-secret'),
     ])
   }
 
@@ -174,7 +174,7 @@ export class AwsSecret {
       refusal(code, `can't ${action} ${secret}: ${reason}`, advice)
     if (error instanceof NoAccess) return failure(message, ...error.advice)
     if (name === 'ResourceNotFoundException' && action === 'read') {
-      const advice = this.id.startsWith('arn:') ? 'Check the ARN.' : this.command('create-secret', '--name')
+      const advice = this.id.startsWith('arn:') ? 'Check the ARN.' : this.advice('create it', 'create-secret', '--name')
       return refusal('STORE_MISSING', `${secret} doesn't exist`, [advice])
     }
     if (name === 'AccessDeniedException') {

@@ -69,13 +69,13 @@ class SecretsManagerStore implements Store {
       const { ARN = '', PrimaryRegion, RotationEnabled } = secret.details
       if (PrimaryRegion !== undefined && PrimaryRegion !== ARN.split(':')[3]) {
         throw refusal('STORE_UNWRITABLE', `the secret ${secret.id} is a read-only replica`, [
-          `Use the ARN of the secret in ${PrimaryRegion}. If that Region is lost, promote the replica:`,
-          secret.command('stop-replication-to-replica'),
+          `Use the ARN of the secret in ${PrimaryRegion}.`,
+          secret.advice('if that Region is lost, promote the replica', 'stop-replication-to-replica'),
         ])
       }
       if (RotationEnabled) {
         throw refusal('STORE_UNWRITABLE', `AWS's automatic rotation is on for the secret ${secret.id}`, [
-          secret.command('cancel-rotate-secret'),
+          secret.advice('turn it off', 'cancel-rotate-secret'),
         ])
       }
       refuseOtherRotation(secret, snapshot)
@@ -203,8 +203,7 @@ const refuseOtherRotation = (secret: AwsSecret, { isPendingElsewhere, holders }:
   if (!isPendingElsewhere) return
   const remove = `--version-stage AWSPENDING --remove-from-version-id ${holders.pending}`
   throw refusal('FOREIGN_PENDING', `another tool has a pending version in the secret ${secret.id}`, [
-    'If that tool no longer needs it, remove its label:',
-    `${secret.command('update-secret-version-stage')} ${remove}`,
+    secret.advice('if that tool no longer needs it, remove its label', `update-secret-version-stage ${remove}`),
   ])
 }
 

@@ -26,8 +26,14 @@ const describeSecret = ({ secrets }: AwsWorld, call: AwsCall): object => {
 const getSecretValue = ({ secrets }: AwsWorld, call: AwsCall): object => {
   const secret = secrets.get(call, required(call, 'SecretId'))
   const { value, versionId } = secret.get(text(call, 'VersionId'), text(call, 'VersionStage'))
-  const stages = secret.labelsOf(versionId)
-  return { ARN: secret.arn, Name: secret.name, VersionId: versionId, SecretString: value, VersionStages: stages }
+  return {
+    ARN: secret.arn,
+    Name: secret.name,
+    VersionId: versionId,
+    SecretString: value,
+    VersionStages: secret.labelsOf(versionId),
+    CreatedDate: secret.createdDates.get(versionId),
+  }
 }
 
 const putSecretValue = ({ secrets }: AwsWorld, call: AwsCall): object => {

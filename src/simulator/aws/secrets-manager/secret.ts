@@ -9,6 +9,8 @@ export class Secret {
   readonly name: string
   readonly arn: string
   readonly #values = new Map<string, string>()
+  /** Version ID to seconds since 1970, as AWS sends dates. */
+  readonly createdDates = new Map<string, number>()
   /** Label to version: a label stands on one version at a time. */
   readonly #labels = new Map<string, string>()
 
@@ -44,6 +46,7 @@ export class Secret {
     if (known !== undefined) return token
     const first = this.#values.size === 0
     this.#values.set(token, value)
+    this.createdDates.set(token, Date.now() / 1000)
     for (const label of new Set(first ? [...labels, CURRENT] : labels)) this.#attach(label, token)
     return token
   }

@@ -1,0 +1,104 @@
+import { execFileSync } from 'node:child_process'
+import { lstat, readdir, readFile, stat, symlink, writeFile } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
+import { expect, test } from '@jest/globals'
+import type { UserKey } from '../../src/domain/hsm-user.js'
+import { Secret } from '../../src/domain/secret.js'
+import { ageBox } from '../../src/store/age-box.js'
+import { fileStore } from '../../src/store/file-store.js'
+import { operatorErrorOf, shownParts } from '../helpers/errors.js'
+import { hasProgram } from '../helpers/has-program.js'
+import { STORE_IDENTITY, STORE_RECIPIENT } from '../helpers/store-key.js'
+import { tempFolders } from '../helpers/temp-folder.js'
+import { APP, idOf, passwordsOf, versionOf } from '../helpers/versions.js'
+
+const newFolder = tempFolders()
+const box = await ageBox({ recipients: [STORE_RECIPIENT], identity: new Secret(`# comment\n${STORE_IDENTITY}\n`) })
+
+/** The path of a store in which the password "old" is current. */
+const filledStore = async () => {
+  const path = join(await newFolder(), 'store.age')
+  await fileStore(path, box).put(APP, 'current', versionOf('old'), null)
+  return path
+}
+
+test('a store file is encrypted, private, and leaves no other files', async () => {
+  const path = await filledStore()
+  await fileStore(path, box).checkWritable([APP])
+  expect(await readFile(path, 'latin1')).not.toContain('TEST-SECRET')
+  expect((await stat(path)).mode & 0o777).toBe(0o600)
+  expect(await readdir(dirname(path))).toEqual(['store.age'])
+})
+
+test('a write through a link changes the file and keeps the link', async () => {
+  const path = await filledStore()
+  await symlink(path, `${path}.link`)
+  await fileStore(`${path}.link`, box).put(APP, 'pending', versionOf('new'), null)
+  expect((await lstat(`${path}.link`)).isSymbolicLink()).toBe(true)
+  expect(await passwordsOf(fileStore(path, box))).toEqual({ pending: 'new', current: 'old' })
+})
+
+test('changes to 1,024 users share one write, and the file is decrypted only after another process wrote', async () => {
+  const path = join(await newFolder(), 'store.age')
+  const calls: string[] = []
+  const store = fileStore(path, {
+    seal: (text) => box.seal(text).finally(() => calls.push('seal')),
+    open: (bytes, name) => box.open(bytes, name).finally(() => calls.push('open')),
+  })
+  const users = Array.from({ length: 1024 }, (_, index) => `CU:app${index}` as UserKey)
+  await Promise.all(users.map((user) => store.put(user, 'pending', versionOf('new'), null)))
+  expect([await store.users(), calls]).toEqual([users, ['seal']])
+  await fileStore(path, box).put(APP, 'current', versionOf('theirs'), null)
+  expect([await passwordsOf(store), calls]).toEqual([{ current: 'theirs' }, ['seal', 'open']])
+})
+
+test("a file that another host changes during a write isn't overwritten", async () => {
+  const path = await filledStore()
+  const theirs = await readFile(await filledStore())
+  const store = fileStore(path, { ...box, seal: (text) => writeFile(path, theirs).then(() => box.seal(text)) })
+  await expect(store.put(APP, 'pending', versionOf('new'), null)).rejects.toMatchObject({ code: 'STORE_CHANGED' })
+  expect(await readFile(path)).toEqual(theirs)
+})
+
+test("a change that couldn't be saved isn't returned by the next read", async () => {
+  const store = fileStore(await filledStore(), { ...box, seal: () => Promise.reject(new Error('no memory')) })
+  await expect(store.put(APP, 'pending', versionOf('new'), null)).rejects.toThrow('no memory')
+  expect(await passwordsOf(store)).toEqual({ current: 'old' })
+})
+
+test.each([
+  ['plain text', async () => 'TEST-SECRET', "isn't an age file"],
+  ['nothing', async () => '', "isn't an age file"],
+  ['a truncated store', async () => (await readFile(await filledStore())).subarray(0, -5), 'is damaged'],
+  ['other encrypted text', () => box.seal('TEST-SECRET'), "doesn't contain a lockstep store"],
+])('a file with %s is refused and left alone', async (_, content, reason) => {
+  const path = join(await newFolder(), 'store.age')
+  const bytes = Buffer.from(await content())
+  await writeFile(path, bytes)
+  const error = await operatorErrorOf(() => fileStore(path, box).discard(APP, idOf('a')))
+  expect([error.code, error.message]).toEqual(['STORE_MALFORMED', `file:${path} ${reason}`])
+  expect(shownParts(error)).not.toContain('TEST-SECRET')
+  expect(await readFile(path)).toEqual(bytes)
+})
+
+test('a pipe in the place of a store is refused instead of read', async () => {
+  const path = join(await newFolder(), 'pipe')
+  execFileSync('mkfifo', [path])
+  await expect(fileStore(path, box).read(APP)).rejects.toThrow(`${path} is a pipe`)
+})
+
+test('a missing or read-only folder is found before the first write', async () => {
+  const folder = join(await newFolder(), 'missing')
+  await expect(fileStore(join(folder, 'store.age'), box).checkWritable([APP])).rejects.toMatchObject({
+    code: 'STORE_UNWRITABLE',
+    suggestions: [expect.stringContaining(`mkdir -m 700 -p ${folder}`)],
+  })
+  // Not even root can create a file in /proc.
+  await expect(fileStore('/proc/store.age', box).checkWritable([APP])).rejects.toThrow("can't write the store")
+})
+
+const testWithAge = hasProgram('age') ? test : test.skip
+testWithAge('the age program opens a store, and the password is where the docs say', async () => {
+  const text = execFileSync('age', ['--decrypt', '--identity=-', await filledStore()], { input: STORE_IDENTITY })
+  expect(JSON.parse(text.toString()).users['CU:app'].current.password).toBe('TEST-SECRET-old')
+})

@@ -1,0 +1,233 @@
+import {
+  CreateSecretCommand,
+  DescribeSecretCommand,
+  GetSecretValueCommand,
+  PutSecretValueCommand,
+} from '@aws-sdk/client-secrets-manager'
+import { afterAll, beforeEach, expect, test } from '@jest/globals'
+import { secretSource } from '../../src/adapters/secret-source/secret-source.js'
+import type { UserKey } from '../../src/domain/hsm-user.js'
+import { parseSecretForm } from '../../src/domain/secret-form.js'
+import { type SecretsOptions, secretsManagerStore } from '../../src/store/secrets-manager/secrets-manager-store.js'
+import { operatorErrorOf, shownParts } from '../helpers/errors.js'
+import { type Answer, startSecretsServer } from '../helpers/secrets-server.js'
+import { APP, idOf, passwordsOf, versionOf } from '../helpers/versions.js'
+
+const server = await startSecretsServer()
+const aws = server.client()
+Object.assign(process.env, server.env)
+afterAll(() => server.stop())
+
+let secrets = 0
+let SecretId: string
+beforeEach(async () => {
+  server.intercept = null
+  SecretId = `hsm/secret${++secrets}`
+  await aws.send(new CreateSecretCommand({ Name: SecretId }))
+})
+
+const open = (options: Partial<SecretsOptions> = {}, id = SecretId) =>
+  secretsManagerStore(id, { family: null, users: [APP], wait: async () => {}, ...options })
+
+const currentJson = async () => JSON.parse((await aws.send(new GetSecretValueCommand({ SecretId }))).SecretString ?? '')
+
+const stages = async () =>
+  Object.values((await aws.send(new DescribeSecretCommand({ SecretId }))).VersionIdsToStages ?? {})
+    .flat()
+    .sort()
+
+const otherToolPuts = (value: object | string, VersionStages = ['AWSCURRENT']) => {
+  const SecretString = typeof value === 'string' ? value : JSON.stringify(value)
+  return aws.send(new PutSecretValueCommand({ SecretId, SecretString, VersionStages }))
+}
+
+/** Changes the answers to one kind of call. */
+const intercept = (name: string, answer: (pass: () => Promise<Answer>, input: Answer) => Promise<Answer>) => {
+  server.intercept = (call, input, pass) => (call === name ? answer(pass, input) : pass())
+}
+
+/** Expects that every step succeeds and makes "new" current. */
+const rotate = async (store = open()) => {
+  const { current } = await store.read(APP)
+  expect([
+    await store.put(APP, 'pending', versionOf('new'), null),
+    await store.promote(APP, idOf('new'), current?.versionId ?? null),
+    await store.discard(APP, idOf('new')),
+  ]).toEqual([true, true, true])
+  expect((await store.read(APP)).current?.versionId).toBe(idOf('new'))
+}
+
+test('after a rotation, applications and secretsmanager:ID#password read the new password', async () => {
+  await rotate()
+  expect(await currentJson()).toEqual({
+    username: 'app',
+    password: 'TEST-SECRET-new',
+    lockstep: expect.not.stringContaining('TEST-SECRET'),
+  })
+  expect(await stages()).toEqual(['AWSCURRENT', 'AWSPREVIOUS'])
+  const form = parseSecretForm(`secretsmanager:${SecretId}#password`, '--password')
+  expect((await secretSource().resolve(form, { flag: '--password', what: '' })).reveal()).toBe('TEST-SECRET-new')
+})
+
+test('neither a pending nor an archived version becomes AWSCURRENT of an empty secret', async () => {
+  await open().put(APP, 'pending', versionOf('new'), null)
+  expect(await currentJson()).toEqual({ username: 'app' })
+  SecretId += '-archive'
+  await aws.send(new CreateSecretCommand({ Name: SecretId }))
+  await open().archive(APP, versionOf('end'))
+  expect([await currentJson(), await stages()]).toEqual([{ username: 'app' }, ['AWSCURRENT']])
+})
+
+test("another tool's username and password are the old password, and its other keys are kept", async () => {
+  await otherToolPuts({ username: 'App', password: 'TEST-SECRET-old', host: 'hsm.example' })
+  const { current } = await open().read(APP)
+  expect(current).toMatchObject({ rotationId: null, clusters: [] })
+  expect(Date.now() - Date.parse(current?.createdAt ?? '')).toBeLessThan(60_000)
+  expect(await open().users()).toEqual(['CU:App'])
+  await rotate()
+  expect(await currentJson()).toMatchObject({ password: 'TEST-SECRET-new', host: 'hsm.example' })
+  expect(await passwordsOf(open())).toEqual({ current: 'new', previous: 'old' })
+})
+
+test("a password that was edited in AWS's console isn't credited to the last rotation", async () => {
+  await rotate()
+  const { VersionId } = await otherToolPuts({ ...(await currentJson()), password: 'TEST-SECRET-edited' })
+  expect((await open().read(APP)).current).toMatchObject({ versionId: VersionId, rotationId: null })
+})
+
+test.each([
+  'not JSON',
+  { username: 'app' },
+])('after the unusable version %j, the last good one counts', async (value) => {
+  await open().put(APP, 'current', versionOf('old'), null)
+  await otherToolPuts(value)
+  expect(await passwordsOf(open())).toEqual({ current: 'old' })
+  await rotate()
+  expect(await passwordsOf(open())).toEqual({ current: 'new', previous: 'old' })
+})
+
+test.each([
+  [{ username: 'postgres', password: 'TEST-SECRET' }, 'STORE_OTHER_USER'],
+  ['TEST-SECRET', 'STORE_MALFORMED'],
+])("the unrelated secret %j isn't overwritten", async (value, code) => {
+  await otherToolPuts(value)
+  const error = await operatorErrorOf(() => open().put(APP, 'current', versionOf('old'), null))
+  expect([error.code, await stages()]).toEqual([code, ['AWSCURRENT']])
+  expect(shownParts(error)).not.toContain('TEST-SECRET')
+})
+
+test("another tool's pending password blocks a rotation, but not a read", async () => {
+  await open().put(APP, 'current', versionOf('old'), null)
+  await otherToolPuts({ username: 'app', password: 'TEST-SECRET-theirs' }, ['AWSPENDING'])
+  const refused = { code: 'FOREIGN_PENDING' }
+  await expect(open().checkWritable([APP])).rejects.toMatchObject(refused)
+  await expect(open().put(APP, 'pending', versionOf('new'), null)).rejects.toMatchObject(refused)
+  expect(await passwordsOf(open())).toEqual({ current: 'old' })
+})
+
+test("another tool's AWSPENDING on the current version doesn't block a rotation", async () => {
+  await otherToolPuts({ username: 'app', password: 'TEST-SECRET-old' }, ['AWSCURRENT', 'AWSPENDING'])
+  await rotate()
+})
+
+test("an AWSPENDING without a value doesn't block a rotation", async () => {
+  await open().put(APP, 'current', versionOf('old'), null)
+  const { VersionId } = await otherToolPuts('hidden', ['AWSPENDING'])
+  intercept('GetSecretValue', async (pass, input) =>
+    input['VersionId'] === VersionId ? { __type: 'ResourceNotFoundException' } : pass(),
+  )
+  await rotate()
+})
+
+test('a run that loses the label between its read and its move changes nothing', async () => {
+  await open().put(APP, 'current', versionOf('old'), null)
+  intercept('PutSecretValue', async (pass) => {
+    server.intercept = null
+    await open().put(APP, 'pending', versionOf('theirs'), null)
+    return pass()
+  })
+  expect(await open().put(APP, 'pending', versionOf('mine'), null)).toBe(false)
+  expect(await passwordsOf(open())).toEqual({ pending: 'theirs', current: 'old' })
+})
+
+test('a rotation succeeds if every call arrives twice, as it does after a lost answer', async () => {
+  server.intercept = (_call, _input, pass) => pass().then(pass)
+  await rotate()
+})
+
+test('a rotation succeeds if every write takes a few reads to show, and outdated labels come back', async () => {
+  let script: (Answer | null)[] = []
+  let labels: Answer = {}
+  const requested = new Set<unknown>()
+  server.intercept = async (call, input, pass) => {
+    if (call === 'GetSecretValue' && requested.size < requested.add(input['VersionId']).size) {
+      return { __type: 'ResourceNotFoundException' }
+    }
+    if (call === 'UpdateSecretVersionStage' && input['VersionStage'] !== 'LOCKSTEP_NEW') {
+      script = [labels, labels, null, labels]
+    }
+    if (call !== 'DescribeSecret') return pass()
+    labels = script.shift() ?? (await pass())
+    return labels
+  }
+  await rotate()
+})
+
+test('a rotation succeeds if AWS throttles more often than the SDK retries', async () => {
+  let refusals = 3
+  intercept('PutSecretValue', async (pass) => (refusals-- > 0 ? { __type: 'ThrottlingException' } : pass()))
+  await rotate()
+})
+
+test('runs that end before they move a label leave one temporary label, which the next run removes', async () => {
+  intercept('UpdateSecretVersionStage', async () => ({ __type: 'AccessDeniedException' }))
+  for (const name of ['a', 'b', 'c']) {
+    await expect(open().put(APP, 'pending', versionOf(name), null)).rejects.toThrow('access denied')
+  }
+  expect(await stages()).toEqual(['AWSCURRENT', 'LOCKSTEP_NEW'])
+  server.intercept = null
+  await rotate()
+  expect(await stages()).toEqual(['AWSCURRENT', 'AWSPREVIOUS'])
+})
+
+test.each([
+  ['PutSecretValue', {}, 'STORE_NOT_READ_BACK'],
+  ['UpdateSecretVersionStage', {}, 'STORE_NOT_READ_BACK'],
+  ['PutSecretValue', { __type: 'ValidationException', message: 'TEST-SECRET-new' }, 'STORE_UNWRITABLE'],
+])('if %s only answers %j, the write fails without showing the password', async (call, answer, code) => {
+  intercept(call, async () => answer)
+  const error = await operatorErrorOf(() => open().put(APP, 'pending', versionOf('new'), null))
+  expect(error.code).toBe(code)
+  expect(shownParts(error)).not.toContain('TEST-SECRET')
+})
+
+test.each([
+  [{ __type: 'ResourceNotFoundException' }, 'create-secret --name'],
+  [{ DeletedDate: 1 }, 'restore-secret --secret-id'],
+  [{ RotationEnabled: true }, 'cancel-rotate-secret --secret-id'],
+  [{ PrimaryRegion: 'us-east-1' }, 'stop-replication-to-replica --secret-id'],
+])('a secret described with %j is refused with the command that fixes it', async (details, command) => {
+  intercept('DescribeSecret', async (pass) => ({ ...(await pass()), ...details }))
+  const { suggestions } = await operatorErrorOf(() => open().checkWritable([APP]))
+  expect(suggestions.join()).toContain(`aws secretsmanager ${command} ${SecretId} --region eu-west-1`)
+})
+
+test("a name is looked up in the source's Region, an ARN in its own, and the description names both", async () => {
+  const { ARN } = await server.client('us-east-1').send(new CreateSecretCommand({ Name: `${SecretId}/app` }))
+  const pattern = `arn:aws:secretsmanager:us-east-1:111122223333:secret:${SecretId}/{user}`
+  for (const [id, region, description] of [
+    [`${SecretId}/app`, 'us-east-1', ARN],
+    [`${SecretId}/{user}`, 'us-east-1', pattern],
+    [pattern, 'ap-south-1', pattern],
+  ]) {
+    const store = open({ region }, id)
+    await store.read(APP)
+    expect(store.description).toBe(`secretsmanager:${description}`)
+  }
+})
+
+test('several users without {user}, and {family} without a family, are usage errors', async () => {
+  for (const attempt of [() => open({ users: [APP, 'CU:other' as UserKey] }), () => open({}, 'hsm/{family}')]) {
+    expect(await operatorErrorOf(attempt)).toMatchObject({ code: 'STORE_MALFORMED_NAME', exitCode: 2 })
+  }
+})
