@@ -22,6 +22,8 @@ export interface UsedServices {
   readonly places: readonly Place[]
   /** Of the credential store; null where it is none of AWS's. Name or ARN. */
   readonly storeSecret: string | null
+  /** A store that has no ARN is in this Region. */
+  readonly sourceRegion: RegionName | null
   /** Secrets that passwords are read from. Names or ARNs. */
   readonly readSecrets: readonly string[]
   readonly lock: LockForm | null
@@ -37,10 +39,10 @@ export interface UsedServices {
  * AWS Secrets Manager User Guide, "Limiting access to specific secrets".
  */
 export const leastPolicy = (used: UsedServices): AccessPolicy => {
-  const { places, storeSecret, readSecrets, lock, topics, region } = used
+  const { places, storeSecret, sourceRegion, readSecrets, lock, topics, region } = used
   const direct = places.filter(({ roleArn }) => roleArn === undefined)
   const roles = unique(places.flatMap(({ roleArn }) => roleArn ?? []))
-  const secrets = unique(readSecrets.filter((id) => id !== storeSecret).map((id) => secretArn(id, region)))
+  const secrets = unique(readSecrets.map((id) => secretArn(id, region)))
   const statements: readonly (AccessStatement | null)[] = [
     direct.length === 0
       ? null
@@ -58,7 +60,7 @@ export const leastPolicy = (used: UsedServices): AccessPolicy => {
       : allow(
           'KeepCredentials',
           ['DescribeSecret', 'GetSecretValue', 'PutSecretValue', 'UpdateSecretVersionStage'].map(ofSecretsManager),
-          [secretArn(storeSecret, region)],
+          [secretArn(storeSecret.replace(/\{(user|family)\}/g, '*'), sourceRegion ?? region)],
         ),
     secrets.length === 0 ? null : allow('ReadPasswords', ['GetSecretValue'].map(ofSecretsManager), secrets),
     lock === null

@@ -29,6 +29,7 @@ export type Labels = Readonly<Record<Label, Version | null>>
 /**
  * Keeps one secret for each user; names ignore case. Every change is a compare-and-set: it names the version that has
  * the label now, and returns false if another version has it. It returns true only after reading the change back.
+ * Repeating the last change, or discarding when nothing is pending, returns true.
  * Every method throws `OperatorError` if the store can't be read or written. Calls may overlap.
  */
 export interface Store {
@@ -46,7 +47,7 @@ export interface Store {
   find(user: UserKey, versionId: string): Promise<Version | null>
   /** Adds a version with a label. The version that was current becomes previous. */
   put(user: UserKey, label: 'pending' | 'current', version: Version, replaces: string | null): Promise<boolean>
-  /** Makes an existing version current; it stays pending too. The version that was current becomes previous. */
+  /** Makes this version current if it's pending; it stays pending too. The version that was current becomes previous. */
   promote(user: UserKey, versionId: string, replaces: string | null): Promise<boolean>
   /** Removes the pending label from this version. */
   discard(user: UserKey, versionId: string): Promise<boolean>

@@ -37,10 +37,8 @@ export const put =
 
 export const promote =
   (versionId: string, replaces: string | null): Change =>
-  (secret) => {
-    const version = findVersion(secret, versionId)
-    return version === null ? null : put('current', version, replaces)(secret)
-  }
+  (secret) =>
+    secret.pending?.versionId === versionId ? put('current', secret.pending, replaces)(secret) : null
 
 export const discard =
   (versionId: string): Change =>

@@ -80,7 +80,7 @@ describe.each(Object.entries(KINDS))('the %s store', (kind, create) => {
       await store.put(APP, 'pending', versionOf('b'), null),
       await store.put(APP, 'current', versionOf('c'), null),
       await store.promote(APP, idOf('theirs'), null),
-      await store.promote(APP, idOf('missing'), idOf('old')),
+      await store.promote(APP, idOf('mine'), idOf('old')),
       await store.discard(APP, idOf('mine')),
     ]).toEqual(Array(6).fill(false))
     expect(await passwordsOf(store)).toEqual({ pending: 'theirs', current: 'old' })

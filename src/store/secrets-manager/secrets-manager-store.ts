@@ -118,9 +118,11 @@ class SecretsManagerStore implements Store {
 
   promote(user: UserKey, versionId: string, replaces: string | null): Promise<boolean> {
     return this.#with(user, async (secret, snapshot) => {
-      if (snapshot.holders.current === versionId) return true
-      if ((snapshot.labels.current?.versionId ?? null) !== replaces) return false
-      return (await secret.find(versionId)) !== null && makeCurrent(secret, snapshot, versionId)
+      const { pending, current } = snapshot.labels
+      // AWS compares only the label that moves, so AWSPENDING can still move between this check and the call.
+      if (pending?.versionId !== versionId) return false
+      if (current?.versionId === versionId) return true
+      return (current?.versionId ?? null) === replaces && makeCurrent(secret, snapshot, versionId)
     })
   }
 

@@ -7,12 +7,13 @@ const IN_SECRETS_MANAGER = 'secretsmanager:'
 
 /** What of AWS a job uses. */
 export const usedServices = (
-  { store, secrets, lock, notifying }: Job,
+  { clusters, store, secrets, lock, notifying }: Job,
   places: readonly Place[],
   env: Host['env'],
 ): UsedServices => ({
   places,
   storeSecret: store?.text.startsWith(IN_SECRETS_MANAGER) ? store.text.slice(IN_SECRETS_MANAGER.length) : null,
+  sourceRegion: clusters[0]?.region ?? null,
   readSecrets: secrets.flatMap(({ form }) => (form.kind === 'secretsmanager' ? [form.id] : [])),
   lock,
   topics: notifying.forms.flatMap((form) => (form.kind === 'sns' ? [form.arn] : [])),
