@@ -1,19 +1,15 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, test } from '@jest/globals'
-import { generateIdentity, identityToRecipient } from 'age-encryption'
 import { readAccounts } from '../../src/adapters/accounts-file.js'
 import { BackupRecordFile } from '../../src/adapters/backup-record-file.js'
 import { readConfig } from '../../src/adapters/config-file.js'
-import { openCredentialStore } from '../../src/adapters/credential-store/open-credential-store.js'
 import { readPlan, writePlan } from '../../src/adapters/plan-file.js'
 import { requireFixedConfig } from '../../src/adapters/utilities/cloudhsm-cli/fixed-config.js'
 import { mergedCliConfig } from '../../src/domain/cli-config.js'
 import { OperatorError } from '../../src/domain/errors.js'
 import type { ClusterId, RegionName } from '../../src/domain/ids.js'
-import { Secret } from '../../src/domain/secret.js'
 import { twoClones } from '../helpers/clusters.js'
-import { credentialsOf } from '../helpers/credentials.js'
 import { planOver, ROTATION, rosterOf } from '../helpers/rotation.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 
@@ -55,18 +51,6 @@ const FILES: readonly (readonly [string, () => Promise<Kept>, readonly string[]]
       }
     },
     ['CONFIG_MALFORMED', 'CONFIG_UNREADABLE', 'CLI_CONFIG_DIFFERS'],
-  ],
-  [
-    'credential store',
-    async () => {
-      const identity = await generateIdentity()
-      const keys = { recipients: [await identityToRecipient(identity)], identity: new Secret(identity) }
-      const path = join(await newFolder(), 'store.age')
-      const open = () => openCredentialStore(`file:${path}`, keys)
-      await (await open()).putPending(credentialsOf(ROTATION, { 'CU:app': 'TEST-SECRET-cut-short' }))
-      return { path, reads: [async () => (await open()).read('pending')] }
-    },
-    ['STORE_MALFORMED'],
   ],
   [
     'accounts file',

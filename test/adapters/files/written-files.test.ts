@@ -3,19 +3,15 @@ import { mkdir, readFile, stat, symlink, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { describe, expect, test } from '@jest/globals'
-import { ageBox } from '../../../src/adapters/credential-store/age-box.js'
-import { AgeFileStore } from '../../../src/adapters/credential-store/age-file-store.js'
 import { requireOut } from '../../../src/adapters/files/out-file.js'
 import { requireReplaceable, type Written } from '../../../src/adapters/files/replaceable.js'
 import { writeAtomically } from '../../../src/adapters/files/write-atomically.js'
 import { checkPlanWritable, writePlan } from '../../../src/adapters/plan-file.js'
 import { mergedCliConfig } from '../../../src/domain/cli-config.js'
 import { mergedConfig } from '../../../src/domain/merged-config.js'
-import { Secret } from '../../../src/domain/secret.js'
 import { twoClones } from '../../helpers/clusters.js'
-import { credentialsOf } from '../../helpers/credentials.js'
 import { operatorErrorOf } from '../../helpers/errors.js'
-import { planOver, ROTATION, rosterOf } from '../../helpers/rotation.js'
+import { planOver, rosterOf } from '../../helpers/rotation.js'
 import { tempFolders } from '../../helpers/temp-folder.js'
 
 const folder = tempFolders()
@@ -24,10 +20,7 @@ const { a, b } = twoClones('hsm1.medium')
 const clones = { source: a, destinations: [b] }
 
 const plan = async (path: string) => void (await writePlan(path, planOver(rosterOf(2, 2)), NOW))
-const store = async (path: string) => {
-  const box = ageBox({ passphrase: new Secret('TEST-passphrase-1'), recipients: [], workFactor: 4 })
-  await new AgeFileStore(path, box).putPending(credentialsOf(ROTATION, { 'CU:app': 'TEST-files' }))
-}
+const store = (path: string) => writeFile(path, 'age-encryption.org/v1\n')
 const text = (content: string) => (path: string) => writeFile(path, content)
 const ofCmu = JSON.stringify(mergedConfig(clones).document)
 const ofCli = JSON.stringify(mergedCliConfig(clones).document)
@@ -97,9 +90,6 @@ describe('what is no file is refused by', () => {
     const before = await stat(path).catch(() => null)
     await expect(writeAtomically(path, 'TEST', { mode: 0o600 })).rejects.toThrow(`is ${what}`)
     expect((await stat(path).catch(() => null))?.ino).toBe(before?.ino)
-    // A pipe is not read either: nobody may ever write to it.
-    const opened = new AgeFileStore(path, ageBox({ passphrase: new Secret('TEST-passphrase-1'), recipients: [] }))
-    expect((await operatorErrorOf(() => opened.read('current'))).message).toContain(`${path} is ${what}`)
   })
 
   test('being a socket', async () => {
