@@ -39,6 +39,8 @@ export interface Login {
   readonly password: Secret
   readonly mfa?: CommandOptions['mfa']
   readonly isAdmin?: boolean
+  /** Called when the login is about to reach the HSMs. */
+  readonly onSend?: () => void
 }
 
 /** Whether the user is locked. CloudHSM CLI says so; CMU shows the number of failed logins. */
@@ -94,6 +96,7 @@ export class LoginGate {
     let noted = false
     // Noted first, because this process may be killed before the answer. An HSM that counts failures doesn't need it.
     const beforeSend = async () => {
+      login.onSend?.()
       if (noted || user.loginFailureCount !== null) return
       await this.memory.update(user, target, count(+1))
       noted = true
@@ -110,10 +113,15 @@ export class LoginGate {
     return answer
   }
 
-  /** How many logins of this user may have failed on the target, as far as lockstep remembers. */
-  async remembered(user: HsmUserRef, target: Target): Promise<number> {
-    const { refused, unanswered } = await this.memory.read(user, target)
-    return refused + unanswered
+  /**
+   * Refuses to repeat an admin login that failed: a scheduler would do so until the admin is locked.
+   * @throws {ProblemError} `ADMIN_LOGIN_FAILED`
+   */
+  async checkAdmin(admin: HsmUserRef, target: Target): Promise<Failures> {
+    const failures = await this.memory.read(admin, target)
+    if (failures.refused === 0 || this.options.retryAdmin) return failures
+    const where = whereOf(target)
+    throw new ProblemError({ code: 'ADMIN_LOGIN_FAILED', where, admin: admin.name, at: failures.refusedAt })
   }
 
   /** A successful login or a password change resets the HSM's count. */
@@ -122,20 +130,11 @@ export class LoginGate {
   }
 
   async #check({ target, user, isAdmin = false }: Login, acceptedElsewhere: boolean): Promise<void> {
-    const { lockoutLimit, retryAdmin } = this.options
+    const { lockoutLimit } = this.options
     const facts = { where: whereOf(target), user: userKey(user), isAdmin }
     if (isLocked(user, lockoutLimit)) throw new ProblemError({ code: 'USER_LOCKED', ...facts })
 
-    const remembered = await this.memory.read(user, target)
-    // A scheduler would repeat a wrong admin password until the admin is locked.
-    if (isAdmin && remembered.refused > 0 && !retryAdmin) {
-      throw new ProblemError({
-        code: 'ADMIN_LOGIN_FAILED',
-        where: facts.where,
-        admin: user.name,
-        at: remembered.refusedAt,
-      })
-    }
+    const remembered = isAdmin ? await this.checkAdmin(user, target) : await this.memory.read(user, target)
     const unanswered = acceptedElsewhere || user.loginFailureCount !== null ? 0 : remembered.unanswered
     const failures = user.loginFailureCount ?? remembered.refused + unanswered
     if (failures + 1 >= lockoutLimit - 1)

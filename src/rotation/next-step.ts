@@ -16,23 +16,26 @@ export interface Progress {
   error: Problem | null
 }
 
+export interface KnownTarget {
+  /** The HSMs that AWS lists, without the skipped ones. */
+  readonly hsms: readonly string[]
+  readonly group: number
+  /** Whether a write needs signatures. */
+  readonly quorum: boolean
+  /** Whether any run of this rotation may have changed its cluster. */
+  readonly written: boolean
+  /** Why this run can't use the target at all. */
+  readonly error: Problem | null
+  readonly users: readonly Progress[]
+}
+
 /** All that `nextSteps` knows. Users and targets are indexes. */
 export interface Knowledge {
   readonly record: { readonly id: string; readonly back: boolean; readonly repeat: boolean; readonly verified: boolean }
   /** For each user: whether it has this rotation's pending password, and which rotation its current one comes from. */
   readonly store: readonly { readonly pending: boolean; readonly currentFrom: string | null }[]
   /** In the order of their groups. */
-  readonly targets: readonly {
-    /** The HSMs that AWS lists, without the skipped ones. */
-    readonly hsms: readonly string[]
-    readonly group: number
-    /** Whether a write needs signatures. */
-    readonly quorum: boolean
-    /** Whether any run of this rotation may have changed its cluster. */
-    readonly written: boolean
-  }[]
-  /** By user, then by target. */
-  readonly progress: readonly (readonly Progress[])[]
+  readonly targets: readonly KnownTarget[]
   /** What this run has done. `entered` is the last group that it has begun, or -1. */
   readonly did: {
     readonly waited: boolean
@@ -47,7 +50,11 @@ export interface Knowledge {
 /** The group after all others, which has no targets. */
 export const FINALIZE = Number.MAX_SAFE_INTEGER
 
-type TargetStep = { readonly step: 'setPassword' | 'login' | 'drain'; readonly user: number; readonly target: number }
+export type TargetStep = {
+  readonly step: 'setPassword' | 'login' | 'drain'
+  readonly user: number
+  readonly target: number
+}
 
 export type Step =
   | TargetStep
@@ -99,6 +106,8 @@ export const nextSteps = (known: Knowledge): readonly Step[] => {
   // The previous password would be replaced by a second copy of the current one.
   if (record.repeat) keepsCurrent = true // [repeat]
   const unpromoted = keepsCurrent ? [] : users.filter((user) => store[user]?.currentFrom !== record.id)
+  // The first user goes alone: its secret has the record, so the store itself stops a run that was taken over.
+  if (unpromoted[0] === 0) return [{ step: 'promote', user: 0 }]
   if (unpromoted.length > 0) return unpromoted.map((user) => ({ step: 'promote', user }))
   // The hook runs while the record exists, so that a later run repeats it if this one is killed.
   if (!did.ranAfterHook) return [{ step: 'runAfterHook' }]
@@ -111,27 +120,28 @@ export const nextSteps = (known: Knowledge): readonly Step[] => {
 
 /** The steps of the first group that isn't verified yet. A rollback is one group. */
 const targetSteps = (known: Knowledge, back: boolean): { steps: readonly Step[]; obstacles: readonly Obstacle[] } => {
-  const { targets, store, did } = known
+  const { targets, did } = known
   const steps: TargetStep[] = []
   const obstacles: Obstacle[] = []
   let openGroup: number | null = null
 
-  for (const [target, { hsms, group, written }] of targets.entries()) {
+  for (const [index, target] of targets.entries()) {
+    const { hsms, group, written } = target
     // The source refuses the new password, and every other cluster gets it anyway.
     if (!back && openGroup !== null && group !== openGroup) break // [groups]
     // A rollback would wait for a silent Region that this rotation never changed.
     if (back && !written) continue // [unwritten]
     if (hsms.length === 0) continue
 
-    for (const user of store.keys()) {
-      const next = userStep(known, user, target)
+    for (const [user, progress] of target.users.entries()) {
+      const next = target.error ?? userStep(target, progress, did.drained)
       if (next === 'done') continue
       openGroup ??= group
       if (next === 'setPassword' || next === 'login' || next === 'drain') {
-        steps.push({ step: next, user, target })
+        steps.push({ step: next, user, target: index })
         break
       }
-      obstacles.push({ user, target, reason: next })
+      obstacles.push({ user, target: index, reason: next })
     }
   }
 
@@ -142,12 +152,10 @@ const targetSteps = (known: Knowledge, back: boolean): { steps: readonly Step[];
 }
 
 const userStep = (
-  { targets, progress, did }: Knowledge,
-  user: number,
-  target: number,
+  { hsms, quorum }: KnownTarget,
+  { reached, verified, needsWrite, refused, inUse, error }: Progress,
+  drained: boolean,
 ): TargetStep['step'] | Obstacle['reason'] | 'done' => {
-  const { hsms, quorum } = targets[target] as Knowledge['targets'][number]
-  const { reached, verified, needsWrite, refused, inUse, error } = progress[user]?.[target] as Progress
   if (error !== null) return error
 
   if (hsms.every((hsm) => reached.includes(hsm))) {
@@ -164,5 +172,5 @@ const userStep = (
   if (quorum) loginFirst = true // [login-before-signing]
   if (loginFirst && !needsWrite) return 'login'
   if (!inUse) return 'setPassword'
-  return did.drained ? 'USER_LOGGED_IN' : 'drain'
+  return drained ? 'USER_LOGGED_IN' : 'drain'
 }

@@ -56,5 +56,5 @@ export interface Ending {
   readonly outcome: 'completed' | 'rolled-back'
   readonly endedAt: string
   readonly record: PendingRecord
-  readonly checkpoint: RunCheckpoint
+  readonly checkpoint: RunCheckpoint | null
 }

@@ -72,7 +72,17 @@ export type Problem = TargetProblem | AdminProblem | UserProblem | RunProblem
 export class ProblemError extends Error {
   override readonly name = 'ProblemError'
 
-  constructor(readonly problem: Problem) {
+  /** @param others further problems that were found at the same time */
+  constructor(
+    readonly problem: Problem,
+    readonly others: readonly Problem[] = [],
+  ) {
     super(problem.code)
   }
+}
+
+/** Throws if there is any problem. */
+export const stopAt = (problems: readonly Problem[]): void => {
+  const [first, ...others] = new Map(problems.map((problem) => [JSON.stringify(problem), problem])).values()
+  if (first !== undefined) throw new ProblemError(first, others)
 }

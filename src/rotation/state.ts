@@ -37,7 +37,8 @@ export interface RotationState {
   readonly answers: Map<HsmId, boolean>
   /** Whether the pending record was ever seen in the store. */
   begun: boolean
-  promoted: boolean
+  /** Null if a run was about to make the new password current, and the journal doesn't say whether it did. */
+  promoted: boolean | null
   finished: { readonly outcome: 'completed' | 'rolled-back'; readonly at: string } | null
   /** How the last run ended; null while it runs, or if it was killed. */
   stopped: { readonly problems: readonly Problem[]; readonly at: string } | null
@@ -94,7 +95,9 @@ export const applyEntry = (before: RotationState | null, { at, event }: Entry): 
 
   switch (event.type) {
     case 'run':
-      if (event.command !== 'start') applyRecord(state, event.record)
+      if (event.command === 'start') state.record = event.record
+      else applyRecord(state, event.record)
+      state.promoted ??= false
       state.runs.push(event)
       state.answers.clear()
       state.finished = state.stopped = null
@@ -111,6 +114,7 @@ export const applyEntry = (before: RotationState | null, { at, event }: Entry): 
       break
     case 'step':
       state.step = event.step
+      if (event.step === 'finalize' && !state.record.repeat) state.promoted ||= null
       break
     case 'listed':
       for (const hsmId of event.where.hsmIds) state.answers.set(hsmId, true)

@@ -104,7 +104,9 @@ const problemsOf = ({ stopped, finished, record, runs }: RotationState, running:
 const rollbackOf = (state: RotationState, outcome: Outcome): RollbackVerdict => {
   if (outcome === 'planned' && state.plan !== null) return state.plan.rollback
   if (outcome === 'refused' || outcome === 'rolled-back') return { possible: false, reason: 'ended' }
-  return rollbackVerdict(state.record, state.promoted || outcome === 'completed')
+  if (outcome === 'completed') return rollbackVerdict(state.record, true)
+  if (state.promoted === null) return { possible: null, reason: 'not-checked' }
+  return rollbackVerdict(state.record, state.promoted)
 }
 
 const rowsOf = (state: RotationState, user: UserKey, { clusterId, region, hsmIds }: KnownCluster): HsmUserRow[] => {

@@ -1,0 +1,86 @@
+import { findUser, userKey } from '../domain/hsm-user.js'
+import { type Answer, HsmFailure, type HsmSession } from '../hsm/hsm-client.js'
+import { type Target, whereOf } from '../hsm/target.js'
+import { attemptWithRetries } from './attempt.js'
+import type { TargetState } from './fleet.js'
+import { readUsers } from './inspect.js'
+import { ProblemError } from './problem.js'
+import { allSettled, type Run } from './run.js'
+
+/**
+ * Logs the admin in on one target of a session.
+ * @throws {ProblemError} an `AdminProblem`, or `USER_LOCKED`
+ */
+export const logInAdmin = async (run: Run, session: HsmSession, target: Target): Promise<void> => {
+  const { user: admin, password } = run.ports.adminOf(target.clusterId)
+  const where = whereOf(target)
+  const users = run.fleet.get(target.id)?.inspection?.users
+  if (users === undefined) throw new HsmFailure('disconnected', 'its users must be listed again', where)
+  const user = findUser(users, admin)
+  if (user === undefined) throw new ProblemError({ code: 'ADMIN_NOT_FOUND', where, admin: admin.name })
+
+  const signer = user.twoFactor
+    ? run.approvals.mfa({ operation: 'login', target, user, password: null, admin })
+    : undefined
+  if (user.twoFactor && !signer) throw new ProblemError({ code: 'ADMIN_NEEDS_MFA', where, admin: admin.name })
+  const mfa = signer && { ...signer, isQuorumKey: false }
+
+  const answer = await run.gate.loginOneFirst(session, { target, user, password, mfa, isAdmin: true })
+  const refusedOn = (refuser: Target) =>
+    new ProblemError({ code: 'ADMIN_LOGIN_FAILED', where: whereOf(refuser), admin: admin.name, at: null })
+  if (answer.kind === 'refused-by') throw refusedOn(answer.target)
+  const result = loginResult(answer, target)
+  await run.recorder.emit({ type: 'login', user: userKey(user), where, password: 'admin', result })
+  if (result === 'refused') throw refusedOn(target)
+  requireClear(answer, target)
+}
+
+/** @throws {HsmFailure} if the target was too busy to look at the password */
+export const loginResult = (answer: Answer, target: Target): 'accepted' | 'refused' | 'unknown' => {
+  if (answer.kind === 'done') return 'accepted'
+  if (answer.kind !== 'refused') return 'unknown'
+  if (answer.reason === 'busy') throw new HsmFailure('busy', answer.text, whereOf(target))
+  return 'refused'
+}
+
+/** After a login without a clear answer the session may be logged in or not, so it's treated as lost. */
+export const requireClear = (answer: Answer, target: Target): void => {
+  if (answer.kind === 'unknown' || answer.kind === 'failed') throw lostConnection(target, answer.text)
+}
+
+/** Doesn't name an HSM if the target has several: it isn't known which one is at fault. */
+export const lostConnection = (target: Target, text: string): HsmFailure => {
+  const where = whereOf(target)
+  return new HsmFailure('disconnected', text, where.hsmIds.length > 1 ? { ...where, hsmIds: [] } : where)
+}
+
+/** With CMU, the admin's session also reaches the HSM that `syncUser` reads from. */
+export const adminTargetsOf = ({ target }: TargetState): readonly Target[] =>
+  target.origin === undefined ? [target] : [target.origin, target]
+
+/**
+ * Logs the admin in on every target that has answered, before anything is stopped or written: first where the fewest
+ * logins may have failed, then on the others.
+ * @throws {ProblemError} `ADMIN_LOGIN_FAILED` if an earlier run's login was refused
+ */
+export const logInAdmins = async (run: Run): Promise<void> => {
+  const answering = run.fleet.targets.filter(({ inspection, error }) => inspection !== null && error === null)
+  const ranked = await Promise.all(
+    answering.map(async (state) => {
+      const failures = await run.gate.checkAdmin(run.ports.adminOf(state.target.clusterId).user, state.target)
+      return { state, unanswered: failures.unanswered }
+    }),
+  )
+  const [first, ...others] = ranked.sort((a, b) => a.unanswered - b.unanswered).map(({ state }) => state)
+
+  const logIn = (state: TargetState) =>
+    attemptWithRetries(run, state, async () => {
+      if (state.inspection === null) await readUsers(run, state)
+      await run.sessions.use(state.target, ({ admin }) =>
+        admin([state.target], (session, target) => logInAdmin(run, session, target)),
+      )
+    })
+  for (const state of answering) run.sessions.prepareAdmin(state.target, adminTargetsOf(state))
+  if (first !== undefined) await logIn(first)
+  await allSettled(others.map(logIn))
+}

@@ -1,0 +1,67 @@
+import { type HsmUser, sameName, sameUser, type UserKey, userKey } from '../domain/hsm-user.js'
+import { parseUserRef } from '../domain/hsm-user-text.js'
+import { nearest } from '../domain/nearest.js'
+import { type Target, whereOf } from '../hsm/target.js'
+import type { TargetState } from './fleet.js'
+import { isMissing } from './inspect.js'
+import type { PendingRecord } from './pending-record.js'
+import type { Problem } from './problem.js'
+import type { Run } from './run.js'
+
+/** What a write mends: it creates a missing user, unlocks it, and registers its MFA and quorum key again. */
+const MENDED = ['cluster-coverage', 'locked', 'mfa', 'quorum']
+
+/** Why a user can't be rotated on these targets, as far as their listings show. */
+export const userProblems = (record: PendingRecord, targets: readonly TargetState[]): readonly Problem[] =>
+  record.users.flatMap((user, index): Problem[] => {
+    const { type, name } = parseUserRef(user)
+    if (type === 'AU' || sameName(name, 'app_user')) return [{ code: 'USER_NOT_ROTATABLE', user, reason: 'service' }]
+    if (sameName(name, 'kmsuser')) return [{ code: 'USER_NOT_ROTATABLE', user, reason: 'kms' }]
+
+    const rowOn = (state: TargetState) => state.users[index]?.row ?? null
+    // The store's current password shows that the name is no typing mistake.
+    const mayBeGone = record.repeat && record.createMissing
+    if (!mayBeGone && targets.every((state) => rowOn(state) === null)) {
+      const listed = targets[0]?.inspection?.users ?? []
+      const namesakes = listed.filter((row) => sameName(row.name, name)).map(userKey)
+      const similar = [...new Set([...namesakes, ...nearest(user, listed.map(userKey))])]
+      return [{ code: 'USER_NOT_FOUND', user, similar }]
+    }
+    return targets.flatMap((state) => rowProblem(user, rowOn(state), state.target, record.createMissing) ?? [])
+  })
+
+/** Why a user's password can't be set on one target. */
+export const rowProblem = (
+  user: UserKey,
+  row: HsmUser | null,
+  target: Target,
+  createMissing: boolean,
+): Problem | null => {
+  const where = whereOf(target)
+  if (isMissing(row) && !createMissing) return { code: 'USER_MISSING', where, user }
+  if (row === null) return null
+  const attributes = row.inconsistent.filter((attribute) => !MENDED.includes(attribute))
+  if (attributes.length > 0) return { code: 'USER_INCONSISTENT', where, user, attributes }
+  // A password change drops the key, and only together with MFA can an admin register it again.
+  if (hasQuorumKey(row) && !hasMfa(row)) return { code: 'USER_NOT_ROTATABLE', user, reason: 'quorum-key' }
+  return null
+}
+
+/** Why this run's admin and signers can't set a user's password on one target. */
+export const staffProblem = (run: Run, user: UserKey, row: HsmUser | null, state: TargetState): Problem | null => {
+  const { clusterId } = state.target
+  const where = whereOf(state.target)
+  const admin = run.ports.adminOf(clusterId).user
+  if (sameUser(admin, parseUserRef(user))) return { code: 'USER_NOT_ROTATABLE', user, reason: 'admin' }
+  if (row !== null && hasMfa(row) && !run.approvals.hasMfaSigner(clusterId, row)) {
+    return { code: 'USER_NEEDS_MFA', where, user }
+  }
+  const needed = state.inspection?.quorum.change ?? 0
+  const approvers = run.approvals.approvers(clusterId, admin)
+  return needed > 1 && approvers.length < needed ? { code: 'QUORUM_REQUIRED', where, needed, approvers } : null
+}
+
+/** On any HSM of the target. */
+export const hasMfa = (row: HsmUser): boolean => row.twoFactor || row.inconsistent.includes('mfa')
+
+export const hasQuorumKey = (row: HsmUser): boolean => row.mofnPubKey || row.inconsistent.includes('quorum')

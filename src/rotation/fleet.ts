@@ -1,0 +1,171 @@
+import type { KnownCluster, Listing } from '../clusters/inventory.js'
+import type { HsmUser } from '../domain/hsm-user.js'
+import type { ClusterId } from '../domain/ids.js'
+import type { Quorum } from '../hsm/hsm-client.js'
+import type { Target, TargetId } from '../hsm/target.js'
+import type { Progress } from './next-step.js'
+import type { PendingRecord } from './pending-record.js'
+import type { RotationPorts } from './ports.js'
+import type { Problem, TargetProblem } from './problem.js'
+import type { Recorder } from './recorder.js'
+import { isClusterSkipped } from './skips.js'
+import { existingHsms, type Group, groupsOf, type PlannedTarget, readListing } from './targets.js'
+
+/** What a target showed without a login. */
+export interface Inspection {
+  readonly users: readonly HsmUser[]
+  readonly quorum: Quorum
+}
+
+/** One user on one target, in this run. */
+export interface UserProgress extends Progress {
+  /** The user as listed, or as the last write left it. Null if it's missing. */
+  row: HsmUser | null
+  /** `replicated`: the last write was `syncUser`. `failed`: it didn't work, so `changePswd` is used. */
+  sync: 'untried' | 'replicated' | 'failed'
+  /** The user was found locked after a write. */
+  wasLocked: boolean
+  retries: number
+}
+
+/** One target, in this run. */
+export interface TargetState {
+  target: PlannedTarget
+  group: number
+  /** Null until it's read, and again when it may be outdated. */
+  inspection: Inspection | null
+  /** The inspection that is under way. */
+  inspecting: Promise<void> | null
+  /** It didn't answer in time when the run began, so it comes last. */
+  late: boolean
+  error: Problem | null
+  /** How often the target was given another chance after `HSMS_CHANGED`. */
+  changes: number
+  readonly users: readonly UserProgress[]
+}
+
+/** A new serial number needs a new session once. If an address keeps leading to another HSM, the run pauses. */
+const MAX_CHANGES = 2
+
+export const newProgress = (): UserProgress => ({
+  reached: [],
+  verified: false,
+  needsWrite: false,
+  refused: false,
+  inUse: false,
+  error: null,
+  row: null,
+  sync: 'untried',
+  wasLocked: false,
+  retries: 0,
+})
+
+/** The targets of a run, kept in line with AWS's list of HSMs. */
+export class Fleet {
+  clusters: readonly KnownCluster[] = []
+  groups: readonly Group[] = []
+  /** In the order of their groups. */
+  targets: readonly TargetState[] = []
+  /** Clusters and HSMs that are needed, but can't be targets. */
+  unusable: readonly TargetProblem[] = []
+  readonly #listings = new Map<ClusterId, Listing>()
+  #announced = ''
+
+  constructor(
+    private readonly inventory: RotationPorts['inventory'],
+    private readonly recorder: Recorder,
+  ) {}
+
+  get(id: TargetId | undefined): TargetState | undefined {
+    return this.targets.find(({ target }) => target.id === id)
+  }
+
+  /** Everything that keeps the run from using a target. */
+  get problems(): readonly Problem[] {
+    return [...this.targets.flatMap(({ error }) => error ?? []), ...this.unusable]
+  }
+
+  /** Reads AWS's list. A Region that didn't answer isn't asked again. */
+  async read(record: PendingRecord): Promise<void> {
+    const asked = neededClusters(record).filter(({ clusterId }) => this.#listings.get(clusterId)?.kind !== 'no-answer')
+    for (const [clusterId, listing] of await this.inventory.list(asked)) this.#listings.set(clusterId, listing)
+
+    this.clusters = (this.clusters.length > 0 ? this.clusters : record.clusters).map((cluster) => {
+      const listing = this.#listings.get(cluster.clusterId)
+      if (listing?.kind !== 'listed') return cluster
+      return { ...cluster, hsmIds: existingHsms(listing).map(({ hsmId }) => hsmId) }
+    })
+  }
+
+  /**
+   * Makes targets and groups from the last list. What the run has seen of a target stays.
+   * @returns whether there is new work
+   */
+  async arrange(record: PendingRecord): Promise<boolean> {
+    const unusable: TargetProblem[] = []
+    const targets = neededClusters(record).flatMap((cluster) => {
+      const { clusterId, region } = cluster
+      const known = this.targets.map(({ target }) => target).filter((target) => target.clusterId === clusterId)
+      const found = readListing(record.utility, cluster, this.#listings.get(clusterId) ?? { kind: 'not-found' }, {
+        skipped: record.skipped.map(({ hsmId }) => hsmId),
+        inUse: known.flatMap(({ hsms }) => hsms.map(({ hsmId }) => hsmId)),
+      })
+      for (const { hsmIds, ...facts } of found.unusable)
+        unusable.push({ ...facts, where: { region, clusterId, hsmIds } })
+      return found.targets ?? known.map(({ origin: _origin, ...target }) => target)
+    })
+
+    let hasNewWork = false
+    this.unusable = unusable
+    this.groups = groupsOf(record.utility, targets, record.rollout, ({ id }) => this.get(id)?.late ?? false)
+    this.targets = this.groups.flatMap((group, index) =>
+      group.targets.map((target) => {
+        const known = this.get(target.id)
+        if (known === undefined || reconcile(known, target)) hasNewWork = true
+        return Object.assign(known ?? newTarget(target, record), { target, group: index })
+      }),
+    )
+
+    const event = { type: 'targets', clusters: this.clusters, groups: this.groups } as const
+    const text = JSON.stringify(event)
+    if (text !== this.#announced) await this.recorder.emit(event)
+    this.#announced = text
+    return hasNewWork
+  }
+}
+
+/** A rollback needs only the clusters that were changed. */
+const neededClusters = ({ clusters, skipped, direction, written }: PendingRecord): readonly KnownCluster[] =>
+  clusters.filter(
+    ({ clusterId }) =>
+      !isClusterSkipped(skipped, clusterId) && (direction === 'forward' || written.includes(clusterId)),
+  )
+
+const newTarget = (target: PlannedTarget, record: PendingRecord): TargetState => ({
+  target,
+  group: 0,
+  inspection: null,
+  inspecting: null,
+  late: false,
+  error: null,
+  changes: 0,
+  users: record.users.map(newProgress),
+})
+
+/**
+ * Gives a target another chance if HSMs were added, deleted or moved, unless the ones at fault are still there.
+ * @returns whether it changed
+ */
+const reconcile = (state: TargetState, now: Target): boolean => {
+  const addressOf = (target: Target, id: string) => target.hsms.find(({ hsmId }) => hsmId === id)?.eniIp
+  const isSame = (id: string) => addressOf(state.target, id) === addressOf(now, id)
+  const { error } = state
+
+  const isReplaced = error?.code === 'HSMS_CHANGED' && state.changes++ < MAX_CHANGES
+  if (!isReplaced && [...state.target.hsms, ...now.hsms].every(({ hsmId }) => isSame(hsmId))) return false
+
+  const atFault = error !== null && 'where' in error ? error.where.hsmIds : []
+  if (isReplaced || atFault.length === 0 || !atFault.every(isSame)) state.error = null
+  state.inspection = null
+  return true
+}

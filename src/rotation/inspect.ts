@@ -1,0 +1,60 @@
+import { heardByMany } from '../domain/heard-by-many.js'
+import { findUser, type HsmUser } from '../domain/hsm-user.js'
+import { parseUserRef } from '../domain/hsm-user-text.js'
+import { whereOf } from '../hsm/target.js'
+import { attemptWithRetries } from './attempt.js'
+import type { TargetState } from './fleet.js'
+import { isLocked } from './login-gate.js'
+import type { PendingRecord } from './pending-record.js'
+import { allSettled, type ReadingRun } from './run.js'
+
+/** How long the targets that answer wait for the others, before they go first. */
+const GRACE_MS = 5_000
+
+/** Whether a user is missing on any HSM of a target. */
+export const isMissing = (row: HsmUser | null): boolean => row === null || row.inconsistent.includes('cluster-coverage')
+
+/** Lists a target's users and reads its quorum. Afterward it has an inspection or an error, unless the run is ending. */
+export const inspect = (run: ReadingRun, state: TargetState): Promise<void> => {
+  state.inspecting ??= attemptWithRetries(run, state, () => readUsers(run, state)).finally(() => {
+    state.inspecting = null
+  })
+  return state.inspecting
+}
+
+/** @throws {HsmFailure} */
+export const readUsers = async ({ sessions, recorder, options }: ReadingRun, state: TargetState): Promise<void> => {
+  const { target } = state
+  const inspection = await sessions.use(target, async ({ user }) => {
+    const session = await user()
+    const users = (await session.listUsers()).get(target.id) ?? []
+    return { users, quorum: await session.quorum(target) }
+  })
+  state.inspection = inspection
+
+  const { users } = recorder.state.record
+  const rows = users.map((user) => findUser(inspection.users, parseUserRef(user)) ?? null)
+  for (const [index, progress] of state.users.entries()) progress.row = rows[index] ?? null
+  const usersThat = (test: (row: HsmUser | null) => boolean) => users.filter((_, index) => test(rows[index] ?? null))
+  await recorder.emit({
+    type: 'listed',
+    where: whereOf(target),
+    missing: usersThat(isMissing),
+    locked: usersThat((row) => row !== null && isLocked(row, options.lockoutLimit)),
+  })
+}
+
+/** Inspects all targets at once, and puts those last that don't answer about as fast as the first. */
+export const putAnsweringFirst = async (run: ReadingRun, record: PendingRecord): Promise<void> => {
+  const { fleet, ports } = run
+  const over = heardByMany()
+  const inspections = fleet.targets.map(async (state) => {
+    await inspect(run, state)
+    if (state.inspection !== null) void ports.clock.wait(GRACE_MS, over.signal).then(() => over.abort())
+  })
+  const graceIsOver = new Promise((resolve) => over.signal.addEventListener('abort', resolve))
+  await Promise.race([allSettled(inspections), graceIsOver]).finally(() => over.abort())
+
+  for (const state of fleet.targets) state.late = state.inspection === null
+  await fleet.arrange(record)
+}

@@ -1,0 +1,199 @@
+import type { UserKey } from '../domain/hsm-user.js'
+import { whereOf } from '../hsm/target.js'
+import { logInAdmins } from './admin.js'
+import { attempt } from './attempt.js'
+import { newProgress, type TargetState, type UserProgress } from './fleet.js'
+import { inspect } from './inspect.js'
+import { type Knowledge, nextSteps, type Obstacle, type Step, type TargetStep } from './next-step.js'
+import type { OwningRun } from './owning-run.js'
+import { type Problem, ProblemError, stopAt } from './problem.js'
+import { allSettled, problemsOf, type Run, stopIfInterrupted } from './run.js'
+import { setPassword } from './set-password.js'
+import { checkpointOf, discard, isPromoted, promote, readLabels, runAfterHook, storePending } from './store-steps.js'
+import { verify } from './verify.js'
+import { drain, enterGroup, waitUntil } from './waits.js'
+
+/** What a run brings along when it has become the owner. */
+type Beginning = Pick<OwningRun, 'ownership' | 'newPending' | 'toReplace' | 'quietAt' | 'adminsLoggedIn'>
+
+/**
+ * Works on a rotation until it has ended. If it has to pause, it says so in the record, so that the next owner neither
+ * asks nor waits longer than it must.
+ * @param prepare runs before the first step
+ */
+export const work = async (base: Run, beginning: Beginning, prepare?: () => Promise<void>): Promise<void> => {
+  const { written } = beginning.ownership.record
+  const drained = base.options.drainMs === 0
+  const run: OwningRun = {
+    ...base,
+    ...beginning,
+    labels: [],
+    changed: new Set(written),
+    changedEarlier: written,
+    drainUntil: null,
+    did: { waited: false, entered: -1, ranBeforeHook: false, drained, refreshed: false, ranAfterHook: false },
+  }
+  try {
+    await prepare?.()
+    await loop(run)
+  } catch (error) {
+    const problems = problemsOf(error).slice(0, MAX_HELD_PROBLEMS)
+    const held = { problems, quietAt: new Date(run.quietAt).toISOString(), checkpoint: checkpointOf(run) }
+    // If this fails too, the next owner treats the run as killed.
+    await run.ownership.update({ held, written: [...run.changed] }).catch(problemsOf)
+    throw error
+  }
+}
+
+/** A version in Secrets Manager has 64 KB. */
+const MAX_HELD_PROBLEMS = 5
+
+/** An interrupt doesn't stop these: they change no HSM, and half of them done would only confuse. */
+const FINAL_STEPS: readonly Step['step'][] = ['promote', 'runAfterHook', 'discard']
+
+/** Targets work side by side, one step each at a time. Every other step runs when none of them is working. */
+const loop = async (run: OwningRun): Promise<void> => {
+  const working = new Map<TargetState, Promise<void>>()
+  const failures: unknown[] = []
+  const begin = (state: TargetState, step: TargetStep) => {
+    const done = doTargetStep(run, state, step).catch((error) => void failures.push(error))
+    working.set(
+      state,
+      done.finally(() => working.delete(state)),
+    )
+  }
+
+  try {
+    for (;;) {
+      if (failures.length > 0) throw failures[0]
+      const steps = nextSteps(knowledgeOf(run))
+      if (!steps.some(({ step }) => FINAL_STEPS.includes(step))) stopIfInterrupted(run)
+
+      for (const step of steps.filter((step) => 'target' in step)) {
+        const state = run.fleet.targets[step.target] as TargetState
+        if (!working.has(state)) begin(state, step)
+      }
+      if (working.size > 0) await Promise.race(working.values())
+      else {
+        await allSettled(steps.map((step) => doStep(run, step)))
+        if (steps.some((step) => step.step === 'discard' && step.user === 0)) return
+      }
+    }
+  } finally {
+    await Promise.all(working.values())
+  }
+}
+
+const knowledgeOf = ({ ownership: { record }, labels, toReplace, fleet, did }: OwningRun): Knowledge => ({
+  record: {
+    id: record.rotationId,
+    back: record.direction === 'back',
+    repeat: record.repeat,
+    verified: record.verified,
+  },
+  store: labels.map(({ pending, current }, index) => ({
+    pending: pending?.rotationId === record.rotationId && !toReplace.has(record.users[index] as UserKey),
+    currentFrom: current?.rotationId ?? null,
+  })),
+  targets: [
+    ...fleet.targets.map(({ target, group, inspection, error, users }) => ({
+      hsms: whereOf(target).hsmIds,
+      group,
+      quorum: (inspection?.quorum.change ?? 0) > 1,
+      written: record.written.includes(target.clusterId),
+      error,
+      users,
+    })),
+    // What can't be a target comes last, and keeps the rotation from ending.
+    ...fleet.unusable.map((error) => ({
+      hsms: [error.where.clusterId],
+      group: fleet.groups.length,
+      quorum: false,
+      written: true,
+      error,
+      users: [newProgress()],
+    })),
+  ],
+  did,
+})
+
+const doTargetStep = async (run: OwningRun, state: TargetState, { step, user: index }: TargetStep): Promise<void> => {
+  // What the listing shows, a quorum for example, may lead to another step.
+  if (state.inspection === null) return inspect(run, state)
+
+  const progress = state.users[index] as UserProgress
+  if (step === 'drain') return drain(run, progress)
+
+  const { direction, repeat, users } = run.ownership.record
+  const which = direction === 'back' ? 'old' : 'new'
+  const password = run.labels[index]?.[which === 'old' || repeat ? 'current' : 'pending']?.password
+  if (!password)
+    throw new ProblemError({ code: 'PASSWORD_NOT_IN_STORE', user: users[index] as UserKey, version: which })
+  const job = { state, progress, index, password, which } as const
+  await attempt(run, state, progress, () => (step === 'login' ? verify(run, job) : setPassword(run, job)))
+}
+
+const doStep = async (run: OwningRun, step: Step): Promise<void> => {
+  switch (step.step) {
+    case 'wait':
+      return waitForPreviousOwner(run)
+    case 'store':
+      return storePending(run, step.user)
+    case 'enter':
+      return enterGroup(run, step.group)
+    case 'runBeforeHook':
+      return runBeforeHook(run)
+    case 'refresh':
+      return refresh(run)
+    case 'pause':
+      return stopAt([...step.obstacles.map((obstacle) => problemOf(run, obstacle)), ...run.fleet.problems])
+    case 'promote':
+      return promote(run, step.user)
+    case 'runAfterHook':
+      return runAfterHook(run)
+    case 'discard':
+      return discard(run, step.user)
+  }
+}
+
+const waitForPreviousOwner = async (run: OwningRun): Promise<void> => {
+  await waitUntil(run, run.quietAt)
+  await allSettled(run.ownership.record.users.map((_, index) => readLabels(run, index)))
+  // The previous owner may have promoted the passwords after this run had looked.
+  if (isPromoted(run)) {
+    run.toReplace.clear()
+    await run.recorder.emit({ type: 'store', user: run.ownership.firstUser, action: 'promoted' })
+  }
+  run.did.waited = true
+}
+
+const runBeforeHook = async (run: OwningRun): Promise<void> => {
+  // A wrong admin password must not stop applications. If no target is left to write, this step doesn't come again.
+  if (!run.adminsLoggedIn) {
+    run.adminsLoggedIn = true
+    return logInAdmins(run)
+  }
+  const hook = run.ports.hooks['before-change']
+  if (hook !== undefined) {
+    await run.ownership.check()
+    const error = await hook(run.ownership.record)
+    await run.recorder.emit({ type: 'hook', hook: 'before-change', error })
+    if (error !== null) throw new ProblemError({ code: 'HOOK_FAILED', hook: 'before-change', detail: error })
+  }
+  run.did.ranBeforeHook = true
+}
+
+const refresh = async (run: OwningRun): Promise<void> => {
+  const { fleet, ownership } = run
+  await fleet.read(ownership.record)
+  run.did.refreshed = !(await fleet.arrange(ownership.record))
+  ownership.record = { ...ownership.record, clusters: fleet.clusters }
+}
+
+const problemOf = ({ fleet, ownership }: OwningRun, { reason, user, target }: Obstacle): Problem => {
+  if (typeof reason !== 'string') return reason
+  const state = fleet.targets[target] as TargetState
+  const facts = { where: whereOf(state.target), user: ownership.record.users[user] as UserKey }
+  const isLocked = reason === 'NOT_VERIFIED' && state.users[user]?.wasLocked
+  return isLocked ? { code: 'USER_LOCKED', ...facts, isAdmin: false } : { code: reason, ...facts }
+}

@@ -1,0 +1,112 @@
+import type { UserKey } from '../domain/hsm-user.js'
+import type { Secret } from '../domain/secret.js'
+import type { Labels, Store, Version } from '../store/store.js'
+import type { PendingRecord } from './pending-record.js'
+import type { RotationPorts } from './ports.js'
+import { ProblemError } from './problem.js'
+import { findRecords, recordFor } from './record-store.js'
+import { allSettled, clusterIdsOf } from './run.js'
+
+/** A password, the store's current one, or a version that the store still keeps. */
+export type NewPassword = Secret | 'current' | { readonly versionId: string }
+
+/** What a start knows about the passwords of one user. */
+export interface UserPasswords {
+  readonly user: UserKey
+  /** As the store had them before preflight. */
+  readonly labels: Labels
+  readonly old: Secret | null
+  /** Whether `old` comes from `--current-password`. */
+  readonly typed: boolean
+  readonly next: Secret
+  /** The version that `next` comes from. */
+  readonly restores: string | null
+}
+
+/**
+ * Reads the store before a start.
+ * @throws {ProblemError} `ROTATION_IN_PROGRESS`, `STORE_OF_OTHER_CLUSTERS`, `PASSWORD_NOT_IN_STORE`, `NEW_PASSWORD_MISSING`
+ */
+export const readPasswords = async (
+  store: Store,
+  record: PendingRecord,
+  given: { newPasswords: ReadonlyMap<UserKey, NewPassword>; typedPasswords: ReadonlyMap<UserKey, Secret> },
+): Promise<readonly UserPasswords[]> => {
+  const clusterIds = clusterIdsOf(record)
+  const isOurs = (clusterId: string) => clusterIds.some((ours) => ours === clusterId)
+  const open = (await findRecords(store, [])).find((other) => clusterIdsOf(other).some(isOurs))
+  if (open !== undefined) throw inProgress(open, open.users[0] as UserKey)
+
+  const read = async (user: UserKey): Promise<UserPasswords> => {
+    const labels = await store.read(user)
+    await requireNoPending(store, user, labels)
+    const clusters = labels.current?.clusters ?? []
+    if (clusters.length > 0 && !clusters.some(isOurs)) {
+      throw new ProblemError({ code: 'STORE_OF_OTHER_CLUSTERS', user, clusters })
+    }
+    const typed = given.typedPasswords.get(user)
+    const old = typed ?? labels.current?.password ?? null
+    const next = await resolveNew(store, user, labels, given.newPasswords.get(user))
+    return { user, labels, old, typed: typed !== undefined, ...next }
+  }
+  const passwords = await Promise.all(record.users.map(read))
+  await store.checkWritable(record.users)
+  return passwords
+}
+
+const inProgress = (other: PendingRecord | null, user: UserKey) =>
+  new ProblemError({ code: 'ROTATION_IN_PROGRESS', rotationId: other?.rotationId ?? null, user })
+
+/** A pending version of a rotation that has ended is no obstacle. One that another tool added is. */
+const requireNoPending = async (store: Store, user: UserKey, { pending, current }: Labels): Promise<void> => {
+  const other = await recordFor(store, pending)
+  const isForeign = pending !== null && pending.rotationId === null && pending.versionId !== current?.versionId
+  if (other !== null || (isForeign && pending.password !== null)) throw inProgress(other, user)
+}
+
+const resolveNew = async (store: Store, user: UserKey, { current }: Labels, wanted: NewPassword | undefined) => {
+  if (wanted === undefined) throw new ProblemError({ code: 'NEW_PASSWORD_MISSING', user })
+  if (wanted !== 'current' && !('versionId' in wanted)) return { next: wanted, restores: null }
+
+  const restores = wanted === 'current' ? null : wanted.versionId
+  // If the version was restored already, the store may have dropped it since.
+  const version = restores === null || current?.restores === restores ? current : await store.find(user, restores)
+  if (version?.password) return { next: version.password, restores }
+  throw new ProblemError({ code: 'PASSWORD_NOT_IN_STORE', user, version: restores ?? 'current' })
+}
+
+export const newVersion = (
+  { uuid, clock }: Pick<RotationPorts, 'uuid' | 'clock'>,
+  record: PendingRecord,
+  password: Secret,
+): Version => ({
+  versionId: uuid(),
+  password,
+  rotationId: record.rotationId,
+  clusters: clusterIdsOf(record),
+  createdAt: clock.now().toISOString(),
+})
+
+/**
+ * Makes sure that the store's current passwords are the ones that preflight tested, because a rollback sets those.
+ * @throws {ProblemError} `ROTATION_IN_PROGRESS`, `TAKEN_OVER` if another machine has rotated meanwhile
+ */
+export const storeTypedPasswords = (
+  ports: Pick<RotationPorts, 'store' | 'uuid' | 'clock'>,
+  record: PendingRecord,
+  passwords: readonly UserPasswords[],
+): Promise<void> => {
+  const { store } = ports
+  const confirm = async ({ user, labels: tested, old }: UserPasswords): Promise<void> => {
+    const labels = await store.read(user)
+    await requireNoPending(store, user, labels)
+    const versionId = tested.current?.versionId ?? null
+    let isCurrent = (labels.current?.versionId ?? null) === versionId
+
+    if (isCurrent && record.knowsOld && !record.repeat && old !== null && !tested.current?.password?.equals(old)) {
+      isCurrent = await store.put(user, 'current', { ...newVersion(ports, record, old), rotationId: null }, versionId)
+    }
+    if (!isCurrent) throw new ProblemError({ code: 'TAKEN_OVER', owner: null })
+  }
+  return allSettled(passwords.map(confirm))
+}

@@ -1,0 +1,144 @@
+import type { UserKey } from '../domain/hsm-user.js'
+import { isHsmId } from '../domain/ids.js'
+import type { Secret } from '../domain/secret.js'
+import { HsmFailure } from '../hsm/hsm-client.js'
+import { whereOf } from '../hsm/target.js'
+import { adminTargetsOf, logInAdmins } from './admin.js'
+import { attemptWithRetries } from './attempt.js'
+import { hasMfa, staffProblem, userProblems } from './eligibility.js'
+import type { TargetState } from './fleet.js'
+import { inspect, isMissing } from './inspect.js'
+import type { PendingRecord } from './pending-record.js'
+import type { Plan, RollbackVerdict } from './plan.js'
+import type { RunOptions } from './ports.js'
+import { type Problem, ProblemError, stopAt } from './problem.js'
+import { allSettled, type ReadingRun, type Run, stopIfInterrupted } from './run.js'
+import { problemOfFailure } from './sessions.js'
+import { isClusterSkipped, resolveSkips } from './skips.js'
+import { logIn } from './verify.js'
+
+/**
+ * Reads AWS's list, and adds it and what `--skip` names to a record. Skipped Regions aren't asked.
+ * @throws {ProblemError} `BAD_SKIP`
+ */
+export const readInventory = async (
+  { fleet }: ReadingRun,
+  record: PendingRecord,
+  { skip, invocation }: Pick<RunOptions, 'skip' | 'invocation'>,
+): Promise<PendingRecord> => {
+  const wholeClusters = skip.filter((value) => !isHsmId(value))
+  const early = resolveSkips(wholeClusters, record.clusters, invocation.reason, record.skipped)
+  await fleet.read({ ...record, skipped: early })
+  // An HSM may have been added or deleted since the record was written.
+  const skipped = resolveSkips(skip, [...fleet.clusters, ...record.clusters], invocation.reason, early)
+  return { ...record, clusters: fleet.clusters, skipped }
+}
+
+/** Checks without a login that every target answers, and has the users. */
+export const checkTargets = async (run: ReadingRun, record: PendingRecord, prepareAdmins = false): Promise<void> => {
+  const { fleet, sessions } = run
+  await fleet.arrange(record)
+  const empty = record.clusters
+    .filter(({ clusterId, hsmIds }) => hsmIds.length === 0 && !isClusterSkipped(record.skipped, clusterId))
+    .filter(({ clusterId }) => !fleet.unusable.some(({ where }) => where.clusterId === clusterId))
+    .map(({ region, clusterId }): Problem => {
+      return { code: 'CLUSTER_NOT_ACTIVE', where: { region, clusterId, hsmIds: [] }, state: 'without HSMs' }
+    })
+  stopAt([...fleet.unusable, ...empty])
+  if (fleet.targets.length === 0) throw new ProblemError({ code: 'EVERYTHING_SKIPPED' })
+
+  if (prepareAdmins) for (const state of fleet.targets) sessions.prepareAdmin(state.target, adminTargetsOf(state))
+  await allSettled(fleet.targets.map((state) => inspect(run, state)))
+  stopIfFailed(run)
+  stopAt(userProblems(record, fleet.targets))
+}
+
+/** Checks that the admin and the signers can do the work. The admin stays logged in. */
+export const checkStaff = async (run: Run, record: PendingRecord): Promise<void> => {
+  const problemsOn = (state: TargetState) =>
+    record.users.flatMap((user, index) => staffProblem(run, user, state.users[index]?.row ?? null, state) ?? [])
+  stopAt(run.fleet.targets.flatMap(problemsOn))
+  await logInAdmins(run)
+  stopIfFailed(run)
+}
+
+/**
+ * Logs in with each old password on every target, so that a rollback never sets a password that a target didn't have.
+ * @returns why a rollback isn't safe; empty if it is
+ */
+export const checkOldPasswords = async (
+  run: Run,
+  passwords: readonly { readonly user: UserKey; readonly password: Secret; readonly typed: boolean }[],
+): Promise<readonly Problem[]> => {
+  const problems: Problem[] = []
+  const check = async (state: TargetState, index: number): Promise<void> => {
+    const progress = state.users[index]
+    const old = passwords[index]
+    if (!progress?.row || isMissing(progress.row) || old === undefined) return
+    const { user, password, typed } = old
+    let sent = false
+    try {
+      const onSend = () => {
+        sent = true
+      }
+      const job = { state, progress, index, password, which: 'old' } as const
+      const result = await logIn(run, job, progress.row, { oneFirst: true, onSend })
+      const refuser = typeof result === 'string' ? state.target : result
+      if (result !== 'accepted') problems.push({ code: 'OLD_PASSWORD_REFUSED', where: whereOf(refuser), user, typed })
+    } catch (error) {
+      if (error instanceof ProblemError) return void problems.push(error.problem)
+      // It may have been a failed login, so it isn't repeated.
+      throw sent && error instanceof HsmFailure ? new ProblemError(problemOfFailure(error)) : error
+    }
+  }
+
+  const checkAll = async (state: TargetState): Promise<void> => {
+    for (const index of passwords.keys()) {
+      if (problems.length > 0 || state.error !== null || run.ports.signal.aborted) return
+      await attemptWithRetries(run, state, () => check(state, index))
+    }
+  }
+  await allSettled(run.fleet.targets.map(checkAll))
+  stopIfFailed(run)
+  return problems
+}
+
+const stopIfFailed = (run: ReadingRun): void => {
+  stopIfInterrupted(run)
+  stopAt(run.fleet.problems)
+}
+
+/** Describes what `checkTargets` has found, and records it. */
+export const makePlan = async (run: ReadingRun, record: PendingRecord, rollback: RollbackVerdict): Promise<Plan> => {
+  const { targets, groups } = run.fleet
+  const { utility, clusters, skipped, rollout, repeat } = record
+  const rowOn = (state: TargetState, index: number) => state.users[index]?.row ?? null
+  const users = record.users.map((user, index) => {
+    const rows = targets.flatMap((state) => rowOn(state, index) ?? [])
+    const [userId = null, ...otherIds] = new Set(rows.map((row) => row.userId))
+    return { user, userId: otherIds.length === 0 ? userId : null, mfa: rows.some(hasMfa) }
+  })
+  const missing = record.users.flatMap((user, index) =>
+    targets.filter((state) => isMissing(rowOn(state, index))).map(({ target }) => ({ user, where: whereOf(target) })),
+  )
+  const quorums = targets
+    .map(({ target, inspection }) => ({ where: whereOf(target), needed: inspection?.quorum.change ?? 0 }))
+    .filter(({ needed }) => needed > 1)
+
+  const utilityVersion = await run.ports.client.version()
+  const plan = {
+    utility,
+    utilityVersion,
+    users,
+    clusters,
+    skipped,
+    rollout,
+    groups,
+    repeat,
+    missing,
+    quorums,
+    rollback,
+  }
+  await run.recorder.emit({ type: 'plan', plan })
+  return plan
+}

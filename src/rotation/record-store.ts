@@ -1,0 +1,56 @@
+import { hash } from 'node:crypto'
+import type { UserKey } from '../domain/hsm-user.js'
+import type { RotationId } from '../domain/ids.js'
+import type { Store, Version } from '../store/store.js'
+import type { Ending, PendingRecord } from './pending-record.js'
+
+/** What the pending versions of the other users carry in the place of the record. */
+export interface RecordPointer {
+  readonly firstUser: UserKey
+}
+
+/** The record in a pending version, if it's the first user's. */
+export const recordIn = (pending: Version | null): PendingRecord | null => {
+  const record = pending?.record as Partial<PendingRecord> | undefined
+  return record?.owner === undefined ? null : (record as PendingRecord)
+}
+
+/** The record of the rotation that a pending version belongs to; null if that rotation has ended. */
+export const recordFor = async (store: Store, pending: Version | null): Promise<PendingRecord | null> => {
+  const firstUser = (pending?.record as Partial<RecordPointer> | undefined)?.firstUser
+  const record = recordIn(firstUser === undefined ? pending : (await store.read(firstUser)).pending)
+  return record?.rotationId === pending?.rotationId ? record : null
+}
+
+/** The open rotations of these users, or without any, of all users that the store lists. */
+export const findRecords = async (store: Store, users: readonly UserKey[]): Promise<readonly PendingRecord[]> => {
+  const sought = users.length > 0 ? users : await store.users()
+  const records = await Promise.all(sought.map(async (user) => recordFor(store, (await store.read(user)).pending)))
+  return [...new Map(records.flatMap((record) => (record === null ? [] : [[record.rotationId, record]]))).values()]
+}
+
+/** Every machine can compute it, so the ending needs no label. */
+const endingId = (rotationId: RotationId): string => hash('sha256', `ending of ${rotationId}`, 'hex')
+
+export const writeEnding = (store: Store, firstUser: UserKey, ending: Ending): Promise<void> =>
+  store.archive(firstUser, {
+    versionId: endingId(ending.record.rotationId),
+    password: null,
+    rotationId: ending.record.rotationId,
+    clusters: ending.record.clusters.map(({ clusterId }) => clusterId),
+    createdAt: ending.endedAt,
+    record: ending,
+  })
+
+/** @param users may include the rotation's first user; if empty, all users that the store lists */
+export const findEnding = async (
+  store: Store,
+  rotationId: RotationId,
+  users: readonly UserKey[],
+): Promise<Ending | null> => {
+  for (const user of users.length > 0 ? users : await store.users()) {
+    const version = await store.find(user, endingId(rotationId))
+    if (version !== null) return version.record as Ending
+  }
+  return null
+}

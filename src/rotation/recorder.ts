@@ -1,0 +1,37 @@
+import type { Entry, RotationEvent } from './events.js'
+import type { Checkpoint, Journal, Journals } from './journal/journal.js'
+import type { RotationPorts } from './ports.js'
+import { applyEntry, type RotationState } from './state.js'
+
+/** Sends the events of a run to its state, its listener and its journal. */
+export class Recorder {
+  /** Of the last entry on disk. */
+  checkpoint: Checkpoint | null = null
+  #journal: Journal | null = null
+  #unwritten: Entry[] = []
+
+  constructor(
+    readonly state: RotationState,
+    private readonly ports: Pick<RotationPorts, 'clock' | 'onEvent'>,
+  ) {}
+
+  /** Returns when the event is on disk. Until the journal is opened, events are kept for it. */
+  async emit(event: RotationEvent): Promise<void> {
+    const entry = { at: this.ports.clock.now().toISOString(), event }
+    this.ports.onEvent(entry, applyEntry(this.state, entry))
+    if (this.#journal === null) this.#unwritten.push(entry)
+    else this.checkpoint = await this.#journal.append(entry)
+  }
+
+  /** A run that is refused or declined before this leaves no trace on disk. */
+  async openJournal(journals: Journals): Promise<void> {
+    const journal = await journals.open(this.state.record.rotationId)
+    this.#journal = journal
+    const checkpoints = await Promise.all(this.#unwritten.splice(0).map((entry) => journal.append(entry)))
+    this.checkpoint = checkpoints.at(-1) ?? null
+  }
+
+  async close(): Promise<void> {
+    await this.#journal?.close()
+  }
+}

@@ -1,0 +1,114 @@
+import type { Approvals } from '../approvals/approvals.js'
+import type { HeldLock } from '../domain/cluster-lock.js'
+import { OperatorError } from '../domain/errors.js'
+import { Fleet } from './fleet.js'
+import { LoginGate } from './login-gate.js'
+import type { Owner } from './owner.js'
+import type { PendingRecord } from './pending-record.js'
+import type { RotationPorts, RunOptions } from './ports.js'
+import { type Problem, ProblemError } from './problem.js'
+import { Recorder } from './recorder.js'
+import { SessionPool } from './sessions.js'
+import type { RotationState } from './state.js'
+
+export type PlanPorts = Pick<
+  RotationPorts,
+  'client' | 'inventory' | 'clock' | 'process' | 'signal' | 'uuid' | 'onEvent'
+>
+
+/** A command that reads the HSMs of a rotation, and logs in to none. */
+export interface ReadingRun {
+  readonly ports: PlanPorts
+  readonly options: Pick<RunOptions, 'lockoutLimit'>
+  readonly recorder: Recorder
+  readonly fleet: Fleet
+  readonly sessions: SessionPool
+}
+
+/** One run of `start`, `resume` or `rollback`. */
+export interface Run extends ReadingRun {
+  readonly ports: RotationPorts
+  readonly options: RunOptions
+  readonly gate: LoginGate
+  readonly approvals: Approvals
+  readonly lock: HeldLock
+}
+
+export const newOwner = ({ uuid, process, clock, client }: PlanPorts): Owner => ({
+  runId: uuid(),
+  ...process,
+  since: clock.now().toISOString(),
+  responseTimeoutMs: client.responseTimeoutMs,
+})
+
+/** Runs `work` and records how it ended. Only a bug is thrown; the state has every other problem. */
+export const withReadingRun = async (
+  state: RotationState,
+  options: ReadingRun['options'],
+  ports: PlanPorts,
+  work: (run: ReadingRun) => Promise<void>,
+): Promise<RotationState> => {
+  const recorder = new Recorder(state, ports)
+  const sessions = new SessionPool(ports.client, ports.signal)
+  try {
+    const problems = await work({
+      ports,
+      options,
+      recorder,
+      sessions,
+      fleet: new Fleet(ports.inventory, recorder),
+    }).then(() => [], problemsOf)
+    await sessions.close()
+    // If the journal can't take this line, it reads like that of a killed run, which claims nothing.
+    await recorder.emit({ type: 'stopped', problems }).catch(problemsOf)
+    return state
+  } finally {
+    await sessions.close()
+    await recorder.close()
+  }
+}
+
+/** Like `withReadingRun`, while holding the locks of the rotation's clusters. */
+export const withRun = async (
+  state: RotationState,
+  options: RunOptions,
+  ports: RotationPorts,
+  work: (run: Run) => Promise<void>,
+): Promise<RotationState> => {
+  const { rotationId, clusters } = state.record
+  const locks: HeldLock[] = []
+  try {
+    return await withReadingRun(state, options, ports, async (reading) => {
+      const lock = await ports.locks.acquire(clusterIdsOf({ clusters }), rotationId)
+      locks.push(lock)
+      const { signal, failedLogins, clock } = ports
+      const gate = new LoginGate(failedLogins, { ...options, now: () => clock.now() })
+      const approvals = ports.openApprovals({ rotationId, signal, onEvent: (event) => reading.recorder.emit(event) })
+      await work({ ...reading, ports, options, gate, approvals, lock })
+    })
+  } finally {
+    // After the last line of the journal, so that `status` doesn't take this run for a killed one.
+    for (const lock of locks) await lock.release()
+  }
+}
+
+export const clusterIdsOf = ({ clusters }: Pick<PendingRecord, 'clusters'>) =>
+  clusters.map(({ clusterId }) => clusterId)
+
+/** @throws the error itself if it's a bug */
+export const problemsOf = (error: unknown): readonly Problem[] => {
+  if (error instanceof ProblemError) return [error.problem, ...error.others]
+  if (!(error instanceof OperatorError)) throw error
+  const { code, message, suggestions, exitCode } = error
+  return [code === 'INTERRUPTED' ? { code } : { code: 'EXTERNAL', cause: { code, message, suggestions, exitCode } }]
+}
+
+/** @throws {ProblemError} `INTERRUPTED` */
+export const stopIfInterrupted = ({ ports }: ReadingRun): void => {
+  if (ports.signal.aborted) throw new ProblemError({ code: 'INTERRUPTED' })
+}
+
+/** Like `Promise.all`, but waits for all before it throws, so that nothing is still running then. */
+export const allSettled = async (work: readonly Promise<unknown>[]): Promise<void> => {
+  for (const result of await Promise.allSettled(work)) if (result.status === 'rejected') throw result.reason
+}

@@ -1,0 +1,179 @@
+import type { Subject } from '../approvals/approvals.js'
+import type { HsmUser } from '../domain/hsm-user.js'
+import { parseUserRef } from '../domain/hsm-user-text.js'
+import { type Answer, type CommandOptions, HsmFailure, type HsmSession } from '../hsm/hsm-client.js'
+import { type Target, whereOf } from '../hsm/target.js'
+import { logInAdmin, lostConnection } from './admin.js'
+import { MAX_RETRIES } from './attempt.js'
+import { hasMfa, hasQuorumKey, rowProblem, staffProblem } from './eligibility.js'
+import { isMissing } from './inspect.js'
+import type { OwningRun } from './owning-run.js'
+import { ProblemError, stopAt } from './problem.js'
+import { type Job, userOf } from './verify.js'
+
+/** One command that changes a user. */
+interface Write {
+  readonly operation: Exclude<Subject['operation'], 'login'>
+  readonly from?: Target
+  /** How many admins must approve it. */
+  readonly needed: number
+  readonly send: (session: HsmSession, options: CommandOptions) => Promise<Answer>
+}
+
+/** Makes one write toward the job's password: `syncUser` if possible, or creating the user, or changing its password. */
+export const setPassword = async (run: OwningRun, job: Job): Promise<void> => {
+  const { state, progress, password } = job
+  const { target } = state
+  const user = userOf(run, job)
+  const { row } = progress
+  const problem =
+    rowProblem(user, row, target, run.ownership.record.createMissing) ?? staffProblem(run, user, row, state)
+  if (problem !== null) return stopAt([problem])
+
+  const source = replicationSource(run, job)
+  if (source !== null) return replicate(run, job, source)
+
+  const needed = state.inspection?.quorum.change ?? 0
+  if (row === null || isMissing(row)) {
+    const answer = await write(run, job, {
+      operation: 'create-user',
+      needed,
+      send: (session, options) => session.createUser(target, row ?? parseUserRef(user), password, options),
+    })
+    // HSMs that had the user keep their password, and a new user has no MFA. So the password is set next.
+    progress.needsWrite = true
+    return retryOrFail(run, job, answer.kind === 'done' ? 'the user is still missing' : answer.text)
+  }
+
+  const mfa = mfaToKeep(run, job, row)
+  const answer = await write(run, job, {
+    operation: 'set-password',
+    needed,
+    send: (session, options) => session.setPassword(target, row, password, { ...options, mfa }),
+  })
+  if (answer.kind === 'done') {
+    const loginFailureCount = row.loginFailureCount === null ? null : 0
+    progress.row = { ...row, locked: false, loginFailureCount, inconsistent: [], twoFactor: mfa !== undefined }
+    if (progress.sync === 'replicated') progress.sync = 'failed'
+    await run.gate.clear(row, target)
+  } else if (!progress.inUse) retryOrFail(run, job, answer.text)
+}
+
+/** The listing may be outdated: the user was deleted, or a quorum was set. */
+const retryOrFail = (run: OwningRun, job: Job, detail: string): void => {
+  job.state.inspection = null
+  if (job.progress.retries++ < MAX_RETRIES) return
+  throw new ProblemError({ code: 'CHANGE_FAILED', where: whereOf(job.state.target), user: userOf(run, job), detail })
+}
+
+/** A password change drops MFA, so it's registered again if the user has it on any target. */
+const mfaToKeep = (run: OwningRun, { state, index, which }: Job, row: HsmUser): CommandOptions['mfa'] => {
+  const { target } = state
+  const rows = run.fleet.targets.flatMap(({ users }) => users[index]?.row ?? [])
+  if (!rows.some(hasMfa)) return undefined
+  const admin = run.ports.adminOf(target.clusterId).user
+  const signer = run.approvals.mfa({ operation: 'set-password', target, user: row, password: which, admin })
+  return signer && { ...signer, isQuorumKey: rows.some(hasQuorumKey) }
+}
+
+interface ReplicationSource {
+  readonly target: Target
+  readonly row: HsmUser
+  readonly needed: number
+}
+
+/** Where `syncUser` may read the user: an HSM that this run has verified, on which its ID means the same user. */
+const replicationSource = ({ fleet, ownership }: OwningRun, job: Job): ReplicationSource | null => {
+  const { state, progress } = job
+  const origin = fleet.get(state.target.origin?.id)
+  const there = origin?.users[job.index]
+  if (ownership.record.direction === 'back' || progress.sync !== 'untried') return null
+  if (!origin?.inspection || !state.inspection || origin.error !== null || !there?.verified || !there.row) return null
+
+  const { userId } = there.row
+  const needed = Math.max(origin.inspection.quorum.replicate, state.inspection.quorum.replicate)
+  const source = { target: origin.target, row: there.row, needed }
+  if (progress.row === null) return state.inspection.users.some((other) => other.userId === userId) ? null : source
+  // Unlike `changePswd`, it isn't known to clear failed logins. With a quorum of its own it would save no signature.
+  return progress.row.userId === userId && progress.row.loginFailureCount === 0 && needed < 2 ? source : null
+}
+
+/** If `syncUser` doesn't work, the next write is `changePswd`. */
+const replicate = async (run: OwningRun, job: Job, source: ReplicationSource): Promise<void> => {
+  const { state, progress } = job
+  progress.sync = 'failed'
+  try {
+    const answer = await write(run, job, {
+      operation: 'replicate',
+      from: source.target,
+      needed: source.needed,
+      send: (session, options) => session.replicate(source.target, state.target, source.row, options),
+    })
+    if (answer.kind !== 'done') return
+    progress.sync = 'replicated'
+    if (progress.row === null) state.inspection = null
+  } catch (error) {
+    const named = error instanceof HsmFailure ? error.where.hsmIds.join() : null
+    if (named === null || named === state.target.id) throw error
+    // The other end may be at fault, so this target does without it.
+    for (const user of state.users) if (user.sync === 'untried') user.sync = 'failed'
+    state.inspection = null
+  }
+}
+
+/** Sends one command: signatures, the intent on disk, the record still ours, the command, its answer on disk. */
+const write = (run: OwningRun, job: Job, { operation, from, needed, send }: Write): Promise<Answer> =>
+  run.sessions.use(job.state.target, async (sessions) => {
+    const { recorder, ports } = run
+    const { progress, which } = job
+    const { target } = job.state
+    const user = userOf(run, job)
+    const where = whereOf(target)
+    const session = await sessions.admin(from ? [from, target] : [target], (...on) => logInAdmin(run, ...on))
+
+    const sendOnce = async (approval: CommandOptions['approval']): Promise<Answer> => {
+      let sentAt: number | null = null
+      const beforeSend = async () => {
+        await recorder.emit({
+          type: 'write',
+          user,
+          where,
+          password: which,
+          operation,
+          ...(from && { from: whereOf(from) }),
+        })
+        await run.lock.assertHeld()
+        await run.ownership.beforeWrite(target.clusterId)
+        sentAt = ports.clock.now().getTime()
+      }
+      let answer: Answer = { kind: 'unknown', text: 'no answer' }
+      try {
+        answer = await send(session, { approval, beforeSend })
+        return answer
+      } finally {
+        if (sentAt !== null) {
+          noteAnswer(run, job, answer, sentAt)
+          await recorder.emit({ type: 'answer', user, where, answer })
+        }
+      }
+    }
+
+    const admin = ports.adminOf(target.clusterId).user
+    const subject = { operation, target, user: progress.row ?? parseUserRef(user), password: which, admin }
+    const answer = await run.approvals.withQuorum(session, subject, needed, sendOnce)
+
+    if (answer.kind === 'unknown') throw lostConnection(target, answer.text)
+    if (answer.kind === 'refused' && answer.reason === 'busy') throw new HsmFailure('busy', answer.text, where)
+    if (answer.kind === 'refused' && answer.reason === 'user-logged-in') progress.inUse = true
+    if (answer.kind === 'done' && operation !== 'create-user') progress.reached = where.hsmIds
+    return answer
+  })
+
+/** Takes note of what a command that was sent may have done. */
+const noteAnswer = (run: OwningRun, { state, progress }: Job, answer: Answer, sentAt: number): void => {
+  if (answer.kind === 'refused') return
+  run.changed.add(state.target.clusterId)
+  // If it failed on some HSMs, a login can't tell that it's set: the utility may ask only one of them.
+  Object.assign(progress, { reached: [], verified: false, needsWrite: answer.kind === 'failed' })
+  if (answer.kind === 'unknown') run.quietAt = Math.max(run.quietAt, sentAt + run.ports.client.responseTimeoutMs)
+}

@@ -1,0 +1,41 @@
+import type { KnownCluster } from '../clusters/inventory.js'
+import type { ClusterId } from '../domain/ids.js'
+import type { Skipped } from './pending-record.js'
+import { ProblemError } from './problem.js'
+
+/**
+ * Finds the HSMs and clusters that the values of `--skip` name.
+ * @param earlier what earlier runs skipped; it stays skipped
+ * @throws {ProblemError} `BAD_SKIP`
+ */
+export const resolveSkips = (
+  values: readonly string[],
+  clusters: readonly KnownCluster[],
+  reason: string | null,
+  earlier: readonly Skipped[] = [],
+): readonly Skipped[] => {
+  const skipped = [...earlier]
+  for (const value of values) {
+    const named = [
+      ...clusters.flatMap((cluster) => namedBy(value, cluster)),
+      ...earlier.filter((e) => e.hsmId === value),
+    ]
+    if (named.length === 0) {
+      const known = clusters.flatMap(({ region, clusterId, hsmIds }) => [region, clusterId, ...hsmIds])
+      throw new ProblemError({ code: 'BAD_SKIP', value, known: [...new Set(known)] })
+    }
+    for (const { clusterId, hsmId } of named) {
+      const isKnown = skipped.some((other) => other.clusterId === clusterId && other.hsmId === hsmId)
+      if (!isKnown) skipped.push({ clusterId, hsmId, reason })
+    }
+  }
+  return skipped
+}
+
+const namedBy = (value: string, { region, clusterId, hsmIds }: KnownCluster): Omit<Skipped, 'reason'>[] => {
+  if (value === region || value.split('/').at(-1) === clusterId) return [{ clusterId, hsmId: null }]
+  return hsmIds.filter((hsmId) => hsmId === value).map((hsmId) => ({ clusterId, hsmId }))
+}
+
+export const isClusterSkipped = (skipped: readonly Skipped[], clusterId: ClusterId): boolean =>
+  skipped.some((skip) => skip.clusterId === clusterId && skip.hsmId === null)

@@ -1,0 +1,147 @@
+import type { KnownCluster } from '../clusters/inventory.js'
+import type { UserKey } from '../domain/hsm-user.js'
+import type { Secret } from '../domain/secret.js'
+import type { Version } from '../store/store.js'
+import { work } from './loop.js'
+import { Ownership } from './ownership.js'
+import { type NewPassword, newVersion, readPasswords, storeTypedPasswords, type UserPasswords } from './passwords.js'
+import type { PendingRecord } from './pending-record.js'
+import type { RotationPorts, RunOptions } from './ports.js'
+import { checkOldPasswords, checkStaff, checkTargets, makePlan, readInventory } from './preflight.js'
+import { ProblemError, stopAt } from './problem.js'
+import { rotationIdAt } from './rotation-id.js'
+import {
+  newOwner,
+  type PlanPorts,
+  type ReadingRun,
+  type Run,
+  stopIfInterrupted,
+  withReadingRun,
+  withRun,
+} from './run.js'
+import { type RotationState, stateOf } from './state.js'
+import { rollbackVerdict } from './summary.js'
+import type { Rollout } from './targets.js'
+
+export type { NewPassword, PlanPorts }
+
+export interface PlanRequest extends Pick<RunOptions, 'invocation' | 'skip' | 'createMissing' | 'lockoutLimit'> {
+  readonly family: string | null
+  /** The source first. Includes skipped clones. */
+  readonly clusters: readonly KnownCluster[]
+  readonly users: readonly UserKey[]
+  readonly rollout: Rollout
+}
+
+export interface StartRequest extends PlanRequest, RunOptions {
+  readonly newPasswords: ReadonlyMap<UserKey, NewPassword>
+  /** From `--current-password`. They take precedence over the store's. */
+  readonly typedPasswords: ReadonlyMap<UserKey, Secret>
+  /** Whether it may start without a known old password: by `--no-rollback`, if a person agrees, or not. */
+  readonly noRollback: 'accepted' | 'ask' | 'refused'
+}
+
+/** Finds out what a rotation would do, without a login and without the store. */
+export const planRotation = (request: PlanRequest, ports: PlanPorts): Promise<RotationState> => {
+  const draft = draftRecord(request, ports)
+  return withReadingRun(stateOf(draft), request, ports, async (run) => {
+    const record = await begin(run, draft, request)
+    await checkTargets(run, record)
+    await makePlan(run, record, { possible: null, reason: 'not-checked' })
+  })
+}
+
+/** Checks everything, asks, stores the new passwords, and works until the rotation ends or pauses. */
+export const startRotation = (request: StartRequest, ports: RotationPorts): Promise<RotationState> => {
+  const draft = draftRecord(request, ports)
+  return withRun(stateOf(draft), request, ports, async (run) => {
+    const passwords = await readPasswords(ports.store, draft, request)
+    const repeat = passwords.every(({ next, labels }) => labels.current?.password?.equals(next))
+    const unknown = repeat ? undefined : passwords.find(({ old }) => old === null)
+    if (unknown !== undefined && request.noRollback === 'refused' && !request.dryRun) {
+      throw new ProblemError({ code: 'OLD_PASSWORD_UNKNOWN', user: unknown.user })
+    }
+
+    const checked = await begin(run, { ...draft, repeat }, request)
+    await checkTargets(run, checked, true)
+    await checkStaff(run, checked)
+    // A rotation to the current password mends the targets that would refuse it.
+    const knowsOld = repeat || (unknown === undefined && (await acceptsOld(run, passwords, request)))
+    const record = { ...checked, knowsOld }
+
+    const written = record.clusters.map(({ clusterId }) => clusterId)
+    const plan = await makePlan(run, record, rollbackVerdict({ ...record, written }, false))
+    if (request.dryRun) return
+    const answer = await ports.confirm({ about: 'start', plan })
+    if (answer !== true) throw new ProblemError({ code: answer === null ? 'CONFIRMATION_REQUIRED' : 'DECLINED' })
+    stopIfInterrupted(run)
+
+    await storeAndWork(run, record, passwords)
+  })
+}
+
+const draftRecord = (request: PlanRequest, ports: PlanPorts): PendingRecord => {
+  const { family, clusters, users, rollout, createMissing } = request
+  const owner = newOwner(ports)
+  return {
+    rotationId: rotationIdAt(new Date(owner.since), owner.runId.slice(-2)),
+    family,
+    startedAt: owner.since,
+    utility: ports.client.utility,
+    clusters,
+    users,
+    rollout,
+    createMissing,
+    repeat: false,
+    knowsOld: false,
+    direction: 'forward',
+    skipped: [],
+    written: [],
+    verified: false,
+    owner,
+    held: null,
+  }
+}
+
+const begin = async (run: ReadingRun, draft: PendingRecord, request: PlanRequest): Promise<PendingRecord> => {
+  const record = await readInventory(run, draft, request)
+  await run.recorder.emit({
+    type: 'run',
+    command: 'start',
+    owner: record.owner,
+    invocation: request.invocation,
+    record,
+  })
+  await run.recorder.emit({ type: 'step', step: 'preflight' })
+  return record
+}
+
+/** With `--no-rollback`, an old password that a target refuses only counts as unknown. */
+const acceptsOld = async (run: Run, passwords: readonly UserPasswords[], request: StartRequest): Promise<boolean> => {
+  const known = passwords.flatMap(({ user, old, typed }) => (old === null ? [] : [{ user, password: old, typed }]))
+  const problems = await checkOldPasswords(run, known)
+  if (request.noRollback !== 'accepted') stopAt(problems)
+  return problems.length === 0
+}
+
+const storeAndWork = async (run: Run, record: PendingRecord, passwords: readonly UserPasswords[]): Promise<void> => {
+  const { ports, recorder, fleet } = run
+  await recorder.openJournal(ports.journals)
+  await recorder.emit({ type: 'step', step: 'store' })
+  await storeTypedPasswords(ports, record, passwords)
+
+  const pendingOf = ({ next, restores }: UserPasswords): Version => ({
+    ...newVersion(ports, record, next),
+    ...(restores !== null && { restores }),
+  })
+  const byUser = new Map(passwords.map((known) => [known.user, known]))
+  const first = passwords[0] as UserPasswords
+  const ownership = await Ownership.take(record, pendingOf(first), first.labels.pending, ports, recorder)
+
+  const newPending = async (user: UserKey) => pendingOf(byUser.get(user) as UserPasswords)
+  // No HSM has a new password yet, so a login before the first write would only fail.
+  for (const progress of fleet.targets.flatMap(({ users }) => users)) progress.needsWrite = !record.repeat
+  await work(run, { ownership, newPending, toReplace: new Set(), quietAt: 0, adminsLoggedIn: true }, () =>
+    recorder.emit({ type: 'store', user: first.user, action: 'stored' }),
+  )
+}

@@ -1,0 +1,167 @@
+import type { UserKey } from '../domain/hsm-user.js'
+import type { RotationId } from '../domain/ids.js'
+import type { Store } from '../store/store.js'
+import type { Journals } from './journal/journal.js'
+import type { Ending, PendingRecord, RunCheckpoint } from './pending-record.js'
+import type { RotationPorts } from './ports.js'
+import { type Problem, ProblemError } from './problem.js'
+import { findEnding, findRecords } from './record-store.js'
+import { Recorder } from './recorder.js'
+import { applyEntry, applyRecord, type RotationState, stateOf } from './state.js'
+import { type Summary, summarize } from './summary.js'
+
+export interface Sought {
+  readonly rotationId: RotationId
+  /** Where to look in the store if there is no journal. If empty, all users that the store lists. */
+  readonly users: readonly UserKey[]
+}
+
+export interface Status {
+  readonly state: RotationState
+  readonly summary: Summary
+  /** The result of comparing the journal with the checkpoint in the store. */
+  readonly journalCheck: 'intact' | 'modified' | 'not-checked'
+}
+
+/**
+ * What this machine's journal says; null if it has none.
+ * @param onHash is called with the hash of each line
+ * @throws {OperatorError} `JOURNAL_BROKEN`, `JOURNAL_UNREADABLE`
+ */
+export const readState = async (
+  journals: Journals,
+  rotationId: RotationId,
+  onHash?: (sha256: string) => void,
+): Promise<RotationState | null> => {
+  let state: RotationState | null = null
+  await journals.read(rotationId, (entry, { sha256 }) => {
+    state = applyEntry(state, entry)
+    onHash?.(sha256)
+  })
+  return state
+}
+
+/**
+ * What the journal and the store say together. Only the store shows what other machines did.
+ * @throws {ProblemError} `NO_ROTATION`
+ */
+export const readStatus = async (
+  { rotationId, users }: Sought,
+  ports: { journals: Journals; store: Store | null; isRunning(rotationId: RotationId): Promise<boolean> },
+): Promise<Status> => {
+  const { journals, store } = ports
+  // The lock first: a run writes its last line before it releases its lock.
+  const running = await ports.isRunning(rotationId)
+  const hashes: string[] = []
+  const local = await readState(journals, rotationId, (sha256) => hashes.push(sha256))
+  const stored = store && (await readStored(store, rotationId, local?.record.users.slice(0, 1) ?? users))
+
+  const state = local ?? (stored && stateOf(stored.record))
+  if (state === null) throw new ProblemError({ code: 'NO_ROTATION' })
+  // While a run on this machine works, its journal is the best source.
+  if (running && local?.stopped === null) return { state, summary: summarize(state, true), journalCheck: 'not-checked' }
+
+  if (stored !== null) applyStored(state, stored)
+  else if (store !== null) applyNotStored(state)
+  const journalCheck = compare(state, hashes, stored?.checkpoint ?? null)
+  const summary = summarize(state)
+  const modified: Problem[] = journalCheck === 'modified' ? [{ code: 'JOURNAL_MODIFIED' }] : []
+  const outcome = summary.problems[0]?.code === 'OWNER_MAY_BE_RUNNING' ? 'running' : summary.outcome
+  return { state, summary: { ...summary, outcome, problems: [...modified, ...summary.problems] }, journalCheck }
+}
+
+interface Stored {
+  readonly record: PendingRecord
+  readonly promoted: boolean
+  readonly ending: Ending | null
+  readonly checkpoint: RunCheckpoint | null
+}
+
+const readStored = async (store: Store, rotationId: RotationId, users: readonly UserKey[]): Promise<Stored | null> => {
+  const record = (await findRecords(store, users)).find((open) => open.rotationId === rotationId)
+  if (record !== undefined) {
+    const { current } = await store.read(record.users[0] as UserKey)
+    const promoted = current?.rotationId === rotationId
+    return { record, promoted, ending: null, checkpoint: record.held?.checkpoint ?? null }
+  }
+  const ending = await findEnding(store, rotationId, users)
+  if (ending === null) return null
+  const promoted = ending.outcome === 'completed' && !ending.record.repeat
+  return { record: ending.record, promoted, ending, checkpoint: ending.checkpoint }
+}
+
+const applyStored = (state: RotationState, { record, promoted, ending }: Stored): void => {
+  const isLocal = state.runs.some(({ owner }) => owner.runId === record.owner.runId)
+  applyRecord(state, record)
+  state.promoted = promoted
+  if (promoted) state.step = 'finalize'
+
+  if (ending !== null) {
+    state.finished = { outcome: ending.outcome, at: ending.endedAt }
+    state.stopped = { problems: [], at: ending.endedAt }
+  } else if (record.held !== null) {
+    const at = state.stopped?.at ?? record.owner.since
+    const outcome = record.direction === 'back' && !promoted ? 'rolled-back' : 'completed'
+    state.finished = record.verified ? { outcome, at } : null
+    if (!isLocal || state.stopped === null) state.stopped = { problems: record.held.problems, at }
+  } else if (!isLocal) {
+    state.finished = null
+    state.stopped = { problems: [{ code: 'OWNER_MAY_BE_RUNNING', owner: record.owner }], at: record.owner.since }
+  }
+}
+
+/** A store may forget old endings, so a journal that saw the end is believed. */
+const applyNotStored = (state: RotationState): void => {
+  const at = state.stopped?.at ?? state.record.startedAt
+  if (!state.begun) state.stopped ??= { problems: [{ code: 'KILLED', owner: state.record.owner }], at }
+  else if (state.finished === null) {
+    state.hsmUsers.clear()
+    state.promoted = null
+    state.stopped = { problems: [{ code: 'RECORD_MISSING' }], at }
+  }
+}
+
+const compare = (state: RotationState, hashes: readonly string[], checkpoint: RunCheckpoint | null) => {
+  if (checkpoint === null || !state.runs.some(({ owner }) => owner.runId === checkpoint.runId)) return 'not-checked'
+  return hashes[checkpoint.entries - 1] === checkpoint.sha256 ? 'intact' : 'modified'
+}
+
+/**
+ * Answers a `resume` or `rollback` that finds no pending record. If the rotation has ended without this machine's
+ * journal saying so, it adds that.
+ * @throws {ProblemError} `NO_ROTATION`
+ */
+export const concludeRotation = async (
+  sought: Sought & { readonly command: 'resume' | 'rollback' },
+  ports: Pick<RotationPorts, 'journals' | 'store' | 'clock'>,
+): Promise<Status> => {
+  const status = await readStatus(sought, { ...ports, isRunning: async () => false })
+  const { state, summary } = status
+  const local = await readState(ports.journals, sought.rotationId)
+  const isOpenHere = local !== null && (local.stopped === null || (local.begun && local.stopped.problems.length > 0))
+
+  if (isOpenHere && state.stopped !== null && summary.outcome !== 'paused') {
+    const recorder = new Recorder(local, { clock: ports.clock, onEvent: () => undefined })
+    await recorder.openJournal(ports.journals)
+    if (state.finished !== null) {
+      await recorder.emit({ type: 'record', record: state.record })
+      await recorder.emit({ type: 'finished', outcome: state.finished.outcome, elsewhere: local.finished === null })
+    }
+    await recorder.emit({ type: 'stopped', problems: state.stopped.problems })
+    await recorder.close()
+  }
+
+  if (sought.command === 'resume' || summary.outcome !== 'completed') return status
+  const problems = [await tooLateToRollBack(ports.store, state.record), ...summary.problems]
+  return { ...status, summary: { ...summary, problems } }
+}
+
+/** Names the versions that a new rotation can restore. */
+export const tooLateToRollBack = async (store: Store, record: PendingRecord): Promise<Problem> => {
+  const versions: Record<UserKey, string> = {}
+  for (const user of record.knowsOld ? record.users : []) {
+    const { current, previous } = await store.read(user)
+    if (current?.rotationId === record.rotationId && previous?.password) versions[user] = previous.versionId
+  }
+  return { code: 'ROLLBACK_TOO_LATE', versions }
+}

@@ -1,0 +1,113 @@
+import type { UserKey } from '../domain/hsm-user.js'
+import type { OwningRun } from './owning-run.js'
+import type { RunCheckpoint } from './pending-record.js'
+import { ProblemError } from './problem.js'
+import { type RecordPointer, recordFor, writeEnding } from './record-store.js'
+import { announceWait, waitUntil } from './waits.js'
+
+const userAt = ({ ownership }: OwningRun, index: number) => ownership.record.users[index] as UserKey
+
+/** Reads one user's labels into the run. */
+export const readLabels = async (run: OwningRun, index: number) => {
+  const labels = await run.ports.store.read(userAt(run, index))
+  run.labels[index] = labels
+  return labels
+}
+
+/** Only another writer can make a compare-and-set fail. */
+const requireWon = async (run: OwningRun, won: boolean): Promise<void> => {
+  if (won) return
+  await run.ownership.check()
+  throw new ProblemError({ code: 'TAKEN_OVER', owner: null })
+}
+
+/** Stores a user's new password as pending, and reads it back. */
+export const storePending = async (run: OwningRun, index: number): Promise<void> => {
+  const { store } = run.ports
+  const { rotationId } = run.ownership.record
+  const user = userAt(run, index)
+  const before = run.labels[index]?.pending ?? null
+  const isOurs = before?.rotationId === rotationId
+  const other = isOurs ? null : await recordFor(store, before)
+  if (other !== null) throw new ProblemError({ code: 'ROTATION_IN_PROGRESS', rotationId: other.rotationId, user })
+
+  const pending = await run.newPending(user)
+  // First, so that the journal never calls a password new that the store has replaced.
+  if (isOurs) await run.recorder.emit({ type: 'store', user, action: 'replaced' })
+  if (index === 0) await run.ownership.update({}, pending)
+  else {
+    const record: RecordPointer = { firstUser: run.ownership.firstUser }
+    await run.ownership.check()
+    await requireWon(run, await store.put(user, 'pending', { ...pending, record }, before?.versionId ?? null))
+  }
+  run.toReplace.delete(user)
+  await readLabels(run, index)
+  await run.recorder.emit({ type: 'store', user, action: 'stored' })
+}
+
+/** Makes a user's pending password current. */
+export const promote = async (run: OwningRun, index: number): Promise<void> => {
+  const user = userAt(run, index)
+  const { pending, current } = await readLabels(run, index)
+  await run.ownership.check()
+  if (pending?.rotationId !== run.ownership.record.rotationId) {
+    // A run that was taken over may still have promoted this user.
+    if (current?.rotationId === run.ownership.record.rotationId) return
+    throw new ProblemError({ code: 'RECORD_MISSING' })
+  }
+  await requireWon(run, await run.ports.store.promote(user, pending.versionId, current?.versionId ?? null))
+  await readLabels(run, index)
+  await run.recorder.emit({ type: 'store', user, action: 'promoted' })
+}
+
+export const isPromoted = ({ labels, ownership }: OwningRun): boolean =>
+  labels.some(({ current }) => current?.rotationId === ownership.record.rotationId)
+
+const outcomeOf = (run: OwningRun) =>
+  run.ownership.record.direction === 'back' && !isPromoted(run) ? 'rolled-back' : 'completed'
+
+/** If the hook fails, the record stays, so that `resume` runs it again. */
+export const runAfterHook = async (run: OwningRun): Promise<void> => {
+  const { ownership, recorder } = run
+  const hook = run.ports.hooks['after-change']
+  run.did.ranAfterHook = true
+  if (hook === undefined) return
+
+  await ownership.check()
+  const outcome = outcomeOf(run)
+  const hasIssues = outcome === 'completed' && ownership.record.skipped.length > 0
+  const error = await hook(ownership.record, hasIssues ? 'completed-with-issues' : outcome)
+  await recorder.emit({ type: 'hook', hook: 'after-change', error })
+  if (error === null) return
+  await ownership.update({ verified: true })
+  await recorder.emit({ type: 'finished', outcome, elsewhere: false })
+  throw new ProblemError({ code: 'HOOK_FAILED', hook: 'after-change', detail: error })
+}
+
+/** Removes a user's pending label. The first user's holds the record, so that ends the rotation. */
+export const discard = async (run: OwningRun, index: number): Promise<void> => {
+  if (index === 0) await noteEnding(run)
+  const { pending } = await readLabels(run, index)
+  await run.ownership.check()
+  if (pending?.rotationId !== run.ownership.record.rotationId) return
+  await requireWon(run, await run.ports.store.discard(userAt(run, index), pending.versionId))
+  await readLabels(run, index)
+}
+
+const noteEnding = async (run: OwningRun): Promise<void> => {
+  const { ownership, ports } = run
+  // Without the record, nothing would keep the next rotation from being overwritten by a late command of this one.
+  await announceWait(run, 'unanswered-command', run.quietAt)
+  await waitUntil(run, run.quietAt)
+  await ownership.check()
+  const outcome = outcomeOf(run)
+  await run.recorder.emit({ type: 'finished', outcome, elsewhere: false })
+  const endedAt = ports.clock.now().toISOString()
+  const checkpoint = checkpointOf(run)
+  await writeEnding(ports.store, ownership.firstUser, { outcome, endedAt, record: ownership.record, checkpoint })
+}
+
+export const checkpointOf = ({ recorder, ownership }: OwningRun): RunCheckpoint | null => {
+  const { runId, host } = ownership.record.owner
+  return recorder.checkpoint && { ...recorder.checkpoint, runId, host }
+}

@@ -1,0 +1,97 @@
+import type { HsmUser, UserKey } from '../domain/hsm-user.js'
+import type { Secret } from '../domain/secret.js'
+import { type Target, whereOf } from '../hsm/target.js'
+import { loginResult, requireClear } from './admin.js'
+import type { WhichPassword } from './events.js'
+import type { TargetState, UserProgress } from './fleet.js'
+import { isMissing, readUsers } from './inspect.js'
+import { isLocked } from './login-gate.js'
+import { ProblemError } from './problem.js'
+import { allSettled, type Run } from './run.js'
+
+/** One user on one target, and the password that it should have. */
+export interface Job {
+  readonly state: TargetState
+  readonly progress: UserProgress
+  /** The user's index in the record. */
+  readonly index: number
+  readonly password: Secret
+  readonly which: WhichPassword
+}
+
+export const userOf = (run: Run, { index }: Job) => run.recorder.state.record.users[index] as UserKey
+
+/** Verifies a password by one login. If the target refuses it, it has to be set (again). */
+export const verify = async (run: Run, job: Job): Promise<void> => {
+  const { state, progress } = job
+  const { hsmIds } = whereOf(state.target)
+  const wasSet = hsmIds.every((hsmId) => progress.reached.includes(hsmId))
+  const setAgain = () => Object.assign(progress, { reached: [], verified: false, needsWrite: true })
+
+  // This login may fail, so the gate needs the failure count as it is now.
+  if (!wasSet) await readUsers(run, state)
+  if (progress.row === null || isMissing(progress.row)) return void setAgain()
+
+  let sent = false
+  const onSend = () => {
+    sent = true
+  }
+  try {
+    if ((await logIn(run, job, progress.row, { onSend })) === 'accepted') {
+      return void Object.assign(progress, { reached: hsmIds, verified: true })
+    }
+  } catch (error) {
+    // A write unlocks the user and clears its failed logins, also one that got no answer.
+    const isDenied = error instanceof ProblemError && ['USER_LOCKED', 'LOCKOUT_RISK'].includes(error.problem.code)
+    if (sent) setAgain()
+    if (!isDenied) throw error
+  }
+
+  setAgain()
+  if (progress.sync === 'replicated') progress.sync = 'failed'
+  else if (wasSet) {
+    progress.refused = true
+    await readUsers(run, state)
+    progress.wasLocked = progress.row !== null && isLocked(progress.row, run.options.lockoutLimit)
+  }
+}
+
+/**
+ * One login and logout of a rotated user.
+ * @returns with `oneFirst`, the target that refused this password earlier; then no login was made
+ * @throws {HsmFailure} if the login got no clear answer
+ */
+export const logIn = (
+  run: Run,
+  job: Job,
+  row: HsmUser,
+  { oneFirst = false, onSend }: { readonly oneFirst?: boolean; readonly onSend: () => void },
+): Promise<'accepted' | 'refused' | Target> =>
+  run.sessions.use(job.state.target, async (sessions) => {
+    const { target } = job.state
+    const admin = run.ports.adminOf(target.clusterId).user
+    const signer = row.twoFactor
+      ? run.approvals.mfa({ operation: 'login', target, user: row, password: null, admin })
+      : undefined
+    const where = whereOf(target)
+    const user = userOf(run, job)
+    if (row.twoFactor && !signer) throw new ProblemError({ code: 'USER_NEEDS_MFA', where, user })
+
+    const session = await sessions.user()
+    const login = {
+      target,
+      user: row,
+      password: job.password,
+      mfa: signer && { ...signer, isQuorumKey: false },
+      onSend,
+    }
+    const answer = await (oneFirst ? run.gate.loginOneFirst(session, login) : run.gate.login(session, login))
+    if (answer.kind === 'refused-by') return answer.target
+
+    const result = loginResult(answer, target)
+    const journaled = run.recorder.emit({ type: 'login', user, where, password: job.which, result })
+    // An HSM refuses to change a user that is logged in. If the logout fails, closing the session ends the login.
+    await allSettled([journaled, ...(result === 'accepted' ? [session.logout()] : [])])
+    requireClear(answer, target)
+    return result === 'accepted' ? result : 'refused'
+  })

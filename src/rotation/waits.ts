@@ -1,0 +1,78 @@
+import { whereOf } from '../hsm/target.js'
+import type { RotationEvent } from './events.js'
+import type { UserProgress } from './fleet.js'
+import { inspect } from './inspect.js'
+import { isLocked } from './login-gate.js'
+import { FINALIZE } from './next-step.js'
+import type { OwningRun } from './owning-run.js'
+import { ProblemError } from './problem.js'
+import { allSettled, type ReadingRun, stopIfInterrupted } from './run.js'
+import { STAGES } from './targets.js'
+
+/** How often a write is repeated while a user is logged in. No command shows who is. */
+const DRAIN_INTERVAL_MS = 2_000
+
+type WaitReason = Extract<RotationEvent, { type: 'wait' }>['reason']
+
+/** Says until when the run waits, unless that time has passed. Times here are milliseconds since 1970. */
+export const announceWait = async (run: ReadingRun, reason: WaitReason, until: number): Promise<void> => {
+  if (until <= run.ports.clock.now().getTime()) return
+  await run.recorder.emit({ type: 'wait', reason, until: new Date(until).toISOString() })
+}
+
+/** @throws {ProblemError} `INTERRUPTED` */
+export const waitUntil = async (run: ReadingRun, until: number): Promise<void> => {
+  const { clock, signal } = run.ports
+  const leftMs = until - clock.now().getTime()
+  if (leftMs <= 0) return
+  await clock.wait(leftMs, signal)
+  stopIfInterrupted(run)
+}
+
+/** What comes between two groups: `--pause-before` and `--bake-time`. */
+export const enterGroup = async (run: OwningRun, index: number): Promise<void> => {
+  const { pauseBefore, bakeMs, drainMs } = run.options
+  const group = run.fleet.groups[index]
+  const stage = index === FINALIZE || group === undefined ? 'finalize' : group.stage
+  // A small fleet has no canary or no rollout. Then the pause comes before the next stage that it has.
+  if (pauseBefore !== null && STAGES.indexOf(stage) >= STAGES.indexOf(pauseBefore)) {
+    throw new ProblemError({ code: 'PAUSE_REQUESTED', before: stage })
+  }
+
+  const hasBaked = group?.targets.every(({ clusterId }) => run.changedEarlier.includes(clusterId)) ?? true
+  if (bakeMs > 0 && index > 0 && !hasBaked) await bake(run, index)
+  Object.assign(run.did, { entered: index, drained: drainMs === 0 })
+  run.drainUntil = null
+  if (run.recorder.state.step !== stage) await run.recorder.emit({ type: 'step', step: stage })
+}
+
+/** Applications that still use the old password lock the user. That stops the rollout. */
+const bake = async (run: OwningRun, nextGroup: number): Promise<void> => {
+  const until = run.ports.clock.now().getTime() + run.options.bakeMs
+  await announceWait(run, 'bake-time', until)
+  await waitUntil(run, until)
+  const done = run.fleet.targets.filter(({ group }) => group < nextGroup)
+  await allSettled(done.map((state) => inspect(run, state)))
+  for (const { target, users } of done) {
+    for (const [index, user] of run.ownership.record.users.entries()) {
+      const row = users[index]?.row
+      if (!row || !isLocked(row, run.options.lockoutLimit)) continue
+      throw new ProblemError({ code: 'USER_LOCKED', where: whereOf(target), user, isAdmin: false })
+    }
+  }
+}
+
+/** Waits a moment for a user to log out, so that the write can be tried again. */
+export const drain = async (run: OwningRun, progress: UserProgress): Promise<void> => {
+  const { clock, signal } = run.ports
+  if (run.drainUntil === null) {
+    run.drainUntil = clock.now().getTime() + run.options.drainMs
+    await announceWait(run, 'drain', run.drainUntil)
+  }
+  const leftMs = run.drainUntil - clock.now().getTime()
+  if (leftMs <= 0) run.did.drained = true
+  else {
+    await clock.wait(Math.min(DRAIN_INTERVAL_MS, leftMs), signal)
+    progress.inUse = false
+  }
+}
