@@ -5,39 +5,62 @@ import { writePieces } from '../adapters/terminal/output.js'
 import { painted } from '../adapters/terminal/painted.js'
 import { pasteable } from '../adapters/terminal/pasteable.js'
 import { printableLines } from '../adapters/terminal/printable.js'
-import { EXIT, OperatorError } from '../domain/errors.js'
+import { EXIT, type ExitCode, OperatorError } from '../domain/errors.js'
 import { nearest } from '../domain/nearest.js'
 import type { Settings } from '../domain/settings.js'
+import { ProblemError } from '../rotation/problem.js'
 import { type Wiring, wiring } from '../wiring.js'
+import type { CommandLine } from './advice/advise.js'
 import { refuseDiagnostics } from './diagnostics.js'
 import { type ErrorReport, exitCodeOf, nextStepOf, renderError, reportOf } from './error-report.js'
 
-/** Flags or arguments as they were read. */
-export type Words = Record<string, unknown>
+type Values = Record<string, unknown>
 
 /** What the command line and the environment say. */
 export interface Given {
-  readonly args: Words
-  readonly flags: Words
-  /** The words that are no flags. */
-  readonly argv: readonly unknown[]
+  readonly args: Values
+  readonly flags: Values
 }
 
-/** What every command shares: `--json` on stdout, words for people on stderr, errors without a stack. */
+/** What code outside a command needs in order to write as the command does. */
+export interface Output {
+  readonly line: CommandLine
+  readonly json: boolean
+  readonly log: (text: string) => void
+  readonly note: (text: string) => void
+  readonly logJson: (document: object) => void
+  readonly describe: (error: Error) => Promise<{ readonly report: ErrorReport; readonly exitCode: ExitCode }>
+}
+
+/** What every command shares: families, `--json` on stdout, notes on stderr, errors without a stack. */
 export abstract class BaseCommand extends Command {
   static override enableJsonFlag = true
 
-  /** What stands behind the ports; a test puts its own here. */
+  /** Tests replace it. */
   static wiring: Wiring = wiring
 
-  /** What the families file says of the family that the command names; null where it names none. */
+  /** The settings of the command's family; null without one. */
   protected family: Settings | null = null
 
   /** The flags that the command line or the environment set. */
-  protected typed: Words = {}
+  protected typed: Values = {}
+
+  /** The command as it was typed, for commands that repeat it. */
+  protected line: CommandLine = { command: this.id?.replaceAll(':', ' ') ?? '', family: null, flags: [] }
 
   protected get wiring(): Wiring {
     return BaseCommand.wiring
+  }
+
+  protected get output(): Output {
+    return {
+      line: this.line,
+      json: this.jsonEnabled(),
+      log: (text) => this.log(text),
+      note: (text) => this.note(text),
+      logJson: (document) => this.logJson(document),
+      describe: (error) => this.#describe(error),
+    }
   }
 
   protected override async init(): Promise<void> {
@@ -45,81 +68,76 @@ export abstract class BaseCommand extends Command {
     refuseDiagnostics(process.env, process.execArgv)
   }
 
-  /**
-   * The flags, where the command line and the environment say nothing, as a family or a journal says them.
-   */
-  protected override async parse<F extends Words, B extends Words, A extends Words>(
+  /** Flags come from the command line, else from the environment, else from the family. */
+  protected override async parse<F extends Values, B extends Values, A extends Values>(
     options?: Interfaces.Input<F, B, A>,
     argv?: string[],
   ): Promise<Interfaces.ParserOutput<F, B, A>> {
     const given = await super.parse(options, argv)
     const typed = Object.entries(given.flags).filter(([name]) => !given.metadata.flags[name]?.setFromDefault)
     this.typed = Object.fromEntries(typed)
-    const layers = await this.defaultsFor(given)
-    if (layers.length === 0) return given
+    if (given.raw.length > 0) {
+      const { typedWords } = await import('./typed-flags.js')
+      this.line = { ...this.line, flags: typedWords(given.raw, this.ctor.flags) }
+    }
+    this.family = await this.familyFor({ args: given.args, flags: this.typed })
+    if (this.family === null) return given
     const { withDefaults } = await import('./options/defaults.js')
-    return { ...given, flags: { ...given.flags, ...withDefaults(this.ctor.flags, this.typed, layers) } }
+    return { ...given, flags: { ...given.flags, ...withDefaults(this.ctor.flags, this.typed, this.family) } }
   }
 
-  /** What else may say how flags are set, the nearest first. */
-  protected async defaultsFor({ args, flags }: Given): Promise<readonly Settings[]> {
-    const { family } = args
-    if (typeof family !== 'string') return []
+  protected async familyFor({ args: { family }, flags }: Given): Promise<Settings | null> {
+    if (typeof family !== 'string') return null
     if (!/^[\w-]+$/.test(family)) throw new Errors.CLIError(`Unexpected argument: ${family}`, { exit: EXIT.usage })
     const { familyNamed } = await import('./families/families.js')
     const { settings } = await familyNamed(family, flags['file'] as string | undefined)
-    this.family = settings
-    return [settings]
+    this.line = { ...this.line, family }
+    return settings
   }
 
-  /**
-   * What a person asked for, on stdout. This, `note`, `catch` and `logJson` are where words leave the program: none of
-   * what AWS, an HSM or a file says steers the terminal. What is said of a command stands behind it as a comment.
-   */
+  /** The answer, on stdout. Control characters from AWS, an HSM or a file never reach the terminal. */
   override log(text = ''): void {
     if (this.jsonEnabled()) return
     const lines = inWidth(pasteable(printableLines(text)), process.stdout.columns)
     ux.stdout(process.stdout.isTTY === true && !process.env['NO_COLOR'] ? painted(lines) : lines)
   }
 
+  /** As `log`, for a document whose lines must stay as they are. */
+  protected logRaw(text: string): void {
+    if (!this.jsonEnabled()) ux.stdout(printableLines(text))
+  }
+
   override logJson(document: object): void {
     writePieces(jsonPieces(document))
   }
 
-  /** A line for people on stderr, under `--json` too: stdout then holds the document alone. */
+  /** A line for people on stderr, with `--json` too. */
   protected note(text: string): void {
     ux.stderr(inWidth(pasteable(printableLines(text)), process.stderr.columns))
   }
 
-  protected override toErrorJson(error: unknown): { error: ErrorReport } {
-    return { error: this.describe(error as Error) }
-  }
-
-  /** A mistake in the command line is answered at least by where the flags are explained. */
-  protected describe(error: Error): ErrorReport {
-    const described = reportOf(error)
-    if (described.next.length > 0 || exitCodeOf(error) !== EXIT.usage) return described
-    const [, typed] = /^Nonexistent flags?: --([^\s,]+)/.exec(error.message) ?? []
-    const flags = typed === undefined ? [] : nearest(typed, Object.keys(this.ctor.flags))
-    return {
-      ...described,
-      message: error.message.replace(/\nSee more help.*/s, '').replace(/\s*\n\s*/g, ' '),
-      next: [...flags.map((flag) => `Did you mean --${flag}?`), `lockstep ${this.id?.replaceAll(':', ' ')} --help`].map(
-        nextStepOf,
-      ),
-    }
-  }
-
-  protected override async catch(error: Errors.CLIError & { code?: string; suggestions?: string[] }): Promise<unknown> {
+  protected override async catch(error: Errors.CLIError): Promise<void> {
     // oclif ends `--help` and `this.exit()` through this path as well.
     if (error.oclif?.exit === 0) throw error
-    process.exitCode = exitCodeOf(error)
-    if (this.jsonEnabled()) {
-      this.logJson(this.toErrorJson(error))
-      return undefined
-    }
-    this.note(renderError(this.describe(error)))
+    const { report, exitCode } = await this.#describe(error)
+    process.exitCode = exitCode
+    if (this.jsonEnabled()) this.logJson({ error: report })
+    else this.note(renderError(report))
     if (process.env['DEBUG'] && !(error instanceof OperatorError)) this.note(error.stack ?? '')
-    return undefined
+  }
+
+  async #describe(error: Error): ReturnType<Output['describe']> {
+    if (error instanceof ProblemError) {
+      const { errorOf } = await import('./advice/advise.js')
+      const { exitCode, ...report } = errorOf(error.problem, this.line)
+      return { report, exitCode }
+    }
+    const [report, exitCode] = [reportOf(error), exitCodeOf(error) as ExitCode]
+    if (report.next.length > 0 || exitCode !== EXIT.usage) return { report, exitCode }
+    const [, unknown] = /^Nonexistent flags?: --([^\s,]+)/.exec(error.message) ?? []
+    const meant = unknown === undefined ? [] : nearest(unknown, Object.keys(this.ctor.flags))
+    const next = [...meant.map((flag) => `Did you mean --${flag}?`), `lockstep ${this.line.command} --help   see the flags`]
+    const message = error.message.replace(/\nSee more help.*/s, '').replace(/\s*\n\s*/g, ' ')
+    return { report: { ...report, message, next: next.map(nextStepOf) }, exitCode }
   }
 }

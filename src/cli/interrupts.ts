@@ -1,87 +1,37 @@
 import { heardByMany } from '../domain/heard-by-many.js'
 
-/** Whether the operator asked the run to end after the HSM in hand. */
-export interface Interrupts {
-  readonly requested: boolean
-  /** Stops listening: from then on a signal ends the program as it would any other. */
-  release(): void
-}
-
-/** Ctrl-C, a request to end, and a terminal that was closed or an SSH session that was lost. */
+/** Ctrl-C, a request to end, and a terminal that was closed. */
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 
-type Heard = (signal: NodeJS.Signals) => void
+type Listener = (signal: NodeJS.Signals) => void
 
-/** Who hears of Ctrl-C. One at a time: a command that listens takes the place of the start of the program. */
-let listener: Heard | null = null
-/** Given up once a signal has come since somebody began to listen. Every conversation listens to it. */
-let interrupted = heardByMany()
-const onSignal = (signal: NodeJS.Signals) => {
-  listener?.(signal)
-  interrupted.abort()
-}
+/** Each listener replaces the one before it. */
+let listener: Listener | null = null
 
-/** Tells of the first signal that comes while a command works. */
-export const whenInterrupted = (): AbortSignal => interrupted.signal
-
-const listen = (hear: Heard): void => {
-  if (listener === null) for (const signal of SIGNALS) process.on(signal, onSignal)
-  listener = hear
-  interrupted = heardByMany()
-}
-
-const stopListening = (): void => {
-  for (const signal of SIGNALS) process.off(signal, onSignal)
-  listener = null
+const listen = (next: Listener): void => {
+  if (listener === null) for (const signal of SIGNALS) process.on(signal, () => listener?.(signal))
+  listener = next
 }
 
 /**
- * Waits for what may take a while when all is done; a signal ends the wait.
- * @returns whether it came to its end
+ * From now on, the first signal ends the program.
+ * @param leave reports the state and exits
  */
-export const patiently = async (work: Promise<unknown>): Promise<boolean> => {
-  const before = listener
-  const asked = new Promise<false>((resolve) => {
-    listen(() => resolve(false))
-  })
-  const isOver = await Promise.race([work.then(() => true), asked])
-  if (before === null) stopListening()
-  else listener = before
-  return isOver
-}
+export const leaveOnInterrupt = (leave: () => void): void => listen(leave)
 
 /**
- * Ctrl-C while nothing has been begun: the first one leaves.
- * @param leave shows how things stand and ends the program
+ * From now on, the first signal asks the work to stop, and only a second Ctrl-C ends the program. One `systemctl stop`,
+ * or one closed terminal, sends several signals.
+ * @param leave reports the state and exits
  */
-export const leaveOnInterrupt = (leave: () => void): Interrupts => {
-  listen(leave)
-  return { requested: false, release: stopListening }
-}
-
-/**
- * Ctrl-C in the middle of a run: the first asks it to finish the HSM in hand, the second leaves at once.
- * @param leave shows how things stand and ends the program
- */
-export const listenForInterrupts = (write: (line: string) => void, leave: () => void): Interrupts => {
-  const state = { requested: false }
+export const stopOnInterrupt = (onFirst: () => void, leave: () => void): AbortSignal => {
+  const stop = heardByMany()
+  let presses = 0
   listen((signal) => {
-    if (!state.requested) {
-      state.requested = true
-      return write('finishing the HSM in hand; press Ctrl-C again to leave at once')
-    }
-    // Of one terminal that is closed both the system and the shell tell: nobody has asked twice.
-    if (signal !== 'SIGHUP') leave()
+    if (signal === 'SIGINT' && ++presses > 1) return leave()
+    if (stop.signal.aborted) return
+    onFirst()
+    stop.abort()
   })
-  return {
-    get requested() {
-      return state.requested
-    },
-    release: () => {
-      if (!state.requested) return stopListening()
-      // Who pressed it twice may have met a run that had just ended: how that stands is still to be said. Others that listen
-      // end the program where they find nobody else, so that they are let through first.
-      listener = () => setImmediate(stopListening)
-    },
-  }
+  return stop.signal
 }

@@ -1,82 +1,98 @@
 import { usageError } from '../domain/errors.js'
+import { groupBy } from '../domain/group-by.js'
 import { type HsmUserRef, sameUser, type UserKey, userKey } from '../domain/hsm-user.js'
 import { generatePassword, requireNewPassword, requireTypable } from '../domain/password.js'
 import type { Secret } from '../domain/secret.js'
-import { parseUserSecret, type UserSecretForm } from '../domain/secret-form.js'
+import {
+  type NewPasswordForm,
+  parseNewPassword,
+  parseUserSecret,
+  type SecretForm,
+  type UserSecretForm,
+} from '../domain/secret-form.js'
 import type { SecretSource } from '../domain/secret-source.js'
+import type { NewPassword } from '../rotation/start.js'
 
-/** What a repeated `[USER=]SECRET` flag says, checked before anything is asked. */
-export interface PasswordFlag {
-  readonly flag: '--new-password' | '--current-password' | '--password'
-  readonly forms: readonly UserSecretForm[]
-}
+type Texts = readonly string[] | undefined
 
-/** @throws {OperatorError} `LITERAL_SECRET`, `PASSWORD_TWICE` (exit 2) */
-export const readPasswordFlag = (flag: PasswordFlag['flag'], texts: readonly string[] | undefined): PasswordFlag => {
-  const forms = (texts ?? []).map((text) => parseUserSecret(text, flag, { generate: flag === '--new-password' }))
-  for (const [index, { user }] of forms.entries()) {
-    const earlier = forms.slice(0, index).some((form) => sameOwner(form.user, user))
-    if (!earlier) continue
-    throw usageError('PASSWORD_TWICE', `${flag} is given twice for ${user === null ? 'all users' : userKey(user)}`)
-  }
-  return { flag, forms }
-}
+/** Where each user's password comes from. Users that share a value of the flag share one object. */
+export type PasswordForms<Form> = ReadonlyMap<UserKey, Form>
 
-/** Whether the new passwords are made by this program. */
-export const isGenerated = ({ forms }: PasswordFlag): boolean => forms.every(({ form }) => form.kind === 'generate')
+/** @throws {OperatorError} exit 2: `LITERAL_SECRET`, `FLAG_TWICE`, `PASSWORD_FOR_OTHER_USER` */
+export const readPasswords = (flag: '--current-password' | '--password', texts: Texts, users: readonly HsmUserRef[]) => ({
+  flag,
+  forms: byUser(flag, texts?.map((text) => parseUserSecret(text, flag)) ?? [], users),
+})
+
+/** @throws {OperatorError} as `readPasswords` */
+export const readNewPasswords = (texts: Texts, users: readonly HsmUserRef[]): PasswordForms<NewPasswordForm> =>
+  byUser('--new-password', texts?.map((text) => parseNewPassword(text, '--new-password')) ?? [], users)
 
 /**
- * Fetches the passwords, one per user; a form that serves several users is asked for once.
- * @throws {OperatorError} `PASSWORD_MISSING`, `PASSWORD_FOR_NOBODY`, `PASSWORD_RULES` (exit 2), and the source's own
+ * Fetches the passwords. A SECRET that serves several users is fetched once.
+ * @throws {OperatorError} `PASSWORD_RULES` (exit 2), and those of the source
  */
 export const resolvePasswords = async (
-  { flag, forms }: PasswordFlag,
-  users: readonly HsmUserRef[],
+  { flag, forms }: { readonly flag: string; readonly forms: PasswordForms<SecretForm> },
   source: SecretSource,
 ): Promise<ReadonlyMap<UserKey, Secret>> => {
-  if (forms.length === 0) return new Map()
-  const stranger = forms.find(({ user }) => user !== null && !users.some((candidate) => sameUser(candidate, user)))
-  if (stranger?.user) {
-    throw usageError('PASSWORD_FOR_NOBODY', `${flag} names ${userKey(stranger.user)}, which takes no part`, [
-      `--user ${userKey(stranger.user)}`,
-    ])
-  }
-  const fetched = new Map<UserSecretForm, Secret>()
   const passwords = new Map<UserKey, Secret>()
-  for (const user of users) {
-    const form =
-      forms.find((candidate) => sameOwner(candidate.user, user)) ?? forms.find(({ user: all }) => all === null)
-    // The store may keep the current password of the others.
-    if (form === undefined && flag === '--current-password') continue
-    if (form === undefined) {
-      throw usageError('PASSWORD_MISSING', `${flag} says nothing about ${userKey(user)}`, [
-        `${flag} ${userKey(user)}=prompt`,
-      ])
+  for (const [form, users] of usersByForm(forms)) {
+    const what = `${flag === '--password' ? 'password' : 'current password'} of ${namesOf(users)}`
+    const password = await source.resolve(form, { flag, what, ofUser: true })
+    for (const user of users) {
+      requireTypable(password, user)
+      passwords.set(user, password)
     }
-    const secret = fetched.get(form) ?? (await fetch(form, flag, user, source))
-    // For each user it serves: what it may not be depends on the name.
-    const require = flag === '--new-password' ? requireNewPassword : requireTypable
-    require(secret, userKey(user))
-    passwords.set(userKey(user), secret)
-    if (form.form.kind !== 'generate') fetched.set(form, secret)
   }
   return passwords
 }
 
-const fetch = async (
-  { form, user: owner }: UserSecretForm,
-  flag: PasswordFlag['flag'],
-  user: HsmUserRef,
+/**
+ * As `resolvePasswords`. `generate` makes another password for each user.
+ * @throws {OperatorError} `PASSWORD_RULES` (exit 2), and those of the source
+ */
+export const resolveNewPasswords = async (
+  forms: PasswordForms<NewPasswordForm>,
   source: SecretSource,
-): Promise<Secret> => {
-  if (form.kind === 'generate') return generatePassword()
-  const whose = owner === null ? 'the users' : userKey(user)
-  if (flag === '--new-password') {
-    return source.resolve(form, { flag, what: `new password of ${whose}`, ofUser: true, confirm: true })
+): Promise<ReadonlyMap<UserKey, NewPassword>> => {
+  const passwords = new Map<UserKey, NewPassword>()
+  for (const [form, users] of usersByForm(forms)) {
+    if (form.kind === 'generate') for (const user of users) passwords.set(user, generatePassword())
+    else if (form.kind === 'current') for (const user of users) passwords.set(user, 'current')
+    else if (form.kind === 'store') for (const user of users) passwords.set(user, { versionId: form.versionId })
+    else {
+      const use = { flag: '--new-password', what: `new password of ${namesOf(users)}`, ofUser: true, confirm: true }
+      const password = await source.resolve(form, use)
+      for (const user of users) {
+        requireNewPassword(password, user)
+        passwords.set(user, password)
+      }
+    }
   }
-  const kind = flag === '--password' ? 'password' : 'current password'
-  return source.resolve(form, { flag, what: `${kind} of ${whose}`, ofUser: true })
+  return passwords
 }
 
-const sameOwner = (a: HsmUserRef | null, b: HsmUserRef | null): boolean =>
-  a === null || b === null ? a === b : sameUser(a, b)
+const byUser = <Form>(flag: string, values: readonly UserSecretForm<Form>[], users: readonly HsmUserRef[]) => {
+  const forms = new Map<UserKey | null, Form>()
+  for (const { user: named, form } of values) {
+    const user = named && users.find((candidate) => sameUser(candidate, named))
+    if (named !== null && !user) {
+      throw usageError('PASSWORD_FOR_OTHER_USER', `${flag} names ${userKey(named)}, but --user doesn't`)
+    }
+    const key = user ? userKey(user) : null
+    if (forms.has(key)) throw usageError('FLAG_TWICE', `${flag} is given twice for ${key ?? 'all users'}`)
+    forms.set(key, form)
+  }
+  return new Map(
+    users.map(userKey).flatMap((user) => {
+      const form = forms.get(user) ?? forms.get(null)
+      return form === undefined ? [] : [[user, form] as const]
+    }),
+  )
+}
+
+const usersByForm = <Form>(forms: PasswordForms<Form>) =>
+  [...groupBy([...forms], ([, form]) => form)].map(([form, entries]) => [form, entries.map(([user]) => user)] as const)
+
+const namesOf = (users: readonly UserKey[]): string => (users.length > 3 ? `${users.length} users` : users.join(', '))

@@ -1,109 +1,45 @@
-import { hostname } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { ProgressView } from '../adapters/terminal/progress.js'
-import type { Clock } from '../domain/clock.js'
-import type { FoundLock, LockFinder } from '../domain/cluster-lock.js'
 import { EXIT } from '../domain/errors.js'
 import type { RotationId } from '../domain/ids.js'
-import { Picture } from '../domain/rotation/picture/picture.js'
-import type { RunEvent } from '../domain/rotation/picture/run-event.js'
-import type { ProgressEvent } from '../domain/rotation/progress.js'
-import type { Settings } from '../domain/settings.js'
-import type { RotationHolder } from '../use-cases/rotation/rotation-holder.js'
-import { awaitPrepared, watchRotation } from '../use-cases/rotation/watch-rotation.js'
-import type { Wiring } from '../wiring.js'
+import type { Checkpoint, OnEntry } from '../rotation/journal/journal.js'
+import { journalDirectory } from '../rotation/journal/journal-directory.js'
+import { applyEntry, type RotationState } from '../rotation/state.js'
+import { summarize } from '../rotation/summary.js'
+import { documentOf } from './advice/advise.js'
+import type { Output } from './base-command.js'
+import { renderError } from './error-report.js'
 import { leaveOnInterrupt } from './interrupts.js'
-import { renderPrepared } from './views/rotation.js'
-import { soughtBy, whichRotation } from './which-rotation.js'
+import { openListeners } from './listeners.js'
 
-const CLOCK: Clock = { now: () => new Date(), wait: (ms) => sleep(ms) }
+const POLL_MS = 250
 
-interface Watcher {
-  readonly wiring: Wiring
-  /** Writes a line to stderr. */
-  readonly note: (text: string) => void
-  /** Whether progress may be drawn on a terminal. */
-  readonly mayDraw: boolean
-}
-
-/**
- * Shows a rotation while another process works on it, and returns when that ends. Ctrl-C ends the program, not the rotation.
- * @param named null for the newest one
- * @param family its settings; null for any
- * @returns which rotation it was
- * @throws {OperatorError} `NOT_BEGUN`, `NO_ROTATION` (exit 3)
- */
+/** Shows the journal while another process writes it. Ctrl-C ends this program, not the rotation. */
 export const watch = async (
-  named: RotationId | null,
-  family: Settings | null,
-  watcher: Watcher,
-): Promise<RotationId> => {
-  const { wiring, note } = watcher
-  const rotationId = named ?? (await newest(family, watcher))
-  const picture = new Picture()
-  const view = await viewOf(picture, watcher)
-  const stop = leaveOnInterrupt(() => {
-    view.letGo()
-    note('stopped watching; the rotation continues')
+  rotationId: RotationId,
+  isRunning: (rotationId: RotationId) => Promise<boolean>,
+  { line, json, note, logJson }: Output,
+): Promise<void> => {
+  if (!(await isRunning(rotationId))) return
+  const listeners = await openListeners({ flags: {}, line, json, note })
+  leaveOnInterrupt(() => {
+    const error = { code: 'INTERRUPTED', message: 'stopped watching; the rotation continues', next: [] }
+    listeners.endNow({ error }, EXIT.interrupted)
+    if (json) logJson({ error })
+    else note(renderError(error))
     process.exit(EXIT.interrupted)
   })
-  /** The last stage that began before this command did. */
-  let begun: readonly [ProgressEvent, readonly RunEvent[]] | null = null
-  let isLive = false
-  const show = (event: ProgressEvent, at: number) => {
-    const events = picture.take(event, at)
-    if (isLive) view.show(event, events)
-    else if (event.kind === 'stage-started') begun = [event, events]
+  let state: RotationState | null = null
+  let seen: Checkpoint | undefined
+  const onEntry: OnEntry = (entry, checkpoint) => {
+    state = applyEntry(state, entry)
+    seen = checkpoint
+    listeners.onEvent(entry, state)
   }
-  try {
-    await watchRotation(rotationId, {
-      shelf: await wiring.journals(),
-      locks: await wiring.lockFinder(),
-      clock: CLOCK,
-      host: hostname(),
-      tell: show,
-      caughtUp: (holder) => {
-        note(`${rotationId}: ${describe(holder)}`)
-        isLive = true
-        if (begun !== null) view.show(...begun)
-      },
-      silent: (holder) => {
-        show({ kind: 'notice', text: `nothing was written for a while: ${describe(holder)}` }, Date.now())
-      },
-    })
-  } finally {
-    await view.end()
-    stop.release()
+  const journals = journalDirectory()
+  for (let running = true; running; await sleep(running ? POLL_MS : 0)) {
+    // The locks first: a run writes its last entry before it releases them.
+    running = await isRunning(rotationId)
+    await journals.read(rotationId, onEntry, seen)
   }
-  return rotationId
-}
-
-/** The newest rotation, or the one that is being prepared. */
-const newest = async (family: Settings | null, { wiring, note }: Watcher): Promise<RotationId> => {
-  const sought = family === null ? undefined : soughtBy(family)
-  const finder = await wiring.lockFinder()
-  const isMeant = ({ clusterId }: FoundLock) => sought === undefined || sought.clusterIds.includes(clusterId)
-  const locks: LockFinder = { find: async (rotationId) => (await finder.find(rotationId)).filter(isMeant) }
-  const begun = await awaitPrepared({ locks, clock: CLOCK }, (holders) => note(renderPrepared(holders)))
-  return begun ?? whichRotation(undefined, family, wiring)
-}
-
-/** A live table on a terminal, else lines; both on stderr. */
-const viewOf = async (picture: Picture, { note, mayDraw }: Watcher): Promise<ProgressView> => {
-  if (!mayDraw || process.stdout.isTTY !== true || process.stderr.isTTY !== true) {
-    const { plainView } = await import('../adapters/terminal/progress.js')
-    return plainView(note, picture)
-  }
-  const [{ listView }, { liveMatrix }] = await Promise.all([
-    import('../adapters/terminal/stage-list.js'),
-    import('./views/live-matrix.js'),
-  ])
-  return listView(process.stderr, picture, liveMatrix())
-}
-
-const describe = ({ user, host, pid, since, runs }: RotationHolder): string => {
-  const who = `${user}@${host}, process ${pid}`
-  return runs
-    ? `${who}, works on it since ${since}`
-    : `${who}, took it up at ${since}; whether that process still runs is not seen from here`
+  if (state !== null) await listeners.end(documentOf(summarize(state), line), EXIT.done)
 }

@@ -1,45 +1,76 @@
-import { usageError } from '../domain/errors.js'
-import { userKey } from '../domain/hsm-user.js'
+import { OperatorError, usageError } from '../domain/errors.js'
+import { sameName, type UserKey, userKey } from '../domain/hsm-user.js'
 import { parseUserRef } from '../domain/hsm-user-text.js'
 import type { ClusterId, RotationId } from '../domain/ids.js'
-import type { Settings } from '../domain/settings.js'
-import { newestRotation, type Sought, unfinishedRotations } from '../use-cases/rotation/find-rotation.js'
-import type { Wiring } from '../wiring.js'
+import type { Journals } from '../rotation/journal/journal.js'
+import type { PendingRecord } from '../rotation/pending-record.js'
+import type { RotationState } from '../rotation/state.js'
+import { readState } from '../rotation/status.js'
 import { parseClusterRef, parseRotationId } from './options/values.js'
 
-/**
- * The rotation that a command works on: the named one, the family's newest, the only open one, or else the newest.
- * @throws {OperatorError} `SEVERAL_ROTATIONS`, `ROTATION_MALFORMED` (exit 2), `NO_ROTATION` (exit 3)
- */
-export const whichRotation = async (
-  named: string | undefined,
-  family: Settings | null,
-  wiring: Wiring,
-): Promise<RotationId> => {
-  if (named !== undefined) return parseRotationId(named)
-  const shelf = await wiring.journals()
-  if (family !== null) return newestRotation(shelf, soughtBy(family))
-  const open = await unfinishedRotations(shelf)
-  if (open.length <= 1) return open[0]?.rotationId ?? newestRotation(shelf)
-  throw usageError(
-    'SEVERAL_ROTATIONS',
-    `${open.length} rotations are open: name a family or a rotation`,
-    open.map(
-      ({ rotationId, users, clusterIds }) => `--rotation ${rotationId}   ${[...users, ...clusterIds].join(', ')}`,
-    ),
-  )
+/** Flags, or the settings of a family. */
+type Values = Readonly<Record<string, unknown>>
+
+/** What is known of the rotation that a command means. An empty list matches every rotation. */
+export interface Sought {
+  readonly rotationId: RotationId | null
+  readonly clusterIds: readonly ClusterId[]
+  readonly users: readonly UserKey[]
 }
 
-/** The clusters of a family as they are written there, the source first. */
-export const clusterTextsOf = ({ source, destination }: Settings): readonly string[] =>
+/** The clusters as they're written, the source first. */
+export const clusterTextsOf = ({ source, destination }: Values): readonly string[] =>
   [source, destination].flat().filter((text) => typeof text === 'string')
 
-/** The same by their IDs. */
-export const clustersOf = (family: Settings): readonly ClusterId[] =>
-  clusterTextsOf(family).map((text) => parseClusterRef(text).clusterId)
+export const clustersOf = (values: Values): readonly ClusterId[] =>
+  clusterTextsOf(values).map((text) => parseClusterRef(text).clusterId)
 
-/** What rotations of a family are about: two families may have the same clusters, and different users. */
-export const soughtBy = (family: Settings): Sought => ({
-  clusterIds: clustersOf(family),
-  users: [family['user'] ?? []].flat().map((text) => userKey(parseUserRef(String(text)))),
+/** Two families may have the same clusters and different users. */
+export const soughtBy = (values: Values): Sought => ({
+  rotationId: typeof values['rotation'] === 'string' ? parseRotationId(values['rotation']) : null,
+  clusterIds: clustersOf(values),
+  users: [values['user'] ?? []].flat().map((text) => userKey(parseUserRef(String(text)))),
 })
+
+export const isSought = ({ rotationId, clusterIds, users }: Sought, record: PendingRecord): boolean =>
+  rotationId !== null
+    ? rotationId === record.rotationId
+    : (clusterIds.length === 0 || record.clusters.some(({ clusterId }) => clusterIds.includes(clusterId))) &&
+      (users.length === 0 || record.users.some((user) => users.some((sought) => sameName(sought, user))))
+
+/** Whether the journal shows work that is left. Another machine may have done it. */
+export const isOpen = ({ begun, finished, stopped }: RotationState): boolean =>
+  stopped === null || (begun && (finished === null || stopped.problems[0]?.code === 'HOOK_FAILED'))
+
+/**
+ * The journal that a command means: the named one, the family's newest, the only open one, or else the newest.
+ * A start that was refused counts only if there is nothing else.
+ * @returns also the errors of journals that can't be read, and might be the one
+ * @throws {OperatorError} `SEVERAL_ROTATIONS` (exit 2)
+ */
+export const findJournal = async (journals: Journals, sought: Sought) => {
+  const isNarrow = sought.clusterIds.length + sought.users.length > 0
+  const states: RotationState[] = []
+  const errors: OperatorError[] = []
+  for (const rotationId of sought.rotationId === null ? (await journals.list()).toReversed() : [sought.rotationId]) {
+    const state = await readState(journals, rotationId).catch((error) => {
+      if (!(error instanceof OperatorError)) throw error
+      errors.push(error)
+    })
+    if (state && isSought(sought, state.record)) states.push(state)
+    if (isNarrow && states.at(-1)?.begun) break
+  }
+  const open = states.filter(isOpen)
+  // A start that was killed before it stored anything doesn't hide the rotation that is open.
+  const begun = open.filter((state) => state.begun)
+  if (begun.length > 1) throw severalRotations(begun.map(({ record }) => record))
+  const newest = states.find((state) => state.begun || isOpen(state))
+  return { state: begun[0] ?? newest ?? states[0] ?? null, errors }
+}
+
+export const severalRotations = (records: readonly PendingRecord[]): OperatorError =>
+  usageError(
+    'SEVERAL_ROTATIONS',
+    `${records.length} rotations are open`,
+    records.map(({ rotationId, family, users }) => `--rotation ${rotationId}   ${family ?? users.join(', ')}`),
+  )

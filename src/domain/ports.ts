@@ -17,6 +17,10 @@ export interface DiscoveryScope {
   readonly targets: readonly DiscoveryTarget[]
   /** Whether all backups there are are listed, and not only those that clusters were made from. */
   readonly withEveryBackup?: boolean
+  /** Regions that aren't asked. */
+  readonly without?: readonly RegionName[]
+  /** Once these Regions have answered or failed, the others get only `graceMs` more. */
+  readonly needed?: { readonly regions: readonly RegionName[]; readonly graceMs: number }
 }
 
 /** One account to look into. */

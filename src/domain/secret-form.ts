@@ -14,7 +14,8 @@ export type SecretForm =
 /** Where a new password comes from. */
 export type NewPasswordForm =
   | SecretForm
-  | { readonly kind: 'generate' | 'current' }
+  | { readonly kind: 'generate' }
+  | { readonly kind: 'current' }
   | { readonly kind: 'store'; readonly versionId: string }
 
 /** What a flag that takes `[USER=]SECRET` says about one user, or about every user if `user` is null. */

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises'
 import pLimit from 'p-limit'
 import { ApiFailure } from '../domain/api-failure.js'
 import { type BackupRecord, backupLookup } from '../domain/backup-record.js'
@@ -28,14 +29,11 @@ const COPY_LOOKUPS = 4
  * @throws {OperatorError} `NO_CREDENTIALS`, `DISCOVERY_FAILED`: not one Region answered
  */
 export const discoverClusters = async ({ api, cache }: DiscoveryPorts, scope: DiscoveryScope): Promise<Discovery> => {
-  const places = placesOf(scope, api.regions)
+  const places = placesOf(scope, api.regions).filter(({ region }) => !scope.without?.includes(region))
   const limit = pLimit(PLACES_AT_ONCE)
   const open = (place: Place): Promise<PlaceApi> => api.open(place, scope.endpointUrl)
-  const answers = settleUnknownCredentials(
-    await Promise.all(
-      places.map((place) => limit(() => askPlace(place, () => open(place), scope.withEveryBackup === true))),
-    ),
-  )
+  const ask = (place: Place) => limit(() => askPlace(place, () => open(place), scope.withEveryBackup === true))
+  const answers = settleUnknownCredentials(await askAll(places, ask, scope.needed))
   if (!answers.some(({ listed }) => listed)) {
     throw nothingAnswered(answers, [...new Set(places.map(({ region }) => region))])
   }
@@ -69,13 +67,30 @@ interface Answer {
   readonly problems: readonly DiscoveryProblem[]
 }
 
+const askAll = (
+  places: readonly Place[],
+  ask: (place: Place) => Promise<Answer>,
+  needed: DiscoveryScope['needed'],
+): Promise<Answer[]> => {
+  const asked = places.map((place) => ({ place, answer: ask(place) }))
+  if (needed === undefined) return Promise.all(asked.map(({ answer }) => answer))
+  const first = asked.filter(({ place }) => needed.regions.includes(place.region)).map(({ answer }) => answer)
+  const late = Promise.allSettled(first).then(() => sleep(needed.graceMs, undefined, { ref: false }))
+  const failure = new ApiFailure('unreachable', `no answer ${needed.graceMs / 1000} s after the other Regions`)
+  return Promise.all(asked.map(({ place, answer }) => Promise.race([answer, late.then(() => failed(place, failure))])))
+}
+
+const failed = (place: Place, error: unknown): Answer => ({
+  ...{ place, listed: false, clusters: [], backups: [], everyBackup: [] },
+  problems: [problem(place, 'DescribeClusters', error)],
+})
+
 const askPlace = async (place: Place, open: () => Promise<PlaceApi>, withEvery: boolean): Promise<Answer> => {
-  const nothing = { place, listed: false, clusters: [], backups: [], everyBackup: [] }
   let region: PlaceApi
   try {
     region = await open()
   } catch (error) {
-    return { ...nothing, problems: [problem(place, 'DescribeClusters', error)] }
+    return failed(place, error)
   }
   let clusters: readonly Cluster[] = []
   try {
@@ -92,7 +107,7 @@ const askPlace = async (place: Place, open: () => Promise<PlaceApi>, withEvery: 
       everyBackup: 'kind' in every ? [] : every,
     }
   } catch (error) {
-    return { ...nothing, problems: [problem(place, 'DescribeClusters', error)] }
+    return failed(place, error)
   } finally {
     region.close()
   }

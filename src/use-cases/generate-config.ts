@@ -1,4 +1,4 @@
-import { showCluster } from '../domain/cluster.js'
+import { activeHsms, type Cluster, showCluster } from '../domain/cluster.js'
 import type { UtilityConfig } from '../domain/config-files.js'
 import { newConfig } from '../domain/config-files.js'
 import { refusal } from '../domain/errors.js'
@@ -6,7 +6,6 @@ import { mergedRoster } from '../domain/merged-roster.js'
 import type { Roster } from '../domain/roster.js'
 import { updatedConfig } from '../domain/updated-config.js'
 import { chooseUtility, type UtilityChoice } from '../domain/utility/utility.js'
-import type { ClusterChoice } from './choose-clusters.js'
 
 interface GenerateRequest {
   /** The client config to update. */
@@ -19,10 +18,13 @@ interface GenerateRequest {
  * The client config that lists every HSM of these clusters.
  * @throws {OperatorError} exit 3: `CONFIG_OF_OTHER_UTILITY`, `HSM_NOT_ACTIVE`, `HSM_TYPE_NOT_SUPPORTED`, `DUPLICATE_ADDRESS`
  */
-export const generateConfig = (clusters: ClusterChoice, { existing, ...request }: GenerateRequest) => {
+export const generateConfig = (all: readonly [Cluster, ...Cluster[]], { existing, ...request }: GenerateRequest) => {
+  all.forEach(requireUsable)
+  const [source, ...destinations] = all
+  const clusters = { source, destinations }
   // cloudhsm-cli works with every HSM type, so its file never has to change format.
   const choice = request.utility === 'auto' && existing?.utility === 'cloudhsm-cli' ? existing.utility : request.utility
-  const { utility, warnings } = chooseUtility(choice, [clusters.source, ...clusters.destinations])
+  const { utility, warnings } = chooseUtility(choice, all)
   if (existing !== null && existing.utility !== utility) {
     throw refusal('CONFIG_OF_OTHER_UTILITY', `the file is a client config of ${existing.utility}, not of ${utility}`, [
       'name another file with --out',
@@ -42,7 +44,13 @@ export const generateConfig = (clusters: ClusterChoice, { existing, ...request }
     ...otherClusters(config, roster),
     ...disabledServers(config),
   ]
-  return { config, servers: roster, skipped, warnings: [...clusters.warnings, ...warnings, ...notes] }
+  return { config, servers: roster, skipped, warnings: [...warnings, ...notes] }
+}
+
+const requireUsable = (cluster: Cluster): void => {
+  if (cluster.state === 'ACTIVE' && activeHsms(cluster).length > 0) return
+  const state = cluster.state === 'ACTIVE' ? 'has no ACTIVE HSM' : `is ${cluster.state}, not ACTIVE`
+  throw refusal('CLUSTER_NOT_ACTIVE', `${showCluster(cluster)} ${state}`, [`lockstep clusters list --region ${cluster.region}`])
 }
 
 const otherClusters = (config: UtilityConfig, hsms: Roster): string[] =>

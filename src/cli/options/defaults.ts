@@ -1,31 +1,59 @@
 import type { Interfaces } from '@oclif/core'
-import { secretVariable, takeMoreSecretVariables } from '../../adapters/shell/secret-variables.js'
-import type { Setting, Settings } from '../../domain/settings.js'
-import { besidesTheGiven, withoutTheirs } from '../whose-settings.js'
+import { secretVariable } from '../../adapters/shell/secret-variables.js'
+import { readClusterRef } from '../../domain/cluster.js'
+import { userKey } from '../../domain/hsm-user.js'
+import { isUserText, parseUserRef } from '../../domain/hsm-user-text.js'
+import type { Settings } from '../../domain/settings.js'
+import { optionNamed } from './table.js'
 
-type Values = Record<string, unknown>
+type Values = Readonly<Record<string, unknown>>
 
 /**
- * Completes the values of a command's flags from a family or a journal. Those were validated when they were read or typed.
+ * Completes the values of a command's flags from a family.
  * @param typed what the command line and the environment set
- * @param layers the first one that has a setting wins
  */
-export const withDefaults = (flags: Interfaces.FlagInput, typed: Values, layers: readonly Settings[]): Values => {
-  takeMoreSecretVariables(layers.flatMap((layer) => Object.values(layer).flat().map(String)))
-  let settings: Record<string, Setting> = {}
-  for (const layer of layers) settings = { ...withoutTheirs(layer, { ...settings, ...typed }), ...settings }
-  // This variable holds the passphrase itself, so it isn't the flag's `env`, but it has the same precedence.
-  if (secretVariable('LOCKSTEP_STORE_PASSPHRASE')) delete settings['store-passphrase']
-
+export const withDefaults = (flags: Interfaces.FlagInput, typed: Values, family: Settings): Values => {
   const values = { ...typed }
   for (const [name, flag] of Object.entries(flags)) {
-    const setting = settings[name]
-    if (setting === undefined) continue
-    const list = [setting].flat()
-    if (name in typed) values[name] = besidesTheGiven(name, typed, settings) ?? typed[name]
-    else if (flag.type === 'option' && flag.multiple) values[name] = list
+    const defaults = [family[name] ?? []].flat().filter((value) => applies(name, String(value), typed, family))
+    const isList = flag.type === 'option' && flag.multiple
+    if (defaults.length === 0) continue
+    if (name in typed) values[name] = isList ? merged(name, textsOf(typed[name]), textsOf(defaults)) : typed[name]
+    else if (isList) values[name] = defaults
     // If the command takes one value and the family has several, the command line must choose.
-    else if (list.length === 1) values[name] = list[0]
+    else if (defaults.length === 1) values[name] = defaults[0]
   }
   return values
 }
+
+/** A value for one cluster or user leaves the family's values for the others in place. */
+const merged = (name: string, typed: readonly string[], defaults: readonly string[]): readonly string[] => {
+  const scopes = typed.map(scopeOf)
+  if (optionNamed(name)?.per === undefined || scopes.includes(null)) return typed
+  return [...typed, ...defaults.filter((text) => !scopes.includes(scopeOf(text)))]
+}
+
+/** The family's passwords aren't tried for other admins or users, since each try would be a failed login. */
+const applies = (name: string, value: string, typed: Values, family: Settings): boolean => {
+  const namesOthers = (flag: string) => {
+    const own = textsOf(family[flag]).map(nameOf)
+    return own.length > 0 && textsOf(typed[flag]).some((text) => !own.includes(nameOf(text)))
+  }
+  // This variable contains the passphrase itself, so it isn't the flag's `env`, but it has the same precedence.
+  if (name === 'store-passphrase') return !secretVariable('LOCKSTEP_STORE_PASSPHRASE')
+  if (name === 'admin-password' || name === 'admin-mfa') return !namesOthers('admin')
+  if (optionNamed(name)?.per !== 'USER' || typed['user'] === undefined) return true
+  const user = scopeOf(value)
+  if (user !== null) return textsOf(typed['user']).map(nameOf).includes(user)
+  return value === 'prompt' || value === 'generate' || !namesOthers('user')
+}
+
+/** The cluster or user before the `=`; null if the value is for all. */
+const scopeOf = (text: string): string | null => {
+  const scope = text.slice(0, Math.max(text.indexOf('='), 0))
+  return isUserText(scope) ? nameOf(scope) : (readClusterRef(scope)?.clusterId ?? null)
+}
+
+const nameOf = (text: string): string => (isUserText(text) ? userKey(parseUserRef(text)) : text).toLowerCase()
+
+const textsOf = (setting: unknown): readonly string[] => [setting ?? []].flat().map(String)

@@ -6,6 +6,7 @@ import { parseClusterSecret, parseNewPassword, parseSecretForm, parseUserSecret 
 import { parseStoreForm } from '../../store/store-form.js'
 import { UTILITY_CHOICES } from '../../domain/utility/utility.js'
 import { DEFAULT_LOCKOUT_LIMIT } from '../../rotation/login-gate.js'
+import { ROLLOUTS, STAGES } from '../../rotation/targets.js'
 import { parseClusterAdmin, parseClusterRef, parseTime } from './values.js'
 
 /** One flag. With neither `value` nor `choices` it is a switch. */
@@ -46,7 +47,7 @@ export const OPTIONS = {
     plan: {
       help: 'Plan to carry out, if the clusters still match it',
       value: 'FILE',
-      exclusive: ['source', 'destination', 'user', 'rollout', 'skip'],
+      exclusive: ['source', 'destination', 'user', 'rollout'],
     },
     rotation: { help: 'Rotation, as rotate list shows it', value: 'ID' },
     'create-missing': { help: "Create the user on HSMs that don't have it", key: true },
@@ -121,7 +122,7 @@ export const OPTIONS = {
     yes: { help: "Don't ask for confirmation", char: 'y' },
     rollout: {
       help: 'How the Regions after the canary are changed',
-      choices: ['one-region-at-a-time', 'all-at-once'],
+      choices: ROLLOUTS,
       default: 'one-region-at-a-time',
       key: true,
     },
@@ -130,7 +131,7 @@ export const OPTIONS = {
       value: 'TIME',
       key: parseTime,
     },
-    'pause-before': { help: 'Pause before this step', choices: ['source', 'canary', 'rollout', 'finalize'] },
+    'pause-before': { help: 'Pause before this step', choices: STAGES },
     'wait-for-drain': {
       help: 'How long to wait for a logged-in user to log out',
       value: 'TIME',

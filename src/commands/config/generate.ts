@@ -1,16 +1,13 @@
 import { noteWorkDone } from '../../adapters/terminal/output.js'
 import { BaseCommand } from '../../cli/base-command.js'
-import { discoveryScope } from '../../cli/discovery-scope.js'
 import { exitCodes, paragraph } from '../../cli/exit-codes.js'
 import { familyArg } from '../../cli/families/family-arg.js'
 import { flagsOf } from '../../cli/options/flags.js'
 import { requireFlag } from '../../cli/options/required.js'
-import { parseClusterRef } from '../../cli/options/values.js'
 import { renderConfigResult } from '../../cli/views/config.js'
 import { EXIT, usageError } from '../../domain/errors.js'
-import { checkClusterRefs, chooseClusters } from '../../use-cases/choose-clusters.js'
+import { findClones } from '../../cli/find-clusters.js'
 import { generateConfig } from '../../use-cases/generate-config.js'
-import { scopeForClusters } from '../../use-cases/scope-for-clusters.js'
 
 export default class ConfigGenerate extends BaseCommand {
   static override summary = 'Write or update a client config that lists every HSM of cloned clusters.'
@@ -36,21 +33,18 @@ ${exitCodes({
   async run() {
     const { args, flags } = await this.parse(ConfigGenerate)
     const example = `lockstep config generate ${args.family ?? '--source CLUSTER --destination CLUSTER'} --out merged.cfg${flags.check ? ' --check' : ''}`
-    const source = parseClusterRef(requireFlag(flags.source, '--source', example))
-    const destinations = (flags.destination ?? []).map(parseClusterRef)
+    requireFlag(flags.source, '--source', example)
     const path = requireFlag(flags.out, '--out', example)
     if (path === '-' && flags.check) throw usageError('USAGE', '--check needs a file', [example])
-    const named = { source, destinations, leaveOut: [], waiveCloneProof: false, requireFamilyNamed: false }
-    checkClusterRefs(named)
     const file = path === '-' ? null : await this.wiring.configFile(path)
-    const scope = scopeForClusters(await discoveryScope(flags, this.wiring), [source, ...destinations])
-    const clusters = chooseClusters(await (await this.wiring.clusterSource()).discover(scope), named)
+    const { clusters, ...discovered } = await findClones(flags, this.wiring, { unverified: 'refuse' })
     const request = { existing: file?.config ?? null, utility: flags.utility, skipInactive: flags['skip-inactive'] }
     const { config, ...found } = generateConfig(clusters, request)
-    for (const warning of found.warnings) this.note(`Warning: ${warning}`)
+    const warnings = [...discovered.warnings, ...found.warnings]
+    for (const warning of warnings) this.note(`Warning: ${warning}`)
 
     const diff = file?.diff(config) ?? ''
-    const result = { path, ...config, ...found, diff, changed: diff !== '' && !flags.check }
+    const result = { path, ...config, ...found, warnings, diff, changed: diff !== '' && !flags.check }
     if (result.changed) await file?.write(config).then(noteWorkDone)
     else if (diff !== '') process.exitCode = EXIT.differences
     const text = file === null ? JSON.stringify(config.document, null, 4) : renderConfigResult(result, !file.config)

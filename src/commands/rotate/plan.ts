@@ -1,70 +1,67 @@
-import { noteWorkDone } from '../../adapters/terminal/output.js'
+import { Flags } from '@oclif/core'
+import { requireOut, writeOut } from '../../adapters/files/out-file.js'
+import { parseClusterAdmin } from '../../cli/options/values.js'
+import { BaseCommand } from '../../cli/base-command.js'
 import { exitCodes } from '../../cli/exit-codes.js'
 import { familyArg } from '../../cli/families/family-arg.js'
+import { followRun } from '../../cli/follow-run.js'
+import { planOnly } from '../../cli/new-rotation.js'
+import { PLAN_OPTIONS } from '../../cli/options/commands.js'
 import { flagsOf } from '../../cli/options/flags.js'
-import { RotationCommand } from '../../cli/rotation-command.js'
-import { readTarget } from '../../cli/rotation-target.js'
-import { MAX_SESSIONS } from '../../domain/hsm-console.js'
-import { spreadBy } from '../../domain/rotation/plan.js'
-import type { PlanFile } from '../../domain/rotation/plan-file.js'
-import { planAlone } from '../../use-cases/rotation/open/plan.js'
+import { renderPlan } from '../../cli/views/plan.js'
+import { renderRunbook } from '../../cli/views/runbook.js'
+import type { Plan } from '../../rotation/plan.js'
+import { summarize } from '../../rotation/summary.js'
 
-export default class RotatePlan extends RotationCommand {
-  static override summary = 'Decide what a rotation would do, and write it down for review.'
-  static override description = `Reads only: asks AWS which HSMs there are and every HSM which users it has. No login.
-Without --out the plan is shown and kept nowhere; a file that is replaced has to be a plan itself.
+export default class RotatePlan extends BaseCommand {
+  static override summary = 'Show what a rotation would do, or write it down for review.'
+  static override description = `Asks AWS for the HSMs, and the HSMs for their users. It doesn't log in.
+rotate start --plan FILE carries out a plan in JSON. A plan in Markdown is a runbook with every command.
 
-${exitCodes({ 0: 'planned', 2: 'a flag is wrong', 3: 'a fact found by asking forbids the rotation' })}`
-  static override usage = ['--source CLUSTER --destination CLUSTER... --user CU:NAME... --out FILE']
+${exitCodes({ 0: 'planned', 2: 'a flag is wrong', 3: "the rotation couldn't start" })}`
   static override examples = [
     '<%= config.bin %> <%= command.id %> payments --out plan.json',
-    '<%= config.bin %> <%= command.id %> --source us-east-1/cluster-aaaaaaaaaaa --destination eu-west-1/cluster-bbbbbbbbbbb --user CU:app_crypto --out plan.json',
+    '<%= config.bin %> <%= command.id %> payments --format markdown',
   ]
   static override args = familyArg
-  static override flags = flagsOf(
-    'CLUSTERS',
-    'AWS',
-    'file',
-    'user',
-    'leave-out',
-    'reason',
-    'create-missing',
-    'spread',
-    'lockout-limit',
-    'silence-timeout',
-    'out',
-  )
-
-  async run(): Promise<PlanFile & { readonly path: string | null }> {
-    const { flags } = await this.parse(RotatePlan)
-    const path = flags.out ?? null
-    const toFile = path !== null && path !== '-'
-    if (toFile) await this.wiring.checkPlanWritable(path)
-    const target = await readTarget(flags, null, this.wiring, { family: this.family })
-    const { chosen, config } = await this.find(target)
-    const hsms = await this.console(flags, config, chosen.roster)
-    await this.noteSupport(hsms)
-    const how = { console: hsms, concurrency: MAX_SESSIONS }
-    const planned = await planAlone(chosen, target.users, how, {
-      lockoutLimit: flags['lockout-limit'],
-      createMissing: flags['create-missing'],
-    })
-    const plan = spreadBy(planned.plan, flags.spread)
-    const { signatures } = planned
-    const file = await this.wiring.writePlan(toFile ? path : null, plan, chosen.lost ?? [], signatures)
-    if (toFile) noteWorkDone()
-    if (!this.jsonEnabled()) {
-      const { renderPlan } = await import('../../cli/views/plan.js')
-      const view = renderPlan(
-        plan,
-        { lost: chosen.lost, signatures },
-        process.stdout.columns ?? Number.POSITIVE_INFINITY,
-      )
-      if (path === '-') {
-        this.note(view)
-        this.logJson(file)
-      } else this.log(toFile ? `${view}\nwritten to ${path}` : view)
-    }
-    return { path, ...file }
+  static override flags = {
+    ...flagsOf(...PLAN_OPTIONS),
+    format: Flags.string({
+      description: 'Format; by default the extension of --out decides',
+      options: ['json', 'markdown'],
+      helpGroup: 'OUTPUT',
+    }),
   }
+
+  async run() {
+    const { flags } = await this.parse(RotatePlan)
+    const path = flags.out === '-' ? undefined : flags.out
+    const format = flags.format ?? (flags.out && (flags.out.endsWith('.md') ? 'markdown' : 'json'))
+    if (path !== undefined) await requireOut(path, format === 'markdown' ? 'runbook' : 'plan')
+    let planned: Awaited<ReturnType<typeof planOnly>> | undefined
+    const document = await followRun(this.output, { 'dry-run': true }, async (run) => {
+      planned = await planOnly(flags, run, this.config.version)
+      return summarize(planned.state)
+    })
+    const plan = document.outcome === 'planned' && planned?.state.plan
+    if (!plan) return document
+
+    const result = { ...document, plan }
+    const text = format === 'markdown' ? renderRunbook(plan, { admins: adminNames(flags.admin, plan) }) : JSON.stringify(result, null, 2)
+    if (path !== undefined) await writeOut(path, `${text.trimEnd()}\n`, { mode: 0o644 })
+    if (format && path === undefined) this.logRaw(text)
+    else this.log(`${renderPlan(plan, {})}${path === undefined ? '' : `\nWritten to ${path}`}`)
+    for (const warning of planned?.warnings ?? []) this.note(warning)
+    return result
+  }
+}
+
+const adminNames = (texts: readonly string[] = [], { clusters }: Plan) => {
+  const admins = texts.map(parseClusterAdmin)
+  return new Map(
+    clusters.flatMap(({ clusterId }) => {
+      const admin = admins.find(({ cluster }) => cluster?.clusterId === clusterId) ?? admins.find(({ cluster }) => !cluster)
+      return admin === undefined ? [] : [[clusterId, admin.value.name] as const]
+    }),
+  )
 }

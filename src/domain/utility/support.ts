@@ -16,7 +16,7 @@ const RELEASES = [
 const END_OF_HSM1 = '2026-03-31'
 
 /**
- * Says that AWS does not support the utility any more, which stops nothing; null where it does, or nobody knows. AWS supports
+ * Says that AWS does not support the utility any more, which stops nothing; null if it does, or if that isn't known. AWS supports
  * three minor versions back and a year; there is no version within the year that the other rule leaves out.
  * @param version e.g. `5.16.2`; null where the program does not say
  */
@@ -24,12 +24,12 @@ export const outOfSupport = (utility: UtilityName, version: string | null, now: 
   const today = now.toISOString().slice(0, 10)
   if (utility === 'cmu') {
     if (today <= END_OF_HSM1) return null
-    return `cloudhsm_mgmt_util is out of support, and AWS has had nothing that it reaches since ${END_OF_HSM1}; it is used all the same`
+    return `cloudhsm_mgmt_util is out of support, and AWS retired hsm1.medium on ${END_OF_HSM1}.`
   }
   if (version === null) return null
   const release = RELEASES.find(([known]) => version.localeCompare(known, 'en', { numeric: true }) <= 0)
   if (release === undefined || today <= aYearAfter(release[1])) return null
-  return `cloudhsm-cli ${version} is out of support, which ends a year after the release; it is used all the same`
+  return `cloudhsm-cli ${version} is out of support, which ends a year after its release.`
 }
 
 const aYearAfter = (day: string): string => `${Number(day.slice(0, 4)) + 1}${day.slice(4)}`

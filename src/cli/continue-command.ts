@@ -1,0 +1,111 @@
+import { systemClock } from '../adapters/rotation-state.js'
+import { openAws } from '../clusters/aws.js'
+import { awsInventory } from '../clusters/aws-inventory.js'
+import { isSkipped } from '../clusters/choose-clusters.js'
+import { refOf } from '../domain/cluster.js'
+import { usageError } from '../domain/errors.js'
+import type { UserKey } from '../domain/hsm-user.js'
+import { parseUserRef } from '../domain/hsm-user-text.js'
+import { Secret } from '../domain/secret.js'
+import { shellWord } from '../domain/shell-word.js'
+import { journalDirectory } from '../rotation/journal/journal-directory.js'
+import type { PendingRecord } from '../rotation/pending-record.js'
+import { ProblemError } from '../rotation/problem.js'
+import { resumeRotation } from '../rotation/resume.js'
+import { concludeRotation } from '../rotation/status.js'
+import { type Summary, summarize } from '../rotation/summary.js'
+import type { Store } from '../store/store.js'
+import { discoveryScope } from './discovery-scope.js'
+import { ExistingRotationCommand } from './existing-rotation.js'
+import { followRun, type Run } from './follow-run.js'
+import type { ROLLBACK_OPTIONS } from './options/commands.js'
+import type { FlagValues } from './options/flags.js'
+import { readNewPasswords, resolveNewPasswords } from './passwords.js'
+import {
+  askToTakeOver,
+  identitiesFor,
+  invocationOf,
+  type RunFlags,
+  readingPorts,
+  readPeople,
+  readRunOptions,
+  writingPorts,
+} from './run-ports.js'
+import { flagsFor } from './typed-flags.js'
+
+type Flags = FlagValues<(typeof ROLLBACK_OPTIONS)[number]> & RunFlags
+type Command = 'resume' | 'rollback'
+
+/** `rotate resume` and `rotate rollback`. They decide from the store, so they work the same on every machine. */
+export abstract class ContinueCommand extends ExistingRotationCommand {
+  protected async continueRotation(command: Command, flags: Flags) {
+    return followRun(this.output, flags, async (run) => {
+      readRunOptions(flags)
+      this.#requireStore(flags)
+      const store = await this.openStore(flags, true)
+      const { record, ...sought } = await this.locate(flags, store)
+      if (record !== undefined) return this.#resume(command, flags, { record, store }, run)
+      const ports = { journals: journalDirectory(), store, clock: systemClock }
+      return (await concludeRotation({ ...sought, command }, ports)).summary
+    })
+  }
+
+  async #resume(command: Command, flags: Flags, found: { record: PendingRecord; store: Store }, run: Run): Promise<Summary> {
+    const { record, store } = found
+    const options = readRunOptions(flags)
+    const skip = [...options.skip, ...record.skipped.flatMap(({ clusterId, hsmId }) => (hsmId ? [] : clusterId))]
+    const aws = openAws(await discoveryScope(flags, this.wiring))
+    const about = { clusters: record.clusters.map(refOf), skip, users: record.users.map(parseUserRef) }
+    const people = await readPeople(flags, about, await this.wiring.secrets())
+    const passwords = await this.#passwords(flags, record)
+    const [identities, reading, writing] = await Promise.all([
+      identitiesFor(aws, record.clusters.filter((cluster) => !isSkipped(cluster, skip))),
+      readingPorts(flags, record.utility, run),
+      writingPorts(flags, record.utility, run),
+    ])
+    const facts = { version: this.config.version, identities, store: store.description, admins: people.names }
+    const invocation = invocationOf(flags, run, facts)
+    const state = await resumeRotation(
+      { ...options, ...passwords, command, record, invocation, leased: Boolean(flags.lock) },
+      {
+        ...reading,
+        ...writing,
+        ...people.ports,
+        store,
+        inventory: awsInventory(aws),
+        confirm: async (question) => (question.about === 'takeover' ? askToTakeOver(flags, question.owner, run) : true),
+        ...run.begin(),
+      },
+    )
+    return summarize(state)
+  }
+
+  /** A typed `--new-password` replaces pending passwords. The family's only serves a user that has none. */
+  async #passwords(flags: Flags, record: PendingRecord) {
+    const [users, secrets] = [record.users.map(parseUserRef), await this.wiring.secrets()]
+    const typed = readNewPasswords(this.typed['new-password'] as readonly string[] | undefined, users)
+    const replacements = new Map<UserKey, Secret>()
+    for (const [user, password] of await resolveNewPasswords(typed, secrets)) {
+      if (!(password instanceof Secret)) throw new ProblemError({ code: 'CANNOT_REPLACE_PASSWORD' })
+      replacements.set(user, password)
+    }
+    const newPasswordOf = async (user: UserKey): Promise<Secret | null> => {
+      const form = readNewPasswords(flags['new-password'], users).get(user)
+      const password = form && (await resolveNewPasswords(new Map([[user, form]]), secrets)).get(user)
+      return password instanceof Secret ? password : null
+    }
+    return { replacements, newPasswordOf }
+  }
+
+  /** Journals keep no settings, but they know the command that has them. */
+  #requireStore(flags: Flags): void {
+    if (flags.store !== undefined) return
+    const { command, family, flags: words } = this.earlierLine()
+    const earlier = ['lockstep', command, ...(family ? [family] : []), ...flagsFor(command, words).map(shellWord)]
+    throw usageError('FLAG_MISSING', '--store is missing', [
+      words.includes('--store')
+        ? `${earlier.join(' ')}   repeat the flags of the last run`
+        : 'Name the family, or add the --store and --admin of the start.',
+    ])
+  }
+}

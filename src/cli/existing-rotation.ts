@@ -1,0 +1,131 @@
+import { rotationLocks } from '../adapters/rotation-state.js'
+import { takeMoreSecretVariables } from '../adapters/shell/secret-variables.js'
+import { OperatorError } from '../domain/errors.js'
+import type { RotationId } from '../domain/ids.js'
+import type { Settings } from '../domain/settings.js'
+import { journalDirectory } from '../rotation/journal/journal-directory.js'
+import type { PendingRecord } from '../rotation/pending-record.js'
+import { ProblemError } from '../rotation/problem.js'
+import { findRecords } from '../rotation/record-store.js'
+import type { RotationState } from '../rotation/state.js'
+import { readStatus } from '../rotation/status.js'
+import type { Store } from '../store/store.js'
+import type { CommandLine } from './advice/advise.js'
+import { BaseCommand, type Given } from './base-command.js'
+import { lockChoice } from './lock-choice.js'
+import type { STATUS_OPTIONS } from './options/commands.js'
+import type { FlagValues } from './options/flags.js'
+import { parseClusterRef } from './options/values.js'
+import { flagsIn, wordsOf } from './typed-flags.js'
+import { findJournal, isOpen, isSought, severalRotations, soughtBy } from './which-rotation.js'
+
+type Flags = FlagValues<(typeof STATUS_OPTIONS)[number]>
+
+/** A command that takes FAMILY or `--rotation ID`, or neither if this machine's journals leave no doubt. */
+export abstract class ExistingRotationCommand extends BaseCommand {
+  /** This machine's journal of the rotation, as it was when the flags were parsed. */
+  protected journal: RotationState | null = null
+  #journalErrors: readonly OperatorError[] = []
+
+  /** Without FAMILY, the journal names the family. */
+  protected override async familyFor(given: Given): Promise<Settings | null> {
+    const named = await super.familyFor(given)
+    const { state, errors } = await findJournal(journalDirectory(), soughtBy({ ...named, ...given.flags }))
+    // A typed store may belong to a rotation of which this machine has no journal.
+    const isUnrelated = state !== null && !isOpen(state) && 'store' in given.flags && !('rotation' in given.flags)
+    this.journal = isUnrelated && named === null && !('user' in given.flags) ? null : state
+    this.#journalErrors = errors
+    const earlier = this.earlierLine().flags
+    takeMoreSecretVariables(this.journal?.runs.flatMap(({ invocation }) => invocation.flags) ?? [])
+    const name = this.journal?.record.family
+    if (named !== null || !name) return named
+    const file = given.flags['file'] ?? flagsIn(earlier).find((flag) => flag.name === 'file')?.value
+    return super.familyFor({ args: { family: name }, flags: { file } }).catch((error) => {
+      if (!(error instanceof OperatorError)) throw error
+      this.note(`Warning: can't use the settings of family ${name}: ${error.message}`)
+      return null
+    })
+  }
+
+  /** How this machine's last run was called, less what only a script wants. Without a journal, this command's line. */
+  protected earlierLine(): CommandLine {
+    const earlier = this.journal?.runs.at(-1)?.invocation
+    if (earlier === undefined) return this.line
+    const typed = flagsIn(this.line.flags)
+    const dropped = ['yes', 'json', 'events', ...typed.map(({ name }) => name)]
+    const flags = [...flagsIn(earlier.flags).filter(({ name }) => !dropped.includes(name)), ...typed]
+    return { ...this.line, family: this.line.family ?? earlier.family, flags: wordsOf(flags) }
+  }
+
+  protected async openStore(flags: Flags, mayPrompt: boolean): Promise<Store> {
+    const { openStore } = await import('./open-store.js')
+    const { region } = flags.source ? parseClusterRef(flags.source) : (this.journal?.record.clusters[0] ?? {})
+    return openStore(flags, {
+      family: this.line.family ?? this.journal?.record.family ?? null,
+      users: this.#usersOf(flags),
+      ...(region && { region }),
+      mayCreate: false,
+      mayPrompt,
+      secrets: await this.wiring.secrets(),
+      note: (text) => this.note(text),
+    })
+  }
+
+  /**
+   * Finds the open rotation in the store. Without one, it's the newest rotation that the journals or the store know.
+   * @throws {ProblemError} `NO_ROTATION`
+   */
+  protected async locate(flags: Flags, store: Store | null) {
+    const [sought, known] = [soughtBy(flags), this.#usersOf(flags)]
+    const users = known.length > 0 || store === null ? known : await store.users()
+    const records = store === null ? [] : (await findRecords(store, users)).filter((found) => isSought(sought, found))
+    if (records.length > 1) throw severalRotations(records)
+    const record: PendingRecord | undefined = records[0]
+    const own = this.journal?.record.rotationId
+    let rotationId = record?.rotationId ?? sought.rotationId ?? (this.journal && isOpen(this.journal) ? own : undefined)
+    if (rotationId === undefined) {
+      const labels = store === null ? [] : await Promise.all(users.map((user) => store.read(user)))
+      const begun = this.journal?.begun ? own : undefined
+      // IDs sort by time.
+      rotationId = [begun, ...labels.map(({ current }) => current?.rotationId)].flatMap((id) => id ?? []).sort().at(-1)
+    }
+    rotationId ??= own
+    if (rotationId === undefined) throw this.#journalErrors[0] ?? new ProblemError({ code: 'NO_ROTATION' })
+    for (const { message } of this.#journalErrors) this.note(`Warning: ${message}`)
+    return { record, rotationId, users: record?.users ?? users }
+  }
+
+  /** What the journal, the locks and, if it opens without a prompt, the store say. */
+  protected async status(flags: Flags) {
+    const isRunning = await this.runningCheck(flags)
+    const read = async (store: Store | null) => {
+      const sought = await this.locate(flags, store)
+      const status = await readStatus(sought, { journals: journalDirectory(), store, isRunning })
+      return { ...status, line: this.earlierLine(), storeCompared: store !== null }
+    }
+    if (flags.store === undefined) return read(null)
+    try {
+      return await read(await this.openStore(flags, 'store' in this.typed || this.journal === null))
+    } catch (error) {
+      if (!(error instanceof OperatorError) || error.code === 'INTERRUPTED' || this.journal === null) throw error
+      if (error.code !== 'STORE_KEYS') this.note(`Warning: ${error.message}`)
+      return read(null)
+    }
+  }
+
+  /** Tells whether a process has the locks of a rotation. If the lock table fails, this machine's locks answer. */
+  protected async runningCheck(flags: Flags): Promise<(rotationId: RotationId) => Promise<boolean>> {
+    const choice = lockChoice(flags, 'cloudhsm-cli', (text) => this.note(text))
+    const [all, local] = await Promise.all([rotationLocks(choice), rotationLocks({ ...choice, shared: undefined })])
+    return async (rotationId) => {
+      const locks = await all.find(rotationId).catch(() => local.find(rotationId))
+      return locks.some(({ process }) => process === 'runs')
+    }
+  }
+
+  #usersOf(flags: Flags) {
+    const { users, rotationId } = soughtBy(flags)
+    const own = this.journal?.record.users ?? []
+    return rotationId !== null && own.length > 0 ? own : [...new Set([...users, ...own])]
+  }
+}

@@ -1,0 +1,20 @@
+import type { LockChoice } from '../adapters/rotation-state.js'
+import { parseLockForm } from '../domain/lock-form.js'
+import type { UtilityName } from '../domain/utility/utility.js'
+import { responseTimeoutMs } from '../hsm/response-timeout.js'
+import type { SomeFlagValues } from './options/flags.js'
+
+/**
+ * This machine's locks, and the table of `--lock`. An empty `--lock` overrides the family's.
+ * @throws {OperatorError} `LOCK_MALFORMED` (exit 2)
+ */
+export const lockChoice = (
+  flags: SomeFlagValues<'lock' | 'response-timeout' | 'endpoint-url'>,
+  utility: UtilityName,
+  notice: (text: string) => void,
+): LockChoice => ({
+  endpointUrl: flags['endpoint-url'] || undefined,
+  shared: flags.lock
+    ? { form: parseLockForm(flags.lock), commandMs: responseTimeoutMs(utility, flags['response-timeout']), notice }
+    : undefined,
+})

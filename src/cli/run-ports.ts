@@ -1,0 +1,111 @@
+import { randomUUID } from 'node:crypto'
+import { hostname } from 'node:os'
+import { hookCommands } from '../adapters/hook-commands.js'
+import { rotationState, systemClock } from '../adapters/rotation-state.js'
+import { canAsk } from '../adapters/secret-source/prompt.js'
+import { systemUser, userBehind } from '../adapters/system-user.js'
+import { terminalOperator } from '../adapters/terminal/question.js'
+import { type Aws, placesFor } from '../clusters/aws.js'
+import { isSkipped } from '../clusters/choose-clusters.js'
+import type { KnownCluster } from '../clusters/inventory.js'
+import type { ClusterRef } from '../domain/cluster.js'
+import { usageError } from '../domain/errors.js'
+import type { HsmUserRef } from '../domain/hsm-user.js'
+import type { SecretSource } from '../domain/secret-source.js'
+import type { UtilityName } from '../domain/utility/utility.js'
+import { openClient } from '../hsm/open-client.js'
+import { responseTimeoutMs } from '../hsm/response-timeout.js'
+import type { Invocation } from '../rotation/events.js'
+import type { Owner } from '../rotation/owner.js'
+import type { RunOptions } from '../rotation/ports.js'
+import { readAdmins, resolveAdmins } from './admins.js'
+import type { Run } from './follow-run.js'
+import { lockChoice } from './lock-choice.js'
+import type { START_OPTIONS } from './options/commands.js'
+import type { SomeFlagValues } from './options/flags.js'
+import { parseTime } from './options/values.js'
+import { readApprovals } from './signing.js'
+import { flagsIn, wordsOf } from './typed-flags.js'
+
+/** The flags of `rotate plan`, `start`, `resume` or `rollback`. */
+export type RunFlags = SomeFlagValues<(typeof START_OPTIONS)[number]> & { readonly 'lockout-limit': number }
+
+/** @throws {OperatorError} exit 2: `BAD_TIME`, `PLACEHOLDER` */
+export const readRunOptions = (flags: RunFlags): Omit<RunOptions, 'invocation'> => {
+  for (const name of ['reason', 'ticket'] as const) {
+    if (!/^(?:TEXT|REASON|TICKET|<.*>|\W*)$/.test(flags[name] ?? 'none')) continue
+    throw usageError('PLACEHOLDER', `--${name} "${flags[name]}" is a placeholder`, ['Replace it, or omit the flag.'])
+  }
+  return {
+    skip: flags.skip ?? [],
+    createMissing: flags['create-missing'] ?? false,
+    pauseBefore: flags['pause-before'] ?? null,
+    bakeMs: parseTime(flags['bake-time'] ?? '0s', '--bake-time'),
+    drainMs: parseTime(flags['wait-for-drain'] ?? '0s', '--wait-for-drain'),
+    lockoutLimit: flags['lockout-limit'],
+    retryAdmin: flags['retry-admin'] ?? false,
+    dryRun: flags['dry-run'] ?? false,
+  }
+}
+
+/** Reads who makes the change and who approves it, and fetches the admins' passwords. */
+export const readPeople = async (
+  flags: RunFlags,
+  about: { clusters: readonly ClusterRef[]; skip: readonly string[]; users: readonly HsmUserRef[] },
+  secrets: SecretSource,
+) => {
+  const { clusters, skip, users } = about
+  const wanted = clusters.filter((cluster) => !isSkipped(cluster, skip))
+  const admins = readAdmins(flags, wanted, clusters)
+  const openApprovals = await readApprovals(flags, { clusters, admins, users })
+  const names = [...new Set(admins.map(({ user }) => user.name))]
+  return { names, ports: { openApprovals, adminOf: await resolveAdmins(admins, secrets) } }
+}
+
+/** The ports that a plan needs, except the inventory. */
+export const readingPorts = async (flags: RunFlags, utility: UtilityName, { listeners }: Run) => ({
+  client: await openClient({
+    utility,
+    responseTimeoutMs: responseTimeoutMs(utility, flags['response-timeout']),
+    onWaiting: (where, giveUpAt) => listeners.onWaiting(where, giveUpAt),
+  }),
+  clock: systemClock,
+  process: { user: userBehind() === null ? systemUser() : `${userBehind()} as ${systemUser()}`, host: hostname(), pid: process.pid },
+  uuid: randomUUID,
+})
+
+/** The ports of this machine that a run needs beside those. */
+export const writingPorts = async (flags: RunFlags, utility: UtilityName, { listeners }: Run) => ({
+  ...(await rotationState(lockChoice(flags, utility, (text) => listeners.say(text)))),
+  hooks: hookCommands(flags),
+})
+
+/** As `RotationPorts.confirm` answers. */
+export const ask = async (flags: RunFlags, question: string): Promise<boolean | null> => {
+  if (flags.yes) return true
+  return canAsk() ? terminalOperator(false).confirm(question) : null
+}
+
+/** The ARNs of the identities that list these clusters. */
+export const identitiesFor = async (aws: Aws, clusters: readonly Omit<KnownCluster, 'clusterId' | 'hsmIds'>[]) => {
+  const places = clusters.flatMap((cluster) => placesFor(aws.scope, cluster).slice(0, 1))
+  const callers = await Promise.all(places.map(aws.callerAt))
+  return [...new Set(callers.flatMap((arn) => arn ?? []))]
+}
+
+export const invocationOf = (
+  flags: RunFlags,
+  { line }: Run,
+  facts: Pick<Invocation, 'version' | 'store' | 'admins' | 'identities'>,
+): Invocation => ({
+  ...facts,
+  family: line.family,
+  flags: wordsOf(flagsIn(line.flags), process.cwd()),
+  reason: flags.reason ?? null,
+  ticket: flags.ticket ?? null,
+})
+
+export const askToTakeOver = async (flags: RunFlags, { pid, host }: Owner, { listeners }: Run) => {
+  await listeners.beforeQuestion()
+  return ask(flags, `Has process ${pid} on ${host} stopped? If it still runs, it stops before its next change.`)
+}

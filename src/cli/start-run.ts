@@ -1,0 +1,101 @@
+import { canAsk } from '../adapters/secret-source/prompt.js'
+import { readClusterRef } from '../domain/cluster.js'
+import { usageError } from '../domain/errors.js'
+import { userKey } from '../domain/hsm-user.js'
+import { Secret } from '../domain/secret.js'
+import type { Plan } from '../rotation/plan.js'
+import type { Question } from '../rotation/ports.js'
+import { startRotation } from '../rotation/start.js'
+import type { RotationState } from '../rotation/state.js'
+import { wiring } from '../wiring.js'
+import type { Run } from './follow-run.js'
+import { type NewRotation, type NewRotationFlags, planOnly, prepare, readNewRotation } from './new-rotation.js'
+import { openStore } from './open-store.js'
+import { requireFlag } from './options/required.js'
+import { readNewPasswords, readPasswords, resolveNewPasswords, resolvePasswords } from './passwords.js'
+import { ask, askToTakeOver, invocationOf, readPeople, writingPorts } from './run-ports.js'
+import { renderPlan } from './views/plan.js'
+
+interface Start {
+  readonly flags: NewRotationFlags
+  readonly run: Run
+  readonly version: string
+  /** Throws if the plan may not be carried out. */
+  readonly checkPlan: (plan: Plan) => void
+  /** Shows the plan and its warnings. */
+  readonly show: (text: string) => void
+}
+
+const REQUIRED = { admin: 'admin', 'new-password': 'generate', store: 'file:passwords.age' }
+
+/** `rotate start`, from its flags to the engine. A dry run without an admin or a store only plans. */
+export const runStart = async (start: Start): Promise<RotationState> => {
+  const { flags, run, version, checkPlan } = start
+  const present = async (plan: Plan, text: string, warnings: readonly string[]) => {
+    checkPlan(plan)
+    await run.listeners.beforeQuestion()
+    start.show([text, ...warnings].join('\n'))
+  }
+  if (flags['dry-run'] && (flags.admin === undefined || flags.store === undefined)) {
+    const { state, warnings } = await planOnly(flags, run, version)
+    const unchecked = "Logins and the store weren't checked. To check them, add --admin and --store."
+    if (state.plan !== null) await present(state.plan, renderPlan(state.plan, {}), [...warnings, unchecked])
+    return state
+  }
+
+  const texts = flags['new-password'] ?? (flags['dry-run'] ? ['generate'] : undefined)
+  const rotation = await readNewRotation({ ...flags, 'new-password': texts }, REQUIRED)
+  const { people, store, ...passwords } = await gatherSecrets({ ...flags, 'new-password': texts }, rotation, run)
+  const { request, ports, utility, identities, warningsFor } = await prepare(flags, rotation, run)
+  const presentAll = (plan: Plan) =>
+    present(plan, renderPlan(plan, { store, bakeMs: request.bakeMs }), [
+      ...warningsFor(plan),
+      ...(flags.lock ? [] : ['Other hosts can start the same rotation. To prevent that, add --lock dynamodb:TABLE.']),
+    ])
+  const confirm = async (question: Question) => {
+    if (question.about === 'takeover') return askToTakeOver(flags, question.owner, run)
+    await presentAll(question.plan)
+    const isFinal = question.plan.rollback.possible === false
+    return ask(flags, isFinal ? "You won't be able to roll back. Continue?" : 'Change the password?')
+  }
+  const invocation = invocationOf(flags, run, { version, identities, store: store.description, admins: people.names })
+  const unlessAccepted = !flags.yes && canAsk() ? 'ask' : 'refused'
+  const state = await startRotation(
+    { ...request, ...passwords, invocation, noRollback: flags['no-rollback'] ? 'accepted' : unlessAccepted },
+    { ...ports, ...people.ports, ...(await writingPorts(flags, utility, run)), store, confirm, ...run.begin() },
+  )
+  if (request.dryRun && state.plan !== null && state.stopped?.problems.length === 0) await presentAll(state.plan)
+  return state
+}
+
+/** Everything that may prompt, one after the other. */
+const gatherSecrets = async (flags: NewRotationFlags, { named, users, options }: NewRotation, run: Run) => {
+  const typedForms = readPasswords('--current-password', flags['current-password'], users)
+  const newForms = readNewPasswords(flags['new-password'], users)
+  for (const user of users.map(userKey)) {
+    requireFlag(newForms.get(user), `--new-password for ${user}`, `--new-password ${user}=generate`)
+  }
+  if (new Set([...newForms.values()].map(({ kind }) => kind === 'current')).size > 1) {
+    throw usageError('MIXED_NEW_PASSWORDS', '--new-password current must apply to all users, or to none')
+  }
+  const { skip } = options
+  const secrets = await wiring.secrets()
+  const clusters = [...named, ...skip.flatMap((value) => readClusterRef(value) ?? [])]
+  const people = await readPeople(flags, { clusters, skip, users }, secrets)
+  const region = named[0]?.region
+  const store = await openStore(flags, {
+    family: run.line.family,
+    users: users.map(userKey),
+    ...(region && { region }),
+    mayCreate: true,
+    secrets,
+    note: (text) => run.listeners.say(text),
+  })
+  const typedPasswords = await resolvePasswords(typedForms, secrets)
+  const newPasswords = await resolveNewPasswords(newForms, secrets)
+  for (const [user, password] of newPasswords) {
+    if (!(password instanceof Secret) || !typedPasswords.get(user)?.equals(password)) continue
+    throw usageError('SAME_PASSWORD', `the new password of ${user} is the same as the current one`)
+  }
+  return { people, store, typedPasswords, newPasswords }
+}

@@ -1,0 +1,78 @@
+import { ApiFailure } from '../domain/api-failure.js'
+import type { Discovery } from '../domain/clone-family.js'
+import { type Cluster, isDeleted } from '../domain/cluster.js'
+import { mergedRoster } from '../domain/merged-roster.js'
+import type { Place } from '../domain/ports.js'
+import { unansweredIn } from '../use-cases/find-cluster.js'
+import { type Aws, accountOf, placesFor } from './aws.js'
+import type { Inventory, KnownCluster, Listing } from './inventory.js'
+
+const DELETED: Listing = { kind: 'listed', state: 'DELETED', hsms: [] }
+
+/** @param discovery was just made, and answers the first call: a silent Region isn't waited for twice */
+export const awsInventory = (aws: Aws, discovery: Discovery | null = null): Inventory => {
+  let unused = discovery
+  return {
+    async list(clusters) {
+      const [fresh, ask] = [unused, askingOnce(aws)]
+      unused = null
+      const answers = await Promise.all(
+        clusters.map(async (known) => ({ known, found: (fresh && discovered(fresh, known)) ?? (await lookUp(aws, ask, known)) })),
+      )
+      const [source, ...destinations] = answers.flatMap(({ found }) => ('kind' in found ? [] : [found]))
+      // It refuses equal addresses.
+      if (source !== undefined) mergedRoster({ source, destinations })
+      return new Map(answers.map(({ known, found }) => [known.clusterId, 'kind' in found ? found : listingOf(found)]))
+    },
+  }
+}
+
+const listingOf = (cluster: Cluster): Listing =>
+  isDeleted(cluster) ? DELETED : { kind: 'listed', state: cluster.state, hsms: cluster.hsms }
+
+const noAnswer = (error: string, advice: readonly string[] = []): Listing => ({
+  kind: 'no-answer',
+  detail: [error, ...advice].join('; '),
+})
+
+const discovered = (discovery: Discovery, { clusterId, region }: KnownCluster): Cluster | Listing | undefined => {
+  const found = discovery.clusters.find((cluster) => cluster.clusterId === clusterId && cluster.region === region)
+  const problem = unansweredIn(discovery).find((unanswered) => unanswered.region === region)
+  return found ?? (problem && noAnswer(problem.error, problem.advice))
+}
+
+type Ask = (place: Place) => Promise<readonly Cluster[] | ApiFailure>
+
+/** Clusters in one place share a request. */
+const askingOnce = ({ api, scope }: Aws): Ask => {
+  const answers = new Map<string, ReturnType<Ask>>()
+  const describe: Ask = async (place) => {
+    try {
+      const region = await api.open(place, scope.endpointUrl)
+      return await region.describeClusters().finally(() => region.close())
+    } catch (error) {
+      if (error instanceof ApiFailure) return error
+      throw error
+    }
+  }
+  return (place) => {
+    const key = JSON.stringify(place)
+    const answer = answers.get(key) ?? describe(place)
+    answers.set(key, answer)
+    return answer
+  }
+}
+
+const lookUp = async (aws: Aws, ask: Ask, known: KnownCluster): Promise<Cluster | Listing> => {
+  const places = placesFor(aws.scope, known)
+  const answers = await Promise.all(places.map(ask))
+  const listed = answers.flatMap((answer) => (answer instanceof ApiFailure ? [] : answer))
+  const found = listed.find(({ clusterId }) => clusterId === known.clusterId)
+  if (found !== undefined) return found
+
+  const answering = places.filter((_, index) => !(answers[index] instanceof ApiFailure))
+  const callers = await Promise.all(answering.map((place) => place.roleArn ?? aws.callerAt(place)))
+  if (known.account !== null && callers.map(accountOf).includes(known.account)) return DELETED
+  const failure = answers.find((answer) => answer instanceof ApiFailure)
+  return failure === undefined ? { kind: 'not-found' } : noAnswer(failure.message, failure.advice)
+}

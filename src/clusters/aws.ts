@@ -1,0 +1,51 @@
+import { setTimeout as sleep } from 'node:timers/promises'
+import { AwsCloudHsmApi } from '../adapters/cloudhsm-api/aws-cloudhsm-api.js'
+import { regionCatalogue } from '../adapters/cloudhsm-api/regions.js'
+import { placesOf } from '../domain/places.js'
+import type { CloudHsmApi, DiscoveryScope, Place } from '../domain/ports.js'
+import type { KnownCluster } from './inventory.js'
+
+/** The way to AWS that the flags describe. */
+export interface Aws {
+  readonly api: CloudHsmApi
+  readonly scope: DiscoveryScope
+  /** The ARN that AWS knows the credentials of a place by. Null if STS doesn't say so within a second. Never throws. */
+  callerAt(place: Place): Promise<string | null>
+}
+
+/** A rotation doesn't depend on the caller's ARN, and a network may have no route to STS. */
+const CALLER_MS = 1_000
+
+export const openAws = (scope: DiscoveryScope): Aws => {
+  const callers = new Map<string, Promise<string | null>>()
+  const ask = async (place: Place) => {
+    const { callerOf } = await import('../adapters/aws/caller.js')
+    return callerOf(place, { ...scope, regions: [place.region] }).catch(() => null)
+  }
+  return {
+    api: new AwsCloudHsmApi({ regions: regionCatalogue().all }),
+    scope,
+    callerAt: (place) => {
+      const key = `${place.profile} ${place.roleArn}`
+      const caller = callers.get(key) ?? ask(place)
+      callers.set(key, caller)
+      return Promise.race([caller, sleep(CALLER_MS, null, { ref: false })])
+    },
+  }
+}
+
+export const accountOf = (arn: string | null | undefined): string | null => arn?.split(':')[4] || null
+
+/** The identities that may list a cluster, in its Region. Another machine may know the account by another profile. */
+export const placesFor = (
+  scope: DiscoveryScope,
+  { region, profile, account }: Pick<KnownCluster, 'region' | 'profile' | 'account'>,
+): readonly Place[] => {
+  const targets = scope.targets.map((target) => ({ ...target, regions: [] }))
+  const places = placesOf({ ...scope, regions: [region], targets }, [])
+  const inAccount = places.filter(({ roleArn }) => account !== null && accountOf(roleArn) === account)
+  if (inAccount.length > 0) return inAccount
+  const byProfile = places.filter((place) => place.profile === profile)
+  if (byProfile.length > 0) return byProfile
+  return [{ region, profile, named: true, ...(scope.roleArn && { roleArn: scope.roleArn }) }, ...places]
+}
