@@ -20,11 +20,11 @@ families:
     source: us-east-1/cluster-aaaaaaaaaaa
     destination: [eu-west-1/cluster-bbbbbbbbbbb]
     user: [CU:app_crypto]
-    officer: admin
-    officer-password: env:OFFICER
+    admin: admin
+    admin-password: env:ADMIN
     current-password: env:OLD
     new-password: env:NEW
-    store: file:credentials.age
+    store: file:passwords.age
 `
 
 const say = (text) => process.stdout.write(`${text}\n`)
@@ -58,7 +58,7 @@ const demonstrate = async () => {
       ...process.env,
       ...ready.env,
       LOCKSTEP_STATE_DIR: join(home, 'state'),
-      OFFICER: 'TEST-officer-1',
+      ADMIN: 'TEST-officer-1',
       OLD: 'TEST-old-1',
       // No ":" and no leading "-" in base64url of this length with a letter in front.
       NEW: `D${randomBytes(15).toString('base64url')}`,

@@ -136,7 +136,10 @@ export abstract class BaseCommand extends Command {
     if (report.next.length > 0 || exitCode !== EXIT.usage) return { report, exitCode }
     const [, unknown] = /^Nonexistent flags?: --([^\s,]+)/.exec(error.message) ?? []
     const meant = unknown === undefined ? [] : nearest(unknown, Object.keys(this.ctor.flags))
-    const next = [...meant.map((flag) => `Did you mean --${flag}?`), `lockstep ${this.line.command} --help   see the flags`]
+    const next = [
+      ...meant.map((flag) => `Did you mean --${flag}?`),
+      `lockstep ${this.line.command} --help   see the flags`,
+    ]
     const message = error.message.replace(/\nSee more help.*/s, '').replace(/\s*\n\s*/g, ' ')
     return { report: { ...report, message, next: next.map(nextStepOf) }, exitCode }
   }

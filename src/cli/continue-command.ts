@@ -7,7 +7,6 @@ import { usageError } from '../domain/errors.js'
 import type { UserKey } from '../domain/hsm-user.js'
 import { parseUserRef } from '../domain/hsm-user-text.js'
 import { Secret } from '../domain/secret.js'
-import { shellWord } from '../domain/shell-word.js'
 import { journalDirectory } from '../rotation/journal/journal-directory.js'
 import type { PendingRecord } from '../rotation/pending-record.js'
 import { ProblemError } from '../rotation/problem.js'
@@ -15,6 +14,7 @@ import { resumeRotation } from '../rotation/resume.js'
 import { concludeRotation } from '../rotation/status.js'
 import { type Summary, summarize } from '../rotation/summary.js'
 import type { Store } from '../store/store.js'
+import { formatCommand } from './advice/command-line.js'
 import { discoveryScope } from './discovery-scope.js'
 import { ExistingRotationCommand } from './existing-rotation.js'
 import { followRun, type Run } from './follow-run.js'
@@ -31,7 +31,6 @@ import {
   readRunOptions,
   writingPorts,
 } from './run-ports.js'
-import { flagsFor } from './typed-flags.js'
 
 type Flags = FlagValues<(typeof ROLLBACK_OPTIONS)[number]> & RunFlags
 type Command = 'resume' | 'rollback'
@@ -50,7 +49,12 @@ export abstract class ContinueCommand extends ExistingRotationCommand {
     })
   }
 
-  async #resume(command: Command, flags: Flags, found: { record: PendingRecord; store: Store }, run: Run): Promise<Summary> {
+  async #resume(
+    command: Command,
+    flags: Flags,
+    found: { record: PendingRecord; store: Store },
+    run: Run,
+  ): Promise<Summary> {
     const { record, store } = found
     const options = readRunOptions(flags)
     const skip = [...options.skip, ...record.skipped.flatMap(({ clusterId, hsmId }) => (hsmId ? [] : clusterId))]
@@ -59,7 +63,10 @@ export abstract class ContinueCommand extends ExistingRotationCommand {
     const people = await readPeople(flags, about, await this.wiring.secrets())
     const passwords = await this.#passwords(flags, record)
     const [identities, reading, writing] = await Promise.all([
-      identitiesFor(aws, record.clusters.filter((cluster) => !isSkipped(cluster, skip))),
+      identitiesFor(
+        aws,
+        record.clusters.filter((cluster) => !isSkipped(cluster, skip)),
+      ),
       readingPorts(flags, record.utility, run),
       writingPorts(flags, record.utility, run),
     ])
@@ -100,11 +107,10 @@ export abstract class ContinueCommand extends ExistingRotationCommand {
   /** Journals keep no settings, but they know the command that has them. */
   #requireStore(flags: Flags): void {
     if (flags.store !== undefined) return
-    const { command, family, flags: words } = this.earlierLine()
-    const earlier = ['lockstep', command, ...(family ? [family] : []), ...flagsFor(command, words).map(shellWord)]
+    const earlier = { ...this.earlierLine(), command: 'rotate start' }
     throw usageError('FLAG_MISSING', '--store is missing', [
-      words.includes('--store')
-        ? `${earlier.join(' ')}   repeat the flags of the last run`
+      earlier.flags.includes('--store')
+        ? `${formatCommand(earlier, this.line.command, { rotation: this.journal?.record.rotationId ?? false })}   repeat the flags of the last run`
         : 'Name the family, or add the --store and --admin of the start.',
     ])
   }

@@ -1,5 +1,5 @@
-import { printable } from '../adapters/terminal/printable.js'
 import { EXIT, OperatorError } from '../domain/errors.js'
+import { renderNext } from './views/next.js'
 
 /** One thing that the operator can do. `command` is ready to paste. */
 export interface NextStep {
@@ -41,9 +41,9 @@ export const nextStepOf = (suggestion: string): NextStep => {
 
 export const renderError = ({ code, message, next, transcript }: ErrorReport): string =>
   [
-    `Error: ${printable(message)}`,
+    `Error: ${message}`,
     ...(transcript?.split('\n').map((line) => `  | ${line}`) ?? []),
-    ...next.flatMap(({ text, command }) => (command === null ? text : [text.replace(/[.:]?$/, ':'), `  ${command}`])),
+    ...renderNext(next),
     ...(code === 'UNEXPECTED' ? ['This is a bug in lockstep. Run it again with DEBUG=1 and report the output.'] : []),
     `Code: ${code}`,
   ].join('\n')

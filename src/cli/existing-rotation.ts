@@ -63,7 +63,7 @@ export abstract class ExistingRotationCommand extends BaseCommand {
     return openStore(flags, {
       family: this.line.family ?? this.journal?.record.family ?? null,
       users: this.#usersOf(flags),
-      ...(region && { region }),
+      region,
       mayCreate: false,
       mayPrompt,
       secrets: await this.wiring.secrets(),
@@ -87,7 +87,10 @@ export abstract class ExistingRotationCommand extends BaseCommand {
       const labels = store === null ? [] : await Promise.all(users.map((user) => store.read(user)))
       const begun = this.journal?.begun ? own : undefined
       // IDs sort by time.
-      rotationId = [begun, ...labels.map(({ current }) => current?.rotationId)].flatMap((id) => id ?? []).sort().at(-1)
+      rotationId = [begun, ...labels.map(({ current }) => current?.rotationId)]
+        .flatMap((id) => id ?? [])
+        .sort()
+        .at(-1)
     }
     rotationId ??= own
     if (rotationId === undefined) throw this.#journalErrors[0] ?? new ProblemError({ code: 'NO_ROTATION' })

@@ -50,13 +50,19 @@ export const prepare = async (flags: NewRotationFlags, { named, users, options, 
   const cache = new BackupRecordFile(stateDirectory())
   const wanted = named.filter((ref) => !isSkipped(ref, options.skip))
   // Asked early so that STS answers while the Regions do.
-  identitiesFor(aws, wanted.flatMap(({ region, profile = null }) => (region ? [{ region, profile, account: null }] : [])))
+  identitiesFor(
+    aws,
+    wanted.flatMap(({ region, profile = null }) => (region ? [{ region, profile, account: null }] : [])),
+  )
   const { clusters, listed, discovery, ...found } = await discoverFamily(aws, cache, named, options.skip)
   // Without a listed cluster the HSM type isn't known, and the preflight refuses anyway.
   const { utility } = chooseUtility(listed.length === 0 ? 'cloudhsm-cli' : flags.utility, listed)
   const [ports, identities] = await Promise.all([
     readingPorts(flags, utility, run),
-    identitiesFor(aws, clusters.filter(({ clusterId }) => listed.some((cluster) => cluster.clusterId === clusterId))),
+    identitiesFor(
+      aws,
+      clusters.filter(({ clusterId }) => listed.some((cluster) => cluster.clusterId === clusterId)),
+    ),
   ])
   // A silent Region without a known cluster has nothing to skip.
   const isEmptyRegion = (value: string) =>
@@ -68,7 +74,11 @@ export const prepare = async (flags: NewRotationFlags, { named, users, options, 
     utility,
     identities,
     warningsFor: (plan: Plan): string[] =>
-      [...found.warnings, ...migrationWarnings(listed, new Date()), outOfSupport(utility, plan.utilityVersion, new Date()) ?? []]
+      [
+        ...found.warnings,
+        ...migrationWarnings(listed, new Date()),
+        outOfSupport(utility, plan.utilityVersion, new Date()) ?? [],
+      ]
         .flat()
         .map((warning) => `Warning: ${warning}`),
   }

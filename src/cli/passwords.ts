@@ -19,7 +19,11 @@ type Texts = readonly string[] | undefined
 export type PasswordForms<Form> = ReadonlyMap<UserKey, Form>
 
 /** @throws {OperatorError} exit 2: `LITERAL_SECRET`, `FLAG_TWICE`, `PASSWORD_FOR_OTHER_USER` */
-export const readPasswords = (flag: '--current-password' | '--password', texts: Texts, users: readonly HsmUserRef[]) => ({
+export const readPasswords = (
+  flag: '--current-password' | '--password',
+  texts: Texts,
+  users: readonly HsmUserRef[],
+) => ({
   flag,
   forms: byUser(flag, texts?.map((text) => parseUserSecret(text, flag)) ?? [], users),
 })

@@ -22,13 +22,13 @@ import { readAdmins, resolveAdmins } from './admins.js'
 import type { Run } from './follow-run.js'
 import { lockChoice } from './lock-choice.js'
 import type { START_OPTIONS } from './options/commands.js'
-import type { SomeFlagValues } from './options/flags.js'
+import type { FlagValues, SomeFlagValues } from './options/flags.js'
 import { parseTime } from './options/values.js'
 import { readApprovals } from './signing.js'
 import { flagsIn, wordsOf } from './typed-flags.js'
 
 /** The flags of `rotate plan`, `start`, `resume` or `rollback`. */
-export type RunFlags = SomeFlagValues<(typeof START_OPTIONS)[number]> & { readonly 'lockout-limit': number }
+export type RunFlags = SomeFlagValues<(typeof START_OPTIONS)[number]> & FlagValues<'lockout-limit'>
 
 /** @throws {OperatorError} exit 2: `BAD_TIME`, `PLACEHOLDER` */
 export const readRunOptions = (flags: RunFlags): Omit<RunOptions, 'invocation'> => {
@@ -50,7 +50,7 @@ export const readRunOptions = (flags: RunFlags): Omit<RunOptions, 'invocation'> 
 
 /** Reads who makes the change and who approves it, and fetches the admins' passwords. */
 export const readPeople = async (
-  flags: RunFlags,
+  flags: RunFlags & FlagValues<'APPROVALS'>,
   about: { clusters: readonly ClusterRef[]; skip: readonly string[]; users: readonly HsmUserRef[] },
   secrets: SecretSource,
 ) => {
@@ -70,7 +70,11 @@ export const readingPorts = async (flags: RunFlags, utility: UtilityName, { list
     onWaiting: (where, giveUpAt) => listeners.onWaiting(where, giveUpAt),
   }),
   clock: systemClock,
-  process: { user: userBehind() === null ? systemUser() : `${userBehind()} as ${systemUser()}`, host: hostname(), pid: process.pid },
+  process: {
+    user: userBehind() === null ? systemUser() : `${userBehind()} as ${systemUser()}`,
+    host: hostname(),
+    pid: process.pid,
+  },
   uuid: randomUUID,
 })
 

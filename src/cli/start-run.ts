@@ -9,15 +9,19 @@ import { startRotation } from '../rotation/start.js'
 import type { RotationState } from '../rotation/state.js'
 import { wiring } from '../wiring.js'
 import type { Run } from './follow-run.js'
-import { type NewRotation, type NewRotationFlags, planOnly, prepare, readNewRotation } from './new-rotation.js'
+import { type NewRotation, planOnly, prepare, readNewRotation } from './new-rotation.js'
 import { openStore } from './open-store.js'
+import type { START_OPTIONS } from './options/commands.js'
+import type { FlagValues } from './options/flags.js'
 import { requireFlag } from './options/required.js'
 import { readNewPasswords, readPasswords, resolveNewPasswords, resolvePasswords } from './passwords.js'
 import { ask, askToTakeOver, invocationOf, readPeople, writingPorts } from './run-ports.js'
 import { renderPlan } from './views/plan.js'
 
+type StartFlags = FlagValues<(typeof START_OPTIONS)[number]>
+
 interface Start {
-  readonly flags: NewRotationFlags
+  readonly flags: StartFlags
   readonly run: Run
   readonly version: string
   /** Throws if the plan may not be carried out. */
@@ -31,6 +35,7 @@ const REQUIRED = { admin: 'admin', 'new-password': 'generate', store: 'file:pass
 /** `rotate start`, from its flags to the engine. A dry run without an admin or a store only plans. */
 export const runStart = async (start: Start): Promise<RotationState> => {
   const { flags, run, version, checkPlan } = start
+  const endpointUrl = flags['endpoint-url']
   const present = async (plan: Plan, text: string, warnings: readonly string[]) => {
     checkPlan(plan)
     await run.listeners.beforeQuestion()
@@ -39,16 +44,17 @@ export const runStart = async (start: Start): Promise<RotationState> => {
   if (flags['dry-run'] && (flags.admin === undefined || flags.store === undefined)) {
     const { state, warnings } = await planOnly(flags, run, version)
     const unchecked = "Logins and the store weren't checked. To check them, add --admin and --store."
-    if (state.plan !== null) await present(state.plan, renderPlan(state.plan, {}), [...warnings, unchecked])
+    if (state.plan !== null)
+      await present(state.plan, renderPlan(state.plan, { endpointUrl }), [...warnings, unchecked])
     return state
   }
 
-  const texts = flags['new-password'] ?? (flags['dry-run'] ? ['generate'] : undefined)
-  const rotation = await readNewRotation({ ...flags, 'new-password': texts }, REQUIRED)
-  const { people, store, ...passwords } = await gatherSecrets({ ...flags, 'new-password': texts }, rotation, run)
+  const complete = flags['dry-run'] ? { ...flags, 'new-password': flags['new-password'] ?? ['generate'] } : flags
+  const rotation = await readNewRotation(complete, REQUIRED)
+  const { people, store, ...passwords } = await gatherSecrets(complete, rotation, run)
   const { request, ports, utility, identities, warningsFor } = await prepare(flags, rotation, run)
   const presentAll = (plan: Plan) =>
-    present(plan, renderPlan(plan, { store, bakeMs: request.bakeMs }), [
+    present(plan, renderPlan(plan, { store, bakeMs: request.bakeMs, endpointUrl }), [
       ...warningsFor(plan),
       ...(flags.lock ? [] : ['Other hosts can start the same rotation. To prevent that, add --lock dynamodb:TABLE.']),
     ])
@@ -69,7 +75,7 @@ export const runStart = async (start: Start): Promise<RotationState> => {
 }
 
 /** Everything that may prompt, one after the other. */
-const gatherSecrets = async (flags: NewRotationFlags, { named, users, options }: NewRotation, run: Run) => {
+const gatherSecrets = async (flags: StartFlags, { named, users, options }: NewRotation, run: Run) => {
   const typedForms = readPasswords('--current-password', flags['current-password'], users)
   const newForms = readNewPasswords(flags['new-password'], users)
   for (const user of users.map(userKey)) {
@@ -82,11 +88,10 @@ const gatherSecrets = async (flags: NewRotationFlags, { named, users, options }:
   const secrets = await wiring.secrets()
   const clusters = [...named, ...skip.flatMap((value) => readClusterRef(value) ?? [])]
   const people = await readPeople(flags, { clusters, skip, users }, secrets)
-  const region = named[0]?.region
   const store = await openStore(flags, {
     family: run.line.family,
     users: users.map(userKey),
-    ...(region && { region }),
+    region: named[0]?.region,
     mayCreate: true,
     secrets,
     note: (text) => run.listeners.say(text),

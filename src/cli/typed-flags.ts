@@ -1,28 +1,13 @@
 import type { Interfaces } from '@oclif/core'
 import { isSecretHook } from '../domain/notification/notify-form.js'
 import { absoluteValue } from './absolute-paths.js'
-import { PLAN_OPTIONS, RESUME_OPTIONS, ROLLBACK_OPTIONS, START_OPTIONS, STATUS_OPTIONS } from './options/commands.js'
-import { ALL_OPTIONS, optionNamed } from './options/table.js'
+import { optionNamed } from './options/table.js'
 
 /** A flag as it was typed, by its long name. A switch has no value. */
 export interface TypedFlag {
   readonly name: string
   readonly value?: string
 }
-
-/** Options and groups. */
-const ACCEPTED: Readonly<Record<string, readonly string[]>> = {
-  'rotate start': START_OPTIONS,
-  'rotate plan': PLAN_OPTIONS,
-  'rotate resume': RESUME_OPTIONS,
-  'rotate rollback': ROLLBACK_OPTIONS,
-  'rotate status': STATUS_OPTIONS,
-  report: STATUS_OPTIONS,
-  'store get': ['STORE', 'AWS', 'file'],
-}
-
-/** In a later run these would replace the pending password, pause again or risk another failed login. */
-const FOR_ONE_RUN = ['new-password', 'dry-run', 'pause-before', 'retry-admin']
 
 /**
  * Flags as the words of a command line, without a webhook whose address is a secret.
@@ -44,15 +29,6 @@ export const flagsIn = (words: readonly string[]): TypedFlag[] => {
     flags.push(option?.value || option?.choices ? { name, value: words[++index] ?? '' } : { name })
   }
   return flags
-}
-
-/** The words of an earlier command that this command should repeat. */
-export const flagsFor = (command: string, words: readonly string[]): string[] => {
-  const accepted = ACCEPTED[command] ?? []
-  const names = ALL_OPTIONS.filter(({ name, group }) => accepted.includes(name) || accepted.includes(group))
-    .map(({ name }) => name)
-    .filter((name) => command === 'rotate start' || !FOR_ONE_RUN.includes(name))
-  return wordsOf(flagsIn(words).filter(({ name }) => names.includes(name) || name === 'json'))
 }
 
 /**

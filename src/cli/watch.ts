@@ -4,8 +4,6 @@ import type { RotationId } from '../domain/ids.js'
 import type { Checkpoint, OnEntry } from '../rotation/journal/journal.js'
 import { journalDirectory } from '../rotation/journal/journal-directory.js'
 import { applyEntry, type RotationState } from '../rotation/state.js'
-import { summarize } from '../rotation/summary.js'
-import { documentOf } from './advice/advise.js'
 import type { Output } from './base-command.js'
 import { renderError } from './error-report.js'
 import { leaveOnInterrupt } from './interrupts.js'
@@ -21,6 +19,7 @@ export const watch = async (
 ): Promise<void> => {
   if (!(await isRunning(rotationId))) return
   const listeners = await openListeners({ flags: {}, line, json, note })
+  note(`Watching ${rotationId}. Ctrl-C doesn't stop the rotation.`)
   leaveOnInterrupt(() => {
     const error = { code: 'INTERRUPTED', message: 'stopped watching; the rotation continues', next: [] }
     listeners.endNow({ error }, EXIT.interrupted)
@@ -29,17 +28,21 @@ export const watch = async (
     process.exit(EXIT.interrupted)
   })
   let state: RotationState | null = null
+  let isLive = false
   let seen: Checkpoint | undefined
   const onEntry: OnEntry = (entry, checkpoint) => {
     state = applyEntry(state, entry)
     seen = checkpoint
-    listeners.onEvent(entry, state)
+    if (isLive) listeners.onEvent(entry, state)
   }
   const journals = journalDirectory()
-  for (let running = true; running; await sleep(running ? POLL_MS : 0)) {
+  await journals.read(rotationId, onEntry)
+  isLive = true
+  for (let running = true; running; ) {
+    await sleep(POLL_MS)
     // The locks first: a run writes its last entry before it releases them.
     running = await isRunning(rotationId)
     await journals.read(rotationId, onEntry, seen)
   }
-  if (state !== null) await listeners.end(documentOf(summarize(state), line), EXIT.done)
+  await listeners.beforeQuestion()
 }

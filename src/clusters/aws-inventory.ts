@@ -17,7 +17,10 @@ export const awsInventory = (aws: Aws, discovery: Discovery | null = null): Inve
       const [fresh, ask] = [unused, askingOnce(aws)]
       unused = null
       const answers = await Promise.all(
-        clusters.map(async (known) => ({ known, found: (fresh && discovered(fresh, known)) ?? (await lookUp(aws, ask, known)) })),
+        clusters.map(async (known) => ({
+          known,
+          found: (fresh && discovered(fresh, known)) ?? (await lookUp(aws, ask, known)),
+        })),
       )
       const [source, ...destinations] = answers.flatMap(({ found }) => ('kind' in found ? [] : [found]))
       // It refuses equal addresses.

@@ -50,7 +50,9 @@ export const generateConfig = (all: readonly [Cluster, ...Cluster[]], { existing
 const requireUsable = (cluster: Cluster): void => {
   if (cluster.state === 'ACTIVE' && activeHsms(cluster).length > 0) return
   const state = cluster.state === 'ACTIVE' ? 'has no ACTIVE HSM' : `is ${cluster.state}, not ACTIVE`
-  throw refusal('CLUSTER_NOT_ACTIVE', `${showCluster(cluster)} ${state}`, [`lockstep clusters list --region ${cluster.region}`])
+  throw refusal('CLUSTER_NOT_ACTIVE', `${showCluster(cluster)} ${state}`, [
+    `lockstep clusters list --region ${cluster.region}`,
+  ])
 }
 
 const otherClusters = (config: UtilityConfig, hsms: Roster): string[] =>

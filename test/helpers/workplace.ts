@@ -1,20 +1,18 @@
 import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { CredentialStage, CredentialVersion } from '../../src/domain/credential-store.js'
+import type { UserKey } from '../../src/domain/hsm-user.js'
 import { Secret } from '../../src/domain/secret.js'
 import type { Truth } from '../../src/simulator/server/truth.js'
+import type { Label, Version } from '../../src/store/store.js'
 import { keptLockstep } from './kept-lockstep.js'
 import type { Ended, LockstepOptions } from './lockstep.js'
 import { lockedAt } from './own-service.js'
 import { OFFICER_PASSWORD, OLD_BATCH_PASSWORD, OLD_PASSWORD, type SingleFamily, type TestFamily } from './payments.js'
 import type { RunningFleet } from './simulator.js'
 import { STORE_IDENTITY, STORE_RECIPIENT } from './store-key.js'
-import { runTold } from './told-events.js'
 
 export const NEW_PASSWORD = 'TEST-new-1'
-
-const SECRETS = [NEW_PASSWORD, OLD_PASSWORD, OLD_BATCH_PASSWORD, OFFICER_PASSWORD, STORE_IDENTITY]
 
 /** A folder from which one operator works on one family: state directory, temporary folder, store and environment. */
 export interface Workplace {
@@ -25,7 +23,7 @@ export interface Workplace {
   readonly storePath: string
   /** Flags that name and open the store. */
   readonly storeFlags: readonly string[]
-  /** Flags that name officer and store, as `resume` and `rollback` want them. */
+  /** Flags that name admin and store, as `resume` and `rollback` want them. */
   readonly againFlags: readonly string[]
   /** Flags that name the clusters. */
   readonly clusterFlags: readonly string[]
@@ -38,11 +36,9 @@ export interface Workplace {
   start(args?: readonly string[], options?: LockstepOptions): Promise<Ended>
   /** The same without `--current-password`: the old password is in the store, or unknown. */
   startWithoutOld(args?: readonly string[], options?: LockstepOptions): Promise<Ended>
-  /** `rotate resume --json` with officer and store. */
+  /** `rotate resume --json` with admin and store. */
   resume(args?: readonly string[], options?: LockstepOptions): Promise<Ended>
   rollback(args?: readonly string[], options?: LockstepOptions): Promise<Ended>
-  /** `users repair` of `CU:app_crypto` with officer, `--yes --json`, and the store for `--to-current`. */
-  repair(args: readonly string[], options?: LockstepOptions): Promise<Ended>
   /** `rotate status --json`. */
   status(args?: readonly string[]): Promise<Ended>
   /** What the HSMs of this family really hold, in the order of the roster. */
@@ -51,7 +47,8 @@ export interface Workplace {
   hsmIds(): Promise<{ readonly source: readonly string[]; readonly destination: readonly string[] }>
   /** Per HSM of this family, in the order of the roster, whether it holds the password. */
   holds(user: string, password: string): Promise<readonly (boolean | null)[]>
-  stored(stage: CredentialStage): Promise<CredentialVersion | null>
+  /** @param user `CU:app_crypto` unless given */
+  stored(label: Label, user?: string): Promise<Version | null>
   /** What was begun: journals, whether the store's file exists, clusters that somebody locks. */
   kept(): Promise<{ readonly rotations: string[]; readonly store: boolean; readonly locks: string[] }>
   remove(): Promise<void>
@@ -71,7 +68,7 @@ export const workplace = async (fleet: RunningFleet, family: TestFamily | Single
     HOME: folder,
     TMPDIR: tempDir,
     LOCKSTEP_STATE_DIR: stateDir,
-    OFFICER: OFFICER_PASSWORD,
+    ADMIN: OFFICER_PASSWORD,
     NEW: NEW_PASSWORD,
     OLD: OLD_PASSWORD,
     OLD_BATCH: OLD_BATCH_PASSWORD,
@@ -82,16 +79,14 @@ export const workplace = async (fleet: RunningFleet, family: TestFamily | Single
     `--store-recipient=${STORE_RECIPIENT}`,
     '--store-identity=env:STORE_KEY',
   ]
-  const againFlags = ['--officer=admin', '--officer-password=env:OFFICER', ...storeFlags]
+  const againFlags = ['--admin=admin', '--admin-password=env:ADMIN', ...storeFlags]
   const clusterFlags = [
     `--source=${family.source}`,
     ...destinations.map((ref) => `--destination=${ref}`),
     ...[family.source, ...destinations].map((ref) => `--region=${ref.split('/')[0]}`),
   ]
   const run = (args: readonly string[], options: LockstepOptions = {}) =>
-    runTold(args, folder, SECRETS, (told) =>
-      keptLockstep(told, { cwd: folder, ...options, env: { ...env, ...options.env } }),
-    )
+    keptLockstep(args, { cwd: folder, ...options, env: { ...env, ...options.env } })
   const named = (args: readonly string[], flag: string) =>
     args.some((arg) => arg === flag || arg.startsWith(`${flag}=`))
   /** Those that are not given here. */
@@ -138,20 +133,6 @@ export const workplace = async (fleet: RunningFleet, family: TestFamily | Single
     startWithoutOld,
     resume: (args = [], options) => run(['rotate', 'resume', ...again(args), '--json', ...args], options),
     rollback: (args = [], options) => run(['rotate', 'rollback', ...again(args), '--json', ...args], options),
-    repair: (args, options) =>
-      run(
-        [
-          'users',
-          'repair',
-          ...unnamed(clusterFlags, args),
-          ...(named(args, '--user') ? [] : ['--user=CU:app_crypto']),
-          ...unnamed(named(args, '--to-current') ? againFlags : againFlags.slice(0, 2), args),
-          '--yes',
-          '--json',
-          ...args,
-        ],
-        options,
-      ),
     status: (args = []) => run(['rotate', 'status', '--json', ...args]),
     truth,
     hsmIds: async () => {
@@ -160,10 +141,11 @@ export const workplace = async (fleet: RunningFleet, family: TestFamily | Single
       return { source: of(0), destination: of(1) }
     },
     holds: async (user, password) => ofFamily((await fleet.check(user, password)).hsms).map(({ match }) => match),
-    stored: async (stage) => {
-      const { openCredentialStore } = await import('../../src/adapters/credential-store/open-credential-store.js')
-      const keys = { recipients: [STORE_RECIPIENT], identity: new Secret(STORE_IDENTITY) }
-      return (await openCredentialStore(`file:${storePath}`, keys)).read(stage)
+    stored: async (label, user = 'CU:app_crypto') => {
+      const { ageBox } = await import('../../src/store/age-box.js')
+      const { fileStore } = await import('../../src/store/file-store.js')
+      const box = await ageBox({ recipients: [STORE_RECIPIENT], identity: new Secret(STORE_IDENTITY) })
+      return (await fileStore(storePath, box).read(user as UserKey))[label]
     },
     kept: async () => ({
       rotations: await filesIn(join(stateDir, 'rotations')),

@@ -9,7 +9,7 @@ const KNOWN = {
   store: { is: 'a credential store', mark: /^(age-encryption\.org\/|-----BEGIN AGE ENCRYPTED FILE)/ },
   key: { is: 'a private key', mark: /^(AGE-SECRET-KEY-1|-----BEGIN [A-Z ]*PRIVATE KEY)/m },
   plan: { is: 'a plan', mark: /^\{\s*"schemaVersion".*"outcome": "planned"/s },
-  runbook: { is: 'a runbook', mark: /^# Runbook/ },
+  runbook: { is: 'a runbook', mark: /^# Change the password of / },
   // Also one that was damaged by hand. Lists that this program prints name HSM IDs.
   configuration: { is: 'a configuration', mark: /^(?!.*"hsmId").*"servers"\s*:/s },
   // In any of its formats. A journal, too, names its rotation, and begins otherwise.

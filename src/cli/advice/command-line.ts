@@ -17,7 +17,10 @@ const AWS = ['file', 'region', 'profile', 'role-arn', 'accounts', 'endpoint-url'
 const STORE = ['store', 'store-passphrase', 'store-recipient', 'store-identity']
 const HSMS = [...AWS, 'response-timeout']
 const CLUSTERS = ['source', 'destination', 'utility']
+/** They find the secret on a machine without the journal: by its user, in the source's Region. */
+const SECRET = ['source', 'destination', 'user']
 const WRITING = [
+  ...SECRET,
   ...HSMS,
   ...STORE,
   ...['admin', 'admin-password', 'retry-admin', 'lockout-limit', 'lock', 'skip', 'reason', 'ticket', 'wait-for-drain'],
@@ -25,14 +28,14 @@ const WRITING = [
   ...['before-change', 'after-change', 'notify', 'notify-secret'],
 ]
 const FORWARD = [...WRITING, 'create-missing', 'bake-time', 'pause-before']
-const NEW_ROTATION = ['user', 'plan', 'rollout', 'new-password', 'current-password', 'no-rollback']
+const NEW_ROTATION = ['plan', 'rollout', 'new-password', 'current-password', 'no-rollback']
 
 /** The typed flags that carry over to another command. `--yes` isn't one: it answered a different question. */
 const CARRIED_OVER: Readonly<Record<string, readonly string[]>> = {
   'rotate start': [...FORWARD, ...CLUSTERS, ...NEW_ROTATION],
   'rotate resume': FORWARD,
   'rotate rollback': WRITING,
-  'rotate status': [...AWS, ...STORE],
+  'rotate status': [...AWS, ...STORE, ...SECRET],
   'users list': [...HSMS, ...CLUSTERS],
   'users verify': [...HSMS, ...CLUSTERS, 'lockout-limit', 'lock'],
   'store get': [...AWS, ...STORE],

@@ -3,10 +3,10 @@ import { parseUserRef } from '../../domain/hsm-user-text.js'
 import { parseLockForm } from '../../domain/lock-form.js'
 import { parseNotifyForm } from '../../domain/notification/notify-form.js'
 import { parseClusterSecret, parseNewPassword, parseSecretForm, parseUserSecret } from '../../domain/secret-form.js'
-import { parseStoreForm } from '../../store/store-form.js'
 import { UTILITY_CHOICES } from '../../domain/utility/utility.js'
 import { DEFAULT_LOCKOUT_LIMIT } from '../../rotation/login-gate.js'
 import { ROLLOUTS, STAGES } from '../../rotation/targets.js'
+import { parseStoreForm } from '../../store/store-form.js'
 import { parseClusterAdmin, parseClusterRef, parseTime } from './values.js'
 
 /** One flag. With neither `value` nor `choices` it is a switch. */

@@ -2,7 +2,7 @@ import { printable } from '../../adapters/terminal/printable.js'
 import { renderTable, type TableStyle } from '../../adapters/terminal/table.js'
 import { type Discovery, type DiscoveryProblem, familyOf, isDenied, isGap } from '../../domain/clone-family.js'
 import { activeHsms, type Cluster } from '../../domain/cluster.js'
-import { migrationsOf, revivalsInWords } from '../../domain/migration.js'
+import { migrationWarnings } from '../../domain/migration.js'
 import { problemAdvice } from '../../domain/problem-advice.js'
 import type { VerifiedClones } from '../../use-cases/verify-clones.js'
 import { renderSteps } from './users.js'
@@ -29,7 +29,7 @@ export const renderClusters = (discovery: Discovery, style?: TableStyle): string
       (one) => `${family.family}: ${one.clusterIds.join(' = ')}: ${one.detail} (certainty ${one.certainty})`,
     ),
   )
-  const notes = [...evidence, ...revivalsInWords(migrationsOf(discovery.clusters), new Date())]
+  const notes = [...evidence, ...migrationWarnings(discovery.clusters, new Date())]
   const table = renderTable(head, rows, style, ['FAMILY'])
   return [table, ...(notes.length > 0 ? ['', ...notes.map(printable)] : [])].join('\n')
 }

@@ -47,16 +47,18 @@ ${exitCodes({
   }
   static override flags = flagsOf('AWS', 'file')
 
-  /** One word that names no cluster names a family. */
-  protected override defaultsFor({ args, flags, argv }: Given): Promise<readonly Settings[]> {
-    const [only, ...others] = argv.map(String)
-    const isFamily = only !== undefined && others.length === 0 && !only.includes('cluster-') && !only.includes('/')
-    return super.defaultsFor({ args: isFamily ? { family: only } : args, flags, argv })
+  /** A word that names no cluster names a family. */
+  protected override familyFor({ args: { cluster }, flags }: Given): Promise<Settings | null> {
+    const isFamily = !/cluster-|\//.test(String(cluster))
+    return super.familyFor({ args: isFamily ? { family: cluster } : {}, flags })
   }
 
   async run(): Promise<VerifiedClones> {
     const { argv, flags } = await this.parse(ClustersVerify)
-    const refs = (this.family === null ? argv.map(String) : clusterTextsOf(this.family)).map(parseClusterRef)
+    const words = argv.map(String)
+    const refs = (this.family === null ? words : [...clusterTextsOf(this.family), ...words.slice(1)]).map(
+      parseClusterRef,
+    )
     checkVerifyRefs(refs)
     const scope = scopeForClusters(await discoveryScope(flags, this.wiring), refs)
     const discovery = await (await this.wiring.clusterSource()).discover(scope)

@@ -2,11 +2,11 @@ import { noteWorkDone } from '../../adapters/terminal/output.js'
 import { BaseCommand } from '../../cli/base-command.js'
 import { exitCodes, paragraph } from '../../cli/exit-codes.js'
 import { familyArg } from '../../cli/families/family-arg.js'
+import { findClones } from '../../cli/find-clusters.js'
 import { flagsOf } from '../../cli/options/flags.js'
 import { requireFlag } from '../../cli/options/required.js'
 import { renderConfigResult } from '../../cli/views/config.js'
 import { EXIT, usageError } from '../../domain/errors.js'
-import { findClones } from '../../cli/find-clusters.js'
 import { generateConfig } from '../../use-cases/generate-config.js'
 
 export default class ConfigGenerate extends BaseCommand {

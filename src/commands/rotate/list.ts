@@ -42,7 +42,10 @@ ${exitCodes({ 0: 'listed, or there are none', 6: "a journal can't be read; the o
   }
 }
 
-const briefOf = ({ hsmUsers: _hsmUsers, problems, ...brief }: Summary) => ({ ...brief, code: problems[0]?.code ?? null })
+const briefOf = ({ hsmUsers: _hsmUsers, problems, ...brief }: Summary) => ({
+  ...brief,
+  code: problems[0]?.code ?? null,
+})
 
 const rowOf = ({ rotationId, family, users, outcome, code, clusters }: ReturnType<typeof briefOf>): string[] => {
   const sum = (key: 'new' | 'hsms') => clusters.reduce((total, cluster) => total + cluster[key], 0)

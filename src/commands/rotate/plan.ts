@@ -1,6 +1,5 @@
 import { Flags } from '@oclif/core'
 import { requireOut, writeOut } from '../../adapters/files/out-file.js'
-import { parseClusterAdmin } from '../../cli/options/values.js'
 import { BaseCommand } from '../../cli/base-command.js'
 import { exitCodes } from '../../cli/exit-codes.js'
 import { familyArg } from '../../cli/families/family-arg.js'
@@ -8,6 +7,7 @@ import { followRun } from '../../cli/follow-run.js'
 import { planOnly } from '../../cli/new-rotation.js'
 import { PLAN_OPTIONS } from '../../cli/options/commands.js'
 import { flagsOf } from '../../cli/options/flags.js'
+import { parseClusterAdmin } from '../../cli/options/values.js'
 import { renderPlan } from '../../cli/views/plan.js'
 import { renderRunbook } from '../../cli/views/runbook.js'
 import type { Plan } from '../../rotation/plan.js'
@@ -47,10 +47,16 @@ ${exitCodes({ 0: 'planned', 2: 'a flag is wrong', 3: "the rotation couldn't star
     if (!plan) return document
 
     const result = { ...document, plan }
-    const text = format === 'markdown' ? renderRunbook(plan, { admins: adminNames(flags.admin, plan) }) : JSON.stringify(result, null, 2)
+    const text =
+      format === 'markdown'
+        ? renderRunbook(plan, { admins: adminNames(flags.admin, plan) })
+        : JSON.stringify(result, null, 2)
     if (path !== undefined) await writeOut(path, `${text.trimEnd()}\n`, { mode: 0o644 })
     if (format && path === undefined) this.logRaw(text)
-    else this.log(`${renderPlan(plan, {})}${path === undefined ? '' : `\nWritten to ${path}`}`)
+    else
+      this.log(
+        `${renderPlan(plan, { endpointUrl: flags['endpoint-url'] })}${path === undefined ? '' : `\nWritten to ${path}`}`,
+      )
     for (const warning of planned?.warnings ?? []) this.note(warning)
     return result
   }
@@ -60,7 +66,8 @@ const adminNames = (texts: readonly string[] = [], { clusters }: Plan) => {
   const admins = texts.map(parseClusterAdmin)
   return new Map(
     clusters.flatMap(({ clusterId }) => {
-      const admin = admins.find(({ cluster }) => cluster?.clusterId === clusterId) ?? admins.find(({ cluster }) => !cluster)
+      const admin =
+        admins.find(({ cluster }) => cluster?.clusterId === clusterId) ?? admins.find(({ cluster }) => !cluster)
       return admin === undefined ? [] : [[clusterId, admin.value.name] as const]
     }),
   )

@@ -35,13 +35,15 @@ ${exitCodes({
     const { flags } = await this.parse(RotateStart)
     let plan: Plan | null = null
     const document = await followRun(this.output, flags, async (run) => {
-      const file = flags.plan === undefined ? null : await (await import('../../cli/plan-file.js')).readPlan(flags.plan, flags)
+      const file =
+        flags.plan === undefined ? null : await (await import('../../cli/plan-file.js')).readPlan(flags.plan, flags)
       const state = await runStart({
         flags: { ...flags, ...file?.flags },
         run,
         version: this.config.version,
         checkPlan: (now) => file?.requireSameHsms(now),
-        show: (text) => (flags['dry-run'] && flags.events !== '-' && !this.jsonEnabled() ? this.log(text) : this.note(text)),
+        show: (text) =>
+          flags['dry-run'] && flags.events !== '-' && !this.jsonEnabled() ? this.log(text) : this.note(text),
       })
       plan = state.plan
       return summarize(state)
