@@ -64,7 +64,7 @@ export const RUN_ROWS: Rows<RunProblem> = {
     next: retry('To be asked again'),
   },
   INTERRUPTED: {
-    meaning: 'Ctrl-C, SIGTERM or SIGHUP stopped the run; the exit code is 130 if nothing had changed',
+    meaning: 'Ctrl-C, SIGTERM or SIGHUP stopped the run; the exit code is 130 if nothing changed',
     message: () => ['interrupted'],
     next: (_, situation) => [step(situation.hasBegun ? 'Continue' : 'Start again', situation.retry())],
   },

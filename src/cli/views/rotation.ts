@@ -41,7 +41,7 @@ export const renderRotation = (summary: Summary, line: CommandLine): string => {
     : [headline, ...sentences, ...clusters, '']
   return [
     ...facts,
-    ...(hasEnded && advice !== null ? ['', `But ${problem}`, ...sentences] : []),
+    ...(hasEnded && advice !== null ? ['', `With issues: ${problem}`, ...sentences] : []),
     ...renderNext(advice?.next ?? usualNext(new Situation(summary, line), summary)),
     `Rotation ${rotationId}${advice === null ? '' : `, code ${advice.code}`}`,
   ].join('\n')

@@ -1,7 +1,6 @@
 import { expect, test } from '@jest/globals'
 import { Outbox } from '../../../src/adapters/notification/outbox.js'
-import { type Target, Undelivered } from '../../../src/adapters/notification/target.js'
-import type { Notification } from '../../../src/domain/notification/notification.js'
+import { type Notification, type Target, Undelivered } from '../../../src/adapters/notification/target.js'
 
 const message = (event: string) => ({ event }) as unknown as Notification
 
@@ -9,7 +8,7 @@ const message = (event: string) => ({ event }) as unknown as Notification
 const outboxFor = (take: (event: string) => Promise<void>) => {
   const said: string[] = []
   const target: Target = {
-    name: 'somebody',
+    name: 'hook',
     check: async () => {},
     send: ({ event }) => take(event),
     close: () => {},
@@ -37,7 +36,7 @@ test('one that is refused for good keeps none behind it, and is named at the end
   for (const event of ['started', 'completed']) outbox.add(message(event))
   await outbox.end()
   expect(taken).toEqual(['completed'])
-  expect(said).toEqual(['--notify somebody did not confirm: started (it answers HTTP 400)'])
+  expect(said).toEqual(['--notify hook did not confirm: started (it answers HTTP 400)'])
 })
 
 test('closing an outbox names the notification that is still being sent', () => {

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals'
+import type { Notification } from '../../../src/adapters/notification/target.js'
 import { webhook } from '../../../src/adapters/notification/webhook.js'
-import type { Notification } from '../../../src/domain/notification/notification.js'
 import { startAwsBehindProxy } from '../../helpers/aws-behind-proxy.js'
 import { startReceiver } from '../../helpers/receiver.js'
 import { tempFolders } from '../../helpers/temp-folder.js'

@@ -1,34 +1,58 @@
 import { expect, test } from '@jest/globals'
 import { renderPlan } from '../../../src/cli/views/plan.js'
-import type { RotationPlan } from '../../../src/domain/rotation/plan.js'
-import { hsm, planOver, rosterOf } from '../../helpers/rotation.js'
+import type { EniIp } from '../../../src/domain/ids.js'
+import type { Plan } from '../../../src/rotation/plan.js'
+import { groupsOf } from '../../../src/rotation/targets.js'
+import { APP, EU, US } from '../../helpers/scene.js'
 
-test('an HSM that stays behind is no origin of the rehearsal, and no login is counted there', () => {
-  // c is the canary, and d its sibling.
-  const plan = planOver(rosterOf(2, 2))
-  const [whole, without] = [renderPlan(plan), renderPlan(plan, { behind: [hsm('d')] })]
-  expect(whole).toContain(`from ${hsm('d')} to ${hsm('c')}`)
-  expect(whole).toContain('4 in all')
-  expect(without).toContain(`from ${hsm('a')} to ${hsm('c')}`)
-  expect(without).toContain('3 in all')
-  expect(without).toMatch(new RegExp(`stays behind +${hsm('d')}`))
+const targets = [US, EU].map((cluster) => ({
+  ...cluster,
+  id: cluster.clusterId,
+  hsms: cluster.hsmIds.map((hsmId) => ({ hsmId, eniIp: '' as EniIp })),
+  ignored: [],
+}))
+
+const PLAN: Plan = {
+  utility: 'cloudhsm-cli',
+  utilityVersion: null,
+  users: [{ user: APP, userId: null, mfa: false }],
+  clusters: [US, EU],
+  skipped: [],
+  rollout: 'all-at-once',
+  groups: groupsOf('cloudhsm-cli', targets, 'all-at-once', () => false),
+  repeat: false,
+  missing: [],
+  quorums: [],
+  rollback: { possible: true, reason: 'old-password-known' },
+}
+
+test('a plan shows the order, the rollback, the account and the store', () => {
+  expect(renderPlan(PLAN, { store: { description: 'passwords.age', onThisMachine: true } }).split('\n')).toEqual([
+    'CU:app gets a new password on 4 HSMs:',
+    '  1  us-east-1  cluster-a  2 HSMs',
+    '  2  eu-west-1  cluster-b  2 HSMs',
+    '',
+    'Rollback   possible',
+    'Account    111122223333 (profile prod)',
+    'Passwords  kept on this host only (passwords.age): back it up',
+  ])
 })
 
-test('refused logins are announced by HSM, with their number and their reason', () => {
-  const refusals = (plan: RotationPlan, byCurrent: boolean) =>
-    /^refused logins (.*)$/m.exec(renderPlan(plan, { byCurrent }))?.[1]
-  const byCmu = planOver(rosterOf(2, 2))
-  const inVain = 'where syncUser reports success and changes nothing, which the new password shows'
-  expect(refusals(byCmu, true)).toBe(
-    `none if all goes well; at most 1 on ${hsm('c')} (eu-west-1, cluster-bbbbbbbbbbb), ${inVain}`,
-  )
-  expect(refusals(byCmu, false)).toBe(
-    `none if all goes well; at most 1 on ${hsm('c')} (eu-west-1, cluster-bbbbbbbbbbb), ${inVain}; 2 on ${hsm('a')} (us-east-1, cluster-aaaaaaaaaaa), in a rollback that begins before the canary is proved, to be sure that syncUser takes the new password back`,
-  )
-  // A login there reaches every HSM of a cluster, and each of them counts it.
-  expect(refusals(planOver(rosterOf(2, 2), 'cloudhsm-cli'), true)).toContain(
-    `at most 1 on each of ${hsm('c')}, ${hsm('d')} (eu-west-1, cluster-bbbbbbbbbbb), where user replicate`,
-  )
-  expect(refusals(planOver(rosterOf(1, 5), 'cloudhsm-cli'), true)).toContain('at most 1 on each of 5 HSMs (eu-west-1, ')
-  expect(refusals(planOver(rosterOf(1, 0)), false)).toBe('none if all goes well')
+test('a plan shows all that is unusual before you confirm it', () => {
+  const plan: Plan = {
+    ...PLAN,
+    missing: [{ user: APP, where: EU }],
+    skipped: [{ clusterId: EU.clusterId, hsmId: null, reason: 'outage' }],
+    quorums: [{ where: US, needed: 2 }],
+    rollback: { possible: false, reason: 'old-password-unknown' },
+  }
+  expect(renderPlan(plan, { bakeMs: 300_000, endpointUrl: 'http://127.0.0.1:80' }).split('\n').slice(4)).toEqual([
+    'Creates    CU:app on cluster-b (eu-west-1)',
+    'Skipped    cluster-b (outage)',
+    'Signatures 2 admins sign each change on cluster-a (us-east-1)',
+    '           A rollback needs the same signatures again.',
+    'Bake time  5 min between groups',
+    "Rollback   NOT POSSIBLE: the old password isn't known",
+    'Account    SIMULATOR (http://127.0.0.1:80)',
+  ])
 })

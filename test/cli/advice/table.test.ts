@@ -1,0 +1,91 @@
+import { readFileSync } from 'node:fs'
+import { expect, test } from '@jest/globals'
+import { type Command, Parser } from '@oclif/core'
+import { ADVICE, advise, type CommandLine } from '../../../src/cli/advice/advise.js'
+import { EXIT } from '../../../src/domain/errors.js'
+import type { Problem } from '../../../src/rotation/problem.js'
+import { APP, begun, change, EU, finished, hsmOf, OWNER, play, run, stopped, US } from '../../helpers/scene.js'
+
+/** Every fact that any problem has. */
+const FACTS = {
+  ...{ where: hsmOf(EU, 0), user: APP, admin: 'admin', owner: OWNER, detail: 'why', transcript: 'a\nb', at: null },
+  ...{ state: 'DEGRADED', failures: 3, unanswered: 1, needed: 2, approvers: [], similar: [], attributes: ['mfa'] },
+  ...{ reason: 'kms', clones: [EU], value: 'x', known: ['y'], version: 'v', clusters: ['c'], before: 'canary' },
+  ...{ hook: 'after-change', versions: { [APP]: 'v1' }, rotationId: 'r-2' },
+  cause: { code: 'STORE_UNREADABLE', message: 'why', suggestions: [], exitCode: EXIT.refused },
+}
+const CODES = Object.keys(ADVICE)
+const problemsOf = (code: string) =>
+  [true, false].map((isAdmin) => ({ ...FACTS, code, isAdmin, typed: isAdmin }) as unknown as Problem)
+
+/** These can't stop a rotation that has begun, and the last ones no other. */
+const BEFORE_ONLY = /^(CLONE_NOT|OLD_PASSWORD|PASSWORD_NOT_IN|CONFIRMATION|STORE_OF|USER_NOT_FOUND)/
+const AFTER_ONLY = /^(NEW_PASSWORD_MISSING|ROLLBACK_TOO_LATE|HSMS_SKIPPED|RECORD_MISSING)/
+
+const summariesOf = (problem: Problem, command: string) => {
+  const refused = AFTER_ONLY.test(problem.code) ? [] : [[run()]]
+  const forward = [[...begun(), ...change(US)]]
+  const back = problem.code === 'NEW_PASSWORD_MISSING' ? [] : [begun({ direction: 'back' })]
+  const ended = [[...begun(), ...change(US), finished('completed')]]
+  const later = command === 'rotate rollback' ? [...back, ...ended] : [...forward, ...back, ...ended]
+  const scenes = [...(command === 'rotate start' ? refused : []), ...(BEFORE_ONLY.test(problem.code) ? [] : later)]
+  return scenes.map((events) => play([...events, stopped(problem)]))
+}
+
+const load = async (command: string): Promise<typeof Command> =>
+  (await import(`../../../src/commands/${command.replace(' ', '/')}.js`)).default
+
+/** The command with every flag that it has, except for those that exclude others. */
+const withAllFlags = async (command: string, family: string | null): Promise<CommandLine> => {
+  const flags = Object.entries((await load(command)).flags).flatMap(([name, flag]) => {
+    if (flag.exclusive !== undefined) return []
+    return flag.type === 'boolean' ? [`--${name}`] : [`--${name}`, flag.options?.[0] ?? '5']
+  })
+  return { command, family, flags }
+}
+
+const parse = async (pasted: string) => {
+  const [, topic = '', action = '', ...argv] = pasted.split(' ')
+  const { flags, args } = await load(`${topic} ${action}`)
+  await Parser.parse(argv, { flags, args }).catch((error: Error) => {
+    throw new Error(`${pasted}: ${error.message}`)
+  })
+}
+
+test.each([
+  'rotate start',
+  'rotate resume',
+  'rotate rollback',
+])('every command that is advised after %s has only flags that it accepts', async (command) => {
+  const lines = [await withAllFlags(command, 'payments'), await withAllFlags(command, null)]
+  const advised = CODES.flatMap(problemsOf)
+    .flatMap((problem) => summariesOf(problem, command))
+    .flatMap((summary) => lines.flatMap((line) => advise(summary, line)?.next ?? []))
+  const commands = new Set(advised.flatMap((next) => next.command ?? []))
+  expect(commands.size).toBeGreaterThan(20)
+  for (const pasted of commands) await parse(pasted)
+})
+
+test('resume repeats every typed flag that it accepts, except for those meant for one run', async () => {
+  const line = await withAllFlags('rotate start', 'payments')
+  const [resume] = advise(play([...begun(), stopped({ code: 'INTERRUPTED' })]), line)?.next ?? []
+  const accepted = Object.keys((await load('rotate resume')).flags).map((name) => `--${name}`)
+  const dropped = accepted.filter((flag) => line.flags.includes(flag) && !resume?.command?.split(' ').includes(flag))
+  expect(dropped.sort()).toEqual(['--dry-run', '--events', '--new-password', '--yes'])
+})
+
+test('every message begins with a fragment of at most 80 characters', () => {
+  const line = { command: 'rotate start', family: null, flags: [] }
+  const headlines = CODES.flatMap(problemsOf).map(
+    (problem) => advise(play([run(), stopped(problem)]), line)?.message.split('\n')[0] ?? '',
+  )
+  expect(headlines.filter((headline) => !/^.{1,79}[^.]$/.test(headline))).toEqual([])
+})
+
+test('docs/scripts.md lists every code as the table has it', () => {
+  const page = readFileSync(new URL('../../../../docs/scripts.md', import.meta.url), 'utf8')
+  const rows = Object.entries(ADVICE)
+    .filter(([code]) => code !== 'EXTERNAL')
+    .map(([code, { meaning, exitCode }]) => `| \`${code}\` | ${meaning}${exitCode ? ` (exit ${exitCode})` : ''} |`)
+  expect(page.split('\n').filter((line) => /^\| `[A-Z_]+` \|/.test(line))).toEqual(rows)
+})

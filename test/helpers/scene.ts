@@ -1,0 +1,128 @@
+import type { CommandLine } from '../../src/cli/advice/advise.js'
+import type { KnownCluster } from '../../src/clusters/inventory.js'
+import type { UserKey } from '../../src/domain/hsm-user.js'
+import type { RotationId } from '../../src/domain/ids.js'
+import type { Answer } from '../../src/hsm/hsm-client.js'
+import type { Where } from '../../src/hsm/target.js'
+import type { Entry, RotationEvent, WhichPassword } from '../../src/rotation/events.js'
+import type { Owner } from '../../src/rotation/owner.js'
+import type { PendingRecord } from '../../src/rotation/pending-record.js'
+import type { Problem } from '../../src/rotation/problem.js'
+import { applyEntry, type RotationState } from '../../src/rotation/state.js'
+import { type Summary, summarize } from '../../src/rotation/summary.js'
+
+// Hand-made events of a rotation, for tests of what is shown.
+
+const cluster = (region: string, letter: string) =>
+  ({
+    region,
+    clusterId: `cluster-${letter}`,
+    hsmIds: [`hsm-${letter}1`, `hsm-${letter}2`],
+    profile: 'prod',
+    account: '111122223333',
+  }) as unknown as KnownCluster
+
+export const US = cluster('us-east-1', 'a')
+export const EU = cluster('eu-west-1', 'b')
+export const APP = 'CU:app' as UserKey
+export const OWNER: Owner = { runId: '1', user: 'ops', host: 'jump', pid: 4711, since: '', responseTimeoutMs: 1 }
+
+export const hsmOf = (where: Where, index: number): Where => ({
+  ...where,
+  hsmIds: where.hsmIds.slice(index, index + 1),
+})
+
+export const lineOf = (command: string, flags = '', family: string | null = 'payments'): CommandLine => ({
+  command,
+  family,
+  flags: flags.split(' ').filter(Boolean),
+})
+
+const RECORD: PendingRecord = {
+  rotationId: 'r-1' as RotationId,
+  family: 'payments',
+  startedAt: '2026-12-23T08:00:00.000Z',
+  utility: 'cloudhsm-cli',
+  clusters: [US, EU],
+  users: [APP],
+  rollout: 'one-region-at-a-time',
+  createMissing: false,
+  repeat: false,
+  knowsOld: true,
+  direction: 'forward',
+  skipped: [],
+  written: [],
+  verified: false,
+  owner: OWNER,
+  held: null,
+}
+
+/** A run's first event. */
+export const run = (record: Partial<PendingRecord> = {}): RotationEvent => ({
+  type: 'run',
+  command: 'start',
+  owner: OWNER,
+  invocation: {
+    family: null,
+    flags: [],
+    version: '',
+    store: '',
+    admins: [],
+    identities: [],
+    reason: null,
+    ticket: null,
+  },
+  record: { ...RECORD, ...record },
+})
+
+/** A run up to the stored password. */
+export const begun = (record: Partial<PendingRecord> = {}): RotationEvent[] => [
+  run(record),
+  { type: 'step', step: 'store' },
+  { type: 'record', record: { ...RECORD, ...record } },
+]
+
+export const write = (where: Where, answer: Answer, user = APP, password: WhichPassword = 'new'): RotationEvent[] => [
+  { type: 'write', user, where, password, operation: 'set-password' },
+  { type: 'answer', user, where, answer },
+]
+
+export const change = (where: Where, user = APP, password: WhichPassword = 'new'): RotationEvent[] => [
+  ...write(where, { kind: 'done' }, user, password),
+  { type: 'login', user, where, password, result: 'accepted' },
+]
+
+export const finished = (outcome: 'completed' | 'rolled-back'): RotationEvent => ({
+  type: 'finished',
+  outcome,
+  elsewhere: false,
+})
+
+export const stopped = (...problems: Problem[]): RotationEvent => ({ type: 'stopped', problems })
+
+export const unreachable = (where: Where): Problem => ({ code: 'HSM_UNREACHABLE', where, detail: '' })
+
+export const SIGNING_REQUEST: RotationEvent = {
+  type: 'signing-requested',
+  request: 1,
+  kind: 'quorum',
+  operation: 'set-password',
+  user: APP,
+  where: US,
+  signers: ['alice', 'bob', 'carol'],
+  needed: 2,
+  folders: ['/stick/1'],
+  code: 'K7Q2-9XPM',
+  expiresAt: '2026-12-23T08:30:00.000Z',
+}
+
+/** Plays events one second apart. */
+export const play = (events: readonly RotationEvent[], onEvent = (_: Entry, _state: RotationState) => {}): Summary => {
+  let state: RotationState | null = null
+  for (const [second, event] of events.entries()) {
+    const entry = { at: new Date(Date.parse(RECORD.startedAt) + second * 1000).toISOString(), event }
+    state = applyEntry(state, entry)
+    onEvent(entry, state)
+  }
+  return summarize(state as RotationState)
+}
