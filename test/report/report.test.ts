@@ -86,7 +86,8 @@ describe('the incidents', () => {
   })
 
   test('name a password that stopped working, which only a login to the same HSM settles', () => {
-    const [first, second] = A.hsmIds.map((hsmId) => ({ ...A, hsmIds: [hsmId] })) as [typeof A, typeof A]
+    const first = { ...A, hsmIds: A.hsmIds.slice(0, 1) }
+    const second = { ...A, hsmIds: A.hsmIds.slice(1, 2) }
     const events = [...begin('start'), ...change(first), login(first, 'refused'), ...change(second)]
     expect(incidentsAfter(events)).toEqual([expect.stringMatching(/hsm-aaaaaaaaaa2 .* changed by others\.$/)])
     expect(incidentsAfter([...events, ...change(first)])).toEqual([expect.stringMatching(/→ The new password was set/)])

@@ -52,7 +52,8 @@ pre { margin: .3rem 0 .9rem; padding: .5rem .8rem; background: var(--faint); whi
 .passwords { margin-bottom: 1.25rem; }
 .passwords table { table-layout: fixed; }
 .passwords th:nth-child(1) { width: 21%; }
-.passwords th:nth-child(2) { width: 52%; }
+.passwords th:nth-child(2) { width: 47%; }
+.passwords th:nth-child(3) { width: 19%; }
 .passwords td code { display: inline-block; margin-right: .6em; }
 b { font-weight: 600; }
 
