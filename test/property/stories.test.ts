@@ -1,3 +1,4 @@
+import { expect, test } from '@jest/globals'
 import { randomStory } from './story.js'
 import { tell } from './tell.js'
 
