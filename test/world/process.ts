@@ -59,7 +59,12 @@ export const HSM_FAULTS = [
 ] as const
 export type Fault = (typeof PROCESS_FAULTS | typeof CALL_FAULTS | typeof HSM_FAULTS)[number]
 
-const NEVER = new Promise<never>(() => {})
+const MAX_CALLS = 5000
+
+type End = { readonly summary: Summary } | { readonly error: unknown }
+
+/** A new one each time, so that what waits for it can be collected. */
+export const never = () => new Promise<never>(() => {})
 
 /** One run of lockstep. Every call of a port goes through it, and meets its fault here. */
 export class Process {
@@ -74,7 +79,7 @@ export class Process {
   readonly storeVersion: number
   /** The rotation that it works on, once it has said so. */
   rotationId: string | null = null
-  #end: { summary: Summary } | { error: unknown } | null = null
+  #end: End | null = null
   #sleepers: (() => void)[] = []
 
   constructor(
@@ -107,15 +112,16 @@ export class Process {
   }
 
   run(work: Promise<Summary>): void {
-    const end = (result: { summary: Summary } | { error: unknown }) => {
-      if (this.state === 'killed') return
-      this.#end = result
-      this.state = 'ended'
-    }
     work.then(
-      (summary) => end({ summary }),
-      (error) => end({ error }),
+      (summary) => this.#finish({ summary }),
+      (error) => this.#finish({ error }),
     )
+  }
+
+  #finish(end: End): void {
+    if (this.state === 'killed') return
+    this.#end = end
+    this.state = 'ended'
   }
 
   /** Lets time pass until the process has ended, is killed or sleeps. */
@@ -138,7 +144,7 @@ export class Process {
   /** Calls a port other than an HSM. */
   async call<T>(name: CallName, subject: Subject, effect: () => T | Promise<T>, fail = failure<T>(name)): Promise<T> {
     const call = this.begin(name, subject)
-    if (call === null) return NEVER
+    if (call === null) return never()
     const fails = call.fault !== undefined && !(PROCESS_FAULTS as readonly string[]).includes(call.fault)
     let result: T | undefined
     if (!fails || call.fault === 'no-answer') {
@@ -151,7 +157,8 @@ export class Process {
 
   /** Records a call, and applies a fault that concerns the process. Returns null if the process doesn't get to make it. */
   begin(name: CallName, subject: Subject): Call | null {
-    if (this.state === 'killed') return null
+    if (this.calls.length === MAX_CALLS) this.#finish({ error: new Error('the command never ends') })
+    if (this.state === 'killed' || this.calls.length === MAX_CALLS) return null
     const call: Call = { process: this, name, at: this.world.time.ms, ...subject }
     const fault = this.world.faultAt(call)
     if (fault !== undefined) call.fault = fault
@@ -167,7 +174,7 @@ export class Process {
   /** Returns when the process can continue: never if it's killed. */
   async awake(): Promise<void> {
     if (this.state === 'asleep') await new Promise<void>((resolve) => this.#sleepers.push(resolve))
-    if (this.state === 'killed') await NEVER
+    if (this.state === 'killed') await never()
   }
 
   async wait(ms: number, signal?: AbortSignal): Promise<void> {

@@ -13,7 +13,7 @@ import {
 import { type Target, type TargetId, whereOf } from '../../src/hsm/target.js'
 import { type Account, type Hsm, LOCKS_AT } from './fleet.js'
 import { nameOf } from './passwords.js'
-import type { Call, CallName, Process, Subject } from './process.js'
+import { type Call, type CallName, never, type Process, type Subject } from './process.js'
 
 export const RESPONSE_TIMEOUT_MS = 60_000
 
@@ -193,7 +193,7 @@ export class Session implements HsmSession {
     if (options !== undefined) await options.beforeSend()
     this.#state = 'busy'
     const call = process.begin(name, subject)
-    if (call === null) return process.awake() as Promise<never>
+    if (call === null) return never()
 
     const { fault } = call
     const latency = process.world.latency()
