@@ -1,0 +1,72 @@
+import { hash } from 'node:crypto'
+import { readFileSync } from 'node:fs'
+import { transformSync } from 'esbuild'
+import { nextSteps } from '../../src/rotation/next-step.js'
+import { checkState, type Model } from './checks.js'
+import type { Scenario } from './scenarios.js'
+import { clone, initialState, type State } from './state.js'
+import { finish, happenings, healed } from './world.js'
+
+interface Node {
+  /** Dropped once it's explored; a trace needs only the labels. */
+  state: State | null
+  readonly label: string
+  readonly parent: Node | null
+}
+
+/** The program's `nextSteps`, compiled from its source without the line that ends with `[rule]`. */
+const nextStepsWithout = (rule: string): typeof nextSteps => {
+  const source = readFileSync(new URL('../../../src/rotation/next-step.ts', import.meta.url), 'utf8')
+  const kept = source.split('\n').filter((line) => !line.endsWith(`// [${rule}]`))
+  const { code } = transformSync(kept.join('\n'), { loader: 'ts', format: 'iife', globalName: 'engine' })
+  return new Function(`${code}; return engine.nextSteps`)()
+}
+
+/**
+ * Tries every order of events, breadth first, so each violation comes with its shortest trace.
+ * @param without a rule to delete; then the search stops at the first violation
+ */
+export const explore = (scenario: Scenario, without?: string) => {
+  const violations = new Set<string>()
+  const model: Model = { scenario, without, violations, nextSteps: without ? nextStepsWithout(without) : nextSteps }
+  const found = new Map<string, readonly string[]>()
+  const collect = (node: Node, ending: readonly string[] = []) => {
+    for (const violation of violations) if (!found.has(violation)) found.set(violation, [...traceTo(node), ...ending])
+    violations.clear()
+  }
+
+  // 48 bits of a hash, because the states themselves need too much memory.
+  const seen = new Set<number>()
+  const isNew = (state: State) => {
+    const { size } = seen
+    return seen.add(hash('sha1', JSON.stringify(state), 'buffer').readUIntBE(0, 6)).size > size
+  }
+
+  const visit = (node: Node, state: State): Node[] => {
+    node.state = null
+    checkState(model, state)
+    collect(node)
+    const calm = healed(state)
+    for (const machine of state.record && isNew(calm) ? [0, 1] : []) {
+      for (const command of ['resume', 'rollback'] as const) collect(node, finish(model, calm, machine, command))
+    }
+    return happenings(model, state).flatMap(({ label, cost, change }) => {
+      const next = clone(state)
+      if (cost) next[cost]--
+      const line = change(next)
+      const successor = { state: next, label: label ?? String(line), parent: node }
+      collect(successor)
+      return isNew(next) ? [successor] : []
+    })
+  }
+
+  let states = 0
+  let level: Node[] = [{ state: initialState(scenario), label: 'M1$ start', parent: null }]
+  while (level.length > 0 && !(without && found.size > 0)) {
+    states += level.length
+    level = level.flatMap((node) => visit(node, node.state as State))
+  }
+  return { states, found }
+}
+
+const traceTo = (node: Node | null): string[] => (node === null ? [] : [...traceTo(node.parent), node.label])

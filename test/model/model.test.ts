@@ -1,0 +1,36 @@
+import { expect, test } from '@jest/globals'
+import { explore } from './explore.js'
+import { SCENARIOS, type Scenario } from './scenarios.js'
+
+/** `npm run model` explores the scenarios at their full size. */
+const small = (name: string, faults = 1, commands = 1): Scenario => ({
+  ...(SCENARIOS[name] as Scenario),
+  faults,
+  commands,
+})
+
+test.each(Object.keys(SCENARIOS))('nextSteps keeps every promise in the scenario %s with one fault', (name) => {
+  expect([...explore(small(name)).found]).toEqual([])
+})
+
+test.each([
+  ['wait', small('machines')],
+  ['owner', small('machines')],
+  ['written', small('machines')],
+  ['unwritten', small('machines')],
+  ['finish', small('users')],
+  ['record-last', small('users')],
+  ['only-hook', small('hook', 2)],
+  ['groups', small('refused')],
+  ['refresh', small('hsms')],
+  ['repeat', small('skipped')],
+  ['skipped', small('skipped', 2, 2)],
+  ['login-if-in-use', small('canary', 2)],
+  ['login-before-signing', small('quorum')],
+  ['hsm-info', small('loginOfOne', 2)],
+  ['old-password', small('drift')],
+  ['same-current', small('typed')],
+  ['typed', small('typed')],
+])('the model finds a broken promise without the rule %s', (rule, scenario) => {
+  expect(explore(scenario, rule).found.size).toBeGreaterThan(0)
+})

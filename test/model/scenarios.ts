@@ -1,0 +1,57 @@
+/** Which events a scenario allows. HSMs are numbers from 0; passwords are numbers too (see `state.ts`). */
+export interface Scenario {
+  readonly users: number
+  /** The HSMs that one write reaches. Each target is a group of its own. */
+  readonly targets: readonly (readonly number[])[]
+  /** How many faults can happen, and how many commands the operator types after the first `start`. */
+  readonly faults: number
+  readonly commands: number
+  /** The HSMs that can go silent, be deleted or added, get another password by hand, or have the user locked. */
+  readonly silent?: readonly number[]
+  readonly deleted?: readonly number[]
+  readonly added?: readonly number[]
+  readonly changed?: readonly number[]
+  readonly locked?: readonly number[]
+  /** A silent HSM can return between a write and `hsm-info`. */
+  readonly returns?: boolean
+  /** A login succeeds if the first HSM of the cluster accepts the password. */
+  readonly loginOfOne?: boolean
+  /** Applications are logged in from the start; or they log in with the new password during a pause. */
+  readonly inUse?: boolean
+  readonly applications?: boolean
+  readonly quorum?: boolean
+  readonly hookFails?: boolean
+  /** The operator may use `start --new-password current`; `resume --new-password`. */
+  readonly repeat?: boolean
+  readonly newPassword?: boolean
+  /** The store's current password, the typed one, and those of the HSMs. All are 0 by default. */
+  readonly current?: number | null
+  readonly typed?: number
+  readonly passwords?: readonly number[]
+  /** A password that the HSMs never accept. */
+  readonly refuses?: number
+}
+
+const common = { users: 1, targets: [[0], [1]], faults: 2, commands: 2 }
+const threeHsms = { ...common, targets: [[0, 1, 2], [3]], added: [2], silent: [1] }
+
+export const SCENARIOS: Readonly<Record<string, Scenario>> = {
+  machines: { ...common, commands: 3 },
+  users: { ...common, users: 2, targets: [[0]], commands: 3 },
+  hsms: { ...threeHsms, silent: [1, 3], deleted: [1], returns: true },
+  returns: { ...common, targets: [[0, 1]], silent: [1], returns: true, faults: 3, commands: 1 },
+  threeFaults: { ...threeHsms, returns: true, faults: 3, commands: 1 },
+  loginOfOne: { ...threeHsms, loginOfOne: true, commands: 1 },
+  people: { ...common, changed: [0, 1], locked: [0, 1] },
+  inUse: { ...common, inUse: true, applications: true },
+  canary: { ...common, applications: true },
+  quorum: { ...threeHsms, quorum: true },
+  quorumInUse: { ...common, quorum: true, applications: true },
+  skipped: { ...common, silent: [1], repeat: true, commands: 3 },
+  typed: { ...common, current: 7, typed: 0 },
+  unknownOld: { ...common, current: null },
+  drift: { ...common, passwords: [0, 5], commands: 1 },
+  newPassword: { ...common, users: 2, targets: [[0]], newPassword: true },
+  refused: { ...common, refuses: 1, newPassword: true },
+  hook: { ...common, hookFails: true },
+}

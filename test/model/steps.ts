@@ -1,0 +1,164 @@
+import { FINALIZE, type Knowledge, type Step, type TargetStep } from '../../src/rotation/next-step.js'
+import type { Problem } from '../../src/rotation/problem.js'
+import { checkClaim, type Model, within } from './checks.js'
+import { at, covers, isOwner, isPromoted, less, listed, type State, stop, up } from './state.js'
+import { begin, own } from './takeover.js'
+
+/** `nextSteps` only passes errors on, so their facts don't matter here. */
+const problem = (code: Problem['code']) => ({ code }) as Problem
+
+/**
+ * Lets a process do its next step, as the program's steps do it.
+ * @returns the line for a trace
+ */
+export const step = (model: Model, state: State, machine: number, hookFails = false): string => {
+  const { phase } = at(state.processes, machine)
+  if (phase !== 'work' && !{ begin, own }[phase](model, state, machine)) stop(state, machine)
+  const label = phase === 'work' ? work(model, state, machine, hookFails) : phase
+  return `M${machine + 1} ${label}${state.processes[machine] ? '' : ', ends'}`
+}
+
+const neededOn = (model: Model, state: State, machine: number, target: number) =>
+  less(within(model, target, at(state.processes, machine).listed), at(state.journals, machine).record.skipped)
+
+/** The model has no pace and no `--before-change`, and takes the first of the steps that may run side by side. */
+export const nextStep = (model: Model, state: State, machine: number): Step => {
+  const { record, progress } = at(state.journals, machine)
+  const { waited, refreshed, ranAfterHook } = at(state.processes, machine)
+  const known: Knowledge = {
+    record: { id: String(record.id), back: record.back, repeat: record.repeat, verified: record.verified },
+    store: state.store.map(({ pending, current }) => ({ pending: pending !== null, currentFrom: String(current.id) })),
+    targets: progress.map((users, target) => ({
+      hsms: neededOn(model, state, machine, target).map(String),
+      group: target,
+      quorum: model.scenario.quorum === true,
+      written: record.written.includes(target),
+      error: null,
+      users,
+    })),
+    did: { waited, refreshed, ranAfterHook, entered: FINALIZE, ranBeforeHook: true, drained: true },
+  }
+  return at(model.nextSteps(known), 0)
+}
+
+const work = (model: Model, state: State, machine: number, hookFails: boolean): string => {
+  const process = at(state.processes, machine)
+  const { record } = at(state.journals, machine)
+  const next = nextStep(model, state, machine)
+  const label = `${next.step}${'target' in next ? ` ${'AB'[next.target]}` : ''}${'user' in next && next.user ? ' user 2' : ''}`
+  const secret = at(state.store, 'user' in next ? next.user : 0)
+
+  // This machine slept and another one took over: the record is read before each step that changes something.
+  const readsRecord = !['wait', 'login', 'refresh'].includes(next.step) && model.without !== 'owner'
+  if (next.step === 'pause' || (readsRecord && !isOwner(state, machine))) stop(state, machine)
+  else if (next.step === 'wait') process.waited = state.sent.length === 0
+  else if (next.step === 'store') {
+    secret.pending = { id: record.id, password: record.repeat ? secret.current.password : record.id }
+  } else if ('target' in next) {
+    if (record.verified) model.violations.add('after a failed hook, more than the hook is repeated')
+    if (record.back && !record.written.includes(next.target))
+      model.violations.add('a rollback needs an unchanged target')
+    const { password } = record.back || !secret.pending ? secret.current : secret.pending
+    if (next.step === 'login') login(model, state, machine, next, password ?? -1)
+    else send(model, state, machine, next, password ?? -1)
+  } else if (next.step === 'refresh') {
+    process.refreshed = String(process.listed) === String(listed(state))
+    Object.assign(process, { listed: listed(state), session: up(state) })
+  } else if (next.step === 'promote') {
+    if (record.repeat) model.violations.add('the previous password is lost')
+    if (!isPromoted(state, record.id)) checkClaim(model, state, machine, 'the new password can become current')
+    secret.current = { ...(secret.pending ?? secret.current) }
+  } else if (next.step === 'runAfterHook' && hookFails && state.record) {
+    state.record.verified = true
+    stop(state, machine)
+  } else if (next.step === 'runAfterHook') process.ranAfterHook = state.ranHook = true
+  else if (next.step === 'discard') {
+    if (next.user === 0) checkClaim(model, state, machine, '"completed" or "rolled back"')
+    secret.pending = null
+    for (const hsm of record.skipped) state.excused[hsm] = true
+    if (next.user === 0) state.record = state.processes[machine] = null
+  }
+  return label
+}
+
+const send = (model: Model, state: State, machine: number, { user, target }: TargetStep, password: number): void => {
+  const process = at(state.processes, machine)
+  const { record, progress } = at(state.journals, machine)
+  const needed = (on: number) => neededOn(model, state, machine, on)
+
+  const isSet = within(model, target, listed(state)).every((hsm) => at(state.passwords, user)[hsm] === password)
+  if (model.scenario.quorum && isSet && covers(up(state), needed(target))) {
+    model.violations.add('approvers sign for a password that is already set')
+  }
+  const isOpen = (users: (typeof progress)[number], on: number) =>
+    needed(on).length > 0 && users.some((u) => !u.verified)
+  if (!record.back && progress.slice(0, target).some(isOpen)) {
+    model.violations.add('a group is written before the one before it is verified')
+  }
+
+  // Both come before the command is sent: the journal's line, and the target in the record.
+  Object.assign(at(at(progress, target), user), { reached: [], verified: false })
+  if (!record.written.includes(target)) record.written.push(target)
+  if (state.record?.owner === machine && model.without !== 'written') state.record.written = [...record.written]
+  state.sent.push({ machine, user, target, password, hsms: within(model, target, process.session) })
+  process.busy = true
+}
+
+const login = (model: Model, state: State, machine: number, { user, target }: TargetStep, password: number): void => {
+  const progress = at(at(at(state.journals, machine).progress, target), user)
+  const needed = neededOn(model, state, machine, target)
+  const hsms = within(model, target, up(state))
+  const wasSet = covers(progress.reached, needed.map(String))
+  const accepts = (hsm: number) => at(state.passwords, user)[hsm] === password
+
+  // `user list` shows a locked user, and a write unlocks it.
+  if (hsms.some((hsm) => state.locked[hsm])) Object.assign(progress, { reached: [], verified: false, needsWrite: true })
+  else if (!covers(hsms, needed)) progress.error = problem('HSM_NOT_RESPONDING')
+  else if (model.scenario.loginOfOne ? accepts(at(hsms, 0)) : hsms.every(accepts)) {
+    Object.assign(progress, { reached: wasSet ? progress.reached : hsms.map(String), verified: true })
+    // An HSM that was added before this login is found by `refresh`, which comes after it.
+    const answerable = [...progress.reached.map(Number), ...(model.scenario.added ?? [])]
+    if (isOwner(state, machine)) for (const hsm of answerable) state.excused[hsm] = false
+  } else {
+    if (progress.needsWrite) model.violations.add('two logins are refused without a write between them')
+    Object.assign(progress, { reached: [], verified: false, needsWrite: true, refused: wasSet })
+  }
+}
+
+export type Arrival = 'works' | 'is lost' | 'works, no answer' | 'works, a silent HSM returns' | 'lands late'
+
+/** A write that was sent reaches the HSMs, or doesn't. Returns the line for a trace. */
+export const land = (model: Model, state: State, index: number, arrival: Arrival): string => {
+  const { machine, user, target, password, hsms } = at(state.sent.splice(index, 1), 0)
+  const isRefused = model.scenario.refuses === password
+  const inUse = user === 0 && state.inUse[target]
+  const { pending, current } = at(state.store, user)
+  if (![pending, current].some((version) => (version?.password ?? -1) % 10 === password % 10)) {
+    model.violations.add("an HSM can get a password that isn't in the store")
+  }
+  const answering = () => hsms.filter((hsm) => state.hsms[hsm] === 'up')
+  for (const hsm of arrival === 'is lost' || isRefused || inUse ? [] : answering()) {
+    at(state.passwords, user)[hsm] = password
+    state.locked[hsm] = false
+  }
+  const label = `"${'AB'[target]} := P${password}" ${isRefused ? 'is refused' : inUse ? 'is refused, in use' : arrival}`
+  if (machine === null) return label
+
+  const process = at(state.processes, machine)
+  const progress = at(at(at(state.journals, machine).progress, target), user)
+  const needed = neededOn(model, state, machine, target)
+  const returns = arrival.includes('returns')
+  if (returns) for (const hsm of hsms) if (state.hsms[hsm] === 'silent') state.hsms[hsm] = 'up'
+  if (arrival !== 'works') state.faults--
+  process.busy = false
+  // The utility says "success" although an HSM was silent. A login that proves one HSM wouldn't find it.
+  const reached = model.without === 'hsm-info' ? needed : answering()
+
+  if (!inUse) progress.needsWrite = false
+  if (isRefused) progress.error = problem('CHANGE_FAILED')
+  else if (inUse) progress.inUse = true
+  else if ((arrival === 'works' || returns) && covers(reached, needed)) progress.reached = reached.map(String)
+  else if (!covers(up(state), needed)) progress.error = problem('HSM_NOT_RESPONDING')
+  else process.session = up(state)
+  return label
+}

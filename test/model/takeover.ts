@@ -1,0 +1,80 @@
+import { checkClaim, type Model } from './checks.js'
+import { at, clone, isPromoted, type Journal, less, listed, type ModelRecord, type State, up } from './state.js'
+
+// How `start.ts` and `resume.ts` come to own the record. Both phases return false if the process ends there.
+
+const versionOf = (state: State) => JSON.stringify([state.record, at(state.store, 0).pending])
+
+const newJournal = ({ scenario }: Model, record: ModelRecord, needsWrite: boolean): Journal => ({
+  record,
+  progress: scenario.targets.map(() =>
+    Array.from({ length: scenario.users }, () => {
+      return { reached: [], verified: false, needsWrite, refused: false, inUse: false, error: null }
+    }),
+  ),
+})
+
+/** Reads AWS's list and the store; a start also runs its preflight. */
+export const begin = (model: Model, state: State, machine: number): boolean => {
+  const process = at(state.processes, machine)
+  const { store, record } = state
+  const { current } = at(store, 0)
+  Object.assign(process, { phase: 'own', listed: listed(state), session: up(state), version: versionOf(state) })
+  process.current = current.id
+  const unreachable = less(process.listed, process.session)
+  const skipped = process.command.includes('--skip') ? unreachable : []
+
+  if (process.command.startsWith('start')) {
+    const old = store.map((user) => model.scenario.typed ?? user.current.password)
+    const accepts = (hsm: number) => !state.locked[hsm] && state.passwords.every((of, user) => of[hsm] === old[user])
+    const repeat = process.command.includes('current')
+    if (record || unreachable.length > skipped.length) return false
+    // One cluster has a different old password: a rollback would set one that it never had.
+    const testsOld = old[0] !== null && !repeat && model.without !== 'old-password'
+    if (testsOld && !process.session.every(accepts)) return false
+    const id = ++state.rotations
+    const created = { id, owner: machine, back: false, repeat, verified: false, skipped, written: [] }
+    state.journals[machine] = newJournal(model, created, !repeat)
+    return true
+  }
+
+  if (!record) return false
+  const isTooLate = isPromoted(state, record.id) || record.verified
+  const back = record.back || (process.command.startsWith('rollback') && !record.verified)
+  if (back && !isTooLate && current.password === null && record.written.length > 0) return false
+  // The machine that skipped an HSM has died: this one would say "completed", without issues.
+  if (model.without !== 'skipped') skipped.push(...less(record.skipped, skipped))
+  state.journals[machine] = newJournal(
+    model,
+    { ...clone(record), owner: machine, back, skipped: skipped.sort() },
+    false,
+  )
+  return true
+}
+
+/** Writes the record by compare-and-set. */
+export const own = (model: Model, state: State, machine: number): boolean => {
+  const { typed, current = 0 } = model.scenario
+  const process = at(state.processes, machine)
+  const { record } = at(state.journals, machine)
+  const first = at(state.store, 0)
+  if (versionOf(state) !== process.version) return false
+
+  if (process.command.startsWith('start')) {
+    // Another machine rotated after our preflight: what we tested isn't the old password any more.
+    if (first.current.id !== process.current && model.without !== 'same-current') return false
+    // The store's current password was wrong: a rollback would set it.
+    if (typed !== undefined && model.without !== 'typed') for (const user of state.store) user.current.password = typed
+    if (current !== null && !record.repeat) checkClaim(model, state, machine, 'the store has the old password')
+    first.pending = { id: record.id, password: record.repeat ? first.current.password : record.id }
+    state.ranHook = false
+  }
+  if (!isPromoted(state, record.id) && !record.verified) {
+    const replaced = process.command.includes('--new-password') ? state.store : []
+    for (const { pending } of replaced) if (pending?.password) pending.password += 10
+    state.excused.fill(false)
+  }
+  state.record = clone(record)
+  process.phase = 'work'
+  return true
+}

@@ -1,0 +1,149 @@
+import type { Model } from './checks.js'
+import { at, clone, isPromoted, newProcess, type State, stop } from './state.js'
+import { type Arrival, land, nextStep, step } from './steps.js'
+
+/** Something that can happen. It changes a copy of the state, and returns the line for a trace unless it has a label. */
+export interface Happening {
+  readonly label?: string
+  readonly cost?: 'faults' | 'commands'
+  readonly change: (state: State) => unknown
+}
+
+/** Everything that can happen next. */
+export const happenings = (model: Model, state: State): readonly Happening[] =>
+  [
+    ...[0, 1].flatMap((machine) => onMachine(model, state, machine)),
+    ...arrivals(model, state),
+    ...onHsms(model, state),
+  ].filter(({ cost }) => cost === undefined || state[cost] > 0)
+
+const onMachine = (model: Model, state: State, machine: number): Happening[] => {
+  const { scenario } = model
+  const process = state.processes[machine]
+  const name = `M${machine + 1}`
+  if (process) {
+    const kill = (next: State) => {
+      stop(next, machine)
+      for (const command of next.sent) if (command.machine === machine) command.machine = null
+    }
+    const found: Happening[] = [{ label: `${name} is killed`, cost: 'faults', change: kill }]
+    if (process.busy) return found
+    found.unshift({ change: (next) => step(model, next, machine) })
+    if (scenario.hookFails && process.phase === 'work' && nextStep(model, state, machine).step === 'runAfterHook') {
+      found.push({ label: `${name} hook fails`, cost: 'faults', change: (next) => step(model, next, machine, true) })
+    }
+    return found
+  }
+
+  // A second process while the other machine works or sleeps counts as a fault.
+  const other = state.processes[1 - machine]
+  if (state.rotations === 0 || (other && state.faults === 0)) return []
+  const commands = other || state.record ? ['resume', 'rollback'] : []
+  if (other || !state.record) commands.push('start')
+  if (scenario.repeat && !state.record) commands.push('start with the current password')
+  if (state.hsms.includes('silent')) commands.push(...commands.map((command) => `${command} --skip`))
+  if (scenario.newPassword && commands.includes('resume')) commands.push('resume --new-password')
+  return commands.map((command) => ({
+    label: `${name}$ ${command}`,
+    cost: 'commands',
+    change: (next) => {
+      next.processes[machine] = newProcess(command)
+      if (other) next.faults--
+    },
+  }))
+}
+
+const arrivals = (model: Model, state: State): Happening[] =>
+  state.sent.flatMap(({ machine }, index) => {
+    const ways: Arrival[] = machine === null ? ['lands late', 'is lost'] : ['works']
+    if (machine !== null && state.faults > 0) {
+      ways.push('is lost', 'works, no answer')
+      if (model.scenario.returns && state.hsms.includes('silent')) ways.push('works, a silent HSM returns')
+    }
+    return ways.map((way) => ({ change: (next: State) => land(model, next, index, way) }))
+  })
+
+const onHsms = ({ scenario }: Model, state: State): Happening[] => {
+  const found: Happening[] = []
+  const add = (isPossible: boolean, label: string, change: Happening['change'], isFault = true) => {
+    if (isPossible) found.push({ label, change, ...(isFault && { cost: 'faults' }) })
+  }
+  const become = (hsm: number, value: State['hsms'][number]) => (next: State) => next.hsms.fill(value, hsm, hsm + 1)
+
+  for (const hsm of scenario.silent ?? []) {
+    add(state.hsms[hsm] === 'up', `HSM ${hsm} goes silent`, become(hsm, 'silent'))
+    add(state.hsms[hsm] === 'silent', `HSM ${hsm} is back`, become(hsm, 'up'), false)
+  }
+  for (const hsm of scenario.deleted ?? [])
+    add(state.hsms[hsm] !== 'absent', `HSM ${hsm} is deleted`, become(hsm, 'absent'))
+  for (const hsm of scenario.locked ?? []) {
+    add(true, `an application locks the user on HSM ${hsm}`, (next) => {
+      next.locked[hsm] = true
+    })
+  }
+  for (const hsm of scenario.changed ?? []) {
+    add(true, `HSM ${hsm} gets another password by hand`, (next) => {
+      at(next.passwords, 0)[hsm] = 9
+      next.excused[hsm] = true
+    })
+  }
+  for (const hsm of scenario.added ?? []) {
+    for (const backup of ['new', 'old']) {
+      add(state.hsms[hsm] === 'absent', `HSM ${hsm} is added from a backup with the ${backup} password`, (next) => {
+        next.hsms[hsm] = 'up'
+        next.excused[hsm] = true
+        for (const passwords of next.passwords) passwords[hsm] = backup === 'new' ? at(passwords, 0) : 0
+      })
+    }
+  }
+
+  add(state.inUse.includes(true), 'the applications are stopped', (next) => next.inUse.fill(false), false)
+  if (!scenario.applications || !state.record || state.processes.some(Boolean)) return found
+  for (const [target, hsms] of scenario.targets.entries()) {
+    const hasNew = hsms.every((hsm) => at(state.passwords, 0)[hsm] === at(state.store, 0).pending?.password)
+    add(hasNew, `an application logs in with the new password on ${'AB'[target]}`, (next) => {
+      next.inUse[target] = true
+    })
+  }
+  return found
+}
+
+/** The same state when all faults are over and all processes are gone. */
+export const healed = (state: State): State => ({
+  ...clone(state),
+  faults: 0,
+  commands: 0,
+  processes: [null, null],
+  journals: [null, null],
+  sent: [],
+  hsms: state.hsms.map((hsm) => (hsm === 'absent' ? hsm : 'up')),
+})
+
+/** Checks that this command, and then `resume`, ends the rotation of a healed state. Returns the trace. */
+export const finish = (model: Model, from: State, machine: number, command: 'resume' | 'rollback'): string[] => {
+  const state = clone(from)
+  const trace = ['all faults are over']
+  const { id, back, verified } = state.record as NonNullable<State['record']>
+  const { pending, current } = at(state.store, 0)
+  const goesBack = (back || (command === 'rollback' && !verified)) && !isPromoted(state, id)
+  const wanted = goesBack ? current.password : pending?.password
+  // Applications keep running if nothing has to change for them.
+  const isRight = (hsm: number) => at(state.passwords, 0)[hsm] === wanted
+  state.inUse = state.inUse.map((inUse, target) => inUse && at(model.scenario.targets, target).every(isRight))
+
+  while (state.record && trace.length < 100) {
+    if (state.sent.length > 0) trace.push(land(model, state, 0, 'works'))
+    else if (state.processes[machine]) trace.push(step(model, state, machine))
+    else {
+      const advised = model.scenario.refuses ? 'resume --new-password' : 'resume'
+      const next = trace.length === 1 ? command : advised
+      state.processes[machine] = newProcess(next)
+      trace.push(`M${machine + 1}$ ${next}`)
+    }
+  }
+  if (state.record) model.violations.add(`"${command}" doesn't lead to an end`)
+  else if (goesBack && current.password !== null && at(state.store, 0).current.id === id) {
+    model.violations.add('"rollback" ends with the new password')
+  }
+  return trace
+}
