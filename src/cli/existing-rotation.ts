@@ -3,6 +3,7 @@ import { takeMoreSecretVariables } from '../adapters/shell/secret-variables.js'
 import { OperatorError } from '../domain/errors.js'
 import type { RotationId } from '../domain/ids.js'
 import type { Settings } from '../domain/settings.js'
+import { isOpen, isSought } from '../rotation/history.js'
 import { journalDirectory } from '../rotation/journal/journal-directory.js'
 import type { PendingRecord } from '../rotation/pending-record.js'
 import { ProblemError } from '../rotation/problem.js'
@@ -17,7 +18,7 @@ import type { STATUS_OPTIONS } from './options/commands.js'
 import type { FlagValues } from './options/flags.js'
 import { parseClusterRef } from './options/values.js'
 import { flagsIn, wordsOf } from './typed-flags.js'
-import { findJournal, isOpen, isSought, severalRotations, soughtBy } from './which-rotation.js'
+import { findJournal, severalRotations, soughtBy } from './which-rotation.js'
 
 type Flags = FlagValues<(typeof STATUS_OPTIONS)[number]>
 

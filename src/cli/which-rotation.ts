@@ -1,7 +1,8 @@
 import { OperatorError, usageError } from '../domain/errors.js'
-import { sameName, type UserKey, userKey } from '../domain/hsm-user.js'
+import { userKey } from '../domain/hsm-user.js'
 import { parseUserRef } from '../domain/hsm-user-text.js'
-import type { ClusterId, RotationId } from '../domain/ids.js'
+import type { ClusterId } from '../domain/ids.js'
+import { isOpen, isSought, type Sought } from '../rotation/history.js'
 import type { Journals } from '../rotation/journal/journal.js'
 import type { PendingRecord } from '../rotation/pending-record.js'
 import type { RotationState } from '../rotation/state.js'
@@ -10,13 +11,6 @@ import { parseClusterRef, parseRotationId } from './options/values.js'
 
 /** Flags, or the settings of a family. */
 type Values = Readonly<Record<string, unknown>>
-
-/** What is known of the rotation that a command means. An empty list matches every rotation. */
-export interface Sought {
-  readonly rotationId: RotationId | null
-  readonly clusterIds: readonly ClusterId[]
-  readonly users: readonly UserKey[]
-}
 
 /** The clusters as they're written, the source first. */
 export const clusterTextsOf = ({ source, destination }: Values): readonly string[] =>
@@ -31,16 +25,6 @@ export const soughtBy = (values: Values): Sought => ({
   clusterIds: clustersOf(values),
   users: [values['user'] ?? []].flat().map((text) => userKey(parseUserRef(String(text)))),
 })
-
-export const isSought = ({ rotationId, clusterIds, users }: Sought, record: PendingRecord): boolean =>
-  rotationId !== null
-    ? rotationId === record.rotationId
-    : (clusterIds.length === 0 || record.clusters.some(({ clusterId }) => clusterIds.includes(clusterId))) &&
-      (users.length === 0 || record.users.some((user) => users.some((sought) => sameName(sought, user))))
-
-/** Whether the journal shows work that is left. Another machine may have done it. */
-export const isOpen = ({ begun, finished, stopped }: RotationState): boolean =>
-  stopped === null || (begun && (finished === null || stopped.problems[0]?.code === 'HOOK_FAILED'))
 
 /**
  * The journal that a command means: the named one, the family's newest, the only open one, or else the newest.

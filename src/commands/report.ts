@@ -1,19 +1,18 @@
 import { noteWorkDone, writePieces } from '../adapters/terminal/output.js'
 import { documentOf, headlineOf } from '../cli/advice/advise.js'
-import { BaseCommand } from '../cli/base-command.js'
+import { ExistingRotationCommand } from '../cli/existing-rotation.js'
 import { exitCodes, paragraph } from '../cli/exit-codes.js'
 import { familyArg } from '../cli/families/family-arg.js'
+import { STATUS_OPTIONS } from '../cli/options/commands.js'
 import { flagsOf } from '../cli/options/flags.js'
-import { parseRotationId } from '../cli/options/values.js'
 import { usageError } from '../domain/errors.js'
 import { formatOf } from '../report/formats.js'
 import { renderReport } from '../report/render-report.js'
 import { readJournal, reportOf } from '../report/report.js'
 import { writeReport } from '../report/report-file.js'
 import { journalDirectory } from '../rotation/journal/journal-directory.js'
-import { readStatus } from '../rotation/status.js'
 
-export default class Report extends BaseCommand {
+export default class Report extends ExistingRotationCommand {
   static override summary = 'Write the report of a rotation, for auditors, a ticket or a program.'
   static override description = `${paragraph(
     "Reads this host's journal, and compares it with the checkpoint in the store if it can open the store.",
@@ -31,7 +30,7 @@ ${exitCodes({
     '<%= config.bin %> <%= command.id %> --rotation r-20260301-031500-k7q2 --format bundle --out evidence.tar',
   ]
   static override args = familyArg
-  static override flags = flagsOf('file', 'rotation', 'format', 'out')
+  static override flags = flagsOf(...STATUS_OPTIONS, 'format', 'out')
 
   async run() {
     const { flags } = await this.parse(Report)
@@ -40,12 +39,8 @@ ${exitCodes({
     if (format === 'bundle' && out === undefined) {
       throw usageError('FLAG_MISSING', 'a bundle needs a file', ['Name it, for example with --out evidence.tar'])
     }
-    const journals = journalDirectory()
-    const rotationId = parseRotationId(flags.rotation ?? (await journals.list()).at(-1) ?? '')
-    const status = await readStatus({ rotationId, users: [] }, { journals, store: null, isRunning: async () => false })
-    const line = { command: 'report', family: null, flags: [] }
-
-    const document = documentOf(status.summary, line)
+    const { line, ...status } = await this.status(flags)
+    const document = { ...documentOf(status.summary, line), journalCheck: status.journalCheck }
     const journal = await readJournal(journalDirectory(), status.summary.rotationId)
     const report = reportOf(status, journal, { describe: headlineOf, next: document.error?.next ?? [] })
     const content = await renderReport(report, document, format)

@@ -4,9 +4,9 @@ import type { ClusterBackup } from '../domain/cluster-backup.js'
 import { originOf } from '../domain/cluster-origin.js'
 import type { ClusterId } from '../domain/ids.js'
 import { shellWord } from '../domain/shell-word.js'
+import { hasSkipped, isCompleted, rotationsOf } from '../rotation/history.js'
 import type { RotationState } from '../rotation/state.js'
 import { summarize } from '../rotation/summary.js'
-import { hasSkipped, isCompleted, rotationsOf } from './rotation-history.js'
 
 /** One backup in the JSON of `clusters backups`. */
 export interface ListedBackup extends Pick<ClusterBackup, 'backupId' | 'region' | 'account' | 'state' | 'createdAt'> {

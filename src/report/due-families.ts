@@ -1,15 +1,15 @@
 import type { RotationId } from '../domain/ids.js'
+import { hasSkipped, isCompleted, isOpen, madeNewPassword, rotationsOf, type Sought } from '../rotation/history.js'
 import type { RotationState } from '../rotation/state.js'
-import { hasSkipped, isCompleted, madeNewPassword, rotationsOf, type Subject } from './rotation-history.js'
 
-export interface Family extends Subject {
+export interface Family extends Omit<Sought, 'rotationId'> {
   readonly name: string
   /** How old its passwords may become; null without `every`. */
   readonly everyMs: number | null
 }
 
 /** One family in the JSON of `families list`. Times are UTC, ISO 8601. */
-export interface ListedFamily extends Subject {
+export interface ListedFamily extends Omit<Sought, 'rotationId'> {
   readonly name: string
   /** The rotation that set its oldest password; null if a user has had none on one of its clusters. */
   readonly lastRotation: { readonly rotationId: RotationId; readonly startedAt: string } | null
@@ -52,7 +52,3 @@ export const listFamily = (family: Family, rotations: readonly RotationState[], 
     next: nextOf(),
   }
 }
-
-/** After a failed `--after-change`, the pending record stays until `resume` has run the hook. */
-const isOpen = ({ finished, stopped }: RotationState): boolean =>
-  finished === null || stopped === null || stopped.problems.some(({ code }) => code === 'HOOK_FAILED')

@@ -33,7 +33,9 @@ export const renderMarkdown = (report: Report): string => {
     list(report.remarks),
     table(['Users', 'Cluster', 'HSMs', 'Password', 'Verified'], rows.slice(0, MAX_ITEMS)),
     omitted(rows),
-    ...report.next.flatMap((step) => [text(step.text), step.command === null ? '' : codeBlock([step.command], 'sh')]),
+    ...report.next.flatMap((step) =>
+      step.command === null ? text(step.text) : [`${text(step.text)}:`, codeBlock([step.command], 'sh')],
+    ),
     list(report.facts.map(([name, value]) => `${name}: ${value}`)),
     incidents.length === 0 ? '' : `What happened on the way:\n\n${list(incidents)}`,
     checkpoint === null

@@ -4,6 +4,7 @@ import type { RotationId } from '../domain/ids.js'
 import type { Entry } from '../rotation/events.js'
 import type { Checkpoint, Journals } from '../rotation/journal/journal.js'
 import type { RotationState } from '../rotation/state.js'
+import type { Status } from '../rotation/status.js'
 import type { Summary } from '../rotation/summary.js'
 import { type DescribeProblem, type Incident, incidentsOf } from './incidents.js'
 import { eventsOf, type Run, runsOf } from './runs.js'
@@ -32,12 +33,6 @@ export interface Report {
 export interface JournalContent {
   readonly entries: readonly Entry[]
   readonly checkpoint: Checkpoint | null
-}
-
-export interface Status {
-  readonly state: RotationState
-  readonly summary: Summary
-  readonly journalCheck: keyof typeof JOURNAL_CHECKS
 }
 
 /** The words of the advice table. */

@@ -37,7 +37,7 @@ test('tar and sha256sum accept a bundle, which has the journal, the plan and the
   })
   expect(String(checked)).toBe('journal.jsonl: OK\nplan.json: OK\nreport.html: OK\nreport.json: OK\n')
   expect(await read(`${rotationId}/journal.jsonl`)).toBe(await readFile(journal, 'utf8'))
-  expect(JSON.parse(await read(`${rotationId}/report.json`))).toEqual((await place.status()).json)
+  expect(JSON.parse(await read(`${rotationId}/report.json`))).toEqual((await place.status(place.storeFlags)).json)
 })
 
 test.each(['again.html', 'again.md', 'again.json', 'again.tar'])('report replaces its own %s', async (name) => {

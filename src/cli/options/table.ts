@@ -4,6 +4,7 @@ import { parseLockForm } from '../../domain/lock-form.js'
 import { parseNotifyForm } from '../../domain/notification/notify-form.js'
 import { parseClusterSecret, parseNewPassword, parseSecretForm, parseUserSecret } from '../../domain/secret-form.js'
 import { UTILITY_CHOICES } from '../../domain/utility/utility.js'
+import { REPORT_FORMATS } from '../../report/formats.js'
 import { DEFAULT_LOCKOUT_LIMIT } from '../../rotation/login-gate.js'
 import { ROLLOUTS, STAGES } from '../../rotation/targets.js'
 import { parseStoreForm } from '../../store/store-form.js'
@@ -255,7 +256,7 @@ export const OPTIONS = {
     force: { help: 'Replace an existing file' },
     format: {
       help: 'Format; by default the extension of --out decides, else markdown',
-      choices: ['html', 'markdown', 'json', 'bundle'],
+      choices: REPORT_FORMATS,
     },
     events: { help: 'Write progress as JSON Lines; - is stdout', value: 'FILE|-' },
     watch: { help: 'Show progress while a process works on the rotation' },

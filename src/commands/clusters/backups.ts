@@ -3,7 +3,6 @@ import { discoveryScope } from '../../cli/discovery-scope.js'
 import { exitCodes, paragraph } from '../../cli/exit-codes.js'
 import { familyArg } from '../../cli/families/family-arg.js'
 import { flagsOf } from '../../cli/options/flags.js'
-import { parseRotationId } from '../../cli/options/values.js'
 import { renderBackups } from '../../cli/views/backups.js'
 import { renderProblems, renderRemedies } from '../../cli/views/clusters.js'
 import { soughtBy } from '../../cli/which-rotation.js'
@@ -11,7 +10,7 @@ import { isGap } from '../../domain/clone-family.js'
 import { refOf } from '../../domain/cluster.js'
 import { EXIT, refusal } from '../../domain/errors.js'
 import { listBackups } from '../../report/backups.js'
-import { madeNewPassword, readRotations, rotationsOf } from '../../report/rotation-history.js'
+import { isSought, madeNewPassword, readRotations } from '../../rotation/history.js'
 import { journalDirectory } from '../../rotation/journal/journal-directory.js'
 import { scopeForClusters } from '../../use-cases/scope-for-clusters.js'
 
@@ -37,13 +36,11 @@ ${exitCodes({
 
   async run() {
     const { flags } = await this.parse(ClustersBackups)
-    const named = flags.rotation === undefined ? null : parseRotationId(flags.rotation)
+    const sought = soughtBy({ ...this.family, ...flags })
     const all = await readRotations(journalDirectory(), (text) => this.note(text))
-    const rotation = (this.family === null ? all : rotationsOf(all, soughtBy(this.family)))
-      .filter(({ record }) => named === null || record.rotationId === named)
-      .findLast(madeNewPassword)
+    const rotation = all.findLast((state) => madeNewPassword(state) && isSought(sought, state.record))
     if (rotation === undefined) {
-      const message = `found no completed rotation ${named ?? 'to a new password'} on this host`
+      const message = `found no completed rotation ${sought.rotationId ?? 'to a new password'} on this host`
       throw refusal('NO_COMPLETED_ROTATION', message, ['lockstep rotate list   see the rotations'])
     }
     const { rotationId, users, clusters } = rotation.record

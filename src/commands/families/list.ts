@@ -5,7 +5,7 @@ import { renderFamilies } from '../../cli/views/families.js'
 import { soughtBy } from '../../cli/which-rotation.js'
 import { EXIT } from '../../domain/errors.js'
 import { listFamily } from '../../report/due-families.js'
-import { readRotations } from '../../report/rotation-history.js'
+import { readRotations } from '../../rotation/history.js'
 import { journalDirectory } from '../../rotation/journal/journal-directory.js'
 
 export default class FamiliesList extends BaseCommand {

@@ -53,7 +53,8 @@ const nextSection = ({ next }: Report): Markup =>
     'next',
     'What to do next',
     next.map(
-      ({ text, command }) => markup`<p>${text}</p>${command !== null && markup`<pre><code>${command}</code></pre>`}`,
+      ({ text, command }) =>
+        markup`<p>${text}${command !== null && ':'}</p>${command !== null && markup`<pre><code>${command}</code></pre>`}`,
     ),
   )
 

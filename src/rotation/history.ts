@@ -1,9 +1,10 @@
 import { OperatorError } from '../domain/errors.js'
 import { sameName, type UserKey } from '../domain/hsm-user.js'
-import type { ClusterId } from '../domain/ids.js'
-import type { Journals } from '../rotation/journal/journal.js'
-import type { RotationState } from '../rotation/state.js'
-import { readState } from '../rotation/status.js'
+import type { ClusterId, RotationId } from '../domain/ids.js'
+import type { Journals } from './journal/journal.js'
+import type { PendingRecord } from './pending-record.js'
+import type { RotationState } from './state.js'
+import { readState } from './status.js'
 
 /** This machine's rotations, oldest first, without those whose journal can't be read. */
 export const readRotations = async (journals: Journals, warn: (text: string) => void): Promise<RotationState[]> => {
@@ -20,21 +21,26 @@ export const readRotations = async (journals: Journals, warn: (text: string) => 
   return rotations
 }
 
-/** What the rotations of a family have in common. Two families can have the same clusters and different users. */
-export interface Subject {
+/** What is known of the rotation that a command means. An empty list matches every rotation. */
+export interface Sought {
+  readonly rotationId: RotationId | null
   readonly clusterIds: readonly ClusterId[]
-  /** Empty for any user. */
   readonly users: readonly UserKey[]
 }
 
+export const isSought = ({ rotationId, clusterIds, users }: Sought, record: PendingRecord): boolean =>
+  rotationId !== null
+    ? rotationId === record.rotationId
+    : (clusterIds.length === 0 || record.clusters.some(({ clusterId }) => clusterIds.includes(clusterId))) &&
+      (users.length === 0 || record.users.some((user) => users.some((sought) => sameName(sought, user))))
+
+/** Whether the journal shows work that is left. Another machine may have done it. */
+export const isOpen = ({ begun, finished, stopped }: RotationState): boolean =>
+  stopped === null || (begun && (finished === null || stopped.problems[0]?.code === 'HOOK_FAILED'))
+
 /** The rotations that wrote a pending record for any of these users on any of these clusters. */
-export const rotationsOf = (rotations: readonly RotationState[], { clusterIds, users }: Subject) =>
-  rotations.filter(
-    ({ begun, record }) =>
-      begun &&
-      record.clusters.some(({ clusterId }) => clusterIds.includes(clusterId)) &&
-      (users.length === 0 || record.users.some((user) => users.some((wanted) => sameName(user, wanted)))),
-  )
+export const rotationsOf = (rotations: readonly RotationState[], sought: Omit<Sought, 'rotationId'>) =>
+  rotations.filter(({ begun, record }) => begun && isSought({ rotationId: null, ...sought }, record))
 
 export const isCompleted = ({ finished }: RotationState): boolean => finished?.outcome === 'completed'
 
