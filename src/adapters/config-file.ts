@@ -7,8 +7,8 @@ import { readText } from './files/decode-text.js'
 import { requireOwnKind, writeOut } from './files/out-file.js'
 import { parseDocument } from './files/parse-document.js'
 import { fileTrouble } from './files/trouble.js'
-import { cliSchema } from './utilities/cloudhsm-cli/config-format.js'
-import { cmuSchema } from './utilities/cmu/config-format.js'
+import { cliSchema } from '../hsm/cloudhsm-cli/config-format.js'
+import { cmuSchema } from '../hsm/cmu/config-format.js'
 
 /** @throws {OperatorError} `CONFIG_UNREADABLE`, `CONFIG_MALFORMED` (exit 2) */
 export const readConfig = async (path: string): Promise<UtilityConfig> => parseConfig(path, await textOf(path))

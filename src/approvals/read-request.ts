@@ -2,10 +2,10 @@ import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { z } from 'zod'
 import { fileTrouble } from '../adapters/files/trouble.js'
-import * as cli from '../adapters/utilities/cloudhsm-cli/token-formats.js'
-import * as cmu from '../adapters/utilities/cmu/token-formats.js'
 import { refusal, usageError } from '../domain/errors.js'
 import { shellWord } from '../domain/shell-word.js'
+import * as cli from '../hsm/cloudhsm-cli/token-formats.js'
+import * as cmu from '../hsm/cmu/token-formats.js'
 import { CLOSED, digestsOf, formatRequest, type SigningRequest } from './signing-request.js'
 
 /** Names and IDs only, so that no value can pass for another line of `REQUEST.txt`. */
@@ -28,7 +28,7 @@ const REQUEST = z.strictObject({
   expiresAt: z.iso.datetime(),
 })
 
-const TOKEN_READERS = [cli.readQuorumToken, cli.readFactorToken, cmu.readQuorumToken, cmu.readFactorToken]
+const TOKEN_READERS = [cli.readQuorumToken, cli.readMfaToken, cmu.readQuorumToken, cmu.readMfaToken]
 
 const LOOK_FOR_NEWER = 'If the operator is still waiting, there is a newer request next to this one.'
 

@@ -1,6 +1,5 @@
 import type { ClusterId, EniIp } from './ids.js'
 import { type MergedClusters, type MergedRoster, mergedRoster } from './merged-roster.js'
-import type { Roster, RosterEntry } from './roster.js'
 
 /** One HSM in the configuration of cloudhsm-cli. Keys beside these are kept as they are. */
 export interface CliServer {
@@ -88,37 +87,11 @@ export const mergedCliConfig = (clusters: MergedClusters, base?: CliConfigDocume
 /** Whether cloudhsm-cli would print its log among its answers. */
 export const logsToTerminal = ({ logging }: CliConfigDocument): boolean => logging?.log_type === 'term'
 
-/**
- * The configuration of one session: its own HSMs, and a log file of its own. The one of the machine may belong to somebody
- * else, and what cannot be written there is printed among the answers.
- */
-export const deriveCliSessionConfig = (
-  document: CliConfigDocument,
-  entries: readonly RosterEntry[],
-  logFile: string,
-): CliConfigDocument => ({
-  ...configOf(document, entries),
-  logging: { log_type: 'file', log_file: logFile, log_level: 'error', log_interval: 'never' },
-})
-
-/**
- * The configuration that lists these HSMs and their clusters alone, in this order. An HSM or a cluster that `document`
- * does not list takes its first server, or its first cluster's settings, for a pattern.
- */
-const configOf = (document: CliConfigDocument, entries: readonly RosterEntry[]): CliConfigDocument => ({
-  ...document,
-  clusters: [...new Set(entries.map(({ clusterId }) => clusterId))].map((clusterId) =>
-    clusterElement(
-      clusterId,
-      entries.filter((entry) => entry.clusterId === clusterId),
-      document,
-    ),
-  ),
-})
+type Addresses = readonly { readonly eniIp: EniIp }[]
 
 export const clusterElement = (
   clusterId: ClusterId,
-  entries: Roster,
+  entries: Addresses,
   base: CliConfigDocument | undefined,
 ): CliCluster => {
   const own = base === undefined ? undefined : elementOf(base, clusterId, entries)
@@ -136,7 +109,7 @@ export const clusterElement = (
   }
 }
 
-const elementOf = (base: CliConfigDocument, clusterId: ClusterId, entries: Roster): CliCluster | undefined =>
+const elementOf = (base: CliConfigDocument, clusterId: ClusterId, entries: Addresses): CliCluster | undefined =>
   base.clusters.find(({ cluster }) => cluster.cluster_id === clusterId) ??
   base.clusters.find(
     ({ cluster }) =>

@@ -66,7 +66,10 @@ export const mergedConfig = (clusters: MergedClusters, base: ConfigDocument = AW
  * The configuration that lists these HSMs alone, in this order; server IDs count anew. An HSM that `document` does
  * not list takes its first server for a pattern.
  */
-export const deriveSessionConfig = (document: ConfigDocument, entries: readonly RosterEntry[]): ConfigDocument => {
+export const deriveSessionConfig = (
+  document: ConfigDocument,
+  entries: readonly Pick<RosterEntry, 'eniIp'>[],
+): ConfigDocument => {
   const listed = new Map(document.servers.map((server) => [server.hostname, server]))
   const [pattern] = document.servers
   return {

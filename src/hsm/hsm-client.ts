@@ -9,7 +9,10 @@ export interface HsmClient {
   readonly utility: UtilityName
   /** How long the client waits for the answer to a command. No command is assumed to take effect later than that. */
   readonly responseTimeoutMs: number
-  /** For example `5.17.1`; null if the program doesn't say. */
+  /**
+   * For example `5.17.1`; null if the program doesn't say.
+   * @throws {OperatorError} if the program is missing, or CloudHSM CLI is too old or can't run
+   */
   version(): Promise<string | null>
   /**
    * Connects to these targets and checks that their HSMs are the ones that AWS lists.
@@ -36,7 +39,10 @@ export interface HsmSession {
   logout(): Promise<void>
   /** `user change-password` or `changePswd`. Needs an admin login. With `mfa`, it registers MFA again. */
   setPassword(target: Target, user: HsmUserRef, password: Secret, options: CommandOptions): Promise<Answer>
-  /** `user create` or `createUser`. Needs an admin login. HSMs of a cluster that have the user keep it as it is. */
+  /**
+   * `user create` or `createUser`. Needs an admin login. HSMs of a cluster that have the user keep it as it is.
+   * It doesn't register MFA: `setPassword` does.
+   */
   createUser(target: Target, user: HsmUserRef, password: Secret, options: CommandOptions): Promise<Answer>
   /** `user replicate` or `syncUser`, which needs the user's ID on `from`. Needs an admin login on both. */
   replicate(from: Target, to: Target, user: HsmUser, options: CommandOptions): Promise<Answer>

@@ -24,6 +24,14 @@ export interface Device {
   write(text: string): void
 }
 
+/** The wrapper of a program lists in this variable which signals were ignored when it started. */
+export const IGNORED_SIGNALS = 'LOCKSTEP_SIM_IGNORED_SIGNALS'
+
+/** A native program keeps ignoring the signals that its parent ignored. Node resets them. */
+export const keepIgnoringSignals = (): void => {
+  for (const signal of process.env[IGNORED_SIGNALS]?.match(/SIG\w+/g) ?? []) process.on(signal, () => undefined)
+}
+
 /** This process. */
 export const ownProcess: Host = {
   env: process.env,

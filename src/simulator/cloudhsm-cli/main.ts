@@ -1,4 +1,5 @@
-import { ownProcess } from '../host.js'
+import { keepIgnoringSignals, ownProcess } from '../host.js'
 import { run } from './run.js'
 
+keepIgnoringSignals()
 await run(ownProcess, process.argv.slice(2))

@@ -4,6 +4,7 @@ import { saidAtOnce } from '../cloudhsm-cli/run.js'
 import { type CliSettings, CONFIG_VARIABLE } from '../cloudhsm-cli/settings.js'
 import { UNCONFIGURED } from '../cloudhsm-cli/texts.js'
 import type { FleetBehaviour } from '../fleet/schema.js'
+import { IGNORED_SIGNALS } from '../host.js'
 import { packageRoot } from '../package-root.js'
 import { Problem } from '../problem.js'
 
@@ -39,7 +40,7 @@ export const writePrograms = (dir: string, behaviour: FleetBehaviour): Programs 
         .map(quoted)
         .join(' ')
       const first = program === 'cloudhsm-cli' ? answersOf(written) : ''
-      writeFileSync(path, `#!/bin/sh\n${first}exec ${words} "$@"\n`, { mode: 0o755 })
+      writeFileSync(path, `#!/bin/sh\n${first}${FIND_IGNORED}exec ${words} "$@"\n`, { mode: 0o755 })
     }
   } catch (error) {
     throw new Problem('DIR_UNUSABLE', `cannot write into ${dir}: ${(error as NodeJS.ErrnoException).code}`, [], 2)
@@ -58,6 +59,13 @@ export const writePrograms = (dir: string, behaviour: FleetBehaviour): Programs 
     },
   }
 }
+
+/** A shell can't trap a signal that was ignored when it started, so a trap that doesn't run shows that. */
+const FIND_IGNORED = `for signal in HUP INT TERM; do
+  caught=; trap caught=1 $signal; kill -s $signal $$; trap - $signal
+  [ -n "$caught" ] || export ${IGNORED_SIGNALS}="$${IGNORED_SIGNALS} SIG$signal"
+done
+`
 
 /** The configuration as the package brings it. */
 const PACKAGED_CONFIG = JSON.stringify(

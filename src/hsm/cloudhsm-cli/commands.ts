@@ -1,0 +1,43 @@
+import { whereAmong } from '../blame.js'
+import { isBusy } from '../busy.js'
+import type { Dialog } from '../dialog.js'
+import type { Target } from '../target.js'
+import { type CliAnswer, failureText, parseAnswer } from './json-answer.js'
+import type { CliPrompt } from './prompts.js'
+
+export type CliDialog = Dialog<CliPrompt>
+
+export const LIST_QUORUM_VALUES = 'quorum token-sign list-quorum-values'
+
+/** The message of a command that didn't reach some HSM. */
+const LOST = /disconnect|connection|communication|lost/i
+
+/** Runs a command that asks no questions. */
+export const runOn = async (dialog: CliDialog, { clusterId }: Target, command: string): Promise<CliAnswer> => {
+  const { text, verbatim } = await dialog.ask({ line: `${command} --cluster-id ${clusterId}` }, ['command'])
+  return parseAnswer(text, verbatim)
+}
+
+export const isSuccess = (answer: CliAnswer): answer is CliAnswer & { kind: 'answered' } =>
+  answer.kind === 'answered' && answer.errorCode === 0
+
+/** @throws {HsmFailure} if the answer says that a connection was lost */
+export const requireConnection = async (dialog: CliDialog, target: Target, answer: CliAnswer): Promise<void> => {
+  if (isSuccess(answer) || !LOST.test(failureText(answer))) return
+  throw await dialog.diagnose('disconnected', failureText(answer), [target])
+}
+
+/**
+ * The data of a command that must succeed.
+ * @param orElse the data if it fails, unless an HSM is busy or was lost
+ * @throws {HsmFailure}
+ */
+export const dataOf = async (dialog: CliDialog, target: Target, command: string, orElse?: null): Promise<unknown> => {
+  const answer = await runOn(dialog, target, command)
+  if (isSuccess(answer)) return answer.data
+  const message = `"${command}" failed: ${failureText(answer)}`
+  if (isBusy(message)) throw dialog.failure('busy', message, whereAmong([target]))
+  await requireConnection(dialog, target, answer)
+  if (orElse !== undefined) return orElse
+  throw dialog.failure('not-understood', message, whereAmong([target]))
+}

@@ -1,0 +1,84 @@
+import { readFile } from 'node:fs/promises'
+import { z } from 'zod'
+import { shortAddress } from '../../domain/address.js'
+import { clusterFlags } from '../../domain/cluster.js'
+import { type OperatorError, refusal } from '../../domain/errors.js'
+import type { HsmEndpoint, Target } from '../target.js'
+
+const FIXED = z.looseObject({
+  clusters: z.array(
+    z.looseObject({
+      cluster: z.looseObject({
+        cluster_id: z.string().optional(),
+        servers: z.array(z.looseObject({ hostname: z.string(), enable: z.boolean().default(true) })),
+      }),
+    }),
+  ),
+})
+
+interface Problem {
+  /** Continues "which". */
+  readonly text: string
+  readonly remedy: 'update' | 'replace' | 'enable'
+}
+
+/**
+ * For a program without `--config`: checks that its client config lists these clusters with AWS's addresses and no
+ * others. Other clusters don't matter, because every command names its cluster.
+ * @throws {OperatorError} `CLI_CONFIG_DIFFERS`
+ */
+export const requireFixedConfig = async (path: string, targets: readonly Target[]): Promise<void> => {
+  const text = await readFile(path, 'utf8').catch((error: NodeJS.ErrnoException) => {
+    throw differs(path, [{ text: `can't be read (${error.code ?? error.message})`, remedy: 'replace' }], targets)
+  })
+  const config = FIXED.safeParse(parseJson(text))
+  const problems: readonly Problem[] = config.success
+    ? targets.flatMap((target) => problemsOf(config.data, target))
+    : [{ text: "isn't a client config of cloudhsm-cli", remedy: 'replace' }]
+  if (problems.length > 0) throw differs(path, problems, targets)
+}
+
+const parseJson = (text: string): unknown => {
+  try {
+    return JSON.parse(text)
+  } catch {
+    return undefined
+  }
+}
+
+const problemsOf = (config: z.infer<typeof FIXED>, { clusterId, hsms, ignored }: Target): readonly Problem[] => {
+  const [listed, ...repeated] = config.clusters.filter(({ cluster }) => cluster.cluster_id === clusterId)
+  if (listed === undefined) return [{ text: `lacks ${clusterId}`, remedy: 'update' }]
+  if (repeated.length > 0) return [{ text: `lists ${clusterId} more than once`, remedy: 'replace' }]
+  const servers = listed.cluster.servers.map(({ hostname, enable }) => ({ address: shortAddress(hostname), enable }))
+  const isAt = (address: string, { eniIp, eniIpV6 }: HsmEndpoint) => address === eniIp || address === eniIpV6
+  const problems: Problem[] = []
+  for (const hsm of hsms) {
+    const own = servers.filter(({ address }) => isAt(address, hsm))
+    if (own.length === 0) problems.push({ text: `lacks ${hsm.eniIp} of ${clusterId}`, remedy: 'update' })
+    else if (!own.some(({ enable }) => enable)) problems.push({ text: `disables ${hsm.eniIp}`, remedy: 'enable' })
+  }
+  const others = servers.filter(({ address, enable }) => enable && !hsms.some((hsm) => isAt(address, hsm)))
+  // The addresses of ignored HSMs aren't known here, so they are only counted.
+  if (others.length > ignored.length) {
+    const addresses = others.map(({ address }) => address).join(', ')
+    problems.push({ text: `has more addresses in ${clusterId} than AWS lists (${addresses})`, remedy: 'update' })
+  }
+  return problems
+}
+
+const differs = (path: string, problems: readonly Problem[], targets: readonly Target[]): OperatorError => {
+  const clusters = clusterFlags(targets.map(({ clusterId, region }) => ({ clusterId, region, profile: null })))
+  const remedies = new Set(problems.map(({ remedy }) => remedy))
+  if (remedies.has('replace')) remedies.delete('update')
+  const advice = {
+    enable: `write "enable": true for them in ${path}`,
+    replace: `lockstep config generate --utility cloudhsm-cli ${clusters} --out FILE   then copy FILE to ${path}`,
+    update: `lockstep config generate ${clusters} --out ${path}   lists the HSMs that AWS reports`,
+  }
+  const text = problems.map((problem) => problem.text).join('; ')
+  return refusal('CLI_CONFIG_DIFFERS', `this cloudhsm-cli only reads ${path}, which ${text}`, [
+    ...[...remedies].map((remedy) => advice[remedy]),
+    'or set LOCKSTEP_CLOUDHSM_CLI_CONFIG, if the program reads another file',
+  ])
+}

@@ -1,0 +1,100 @@
+import { whereAmong } from '../blame.js'
+import { isBusy, retryBusyFailure } from '../busy.js'
+import type { HsmFailure } from '../hsm-client.js'
+import type { Target, TargetId } from '../target.js'
+import { type CliDialog, dataOf, isSuccess, runOn } from './commands.js'
+import { failureText } from './json-answer.js'
+import { parseHsmInfo } from './screens/hsm-info.js'
+
+const HSM_INFO = 'cluster hsm-info'
+
+/** A start that failed because of the client config or an option. */
+const NOT_ABOUT_HSMS = /config|certificate|\bpath\b|cluster.id|argument|option|usage|permission|not found/i
+
+/** What all sessions of a client have seen of each cluster. */
+export class SeenHsms {
+  readonly #listed = new Set<string>()
+  readonly #serials = new Set<string>()
+
+  /** @returns false if a serial number is new although AWS's list has nothing new */
+  add({ clusterId, hsms, ignored }: Target, serials: readonly string[]): boolean {
+    const listed = [...ignored, ...hsms.flatMap(({ hsmId, eniIp }) => [hsmId, `${hsmId} ${eniIp}`])]
+    const isListNew = addAll(this.#listed, listed)
+    const isSerialNew = addAll(
+      this.#serials,
+      serials.map((serial) => `${clusterId} ${serial}`),
+    )
+    return isListNew || !isSerialNew
+  }
+}
+
+/** @returns whether any value was new */
+const addAll = (set: Set<string>, values: readonly string[]): boolean => {
+  const { size } = set
+  for (const value of values) set.add(value)
+  return set.size > size
+}
+
+/**
+ * Checks which HSMs a session reaches. CloudHSM CLI reports success although an HSM of the cluster isn't connected,
+ * and it shows no HSM IDs. So HSMs are counted, and their serial numbers are compared with earlier ones.
+ */
+export class HsmCheck {
+  readonly #serials = new Map<TargetId, readonly string[]>()
+
+  constructor(
+    private readonly dialog: CliDialog,
+    private readonly seen: SeenHsms,
+  ) {}
+
+  /** The program connects to a cluster at its first command, which is this one. @throws {HsmFailure} */
+  async connect(target: Target): Promise<void> {
+    const answer = await runOn(this.dialog, target, HSM_INFO)
+    if (!isSuccess(answer)) throw await connectFailure(this.dialog, failureText(answer), [target])
+    const serials = parseHsmInfo(answer.data)
+    const { clusterId, hsms, ignored } = target
+    if (serials.length < hsms.length) {
+      const message = `only ${serials.length} of ${hsms.length} HSMs of ${clusterId} respond`
+      throw await this.dialog.diagnose('not-responding', message, [target])
+    }
+    // An ignored HSM may be among them, in the place of one that is needed.
+    const unreachable = serials.length < hsms.length + ignored.length ? await this.dialog.probe([target]) : null
+    if (unreachable !== null) throw unreachable
+    this.#requireKnown(target, serials)
+    this.#serials.set(target.id, serials)
+  }
+
+  /** Checks that the session still reaches the HSMs that it connected to. @throws {HsmFailure} */
+  async confirm(target: Target): Promise<void> {
+    const serials = parseHsmInfo(await retryBusyFailure(() => dataOf(this.dialog, target, HSM_INFO)))
+    if (serials.join() === this.#serials.get(target.id)?.join()) return
+    this.#requireKnown(target, serials)
+    throw await this.dialog.diagnose('disconnected', `lost the connection to an HSM of ${target.clusterId}`, [target])
+  }
+
+  /** How many HSMs of the cluster the session reaches. */
+  count(target: Target): number {
+    return this.#serials.get(target.id)?.length ?? 0
+  }
+
+  #requireKnown(target: Target, serials: readonly string[]): void {
+    const changed = (text: string) =>
+      this.dialog.failure('hsms-changed', `${target.clusterId} ${text}`, whereAmong([target]))
+    const listed = target.hsms.length + target.ignored.length
+    if (serials.length > listed) throw changed(`has ${serials.length} HSMs, and AWS listed ${listed}`)
+    if (new Set(serials).size < serials.length) throw changed('shows one serial number twice')
+    if (!this.seen.add(target, serials)) throw changed('has an HSM with a new serial number')
+  }
+}
+
+/** @param text the program's own message */
+export const connectFailure = async (
+  dialog: CliDialog,
+  text: string,
+  targets: readonly Target[],
+): Promise<HsmFailure> => {
+  const message = `cloudhsm-cli can't connect: ${text}`
+  if (isBusy(text)) return dialog.failure('busy', message, whereAmong(targets))
+  if (NOT_ABOUT_HSMS.test(text)) return dialog.failure('not-understood', message, whereAmong(targets))
+  return dialog.diagnose('not-responding', message, targets)
+}

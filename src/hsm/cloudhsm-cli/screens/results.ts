@@ -1,0 +1,116 @@
+import { z } from 'zod'
+import { isBusy } from '../../busy.js'
+import type { Answer, RefusalReason } from '../../hsm-client.js'
+import { NotUnderstood } from '../../process/not-understood.js'
+import { type CliAnswer, failureText } from '../json-answer.js'
+import { type CliRole, sameRole } from '../roles.js'
+import { inconsistentKeys, LISTED_USER } from './user-list.js'
+
+/** A user as it was named to the program. */
+export interface TypedUser {
+  readonly name: string
+  readonly role: CliRole
+}
+
+const PARTIAL = /failed on (\d+) of (\d+) connections?\b/i
+/**
+ * Words of a write that is known to have changed nothing. Those about a logged-in user are the HSM's own, as the other
+ * utility prints them; this one's are not known. Source: AWS CloudHSM User Guide, `quorum-auth-chsm-cli-admin`,
+ * `troubleshoot-sdk5-user-replicate-failures`; public measurements.
+ */
+const REFUSALS: readonly (readonly [RegExp, RefusalReason])[] = [
+  [/quorum approval|quorum failed|quorum authorization|invalid ?quorum ?signature|no token signatures/i, 'quorum'],
+  [/inconsistent across/i, 'inconsistent'],
+  [/user does not exist/i, 'no-such-user'],
+  [/user already exists/i, 'user-exists'],
+  [/logged.?in user is denied|user is (?:(?:still|already|currently) )?logged.?in\b/i, 'user-logged-in'],
+]
+/**
+ * A login whose password was refused, or whose user is locked.
+ * Source: the same SDK in Java says "Incorrect authentication credentials"; what this program says is not known.
+ */
+const LOGIN_REFUSAL = /credential|password|authenticat|login.?failure|\blocked\b/i
+/** Such words where it failed for another reason, or may have. */
+const NO_LOGIN_REFUSAL =
+  /connection|disconnect|communication|lost|partial|quorum|token|mfa|time.?out|timed out|already logged|failed on/i
+
+/** An HSM was lost, or may still be working. */
+const UNANSWERED = /connect|communication|lost|time.?out|timed out/i
+
+const ECHO = z.looseObject({ username: z.string(), role: z.string() })
+const REPLICATED = z.looseObject({ user: LISTED_USER })
+
+/**
+ * What a login came to. Only words that speak of credentials are a refusal of them; of any others nobody knows whether the
+ * HSMs counted a failed login.
+ * @param asked whether the password was asked for and typed; before that nothing was attempted
+ * @throws {NotUnderstood} a success for somebody else
+ */
+export const loginResult = (answer: CliAnswer, user: TypedUser, asked: boolean): Answer => {
+  const success = successOf(answer)
+  if (success !== null) return echoed('login', success.data, user)
+  const text = failureText(answer)
+  // Where some HSM spoke of credentials as well, it has counted a login, and the next one would be one more.
+  if (isBusy(text) && !PARTIAL.test(text) && !LOGIN_REFUSAL.test(text)) return { kind: 'refused', reason: 'busy', text }
+  const isRefused = answer.kind === 'answered' && asked && LOGIN_REFUSAL.test(text) && !NO_LOGIN_REFUSAL.test(text)
+  return isRefused ? { kind: 'refused', reason: 'login-refused', text } : failedOrUnknown(answer)
+}
+
+/**
+ * The result of `user change-password`, `user change-mfa` or `user create`.
+ * @throws {NotUnderstood} a success for somebody else
+ */
+export const changeResult = (answer: CliAnswer, user: TypedUser): Answer => {
+  const success = successOf(answer)
+  return success === null ? writeFailure(answer) : echoed('the change', success.data, user)
+}
+
+/**
+ * What `user replicate` came to.
+ * @param connections how many HSMs the destination has: where as many connections failed, none of them has it
+ * @throws {NotUnderstood} a success for somebody else
+ */
+export const replicateResult = (answer: CliAnswer, user: TypedUser, connections: number): Answer => {
+  const success = successOf(answer)
+  if (success === null) {
+    const text = failureText(answer)
+    const [, failed, all] = (answer.kind === 'answered' ? PARTIAL.exec(text) : null) ?? []
+    const everywhere = failed === all && Number(all) === connections
+    return everywhere ? { kind: 'refused', reason: 'replication-refused', text } : writeFailure(answer)
+  }
+  const result = REPLICATED.safeParse(success.data)
+  if (!result.success) throw new NotUnderstood('"user replicate" succeeded without showing the user')
+  const answered = echoed('user replicate', result.data.user, user)
+  const differing = inconsistentKeys(result.data.user)
+  if (differing.length === 0) return answered
+  return { kind: 'failed', text: `${user.name} was replicated, and its ${differing.join(', ')} is inconsistent there` }
+}
+
+/** The data of a success, or null. */
+const successOf = (answer: CliAnswer): { readonly data: unknown } | null =>
+  answer.kind === 'answered' && answer.errorCode === 0 ? answer : null
+
+const writeFailure = (answer: CliAnswer): Answer => {
+  const text = failureText(answer)
+  if (isBusy(text) && !PARTIAL.test(text)) return { kind: 'refused', reason: 'busy', text }
+  const known = answer.kind === 'answered' && !PARTIAL.test(text)
+  const reason = known ? REFUSALS.find(([pattern]) => pattern.test(text))?.[1] : undefined
+  return reason === undefined ? failedOrUnknown(answer) : { kind: 'refused', reason, text }
+}
+
+/** An answer without JSON comes before or instead of the HSMs' answers, so it says nothing about them. */
+const failedOrUnknown = (answer: CliAnswer): Answer => {
+  const text = failureText(answer)
+  const isOpen = answer.kind === 'plain' || UNANSWERED.test(text.replace(PARTIAL, ''))
+  return { kind: isOpen ? 'unknown' : 'failed', text }
+}
+
+/** A success is believed when it names the user it was asked for. */
+const echoed = (command: string, data: unknown, { name, role }: TypedUser): Answer => {
+  const echo = ECHO.safeParse(data)
+  if (!echo.success) throw new NotUnderstood(`"${command}" succeeded without naming the user`)
+  if (echo.data.username.toLowerCase() !== name.toLowerCase() || !sameRole(echo.data.role, role)) {
+    throw new NotUnderstood(`"${command}" for ${name} (${role}) answered for another user`)
+  }
+  return { kind: 'done' }
+}

@@ -1,0 +1,203 @@
+import { type HsmUser, type HsmUserRef, sameName } from '../../domain/hsm-user.js'
+import type { Secret } from '../../domain/secret.js'
+import { isBusy, retryBusyFailure } from '../busy.js'
+import type { Command, Question } from '../dialog.js'
+import type {
+  Answer,
+  ApprovalToken,
+  ApproverSignature,
+  CommandOptions,
+  HsmSession,
+  Mfa,
+  Quorum,
+} from '../hsm-client.js'
+import { NotUnderstood } from '../process/not-understood.js'
+import type { SessionFolder } from '../process/session-folder.js'
+import type { Target, TargetId } from '../target.js'
+import { type CliDialog, dataOf, isSuccess, LIST_QUORUM_VALUES, requireConnection, runOn } from './commands.js'
+import type { HsmCheck } from './hsm-check.js'
+import { type CliAnswer, failureText, parseAnswer } from './json-answer.js'
+import { type CliProgram, tooOldFor } from './program.js'
+import type { CliPrompt } from './prompts.js'
+import { typedUser } from './roles.js'
+import { parseQuorumValues } from './screens/quorum-values.js'
+import { changeResult, loginResult, replicateResult } from './screens/results.js'
+import { parseUserList } from './screens/user-list.js'
+import { parseTokenList, readMfaToken, readQuorumToken, signedMfaToken, signedQuorumToken } from './token-formats.js'
+
+/** A quorum token's default lifetime. Source: AWS CloudHSM User Guide, `quorum-auth-chsm-cli`. */
+const TOKEN_SECONDS = 600
+
+/** CloudHSM CLI in interactive mode. Every command names its cluster, and passwords are typed at prompts. */
+export class CliSession implements HsmSession {
+  readonly #loggedIn = new Map<TargetId, Target>()
+  readonly #folder: SessionFolder
+
+  constructor(
+    private readonly dialog: CliDialog,
+    private readonly check: HsmCheck,
+    private readonly program: CliProgram,
+    private readonly targets: readonly Target[],
+  ) {
+    this.#folder = dialog.options.folder
+  }
+
+  async listUsers(): Promise<ReadonlyMap<TargetId, readonly HsmUser[]>> {
+    const lists = new Map<TargetId, readonly HsmUser[]>()
+    for (const target of this.targets) {
+      await this.dialog.read([target], async () => {
+        lists.set(target.id, parseUserList(await dataOf(this.dialog, target, 'user list')))
+        // The list leaves out an HSM whose connection was lost.
+        await this.check.confirm(target)
+      })
+    }
+    return lists
+  }
+
+  /** AWS doesn't document a quorum for `user replicate`, which takes no approval. */
+  async quorum(target: Target): Promise<Quorum> {
+    const data = await this.dialog.read([target], () => dataOf(this.dialog, target, LIST_QUORUM_VALUES, null))
+    return { change: parseQuorumValues(data) ?? 0, replicate: 0 }
+  }
+
+  async login(target: Target, user: HsmUserRef, password: Secret, options: CommandOptions): Promise<Answer> {
+    const { mfa, beforeSend } = options
+    const typed = typedUser(user)
+    const token = this.#folder.newTokenName()
+    const withMfa = mfa ? ` mfa-token-sign --token ${token}` : ''
+    const line = `login ${userFlags(user)}${withMfa} --cluster-id ${target.clusterId}`
+    const questions: Question<CliPrompt>[] = [{ prompts: ['password'], answer: password }]
+    if (mfa) questions.push(this.#signing(token, mfa))
+    const answer = await this.#send([target], { line, questions, beforeSend }, (printed, answered) =>
+      loginResult(printed, typed, answered > 0),
+    )
+    if (answer.kind === 'done') this.#loggedIn.set(target.id, target)
+    return answer
+  }
+
+  async logout(): Promise<void> {
+    for (const target of this.#loggedIn.values()) {
+      await this.dialog.run([target], () => retryBusyFailure(() => dataOf(this.dialog, target, 'logout')))
+      this.#loggedIn.delete(target.id)
+    }
+  }
+
+  setPassword(target: Target, user: HsmUserRef, password: Secret, options: CommandOptions): Promise<Answer> {
+    const { mfa } = options
+    if (!mfa) return this.#change('user change-password', [], { target, user, password }, options)
+    const token = this.#folder.newTokenName()
+    const command = `user change-mfa token-sign --token ${token}${mfa.isQuorumKey ? ' --change-quorum' : ''}`
+    const writeKey = async () => {
+      this.#folder.write(`${token}.pem`, mfa.publicKey)
+      return `${token}.pem`
+    }
+    const questions: Question<CliPrompt>[] = [this.#signing(token, mfa), { prompts: ['publicKey'], answer: writeKey }]
+    return this.#change(command, questions, { target, user, password }, options)
+  }
+
+  createUser(target: Target, user: HsmUserRef, password: Secret, options: CommandOptions): Promise<Answer> {
+    return this.#change('user create', [], { target, user, password }, options)
+  }
+
+  async replicate(from: Target, to: Target, user: HsmUser, { beforeSend }: CommandOptions): Promise<Answer> {
+    const tooOld = tooOldFor(this.program, 'user replicate')
+    if (tooOld !== null) throw tooOld
+    const clusters = `--source-cluster-id ${from.clusterId} --destination-cluster-id ${to.clusterId}`
+    const line = `user replicate ${userFlags(user)} ${clusters}`
+    return this.#send([to, from], { line, questions: [], beforeSend, mustFinish: true }, (printed) =>
+      replicateResult(printed, typedUser(user), this.check.count(to)),
+    )
+  }
+
+  async requestApproval(target: Target, operation: keyof Quorum, admin: HsmUserRef): Promise<ApprovalToken | null> {
+    if (operation === 'replicate') return null
+    const canList = tooOldFor(this.program, 'quorum token-sign list') === null
+    const ownTokens = async () => {
+      const tokens = canList ? parseTokenList(await dataOf(this.dialog, target, 'quorum token-sign list')) : []
+      return tokens.filter(({ username, service }) => sameName(username, admin.name) && service === 'user')
+    }
+    return this.dialog.read([target], async () => {
+      const mayHaveToken = !canList || (await ownTokens()).length > 0
+      if (mayHaveToken) await dataOf(this.dialog, target, 'quorum token-sign delete --scope user', null)
+      const id = this.#folder.newTokenName()
+      await dataOf(this.dialog, target, `quorum token-sign generate --service user --token ${id}`)
+      const token = readQuorumToken(this.#folder.read(id))
+      const [listed] = await ownTokens()
+      return { ...token, id, leftMs: (listed?.seconds ?? TOKEN_SECONDS) * 1000 }
+    })
+  }
+
+  /** The HSMs check the signatures with the command that they approve. */
+  async approve(_: Target, { id, file }: ApprovalToken, signatures: readonly ApproverSignature[]): Promise<Answer> {
+    this.#folder.write(id, signedQuorumToken(file, signatures))
+    return { kind: 'done' }
+  }
+
+  close(): Promise<void> {
+    return this.dialog.close()
+  }
+
+  async #change(
+    command: string,
+    laterQuestions: readonly Question<CliPrompt>[],
+    { target, user, password }: { target: Target; user: HsmUserRef; password: Secret },
+    { approval, beforeSend }: CommandOptions,
+  ): Promise<Answer> {
+    const approved = approval ? ` --approval ${approval.id}` : ''
+    const line = `${command} ${userFlags(user)}${approved} --cluster-id ${target.clusterId}`
+    const questions: Question<CliPrompt>[] = [
+      { prompts: ['password'], answer: password },
+      { prompts: ['confirmation'], answer: password },
+      ...laterQuestions,
+    ]
+    return this.#send([target], { line, questions, beforeSend, mustFinish: true }, (printed) =>
+      changeResult(printed, typedUser(user)),
+    )
+  }
+
+  /** Sends a login or a write, and checks that every HSM was still there afterward. */
+  #send(
+    targets: readonly Target[],
+    command: Omit<Command<CliPrompt>, 'ends'>,
+    interpret: (printed: CliAnswer, answered: number) => Answer,
+  ): Promise<Answer> {
+    return this.dialog.attempt(targets, async () => {
+      const { reply, answered } = await this.dialog.send({ ...command, ends: ['command'] })
+      let answer = interpret(parseAnswer(reply.text, reply.verbatim), answered)
+      if (answer.kind === 'done' && answered < command.questions.length) {
+        throw new NotUnderstood('the command succeeded before it had all of its input')
+      }
+      for (const target of targets) {
+        await this.check.confirm(target)
+        if (answer.kind !== 'done') answer = await this.#crossCheck(target, answer)
+      }
+      return answer
+    })
+  }
+
+  /**
+   * A cluster fails in the same words if one of its HSMs was lost or busy, and `cluster hsm-info` may still list a lost
+   * one. `list-quorum-values` asks every HSM.
+   */
+  async #crossCheck(target: Target, answer: Exclude<Answer, { kind: 'done' }>): Promise<Answer> {
+    const values = await runOn(this.dialog, target, LIST_QUORUM_VALUES)
+    await requireConnection(this.dialog, target, values)
+    const blamesPassword = answer.kind === 'refused' && answer.reason === 'login-refused'
+    if (!blamesPassword || isSuccess(values) || !isBusy(failureText(values))) return answer
+    return { kind: 'unknown', text: `${answer.text} (an HSM is busy, which may be the reason)` }
+  }
+
+  #signing(token: string, { sign }: Mfa): Question<CliPrompt> {
+    const answer = async () => {
+      const unsigned = readMfaToken(this.#folder.read(token))
+      this.#folder.write(token, signedMfaToken(unsigned.file, await sign(unsigned)))
+      return token
+    }
+    return { prompts: ['tokenFile'], answer }
+  }
+}
+
+const userFlags = (user: HsmUserRef): string => {
+  const { name, role } = typedUser(user)
+  return `--username ${name} --role ${role}`
+}

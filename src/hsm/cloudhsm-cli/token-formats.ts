@@ -1,0 +1,77 @@
+import { z } from 'zod'
+import type { ApproverSignature, UnsignedToken } from '../hsm-client.js'
+import { NotUnderstood } from '../process/not-understood.js'
+
+const digest = z.string().regex(/^[A-Za-z0-9+/]{43}=$/, 'expected a SHA-256 digest in base64')
+
+/** A quorum token: one digest for all HSMs. Source: AWS CloudHSM User Guide, `quorum-auth-chsm-cli-admin`. */
+const QUORUM = z.looseObject({ approval_data: z.string(), token: digest, signatures: z.array(z.unknown()) })
+/** Tokens of a second factor: one for each HSM. Source: the same, `reference-mfa-cloudhsm-cli`. */
+const FACTOR = z.looseObject({ tokens: z.array(z.looseObject({ unsigned: digest })).min(1) })
+
+const documentOf = <T extends z.ZodType>(file: Uint8Array, schema: T): z.infer<T> | null => {
+  try {
+    const parsed = schema.safeParse(JSON.parse(Buffer.from(file).toString('utf8')))
+    return parsed.success ? parsed.data : null
+  } catch {
+    return null
+  }
+}
+
+const bytesOf = (text: string): Buffer => Buffer.from(text, 'base64')
+const textOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64')
+
+/** @throws {NotUnderstood} */
+export const readQuorumToken = (file: Uint8Array): UnsignedToken => {
+  const document = documentOf(file, QUORUM)
+  if (document === null) throw new NotUnderstood('the quorum token does not have the known form')
+  return { file, digests: [{ hsmId: null, digest: bytesOf(document.token) }] }
+}
+
+/** The file with the signatures of admins in it. */
+export const signedQuorumToken = (file: Uint8Array, signatures: readonly ApproverSignature[]): string => {
+  const its = signatures.map(({ name, signature }) => ({ username: name, role: 'admin', signature: textOf(signature) }))
+  return JSON.stringify({ ...documentOf(file, QUORUM), signatures: its }, null, 2)
+}
+
+/** @throws {NotUnderstood} */
+export const readMfaToken = (file: Uint8Array): UnsignedToken => {
+  const document = documentOf(file, FACTOR)
+  if (document === null) throw new NotUnderstood('the tokens of the second factor do not have the known form')
+  return { file, digests: document.tokens.map(({ unsigned }) => ({ hsmId: null, digest: bytesOf(unsigned) })) }
+}
+
+/** The file with a signature for each token in it. */
+export const signedMfaToken = (file: Uint8Array, signatures: readonly Uint8Array[]): string => {
+  const document = documentOf(file, FACTOR)
+  const tokens = document?.tokens.map((token, at) => ({ ...token, signed: textOf(signatures[at] ?? new Uint8Array()) }))
+  return JSON.stringify({ ...document, tokens }, null, 2)
+}
+
+const number = z.union([z.number(), z.looseObject({ value: z.number() }).transform(({ value }) => value)])
+const LIST = z.looseObject({
+  tokens: z.array(z.looseObject({ username: z.string(), service: z.string(), 'token-timeout-seconds': number })),
+})
+
+/** A quorum token as the program lists it. */
+export interface ListedToken {
+  readonly username: string
+  readonly service: string
+  readonly seconds: number
+}
+
+/**
+ * Reads `quorum token-sign list`; numbers are plain on one page and stand in objects on another.
+ * Source: AWS CloudHSM User Guide, `cloudhsm_cli-qm-token-list`, `quorum-auth-chsm-cli-admin`.
+ * @param data of an answer with `error_code` 0
+ * @throws {NotUnderstood}
+ */
+export const parseTokenList = (data: unknown): readonly ListedToken[] => {
+  const list = LIST.safeParse(data)
+  if (!list.success) throw new NotUnderstood('"quorum token-sign list" does not have the known form')
+  return list.data.tokens.map(({ username, service, 'token-timeout-seconds': seconds }) => ({
+    username,
+    service,
+    seconds,
+  }))
+}

@@ -1,0 +1,39 @@
+import { AWS_DEFAULTS, CMU_PORT, deriveSessionConfig } from '../../domain/merged-config.js'
+import { Dialog, type Timeouts } from '../dialog.js'
+import type { HsmClient } from '../hsm-client.js'
+import { installedConfig } from '../installed-config.js'
+import { cannotRun, findProgram } from '../process/program.js'
+import { SessionFolder } from '../process/session-folder.js'
+import { startInTerminal } from '../process/terminal.js'
+import { TerminalTalk } from '../process/terminal-talk.js'
+import { findPrompt } from './prompts.js'
+import { type CmuDialog, Servers } from './servers.js'
+import { CmuSession } from './session.js'
+
+/** Runs `cloudhsm_mgmt_util`, one process for each session. */
+export const cmuClient = async (env: NodeJS.ProcessEnv, timeouts: Timeouts): Promise<HsmClient> => {
+  const installed = (await installedConfig('cmu', env))?.document ?? AWS_DEFAULTS
+  return {
+    utility: 'cmu',
+    responseTimeoutMs: timeouts.responseMs,
+    version: () => findProgram('cmu', env).then(() => null),
+    async open(targets, signal) {
+      const program = await findProgram('cmu', env)
+      const folder = new SessionFolder()
+      const hsms = targets.flatMap((target) => target.hsms)
+      const config = folder.write('session.cfg', JSON.stringify(deriveSessionConfig(installed, hsms), null, 2))
+      // SIGHUP has to end it when lockstep is killed, because it isn't known to exit at the end of its input.
+      const terminal = startInTerminal(program, { args: [config], cwd: folder.path, ignoredSignals: ['INT', 'TERM'] })
+      const talk = new TerminalTalk(terminal, { findPrompt })
+      const dialog: CmuDialog = new Dialog(talk, { ...timeouts, folder, signal, port: CMU_PORT, mainPrompt: 'global' })
+      const servers = new Servers(dialog, targets)
+      try {
+        await servers.connect()
+        return new CmuSession(dialog, servers)
+      } catch (error) {
+        await dialog.close()
+        throw cannotRun(program.path, { exitCode: await talk.ended, output: talk.transcript() }) ?? error
+      }
+    },
+  }
+}

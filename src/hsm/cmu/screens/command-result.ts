@@ -1,0 +1,80 @@
+import { isBusy } from '../../busy.js'
+import type { Answer, RefusalReason } from '../../hsm-client.js'
+import { NotUnderstood } from '../../process/not-understood.js'
+
+/** A server as the utility names it: its place in the client config, and its address. */
+export interface ServerName {
+  readonly serverId: number
+  readonly label: string
+}
+
+/** Messages that mean that the HSM did nothing. The first match wins. */
+const REASONS: readonly (readonly [RegExp, RefusalReason])[] = [
+  [/logged in User is denied/i, 'user-logged-in'],
+  [/RET_MXN_AUTH_FAILED/, 'quorum'],
+  [/user isn't initialized or user with this name doesn't exist|user doesn't exist/i, 'no-such-user'],
+  [/RET_USER_LOGIN_FAILURE/, 'login-refused'],
+  [/already (?:created|exists)/i, 'user-exists'],
+]
+const FAILURE = /\bfailed\b|HSM Error|\bError:/i
+const LOST = /connection|communication|disconnect|\blost\b/i
+/** The HSM may still be working. */
+const UNFINISHED = /time|busy|queue|progress/i
+/** A row of a listing, in which a user may have any name. */
+const LISTED_USER = /^\d+\s+[A-Z]+\s/
+/** Lines that repeat a user's name. */
+const ANNOUNCEMENT = /^\s*(?:Changing password for|Creating User) \S+\(\w+\) on \d+ nodes\s*$/gm
+const MASKED_OBJECT = /^\s*(Extract|Insert)MaskedObject: (0x[0-9a-f]+) !\s*$/gim
+
+const linesOf = (text: string): string[] => text.split('\n').flatMap((line) => line.trim() || [])
+
+/** The refusal in `text`, if its message is known. Any other failure leaves open what the HSM did. */
+export const refusalIn = (text: string): (Answer & { kind: 'refused' }) | null => {
+  const lines = linesOf(text)
+  for (const [pattern, reason] of REASONS) {
+    const line = lines.find((candidate) => pattern.test(candidate))
+    if (line !== undefined) return { kind: 'refused', reason, text: line }
+  }
+  const busy = lines.find((line) => !LISTED_USER.test(line) && isBusy(line))
+  return busy === undefined ? null : { kind: 'refused', reason: 'busy', text: busy }
+}
+
+/** The line that reports a lost connection, if any. */
+export const lostIn = (text: string): string | undefined =>
+  linesOf(text).find((line) => FAILURE.test(line) && LOST.test(line))
+
+/**
+ * The result of a command that went to one server. Global mode prints `<command> success on server N(<label>)`, or
+ * `<command> on server N(<label>) success` in one public transcript. Server mode prints `<command> success`.
+ * Sources: AWS CloudHSM User Guide, `syncUser`, `syncKey`; a sibling product's guide for `loginHSM`.
+ * @param needsSuccessLine false for `changePswd` and `createUser`, whose samples in the guide end without one
+ * @throws {NotUnderstood} if it names another server
+ */
+export const parseResult = (reply: string, command: string, server: ServerName, needsSuccessLine = true): Answer => {
+  const text = reply.replace(ANNOUNCEMENT, '')
+  for (const [, serverId, label] of text.matchAll(/\bon (?:server|node) (\d+)\(([^)]*)\)/g)) {
+    if (Number(serverId) === server.serverId && label === server.label) continue
+    throw new NotUnderstood(`${command} answered for another server: ${serverId}(${label})`)
+  }
+  const named = String.raw`on server \d+\([^)]*\)`
+  const success = new RegExp(String.raw`^\s*${command} (?:success(?: ${named})?|${named} success)\s*$`, 'im')
+  return resultOf(text, !needsSuccessLine || success.test(text))
+}
+
+/**
+ * `syncUser` succeeded only with two zero codes and a success line.
+ * Source: AWS CloudHSM User Guide, `syncUser`; a sibling product's guide for the other wording.
+ */
+export const parseSyncUser = (text: string): Answer => {
+  const codes = new Map([...text.matchAll(MASKED_OBJECT)].map(([, step, code]) => [step?.toLowerCase(), Number(code)]))
+  const hasSuccessLine = /^\s*(?:syncUser success|User sync Success)\s*$/im.test(text)
+  return resultOf(text, hasSuccessLine && codes.get('extract') === 0 && codes.get('insert') === 0)
+}
+
+const resultOf = (text: string, looksDone: boolean): Answer => {
+  const refusal = refusalIn(text)
+  if (refusal !== null) return refusal
+  if (looksDone && !FAILURE.test(text)) return { kind: 'done' }
+  const isFinal = /HSM Error/i.test(text) && !LOST.test(text) && !UNFINISHED.test(text)
+  return { kind: isFinal ? 'failed' : 'unknown', text: linesOf(text).join(' | ') }
+}

@@ -1,0 +1,160 @@
+import { type HsmUser, type HsmUserType, userKey } from '../../../domain/hsm-user.js'
+import { NotUnderstood } from '../../process/not-understood.js'
+import { plainText } from '../../process/plain-text.js'
+
+/** The listing of one server. */
+export interface ServerListing {
+  readonly serverId: number
+  readonly label: string
+  readonly users: readonly HsmUser[]
+}
+
+const HEADING = /^(?:Users on|listUsers on) server (\d+)\(([^)]*)\):$/
+const COUNT = /^Number of users found ?: ?(\d+)$/
+const TYPES: readonly string[] = ['CO', 'CU', 'AU', 'PCO', 'PRECO']
+
+/**
+ * Reads the reply of `listUsers` while it is printed: 28 HSMs with 1,024 users each are megabytes. Columns are separated by
+ * any blanks or TABs, because their offsets differ between versions; names cannot hold blanks. Headings are read without
+ * control characters, names with them: two names that look the same are two users.
+ * Source: AWS CloudHSM User Guide, `listUsers`; public transcripts.
+ */
+export class UserListings {
+  readonly #listings: OpenListing[] = []
+  /** HSMs of a family mostly show the same rows: each is read once, and kept once. */
+  readonly #rows = new Map<string, ListedRow>()
+  #otherLines = ''
+  /** The first one; what comes behind it is read all the same. */
+  #trouble: NotUnderstood | null = null
+
+  /** @param verbatim whole lines as they were printed, with plain line ends */
+  read(verbatim: string): void {
+    for (const line of verbatim.split('\n')) {
+      try {
+        this.#readLine(line)
+      } catch (error) {
+        if (!(error instanceof NotUnderstood)) throw error
+        this.#trouble ??= error
+        this.#otherLines += `${line}\n`
+      }
+    }
+  }
+
+  /** What was said beside the users: it may be that an HSM is busy. */
+  get otherLines(): string {
+    return this.#otherLines
+  }
+
+  /** The server that an unfinished listing waits for. They are asked in the order of the client config. */
+  get waitingFor(): number {
+    const last = this.#listings.at(-1)
+    return last === undefined ? 0 : last.serverId + (last.isComplete ? 1 : 0)
+  }
+
+  /**
+   * What each server listed.
+   * @throws {NotUnderstood} when a row is malformed, fewer or more rows are listed than announced, or a server, a user ID
+   * or a user comes twice
+   */
+  close(): ServerListing[] {
+    if (this.#trouble !== null) throw this.#trouble
+    const serverIds = new Set(this.#listings.map(({ serverId }) => serverId))
+    if (serverIds.size !== this.#listings.length) throw new NotUnderstood('listUsers shows one server twice')
+    return this.#listings.map((listing) => listing.close())
+  }
+
+  #readLine(raw: string): void {
+    const listing = this.#listings.at(-1)
+    const known = this.#rows.get(raw)
+    if (known !== undefined) {
+      listing?.add(known)
+      return
+    }
+    const line = plainText(raw).trim()
+    const heading = HEADING.exec(line)
+    const count = COUNT.exec(line)
+    if (heading !== null) this.#listings.push(new OpenListing(Number(heading[1]), heading[2] ?? ''))
+    else if (count !== null) listing?.announce(Number(count[1]))
+    else if (listing !== undefined && /^\d+\s/.test(line)) {
+      const user = parseRow(raw)
+      const row = { user, key: userKey(user).toLowerCase() }
+      this.#rows.set(raw, row)
+      listing.add(row)
+    } else if (line !== '') this.#otherLines += `${line}\n`
+  }
+}
+
+interface ListedRow {
+  readonly user: HsmUser
+  /** By which it is the same user on every HSM. */
+  readonly key: string
+}
+
+/** The listing of one server while it is read. */
+class OpenListing {
+  readonly serverId: number
+  readonly label: string
+  readonly #users: HsmUser[] = []
+  readonly #ids = new Set<number | null>()
+  readonly #keys = new Set<string>()
+  #announced: number | null = null
+
+  constructor(serverId: number, label: string) {
+    this.serverId = serverId
+    this.label = label
+  }
+
+  get isComplete(): boolean {
+    return this.#announced === this.#users.length
+  }
+
+  announce(count: number): void {
+    if (this.#announced !== null) throw new NotUnderstood(`server ${this.serverId} announced its users twice`)
+    this.#announced = count
+  }
+
+  add({ user, key }: ListedRow): void {
+    if (this.#ids.has(user.userId)) throw new NotUnderstood(`server ${this.serverId} lists ID ${user.userId} twice`)
+    if (this.#keys.has(key)) throw new NotUnderstood(`server ${this.serverId} lists ${userKey(user)} twice`)
+    this.#ids.add(user.userId)
+    this.#keys.add(key)
+    this.#users.push(user)
+  }
+
+  close(): ServerListing {
+    const { serverId, label } = this
+    if (!this.isComplete) {
+      const announced = this.#announced ?? 'no number of'
+      throw new NotUnderstood(`server ${serverId} announced ${announced} users and listed ${this.#users.length}`)
+    }
+    return { serverId, label, users: this.#users }
+  }
+}
+
+const parseRow = (line: string): HsmUser => {
+  // Not `\s`: it takes a no-break space and its like for the end of a name.
+  const [id = '', type = '', name = '', mofnPubKey, failures, twoFactor, ...rest] = line
+    .split(/[ \t]+/)
+    .filter((column) => column !== '')
+  const wellFormed =
+    /^\d+$/.test(id) &&
+    TYPES.includes(type) &&
+    isYesNo(mofnPubKey) &&
+    isYesNo(twoFactor) &&
+    /^\d+$/.test(failures ?? '') &&
+    rest.length === 0
+  if (!wellFormed)
+    throw new NotUnderstood(`a row of listUsers does not have the six known columns: "${line.trim().slice(0, 200)}"`)
+  return {
+    userId: Number(id),
+    type: type as HsmUserType,
+    name,
+    mofnPubKey: mofnPubKey === 'YES',
+    loginFailureCount: Number(failures),
+    twoFactor: twoFactor === 'YES',
+    locked: null,
+    inconsistent: [],
+  }
+}
+
+const isYesNo = (word: string | undefined): boolean => word === 'YES' || word === 'NO'

@@ -1,0 +1,18 @@
+/**
+ * Services of the HSM that may want approvals: 3 covers creating, deleting and changing users, 2 cloning. AWS documents
+ * nothing of 2; the source that the vendor published names it, so that syncUser may stand under it.
+ */
+export const SERVICE = { change: 3, replicate: 2 } as const
+
+const LINE = /^\s*MValue of service (\d+)\[\w*\] on server (\d+) : \[(\d+)\]\s*$/gm
+
+/**
+ * Reads the reply of `getMValue <service>`: approvals needed, by server ID. A server without a readable line is left out.
+ * Source: AWS CloudHSM User Guide, quorum authentication, `getMValue`.
+ */
+export const parseMValue = (text: string, service: number): ReadonlyMap<number, number> =>
+  new Map(
+    [...text.matchAll(LINE)]
+      .filter((match) => Number(match[1]) === service)
+      .map((match) => [Number(match[2]), Number(match[3])]),
+  )

@@ -1,0 +1,182 @@
+import type { HsmUser, HsmUserRef } from '../../domain/hsm-user.js'
+import type { Secret } from '../../domain/secret.js'
+import { retryBusyFailure } from '../busy.js'
+import type { Command, Question } from '../dialog.js'
+import type {
+  Answer,
+  ApprovalToken,
+  ApproverSignature,
+  CommandOptions,
+  HsmSession,
+  Mfa,
+  Quorum,
+} from '../hsm-client.js'
+import { NotUnderstood } from '../process/not-understood.js'
+import type { SessionFolder } from '../process/session-folder.js'
+import type { Target, TargetId } from '../target.js'
+import type { CmuPrompt } from './prompts.js'
+import { parseResult, parseSyncUser } from './screens/command-result.js'
+import { UserListings } from './screens/list-users.js'
+import { parseMValue, SERVICE } from './screens/m-value.js'
+import { addressOf, type CmuDialog, type Servers } from './servers.js'
+import { approvalFile, readMfaToken, readQuorumToken, signedMfaToken, validitiesOf } from './token-formats.js'
+
+/** A quorum token's default lifetime. Source: AWS CloudHSM User Guide, quorum authentication. */
+const TOKEN_SECONDS = 600
+/** The flag of `delToken` that deletes all tokens of a user. */
+const DELETE_ALL = 4
+
+/** `cloudhsm_mgmt_util`. Logins and writes go to one HSM at a time, and passwords are typed at prompts. */
+export class CmuSession implements HsmSession {
+  readonly #folder: SessionFolder
+
+  constructor(
+    private readonly dialog: CmuDialog,
+    private readonly servers: Servers,
+  ) {
+    this.#folder = dialog.options.folder
+  }
+
+  listUsers(): Promise<ReadonlyMap<TargetId, readonly HsmUser[]>> {
+    const { targets } = this.servers
+    return this.dialog.read(targets, async () => {
+      await this.servers.selectAll()
+      const printed = new UserListings()
+      const waitingFor = () => targets.slice(printed.waitingFor, printed.waitingFor + 1)
+      await this.dialog.ask({ line: 'listUsers', take: (lines) => printed.read(lines) }, ['global'], waitingFor)
+      await this.servers.requireAnswers(printed.otherLines)
+      const listings = printed.close()
+      if (listings.length > targets.length) throw new NotUnderstood('listUsers shows more servers than the session has')
+      const usersOn = (target: Target, id: number) => {
+        const listing = listings.find(({ serverId, label }) => serverId === id && label === addressOf(target))
+        if (listing === undefined) throw new NotUnderstood(`listUsers shows nothing for ${target.id}`)
+        return listing.users
+      }
+      return new Map(targets.map((target, id) => [target.id, usersOn(target, id)]))
+    })
+  }
+
+  quorum(target: Target): Promise<Quorum> {
+    const { serverId } = this.servers.nameOf(target)
+    const approvals = async (service: number) =>
+      parseMValue(await this.servers.query(`getMValue ${service}`), service).get(serverId) ?? 0
+    return this.dialog.read([target], async () => ({
+      change: await approvals(SERVICE.change),
+      replicate: await approvals(SERVICE.replicate),
+    }))
+  }
+
+  login(target: Target, user: HsmUserRef, password: Secret, { mfa, beforeSend }: CommandOptions): Promise<Answer> {
+    const token = this.#folder.newTokenName()
+    const line = `loginHSM ${user.type} ${user.name} -hpswd${mfa ? ` -2fa ${token}` : ''}`
+    const questions: Question<CmuPrompt>[] = [{ prompts: ['password'], answer: password }]
+    if (mfa) questions.push(this.#signing(token, mfa, null))
+    return this.#send([target], { line, questions, beforeSend }, (text) => this.#result(text, 'loginHSM', target))
+  }
+
+  async logout(): Promise<void> {
+    await this.dialog.run(this.servers.targets, () => retryBusyFailure(() => this.servers.query('logoutHSM')))
+  }
+
+  setPassword(target: Target, user: HsmUserRef, password: Secret, options: CommandOptions): Promise<Answer> {
+    return this.#change('changePswd', target, user, password, options)
+  }
+
+  createUser(target: Target, user: HsmUserRef, password: Secret, { beforeSend }: CommandOptions): Promise<Answer> {
+    return this.#change('createUser', target, user, password, { beforeSend })
+  }
+
+  async replicate(from: Target, to: Target, { userId }: HsmUser, { beforeSend }: CommandOptions): Promise<Answer> {
+    if (userId === null) throw new Error("syncUser needs the user's ID")
+    const line = `syncUser ${userId} ${this.servers.nameOf(to).serverId}`
+    return this.#send([to, from], { line, questions: [], beforeSend }, parseSyncUser, from)
+  }
+
+  requestApproval(target: Target, operation: keyof Quorum, { name }: HsmUserRef): Promise<ApprovalToken> {
+    const service = SERVICE[operation]
+    const validities = async () => validitiesOf(await this.servers.query('listTokens', target), name, service)
+    return this.dialog.read([target], async () => {
+      if ((await validities()).length > 0) await this.servers.query(`delToken ${service} ${name} ${DELETE_ALL}`, target)
+      const id = this.#folder.newTokenName()
+      const text = await this.servers.query(`getToken ${service} ${name} ${id}`, target)
+      const answer = this.#result(text, 'getToken', target)
+      if (answer.kind !== 'done') throw new NotUnderstood(`getToken failed: ${answer.text}`)
+      const token = readQuorumToken(this.#folder.read(id))
+      return { ...token, id, leftMs: Math.min(TOKEN_SECONDS, ...(await validities())) * 1000 }
+    })
+  }
+
+  async approve(target: Target, { id }: ApprovalToken, signatures: readonly ApproverSignature[]): Promise<Answer> {
+    const approvals = signatures.map(({ name, signature }, index) => {
+      const file = `${id}.sig${index + 1}`
+      this.#folder.write(file, signature)
+      return { name, file }
+    })
+    this.#folder.write(`${id}.txt`, approvalFile(id, approvals))
+    const command = { line: `approveToken ${id}.txt`, questions: [], beforeSend: async () => undefined }
+    return this.#send([target], command, (text) => this.#result(text, 'approveToken', target))
+  }
+
+  async close(): Promise<void> {
+    // Only global mode understands `quit`.
+    if (this.dialog.talk.prompt() === 'server') {
+      await this.dialog.run(this.servers.targets, () => this.servers.selectAll()).catch(() => undefined)
+    }
+    await this.dialog.close()
+  }
+
+  #change(
+    command: 'changePswd' | 'createUser',
+    target: Target,
+    user: HsmUserRef,
+    password: Secret,
+    { mfa, beforeSend }: CommandOptions,
+  ): Promise<Answer> {
+    const token = this.#folder.newTokenName()
+    const line = `${command} ${user.type} ${user.name} -hpswd${mfa ? ` -2fa ${token}` : ''}`
+    const questions: Question<CmuPrompt>[] = [
+      { prompts: ['newPassword', 'password'], answer: password },
+      { prompts: ['repeatPassword'], answer: password },
+      { prompts: ['continue'], answer: 'y' },
+    ]
+    if (mfa) questions.push(this.#signing(token, mfa, mfa.publicKey))
+    return this.#send([target], { line, questions, beforeSend }, (text, wasSent) =>
+      parseResult(text, command, this.servers.nameOf(target), !wasSent),
+    )
+  }
+
+  /** @param on the target that the command is typed for, if there are two */
+  #send(
+    targets: readonly [Target, ...Target[]],
+    command: Omit<Command<CmuPrompt>, 'ends'>,
+    interpret: (text: string, wasSent: boolean) => Answer,
+    on = targets[0],
+  ): Promise<Answer> {
+    return this.dialog.attempt(targets, async () => {
+      const mode = await this.servers.select(on)
+      const { reply, answered } = await this.dialog.send({ ...command, ends: [mode, 'retryIgnoreAbort'] })
+      // The menu follows a failure. With one server, aborting changes nothing more.
+      const aborted = reply.prompt === mode ? null : await this.dialog.ask({ line: 'A' }, [mode])
+      const text = `${aborted ? `${reply.text}\n` : ''}${this.servers.textOf(aborted ?? reply)}`
+      await this.servers.requireConnection(text)
+      const wasSent = answered === command.questions.length
+      const answer = interpret(text, wasSent)
+      if (answer.kind !== 'done' || (wasSent && !aborted)) return answer
+      throw new NotUnderstood('the command ended early without an error')
+    })
+  }
+
+  #result(text: string, command: string, target: Target): Answer {
+    return parseResult(text, command, this.servers.nameOf(target))
+  }
+
+  /** @param publicKey to register it */
+  #signing(token: string, { sign }: Mfa, publicKey: string | null): Question<CmuPrompt> {
+    const answer = async () => {
+      const unsigned = readMfaToken(this.#folder.read(token))
+      this.#folder.write(token, signedMfaToken(unsigned.file, await sign(unsigned), publicKey))
+      return token
+    }
+    return { prompts: ['filename'], answer }
+  }
+}

@@ -1,0 +1,75 @@
+import { z } from 'zod'
+import type { HsmId } from '../../domain/ids.js'
+import { sha256 } from '../../domain/sha256.js'
+import type { ApproverSignature, UnsignedToken } from '../hsm-client.js'
+import { NotUnderstood } from '../process/not-understood.js'
+
+/** A quorum token holds a record for each HSM, and is signed as a whole. Source: AWS CloudHSM User Guide, quorum authentication. */
+export const readQuorumToken = (file: Uint8Array): UnsignedToken => ({
+  file,
+  digests: [{ hsmId: null, digest: sha256(file) }],
+})
+
+/**
+ * The file that `approveToken` reads. Source: the same page.
+ * @param signatures and the files that each of them stands in
+ */
+export const approvalFile = (
+  token: string,
+  signatures: readonly (Pick<ApproverSignature, 'name'> & { readonly file: string })[],
+): string =>
+  [
+    `Multi Token File Path = ${token};`,
+    'Token File Path = ;',
+    `Number of Approvals = ${signatures.length};`,
+    ...signatures.flatMap(({ name, file }) => [
+      'Approver Type = 2;',
+      `Approver Name = ${name};`,
+      `Approval File = ${file};`,
+    ]),
+    '',
+  ].join('\n')
+
+/** Source: AWS CloudHSM User Guide, `reference-2fa`. */
+const FACTOR = z.looseObject({
+  Data: z.array(z.looseObject({ HsmId: z.string(), Digest: z.string().regex(/^[A-Za-z0-9+/]{43}=$/) })).min(1),
+})
+
+const documentOf = (file: Uint8Array): z.infer<typeof FACTOR> => {
+  try {
+    return FACTOR.parse(JSON.parse(Buffer.from(file).toString('utf8')))
+  } catch {
+    throw new NotUnderstood('the authentication data of the second factor do not have the known form')
+  }
+}
+
+/** @throws {NotUnderstood} */
+export const readMfaToken = (file: Uint8Array): UnsignedToken => ({
+  file,
+  digests: documentOf(file).Data.map(({ HsmId, Digest }) => ({
+    hsmId: HsmId as HsmId,
+    digest: Buffer.from(Digest, 'base64'),
+  })),
+})
+
+/** @param publicKey PEM, where the factor is registered */
+export const signedMfaToken = (
+  file: Uint8Array,
+  signatures: readonly Uint8Array[],
+  publicKey: string | null,
+): string => {
+  const document = documentOf(file)
+  const Data = document.Data.map((entry, at) => ({
+    ...entry,
+    Signature: Buffer.from(signatures[at] ?? []).toString('base64'),
+  }))
+  return JSON.stringify({ ...document, ...(publicKey === null ? {} : { PublicKey: publicKey }), Data }, null, 2)
+}
+
+const LISTED = /^Service:(\d+)\n[\s\S]*?^User:(.*)\n[\s\S]*?^Token Validity: (\d+) sec$/gm
+
+/** For how many seconds each token of an officer for a service is good yet, as listed. Source: AWS CloudHSM User Guide, `listTokens`. */
+export const validitiesOf = (text: string, officer: string, service: number): readonly number[] =>
+  [...text.matchAll(LISTED)].flatMap(([, number, user, seconds]) =>
+    Number(number) === service && user?.trim().toLowerCase() === officer.toLowerCase() ? [Number(seconds)] : [],
+  )

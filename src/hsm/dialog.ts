@@ -1,0 +1,214 @@
+import { setMaxListeners } from 'node:events'
+import { Secret } from '../domain/secret.js'
+import { findUnreachable, formatHsms, whereAmong } from './blame.js'
+import { retryBusyAnswer, retryBusyFailure } from './busy.js'
+import { type Answer, HsmFailure, type HsmFailureKind } from './hsm-client.js'
+import { NotUnderstood } from './process/not-understood.js'
+import type { Input, Reply } from './process/output.js'
+import type { SessionFolder } from './process/session-folder.js'
+import { TalkBroken, type TerminalTalk } from './process/terminal-talk.js'
+import { type Target, type Where, whereOf } from './target.js'
+
+export interface Timeouts {
+  /** For the first prompt. */
+  readonly connectMs: number
+  readonly responseMs: number
+  readonly onWaiting: (where: Where, giveUpAt: Date) => void
+}
+
+export interface DialogOptions<Name extends string> extends Timeouts {
+  readonly folder: SessionFolder
+  readonly signal: AbortSignal
+  /** The port that the utility connects to. */
+  readonly port: number
+  /** The prompt at which the utility understands `quit`. */
+  readonly mainPrompt: Name
+  /** Lines to show after the transcript of a failure. */
+  readonly logLines?: () => readonly string[]
+}
+
+/** A command that reaches the HSMs with its last input. */
+export interface Command<Name extends string> {
+  readonly line: string
+  /** What the utility asks, in order. A function may wait for signatures. */
+  readonly questions: readonly Question<Name>[]
+  /** The prompts that end the command. They come early if the utility rejects it. */
+  readonly ends: readonly Name[]
+  readonly beforeSend: () => Promise<void>
+  /** The utility is never killed while it runs this command. */
+  readonly mustFinish?: boolean
+}
+
+export interface Question<Name extends string> {
+  readonly prompts: readonly Name[]
+  readonly answer: Secret | string | (() => Promise<string>)
+}
+
+/** The targets that the utility is waiting for, by its output so far. Empty if that doesn't tell. */
+export type WaitingFor = (output: string) => readonly Target[]
+
+const NOTICE_MS = 10_000
+const GOODBYE_MS = 5_000
+/** A program may print its prompt first, and then discard pending input as it switches the echo off. */
+const ECHO_OFF_MS = 2
+
+/** What sessions of both utilities share: one command at a time, timeouts, retries, failures and the end. */
+export class Dialog<Name extends string> {
+  #queue: Promise<unknown> = Promise.resolve()
+  /** The targets of the running command. */
+  #targets: readonly Target[] = []
+  #promptAt = 0
+  #mustFinish = false
+  /** After a failure nothing more is typed, because the next output may belong to the failed command. */
+  #failure: HsmFailure | null = null
+  #closing: Promise<void> | null = null
+
+  constructor(
+    readonly talk: TerminalTalk<Name>,
+    readonly options: DialogOptions<Name>,
+  ) {
+    // All sessions listen to the same signal.
+    setMaxListeners(0, options.signal)
+  }
+
+  /** Runs commands that only read. They are repeated while they fail as `busy`, and the signal ends them. */
+  read<T>(targets: readonly Target[], work: () => Promise<T>): Promise<T> {
+    const { signal } = this.options
+    const abort = () => this.#interrupt(this.failure('disconnected', 'interrupted'))
+    return this.run(targets, () => {
+      if (signal.aborted) throw this.failure('disconnected', 'interrupted')
+      signal.addEventListener('abort', abort)
+      return retryBusyFailure(work, signal).finally(() => signal.removeEventListener('abort', abort))
+    })
+  }
+
+  /** Runs a login or a write, and repeats it while it's refused as `busy`. The signal only ends the retries. */
+  async attempt(targets: readonly Target[], work: () => Promise<Answer>): Promise<Answer> {
+    const answer = await this.run(targets, () => retryBusyAnswer(work, this.options.signal))
+    return answer.kind === 'done' ? answer : { ...answer, text: this.talk.redact(answer.text) }
+  }
+
+  /** Runs `work` after all earlier work. If it throws, the session is broken. */
+  run<T>(targets: readonly Target[], work: () => Promise<T>): Promise<T> {
+    const result = this.#queue.then(async () => {
+      this.#targets = targets
+      try {
+        if (this.#failure !== null) throw this.#failure
+        return await work()
+      } catch (thrown) {
+        const error = thrown instanceof NotUnderstood ? this.failure('not-understood', thrown.message) : thrown
+        if (error instanceof HsmFailure) this.#failure ??= error
+        else await this.close()
+        throw error
+      }
+    })
+    this.#queue = result.catch(() => undefined)
+    return result
+  }
+
+  /** Waits for the first prompt. */
+  begin(waitingFor?: WaitingFor): Promise<Reply<Name>> {
+    return this.#listen([this.options.mainPrompt], this.options.connectMs, waitingFor)
+  }
+
+  async ask(input: Input, prompts: readonly Name[], waitingFor?: WaitingFor): Promise<Reply<Name>> {
+    const pauseMs = input.hidden ? this.#promptAt + ECHO_OFF_MS - performance.now() : 0
+    if (pauseMs > 0) await new Promise((resolve) => setTimeout(resolve, pauseMs))
+    this.#requireOpen()
+    this.talk.send(input)
+    return this.#listen(prompts, this.options.responseMs, waitingFor)
+  }
+
+  /** @returns the last reply, and how many questions were answered before it */
+  async send(command: Command<Name>): Promise<{ readonly reply: Reply<Name>; readonly answered: number }> {
+    const { questions, ends } = command
+    let input: Input = { line: command.line }
+    for (const [answered, { prompts, answer }] of questions.entries()) {
+      const reply = await this.ask(input, [...prompts, ...ends])
+      if (ends.includes(reply.prompt)) return { reply, answered }
+      if (answer instanceof Secret) input = { line: answer.reveal(), hidden: true }
+      else input = { line: typeof answer === 'string' ? answer : await answer() }
+    }
+    this.#requireOpen()
+    await command.beforeSend()
+    this.#mustFinish = command.mustFinish ?? false
+    const reply = await this.ask(input, ends)
+    this.#mustFinish = false
+    return { reply, answered: questions.length }
+  }
+
+  failure(kind: HsmFailureKind, message: string, where = whereAmong(this.#targets)): HsmFailure {
+    const transcript = [this.talk.transcript(), ...(this.options.logLines?.() ?? [])].join('\n')
+    return new HsmFailure(kind, this.talk.redact(message), where, this.talk.redact(transcript))
+  }
+
+  unreachable(target: Target): HsmFailure {
+    return this.failure('unreachable', `can't reach ${formatHsms(target)}`, whereOf(target))
+  }
+
+  /** An `unreachable` failure if an HSM of these targets doesn't accept connections. */
+  async probe(targets: readonly Target[]): Promise<HsmFailure | null> {
+    const target = await findUnreachable(targets, this.options.port)
+    return target === undefined ? null : this.unreachable(target)
+  }
+
+  /** Like `failure`, unless an unreachable HSM explains it. */
+  async diagnose(kind: HsmFailureKind, message: string, targets = this.#targets): Promise<HsmFailure> {
+    return (await this.probe(targets)) ?? this.failure(kind, message, whereAmong(targets))
+  }
+
+  close(): Promise<void> {
+    this.#closing ??= this.#mustFinish && !this.talk.hasEnded ? this.#closeAfterWrite() : this.#end()
+    return this.#closing
+  }
+
+  async #closeAfterWrite(): Promise<void> {
+    void this.#queue.then(() => this.talk.idle()).then(() => this.#end())
+  }
+
+  async #end(): Promise<void> {
+    await this.talk.close(this.talk.prompt() === this.options.mainPrompt ? 'quit' : null, GOODBYE_MS)
+    this.options.folder.remove()
+  }
+
+  async #listen(prompts: readonly Name[], silenceMs: number, waitingFor?: WaitingFor): Promise<Reply<Name>> {
+    const suspects = () => {
+      const known = waitingFor?.(this.talk.lastOutput()) ?? []
+      return known.length > 0 ? known : this.#targets
+    }
+    let isWaiting = true
+    const announce = async (leftMs: number) => {
+      const giveUpAt = new Date(Date.now() + leftMs)
+      const unreachable = await this.probe(suspects())
+      if (!isWaiting) return
+      if (unreachable === null) this.options.onWaiting(whereAmong(suspects()), giveUpAt)
+      else this.#interrupt(unreachable)
+    }
+    const notice = { afterMs: Math.min(NOTICE_MS, silenceMs / 3), call: announce }
+    // Each target may take its time, and a program that prints while it retries gets as long again.
+    const replyMs = silenceMs * (this.#targets.length + 1)
+    try {
+      const reply = await this.talk.expect(prompts, { silenceMs, replyMs, notice }).finally(() => {
+        isWaiting = false
+      })
+      this.#promptAt = performance.now()
+      return reply
+    } catch (error) {
+      if (!(error instanceof TalkBroken)) throw error
+      if (error.kind === 'silent') throw await this.diagnose('not-responding', error.message, suspects())
+      if (error.kind === 'ended') throw await this.diagnose('disconnected', error.message, suspects())
+      throw this.failure('not-understood', error.message)
+    }
+  }
+
+  #interrupt(failure: HsmFailure): void {
+    this.#failure ??= failure
+    this.talk.interrupt(failure)
+  }
+
+  #requireOpen(): void {
+    if (this.#failure !== null) throw this.#failure
+    const isClosed = this.#closing !== null && !this.#mustFinish
+    if (isClosed || this.talk.hasEnded) throw this.failure('disconnected', 'the utility has ended')
+  }
+}

@@ -1,0 +1,39 @@
+import { existsSync } from 'node:fs'
+import type { UtilityConfig } from '../domain/config-files.js'
+import { usageError } from '../domain/errors.js'
+import type { UtilityName } from '../domain/utility/utility.js'
+
+/** Where AWS's packages put their files. Source: AWS CloudHSM User Guide, `cloudhsm_cli-modes`, `activate-cluster`. */
+export const LOCATIONS = {
+  'cloudhsm-cli': {
+    program: '/opt/cloudhsm/bin/cloudhsm-cli',
+    programVariable: 'LOCKSTEP_CLOUDHSM_CLI',
+    config: '/opt/cloudhsm/etc/cloudhsm-cli.cfg',
+    configVariable: 'LOCKSTEP_CLOUDHSM_CLI_CONFIG',
+  },
+  cmu: {
+    program: '/opt/cloudhsm/bin/cloudhsm_mgmt_util',
+    programVariable: 'LOCKSTEP_CMU',
+    config: '/opt/cloudhsm/etc/cloudhsm_mgmt_util.cfg',
+    configVariable: 'LOCKSTEP_CMU_CONFIG',
+  },
+} as const
+
+export const configPath = (utility: UtilityName, env = process.env): string =>
+  env[LOCATIONS[utility].configVariable] || LOCATIONS[utility].config
+
+/**
+ * This host's client config. Sessions take certificates and other settings from it, but their HSMs from AWS.
+ * @returns null if the host has none and no variable names one
+ * @throws {OperatorError} `CONFIG_UNREADABLE`, `CONFIG_MALFORMED`, `CONFIG_OF_OTHER_UTILITY` (exit 2)
+ */
+export const installedConfig = async <Utility extends UtilityName>(utility: Utility, env = process.env) => {
+  const path = configPath(utility, env)
+  if (path === LOCATIONS[utility].config && !existsSync(path)) return null
+  const { readConfig } = await import('../adapters/config-file.js')
+  const config = await readConfig(path)
+  if (config.utility === utility) return config as Extract<UtilityConfig, { utility: Utility }>
+  throw usageError('CONFIG_OF_OTHER_UTILITY', `${path} is a client config of ${config.utility}, not of ${utility}`, [
+    `set ${LOCATIONS[utility].configVariable} to the client config of ${utility}`,
+  ])
+}

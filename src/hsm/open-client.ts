@@ -1,0 +1,42 @@
+import type { UtilityName } from '../domain/utility/utility.js'
+import type { HsmClient } from './hsm-client.js'
+import { responseTimeoutMs } from './response-timeout.js'
+import type { Where } from './target.js'
+
+export interface ClientOptions {
+  readonly utility: UtilityName
+  readonly responseTimeoutMs?: number | undefined
+  /** Called when a target has been silent for a while, once for all sessions that wait for it. */
+  readonly onWaiting?: ((where: Where, giveUpAt: Date) => void) | undefined
+  /** Names the program and its client config. */
+  readonly env?: NodeJS.ProcessEnv
+}
+
+/** CMU itself waits this long for a connection. */
+const CMU_CONNECT_MS = 120_000
+
+/**
+ * A client for the utility that is installed on this host. If the program is missing, `open` and `version` throw.
+ * @throws {OperatorError} `CONFIG_UNREADABLE`, `CONFIG_MALFORMED`, `CONFIG_OF_OTHER_UTILITY`
+ */
+export const openClient = async (options: ClientOptions): Promise<HsmClient> => {
+  const { utility, env = process.env } = options
+  const responseMs = options.responseTimeoutMs ?? responseTimeoutMs(utility)
+  const onWaiting = oncePerWait(options.onWaiting)
+  if (utility === 'cmu') {
+    const { cmuClient } = await import('./cmu/client.js')
+    return cmuClient(env, { responseMs, connectMs: options.responseTimeoutMs ?? CMU_CONNECT_MS, onWaiting })
+  }
+  const { cliClient } = await import('./cloudhsm-cli/client.js')
+  return cliClient(env, { responseMs, connectMs: responseMs, onWaiting })
+}
+
+const oncePerWait = (onWaiting: ClientOptions['onWaiting']) => {
+  const announced = new Map<string, number>()
+  return (where: Where, giveUpAt: Date): void => {
+    const key = [where.clusterId, ...where.hsmIds].join()
+    if (Date.now() < (announced.get(key) ?? 0)) return
+    announced.set(key, giveUpAt.getTime())
+    onWaiting?.(where, giveUpAt)
+  }
+}

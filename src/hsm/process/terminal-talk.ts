@@ -1,0 +1,168 @@
+import { type Input, MAX_TRANSCRIPT, Output, type Reply, type Syntax } from './output.js'
+import { Redactor } from './redactor.js'
+import type { Terminal } from './terminal.js'
+
+/** No expected prompt came. */
+export class TalkBroken extends Error {
+  override readonly name = 'TalkBroken'
+
+  constructor(
+    readonly kind: 'silent' | 'ended' | 'unexpected-prompt' | 'endless',
+    message: string,
+  ) {
+    super(message)
+  }
+}
+
+/** How long one reply may take. */
+export interface Limits {
+  /** The longest pause in the output. */
+  readonly silenceMs: number
+  /** From the input to the prompt, however much is printed. */
+  readonly replyMs: number
+  /** Called once, when the output has paused for `afterMs`. */
+  readonly notice?: { readonly afterMs: number; readonly call: (leftMs: number) => void }
+}
+
+const TRANSCRIPT_LINES = 40
+const TRANSCRIPT_COLUMNS = 200
+const TICK_MS = 250
+/** If a tick takes this long, this process was frozen (SIGSTOP, `docker pause`), and that time isn't the HSM's. */
+const FROZEN_MS = 1_000
+
+/**
+ * Waits for a prompt, types one line and waits for the next prompt. There is no type-ahead, because a utility reads
+ * leftover input as the answer to its next question.
+ */
+export class TerminalTalk<Name extends string> {
+  /** The exit code, once the program has ended. */
+  readonly ended: Promise<number>
+  readonly #redactor = new Redactor()
+  #earlier = ''
+  #output: Output<Name>
+  #exitCode: number | null = null
+  #interruption: Error | null = null
+  #wake: (() => void) | null = null
+
+  constructor(
+    private readonly terminal: Terminal,
+    private readonly syntax: Syntax<Name>,
+  ) {
+    this.#output = new Output(syntax, null)
+    terminal.onOutput((piece) => {
+      this.#output.add(piece)
+      this.#wake?.()
+    })
+    this.ended = new Promise((resolve) => {
+      terminal.onExit((exitCode) => {
+        this.#exitCode = exitCode
+        this.#wake?.()
+        resolve(exitCode)
+      })
+    })
+  }
+
+  get hasEnded(): boolean {
+    return this.#exitCode !== null
+  }
+
+  /** The prompt that the program waits at. Null while it works. */
+  prompt(): Name | null {
+    return this.#output.reply()?.prompt ?? null
+  }
+
+  /** The end of the output since the last input, without secrets. */
+  lastOutput(): string {
+    return this.redact(this.#output.tail())
+  }
+
+  /** The last lines of the session, without secrets. */
+  transcript(): string {
+    const lines = `${this.#earlier}${this.lastOutput()}`.trim().split('\n').slice(-TRANSCRIPT_LINES)
+    return lines
+      .map((line) => (line.length > TRANSCRIPT_COLUMNS ? `${line.slice(0, TRANSCRIPT_COLUMNS)}…` : line))
+      .join('\n')
+  }
+
+  /** Removes everything that was typed as a hidden line. */
+  redact(text: string): string {
+    return this.#redactor.redact(text)
+  }
+
+  send(input: Input): void {
+    if (input.hidden) this.#redactor.add(input.line)
+    this.#earlier = `${this.#earlier}${this.lastOutput()}`.slice(-MAX_TRANSCRIPT)
+    this.#output = new Output(this.syntax, input)
+    // Programs in raw mode read Enter as a carriage return.
+    if (!this.hasEnded) this.terminal.type(`${input.line}\r`)
+  }
+
+  /** @throws {TalkBroken} or the error of `interrupt` */
+  async expect(prompts: readonly Name[], { silenceMs, replyMs, notice }: Limits): Promise<Reply<Name>> {
+    let pendingNotice = notice
+    let waitedMs = 0
+    let silentMs = 0
+    for (;;) {
+      const reply = this.#replyAt(prompts)
+      if (reply !== null) return reply
+      if (silentMs >= silenceMs) throw new TalkBroken('silent', `no response within ${silenceMs / 1000} s`)
+      if (waitedMs >= replyMs) throw new TalkBroken('endless', `the utility didn't finish within ${replyMs / 1000} s`)
+      if (pendingNotice !== undefined && silentMs >= pendingNotice.afterMs) {
+        pendingNotice.call(silenceMs - silentMs)
+        pendingNotice = undefined
+      }
+      const { length } = this.#output
+      const elapsedMs = await this.#tick(Math.min(TICK_MS, silenceMs - silentMs))
+      waitedMs += elapsedMs
+      silentMs = this.#output.length === length ? silentMs + elapsedMs : 0
+    }
+  }
+
+  /** Makes `expect` throw, now and from now on. */
+  interrupt(error: Error): void {
+    this.#interruption ??= error
+    this.#wake?.()
+  }
+
+  /** Types `goodbye` and waits for the program to end. Kills it after `patienceMs`, or at once without a goodbye. */
+  async close(goodbye: string | null, patienceMs: number): Promise<void> {
+    if (this.hasEnded) return
+    if (goodbye === null) this.terminal.kill()
+    else this.send({ line: goodbye })
+    const timer = setTimeout(() => this.terminal.kill(), patienceMs)
+    await this.ended
+    clearTimeout(timer)
+  }
+
+  /** Resolves when the program waits at any prompt or has ended, however long that takes. */
+  idle(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#wake = () => {
+        if (this.hasEnded || this.prompt() !== null) resolve()
+      }
+      this.#wake()
+    })
+  }
+
+  #replyAt(prompts: readonly Name[]): Reply<Name> | null {
+    if (this.#interruption !== null) throw this.#interruption
+    if (this.#output.isTooLong) throw new TalkBroken('endless', 'the utility printed more than any answer takes')
+    const reply = this.#output.reply()
+    if (reply === null && this.hasEnded) throw new TalkBroken('ended', `the utility ended (exit ${this.#exitCode})`)
+    if (reply === null || prompts.includes(reply.prompt)) return reply
+    throw new TalkBroken('unexpected-prompt', `the utility asked for something unexpected (${reply.prompt})`)
+  }
+
+  /** Waits for output, but at most `ms`. @returns the time that counts as waited */
+  async #tick(ms: number): Promise<number> {
+    const startedAt = performance.now()
+    let timer: NodeJS.Timeout | undefined
+    await new Promise<void>((resolve) => {
+      timer = setTimeout(resolve, ms)
+      this.#wake = resolve
+    })
+    clearTimeout(timer)
+    const elapsedMs = performance.now() - startedAt
+    return elapsedMs < FROZEN_MS ? elapsedMs : 0
+  }
+}

@@ -1,0 +1,54 @@
+import { randomBytes } from 'node:crypto'
+import { spawn } from '@lydell/node-pty'
+import { EndMark } from './end-mark.js'
+import { killGroup, type Program } from './program.js'
+
+/** A program in a pseudo-terminal. Its output arrives in arbitrary pieces. */
+export interface Terminal {
+  type(text: string): void
+  kill(): void
+  onOutput(listener: (piece: string) => void): void
+  /** Called after all output was delivered. The code is 128 plus its number for a signal. */
+  onExit(listener: (exitCode: number) => void): void
+}
+
+export interface TerminalOptions {
+  readonly args: readonly string[]
+  readonly cwd: string
+  /** The program inherits that these are ignored. With `HUP` it outlives this process, until it reads its input. */
+  readonly ignoredSignals: readonly ('HUP' | 'INT' | 'TERM')[]
+}
+
+/** Wide enough that no table row and no echo is wrapped. */
+const COLUMNS = 500
+
+/** @throws {Error} if no process can be started */
+export const startInTerminal = ({ path, env }: Program, { args, cwd, ignoredSignals }: TerminalOptions): Terminal => {
+  const mark = new EndMark(randomBytes(8).toString('hex'))
+  // The shell outlives the program, because a terminal whose last process ends loses its last output.
+  const script = [
+    ...ignoredSignals.map((signal) => `trap "" ${signal}`),
+    '"$0" "$@"',
+    mark.command,
+    'while read -r _; do :; done',
+  ].join('; ')
+  const pty = spawn('/bin/sh', ['-c', script, path, ...args], { name: 'dumb', cols: COLUMNS, rows: 50, cwd, env })
+  let markedCode: number | null = null
+  return {
+    type: (text) => pty.write(text),
+    kill: () => killGroup(pty.pid),
+    onOutput: (listener) => {
+      pty.onData((piece) => {
+        const { text, exitCode } = mark.take(piece)
+        if (text !== '') listener(text)
+        if (exitCode === null) return
+        markedCode = exitCode
+        killGroup(pty.pid)
+      })
+    },
+    onExit: (listener) => {
+      // There is no mark if the shell was killed with the program.
+      pty.onExit(({ exitCode, signal }) => listener(markedCode ?? (signal ? 128 + signal : exitCode)))
+    },
+  }
+}
