@@ -7,8 +7,6 @@ import type { CliPrompt } from './prompts.js'
 
 export type CliDialog = Dialog<CliPrompt>
 
-export const LIST_QUORUM_VALUES = 'quorum token-sign list-quorum-values'
-
 /** The message of a command that didn't reach some HSM. */
 const LOST = /disconnect|connection|communication|lost/i
 

@@ -1,6 +1,6 @@
 import { type HsmUser, type HsmUserRef, sameName } from '../../domain/hsm-user.js'
 import type { Secret } from '../../domain/secret.js'
-import { isBusy, retryBusyFailure } from '../busy.js'
+import { retryBusyFailure } from '../busy.js'
 import type { Command, Question } from '../dialog.js'
 import type {
   Answer,
@@ -14,9 +14,9 @@ import type {
 import { NotUnderstood } from '../process/not-understood.js'
 import type { SessionFolder } from '../process/session-folder.js'
 import type { Target, TargetId } from '../target.js'
-import { type CliDialog, dataOf, isSuccess, LIST_QUORUM_VALUES, requireConnection, runOn } from './commands.js'
+import { type CliDialog, dataOf, requireConnection, runOn } from './commands.js'
 import type { HsmCheck } from './hsm-check.js'
-import { type CliAnswer, failureText, parseAnswer } from './json-answer.js'
+import { type CliAnswer, parseAnswer } from './json-answer.js'
 import { type CliProgram, tooOldFor } from './program.js'
 import type { CliPrompt } from './prompts.js'
 import { typedUser } from './roles.js'
@@ -27,6 +27,7 @@ import { parseTokenList, readMfaToken, readQuorumToken, signedMfaToken, signedQu
 
 /** A quorum token's default lifetime. Source: AWS CloudHSM User Guide, `quorum-auth-chsm-cli`. */
 const TOKEN_SECONDS = 600
+const QUORUMS = 'quorum token-sign list-quorum-values'
 
 /** CloudHSM CLI in interactive mode. Every command names its cluster, and passwords are typed at prompts. */
 export class CliSession implements HsmSession {
@@ -56,7 +57,7 @@ export class CliSession implements HsmSession {
 
   /** AWS doesn't document a quorum for `user replicate`, which takes no approval. */
   async quorum(target: Target): Promise<Quorum> {
-    const data = await this.dialog.read([target], () => dataOf(this.dialog, target, LIST_QUORUM_VALUES, null))
+    const data = await this.dialog.read([target], () => dataOf(this.dialog, target, QUORUMS, null))
     return { change: parseQuorumValues(data) ?? 0, replicate: 0 }
   }
 
@@ -163,28 +164,18 @@ export class CliSession implements HsmSession {
   ): Promise<Answer> {
     return this.dialog.attempt(targets, async () => {
       const { reply, answered } = await this.dialog.send({ ...command, ends: ['command'] })
-      let answer = interpret(parseAnswer(reply.text, reply.verbatim), answered)
+      const answer = interpret(parseAnswer(reply.text, reply.verbatim), answered)
       if (answer.kind === 'done' && answered < command.questions.length) {
         throw new NotUnderstood('the command succeeded before it had all of its input')
       }
       for (const target of targets) {
         await this.check.confirm(target)
-        if (answer.kind !== 'done') answer = await this.#crossCheck(target, answer)
+        if (answer.kind === 'done') continue
+        // A cluster fails in the same words if an HSM was lost, and hsm-info may still list it. This asks every HSM.
+        await requireConnection(this.dialog, target, await runOn(this.dialog, target, QUORUMS))
       }
       return answer
     })
-  }
-
-  /**
-   * A cluster fails in the same words if one of its HSMs was lost or busy, and `cluster hsm-info` may still list a lost
-   * one. `list-quorum-values` asks every HSM.
-   */
-  async #crossCheck(target: Target, answer: Exclude<Answer, { kind: 'done' }>): Promise<Answer> {
-    const values = await runOn(this.dialog, target, LIST_QUORUM_VALUES)
-    await requireConnection(this.dialog, target, values)
-    const blamesPassword = answer.kind === 'refused' && answer.reason === 'login-refused'
-    if (!blamesPassword || isSuccess(values) || !isBusy(failureText(values))) return answer
-    return { kind: 'unknown', text: `${answer.text} (an HSM is busy, which may be the reason)` }
   }
 
   #signing(token: string, { sign }: Mfa): Question<CliPrompt> {

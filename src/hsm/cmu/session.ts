@@ -161,6 +161,8 @@ export class CmuSession implements HsmSession {
       await this.servers.requireConnection(text)
       const wasSent = answered === command.questions.length
       const answer = interpret(text, wasSent)
+      const unreachable = answer.kind === 'unknown' ? await this.dialog.probe(targets) : null
+      if (unreachable !== null) throw unreachable
       if (answer.kind !== 'done' || (wasSent && !aborted)) return answer
       throw new NotUnderstood('the command ended early without an error')
     })

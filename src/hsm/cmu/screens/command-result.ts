@@ -41,7 +41,7 @@ export const refusalIn = (text: string): (Answer & { kind: 'refused' }) | null =
 
 /** The line that reports a lost connection, if any. */
 export const lostIn = (text: string): string | undefined =>
-  linesOf(text).find((line) => FAILURE.test(line) && LOST.test(line))
+  FAILURE.test(text) ? linesOf(text.replace(ANNOUNCEMENT, '')).find((line) => LOST.test(line)) : undefined
 
 /**
  * The result of a command that went to one server. Global mode prints `<command> success on server N(<label>)`, or
