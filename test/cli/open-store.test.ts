@@ -11,7 +11,7 @@ import { tempFolders } from '../helpers/temp-folder.js'
 import { APP, passwordsOf, versionOf } from '../helpers/versions.js'
 
 const newFolder = tempFolders()
-const [RIGHT, WRONG] = ['TEST-SECRET-right', 'TEST-SECRET-wrong']
+const [RIGHT, WRONG] = ['TEST-SECRET-rïght', 'TEST-SECRET-wrong']
 const PROMPT = { 'store-passphrase': 'prompt' }
 const VARIABLE = { 'store-passphrase': 'env:PASSPHRASE' }
 const KEYS = { 'store-recipient': [STORE_RECIPIENT], 'store-identity': 'file:identity' }
