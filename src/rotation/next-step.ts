@@ -90,7 +90,8 @@ export const nextSteps = (known: Knowledge): readonly Step[] => {
   let changing = !promoted
   // Only --after-change had failed. Applications would have to stop again for a password that is verified.
   if (record.verified) changing = false // [only-hook]
-  if (changing) {
+  // A rotation to the current password promotes nothing. It would store again each password that it has discarded.
+  if (changing && !did.ranAfterHook) {
     const unstored = back ? [] : users.filter((user) => !store[user]?.pending)
     if (unstored.length > 0) return unstored.map((user) => ({ step: 'store', user }))
 

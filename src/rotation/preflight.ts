@@ -1,5 +1,4 @@
 import type { UserKey } from '../domain/hsm-user.js'
-import { isHsmId } from '../domain/ids.js'
 import type { Secret } from '../domain/secret.js'
 import { HsmFailure } from '../hsm/hsm-client.js'
 import { whereOf } from '../hsm/target.js'
@@ -14,7 +13,7 @@ import type { RunOptions } from './ports.js'
 import { type Problem, ProblemError, stopAt } from './problem.js'
 import { allSettled, type ReadingRun, type Run, stopIfInterrupted } from './run.js'
 import { problemOfFailure } from './sessions.js'
-import { isClusterSkipped, resolveSkips } from './skips.js'
+import { isClusterSkipped, namesCluster, resolveSkips } from './skips.js'
 import { logIn } from './verify.js'
 
 /**
@@ -26,7 +25,7 @@ export const readInventory = async (
   record: PendingRecord,
   { skip, invocation }: Pick<RunOptions, 'skip' | 'invocation'>,
 ): Promise<PendingRecord> => {
-  const wholeClusters = skip.filter((value) => !isHsmId(value))
+  const wholeClusters = skip.filter((value) => record.clusters.some((cluster) => namesCluster(value, cluster)))
   const early = resolveSkips(wholeClusters, record.clusters, invocation.reason, record.skipped)
   await fleet.read({ ...record, skipped: early })
   // An HSM may have been added or deleted since the record was written.

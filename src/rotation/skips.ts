@@ -32,8 +32,13 @@ export const resolveSkips = (
   return skipped
 }
 
-const namedBy = (value: string, { region, clusterId, hsmIds }: KnownCluster): Omit<Skipped, 'reason'>[] => {
-  if (value === region || value.split('/').at(-1) === clusterId) return [{ clusterId, hsmId: null }]
+/** Whether a value of `--skip` names the whole cluster. */
+export const namesCluster = (value: string, { region, clusterId }: KnownCluster): boolean =>
+  value === region || value.split('/').at(-1) === clusterId
+
+const namedBy = (value: string, cluster: KnownCluster): Omit<Skipped, 'reason'>[] => {
+  const { clusterId, hsmIds } = cluster
+  if (namesCluster(value, cluster)) return [{ clusterId, hsmId: null }]
   return hsmIds.filter((hsmId) => hsmId === value).map((hsmId) => ({ clusterId, hsmId }))
 }
 

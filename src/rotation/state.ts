@@ -69,9 +69,13 @@ export const stateOf = (record: PendingRecord): RotationState => ({
   stopped: null,
 })
 
+/** Whether this machine's journal has that run. */
+export const hasRun = ({ runs }: RotationState, { runId }: { readonly runId: string }): boolean =>
+  runs.some(({ owner }) => owner.runId === runId)
+
 /** Takes in a record from the store. If another machine has worked since, nothing that this one saw is known any more. */
 export const applyRecord = (state: RotationState, record: PendingRecord): void => {
-  if (!state.runs.some(({ owner }) => owner.runId === record.owner.runId)) {
+  if (!hasRun(state, record.owner)) {
     state.hsmUsers.clear()
     state.answers.clear()
     state.clusters = record.clusters

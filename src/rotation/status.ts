@@ -7,7 +7,7 @@ import type { RotationPorts } from './ports.js'
 import { type Problem, ProblemError } from './problem.js'
 import { findEnding, findRecords } from './record-store.js'
 import { Recorder } from './recorder.js'
-import { applyEntry, applyRecord, type RotationState, stateOf } from './state.js'
+import { applyEntry, applyRecord, hasRun, type RotationState, stateOf } from './state.js'
 import { type Summary, summarize } from './summary.js'
 
 export interface Sought {
@@ -58,8 +58,10 @@ export const readStatus = async (
 
   const state = local ?? (stored && stateOf(stored.record))
   if (state === null) throw new ProblemError({ code: 'NO_ROTATION' })
-  // While a run on this machine works, its journal is the best source.
-  if (running && local?.stopped === null) return { state, summary: summarize(state, true), journalCheck: 'not-checked' }
+  // While a run on this machine works, its journal is the best source. A frozen run may have been taken over.
+  if (running && local?.stopped === null && (stored === null || hasRun(local, stored.record.owner))) {
+    return { state, summary: summarize(state, true), journalCheck: 'not-checked' }
+  }
 
   if (stored !== null) applyStored(state, stored)
   else if (store !== null) applyNotStored(state)
@@ -91,7 +93,7 @@ const readStored = async (store: Store, rotationId: RotationId, users: readonly 
 }
 
 const applyStored = (state: RotationState, { record, promoted, ending }: Stored): void => {
-  const isLocal = state.runs.some(({ owner }) => owner.runId === record.owner.runId)
+  const isLocal = hasRun(state, record.owner)
   applyRecord(state, record)
   state.promoted = promoted
   if (promoted) state.step = 'finalize'
@@ -122,7 +124,7 @@ const applyNotStored = (state: RotationState): void => {
 }
 
 const compare = (state: RotationState, hashes: readonly string[], checkpoint: RunCheckpoint | null) => {
-  if (checkpoint === null || !state.runs.some(({ owner }) => owner.runId === checkpoint.runId)) return 'not-checked'
+  if (checkpoint === null || !hasRun(state, checkpoint)) return 'not-checked'
   return hashes[checkpoint.entries - 1] === checkpoint.sha256 ? 'intact' : 'modified'
 }
 

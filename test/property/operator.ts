@@ -41,11 +41,13 @@ export const readAdvice = async (process: Process): Promise<Advice | null> => {
 }
 
 /** Does by hand what a code asks for. */
-export const mend = (world: World, code: string): void => {
+export const mend = (world: World, { code, commands }: Advice): void => {
+  const mustCreate =
+    code === 'USER_NOT_FOUND' || (code === 'USER_MISSING' && !commands[0]?.includes('--create-missing'))
   for (const hsm of world.hsms) {
     if (code === 'USER_LOGGED_IN') hsm.logins.delete('application')
     if (code === 'USER_LOCKED') hsm.account('admin').failures = 0
-    if (code !== 'USER_INCONSISTENT' && code !== 'USER_NOT_FOUND') continue
+    if (!mustCreate) continue
     for (const [user, account] of hsm.cluster.backup) {
       if (!hsm.accounts.has(user)) hsm.accounts.set(user, { ...account, password: 'by-hand' })
     }

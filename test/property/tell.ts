@@ -96,10 +96,10 @@ class Telling {
       const hasEnded = last?.state === 'ended' && last.outcome !== 'refused' && last.outcome !== 'paused'
       if (world.record === null && (hasEnded || this.#advice === null)) return
       const { code, commands: offered } = this.#advice ?? { code: 'no advice', commands: [] }
-      mend(world, code)
+      mend(world, { code, commands: offered })
       // Skipping what works, or giving up the direction, would hide that the first advice leads nowhere.
-      const choices = offered.filter((command, index) => {
-        const isRetreat = index > 0 && command.startsWith('rollback')
+      const choices = offered.filter((command) => {
+        const isRetreat = command.startsWith('rollback') && !offered[0]?.startsWith('rollback')
         return !isRetreat && addedSkips(command, this.#command).every((skip) => this.#staysBroken(skip))
       })
       const times = tried.get(code) ?? 0

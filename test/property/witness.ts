@@ -58,8 +58,8 @@ export class Witness implements Observer {
     const { name, process, result } = call
     if (name === 'login') for (const hsm of hsms) this.#checkLogin(call, hsm)
     else if (isWrite(call)) for (const hsm of hsms) this.#checkArrival(call, hsm)
-    else if (name === 'inventory' && call.fault !== 'no-answer') {
-      for (const id of call.detail?.match(/cluster-./g) ?? []) {
+    else if (name === 'inventory') {
+      for (const id of result?.match(/cluster-./g) ?? []) {
         this.#listings.set(`${process.pid} ${id}`, { call, hsms: this.world.cluster(id).hsms })
       }
     } else if (name === 'after-change') this.#checkHook(call)
@@ -213,8 +213,10 @@ export class Witness implements Observer {
   #checkOldPassword(process: Process, rotation: Rotation): void {
     for (const [hsm, user] of this.#hsmUsers(rotation)) {
       const old = rotation.old.get(user)
-      // --create-missing has nothing to restore.
-      if (!hsm.accounts.has(user) || this.#has(process, hsm, user, old) || this.#isUnlisted(process, hsm)) continue
+      // With --create-missing, no login can test a target on which an HSM lacks the user.
+      const target = this.world.utility === 'cmu' ? [hsm] : hsm.cluster.all
+      if (target.some(({ accounts }) => !accounts.has(user))) continue
+      if (this.#has(process, hsm, user, old) || this.#isUnlisted(process, hsm)) continue
       this.report(`the rotation begins, and ${hsm.id} doesn't have the store's password of ${user}`)
     }
   }

@@ -7,7 +7,7 @@ import type { Journals } from '../../src/rotation/journal/journal.js'
 import type { RotationPorts } from '../../src/rotation/ports.js'
 import type { Store } from '../../src/store/store.js'
 import { nameOf, secretOf } from './passwords.js'
-import type { Process } from './process.js'
+import { fails, never, type Process } from './process.js'
 import { RESPONSE_TIMEOUT_MS, Session } from './session.js'
 
 /** The world as one process sees it. */
@@ -120,16 +120,24 @@ const locksOf = (process: Process): ClusterLocks => ({
 
 const NO_ANSWER: Listing = { kind: 'no-answer', detail: 'timed out' }
 
+/** A fault keeps the last cluster's Region from answering. */
 const inventoryOf = (process: Process): Inventory => ({
   list: async (known) => {
     const clusters = known.map(({ clusterId }) => process.world.cluster(clusterId))
     const silent = clusters.filter(({ listed }) => !listed)
     for (const { region } of silent) process.world.observer?.waits(process, region)
     await process.wait(silent.length > 0 ? RESPONSE_TIMEOUT_MS : 50)
-    const list = (lost: readonly unknown[]) => () =>
-      new Map(clusters.map((cluster) => [cluster.id, lost.includes(cluster) ? NO_ANSWER : cluster.listing()]))
-    const answering = clusters.filter((cluster) => !silent.includes(cluster)).map(({ id }) => id)
-    return process.call('inventory', { detail: answering.join() }, list(silent), list([...silent, clusters.at(-1)]))
+    const call = process.begin('inventory', {})
+    if (call === null) return never()
+    const answering = clusters.filter(
+      (cluster) => !silent.includes(cluster) && !(fails(call) && cluster === clusters.at(-1)),
+    )
+    const listings = new Map(
+      clusters.map((cluster) => [cluster.id, answering.includes(cluster) ? cluster.listing() : NO_ANSWER]),
+    )
+    process.world.tookEffect(call, answering.map(({ id }) => id).join())
+    await process.awake()
+    return listings
   },
 })
 

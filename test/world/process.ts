@@ -59,6 +59,9 @@ export const HSM_FAULTS = [
 ] as const
 export type Fault = (typeof PROCESS_FAULTS | typeof CALL_FAULTS | typeof HSM_FAULTS)[number]
 
+export const fails = ({ fault }: Call): boolean =>
+  fault !== undefined && !(PROCESS_FAULTS as readonly string[]).includes(fault)
+
 const MAX_CALLS = 5000
 
 type End = { readonly summary: Summary } | { readonly error: unknown }
@@ -145,14 +148,13 @@ export class Process {
   async call<T>(name: CallName, subject: Subject, effect: () => T | Promise<T>, fail = failure<T>(name)): Promise<T> {
     const call = this.begin(name, subject)
     if (call === null) return never()
-    const fails = call.fault !== undefined && !(PROCESS_FAULTS as readonly string[]).includes(call.fault)
     let result: T | undefined
-    if (!fails || call.fault === 'no-answer') {
+    if (!fails(call) || call.fault === 'no-answer') {
       result = await effect()
       this.world.tookEffect(call, result === false ? 'refused' : 'done')
     }
     if (this.state !== 'running') await this.awake()
-    return fails ? fail() : (result as T)
+    return fails(call) ? fail() : (result as T)
   }
 
   /** Records a call, and applies a fault that concerns the process. Returns null if the process doesn't get to make it. */
