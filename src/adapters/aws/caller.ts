@@ -1,7 +1,6 @@
 import { GetCallerIdentityCommand, STSClient } from '@aws-sdk/client-sts'
 import { parseKnownFiles } from '@smithy/core/config'
 import type { DiscoveryScope } from '../../domain/ports.js'
-import type { Session } from '../../use-cases/doctor/host.js'
 import { within } from '../cloudhsm-api/call.js'
 import { toFailure } from '../cloudhsm-api/failure.js'
 import { credentialsFor, type Identity } from './credentials.js'
@@ -9,6 +8,13 @@ import { AwsHttpHandler } from './http-handler.js'
 import { profileName } from './profiles.js'
 
 type Where = Pick<DiscoveryScope, 'regions' | 'endpointUrl'>
+
+interface Session {
+  /** Null if the credentials don't expire, or don't say when. */
+  readonly endsAt: Date | null
+  /** Whether the SDK fetches new ones without a prompt. */
+  readonly isRenewed: boolean
+}
 
 /** How long AWS may take to say it, in milliseconds: a network may have no way to this service alone. */
 const CALLER_MS = 10_000
@@ -30,7 +36,7 @@ export const callerOf = async (who: Identity, { regions: [region], endpointUrl }
     const asked = await within(CALLER_MS, (abortSignal) =>
       client.send(new GetCallerIdentityCommand({}), { abortSignal }),
     )
-    return asked.Arn ?? 'somebody without a name'
+    return asked.Arn ?? 'unknown'
   } catch (error) {
     throw toFailure(error)
   } finally {

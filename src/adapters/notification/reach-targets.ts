@@ -1,7 +1,13 @@
 import type { NotifyForm, Notifying } from '../../domain/notification/notify-form.js'
-import type { Reached } from '../../use-cases/doctor/host.js'
 import { openTargets } from './open-targets.js'
 import { Undelivered } from './target.js'
+
+interface Reached {
+  readonly name: string
+  /** Why notifications wouldn't arrive; null if they would. */
+  readonly trouble: string | null
+  readonly advice: readonly string[]
+}
 
 /** Whether checking it would run a command or show a prompt. */
 const needsMore = (form: NotifyForm): boolean =>

@@ -1,55 +1,38 @@
 import { broken } from '../../adapters/terminal/in-width.js'
 import { printable } from '../../adapters/terminal/printable.js'
-import type { Checked, CheckId } from '../../use-cases/doctor/examine-host.js'
+import type { Checked, CheckId } from '../../doctor/run-checks.js'
+import { counted } from '../../domain/counted.js'
+import { nextStepOf } from '../error-report.js'
 
-/** Under which heading a check stands; those of one heading follow one another. */
-const HEADINGS: Readonly<Record<CheckId, string>> = {
-  terminal: 'This machine',
-  environment: 'This machine',
-  folders: 'This machine',
-  journals: 'This machine',
-  secrets: 'Secrets',
-  store: 'Secrets',
-  utility: 'Utility',
-  configuration: 'Utility',
-  log: 'Utility',
-  certificate: 'Utility',
-  clock: 'AWS',
-  identity: 'AWS',
-  session: 'AWS',
-  permissions: 'AWS',
-  lock: 'AWS',
-  cluster: 'Clusters',
-  reach: 'Clusters',
-  notify: 'Who is told',
+const SECTIONS: Readonly<Record<string, readonly CheckId[]>> = {
+  'This host': ['terminal', 'environment', 'folders'],
+  Passwords: ['secrets', 'store', 'rotations'],
+  Utility: ['utility', 'config', 'certificate'],
+  AWS: ['clock', 'credentials', 'permissions', 'lock'],
+  Notifications: ['notify'],
+  Clusters: ['cluster', 'reach'],
 }
 
-/** Where the words begin, behind the status. */
+/** Leaves room for the status. */
 const INDENT = 10
 
-/** What `doctor` prints: a line for each finding, and beneath it what to type. @param width of the terminal */
 export const renderDoctor = (checks: readonly Checked[], width = Number.POSITIVE_INFINITY): string => {
-  const lines = checks.flatMap(({ id, status, subject, message, suggestions }, index) => {
-    const heading = HEADINGS[id]
-    const before = checks[index - 1]
-    const isFirst = before === undefined || HEADINGS[before.id] !== heading
-    const text = printable(message.startsWith(subject) ? message : `${subject}: ${message}`)
-    return [
-      ...(isFirst ? [...(index === 0 ? [] : ['']), heading] : []),
-      ...broken(text, width - INDENT).map((line, nth) => `${(nth === 0 ? status : '').padEnd(INDENT)}${line}`),
-      ...suggestions.map((suggestion) => `${' '.repeat(INDENT)}* ${suggestion}`),
-    ]
+  const sections = Object.entries(SECTIONS).flatMap(([heading, ids]) => {
+    const lines = checks.filter(({ id }) => ids.includes(id)).flatMap((check) => linesOf(check, width))
+    return lines.length === 0 ? [] : [heading, ...lines, '']
   })
-  return [...lines, '', verdict(checks)].join('\n')
+  const count = (status: Checked['status']) => checks.filter((check) => check.status === status).length
+  const verdict = count('failure') > 0 ? `Not ready: ${counted(count('failure'), 'problem')}.` : 'No problems found.'
+  const warnings = count('warning') > 0 ? ` ${counted(count('warning'), 'warning')}.` : ''
+  return [...sections, `${verdict}${warnings}`].join('\n')
 }
 
-const verdict = (checks: readonly Checked[]): string => {
-  const count = (status: Checked['status']) => checks.filter((one) => one.status === status).length
-  const [failures, warnings] = [count('failure'), count('warning')]
-  const counted = [
-    ...(failures === 0 ? [] : [failures === 1 ? '1 failure' : `${failures} failures`]),
-    ...(warnings === 0 ? [] : [warnings === 1 ? '1 warning' : `${warnings} warnings`]),
-  ].join(', ')
-  if (failures > 0) return `This host cannot do the job yet: ${counted}.`
-  return `This host can do the job, as far as it was looked at${counted === '' ? '' : `: ${counted}`}.`
+const linesOf = ({ status, subject, message, suggestions }: Checked, width: number): readonly string[] => {
+  const wrap = (text: string) => broken(printable(text), width - INDENT)
+  const advice = suggestions
+    .map(nextStepOf)
+    .flatMap(({ text, command }) => (command === null ? wrap(text) : [...wrap(`${text}:`), `  ${printable(command)}`]))
+  return [...wrap(message.startsWith(subject) ? message : `${subject}: ${message}`), ...advice].map(
+    (line, at) => `${(at === 0 ? status : '').padEnd(INDENT)}${line}`,
+  )
 }

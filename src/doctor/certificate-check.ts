@@ -1,0 +1,67 @@
+import { X509Certificate } from 'node:crypto'
+import { readText } from '../adapters/files/decode-text.js'
+import { fileTrouble } from '../adapters/files/trouble.js'
+import { installedConfig } from '../adapters/utilities/installed-config.js'
+import { CLI_DEFAULTS } from '../domain/cli-config.js'
+import { type Cluster, showCluster } from '../domain/cluster.js'
+import type { UtilityConfig } from '../domain/config-files.js'
+import { groupBy } from '../domain/group-by.js'
+import { isSimulator } from '../domain/simulator-endpoint.js'
+import { type Finding, failure, ok, skipped, warning } from './finding.js'
+import { type Check, orNull } from './job.js'
+
+const PEM = /-----BEGIN (?:TRUSTED |X509 )?CERTIFICATE-----[^-]+-----END (?:TRUSTED |X509 )?CERTIFICATE-----/g
+const SOON_MS = 30 * 24 * 3_600_000
+const REPLACE = "Copy the clusters' CA certificate (customerCA.crt) from a host that can use them."
+
+/** Whether the CA certificates of the client config are valid, and issued the clusters' certificates. */
+export const checkCertificates: Check = async ({ scope }, shared) => {
+  const config = await orNull(shared.utility.then(installedConfig))
+  const clusters = await shared.clusters
+  const files: Iterable<readonly [string, readonly Cluster[]]> =
+    clusters.length === 0 ? [[caFileOf(config), []]] : groupBy(clusters, (cluster) => caFileOf(config, cluster))
+  const findings = [...files].map(async ([path, issued]) => {
+    try {
+      return checkFile(path, await readText(path), issued)
+    } catch (error) {
+      if (path === CLI_DEFAULTS.hsmCaFile && isSimulator(scope.endpointUrl)) {
+        return skipped(path, "the simulator doesn't need it")
+      }
+      return failure(path, fileTrouble(error), REPLACE)
+    }
+  })
+  return Promise.all(findings)
+}
+
+/** Both utilities have the same default. Source: AWS CloudHSM User Guide, `activate-cluster`. */
+const caFileOf = (config: UtilityConfig | null, { clusterId }: Partial<Cluster> = {}): string => {
+  if (config?.utility === 'cmu') {
+    const [server] = config.document.servers as readonly { e2e_encryption?: { owner_cert_path?: string } }[]
+    return server?.e2e_encryption?.owner_cert_path ?? CLI_DEFAULTS.hsmCaFile
+  }
+  const clusters = config?.document.clusters ?? []
+  const own = clusters.find(({ cluster }) => cluster.cluster_id === clusterId) ?? clusters[0]
+  return own?.cluster.hsm_ca_file ?? CLI_DEFAULTS.hsmCaFile
+}
+
+const checkFile = (path: string, text: string, clusters: readonly Cluster[]): Finding => {
+  const chain = (text.match(PEM) ?? []).map((pem) => new X509Certificate(pem))
+  if (chain.length === 0) return failure(path, 'contains no certificate in PEM', REPLACE)
+  const from = Math.max(...chain.map(({ validFrom }) => Date.parse(validFrom)))
+  const until = Math.min(...chain.map(({ validTo }) => Date.parse(validTo)))
+  if (until <= Date.now()) return failure(path, `expired on ${dayOf(until)}`, REPLACE)
+  if (from > Date.now()) return failure(path, `isn't valid before ${dayOf(from)}`, "date -u   check this host's clock")
+  const foreign = clusters.filter(({ certificate }) => certificate && !chain.some((ca) => hasIssued(ca, certificate)))
+  if (foreign.length > 0) {
+    return failure(path, `didn't issue the certificate of ${foreign.map(showCluster).join(', ')}`, REPLACE)
+  }
+  if (until - Date.now() < SOON_MS) return warning(path, `expires on ${dayOf(until)}`, REPLACE)
+  return ok(path, `is valid until ${dayOf(until)}`)
+}
+
+const hasIssued = (ca: X509Certificate, pem: string): boolean => {
+  const issued = new X509Certificate(pem)
+  return issued.fingerprint256 === ca.fingerprint256 || (issued.checkIssued(ca) && issued.verify(ca.publicKey))
+}
+
+const dayOf = (time: number): string => new Date(time).toISOString().slice(0, 10)
