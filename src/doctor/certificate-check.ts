@@ -1,12 +1,12 @@
 import { X509Certificate } from 'node:crypto'
 import { readText } from '../adapters/files/decode-text.js'
 import { fileTrouble } from '../adapters/files/trouble.js'
-import { installedConfig } from '../adapters/utilities/installed-config.js'
 import { CLI_DEFAULTS } from '../domain/cli-config.js'
 import { type Cluster, showCluster } from '../domain/cluster.js'
 import type { UtilityConfig } from '../domain/config-files.js'
 import { groupBy } from '../domain/group-by.js'
 import { isSimulator } from '../domain/simulator-endpoint.js'
+import { installedConfig } from '../hsm/installed-config.js'
 import { type Finding, failure, ok, skipped, warning } from './finding.js'
 import { type Check, orNull } from './job.js'
 

@@ -1,5 +1,3 @@
-import { connect } from 'node:net'
-import { installedConfig } from '../adapters/utilities/installed-config.js'
 import { CLI_PORT } from '../domain/cli-config.js'
 import { activeHsms, type Cluster, secondAddress, showCluster, showClusterRef } from '../domain/cluster.js'
 import { counted } from '../domain/counted.js'
@@ -7,18 +5,18 @@ import { CMU_PORT } from '../domain/merged-config.js'
 import { mergedRoster } from '../domain/merged-roster.js'
 import { outOfSupport } from '../domain/utility/support.js'
 import { type HsmClient, HsmFailure } from '../hsm/hsm-client.js'
+import { installedConfig } from '../hsm/installed-config.js'
+import { whyNoConnection } from '../hsm/port-probe.js'
 import { targetsOf } from '../hsm/target.js'
 import { findCluster } from '../use-cases/find-cluster.js'
 import { type Finding, failedBy, failure, ok, skipped, warning } from './finding.js'
 import { type Check, orNull } from './job.js'
 
-const CONNECT_MS = 3_000
-
 export const checkUtility: Check = async (_, shared) => {
   const { client, version } = await shared.client
   const name = client.utility === 'cmu' ? 'cloudhsm_mgmt_util' : 'cloudhsm-cli'
   const unsupported = outOfSupport(client.utility, version, new Date())
-  if (unsupported === null) return [ok(name, version === null ? 'runs' : `version ${version} runs`)]
+  if (unsupported === null) return [ok(name, version === null ? 'is installed' : `version ${version} runs`)]
   const advice = client.utility === 'cmu' ? 'Migrate to hsm2m.medium.' : 'Install the latest CloudHSM CLI.'
   return [warning(name, unsupported, advice)]
 }
@@ -79,7 +77,7 @@ export const checkReach: Check = async (_, shared) => {
 
 const checkPort = async (cluster: Cluster, port: number): Promise<Finding> => {
   const hsms = activeHsms(cluster)
-  const errors = await Promise.all(hsms.map(({ address }) => connectionError(address, port)))
+  const errors = await Promise.all(hsms.map(({ address }) => whyNoConnection(address, port)))
   const lost = hsms.flatMap((hsm, at) => (errors[at] === null ? [] : [{ ...hsm, error: errors[at] }]))
   if (lost.length === 0) return ok(showCluster(cluster), `reached ${counted(hsms.length, 'HSM')} on port ${port}`)
   const names = lost.map(({ hsmId, address, error }) => `${hsmId} (${address}, ${error})`)
@@ -88,16 +86,6 @@ const checkPort = async (cluster: Cluster, port: number): Promise<Finding> => {
     `can't reach ${names.join(', ')} on port ${port}`,
     `nc -vz ${lost[0]?.address} ${port}   allow TCP ${port} from this host in the cluster's security group, then test it`,
   )
-}
-
-/** Null if the connection succeeded. */
-const connectionError = (host: string, port: number): Promise<string | null> => {
-  const socket = connect({ host, port, timeout: CONNECT_MS })
-  return new Promise<string | null>((resolve) => {
-    socket.once('connect', () => resolve(null))
-    socket.once('timeout', () => resolve('timed out'))
-    socket.once('error', ({ code }: NodeJS.ErrnoException) => resolve(code ?? 'failed'))
-  }).finally(() => socket.destroy())
 }
 
 const checkSession = async (cluster: Cluster, client: HsmClient): Promise<Finding> => {

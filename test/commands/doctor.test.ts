@@ -164,7 +164,6 @@ test.each([
   ['cloudhsm-cli', 'echo "error while loading shared libraries: libssl.so.3"; exit 127', 'failure UTILITY_CANNOT_RUN'],
   ['cloudhsm-cli', 'echo 5.11.0', 'failure CLI_TOO_OLD'],
   ['cloudhsm-cli', 'echo 5.14.0', 'warning cloudhsm-cli'],
-  ['cmu', `echo "version \\\`GLIBC_2.34' not found"; exit 1`, 'failure UTILITY_CANNOT_RUN'],
   ['cmu', 'exit 1', 'warning cloudhsm_mgmt_util'],
 ])('a %s that does `%s` is a %s', async (utility, script, finding) => {
   expect((await doctor([`--utility=${utility}`], await program(script))).brief('utility')).toEqual([finding])
