@@ -3,7 +3,7 @@ import { openAws } from '../clusters/aws.js'
 import { awsInventory } from '../clusters/aws-inventory.js'
 import { isSkipped } from '../clusters/choose-clusters.js'
 import { refOf } from '../domain/cluster.js'
-import { usageError } from '../domain/errors.js'
+import { EXIT, usageError } from '../domain/errors.js'
 import type { UserKey } from '../domain/hsm-user.js'
 import { parseUserRef } from '../domain/hsm-user-text.js'
 import { Secret } from '../domain/secret.js'
@@ -38,7 +38,7 @@ type Command = 'resume' | 'rollback'
 /** `rotate resume` and `rotate rollback`. They decide from the store, so they work the same on every machine. */
 export abstract class ContinueCommand extends ExistingRotationCommand {
   protected async continueRotation(command: Command, flags: Flags) {
-    return followRun(this.output, flags, async (run) => {
+    const document = await followRun(this.output, flags, async (run) => {
       readRunOptions(flags)
       this.#requireStore(flags)
       const store = await this.openStore(flags, true)
@@ -47,6 +47,11 @@ export abstract class ContinueCommand extends ExistingRotationCommand {
       const ports = { journals: journalDirectory(), store, clock: systemClock }
       return (await concludeRotation({ ...sought, command }, ports)).summary
     })
+    if (flags['dry-run'] && document.error === null && document.outcome === 'paused') {
+      this.note(`Dry run: ${command} would continue. Logins and HSMs weren't checked.`)
+      process.exitCode = EXIT.done
+    }
+    return document
   }
 
   async #resume(

@@ -31,7 +31,9 @@ export abstract class ExistingRotationCommand extends BaseCommand {
   /** Without FAMILY, the journal names the family. */
   protected override async familyFor(given: Given): Promise<Settings | null> {
     const named = await super.familyFor(given)
-    const { state, errors } = await findJournal(journalDirectory(), soughtBy({ ...named, ...given.flags }))
+    const sought = soughtBy({ ...named, ...given.flags })
+    if (given.flags['watch']) await (await import('./watch.js')).awaitJournal(sought, given.flags, this.output)
+    const { state, errors } = await findJournal(journalDirectory(), sought)
     // A typed store may belong to a rotation of which this machine has no journal.
     const isUnrelated = state !== null && !isOpen(state) && 'store' in given.flags && !('rotation' in given.flags)
     this.journal = isUnrelated && named === null && !('user' in given.flags) ? null : state

@@ -8,6 +8,7 @@ import type { ClusterRef } from '../domain/cluster.js'
 import { usageError } from '../domain/errors.js'
 import { type HsmUserRef, sameUser, userKey } from '../domain/hsm-user.js'
 import { parseUserRef } from '../domain/hsm-user-text.js'
+import { parseLockForm } from '../domain/lock-form.js'
 import { migrationWarnings } from '../domain/migration.js'
 import { outOfSupport } from '../domain/utility/support.js'
 import { chooseUtility } from '../domain/utility/utility.js'
@@ -41,6 +42,7 @@ export const readNewRotation = async (flags: NewRotationFlags, required = {}): P
   const users = (flags.user ?? []).map(parseUserRef)
   const twice = users.find((user, index) => users.findIndex((other) => sameUser(other, user)) < index)
   if (twice !== undefined) throw usageError('FLAG_TWICE', `--user names ${userKey(twice)} twice`)
+  if (flags.lock) parseLockForm(flags.lock)
   const aws = openAws(await discoveryScope(flags, wiring))
   return { named: namedClusters(flags), users, options: readRunOptions(flags), aws }
 }

@@ -81,9 +81,6 @@ const gatherSecrets = async (flags: StartFlags, { named, users, options }: NewRo
   for (const user of users.map(userKey)) {
     requireFlag(newForms.get(user), `--new-password for ${user}`, `--new-password ${user}=generate`)
   }
-  if (new Set([...newForms.values()].map(({ kind }) => kind === 'current')).size > 1) {
-    throw usageError('MIXED_NEW_PASSWORDS', '--new-password current must apply to all users, or to none')
-  }
   const { skip } = options
   const secrets = await wiring.secrets()
   const clusters = [...named, ...skip.flatMap((value) => readClusterRef(value) ?? [])]

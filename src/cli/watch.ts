@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
+import { rotationLocks } from '../adapters/rotation-state.js'
 import { EXIT } from '../domain/errors.js'
 import type { RotationId } from '../domain/ids.js'
 import type { Checkpoint, OnEntry } from '../rotation/journal/journal.js'
@@ -8,8 +9,24 @@ import type { Output } from './base-command.js'
 import { renderError } from './error-report.js'
 import { leaveOnInterrupt } from './interrupts.js'
 import { openListeners } from './listeners.js'
+import type { Sought } from './which-rotation.js'
 
 const POLL_MS = 250
+
+/** A start has its locks from the preflight on, but a journal only once its question is answered. */
+export const awaitJournal = async ({ clusterIds }: Sought, flags: Record<string, unknown>, { note }: Output) => {
+  const locks = await rotationLocks({ endpointUrl: (flags['endpoint-url'] as string) || undefined })
+  for (let polls = 0; ; polls += 1) {
+    const [found, journals] = [await locks.find(), await journalDirectory().list()]
+    const isStarting = found.some(
+      ({ clusterId, holder: { rotationId } }) =>
+        (clusterIds.length === 0 || clusterIds.includes(clusterId)) && rotationId && !journals.includes(rotationId),
+    )
+    if (!isStarting) return
+    if (polls === 0) note('Waiting for a rotation that is about to start.')
+    await sleep(POLL_MS)
+  }
+}
 
 /** Shows the journal while another process writes it. Ctrl-C ends this program, not the rotation. */
 export const watch = async (

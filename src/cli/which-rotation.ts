@@ -28,7 +28,7 @@ export const soughtBy = (values: Values): Sought => ({
 
 /**
  * The journal that a command means: the named one, the family's newest, the only open one, or else the newest.
- * A start that was refused counts only if there is nothing else.
+ * A start that stored nothing counts only if there is nothing else.
  * @returns also the errors of journals that can't be read, and might be the one
  * @throws {OperatorError} `SEVERAL_ROTATIONS` (exit 2)
  */

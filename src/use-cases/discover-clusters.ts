@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises'
 import pLimit from 'p-limit'
 import { ApiFailure } from '../domain/api-failure.js'
 import { type BackupRecord, backupLookup } from '../domain/backup-record.js'
@@ -75,7 +74,9 @@ const askAll = (
   const asked = places.map((place) => ({ place, answer: ask(place) }))
   if (needed === undefined) return Promise.all(asked.map(({ answer }) => answer))
   const first = asked.filter(({ place }) => needed.regions.includes(place.region)).map(({ answer }) => answer)
-  const late = Promise.allSettled(first).then(() => sleep(needed.graceMs, undefined, { ref: false }))
+  const late = Promise.allSettled(first).then(
+    () => new Promise((resolve) => setTimeout(resolve, needed.graceMs).unref()),
+  )
   const failure = new ApiFailure('unreachable', `no answer ${needed.graceMs / 1000} s after the other Regions`)
   return Promise.all(asked.map(({ place, answer }) => Promise.race([answer, late.then(() => failed(place, failure))])))
 }

@@ -11,3 +11,7 @@ test('every flag is defined once in the table of options, and every option is us
   const used = new Set(Object.values(commands).flatMap(({ flags }) => Object.keys(flags)))
   expect([...used].sort()).toEqual(['json', ...ALL_OPTIONS.map(({ name }) => name)].sort())
 })
+
+test('rotate start has at most 50 flags', () => {
+  expect(Object.keys(commands['rotate:start']?.flags ?? {}).length).toBeLessThanOrEqual(50)
+})

@@ -1,21 +1,31 @@
 import { expect, test } from '@jest/globals'
-import { readPasswordFlag, resolvePasswords } from '../../src/cli/passwords.js'
+import { readNewPasswords, readPasswords, resolveNewPasswords, resolvePasswords } from '../../src/cli/passwords.js'
+import { parseUserRef } from '../../src/domain/hsm-user-text.js'
 import { Secret } from '../../src/domain/secret.js'
-import { operatorErrorOf } from '../helpers/errors.js'
 
-const USERS = [
-  { type: 'CU', name: 'app' },
-  { type: 'CU', name: 'batch' },
-] as const
-const source = { resolve: async () => new Secret('TEST-typed-1') }
+const USERS = ['CU:app', 'CU:batch'].map(parseUserRef)
 
-test('a current password may be given for some users alone: a store may keep the others', async () => {
-  const one = readPasswordFlag('--current-password', ['CU:app=env:OLD'])
-  expect([...(await resolvePasswords(one, USERS, source)).keys()]).toEqual(['CU:app'])
+/** Each fetch returns another password. */
+const counting = () => {
+  let fetches = 0
+  return { resolve: async () => new Secret(`TEST-fetch-${++fetches}`) }
+}
+
+const newPasswords = async (...texts: string[]) =>
+  [...(await resolveNewPasswords(readNewPasswords(texts, USERS), counting())).values()].map((password) =>
+    password instanceof Secret ? password.reveal() : password,
+  )
+
+test('--current-password may name only some users, since the store may have the others', async () => {
+  const forms = readPasswords('--current-password', ['crypto-user:APP=env:OLD'], USERS)
+  expect([...(await resolvePasswords(forms, counting())).keys()]).toEqual(['CU:app'])
 })
 
-test('a new one is given for each', async () => {
-  const one = readPasswordFlag('--new-password', ['CU:app=env:NEW'])
-  const error = await operatorErrorOf(() => resolvePasswords(one, USERS, source))
-  expect([error.code, error.suggestions]).toEqual(['PASSWORD_MISSING', ['--new-password CU:batch=prompt']])
+test('a prompt for all users asks once, but generate makes a password for each', async () => {
+  expect(await newPasswords('prompt')).toEqual(['TEST-fetch-1', 'TEST-fetch-1'])
+  expect(new Set(await newPasswords('generate')).size).toBe(2)
+})
+
+test('--new-password names versions of the store, also for one user', async () => {
+  expect(await newPasswords('current', 'CU:batch=store:v-1')).toEqual(['current', { versionId: 'v-1' }])
 })

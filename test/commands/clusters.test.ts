@@ -157,11 +157,11 @@ describe('clusters list', () => {
     const { stdout, exitCode } = await run(['clusters', 'list', '--json'], failing)
     expect(exitCode).toBe(3)
     expect(JSON.parse(stdout)).toEqual({
-      error: { code, message: expect.stringContaining(`made to fail: ${kind}`), suggestions: expect.any(Array) },
+      error: { code, message: expect.stringContaining(`made to fail: ${kind}`), next: expect.any(Array) },
     })
     const plain = await run(['clusters', 'list'], failing)
     expect([plain.stdout, plain.exitCode]).toEqual(['', 3])
-    expect(plain.stderr).toContain(`Code: ${code}\nTry this:\n`)
+    expect(plain.stderr).toContain(`Code: ${code}\n`)
   })
 
   test('an unknown Region is refused before anything is asked', async () => {
@@ -170,7 +170,7 @@ describe('clusters list', () => {
     expect(JSON.parse(stdout).error).toMatchObject({
       code: 'UNKNOWN_REGION',
       message: 'no Region "us-esat-1" with a CloudHSM endpoint is known',
-      suggestions: expect.arrayContaining(['did you mean us-east-1?']),
+      next: expect.arrayContaining([{ text: 'did you mean us-east-1?', command: null }]),
     })
   })
 

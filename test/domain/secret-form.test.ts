@@ -15,7 +15,7 @@ describe('where a secret comes from', () => {
       { kind: 'secretsmanager', id: 'arn:aws:secretsmanager:eu-west-1:111122223333:secret:hsm-AbCdEf', key: 'k#2' },
     ],
   ])('%s is understood', (text, form) => {
-    expect(parseSecretForm(text, '--officer-password')).toEqual(form)
+    expect(parseSecretForm(text, '--admin-password')).toEqual(form)
   })
 
   test.each([
@@ -33,10 +33,10 @@ describe('where a secret comes from', () => {
     'TEST-SECRET:colon',
     'generate',
   ])('%j is taken for a password and refused without being shown', async (text) => {
-    const error = await operatorErrorOf(() => parseSecretForm(text, '--officer-password'))
+    const error = await operatorErrorOf(() => parseSecretForm(text, '--admin-password'))
     expect(error.code).toBe('LITERAL_SECRET')
     expect(error.exitCode).toBe(2)
-    expect(error.message).toContain('--officer-password')
+    expect(error.message).toContain('--admin-password')
     expect(error.suggestions[0]).toBe(
       'accepted forms: prompt, env:NAME, file:PATH, command:CMD, secretsmanager:ID[#KEY]',
     )

@@ -24,15 +24,15 @@ describe('what may be typed next', () => {
   test.each([
     ['rot', ['rotate'], null],
     ['approv', ['approve'], null],
-    ['rotate re', ['recover', 'resume'], null],
+    ['rotate re', ['resume'], null],
     ['help rotate sta', ['start', 'status'], null],
     ['rotate status --rotation ', ['r-2', 'r-1'], null],
-    ['rotate start --spread ', ['one-region-at-a-time', 'all-at-once'], null],
-    ['rotate start --spread=a', ['--spread=all-at-once'], null],
+    ['rotate start --rollout ', ['one-region-at-a-time', 'all-at-once'], null],
+    ['rotate start --rollout=a', ['--rollout=all-at-once'], null],
     ['rotate start --store ', ['file:', 'secretsmanager:', 'command:'], null],
     ['rotate start --store file:', [], 5],
     ['rotate start --store=file:x', [], 13],
-    ['rotate start --officer-password eu=e', ['eu=env:'], null],
+    ['rotate start --admin-password eu=e', ['eu=env:'], null],
     ['rotate start --new-password CU:a=g', ['CU:a=generate'], null],
     ['rotate start --approver-key alice=', [], 6],
     ['approve --key ', ['command:'], 0],
@@ -43,8 +43,8 @@ describe('what may be typed next', () => {
   ])('lockstep %s', (line, words, pathFrom) => expect(completed(line)).toEqual([words, pathFrom]))
 
   test('a flag that is given is offered again only where it may be', () => {
-    const [words] = completed('rotate start --plan p.json --officer a --')
-    expect(words).toContain('--officer')
+    const [words] = completed('rotate start --plan p.json --admin a --')
+    expect(words).toContain('--admin')
     expect(words).not.toContain('--plan')
   })
 })
@@ -52,7 +52,7 @@ describe('what may be typed next', () => {
 test('a family of the families file may stand for flags', async () => {
   const path = join(await newFolder(), 'lockstep.yaml')
   const families = ['# by quarter', 'payments:', '  source: a', '"cards":', '  user:', '    - CU:a']
-  const lines = ['version: 1', 'defaults:', '  officer: admin', 'families:', ...families.map((line) => `  ${line}`)]
+  const lines = ['version: 1', 'defaults:', '  admin: admin', 'families:', ...families.map((line) => `  ${line}`)]
   await writeFile(path, lines.join('\n'))
   const files: Readonly<Record<string, object>> = {
     'oclif.manifest.json': { commands: { 'rotate:start': { args: { family: {} }, flags: {} } } },

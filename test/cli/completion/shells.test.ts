@@ -17,10 +17,10 @@ const SHELLS = [
 
 /** Typed with Tab where a word is begun, and what the program is given then. */
 const TYPED = [
-  ['lockstep rot\tstar\t--offi\t', ['rotate', 'start', '--officer']],
+  ['lockstep rot\tstar\t--admin-p\t', ['rotate', 'start', '--admin-password']],
   [
-    'lockstep rotate start --store fi\tcred\t--spread all\t',
-    ['rotate', 'start', '--store', 'file:credentials.age', '--spread', 'all-at-once'],
+    'lockstep rotate start --store fi\tcred\t--rollout all\t',
+    ['rotate', 'start', '--store', 'file:credentials.age', '--rollout', 'all-at-once'],
   ],
   [
     'lockstep rotate resume --rotation r-\t--new-password=CU:a=gen\t',

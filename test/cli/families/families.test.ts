@@ -34,9 +34,9 @@ const FAMILY = ['version: 1', 'families:', '  payments:', `    source: ${SOURCE}
 test.each([
   'yes: true',
   'dry-run: true',
-  'retry-officer: true',
-  'accept-no-way-back: true',
-  'allow-unreachable: hsm-a',
+  'retry-admin: true',
+  'no-rollback: true',
+  'skip: hsm-a',
   'reason: x',
 ])('the file rejects %s, which is consent for one run', async (line) =>
   expect(await complaint(...FAMILY, `    ${line}`)).toContain('is no key'))
@@ -49,9 +49,9 @@ test('the published schema is the one that is checked by', () => {
 describe('a family', () => {
   test('has what the defaults say, unless it says it itself, with paths that hold everywhere', async () => {
     const path = await file(
-      ...['version: 1', 'defaults:', '  officer: admin', '  store: file:common.age', '  every: 90d'],
+      ...['version: 1', 'defaults:', '  admin: admin', '  store: file:common.age', '  every: 90d'],
       ...[
-        '  officer-password: [prompt, "cluster-bbbbbbbbbbb=file:secrets/eu.txt"]',
+        '  admin-password: [prompt, "cluster-bbbbbbbbbbb=file:secrets/eu.txt"]',
         '  approver-key: alice=keys/alice.pem',
       ],
       ...['  before-change: ./drain file:not-a-path', 'families:', '  payments:', `    source: ${SOURCE}`],
@@ -60,9 +60,9 @@ describe('a family', () => {
     const { settings, everyMs } = await familyNamed('payments', path)
     expect(settings).toEqual({
       source: SOURCE,
-      officer: 'admin',
+      admin: 'admin',
       store: `file:${folder}/own.age`,
-      'officer-password': ['prompt', `cluster-bbbbbbbbbbb=file:${folder}/secrets/eu.txt`],
+      'admin-password': ['prompt', `cluster-bbbbbbbbbbb=file:${folder}/secrets/eu.txt`],
       'approver-key': `alice=${folder}/keys/alice.pem`,
       'before-change': './drain file:not-a-path',
       'lockout-limit': 8,
@@ -86,8 +86,8 @@ describe('a mistake in the file is told with its place', () => {
   test.each<[string, string[], string]>([
     [
       'a slip in a key',
-      [...FAMILY, '    ofificer: admin'],
-      ':5:5 families.payments.ofificer: is no key there; did you mean officer?',
+      [...FAMILY, '    adimn: admin'],
+      ':5:5 families.payments.adimn: is no key there; did you mean admin?',
     ],
     ['a slip at the top', [...FAMILY, 'defaluts: {}'], ':5:1 defaluts: is no key there; did you mean defaults?'],
     [
@@ -102,8 +102,8 @@ describe('a mistake in the file is told with its place', () => {
     ],
     [
       'a word that is none of several',
-      [...FAMILY, '    spread: sinc'],
-      ':5:5 families.payments.spread: Invalid option',
+      [...FAMILY, '    rollout: sinc'],
+      ':5:5 families.payments.rollout: Invalid option',
     ],
     [
       'a number that is too large',
@@ -122,11 +122,9 @@ describe('a mistake in the file is told with its place', () => {
   })
 
   test('a password that stands there is refused and not repeated', async () => {
-    const words = await complaint(...FAMILY, '    officer-password: TEST-hunter2', '    new-password: [TEST-hunter3]')
-    expect(words).toContain(
-      ':5:5 families.payments.officer-password: --officer-password names where a secret comes from',
-    )
-    expect(words).toContain(':6:20 families.payments.new-password.0: --new-password names where')
+    const words = await complaint(...FAMILY, '    admin-password: TEST-hunter2', '    new-password: [TEST-hunter3]')
+    expect(words).toContain(":5:5 families.payments.admin-password: --admin-password doesn't accept the secret itself")
+    expect(words).toContain(":6:20 families.payments.new-password.0: --new-password doesn't accept")
     expect(words).not.toContain('hunter')
   })
 

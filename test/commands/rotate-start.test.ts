@@ -1,0 +1,95 @@
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { expect, test } from '@jest/globals'
+import { lockstepOnTerminal } from '../helpers/lockstep-on-terminal.js'
+import { OLD_PASSWORD, testFamily } from '../helpers/payments.js'
+import { sharedFleet } from '../helpers/shared-fleet.js'
+import { NEW_PASSWORD, type Workplace } from '../helpers/workplace.js'
+
+const families = {
+  still: testFamily('still'),
+  planned: testFamily('planned'),
+  asked: testFamily('asked'),
+  grown: testFamily('grown'),
+}
+const fleet = sharedFleet(families)
+
+const what = (place: Workplace) => [...place.clusterFlags, '--user=CU:app_crypto']
+const start = (place: Workplace) => ['rotate', 'start', ...what(place), ...place.againFlags, '--new-password=env:NEW']
+const expectUnchanged = async (place: Workplace) => {
+  expect(await place.holds('CU:app_crypto', OLD_PASSWORD)).toEqual([true, true])
+  expect(await place.kept()).toEqual({ rotations: [], store: false, locks: [] })
+}
+
+test('rotate plan prints text, JSON and a runbook, and changes nothing', async () => {
+  const place = await fleet.at('still')
+  const plan = async (...flags: string[]) => place.run(['rotate', 'plan', ...what(place), ...flags])
+  expect((await plan()).stdout).toMatch(/CU:app_crypto gets a new password on 2 HSMs.*SIMULATOR/s)
+  expect((await plan('--json')).json).toMatchObject({ outcome: 'planned', plan: { rollback: { possible: null } } })
+  for (const admin of ['first_admin', 'second_admin']) await plan('--out=runbook.md', `--admin=${admin}`)
+  expect(await readFile(join(place.folder, 'runbook.md'), 'utf8')).toContain('--username second_admin')
+  await expectUnchanged(place)
+})
+
+test('a dry run checks the old password if it has an admin and a store, and otherwise only plans', async () => {
+  const place = await fleet.at('still')
+  const [checked, planned] = [
+    await place.start(['--dry-run']),
+    await place.run(['rotate', 'start', ...what(place), '--dry-run', '--json']),
+  ]
+  expect(checked).toMatchObject({ exitCode: 0, json: { outcome: 'planned', rollback: { possible: true } } })
+  expect(planned).toMatchObject({ exitCode: 0, json: { outcome: 'planned', rollback: { reason: 'not-checked' } } })
+  await expectUnchanged(place)
+})
+
+test.each([
+  [['--current-password=env:OLD'], 'CONFIRMATION_REQUIRED'],
+  [['--yes'], 'OLD_PASSWORD_UNKNOWN'],
+])('without a terminal, a start with only %j is refused with %s', async (flags, code) => {
+  const place = await fleet.at('still')
+  expect(await place.run([...start(place), ...flags, '--json'])).toMatchObject({
+    exitCode: 3,
+    json: { outcome: 'refused', error: { code } },
+  })
+  await expectUnchanged(place)
+})
+
+test('on a terminal, the question warns of a missing rollback, and only a yes starts', async () => {
+  const place = await fleet.at('asked')
+  const answering = (answer: string) =>
+    lockstepOnTerminal(start(place), { env: place.env, cwd: place.folder }, [[/able to roll back. Continue\?/, answer]])
+  const declined = await answering('n')
+  expect(declined).toMatchObject({ exitCode: 3, screen: expect.stringMatching(/on this host only.*add --lock/s) })
+  await expectUnchanged(place)
+  expect((await answering('y')).exitCode).toBe(0)
+  expect(await place.holds('CU:app_crypto', NEW_PASSWORD)).toEqual([true, true])
+})
+
+test("--plan takes the clusters, the users and the skips from the plan's file", async () => {
+  const place = await fleet.at('planned')
+  await place.run(['rotate', 'plan', ...what(place), '--skip=eu-west-1', '--reason=outage', '--out=plan.json'])
+  expect(await place.start(['--plan=plan.json'])).toMatchObject({
+    exitCode: 6,
+    json: { outcome: 'completed', skipped: [{ hsmId: null, reason: 'outage' }] },
+  })
+  expect(await place.holds('CU:app_crypto', NEW_PASSWORD)).toEqual([true, false])
+})
+
+test('--plan is refused if an HSM was added since', async () => {
+  const place = await fleet.at('grown')
+  await place.run(['rotate', 'plan', ...what(place), '--out=plan.json'])
+  await fleet.fault('add-hsm', families.grown.source.split('/')[1] ?? '')
+  expect(await place.start(['--plan=plan.json'])).toMatchObject({
+    exitCode: 3,
+    json: { error: { code: 'PLAN_OUTDATED' } },
+  })
+})
+
+test('the journal has the typed flags with absolute paths, and no webhook that is a secret', async () => {
+  const place = await fleet.at('still')
+  const hook = '--notify=webhook:http://127.0.0.1:1/T0123456789abcdefgh'
+  const { json } = await place.start(['--pause-before=source', '--store=file:other.age', hook])
+  const journal = await readFile(join(place.stateDir, 'rotations', `${json.rotationId}.jsonl`), 'utf8')
+  expect(journal).toContain(`"--store","file:${join(place.folder, 'other.age')}"`)
+  expect(journal + JSON.stringify(json)).not.toContain('T0123456789')
+})
