@@ -1,63 +1,82 @@
-import { type Cluster, clusterFlags } from '../domain/cluster.js'
-import type { UtilityConfig } from '../domain/config-files.js'
-import { usageError } from '../domain/errors.js'
-import type { Roster } from '../domain/roster.js'
+import { checkClones, otherClones } from '../clusters/choose-clusters.js'
+import { type Cluster, showCluster } from '../domain/cluster.js'
+import { mergedRoster } from '../domain/merged-roster.js'
+import { chooseUtility } from '../domain/utility/utility.js'
+import type { HsmClient } from '../hsm/hsm-client.js'
+import { openClient } from '../hsm/open-client.js'
+import { responseTimeoutMs } from '../hsm/response-timeout.js'
+import type { Target } from '../hsm/target.js'
+import { ProblemError, type TargetProblem } from '../rotation/problem.js'
+import { readListing } from '../rotation/targets.js'
+import { findCluster, gapsIn } from '../use-cases/find-cluster.js'
 import { scopeForClusters } from '../use-cases/scope-for-clusters.js'
 import type { Wiring } from '../wiring.js'
 import { discoveryScope } from './discovery-scope.js'
-import { FAMILY_NAMES } from './families/family-arg.js'
+import { namedClusters } from './find-clusters.js'
 import type { FlagValues } from './options/flags.js'
-import { parseClusterRef } from './options/values.js'
-import { findTarget, type RotationTarget } from './rotation-target.js'
+import { waitingFor } from './progress/progress.js'
 
-type ListedFlagValues = FlagValues<'CLUSTERS' | 'AWS'>
+type ListedFlags = FlagValues<'CLUSTERS' | 'AWS' | 'response-timeout'>
 
-/** HSMs to look at, and the configuration that reaches them. */
-export type ListedHsms = UtilityConfig & {
-  readonly roster: Roster
-  readonly clusters: readonly Cluster[]
-  /** The family that names them, where one does. */
-  readonly family: string | null
-  /** Words of a command that name them once more: the family, or the clusters. */
-  readonly named: string
+/** The HSMs that a `users` command works on. */
+export interface ListedHsms {
+  readonly client: HsmClient
+  /** The source's Region. */
+  readonly region: string | undefined
+  /** The source's first. */
+  readonly targets: readonly Target[]
+  /** Why AWS's list rules out other HSMs or whole clusters. */
+  readonly problems: readonly TargetProblem[]
 }
 
-/**
- * The HSMs that the flags name.
- * @param family as it was given in the place of flags
- * @throws {OperatorError} `FLAG_MISSING` (exit 2), those of loading a configuration, and those of finding clusters
- */
+/** Asks AWS for the clusters that the flags name. One that can't be used doesn't hide the others. */
 export const listedHsms = async (
-  flags: ListedFlagValues,
-  family: string | undefined,
+  flags: ListedFlags,
   wiring: Wiring,
-  warn: (text: string) => void,
+  note: (text: string) => void,
 ): Promise<ListedHsms> => {
-  const { source } = flags
-  if (source === undefined) {
-    throw usageError('FLAG_MISSING', 'which HSMs is not said', [FAMILY_NAMES, '--source CLUSTER --destination CLUSTER'])
-  }
-  const found = await findTarget(await clustersNamed(source, flags, wiring), wiring)
-  for (const warning of found.warnings) warn(warning)
-  const { chosen, config } = found
-  const clusters = [chosen.source, ...chosen.destinations]
-  return { ...config, roster: chosen.roster, clusters, family: family ?? null, named: family ?? clusterFlags(clusters) }
-}
+  const refs = namedClusters(flags)
+  const scope = scopeForClusters(await discoveryScope(flags, wiring), refs)
+  const discovery = await (await wiring.clusterSource()).discover(scope)
 
-/** Nothing is written there, so that nobody has to prove that they are clones. */
-const clustersNamed = async (source: string, flags: ListedFlagValues, wiring: Wiring): Promise<RotationTarget> => {
-  const request = {
-    source: parseClusterRef(source),
-    destinations: (flags.destination ?? []).map(parseClusterRef),
-    leaveOut: [],
-    waiveCloneProof: true,
-    requireFamilyNamed: false,
-  }
-  return {
-    request,
-    leavingOut: { reason: null, isForHsms: false, planned: [] },
-    users: [],
-    scope: scopeForClusters(await discoveryScope(flags, wiring), [request.source, ...request.destinations]),
-    utility: flags.utility,
-  }
+  const problems: TargetProblem[] = []
+  const clusters = refs.flatMap((ref): Cluster[] => {
+    const { region, clusterId } = ref
+    const [gap] = gapsIn(discovery, region)
+    const isListed = discovery.clusters.some((cluster) => cluster.clusterId === clusterId)
+    if (isListed || region === undefined || gap === undefined) return [findCluster(discovery, ref)]
+    problems.push({ code: 'REGION_NOT_RESPONDING', where: { region, clusterId, hsmIds: [] }, detail: gap })
+    return []
+  })
+  const [source, ...destinations] = clusters
+  // It refuses equal addresses.
+  if (source !== undefined) mergedRoster({ source, destinations })
+  for (const warning of checkClones(discovery, clusters, 'warn')) note(warning)
+  for (const clone of otherClones(discovery, refs)) note(`${showCluster(clone)} is also a clone, and isn't included.`)
+  const { utility } = chooseUtility(flags.utility, clusters)
+
+  const targets = clusters.flatMap((cluster) => {
+    const { region, clusterId, state } = cluster
+    const known = { ...cluster, account: null, hsmIds: [] }
+    const { targets, unusable } = readListing(
+      utility,
+      known,
+      { ...cluster, kind: 'listed' },
+      { skipped: [], inUse: [] },
+    )
+    for (const { hsmIds, ...facts } of unusable) problems.push({ ...facts, where: { region, clusterId, hsmIds } })
+    if (targets?.length === 0 && unusable.length === 0) {
+      const where = { region, clusterId, hsmIds: [] }
+      problems.push({ code: 'CLUSTER_NOT_ACTIVE', where, state: state === 'ACTIVE' ? 'without HSMs' : state })
+    }
+    return targets ?? []
+  })
+  if (targets.length === 0 && problems[0] !== undefined) throw new ProblemError(problems[0])
+
+  const client = await openClient({
+    utility,
+    responseTimeoutMs: responseTimeoutMs(utility, flags['response-timeout']),
+    onWaiting: (where, giveUpAt) => note(waitingFor(where, giveUpAt)),
+  })
+  return { client, region: refs[0]?.region ?? source?.region, targets, problems }
 }

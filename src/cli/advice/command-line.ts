@@ -38,6 +38,7 @@ const CARRIED_OVER: Readonly<Record<string, readonly string[]>> = {
   'rotate status': [...AWS, ...STORE, ...SECRET],
   'users list': [...HSMS, ...CLUSTERS],
   'users verify': [...HSMS, ...CLUSTERS, 'lockout-limit', 'lock'],
+  'users sync': [...HSMS, ...CLUSTERS, 'lockout-limit', 'lock'],
   'store get': [...AWS, ...STORE],
 }
 

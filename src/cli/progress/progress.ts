@@ -89,7 +89,7 @@ const countOf = (state: RotationState): string => {
   return `${done} of ${counted(hsms.length, 'HSM')} verified with the ${isBack ? 'old password, or unchanged' : 'new password'}`
 }
 
-const noticeOf = (at: string, event: RotationEvent): string | null => {
+export const noticeOf = (at: string, event: RotationEvent): string | null => {
   switch (event.type) {
     case 'problem':
       return headlineOf(event.problem)

@@ -1,109 +1,86 @@
-import { printable } from '../../adapters/terminal/printable.js'
-import { fitsInLines, renderTable, type TableStyle, tableStyle } from '../../adapters/terminal/table.js'
+import { renderTable, type TableStyle, tableStyle } from '../../adapters/terminal/table.js'
+import { counted } from '../../domain/counted.js'
 import { cutShort } from '../../domain/cut-short.js'
-import type { DriftAdvice } from '../../domain/drift-advice.js'
-import { findUser, type HsmUser, type UserKey, userKey } from '../../domain/hsm-user.js'
-import type { HsmId } from '../../domain/ids.js'
-import type { Roster } from '../../domain/roster.js'
-import { toldOnce, type UserDifference } from '../../domain/user-drift.js'
-import { capabilitiesOf } from '../../domain/utility/capabilities.js'
-import type { UtilityName } from '../../domain/utility/utility.js'
-import type { PasswordProof } from '../../use-cases/prove-password.js'
-import { countedInWords } from './words.js'
+import { groupBy } from '../../domain/group-by.js'
+import { type HsmUser, officerType, userKey } from '../../domain/hsm-user.js'
+import type { Target } from '../../hsm/target.js'
+import { distinctUsers, findName } from '../../users/drift.js'
+import type { SyncOutcome } from '../../users/sync.js'
+import type { SyncPlan } from '../../users/sync-plan.js'
+import type { Verdict } from '../../users/verify.js'
+import type { UserList } from '../../users/visit-targets.js'
 
-/** What was listed, and through which utility. */
-interface Listed {
-  readonly roster: Roster
-  readonly utility: UtilityName
+const BY_CLUSTER = 'CloudHSM CLI reports by cluster. A difference may affect only one of its HSMs.'
+
+/** A row for each user and a column for each cluster. A cell names the HSMs that differ from most of the others. */
+export const renderUsers = (lists: readonly UserList[], style: TableStyle = tableStyle()): string => {
+  const clusters = groupBy(lists, ({ target }) => target.clusterId)
+  const rows = distinctUsers(lists).map((user) => {
+    const describeOn = ({ users }: UserList) => describe(findName(users, user.name), user)
+    const cells = [...clusters.values()].map((cluster) =>
+      [...groupBy(cluster, describeOn)]
+        .sort(([, one], [, other]) => other.length - one.length)
+        .map(([text, same], index) =>
+          index === 0 ? text : `${text} on ${cutShort(same.map(({ target }) => target.id))}`,
+        )
+        .join('; '),
+    )
+    return [userKey(user), ...cells]
+  })
+  const isByCluster = lists.some(({ target }) => target.hsms.length > 1)
+  return [renderTable(['USER', ...clusters.keys()], rows, style), ...(isByCluster ? [BY_CLUSTER] : [])].join('\n')
 }
 
-/**
- * Users in rows, HSMs in columns; a cell holds the user's ID and what is unusual about it. Where a terminal is too narrow
- * for the HSMs, they are counted, and those that differ are named.
- */
-export const renderUsers = (
-  { roster, utility }: Listed,
-  matrix: ReadonlyMap<HsmId, readonly HsmUser[]>,
-  style: TableStyle = tableStyle(),
-): string => {
-  const users = new Map<UserKey, HsmUser>()
-  for (const listed of matrix.values())
-    for (const user of listed) users.set(userKey({ ...user, name: user.name.toLowerCase() }), user)
-  const shown = [...users.values()].map((user) => ({
-    user: userKey(user),
-    cells: roster.map(({ hsmId }) => [showUser(findUser(matrix.get(hsmId) ?? [], user)), hsmId] as const),
-  }))
-  const each = [
-    ['USER', ...roster.map(({ serverId, hsmId }) => `${serverId} ${hsmId}`)],
-    shown.map(({ user, cells }) => [user, ...cells.map(([how]) => how)]),
-  ] as const
-  const counted = [
-    ['USER', `${roster.length} HSMS`],
-    shown.map(({ user, cells }) => [user, countedInWords(cells)]),
-  ] as const
-  const isOfOne = new Set(roster.map(({ clusterId }) => clusterId)).size === roster.length
-  const isOfClusters = capabilitiesOf(utility).listingReach === 'cluster' && !isOfOne
-  const table = renderTable(...(fitsInLines(...each, style) ? each : counted), style)
-  return [table, ...(isOfClusters ? ['', listedAsOne(utility)] : [])].join('\n')
-}
-
-/** Where a listing has one row for all HSMs of a cluster. */
-const listedAsOne = (utility: UtilityName): string =>
-  `${utility} lists a cluster as one: what is said of its HSMs may be so of one of them.`
-
-/**
- * One line per difference, and what can be done about it; what the utility shows of a cluster as one is one line.
- * @param named words of a command that name the HSMs
- */
-export const renderDrift = (
-  differences: readonly UserDifference[],
-  advice: readonly DriftAdvice[],
-  { roster, utility, named }: Listed & { readonly named: string },
-): string => {
-  const told = toldOnce(differences, roster)
-  const rows = told.map(({ user, where, field, expected, actual }) => [user, where, field, expected, actual])
-  const isOfClusters = differences.some(({ evidence }) => evidence === 'cluster')
-  return [
-    rows.length === 0
-      ? 'Nothing differs that a listing shows.'
-      : renderTable(['USER', isOfClusters ? 'HSM OR CLUSTER' : 'HSM', 'FIELD', 'EXPECTED', 'ACTUAL'], rows),
-    ...(isOfClusters ? ['', listedAsOne(utility)] : []),
-    ...advice.flatMap(({ users, steps }) => [
-      '',
-      `${printable(cutShort(users))}:`,
-      ...steps.map((step) => `  * ${printable(step)}`),
-    ]),
-    '',
-    `Passwords were not compared: no listing shows one. To compare that of a user, by one login on each HSM:`,
-    `  lockstep users prove ${named} --user CU:NAME --password prompt`,
-  ].join('\n')
-}
-
-/** One line per HSM: whether it holds the password, and how far the login reached that says so. */
-export const renderProofs = (proofs: readonly PasswordProof[]): string => {
-  const rows = proofs.map((proof) => [proof.region, proof.clusterId, proof.hsmId, showMatch(proof), proof.reason ?? ''])
-  return renderTable(['REGION', 'CLUSTER', 'HSM', 'HOLDS IT', 'REASON'], rows, tableStyle(), ['REGION', 'CLUSTER'])
-}
-
-/** What can be done, one line each. */
-export const renderSteps = (steps: readonly string[]): string =>
-  ['Try this:', ...steps.map((step) => `  * ${printable(step)}`)].join('\n')
-
-const showMatch = ({ match, evidence }: PasswordProof): string => {
-  if (match === null) return 'unknown'
-  // A login on the HSM alone goes without saying.
-  return `${match ? 'yes' : 'no'}${evidence === 'cluster' ? ' (cluster)' : ''}`
-}
-
-const showUser = (user: HsmUser | undefined): string => {
-  if (user === undefined) return 'absent'
-  const remarks = [
-    ...(user.loginFailureCount ? [`${user.loginFailureCount} failed`] : []),
-    ...(user.locked ? ['locked'] : []),
-    ...(user.twoFactor ? ['2FA'] : []),
-    ...(user.mofnPubKey ? ['quorum key'] : []),
-    ...user.inconsistent.map((field) => `${field} inconsistent`),
+const describe = (row: HsmUser | undefined, user: HsmUser): string => {
+  if (row === undefined) return 'missing'
+  const words = [
+    row.userId === null ? 'exists' : `ID ${row.userId}`,
+    officerType(row.type) !== officerType(user.type) && `as ${row.type}`,
+    row.loginFailureCount && counted(row.loginFailureCount, 'failed login'),
+    row.locked && 'locked',
+    row.twoFactor && 'MFA',
+    row.mofnPubKey && 'quorum key',
+    ...row.inconsistent.map((attribute) => `${attribute} inconsistent`),
   ]
-  // CloudHSM CLI shows no ID.
-  return [user.userId === null ? 'there' : `ID ${user.userId}`, ...remarks].join(', ')
+  return words.filter(Boolean).join(', ')
+}
+
+/** A line for each cluster, or several if its HSMs differ. */
+export const renderTargets = (rows: readonly { target: Target; text: string }[]): readonly string[] => {
+  const width = Math.max(...rows.map(({ target }) => target.region.length))
+  return [...groupBy(rows, ({ target }) => target.clusterId).values()].flatMap((cluster) =>
+    [...groupBy(cluster, ({ text }) => text)].map(([text, same]) => {
+      const { region, clusterId } = same[0].target
+      const hsmIds = same.flatMap(({ target }) => target.hsms.map(({ hsmId }) => hsmId))
+      const isAlike = same.length === cluster.length && hsmIds.length > 1
+      return `  ${region.padEnd(width)}  ${clusterId}  ${isAlike ? counted(hsmIds.length, 'HSM') : cutShort(hsmIds)}  ${text}`
+    }),
+  )
+}
+
+export const renderVerdicts = (verdicts: readonly Verdict[]): readonly string[] =>
+  renderTargets(
+    verdicts.map(({ target, result, reason }) => {
+      const some = target.hsms.length > 1 ? ' on one or more' : ''
+      const texts = {
+        accepted: 'login succeeded',
+        refused: `login failed${some}`,
+        missing: `user is missing${some}`,
+        'not-checked': `not checked: ${reason}`,
+      }
+      return { target, text: texts[result] }
+    }),
+  )
+
+export const renderSyncPlan = ({ user, from, to }: SyncPlan): string => {
+  const rows = to.map(({ target, exists, obstacle }) => ({
+    target,
+    text: obstacle === null ? (exists ? 'overwrite' : 'create') : 'leave unchanged',
+  }))
+  return [`Replicate ${userKey(user)}, with its password, from ${from.id}:`, ...renderTargets(rows)].join('\n')
+}
+
+export const renderSyncOutcome = ({ plan, written }: SyncOutcome): string => {
+  const rows = plan.to.map(({ target }) => ({ target, text: written.get(target.id) ?? 'unchanged' }))
+  return [`${userKey(plan.user)}, from ${plan.from.id}:`, ...renderTargets(rows)].join('\n')
 }

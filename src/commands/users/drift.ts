@@ -1,88 +1,54 @@
+import { errorOfTargets, explainDifference, verifyCommand } from '../../cli/advice/users.js'
+import { BaseCommand } from '../../cli/base-command.js'
+import { renderError } from '../../cli/error-report.js'
 import { exitCodes } from '../../cli/exit-codes.js'
 import { familyArg } from '../../cli/families/family-arg.js'
 import { listedHsms } from '../../cli/listed-hsms.js'
 import { flagsOf } from '../../cli/options/flags.js'
-import { RotationCommand } from '../../cli/rotation-command.js'
-import { type DriftAdvice, driftAdvice } from '../../domain/drift-advice.js'
-import { EXIT, OperatorError } from '../../domain/errors.js'
-import { MAX_SESSIONS } from '../../domain/hsm-console.js'
+import { renderNext } from '../../cli/views/next.js'
+import { counted } from '../../domain/counted.js'
+import { EXIT } from '../../domain/errors.js'
 import { userKey } from '../../domain/hsm-user.js'
-import type { ClusterId } from '../../domain/ids.js'
-import { LoginBudget } from '../../domain/rotation/login-budget.js'
-import { type UserDifference, userDrift } from '../../domain/user-drift.js'
-import { readAllUsers } from '../../use-cases/rotation/survey/read-users.js'
-import { whereLoginsAreLeft } from '../../use-cases/where-logins-are-left.js'
+import { whereOf } from '../../hsm/target.js'
+import { distinctUsers, findDrift } from '../../users/drift.js'
+import { visitTargets } from '../../users/visit-targets.js'
 
-interface DriftDocument {
-  readonly differences: readonly UserDifference[]
-  /** No listing shows a password. */
-  readonly passwordsCompared: false
-  readonly advice: readonly DriftAdvice[]
-}
-
-export default class UsersDrift extends RotationCommand {
-  static override summary = 'Say what differs between the HSMs, as far as listings show it.'
+export default class UsersDrift extends BaseCommand {
+  static override summary = 'Find users that differ between HSMs, and say how to fix them.'
   static override description =
-    `Compares every HSM with the first one of the source, and failure counts with zero. Passwords are not compared:
-no listing shows one, and users prove asks by a login. What can be done about a difference is said with it: the users repair
-that brings a missing user over, or the order in which AWS says to repair a role, a lock, a second factor or a quorum key.
-Through cloudhsm_mgmt_util a user is locked where its failure count has reached --lockout-limit; cloudhsm-cli says so itself,
-of a cluster as one.
+    `Finds users that are missing or locked, or differ in role, MFA, quorum key or ID. Needs no login, so you can schedule it.
+It doesn't compare passwords; users verify does.
 
-Nobody logs in, so that a scheduled job can do it without a password.
-
-${exitCodes({
-  0: 'nothing differs',
-  2: 'a flag is wrong',
-  3: 'an HSM cannot be reached, or is another one',
-  6: 'something differs',
-})}`
-  static override usage = ['--source CLUSTER --destination CLUSTER...']
-  static override examples = [
-    '<%= config.bin %> <%= command.id %> payments',
-    '<%= config.bin %> <%= command.id %> --source us-east-1/cluster-aaaaaaaaaaa --json',
-  ]
+${exitCodes({ 0: 'no differences', 2: 'usage', 3: "some HSMs didn't answer", 6: 'differences found' })}`
+  static override usage = ['FAMILY', '--source CLUSTER --destination CLUSTER...']
+  static override examples = ['<%= config.bin %> <%= command.id %> payments']
   static override args = familyArg
-  static override flags = flagsOf('CLUSTERS', 'AWS', 'file', 'lockout-limit', 'silence-timeout', 'lock')
+  static override flags = flagsOf('CLUSTERS', 'AWS', 'file', 'lockout-limit', 'response-timeout')
 
-  async run(): Promise<DriftDocument> {
-    const { args, flags } = await this.parse(UsersDrift)
-    const lockForm = this.lockForm(flags)
-    const config = await listedHsms(flags, args.family, this.wiring, (text) => this.note(text))
-    const { roster } = config
-    const matrix = await readAllUsers(await this.console(flags, config, roster), roster, MAX_SESSIONS)
-    const { clusters, utility, family } = config
-    const lockoutLimit = flags['lockout-limit']
-    const differences = userDrift(matrix, { roster, utility, lockoutLimit })
-    const differ = new Set<string>(differences.map(({ user }) => user))
-    const rows = [...matrix.values()].flat().map((user) => [userKey(user), user] as const)
-    const differing = new Map(rows.filter(([key]) => differ.has(key)))
-    const { refusedLogins } = await this.wiring.rotationPorts(this.lockChoice(lockForm, flags, utility))
-    const budget = new LoginBudget(lockoutLimit, refusedLogins)
-    const mayLogIn = await whereLoginsAreLeft([...differing.values()], matrix, roster, utility, budget)
-    const facts = { differences, matrix, roster, clusters, family, utility, lockoutLimit, mayLogIn }
-    const advice = driftAdvice(facts)
-    if (differences.length > 0) process.exitCode = EXIT.differences
-    for (const line of await this.owedThere(clusters.map(({ clusterId }) => clusterId))) this.note(line)
-    if (!this.jsonEnabled()) {
-      const { renderDrift } = await import('../../cli/views/users.js')
-      this.log(renderDrift(differences, advice, config))
+  async run() {
+    const { flags } = await this.parse(UsersDrift)
+    const { client, targets, problems } = await listedHsms(flags, this.wiring, (text) => this.note(text))
+    const visited = await visitTargets(client, targets, (list) => list)
+    const lists = visited.results
+    const context = { line: this.line, family: this.family, utility: client.utility }
+    const found = findDrift(lists, flags['lockout-limit'])
+    const differences = found.map((difference) => ({
+      user: userKey(difference.user),
+      field: difference.field,
+      where: difference.targets.map(whereOf),
+      ...explainDifference(difference, lists, context),
+    }))
+    const error = errorOfTargets([...problems, ...visited.problems], this.line)
+    process.exitCode = error !== null ? EXIT.refused : found.length > 0 ? EXIT.differences : EXIT.done
+
+    for (const { message, next } of differences) this.log([message, ...renderNext(next)].join('\n'))
+    if (lists.length > 0) {
+      const count = found.length === 0 ? 'No differences' : counted(found.length, 'difference')
+      const example = [...found.map(({ user }) => user), ...distinctUsers(lists)].find(({ type }) => type === 'CU')
+      const hint = example === undefined ? '' : ` To check one, log in with it:\n  ${verifyCommand(context, example)}`
+      this.log(`${count}${error === null ? '' : ' on the HSMs that answered'}. AWS doesn't show passwords.${hint}`)
     }
-    return { differences, passwordsCompared: false, advice }
-  }
-
-  /** What no listing shows, and the journals of this machine know. */
-  private async owedThere(clusterIds: readonly ClusterId[]): Promise<readonly string[]> {
-    const open = await (await this.wiring.journals()).openRotations(clusterIds).catch((error: unknown) => {
-      if (error instanceof OperatorError) return []
-      throw error
-    })
-    return open.flatMap(({ facts: { rotationId }, outcome, debts }) =>
-      outcome === 'paused' || debts.length === 0
-        ? []
-        : [
-            `${debts.map(({ hsmId }) => hsmId).join(', ')} may hold an older password: lockstep rotate resume --rotation ${rotationId}   gives what ${debts.length === 1 ? 'it is' : 'they are'} owed`,
-          ],
-    )
+    if (error !== null && !this.jsonEnabled()) this.note(renderError(error))
+    return { differences, passwordsCompared: false, error }
   }
 }

@@ -1,47 +1,35 @@
+import { errorOfTargets } from '../../cli/advice/users.js'
+import { BaseCommand } from '../../cli/base-command.js'
+import { renderError } from '../../cli/error-report.js'
 import { exitCodes } from '../../cli/exit-codes.js'
 import { familyArg } from '../../cli/families/family-arg.js'
 import { listedHsms } from '../../cli/listed-hsms.js'
 import { flagsOf } from '../../cli/options/flags.js'
-import { RotationCommand } from '../../cli/rotation-command.js'
-import { MAX_SESSIONS } from '../../domain/hsm-console.js'
-import type { HsmUser } from '../../domain/hsm-user.js'
-import type { HsmId, ServerId } from '../../domain/ids.js'
-import { readAllUsers } from '../../use-cases/rotation/survey/read-users.js'
+import { renderUsers } from '../../cli/views/users.js'
+import { EXIT } from '../../domain/errors.js'
+import { whereOf } from '../../hsm/target.js'
+import { visitTargets } from '../../users/visit-targets.js'
 
-interface UsersDocument {
-  readonly servers: readonly {
-    readonly serverId: ServerId
-    readonly hsmId: HsmId
-    readonly users: readonly HsmUser[]
-  }[]
-}
+export default class UsersList extends BaseCommand {
+  static override summary = 'Show the users of all clusters side by side.'
+  static override description = `Needs no login. AWS doesn't show passwords; to check one, use users verify.
 
-export default class UsersList extends RotationCommand {
-  static override summary = 'Show the users of every HSM side by side.'
-  static override description =
-    `Asks every HSM of the clusters for its users. No login. A listing shows no password: two HSMs that hold
-different ones look the same.
-
-${exitCodes({ 0: 'every HSM answered', 2: 'a flag is wrong', 3: 'an HSM cannot be reached, or is another one' })}`
-  static override usage = ['--source CLUSTER --destination CLUSTER...']
-  static override examples = [
-    '<%= config.bin %> <%= command.id %> payments',
-    '<%= config.bin %> <%= command.id %> --source us-east-1/cluster-aaaaaaaaaaa',
-  ]
+${exitCodes({ 0: 'every HSM answered', 2: 'usage', 3: "some HSMs didn't answer" })}`
+  static override usage = ['FAMILY', '--source CLUSTER --destination CLUSTER...']
+  static override examples = ['<%= config.bin %> <%= command.id %> payments']
   static override args = familyArg
-  static override flags = flagsOf('CLUSTERS', 'AWS', 'file', 'silence-timeout')
+  static override flags = flagsOf('CLUSTERS', 'AWS', 'file', 'response-timeout')
 
-  async run(): Promise<UsersDocument> {
-    const { args, flags } = await this.parse(UsersList)
-    const config = await listedHsms(flags, args.family, this.wiring, (text) => this.note(text))
-    const { roster } = config
-    const matrix = await readAllUsers(await this.console(flags, config, roster), roster, MAX_SESSIONS)
+  async run() {
+    const { flags } = await this.parse(UsersList)
+    const { client, targets, problems } = await listedHsms(flags, this.wiring, (text) => this.note(text))
+    const lists = await visitTargets(client, targets, (list) => list)
+    const error = errorOfTargets([...problems, ...lists.problems], this.line)
+    if (error !== null) process.exitCode = EXIT.refused
     if (!this.jsonEnabled()) {
-      const { renderUsers } = await import('../../cli/views/users.js')
-      this.log(renderUsers(config, matrix))
+      if (lists.results.length > 0) this.log(renderUsers(lists.results))
+      if (error !== null) this.note(renderError(error))
     }
-    return {
-      servers: roster.map(({ serverId, hsmId }) => ({ serverId, hsmId, users: matrix.get(hsmId) ?? [] })),
-    }
+    return { lists: lists.results.map(({ target, users }) => ({ ...whereOf(target), users })), error }
   }
 }

@@ -1,0 +1,84 @@
+import { OperatorError, refusal } from '../domain/errors.js'
+import type { ClusterId } from '../domain/ids.js'
+import { HsmFailure, type HsmSession } from '../hsm/hsm-client.js'
+import type { Target, TargetId } from '../hsm/target.js'
+import type { RotationPorts } from '../rotation/ports.js'
+import { ProblemError } from '../rotation/problem.js'
+import { problemOfFailure } from '../rotation/sessions.js'
+import { Replicator, type ReplicatorPorts } from './replicator.js'
+import { planSync, type SyncChoice, type SyncPlan } from './sync-plan.js'
+import type { UserList } from './visit-targets.js'
+
+export interface SyncPorts extends ReplicatorPorts, Pick<RotationPorts, 'client' | 'locks' | 'signal'> {
+  /** Throws if a rotation is open on one of the clusters. */
+  refuseOpenRotation(clusterIds: readonly ClusterId[]): Promise<void>
+  /** Returns null if there is no terminal to ask on. */
+  confirm(plan: SyncPlan): Promise<boolean | null>
+}
+
+export interface SyncOutcome {
+  readonly plan: SyncPlan
+  /** The targets that aren't in it are unchanged. */
+  readonly written: ReadonlyMap<TargetId, 'replicated' | 'unknown'>
+  /** What stopped it after the first write. */
+  readonly error: ProblemError | OperatorError | null
+}
+
+/**
+ * Replicates one user, with whatever password it has, to the destinations without an obstacle. Stops at the first failure.
+ * @throws {ProblemError | OperatorError} only if nothing was changed
+ */
+export const syncUser = async (choice: SyncChoice, dryRun: boolean, ports: SyncPorts): Promise<SyncOutcome> => {
+  const { client, signal } = ports
+  const targets = [...new Set([...choice.origins, ...choice.destinations])]
+  const clusterIds = [...new Set(targets.map(({ clusterId }) => clusterId))]
+  const written = new Map<TargetId, 'replicated' | 'unknown'>()
+  const lock = dryRun ? null : await ports.locks.acquire(clusterIds, null)
+  let session: HsmSession | undefined
+  let plan: SyncPlan | undefined
+  try {
+    await ports.refuseOpenRotation(clusterIds)
+    session = await client.open(targets, signal)
+    const lists = await listUsers(session, targets)
+    plan = planSync(client.utility, choice, lists)
+    const replicator = new Replicator(session, plan, ports)
+    if (replicator.destinations.length > 0) await replicator.preflight(lists)
+    if (lock === null || replicator.destinations.length === 0) return { plan, written, error: null }
+
+    const answer = await ports.confirm(plan)
+    if (!answer) throw new ProblemError({ code: answer === null ? 'CONFIRMATION_REQUIRED' : 'DECLINED' })
+    // The answer may have taken hours.
+    if (factsOf(planSync(client.utility, choice, await listUsers(session, targets))) !== factsOf(plan)) {
+      throw refusal('USERS_CHANGED', 'the users on the HSMs have changed since the plan', ['Run the command again.'])
+    }
+    for (const target of replicator.destinations) {
+      const beforeSend = async () => {
+        if (signal.aborted) throw new ProblemError({ code: 'INTERRUPTED' })
+        await lock.assertHeld()
+        written.set(target.id, 'unknown')
+      }
+      await replicator.replicate(target, beforeSend, () => written.delete(target.id))
+      written.set(target.id, 'replicated')
+    }
+    return { plan, written, error: null }
+  } catch (thrown) {
+    const error = thrown instanceof HsmFailure ? explain(thrown, signal) : thrown
+    const isExpected = error instanceof ProblemError || error instanceof OperatorError
+    if (plan === undefined || written.size === 0 || !isExpected) throw error
+    return { plan, written, error }
+  } finally {
+    await session?.close()
+    await lock?.release()
+  }
+}
+
+const explain = (failure: HsmFailure, signal: AbortSignal): ProblemError =>
+  new ProblemError(signal.aborted ? { code: 'INTERRUPTED' } : problemOfFailure(failure))
+
+const factsOf = ({ user, from, to }: SyncPlan): string =>
+  JSON.stringify([user.userId, from.id, to.map(({ exists, obstacle }) => [exists, obstacle])])
+
+const listUsers = async (session: HsmSession, targets: readonly Target[]): Promise<readonly UserList[]> => {
+  const lists = await session.listUsers()
+  return targets.map((target) => ({ target, users: lists.get(target.id) ?? [] }))
+}

@@ -1,0 +1,55 @@
+import { groupBy } from '../domain/group-by.js'
+import type { HsmUser } from '../domain/hsm-user.js'
+import { type HsmClient, HsmFailure, type HsmSession } from '../hsm/hsm-client.js'
+import type { Target } from '../hsm/target.js'
+import type { TargetProblem } from '../rotation/problem.js'
+import { problemOfFailure } from '../rotation/sessions.js'
+
+/** The users that one target lists. */
+export interface UserList {
+  readonly target: Target
+  readonly users: readonly HsmUser[]
+}
+
+export interface Visited<T> {
+  /** Of the targets that answered, in their order. */
+  readonly results: readonly T[]
+  readonly problems: readonly TargetProblem[]
+}
+
+/** Visits each target at most once, with one session for each cluster. A silent target doesn't hide the others. */
+export const visitTargets = async <T>(
+  client: HsmClient,
+  targets: readonly Target[],
+  visit: (list: UserList, session: HsmSession) => T | Promise<T>,
+): Promise<Visited<T>> => {
+  const visitCluster = async (cluster: readonly Target[]): Promise<Visited<T>> => {
+    const results: T[] = []
+    const problems: TargetProblem[] = []
+    let left = cluster
+    while (left.length > 0) {
+      const asked = left
+      let session: HsmSession | undefined
+      try {
+        session = await client.open(asked, new AbortController().signal)
+        const lists = await session.listUsers()
+        for (const target of asked) {
+          left = left.slice(1)
+          results.push(await visit({ target, users: lists.get(target.id) ?? [] }, session))
+        }
+      } catch (error) {
+        if (!(error instanceof HsmFailure)) throw error
+        problems.push(problemOfFailure(error))
+        // Another session is worth trying only without the HSMs at fault.
+        const isAtFault = ({ hsms }: Target) => hsms.some(({ hsmId }) => error.where.hsmIds.includes(hsmId))
+        left = asked.some(isAtFault) ? left.filter((target) => !isAtFault(target)) : []
+      } finally {
+        await session?.close()
+      }
+    }
+    return { results, problems }
+  }
+
+  const clusters = await Promise.all([...groupBy(targets, ({ clusterId }) => clusterId).values()].map(visitCluster))
+  return { results: clusters.flatMap(({ results }) => results), problems: clusters.flatMap(({ problems }) => problems) }
+}
