@@ -4,7 +4,6 @@ import { mergedRoster } from '../domain/merged-roster.js'
 import { chooseUtility } from '../domain/utility/utility.js'
 import type { HsmClient } from '../hsm/hsm-client.js'
 import { openClient } from '../hsm/open-client.js'
-import { responseTimeoutMs } from '../hsm/response-timeout.js'
 import type { Target } from '../hsm/target.js'
 import { ProblemError, type TargetProblem } from '../rotation/problem.js'
 import { readListing } from '../rotation/targets.js'
@@ -75,7 +74,7 @@ export const listedHsms = async (
 
   const client = await openClient({
     utility,
-    responseTimeoutMs: responseTimeoutMs(utility, flags['response-timeout']),
+    ...(flags['response-timeout'] && { responseTimeoutMs: flags['response-timeout'] * 1000 }),
     onWaiting: (where, giveUpAt) => note(waitingFor(where, giveUpAt)),
   })
   return { client, region: refs[0]?.region ?? source?.region, targets, problems }

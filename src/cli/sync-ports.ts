@@ -61,6 +61,7 @@ export const openSyncPorts = async (
   )
   return {
     client,
+    clock,
     locks,
     adminOf,
     signal,
@@ -77,7 +78,7 @@ export const openSyncPorts = async (
         if (notice !== null) note(notice)
       },
     }),
-    refuseOpenRotation: (clusterIds) => refuseOpenRotation(clusterIds, { store, journals, users }),
+    refuseOpenRotation: (clusterIds) => refuseOpenRotation(clusterIds, { store, journals, users, warn: note }),
     async confirm(plan) {
       if (flags.yes) return true
       note(renderSyncPlan(plan))

@@ -9,7 +9,7 @@ import { Replicator, type ReplicatorPorts } from './replicator.js'
 import { planSync, type SyncChoice, type SyncPlan } from './sync-plan.js'
 import type { UserList } from './visit-targets.js'
 
-export interface SyncPorts extends ReplicatorPorts, Pick<RotationPorts, 'client' | 'locks' | 'signal'> {
+export interface SyncPorts extends ReplicatorPorts, Pick<RotationPorts, 'client' | 'clock' | 'locks' | 'signal'> {
   /** Throws if a rotation is open on one of the clusters. */
   refuseOpenRotation(clusterIds: readonly ClusterId[]): Promise<void>
   /** Returns null if there is no terminal to ask on. */
@@ -29,13 +29,14 @@ export interface SyncOutcome {
  * @throws {ProblemError | OperatorError} only if nothing was changed
  */
 export const syncUser = async (choice: SyncChoice, dryRun: boolean, ports: SyncPorts): Promise<SyncOutcome> => {
-  const { client, signal } = ports
+  const { client, clock, signal } = ports
   const targets = [...new Set([...choice.origins, ...choice.destinations])]
   const clusterIds = [...new Set(targets.map(({ clusterId }) => clusterId))]
   const written = new Map<TargetId, 'replicated' | 'unknown'>()
   const lock = dryRun ? null : await ports.locks.acquire(clusterIds, null)
   let session: HsmSession | undefined
   let plan: SyncPlan | undefined
+  let quietAt = 0
   try {
     await ports.refuseOpenRotation(clusterIds)
     session = await client.open(targets, signal)
@@ -56,6 +57,7 @@ export const syncUser = async (choice: SyncChoice, dryRun: boolean, ports: SyncP
         if (signal.aborted) throw new ProblemError({ code: 'INTERRUPTED' })
         await lock.assertHeld()
         written.set(target.id, 'unknown')
+        quietAt = clock.now().getTime() + client.responseTimeoutMs
       }
       await replicator.replicate(target, beforeSend, () => written.delete(target.id))
       written.set(target.id, 'replicated')
@@ -68,6 +70,8 @@ export const syncUser = async (choice: SyncChoice, dryRun: boolean, ports: SyncP
     return { plan, written, error }
   } finally {
     await session?.close()
+    // A command without an answer may still arrive, and mustn't overwrite what the next run sets.
+    if ([...written.values()].includes('unknown')) await clock.wait(Math.max(0, quietAt - clock.now().getTime()), signal)
     await lock?.release()
   }
 }

@@ -5,7 +5,6 @@ import { activeHsms, type Cluster } from '../../domain/cluster.js'
 import { migrationWarnings } from '../../domain/migration.js'
 import { problemAdvice } from '../../domain/problem-advice.js'
 import type { VerifiedClones } from '../../use-cases/verify-clones.js'
-import { renderSteps } from './users.js'
 
 /** What `clusters list` prints: one line per cluster, then why families are families. */
 export const renderClusters = (discovery: Discovery, style?: TableStyle): string => {
@@ -56,7 +55,7 @@ export const renderProblems = (discovery: Discovery): string[] => [
 /** What brings the missing Regions back, where something else than a permission does; empty otherwise. */
 export const renderRemedies = ({ problems }: Discovery): string[] => {
   const advice = problemAdvice(problems.filter((problem) => isGap(problem) && !isDenied(problem)))
-  return advice.length === 0 ? [] : [renderSteps(advice)]
+  return advice.length === 0 ? [] : advice.map(printable)
 }
 
 /** What `clusters verify` prints. */
