@@ -14,7 +14,6 @@ import type { HsmUserRef } from '../domain/hsm-user.js'
 import type { SecretSource } from '../domain/secret-source.js'
 import type { UtilityName } from '../domain/utility/utility.js'
 import { openClient } from '../hsm/open-client.js'
-import { responseTimeoutMs } from '../hsm/response-timeout.js'
 import type { Invocation } from '../rotation/events.js'
 import type { Owner } from '../rotation/owner.js'
 import type { RunOptions } from '../rotation/ports.js'
@@ -66,7 +65,7 @@ export const readPeople = async (
 export const readingPorts = async (flags: RunFlags, utility: UtilityName, { listeners }: Run) => ({
   client: await openClient({
     utility,
-    responseTimeoutMs: responseTimeoutMs(utility, flags['response-timeout']),
+    responseTimeoutMs: flags['response-timeout'] && flags['response-timeout'] * 1000,
     onWaiting: (where, giveUpAt) => listeners.onWaiting(where, giveUpAt),
   }),
   clock: systemClock,

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals'
-import { parseSecretForm, parseUserSecret } from '../../src/domain/secret-form.js'
+import { parseNewPassword, parseSecretForm, parseUserSecret } from '../../src/domain/secret-form.js'
 import { operatorErrorOf, shownParts } from '../helpers/errors.js'
 
 describe('where a secret comes from', () => {
@@ -61,8 +61,8 @@ describe('a secret for one user or for all', () => {
   })
 
   test('generate is understood where a password may be made, and only there', async () => {
-    expect(parseUserSecret('generate', '--new-password', { generate: true }).form).toEqual({ kind: 'generate' })
-    expect(parseUserSecret('CU:a=generate', '--new-password', { generate: true })).toEqual({
+    expect(parseNewPassword('generate', '--new-password').form).toEqual({ kind: 'generate' })
+    expect(parseNewPassword('CU:a=generate', '--new-password')).toEqual({
       user: { type: 'CU', name: 'a' },
       form: { kind: 'generate' },
     })
@@ -78,7 +78,7 @@ describe('a secret for one user or for all', () => {
     'CU:a b=env:X',
     '=env:X',
   ])('%j is refused without being shown', async (text) => {
-    const error = await operatorErrorOf(() => parseUserSecret(text, '--new-password', { generate: true }))
+    const error = await operatorErrorOf(() => parseNewPassword(text, '--new-password'))
     expect(error.code).toBe('LITERAL_SECRET')
     expect(error.suggestions).toContain('for one user alone: --new-password CU:app_crypto=env:NAME')
     expect(shownParts(error)).not.toContain('TEST-SECRET')
