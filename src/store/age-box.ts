@@ -1,7 +1,6 @@
 import { Decrypter, Encrypter } from 'age-encryption'
 import { refusal, usageError } from '../domain/errors.js'
 import type { Secret } from '../domain/secret.js'
-import { passphraseRecipient } from './passphrase-recipient.js'
 
 /** Recipients are public keys, `age1…`. The identity is the text of an age identity file. */
 export type StoreKeys =
@@ -15,6 +14,12 @@ export interface AgeBox {
   open(bytes: Uint8Array, description: string): Promise<string>
 }
 
+/**
+ * Base-2 logarithm of scrypt's cost, which every write pays: about 0.15 s. The `age` program uses 18; one more random
+ * character in the passphrase makes up for the difference.
+ */
+const WORK_FACTOR = 15
+
 const HEADER = 'age-encryption.org/v1\n'
 
 /** @throws {OperatorError} `STORE_KEYS` */
@@ -22,7 +27,8 @@ export const ageBox = async (keys: StoreKeys): Promise<AgeBox> => {
   const encrypter = new Encrypter()
   const decrypter = new Decrypter()
   if ('passphrase' in keys) {
-    encrypter.addRecipient(passphraseRecipient(keys.passphrase))
+    encrypter.setPassphrase(keys.passphrase.reveal())
+    encrypter.setScryptWorkFactor(WORK_FACTOR)
     decrypter.addPassphrase(keys.passphrase.reveal())
   } else {
     for (const recipient of keys.recipients) addRecipient(encrypter, recipient)
