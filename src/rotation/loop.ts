@@ -40,8 +40,9 @@ export const work = async (base: Run, beginning: Beginning, prepare?: () => Prom
     const problems = problemsOf(error).slice(0, MAX_HELD_PROBLEMS)
     const held = { problems, quietAt: new Date(run.quietAt).toISOString(), checkpoint: checkpointOf(run) }
     // If this fails too, the next owner treats the run as killed.
-    await run.ownership.update({ held, written: [...run.changed] }).catch(problemsOf)
-    throw error
+    const failure = await run.ownership.update({ held, written: [...run.changed] }).catch((other: unknown) => other)
+    // What this run has seen is outdated if another one has taken over.
+    throw failure !== undefined && problemsOf(failure)[0]?.code === 'TAKEN_OVER' ? failure : error
   }
 }
 

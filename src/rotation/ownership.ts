@@ -86,7 +86,14 @@ export class Ownership {
   async #put(record: PendingRecord, pending: Version, replaces: Version | null): Promise<void> {
     const { store, uuid } = this.ports
     const version = { ...pending, versionId: uuid(), record }
-    if (!(await store.put(this.firstUser, 'pending', version, replaces?.versionId ?? null))) {
+    const won = await store
+      .put(this.firstUser, 'pending', version, replaces?.versionId ?? null)
+      .catch(async (error) => {
+        // Only the answer may be lost. Then a start must not say that it hasn't begun.
+        if ((await store.read(this.firstUser)).pending?.versionId === version.versionId) return true
+        throw error
+      })
+    if (!won) {
       const winner = recordIn((await store.read(this.firstUser)).pending)
       throw new ProblemError({ code: 'TAKEN_OVER', owner: winner?.owner ?? null })
     }

@@ -154,6 +154,7 @@ export const applyEntry = (before: RotationState | null, { at, event }: Entry): 
       break
     case 'stopped':
       state.stopped = { problems: event.problems, at }
+      if (state.begun && event.problems[0]?.code === 'TAKEN_OVER') forgetAll(state)
       break
   }
   return state
@@ -187,6 +188,14 @@ const markSilent = (state: RotationState, problem: Problem): void => {
   const cluster = state.clusters.find((known) => known.clusterId === clusterId)
   if (hsmIds.length === 0) for (const hsmId of cluster?.hsmIds ?? []) state.answers.delete(hsmId)
   for (const hsmId of hsmIds) state.answers.set(hsmId, false)
+}
+
+/** The new owner may have done anything. */
+const forgetAll = (state: RotationState): void => {
+  state.hsmUsers.clear()
+  state.record = { ...state.record, written: state.clusters.map(({ clusterId }) => clusterId) }
+  state.promoted ||= null
+  state.finished = null
 }
 
 const forgetNew = (state: RotationState, user: UserKey): void => {

@@ -59,7 +59,8 @@ export const readStatus = async (
   const state = local ?? (stored && stateOf(stored.record))
   if (state === null) throw new ProblemError({ code: 'NO_ROTATION' })
   // While a run on this machine works, its journal is the best source. A frozen run may have been taken over.
-  if (running && local?.stopped === null && (stored === null || hasRun(local, stored.record.owner))) {
+  const isOwner = stored === null || (stored.ending === null && hasRun(state, stored.record.owner))
+  if (running && local?.stopped === null && isOwner) {
     return { state, summary: summarize(state, true), journalCheck: 'not-checked' }
   }
 

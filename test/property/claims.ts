@@ -4,16 +4,23 @@ import type { HsmUserRow, Summary } from '../../src/rotation/summary.js'
 import type { Hsm } from '../world/fleet.js'
 import type { Machine } from '../world/machine.js'
 import { PASSWORD_MARK } from '../world/passwords.js'
-import type { Process } from '../world/process.js'
+import { fails, type Process } from '../world/process.js'
 import { directionOf, type Rotation } from './rotations.js'
 import { accepts, isWrite, type Witness } from './witness.js'
+
+/** The store took the record without an answer, and then couldn't be read. The next command finds the record. */
+const cannotKnowItBegan = (start: Process): boolean =>
+  start.callsOf('store.put').some(fails) && start.callsOf('store.read').some(fails)
 
 /** Compares what commands and `status` say with what the witness has seen. */
 export class Claims {
   /** Who said what about a rollback since the store last changed. */
   #promises: { readonly by: string; readonly possible: boolean | null; readonly version: unknown }[] = []
 
-  constructor(private readonly witness: Witness) {}
+  constructor(
+    private readonly witness: Witness,
+    private readonly searchesPasswords = true,
+  ) {}
 
   /** Call it when a process has stopped, before time passes. */
   async check(process: Process): Promise<void> {
@@ -33,32 +40,27 @@ export class Claims {
     const { summary, calls } = process
     const by = process.commandLine.split(' ')[0] ?? ''
     if (process.resources.size > 0) witness.report(`${by} leaves a session, a journal or a lock open`)
-    if (JSON.stringify([summary, process.events, witness.world.record]).includes(PASSWORD_MARK)) {
+    if (
+      this.searchesPasswords &&
+      JSON.stringify([summary, process.events, witness.world.record]).includes(PASSWORD_MARK)
+    ) {
       witness.report(`${by} shows a password`)
     }
     const rotation = witness.rotations.get(summary.rotationId)
     if (summary.outcome === 'refused' || summary.outcome === 'planned') {
-      if (calls.some(isWrite) || rotation !== undefined) witness.report(`${by} says ${summary.outcome}, and has begun`)
+      const hasBegun = calls.some(isWrite) || (rotation !== undefined && !cannotKnowItBegan(process))
+      if (hasBegun) witness.report(`${by} says ${summary.outcome}, and has begun`)
       return
     }
-    // If the store doesn't answer a write, the run can't know whether the record is there.
-    const isUnsure = calls.some(({ name, fault }) => name.startsWith('store.') && fault !== undefined)
-    if (rotation === undefined) {
-      if (!isUnsure) witness.report(`${by} says ${summary.outcome} of a rotation that never began`)
-      return
-    }
+    if (rotation === undefined) throw new Error(`${by} says ${summary.outcome} of a rotation that never began`)
     // A process that slept speaks of the last time that it looked at the store.
-    const looked = calls.findLast(({ name, result }) => name.startsWith('store.') && result !== undefined)?.at
+    const looked = calls.findLast(({ name, result }) => name.startsWith('store.') && result !== undefined)?.index
     const isStale = witness.world.processes.some(
-      (other) =>
-        other !== process &&
-        other.calls.some(
-          (call) => call.at >= (looked ?? Number.POSITIVE_INFINITY) && calls.some(({ fault }) => fault === 'sleep'),
-        ),
+      (other) => other !== process && (other.calls.at(-1)?.index ?? 0) > (looked ?? Number.POSITIVE_INFINITY),
     )
     if (isStale || rotation !== witness.rotation) return
     if (by === 'rollback') this.#checkRollback(process)
-    this.#checkSummary(by, summary, rotation, !isUnsure)
+    this.#checkSummary(by, summary, rotation, true)
   }
 
   async #checkStatus(machine: Machine, store: boolean): Promise<void> {
@@ -83,7 +85,10 @@ export class Claims {
     const { witness } = this
     const { world } = witness
     const { outcome } = summary
-    if (outcome === 'refused' || outcome === 'planned') witness.report(`${by} says ${outcome} of a rotation that began`)
+    const start = world.processes.find(({ rotationId }) => rotationId === summary.rotationId) as Process
+    if (outcome === 'planned' || (outcome === 'refused' && (knowsStore || !cannotKnowItBegan(start)))) {
+      witness.report(`${by} says ${outcome} of a rotation that began`)
+    }
     if (outcome === 'completed' || outcome === 'rolled-back') {
       // The witness has looked at the HSMs at that moment.
       const hasEnded = rotation.decided !== null || world.record === null || rotation.hook !== null

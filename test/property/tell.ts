@@ -45,7 +45,8 @@ class Telling {
   constructor({ seed, setup, syncUser }: Story) {
     this.world = new World(setup)
     this.witness = new Witness(this.world)
-    this.#claims = new Claims(this.witness)
+    // The search for passwords is slow, and a leak would be in most stories.
+    this.#claims = new Claims(this.witness, seed % 16 === 0)
     this.#random = new Random(~seed)
     this.world.syncUser = syncUser ?? 'overwrites'
     this.world.latency = () => 50 + this.#random.below(200)

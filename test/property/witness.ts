@@ -30,6 +30,8 @@ export class Witness implements Observer {
   readonly #failed = new Set<string>()
   /** The failed logins that each machine has caused since the HSM's count was 0. */
   readonly #failuresBy = new WeakMap<Account, Machine[]>()
+  /** Writes to a user who has MFA. */
+  readonly #keepsMfa = new Set<Call>()
   /** By `pid target`: when the process began to wait for it. */
   readonly #waits = new Map<string, number>()
   /** By `pid cluster`: the last answer of AWS. */
@@ -94,6 +96,7 @@ export class Witness implements Observer {
       this.report('a run writes before --before-change')
     }
     for (const { hsmId } of target.hsms) this.#failed.delete(`${process.pid} ${hsmId} ${user}`)
+    if (target.hsms.some(({ hsmId }) => this.world.hsm(hsmId).accounts.get(user)?.mfa)) this.#keepsMfa.add(call)
     if (ownedUntil < Number.POSITIVE_INFINITY) return
 
     if (target.hsms.some(({ hsmId }) => isSkipped(rotation.record, this.world.hsm(hsmId)))) {
@@ -142,11 +145,19 @@ export class Witness implements Observer {
     if (open !== undefined) this.report(`${target.id} is written before ${open.id} is verified`)
   }
 
-  #checkArrival({ user = '', password }: Call, hsm: Hsm): void {
+  #checkArrival(call: Call, hsm: Hsm): void {
+    const { user = '', password } = call
     const account = hsm.accounts.get(user)
     const { rotation } = this
     if (account === undefined || account.password !== password || rotation === undefined) return
-    if (hsm.cluster.backup.get(user)?.mfa && !account.mfa) this.report(`${user} loses MFA on ${hsm.id}`)
+    if (
+      this.#keepsMfa.has(call) &&
+      call.name !== 'createUser' &&
+      call.result === 'done' &&
+      !hsm.ignoresChanges &&
+      !account.mfa
+    )
+      this.report(`${user} loses MFA on ${hsm.id}`)
     const isOver = rotation.decided !== null || this.world.record === null
     if (isOver && password !== wantedOf(rotation, user) && !isSkipped(rotation.record, hsm)) {
       this.report(`a late command changes ${hsm.id} after the rotation`)

@@ -1,15 +1,16 @@
 import type { RotationId } from '../../src/domain/ids.js'
+import type { Entry } from '../../src/rotation/events.js'
+import type { Checkpoint, Journals } from '../../src/rotation/journal/journal.js'
 import { readStatus } from '../../src/rotation/status.js'
 import type { Summary } from '../../src/rotation/summary.js'
 import { memoryFailedLogins } from '../helpers/memory-failed-logins.js'
-import { MemoryJournals } from '../helpers/memory-journals.js'
 import { runCommand } from './command.js'
 import { Process } from './process.js'
 import type { World } from './world.js'
 
 /** A host with a state folder of its own. */
 export class Machine {
-  journals = new MemoryJournals()
+  journals = plainJournals()
   failedLogins = memoryFailedLogins()
   lockHolder: Process | null = null
 
@@ -46,6 +47,30 @@ export class Machine {
   }
 
   loseJournals(): void {
-    this.journals = new MemoryJournals()
+    this.journals = plainJournals()
+  }
+}
+
+let lines = 0
+
+/** Unlike `MemoryJournals`, these neither hash nor parse, which would take a third of a story's time. */
+const plainJournals = (): Journals => {
+  const files = new Map<RotationId, [Entry, Checkpoint][]>()
+  return {
+    list: async () => [...files.keys()],
+    read: async (rotationId, onEntry, after) => {
+      for (const line of files.get(rotationId)?.slice(after?.entries) ?? []) onEntry(...line)
+    },
+    open: async (rotationId) => {
+      const file = files.get(rotationId) ?? []
+      files.set(rotationId, file)
+      const append = async (entry: Entry) => {
+        lines += 1
+        const checkpoint = { entries: file.length + 1, sha256: `${lines}` }
+        file.push([entry, checkpoint])
+        return checkpoint
+      }
+      return { append, close: async () => {} }
+    },
   }
 }

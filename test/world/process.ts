@@ -18,6 +18,8 @@ export type CallName = (typeof HSM_CALLS)[number] | (typeof OTHER_CALLS)[number]
 export interface Call {
   readonly process: Process
   readonly name: CallName
+  /** Its place among the calls of all processes. */
+  readonly index: number
   /** Milliseconds since 1970. */
   readonly at: number
   readonly target?: Target
@@ -161,7 +163,7 @@ export class Process {
   begin(name: CallName, subject: Subject): Call | null {
     if (this.calls.length === MAX_CALLS) this.#finish({ error: new Error('the command never ends') })
     if (this.state === 'killed' || this.calls.length === MAX_CALLS) return null
-    const call: Call = { process: this, name, at: this.world.time.ms, ...subject }
+    const call: Call = { process: this, name, index: this.world.log.length, at: this.world.time.ms, ...subject }
     const fault = this.world.faultAt(call)
     if (fault !== undefined) call.fault = fault
     if (fault?.startsWith('kill')) this.kill()

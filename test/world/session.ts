@@ -168,7 +168,8 @@ export class Session implements HsmSession {
       if (hsms.some(({ logins }) => [...logins.values()].includes(user))) return refused('user-logged-in')
       return change(hsms, (changing, to) => {
         for (const hsm of call.fault === 'partial' ? changing.slice(0, -1) : changing) {
-          if (!hsm.ignoresChanges) hsm.accounts.set(user, { ...to(hsm), failures: 0, setBy: this.process.rotationId })
+          const kept = hsm.ignoresChanges ? hsm.accounts.get(user) : undefined
+          hsm.accounts.set(user, { ...(kept ?? { ...to(hsm), setBy: this.process.rotationId }), failures: 0 })
         }
         return call.fault === 'partial' ? { kind: 'failed', text: 'failed on one HSM' } : DONE
       })

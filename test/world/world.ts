@@ -77,7 +77,7 @@ export class World {
   latency = (): number => 100
   observer: Observer | null = null
 
-  readonly #log: (Call | { readonly at: number; readonly text: string })[] = []
+  readonly log: (Call | { readonly at: number; readonly text: string })[] = []
   #triggers: Trigger[] = []
   #uuids = 0
   #generated = 0
@@ -145,12 +145,12 @@ export class World {
   }
 
   note(text: string): void {
-    this.#log.push({ at: this.time.ms, text })
+    this.log.push({ at: this.time.ms, text })
   }
 
   /** What has happened, for people. Of the calls that change nothing, it has those that met a fault. */
   trace(): string {
-    const lines = this.#log.flatMap((entry) => {
+    const lines = this.log.flatMap((entry) => {
       const time = ((entry.at - BEGINNING) / 1000).toFixed(1).padStart(7)
       if ('text' in entry) return `${time} ${entry.text}`
       const { process, name, target, user, password, detail, fault, result } = entry
@@ -181,7 +181,7 @@ export class World {
       if (typeof trigger.action === 'function') trigger.action()
       else fault = trigger.action
     }
-    this.#log.push(call)
+    this.log.push(call)
     return fault
   }
 
