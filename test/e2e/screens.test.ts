@@ -1,44 +1,51 @@
-import { readFile } from 'node:fs/promises'
 import { expect, test } from '@jest/globals'
-import { projectPath } from '../helpers/lockstep.js'
-import { onHsms } from '../helpers/observed.js'
 import { testFamily } from '../helpers/payments.js'
 import { lockstepOnScreen } from '../helpers/screen.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
 
-const fleet = sharedFleet({ usual: testFamily('usual', { source: 2, destination: 2 }) })
+const fleet = sharedFleet({
+  drawn: testFamily('drawn', { source: 2, destination: 2 }),
+  piped: testFamily('piped', { source: 1, destination: 1 }),
+})
 
-/** From the first stage behind the plan on; what differs from run to run in characters that take the same room. */
-const steady = (screen: string): string =>
-  `${screen
-    .replace(/[⠋⠙⠹⠸⠼⠴⠦⠧⠇⠏]/g, '⠋')
-    .replace(/^.*?^(?=✔ store-pending|⠋)/ms, '')
-    .replace(/\b\d:\d\d\b/g, '0:00')
-    .replace(/\b\d\d s\b/g, '30 s')
-    .replace(/about \d+ (?:s|min)/, 'about 30 s')}\n`
-
-test('a rotation is seen while it happens, by who runs it and by who watches', async () => {
-  const place = await fleet.at('usual')
-  const session = [...onHsms((await place.hsmIds()).source), 'logged-in', '--user', 'CU:app_crypto']
-  await fleet.fault(...session)
-  const where = { env: place.env, cwd: place.folder, columns: 80 }
+test('the operator and a watcher see the running step on a terminal, and only finished ones stay', async () => {
+  const place = await fleet.at('drawn')
+  const [hsm = ''] = (await place.hsmIds()).source
+  const application = ['logged-in', '--hsm', hsm, '--user', 'CU:app_crypto']
+  await fleet.fault(...application)
+  const terminal = { env: { ...place.env, LANG: 'C.UTF-8' }, cwd: place.folder, columns: 80, rows: 40 }
   const run = lockstepOnScreen(
     [
-      ...['rotate', 'start', ...place.clusterFlags, '--user=CU:app_crypto', '--current-password=env:OLD', '--yes'],
-      ...['--new-password=generate', ...place.againFlags, '--spread=all-at-once', '--wait-for-drain=40s'],
+      ...['rotate', 'start', ...place.clusterFlags, ...place.againFlags, '--user=CU:app_crypto'],
+      ...['--current-password=env:OLD', '--new-password=generate', '--wait-for-drain=40s'],
     ],
-    where,
+    terminal,
   )
-  const running = await run.until(/, waiting \d+ s.*changed 0\/1.*› waiting.*new 0\/4.*failed logins/s)
-  const watch = lockstepOnScreen(['rotate', 'status', '--watch'], where)
-  const watched = await watch.until(/old \(login-current.*new 0\/4.*failed logins/s)
-  await fleet.fault(...session, '--off')
+  await run.until(/✔ Checks .*Rollback +possible.*SIMULATOR.*\(y\/N\)/s)
+  run.type('y\r')
+  const running = /Source +\S+ cluster-\S+ changing\n {2}Canary\n {2}Finish\n\n› 0 of 4 HSMs/
+  await run.until(running)
+  const watch = lockstepOnScreen(['rotate', 'status', '--watch'], terminal)
+  await watch.until(running)
+  await fleet.fault(...application, '--off')
+
   expect(await Promise.all([run.ended, watch.ended])).toEqual([0, 0])
-  for (const [name, screen] of Object.entries({ running, watched })) {
-    expect(steady(screen)).toBe(await readFile(projectPath('fixtures/terminal', `80-${name}.txt`), 'utf8'))
-  }
-  // What was live is gone, and how it stands is there.
   for (const screen of [run.text(), watch.text()]) {
-    expect(screen).toMatch(/^✔ finalize {2}\d:\d\d$[^›⠋]*: completed; /m)
+    expect(screen).toMatch(/✔ Canary .*login succeeded\n✔ Finish +new password is current\n✔ CU:app_crypto has/)
+    expect(screen).not.toContain('changing')
   }
+})
+
+test('--events - has stdout to itself, and ends with the document', async () => {
+  const place = await fleet.at('piped')
+  const { exitCode, stdout, stderr } = await place.run([
+    ...['rotate', 'start', ...place.clusterFlags, ...place.againFlags, '--user=CU:app_crypto', '--yes'],
+    ...['--current-password=env:OLD', '--new-password=generate', '--pause-before=canary', '--events=-'],
+  ])
+  const events = stdout
+    .trimEnd()
+    .split('\n')
+    .map((line) => JSON.parse(line).event)
+  expect(events.at(-1)).toMatchObject({ type: 'ended', exitCode: 4, document: { outcome: 'paused' } })
+  expect([exitCode, stderr]).toEqual([4, expect.stringContaining('lockstep rotate resume')])
 })

@@ -1,32 +1,27 @@
 import { EXIT, type ExitCode } from '../../domain/errors.js'
 import type { Problem } from '../../rotation/problem.js'
 import type { Summary } from '../../rotation/summary.js'
+import type { ErrorReport } from '../error-report.js'
 import type { CommandLine } from './command-line.js'
 import { RUN_ROWS } from './run-rows.js'
-import { type Next, type Row, type Rows, Situation, step } from './situation.js'
+import { type Row, type Rows, Situation, step } from './situation.js'
 import { skipStep } from './skip.js'
 import { TARGET_ROWS } from './target-rows.js'
 import { ADMIN_ROWS, USER_ROWS } from './user-rows.js'
 
-export type { CommandLine, Next }
+export type { CommandLine }
 
 /** The one table of advice. Screens, JSON, notifications, reports and `docs/scripts.md` all use it. */
 export const ADVICE: Rows<Problem> = { ...TARGET_ROWS, ...ADMIN_ROWS, ...USER_ROWS, ...RUN_ROWS }
 
-/** An error in JSON. The first line of `message` is a fragment; sentences may follow. */
-export interface ErrorJson {
-  readonly code: string
-  readonly message: string
-  readonly next: readonly Next[]
-}
-
-export interface Advice extends ErrorJson {
+/** The first line of `message` is a fragment; sentences may follow. */
+export interface Advice extends ErrorReport {
   readonly exitCode: ExitCode
 }
 
 /** The JSON of every rotation command. */
 export interface RotationDocument extends Omit<Summary, 'problems'> {
-  readonly error: ErrorJson | null
+  readonly error: ErrorReport | null
 }
 
 /** How many further targets a message names. */
@@ -69,7 +64,7 @@ const exitCodeOfProblem = (problem: Problem, isOpen: boolean): ExitCode => {
 export const headlineOf = (problem: Problem): string =>
   rowOf(problem).message(problem, new Situation(null, { command: '', family: null, flags: [] }))[0]
 
-const explain = (problem: Problem, situation: Situation): ErrorJson => {
+const explain = (problem: Problem, situation: Situation): ErrorReport => {
   const { summary } = situation
   const row = rowOf(problem)
   const obstacles = (row.skip ? (summary?.problems ?? []) : [])

@@ -11,6 +11,11 @@ const formatOwner = ({ pid, user, host }: Owner): string => `process ${pid} of $
 
 const retry = (text: string) => (_: unknown, situation: Situation) => [step(text, situation.retry())]
 
+const chooseNewPassword = (situation: Situation) => [
+  step('Have a new password generated', situation.retry({ 'new-password': 'generate' })),
+  step('Or enter one', situation.retry({ 'new-password': 'prompt' })),
+]
+
 /** After a rollback, only those skipped HSMs are behind that the rotation may have changed. */
 const isAnyBehind = ({ outcome, hsmUsers }: Summary): boolean =>
   outcome === 'completed' || hsmUsers.some(({ state }) => state === 'new' || state === 'unknown')
@@ -45,13 +50,16 @@ export const RUN_ROWS: Rows<RunProblem> = {
       `You can skip ${cutShort(known, ', ', 12)}.`,
     ],
     next: ({ value }, situation) => [
-      step('Run without it', situation.retry({ skip: situation.typed('skip').filter((skip) => skip !== value) })),
+      step(
+        'Run without it',
+        situation.retryReplacing({ skip: situation.typed('skip').filter((skip) => skip !== value) }),
+      ),
     ],
   },
   EVERYTHING_SKIPPED: {
     meaning: '`--skip` leaves no HSM',
     message: () => ['no HSM is left after --skip'],
-    next: (_, situation) => [step('Run without --skip', situation.retry({ skip: false }))],
+    next: (_, situation) => [step('Run without --skip', situation.retryReplacing({ skip: false }))],
   },
   CONFIRMATION_REQUIRED: {
     meaning: 'There is no terminal to ask on, and no `--yes`',
@@ -61,7 +69,7 @@ export const RUN_ROWS: Rows<RunProblem> = {
   DECLINED: {
     meaning: 'You answered no',
     message: () => ['you declined'],
-    next: retry('To be asked again'),
+    next: (_, situation) => [step('To be asked again', situation.retryReplacing())],
   },
   INTERRUPTED: {
     meaning: 'Ctrl-C, SIGTERM or SIGHUP stopped the run; the exit code is 130 if nothing changed',
@@ -87,18 +95,15 @@ export const RUN_ROWS: Rows<RunProblem> = {
   NEW_PASSWORD_MISSING: {
     meaning: 'The new password never reached the store',
     message: ({ user }) => [`the store has no new password for ${user}`],
-    next: (_, situation) => [
-      step('Have one generated', situation.retry({ 'new-password': 'generate' })),
-      step('Or enter one', situation.retry({ 'new-password': 'prompt' })),
-    ],
+    next: (_, situation) => chooseNewPassword(situation),
   },
   PASSWORD_NOT_IN_STORE: {
     meaning: "`--new-password current` or `store:VERSION` names a password that the store doesn't have",
     message: ({ user, version }) => [`the store has no password "${version}" for ${user}`],
-    next: (_, situation) => [
-      step('Have a new one generated', situation.retry({ 'new-password': 'generate' })),
-      step('Or enter one', situation.retry({ 'new-password': 'prompt' })),
-    ],
+    next: (_, situation) =>
+      situation.retryCommand === 'rotate rollback'
+        ? [step('Restore it in the store, then run', situation.retry())]
+        : chooseNewPassword(situation),
   },
   CANNOT_REPLACE_PASSWORD: {
     meaning: '`resume --new-password` is too late, or the rotation sets no new password',
@@ -126,12 +131,13 @@ export const RUN_ROWS: Rows<RunProblem> = {
         ? `another tool has added a pending password for ${user}`
         : `rotation ${rotationId} of ${user} isn't finished`,
     ],
-    next: ({ rotationId }, situation) => {
+    next: ({ rotationId, user }, situation) => {
       if (rotationId === null) return [step('Let it finish, or remove that label. Then run', situation.retry())]
-      const notOurs = { skip: false, reason: false, ticket: false, 'pause-before': false }
+      const theirs = { rotation: rotationId, user, source: false, destination: false }
+      const notOurs = { skip: false, reason: false, ticket: false, 'pause-before': false, 'create-missing': false }
       return [
-        step('Continue it', situation.onRotation('rotate resume', notOurs, rotationId)),
-        step('Or see how far it got', situation.onRotation('rotate status', {}, rotationId)),
+        step('Continue it', situation.onRotation('rotate resume', { ...theirs, ...notOurs })),
+        step('Or see how far it got', situation.onRotation('rotate status', theirs)),
       ]
     },
   },
@@ -143,10 +149,7 @@ export const RUN_ROWS: Rows<RunProblem> = {
       `${formatOwner(owner)} may still be running`,
       `It has had the rotation since ${owner.since}.`,
     ],
-    next: (_, situation) => {
-      const replacements = situation.line.command === 'rotate resume' && situation.typed('new-password')
-      return [step('If it has stopped, take over', situation.retry({ 'new-password': replacements, yes: true }))]
-    },
+    next: (_, situation) => [step('If it has stopped, take over', situation.retryReplacing({ yes: true }))],
   },
   KILLED: {
     meaning: "The last run didn't record how it ended",
@@ -166,7 +169,7 @@ export const RUN_ROWS: Rows<RunProblem> = {
   },
   PAUSE_REQUESTED: {
     meaning: 'The rotation reached `--pause-before`',
-    message: ({ before }) => [`reached --pause-before ${before}`],
+    message: ({ before }) => [`stopped before the ${before} step, as you asked`],
     next: (_, situation) => [step('Continue', situation.retry({ 'pause-before': false }))],
   },
   HOOK_FAILED: {
@@ -236,7 +239,7 @@ export const RUN_ROWS: Rows<RunProblem> = {
     message: ({ cause }) => [cause.message],
     next: ({ cause }, situation) => [
       ...cause.suggestions.map(nextStepOf),
-      step('When that is fixed, run', situation.retry()),
+      step('When that is fixed, run', situation.retryReplacing()),
     ],
   },
 }

@@ -3,13 +3,8 @@ import type { UserKey } from '../../domain/hsm-user.js'
 import type { Where } from '../../hsm/target.js'
 import type { Problem } from '../../rotation/problem.js'
 import type { Summary } from '../../rotation/summary.js'
+import type { NextStep } from '../error-report.js'
 import { type CommandLine, type FlagChanges, formatCommand, typedValues } from './command-line.js'
-
-/** One thing to do next. `command` is null if you have to fill something in, or use another tool. */
-export interface Next {
-  readonly text: string
-  readonly command: string | null
-}
 
 /** The advice for one code. */
 export interface Row<P> {
@@ -23,13 +18,13 @@ export interface Row<P> {
   readonly rollback?: false
   /** A fragment of at most 80 characters, then whole sentences. Empty lines are dropped. */
   message(problem: P, situation: Situation): readonly [headline: string, ...sentences: string[]]
-  next(problem: P, situation: Situation): readonly (Next | false)[]
+  next(problem: P, situation: Situation): readonly (NextStep | false)[]
 }
 
 /** A row for every code of these problems. */
 export type Rows<P extends Problem> = { readonly [Code in P['code']]: Row<P & { readonly code: Code }> }
 
-export const step = (text: string, command: string | null = null): Next => ({ text, command })
+export const step = (text: string, command: string | null = null): NextStep => ({ text, command })
 
 /** `hsm-a (eu-west-1)` for one HSM, otherwise the cluster. */
 export const formatWhere = ({ region, clusterId, hsmIds }: Where): string =>
@@ -69,10 +64,16 @@ export class Situation {
       : formatCommand(this.line, this.retryCommand, changes)
   }
 
+  /** For a run that may have stopped before it replaced the pending password. */
+  retryReplacing(changes: FlagChanges = {}): string {
+    const isResume = this.line.command === 'rotate resume' && this.retryCommand === 'rotate resume'
+    return this.retry({ ...(isResume && { 'new-password': this.typed('new-password') }), ...changes })
+  }
+
   /** `rotate resume`, `rollback` or `status`. A repeated `--new-password` would replace the pending password. */
-  onRotation(command: string, changes: FlagChanges = {}, rotationId = this.summary?.rotationId): string {
+  onRotation(command: string, changes: FlagChanges = {}): string {
     const isNamed = this.line.family === null || this.typed('rotation').length > 0
-    const rotation = isNamed && (rotationId ?? false)
+    const rotation = isNamed && (this.summary?.rotationId ?? false)
     return formatCommand(this.line, command, { rotation, 'new-password': false, 'dry-run': false, ...changes })
   }
 

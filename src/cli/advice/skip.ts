@@ -1,7 +1,8 @@
 import { groupBy } from '../../domain/group-by.js'
 import type { Where } from '../../hsm/target.js'
 import type { Summary } from '../../rotation/summary.js'
-import { type Next, type Situation, step } from './situation.js'
+import type { NextStep } from '../error-report.js'
+import { type Situation, step } from './situation.js'
 
 interface Obstacle {
   readonly code: string
@@ -9,7 +10,7 @@ interface Obstacle {
 }
 
 /** One command that continues without all of these targets. False if a rotation forward would have none left. */
-export const skipStep = (obstacles: readonly Obstacle[], situation: Situation): Next | false => {
+export const skipStep = (obstacles: readonly Obstacle[], situation: Situation): NextStep | false => {
   const { summary, retryCommand } = situation
   if (summary === null) return false
   const byCluster = groupBy(obstacles, ({ where }) => where.clusterId)

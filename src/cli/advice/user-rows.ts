@@ -1,6 +1,7 @@
 import { counted } from '../../domain/counted.js'
 import type { AdminProblem, UserProblem } from '../../rotation/problem.js'
-import { formatWhere, type Next, type Rows, type Situation, step } from './situation.js'
+import type { NextStep } from '../error-report.js'
+import { formatWhere, type Rows, type Situation, step } from './situation.js'
 
 const NOT_ROTATABLE = {
   admin: 'It is the admin who makes the change. Use another --admin.',
@@ -13,7 +14,7 @@ const NOT_ROTATABLE = {
 const withoutOldPassword = (
   situation: Situation,
   isTyped = situation.typed('current-password').length > 0,
-): readonly Next[] => {
+): readonly NextStep[] => {
   if (situation.hasBegun) return [step('Fix the applications, then set the password again', situation.retry())]
   if (situation.retryCommand !== 'rotate start') {
     return [step('A rotation sets the password and resets the failed logins.')]

@@ -33,7 +33,7 @@ export class Progress {
 
   onEvent({ at, event }: Entry, state: RotationState): readonly News[] {
     // `status --watch` joins in the middle of a step.
-    if (this.state === null) this.work = new StepWork(state.step)
+    if (this.state === null && event.type !== 'stopped') this.work = new StepWork(state.step)
     this.state = state
     this.#count = null
     switch (event.type) {
@@ -46,16 +46,19 @@ export class Progress {
         return this.work?.step === 'preflight' ? this.#endStep(state, true) : []
       case 'stopped': {
         const [problem] = event.problems
-        if (problem?.code !== 'PAUSE_REQUESTED') return this.#endStep(state, !problem || state.finished !== null)
-        if (problem.before === this.work?.step) this.work = null
-        return this.#endStep(state, true)
+        return this.#endStep(state, !problem || problem.code === 'PAUSE_REQUESTED' || state.finished !== null)
       }
     }
+    // A resume that continues the step in which the rotation stopped has no `step` event.
+    const isChanging = event.type === 'write' || (event.type === 'login' && event.password !== 'admin')
+    const continues = isChanging && this.work?.step === 'preflight' && state.step !== 'preflight'
+    const news = continues ? [...this.#endStep(state, true, new StepWork(state.step))] : []
     const step = this.work?.step ?? state.step
     const target = this.work?.onEvent(event, state) ?? null
     const notice = noticeOf(at, event)
-    if (target !== null) return [{ kind: 'target', step, text: target }]
-    return notice === null ? [] : [{ kind: 'notice', step, text: notice }]
+    if (target !== null) news.push({ kind: 'target', step, text: target })
+    if (notice !== null) news.push({ kind: 'notice', step, text: notice })
+    return news
   }
 
   /** For example "3 of 11 HSMs have the new password". It's computed on demand, since it looks at every user. */
@@ -69,11 +72,10 @@ export class Progress {
     this.work = next
     if (work === null) return []
     const { step } = work
-    const succeeded = reachedEnd && !work.hasProblems
-    return [
-      ...work.unverified().map((text) => ({ kind: 'target', step, text }) as const),
-      { kind: 'step', step, succeeded, text: work.result(state, succeeded) },
-    ]
+    const succeeded = reachedEnd && !(step === 'preflight' && work.hasProblems)
+    const text = work.result(state, succeeded)
+    const targets = (succeeded ? [] : work.unverified()).map((text): News => ({ kind: 'target', step, text }))
+    return text === null ? targets : [...targets, { kind: 'step', step, succeeded, text }]
   }
 }
 

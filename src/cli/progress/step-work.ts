@@ -72,9 +72,10 @@ export class StepWork {
     return `${nameOf(first.where)} changing${users}${others.length > 0 ? `, and ${others.length} more` : ''}`
   }
 
-  /** What came of the step. */
-  result(state: RotationState, succeeded: boolean): string {
+  /** What came of the step; null if there is nothing to say. */
+  result(state: RotationState, succeeded: boolean): string | null {
     if (this.step === 'preflight') {
+      if (reachable(state) === 0) return null
       return `${counted(reachable(state), 'HSM')} reachable${this.#adminLoggedIn ? ', admin logged in' : ''}`
     }
     const done = [...this.#targets.values()].filter(({ isDone }) => isDone).map(({ where }) => where)
@@ -83,7 +84,7 @@ export class StepWork {
     if (this.step === 'store') return state.record.repeat ? "using the store's current password" : 'new password stored'
     if (this.step === 'finalize') return state.promoted ? 'new password is current' : 'done'
     const [first, second] = done
-    if (first === undefined) return 'nothing to change'
+    if (first === undefined) return 'done'
     return `${second === undefined ? nameOf(first) : hsms}, login succeeded`
   }
 

@@ -4,9 +4,10 @@ import { groupBy } from '../../domain/group-by.js'
 import type { HsmId } from '../../domain/ids.js'
 import type { PasswordState } from '../../rotation/state.js'
 import type { HsmUserRow, Summary } from '../../rotation/summary.js'
-import { advise, type CommandLine, type Next, type RotationDocument } from '../advice/advise.js'
+import { advise, type CommandLine, type RotationDocument } from '../advice/advise.js'
 import { formatCommand } from '../advice/command-line.js'
 import { Situation, step } from '../advice/situation.js'
+import type { NextStep } from '../error-report.js'
 import { columns } from './columns.js'
 import { marks } from './marks.js'
 import { renderNext } from './next.js'
@@ -61,6 +62,7 @@ export const headlineOfRotation = (rotation: RotationDocument): string => {
     case 'refused':
       return `Error: ${problem}`
     case 'running':
+      if (problem !== undefined) return `Not finished: ${problem}`
       return `${goingBack ? 'Rolling back' : 'Running'}: ${changed} of ${counted(all, 'HSM')} verified with the new password`
     case 'paused':
       return `${goingBack ? 'Rollback paused' : 'Paused'}${problem === undefined ? '' : `: ${problem}`}`
@@ -76,7 +78,7 @@ export const headlineOfRotation = (rotation: RotationDocument): string => {
 }
 
 /** What to do if nothing is wrong. */
-const usualNext = (situation: Situation, { outcome, users }: Summary): readonly Next[] => {
+const usualNext = (situation: Situation, { outcome, users }: Summary): readonly NextStep[] => {
   if (outcome === 'running') return [step('Follow it', situation.onRotation('rotate status', { watch: true }))]
   if (outcome === 'paused') return [step('Continue', situation.retry())]
   if (outcome !== 'completed' || situation.typed('new-password').includes('current')) return []

@@ -36,8 +36,8 @@ test('a refused start is advised again as it was typed, still as a dry run', () 
 test('without a family, resume and rollback name the rotation', () => {
   const line = lineOf('rotate start', '--user CU:app --store file:s --pause-before canary', null)
   expect(commandsAfter([...begun(), stopped({ code: 'PAUSE_REQUESTED', before: 'canary' })], line)).toEqual([
-    'resume --store file:s --rotation r-1',
-    'rollback --store file:s --rotation r-1',
+    'resume --user CU:app --store file:s --rotation r-1',
+    'rollback --user CU:app --store file:s --rotation r-1',
   ])
 })
 
@@ -50,9 +50,10 @@ test('a rollback that stopped before it turned the record is advised again, not 
   expect(commandsAfter(events, lineOf('rotate rollback'))).toEqual(['rollback payments --yes'])
 })
 
-test('a webhook URL that looks like a secret is not repeated', () => {
-  const line = lineOf('rotate start', '--notify webhook:https://example.com/TEST1SECRET2TOKEN3 --notify command:x')
-  expect(commandsAfter([run(), INTERRUPTED], line)).toEqual(['start payments --notify command:x'])
+test('a resume repeats --new-password only if it may not have replaced the pending one', () => {
+  const line = lineOf('rotate resume', '--new-password generate')
+  expect(commandsAfter([...begun(), stopped(external(5))], line)?.[1]).toBe('resume payments --new-password generate')
+  expect(commandsAfter([...begun(), stopped(unreachable(US))], line)?.[0]).toBe('resume payments')
 })
 
 test.each<[string, Problem[], string | undefined]>([

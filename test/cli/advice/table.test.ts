@@ -19,7 +19,7 @@ const problemsOf = (code: string) =>
   [true, false].map((isAdmin) => ({ ...FACTS, code, isAdmin, typed: isAdmin }) as unknown as Problem)
 
 /** These can't stop a rotation that has begun, and the last ones no other. */
-const BEFORE_ONLY = /^(CLONE_NOT|OLD_PASSWORD|PASSWORD_NOT_IN|CONFIRMATION|STORE_OF|USER_NOT_FOUND)/
+const BEFORE_ONLY = /^(CLONE_NOT|OLD_PASSWORD|CONFIRMATION|STORE_OF|USER_NOT_FOUND)/
 const AFTER_ONLY = /^(NEW_PASSWORD_MISSING|ROLLBACK_TOO_LATE|HSMS_SKIPPED|RECORD_MISSING)/
 
 const summariesOf = (problem: Problem, command: string) => {
