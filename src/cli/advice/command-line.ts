@@ -1,6 +1,6 @@
 import { shellWord } from '../../domain/shell-word.js'
 import { RESUME_OPTIONS, ROLLBACK_OPTIONS, START_OPTIONS, STATUS_OPTIONS } from '../options/commands.js'
-import { optionNamed } from '../options/table.js'
+import { ALL_OPTIONS } from '../options/table.js'
 import { flagsIn, type TypedFlag, wordsOf } from '../typed-flags.js'
 
 /** How lockstep was called. For `status` and reports, `flags` are those of the rotation's last run. */
@@ -40,8 +40,8 @@ export const typedValues = (line: CommandLine, flag: string): readonly string[] 
 
 /** A command that can be pasted, with the family and those typed flags that it accepts. */
 export const formatCommand = (line: CommandLine, command: string, changes: FlagChanges = {}): string => {
-  const isAccepted = (name: string) =>
-    ACCEPTED[command]?.some((accepted) => accepted === name || accepted === optionNamed(name)?.group)
+  const accepted = ALL_OPTIONS.filter(({ name, group }) => [name, group].some((id) => ACCEPTED[command]?.includes(id)))
+  const isAccepted = (name: string) => accepted.some((option) => option.name === name)
   const repeated = flagsIn(line.flags)
     .filter(({ name }) => !(name in changes) && !NEVER_REPEATED.includes(name))
     .filter(({ name }) => command === line.command || (isAccepted(name) && !ONE_COMMAND.includes(name)))
