@@ -25,6 +25,7 @@ const ACCEPTED: Readonly<Record<string, readonly string[]>> = {
   'rotate status': STATUS_OPTIONS,
   'users list': READING,
   'users verify': [...READING, 'lockout-limit', 'lock'],
+  'users sync': [...READING, 'lockout-limit', 'lock'],
   'store get': ['STORE', 'AWS', 'file'],
 }
 

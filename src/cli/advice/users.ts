@@ -11,9 +11,10 @@ import type { Difference, DriftField } from '../../users/drift.js'
 import { planSync, type SyncPlan } from '../../users/sync-plan.js'
 import type { Verdict } from '../../users/verify.js'
 import type { UserList } from '../../users/visit-targets.js'
-import { type ErrorJson, errorOf, headlineOf } from './advise.js'
+import type { ErrorReport, NextStep } from '../error-report.js'
+import { errorOf, headlineOf } from './advise.js'
 import { type CommandLine, type FlagChanges, formatCommand } from './command-line.js'
-import { type Next, step } from './situation.js'
+import { step } from './situation.js'
 
 /** How a `users` command was called. */
 export interface UsersContext {
@@ -24,7 +25,7 @@ export interface UsersContext {
 }
 
 /** The first problem with its advice, and the headlines of the others. */
-export const errorOfTargets = ([first, ...others]: readonly Problem[], line: CommandLine): ErrorJson | null => {
+export const errorOfTargets = ([first, ...others]: readonly Problem[], line: CommandLine): ErrorReport | null => {
   if (first === undefined) return null
   const { code, message, next } = errorOf(first, line)
   return { code, message: [message, ...others.map((other) => `Also: ${headlineOf(other)}`)].join('\n'), next }
@@ -52,7 +53,7 @@ const setCurrent = ({ line }: UsersContext, user: HsmUserRef, createMissing: boo
   formatCommand(line, 'rotate start', { user: keyOf(user), 'new-password': 'current', 'create-missing': createMissing })
 
 /** Setting a password works on any user that exists, whatever its ID, and unlocks it. */
-const setPasswordStep = (context: UsersContext, user: HsmUserRef, createMissing: boolean): Next =>
+const setPasswordStep = (context: UsersContext, user: HsmUserRef, createMissing: boolean): NextStep =>
   isStored(context, user) || context.line.flags.includes('--store')
     ? step("Set the store's current password on every HSM", setCurrent(context, user, createMissing))
     : step(
@@ -85,7 +86,7 @@ export const explainDifference = (
   difference: Difference,
   lists: readonly UserList[],
   context: UsersContext,
-): { message: string; next: readonly Next[] } => {
+): { message: string; next: readonly NextStep[] } => {
   const { user, field, targets } = difference
   const isVague = targets.some(({ hsms }) => hsms.length > 1)
   const message = `${userKey(user)} ${WORDS[field]} on ${isVague ? 'one or more HSMs of ' : ''}${formatTargets(targets)}`
@@ -96,7 +97,7 @@ export const explainDifference = (
   return { message, next: [step(BY_HAND[field](context.utility === 'cmu')), ...unlock] }
 }
 
-const createSteps = ({ user, targets }: Difference, lists: readonly UserList[], context: UsersContext): Next[] => {
+const createSteps = ({ user, targets }: Difference, lists: readonly UserList[], context: UsersContext): NextStep[] => {
   if (isStored(context, user)) {
     return [step('Create it there, with the password that the store has', setCurrent(context, user, true))]
   }
@@ -126,7 +127,7 @@ const isReplicable = (plan: () => SyncPlan): boolean => {
   }
 }
 
-export const adviseOnVerdicts = (user: HsmUserRef, verdicts: readonly Verdict[], context: UsersContext): Next[] => {
+export const adviseOnVerdicts = (user: HsmUserRef, verdicts: readonly Verdict[], context: UsersContext): NextStep[] => {
   const has = (result: Verdict['result']) => verdicts.some((verdict) => verdict.result === result)
   if (verdicts.length > 0 && verdicts.every(({ result }) => result === 'missing')) {
     return [step('See which users there are', formatCommand(context.line, 'users list'))]
@@ -145,7 +146,7 @@ export const explainObstacles = (
   { user, to }: SyncPlan,
   areNamed: boolean,
   context: UsersContext,
-): ErrorJson | null => {
+): ErrorReport | null => {
   const mayExist = !areNamed && to.some(({ obstacle }) => obstacle === null)
   const blocked = to.filter(({ obstacle, exists }) => obstacle && !(obstacle === 'USER_EXISTS' && exists && mayExist))
   const code = blocked[0]?.obstacle
