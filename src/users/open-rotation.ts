@@ -20,10 +20,7 @@ interface Sources {
  * A replicated user could bring back a password that an open rotation has already replaced.
  * @throws {ProblemError} `ROTATION_IN_PROGRESS`
  */
-export const refuseOpenRotation = async (
-  clusterIds: readonly ClusterId[],
-  sources: Sources,
-): Promise<void> => {
+export const refuseOpenRotation = async (clusterIds: readonly ClusterId[], sources: Sources): Promise<void> => {
   const { store, users } = sources
   const records =
     store === null ? await openInJournals(sources) : await findRecords(store, [...users, ...(await store.users())])

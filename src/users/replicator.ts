@@ -1,6 +1,6 @@
 import { type Approvals, NotApproved, type Subject } from '../approvals/approvals.js'
 import { findUser, sameUser, userKey } from '../domain/hsm-user.js'
-import { HsmFailure, type HsmSession } from '../hsm/hsm-client.js'
+import { type Answer, HsmFailure, type HsmSession } from '../hsm/hsm-client.js'
 import { type Target, type TargetId, whereOf } from '../hsm/target.js'
 import type { LoginGate } from '../rotation/login-gate.js'
 import type { RotationPorts } from '../rotation/ports.js'
@@ -46,13 +46,13 @@ export class Replicator {
     for (const list of used) await this.#logIn(list)
   }
 
-  /** @param onRefusal called if the target certainly didn't change */
-  async replicate(target: Target, beforeSend: () => Promise<void>, onRefusal: () => void): Promise<void> {
+  /** @throws {ProblemError} unless the target answers with success */
+  async replicate(target: Target, beforeSend: () => Promise<void>, onAnswer: (answer: Answer) => void): Promise<void> {
     const { session, plan, ports } = this
     const subject = { ...this.#subject(target), operation: 'replicate', user: plan.user } as const
     const write = ports.approvals.withQuorum(session, subject, this.#quorums.get(target.id) ?? 0, async (approval) => {
       const answer = await session.replicate(plan.from, target, plan.user, { beforeSend, approval })
-      if (answer.kind === 'refused') onRefusal()
+      onAnswer(answer)
       return answer
     })
     const answer = await approved(target, write)

@@ -59,7 +59,10 @@ export const syncUser = async (choice: SyncChoice, dryRun: boolean, ports: SyncP
         written.set(target.id, 'unknown')
         quietAt = clock.now().getTime() + client.responseTimeoutMs
       }
-      await replicator.replicate(target, beforeSend, () => written.delete(target.id))
+      await replicator.replicate(target, beforeSend, ({ kind }) => {
+        if (kind === 'refused') written.delete(target.id)
+        if (kind !== 'unknown') quietAt = 0
+      })
       written.set(target.id, 'replicated')
     }
     return { plan, written, error: null }
@@ -70,8 +73,9 @@ export const syncUser = async (choice: SyncChoice, dryRun: boolean, ports: SyncP
     return { plan, written, error }
   } finally {
     await session?.close()
-    // A command without an answer may still arrive, and mustn't overwrite what the next run sets.
-    if ([...written.values()].includes('unknown')) await clock.wait(Math.max(0, quietAt - clock.now().getTime()), signal)
+    // A syncUser without an answer may still arrive, and would overwrite what the next run sets.
+    const leftMs = quietAt - clock.now().getTime()
+    if (client.utility === 'cmu' && leftMs > 0) await clock.wait(leftMs, signal)
     await lock?.release()
   }
 }

@@ -1,0 +1,92 @@
+import { expect, test } from '@jest/globals'
+import { cmuFamily, OLD_PASSWORD, testFamily } from '../helpers/payments.js'
+import { sharedFleet } from '../helpers/shared-fleet.js'
+import { APPROVERS, signingFlags } from '../helpers/signers.js'
+import type { Workplace } from '../helpers/workplace.js'
+
+const USER = 'CU:app_crypto'
+const ADMIN = ['--admin=admin', '--admin-password=env:ADMIN', '--yes']
+const withoutUser = { users: [{ type: 'CU', name: 'app_crypto', absent: true }] }
+const signers = [
+  { type: 'CO', name: 'admin', password: 'TEST-admin-1', mfaKey: 'generate' },
+  ...APPROVERS.map((name) => ({ type: 'CO', name, password: 'TEST-admin-1', quorumKey: 'generate' })),
+]
+
+const fleet = sharedFleet({
+  missing: testFamily('missing', { destination: 2, destinationFields: withoutUser }),
+  down: testFamily('down'),
+  drifted: cmuFamily('drifted', { source: 2 }),
+  quorum: cmuFamily('quorum', { users: signers, destinationFields: { ...withoutUser, cloningQuorum: 2 } }),
+})
+
+const usersAt =
+  (place: Workplace) =>
+  (command: string, ...flags: readonly string[]) =>
+    place.run(['users', command, ...place.clusterFlags, '--json', ...flags])
+
+test('with CloudHSM CLI, the command that drift prints creates a missing user once', async () => {
+  const place = await fleet.at('missing')
+  const users = usersAt(place)
+  const drift = await users('drift')
+  expect([drift.exitCode, drift.json.differences]).toMatchObject([6, [{ user: USER, field: 'missing' }]])
+
+  const [, ...advised] = drift.json.differences[0].next[0].command.split(' ')
+  const sync = () => place.run([...advised, ...ADMIN.slice(1), '--json'])
+  expect(await sync()).toMatchObject({ exitCode: 0, json: { to: [{ result: 'replicated' }], error: null } })
+  expect(await place.holds(USER, OLD_PASSWORD)).toEqual([true, true, true])
+  expect(await sync()).toMatchObject({ exitCode: 3, json: { error: { code: 'USER_EXISTS' } } })
+
+  expect((await users('drift')).exitCode).toBe(0)
+  expect((await users('verify', `--user=${USER}`, '--password=env:OLD')).exitCode).toBe(0)
+})
+
+test("users list shows the clusters that answer, and names the HSM that doesn't", async () => {
+  const place = await fleet.at('down')
+  const { source, destination } = await place.hsmIds()
+  await fleet.fault('unreachable', '--hsm', `${source[0]}`)
+  const { exitCode, json } = await usersAt(place)('list')
+  expect([exitCode, json.error]).toMatchObject([
+    3,
+    { code: 'HSM_UNREACHABLE', message: expect.stringContaining(`${source[0]}`) },
+  ])
+  expect(json.lists).toMatchObject([
+    { hsmIds: destination, users: expect.arrayContaining([expect.objectContaining({ name: 'app_crypto' })]) },
+  ])
+})
+
+test('with CMU, list, drift and verify find single HSMs, and sync fixes them', async () => {
+  const place = await fleet.at('drifted')
+  const users = usersAt(place)
+  const [right = '', changed = '', missing = ''] = (await place.truth()).map(({ hsmId }) => hsmId)
+  await fleet.fault(
+    'set-password',
+    '--user',
+    USER,
+    '--password',
+    `file:${await place.write('other', 'TEST-other-1')}`,
+    '--hsm',
+    changed,
+  )
+  await fleet.fault('missing-user', '--user', USER, '--hsm', missing)
+
+  expect((await place.run(['users', 'list', ...place.clusterFlags])).stdout).toMatch(/CU:app_crypto +ID \d+ +missing/)
+  expect((await users('drift')).json.differences).toMatchObject([{ field: 'missing', where: [{ hsmIds: [missing] }] }])
+  const { exitCode, json } = await users('verify', `--user=${USER}`, '--password=env:OLD')
+  expect([exitCode, json.logins]).toMatchObject([
+    6,
+    [{ result: 'accepted' }, { result: 'refused' }, { result: 'missing' }],
+  ])
+
+  expect(await users('sync', `--user=${USER}`, `--from=${right}`, ...ADMIN)).toMatchObject({ exitCode: 0 })
+  expect(await place.holds(USER, OLD_PASSWORD)).toEqual([true, true, true])
+})
+
+test("users sync gets the admin's MFA and a quorum signed", async () => {
+  const place = await fleet.at('quorum')
+  const flags = [`--user=${USER}`, `--from=${(await place.hsmIds()).source[0]}`, ...ADMIN, '--json']
+  const sync = (...more: readonly string[]) =>
+    place.run(['users', 'sync', ...place.clusterFlags, ...flags, ...more], { env: { ADMIN: 'TEST-admin-1' } })
+  expect((await sync()).json.error.code).toBe('QUORUM_REQUIRED')
+  expect((await sync(...signingFlags(fleet.running.dir))).json.error).toBeNull()
+  expect(await place.holds(USER, OLD_PASSWORD)).toEqual([true, true])
+})

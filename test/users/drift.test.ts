@@ -1,0 +1,67 @@
+import { expect, test } from '@jest/globals'
+import { explainDifference } from '../../src/cli/advice/users.js'
+import { renderUsers } from '../../src/cli/views/users.js'
+import type { HsmUser } from '../../src/domain/hsm-user.js'
+import type { Settings } from '../../src/domain/settings.js'
+import { findDrift } from '../../src/users/drift.js'
+import { ADMIN, app, listsOf } from './lists.js'
+
+const driftOf = (...lists: HsmUser[][]) =>
+  findDrift(listsOf(...lists), 5).map(
+    ({ user, field, targets }) => `${user.name} ${field} ${targets.map(({ id }) => id)}`,
+  )
+
+test.each<[Partial<HsmUser>, string | null]>([
+  [{ name: 'APP' }, null],
+  [{ type: 'CO' }, 'role'],
+  [{ inconsistent: ['role'] }, 'role'],
+  [{ inconsistent: ['cluster-coverage'] }, 'missing'],
+  [{ loginFailureCount: 4 }, 'failedLogins'],
+  [{ loginFailureCount: 5 }, 'locked'],
+  [{ locked: true }, 'locked'],
+  [{ twoFactor: true }, 'mfa'],
+  [{ inconsistent: ['mfa'] }, 'mfa'],
+  [{ mofnPubKey: true }, 'quorumKey'],
+  [{ inconsistent: ['quorum'] }, 'quorumKey'],
+  [{ userId: 4 }, 'userId'],
+])('a user with %j on one HSM has the difference %s', (changes, field) => {
+  expect(driftOf([app()], [app(changes)])).toEqual(field === null ? [] : [`app ${field} hsm-2`])
+})
+
+test('users can be missing on the first HSM too, and admins come first', () => {
+  expect(driftOf([app()], [], [ADMIN])).toEqual(['boss missing hsm-1,hsm-2', 'app missing hsm-2,hsm-3'])
+})
+
+test.each<[string, Settings, HsmUser[], string | null]>([
+  [
+    'the store has it',
+    { store: 'file:a', user: ['CU:App'] },
+    [],
+    'rotate start payments --user CU:app --new-password current --create-missing',
+  ],
+  [
+    'the store has other users',
+    { store: 'file:a', user: ['CU:b'], admin: 'x' },
+    [],
+    'users sync payments --user CU:app --from hsm-1 --to hsm-2',
+  ],
+  ['the family has no admin', {}, [], 'users sync payments --user CU:app --from hsm-1 --to hsm-2 --admin boss'],
+  ['its ID is taken there', {}, [app({ name: 'other' })], null],
+])('a missing user gets a command that works if %s', (_, family, others, command) => {
+  const lists = listsOf([ADMIN, app()], [ADMIN, ...others])
+  const context = { line: { command: 'users drift', family: 'payments', flags: [] }, family, utility: 'cmu' } as const
+  const [advice] = findDrift(lists, 5).map((difference) => explainDifference(difference, lists, context))
+  expect(advice).toMatchObject({
+    message: 'CU:app is missing on hsm-2 (eu-west-1)',
+    next: [{ command: command && `lockstep ${command}` }],
+  })
+})
+
+test('the table of users names only the HSMs that differ', () => {
+  const lists = listsOf([ADMIN], [ADMIN, app()], [ADMIN, app()], [ADMIN, app({ loginFailureCount: 2 })])
+  expect(renderUsers(lists, { decorated: false }).split('\n')).toEqual([
+    'USER     cluster-a',
+    'CO:boss  ID 1',
+    'CU:app   ID 3; missing on hsm-1; ID 3, 2 failed logins on hsm-4',
+  ])
+})

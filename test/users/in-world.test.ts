@@ -1,0 +1,137 @@
+import { describe, expect, test } from '@jest/globals'
+import type { Target } from '../../src/hsm/target.js'
+import { LoginGate } from '../../src/rotation/login-gate.js'
+import type { ProblemError } from '../../src/rotation/problem.js'
+import { readListing } from '../../src/rotation/targets.js'
+import { refuseOpenRotation } from '../../src/users/open-rotation.js'
+import { type SyncPorts, syncUser } from '../../src/users/sync.js'
+import { verifyPassword } from '../../src/users/verify.js'
+import { secretOf } from '../world/passwords.js'
+import { portsOf } from '../world/ports.js'
+import { Process } from '../world/process.js'
+import { World } from '../world/world.js'
+
+const user = { type: 'CU', name: 'app' } as const
+
+/** Runs `work` as a process on machine A, until it ends. */
+const run = async <T>(world: World, work: (ports: SyncPorts, targets: Target[]) => Promise<T>, hasStore = true) => {
+  const ports = portsOf(new Process(world, world.A, 'users'))
+  const targets = world.clusters.flatMap((cluster) => {
+    const known = { clusterId: cluster.id, region: cluster.region, profile: null, account: null, hsmIds: [] }
+    return readListing(world.utility, known, cluster.listing(), { skipped: [], inUse: [] }).targets ?? []
+  })
+  const sources = { store: hasStore ? ports.store : null, journals: ports.journals, users: [], warn: () => {} }
+  const result = work(
+    {
+      ...ports,
+      gate: new LoginGate(ports.failedLogins, { lockoutLimit: 5, now: ports.clock.now }),
+      approvals: ports.openApprovals({ rotationId: null, signal: ports.signal, onEvent: async () => {} }),
+      refuseOpenRotation: (clusterIds) => refuseOpenRotation(clusterIds, sources),
+      confirm: () => ports.confirm({ about: 'start', plan: null as never }),
+    },
+    targets,
+  )
+  let hasEnded = false
+  void Promise.allSettled([result]).then(() => (hasEnded = true))
+  await world.time.passUntil(() => hasEnded)
+  return result
+}
+
+describe('users verify', () => {
+  const verify = async (world: World, password: string) => {
+    const { results, problems } = await run(world, (ports, targets) =>
+      verifyPassword({ targets, user, password: secretOf(password) }, ports),
+    )
+    return [...results.map(({ target, result }) => `${target.id} ${result}`), ...problems.map(({ code }) => code)]
+  }
+
+  test('a refusal or a silent HSM hides no other HSM', async () => {
+    const world = new World({ utility: 'cmu', clusters: [4] })
+    world.hsm('a1').setByHand('other')
+    world.hsm('a2').network = 'silent'
+    world.hsm('a4').accounts.delete('app')
+    expect(await verify(world, 'old')).toEqual([
+      'hsm-a1 refused',
+      'hsm-a3 accepted',
+      'hsm-a4 missing',
+      'HSM_NOT_RESPONDING',
+    ])
+  })
+
+  test('repeating a wrong password stops two failures before the lock', async () => {
+    const world = new World({ clusters: [2] })
+    for (let attempt = 1; attempt <= 3; attempt += 1) await verify(world, 'wrong')
+    expect(await verify(world, 'wrong')).toEqual(['cluster-a not-checked'])
+    expect(world.hsm('a1').account().failures).toBe(3)
+  })
+
+  test('a user with MFA gets no login', async () => {
+    const world = new World({ clusters: [1], mfa: ['app'] })
+    expect([await verify(world, 'old'), world.hsm('a1').account().failures]).toEqual([['cluster-a not-checked'], 0])
+  })
+})
+
+describe('users sync', () => {
+  const drifted = () => {
+    const world = new World({ utility: 'cmu', clusters: [2, 1] })
+    world.hsm('a1').setByHand('right')
+    return world
+  }
+  const UNCHANGED = { a1: 'right', a2: 'old', b1: 'old' }
+  const sync = (world: World, { dryRun = false, hasStore = true } = {}) =>
+    run(
+      world,
+      (ports, destinations) => syncUser({ user, origins: [destinations[0] as Target], destinations }, dryRun, ports),
+      hasStore,
+    ).then(
+      ({ written, error }) => [...[...written].map((result) => result.join(' ')), ...(error ? [error.message] : [])],
+      (error: ProblemError) => error.message,
+    )
+
+  test.each<[string, (world: World) => void]>([
+    ['DECLINED', (world) => (world.answer = false)],
+    ['CONFIRMATION_REQUIRED', (world) => (world.answer = null)],
+    ['INTERRUPTED', (world) => world.at('confirm', 'ctrl-c')],
+    ['the lock was lost', (world) => world.at('lock.check', 'fail')],
+    ['ADMIN_NEEDS_MFA', (world) => (world.hsm('b1').account('admin').mfa = true)],
+    ['USER_LOGGED_IN', (world) => world.hsm('a2').logins.set('application', 'app')],
+    [
+      'the users on the HSMs have changed since the plan',
+      (world) => world.at('confirm', () => (world.hsm('b1').account().id = 9)),
+    ],
+  ])('nothing changes after "%s", and the lock is free', async (message, arrange) => {
+    const world = drifted()
+    arrange(world)
+    expect([await sync(world), world.passwords(), world.A.lockHolder]).toEqual([message, UNCHANGED, null])
+  })
+
+  test('a dry run changes nothing', async () => {
+    const world = drifted()
+    expect([await sync(world, { dryRun: true }), world.passwords()]).toEqual([[], UNCHANGED])
+  })
+
+  test("a wrong admin password is tried on one HSM, and isn't tried again", async () => {
+    const world = drifted()
+    world.adminPassword = 'wrong'
+    expect([await sync(world), await sync(world)]).toEqual(['ADMIN_LOGIN_FAILED', 'ADMIN_LOGIN_FAILED'])
+    expect(world.hsms.map((hsm) => hsm.account('admin').failures)).toEqual([1, 0, 0])
+  })
+
+  test('a write without an answer is unknown, and has arrived before the lock is free', async () => {
+    const world = drifted()
+    world.at('replicate hsm-b1', 'late')
+    expect(await sync(world)).toEqual(['hsm-a2 replicated', 'hsm-b1 unknown', 'HSM_NOT_RESPONDING'])
+    expect(world.passwords()).toEqual({ a1: 'right', a2: 'right', b1: 'right' })
+  })
+
+  test.each([
+    ["the store's record", 'B', true],
+    ["this machine's journal", 'A', false],
+  ] as const)('a rotation that is open in %s blocks it until it has ended', async (_, machine, hasStore) => {
+    const world = new World({ utility: 'cmu', clusters: [1, 1] })
+    await world[machine].run('start --pause-before canary')
+    expect(await sync(world, { hasStore })).toBe('ROTATION_IN_PROGRESS')
+    await world[machine].run('resume')
+    expect(await sync(world, { hasStore })).toEqual(['hsm-b1 replicated'])
+  })
+})
