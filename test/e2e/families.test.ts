@@ -42,7 +42,7 @@ test('a family is rotated, looked at and found again by its name alone', async (
   const place = await fleet.at('whole')
   await described(place, 'whole')
   const before = await place.run(['families', 'list', '--json'])
-  expect([before.exitCode, before.json.families[0].due]).toEqual([6, [expect.any(String)]])
+  expect([before.exitCode, before.json.families[0].next[0].command]).toEqual([6, 'lockstep rotate start whole'])
 
   const started = await place.run(['rotate', 'start', 'whole', '--yes', '--pause-before=finalize', '--json'])
   expect([started.exitCode, started.json.error?.code]).toEqual([4, 'PAUSED_AS_ASKED'])
@@ -50,7 +50,7 @@ test('a family is rotated, looked at and found again by its name alone', async (
   const open = await place.run(['families', 'list', '--due', '--json'])
   expect(open.json.families[0]).toMatchObject({
     open: [rotationId],
-    due: expect.arrayContaining([expect.stringContaining(rotationId)]),
+    next: [{ command: 'lockstep rotate resume whole' }],
   })
   expect((await place.run(['rotate', 'status', 'whole', '--json'])).json.rotationId).toBe(rotationId)
 

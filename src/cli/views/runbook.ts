@@ -26,6 +26,7 @@ export const renderRunbook = (plan: Plan, { admins }: { admins: Admins }): strin
     [
       '- Save the new password in your secret store first, and keep the old one.',
       "- Stop the applications. AWS can't change the password of a user that is logged in.",
+      `- AWS installs its programs in ${code('/opt/cloudhsm/bin')}.`,
       '- If a command fails, stop there. About five failed logins lock a user or an admin.',
       `- With MFA, add ${code(isCmu ? '-2fa FILE' : 'mfa-token-sign --token FILE')} to the login, and sign that file.`,
       ...(skipped.length > 0
@@ -34,8 +35,8 @@ export const renderRunbook = (plan: Plan, { admins }: { admins: Admins }): strin
     ].join('\n'),
     'Write the client config:',
     codeBlock([configCommand(plan)], 'sh'),
-    ...(isCmu ? cmuStart(plan) : []),
     ...(plan.quorums.length > 0 ? approvalSteps(isCmu) : []),
+    ...(isCmu ? cmuStart(plan) : []),
     ...plan.groups.flatMap(({ stage, targets }, index) => [
       `## Step ${index + 1}: ${stage}`,
       ...(isCmu ? cmuSteps(plan, targets, admins) : targets.flatMap((target) => cliSteps(plan, target, admins))),
@@ -139,6 +140,7 @@ const serversOf = (plan: Plan): readonly Target[] =>
   )
 
 const cmuStart = (plan: Plan): readonly string[] => [
+  '## Connect',
   'Start CMU, which calls an admin a crypto officer:',
   codeBlock([`cloudhsm_mgmt_util ${CONFIG}`], 'sh'),
   'Check that it connects to these servers. If an ID or an address differs, stop and make a new plan.',
