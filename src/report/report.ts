@@ -61,6 +61,8 @@ export const reportOf = (status: Status, journal: JournalContent, { describe, ne
   const { state, summary, journalCheck } = status
   const runs = runsOf(journal.entries)
   const hasEnded = summary.outcome === 'completed' || summary.outcome === 'rolled-back'
+  // Skipped HSMs have remarks of their own, with the reasons.
+  const problems = summary.problems.filter(({ code }) => code !== 'HSMS_SKIPPED')
   const isModified = journalCheck === 'modified'
   return {
     summary,
@@ -68,7 +70,7 @@ export const reportOf = (status: Status, journal: JournalContent, { describe, ne
     verdict: isModified
       ? "The journal of this rotation was modified. Don't rely on this report."
       : verdictOf(summary, state.record),
-    remarks: [...summary.problems.slice(0, 1).map(describe), ...skipsOf(summary), ...otherMachineOf(state)],
+    remarks: [...problems.slice(0, 1).map(describe), ...skipsOf(summary), ...otherMachineOf(state)],
     next,
     facts: factsOf(summary, runs, journal),
     userGroups: userGroupsOf(summary.hsmUsers),

@@ -67,6 +67,13 @@ describe('the verdict', () => {
   })
 })
 
+test('the remarks of a completed rotation name each skipped HSM once, with the reason', () => {
+  const skipped = [{ clusterId: B.clusterId, hsmId: 'hsm-away' as HsmId, reason: 'power is out' }]
+  expect(reportAfter(completed(recordOf({ skipped }))).remarks).toEqual([
+    'Skipped: hsm-away of cluster-bbbbbbbbbbb. Reason: power is out',
+  ])
+})
+
 describe('the incidents', () => {
   const incidentsAfter = (events: readonly RotationEvent[]) =>
     reportAfter(events).incidents.map(({ text, resolution }) => [text, resolution?.text].filter(Boolean).join(' → '))
@@ -120,10 +127,9 @@ test('the HTML report of 1,024 users on 112 HSMs names them all, groups those th
 })
 
 test('the Markdown report has the next command, and shows the words of others as plain text', () => {
-  const record = recordOf({ users: ['CU:a|b' as UserKey], skipped: [{ ...B, hsmId: null, reason: 'power is out' }] })
+  const record = recordOf({ users: ['CU:a|b' as UserKey] })
   const markdown = renderMarkdown(reportAfter([...begin('start', record, { reason: 'ask @ops, *now* <b>' }), PAUSED]))
   expect(markdown).toContain('| CU:a\\|b | us-east-1 cluster-aaaaaaaaaaa |')
   expect(markdown).toContain('- Reason: ask @<!-- -->ops, \\*now\\* \\<b\\>')
-  expect(markdown).toContain('- Skipped: cluster-bbbbbbbbbbb. Reason: power is out')
   expect(markdown).toContain('```sh\nlockstep rotate resume payments\n```')
 })
