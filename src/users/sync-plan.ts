@@ -1,3 +1,4 @@
+import { refusal } from '../domain/errors.js'
 import { findUser, type HsmUser, type HsmUserRef, sameName, sameUser, userKey } from '../domain/hsm-user.js'
 import { nearest } from '../domain/nearest.js'
 import type { UtilityName } from '../domain/utility/utility.js'
@@ -30,18 +31,21 @@ export interface SyncChoice {
   readonly destinations: readonly Target[]
 }
 
-/** @throws {ProblemError} if the user can't be replicated from there at all */
+/** @throws {ProblemError | OperatorError} if the user can't be replicated from there at all */
 export const planSync = (utility: UtilityName, choice: SyncChoice, lists: readonly UserList[]): SyncPlan => {
   const usersOn = ({ id }: Target) => lists.find(({ target }) => target.id === id)?.users ?? []
   const key = userKey(choice.user)
   const from = choice.origins.find((target) => findUser(usersOn(target), choice.user)) ?? choice.origins[0]
   const user = findUser(usersOn(from), choice.user)
   if (user === undefined) {
-    throw new ProblemError(
-      lists.some(({ users }) => findUser(users, choice.user))
-        ? { code: 'USER_MISSING', user: key, where: whereOf(from) }
-        : { code: 'USER_NOT_FOUND', user: key, similar: nearest(key, distinctUsers(lists).map(userKey)) },
-    )
+    const holder = lists.find(({ users }) => findUser(users, choice.user))?.target
+    if (holder !== undefined)
+      throw refusal('USER_MISSING', `${from.id} has no user ${key}`, [`Use --from ${holder.id}.`])
+    throw new ProblemError({
+      code: 'USER_NOT_FOUND',
+      user: key,
+      similar: nearest(key, distinctUsers(lists).map(userKey)),
+    })
   }
   if (user.type === 'AU' || sameName(user.name, 'app_user') || sameName(user.name, 'kmsuser')) {
     const reason = sameName(user.name, 'kmsuser') ? 'kms' : 'service'

@@ -51,10 +51,8 @@ test.each<[string, Settings, HsmUser[], string | null]>([
   const lists = listsOf([ADMIN, app()], [ADMIN, ...others])
   const context = { line: { command: 'users drift', family: 'payments', flags: [] }, family, utility: 'cmu' } as const
   const [advice] = findDrift(lists, 5).map((difference) => explainDifference(difference, lists, context))
-  expect(advice).toMatchObject({
-    message: 'CU:app is missing on hsm-2 (eu-west-1)',
-    next: [{ command: command && `lockstep ${command}` }],
-  })
+  expect(advice?.message).toBe('CU:app is missing on hsm-2 (eu-west-1)')
+  expect(advice?.next[0]?.command).toBe(command && `lockstep ${command}`)
 })
 
 test('the table of users names only the HSMs that differ', () => {

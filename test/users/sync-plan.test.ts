@@ -29,7 +29,7 @@ test.each<[UtilityName, Partial<HsmUser> | null, string | null]>([
 
 test.each<[string, HsmUser[], HsmUser[]]>([
   ['USER_NOT_FOUND', [], []],
-  ['USER_MISSING', [], [app()]],
+  ['hsm-1 has no user CU:app', [], [app()]],
   ['USER_INCONSISTENT', [app({ inconsistent: ['locked'] })], []],
   ['USER_NOT_ROTATABLE', [app({ name: 'kmsuser' })], []],
 ])('there is no plan if the origin has the problem %s', (code, here, there) => {

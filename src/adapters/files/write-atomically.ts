@@ -27,7 +27,7 @@ export interface AtomicWrite extends Kept {
 /**
  * Replaces a file as a whole: a reader sees the old content or the new one, and after a crash one of them is there.
  * A link is followed. On return both the content and the folder's entry are on the disk.
- * @throws {UnfitFile} what stands there is no file, or one of another kind
+ * @throws {UnfitFile} the path isn't a file, or is one of another kind
  * @throws {NodeJS.ErrnoException} the system's own; nothing is left behind
  */
 export const writeAtomically = async (

@@ -7,7 +7,7 @@ import type { Settings } from '../../domain/settings.js'
 import type { UtilityName } from '../../domain/utility/utility.js'
 import type { Target } from '../../hsm/target.js'
 import { type Problem, ProblemError } from '../../rotation/problem.js'
-import type { Difference, DriftField } from '../../users/drift.js'
+import { type Difference, type DriftField, findName } from '../../users/drift.js'
 import { planSync, type SyncPlan } from '../../users/sync-plan.js'
 import type { Verdict } from '../../users/verify.js'
 import type { UserList } from '../../users/visit-targets.js'
@@ -56,9 +56,7 @@ const setCurrent = ({ line }: UsersContext, user: HsmUserRef, createMissing: boo
 const setPasswordStep = (context: UsersContext, user: HsmUserRef, createMissing: boolean): NextStep =>
   isStored(context, user) || context.line.flags.includes('--store')
     ? step("Set the store's current password on every HSM", setCurrent(context, user, createMissing))
-    : step(
-        `To set one password on every HSM, use rotate start --no-rollback${createMissing ? ' --create-missing' : ''}.`,
-      )
+    : step('If a store has the password, use rotate start --new-password current. Otherwise rotate with --no-rollback.')
 
 /** Source: AWS CloudHSM User Guide, `troubleshoot-sdk5-inconsistent-value`, `manage-2fa` and `quorum-authentication`. */
 const BY_HAND: Readonly<Record<Exclude<DriftField, 'missing'>, (isCmu: boolean) => string>> = {
@@ -88,8 +86,10 @@ export const explainDifference = (
   context: UsersContext,
 ): { message: string; next: readonly NextStep[] } => {
   const { user, field, targets } = difference
-  const isVague = targets.some(({ hsms }) => hsms.length > 1)
-  const message = `${userKey(user)} ${WORDS[field]} on ${isVague ? 'one or more HSMs of ' : ''}${formatTargets(targets)}`
+  const isVague = lists.some(
+    ({ target, users }) => targets.includes(target) && (findName(users, user.name)?.inconsistent.length ?? 0) > 0,
+  )
+  const message = `${userKey(user)} ${WORDS[field]} on ${isVague ? 'some HSMs of ' : ''}${formatTargets(targets)}`
   // The appliance user belongs to AWS.
   if (user.type === 'AU') return { message, next: [] }
   if (field === 'missing') return { message, next: createSteps(difference, lists, context) }
@@ -98,16 +98,17 @@ export const explainDifference = (
 }
 
 const createSteps = ({ user, targets }: Difference, lists: readonly UserList[], context: UsersContext): NextStep[] => {
-  if (isStored(context, user)) {
-    return [step('Create it there, with the password that the store has', setCurrent(context, user, true))]
-  }
+  const fromStore = isStored(context, user)
+    ? [step('Create it there, with the password that the store has', setCurrent(context, user, true))]
+    : []
   const origin = lists.find(({ users }) => findUser(users, user)?.inconsistent.length === 0)
   const admin = origin?.users.find((other) => officerType(other.type) === 'CO' && !sameUser(other, user))
   const choice = origin && { user, origins: [origin.target] as const, destinations: targets }
   const canSync = choice && isReplicable(() => planSync(context.utility, choice, lists))
   if (!canSync || admin === undefined) {
     const command = context.utility === 'cmu' ? 'createUser' : 'user create'
-    return [step(`Create it there with ${command}, with the password that it has elsewhere.`)]
+    const byHand = step(`Create it there with ${command}, with the password that it has elsewhere.`)
+    return fromStore.length > 0 ? fromStore : [byHand]
   }
   const flags: FlagChanges = {
     user: keyOf(user),
@@ -115,7 +116,8 @@ const createSteps = ({ user, targets }: Difference, lists: readonly UserList[], 
     to: targets.map(({ id }) => id),
     admin: context.family?.['admin'] === undefined && admin.name,
   }
-  return [step('Replicate it there, with its password', formatCommand(context.line, 'users sync', flags))]
+  const text = `${fromStore.length > 0 ? 'Or replicate' : 'Replicate'} it there, with its password`
+  return [...fromStore, step(text, formatCommand(context.line, 'users sync', flags))]
 }
 
 const isReplicable = (plan: () => SyncPlan): boolean => {

@@ -20,7 +20,7 @@ export default class UsersDrift extends BaseCommand {
 It doesn't compare passwords; users verify does.
 
 ${exitCodes({ 0: 'no differences', 2: 'usage', 3: "some HSMs didn't answer", 6: 'differences found' })}`
-  static override usage = ['FAMILY', '--source CLUSTER --destination CLUSTER...']
+  static override usage = ['--source CLUSTER --destination CLUSTER...']
   static override examples = ['<%= config.bin %> <%= command.id %> payments']
   static override args = familyArg
   static override flags = flagsOf('CLUSTERS', 'AWS', 'file', 'lockout-limit', 'response-timeout')

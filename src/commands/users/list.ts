@@ -15,7 +15,7 @@ export default class UsersList extends BaseCommand {
   static override description = `Needs no login. AWS doesn't show passwords; to check one, use users verify.
 
 ${exitCodes({ 0: 'every HSM answered', 2: 'usage', 3: "some HSMs didn't answer" })}`
-  static override usage = ['FAMILY', '--source CLUSTER --destination CLUSTER...']
+  static override usage = ['--source CLUSTER --destination CLUSTER...']
   static override examples = ['<%= config.bin %> <%= command.id %> payments']
   static override args = familyArg
   static override flags = flagsOf('CLUSTERS', 'AWS', 'file', 'response-timeout')

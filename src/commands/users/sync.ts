@@ -24,7 +24,7 @@ export default class UsersSync extends BaseCommand {
 password or update the store. If it stops, run it again.
 
 ${exitCodes({ 0: 'done', 2: 'usage', 3: 'nothing changed', 4: 'a rotation is open', 5: 'a cluster is in use', 6: 'only partly done' })}`
-  static override usage = ['FAMILY --user CU:NAME --from HSM|CLUSTER [--to HSM|CLUSTER...]']
+  static override usage = ['--source CLUSTER --destination CLUSTER... --user CU:NAME --from HSM|CLUSTER --admin NAME']
   static override examples = ['<%= config.bin %> <%= command.id %> payments --user CU:app --from cluster-aaaaaaaaaaa']
   static override args = familyArg
   static override flags = {

@@ -25,7 +25,7 @@ export default class UsersVerify extends BaseCommand {
     `A wrong password costs one failed login on each HSM. Users that have MFA, or are close to being locked, aren't checked.
 
 ${exitCodes({ 0: 'every HSM accepts it', 2: 'usage', 3: "some HSMs didn't answer", 6: "some refuse it, or weren't checked" })}`
-  static override usage = ['FAMILY --user CU:NAME --password SECRET']
+  static override usage = ['--source CLUSTER --destination CLUSTER... --user CU:NAME --password SECRET']
   static override examples = ['<%= config.bin %> <%= command.id %> payments --user CU:app_crypto --password prompt']
   static override args = familyArg
   static override flags = {

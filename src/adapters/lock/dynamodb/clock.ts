@@ -2,9 +2,9 @@ import { setTimeout as sleep } from 'node:timers/promises'
 
 /** Two clocks, because each tells what the other hides. Milliseconds. */
 export interface LeaseClock {
-  /** Time of day: goes on while the machine sleeps, and may be set back. */
+  /** Time of day: advances while the machine sleeps, and may be set back. */
   wall(): number
-  /** Never goes back, and stands still while the machine sleeps. */
+  /** Never goes back, and stops while the machine sleeps. */
   steady(): number
   sleep(ms: number): Promise<void>
 }
