@@ -16,7 +16,7 @@ export interface UserPasswords {
   /** As the store had them before preflight. */
   readonly labels: Labels
   readonly old: Secret | null
-  /** Whether `old` comes from `--current-password`. */
+  /** Whether `old` comes from `--current-password`, and isn't what the store has. */
   readonly typed: boolean
   readonly next: Secret
   /** The version that `next` comes from. */
@@ -44,10 +44,12 @@ export const readPasswords = async (
     if (clusters.length > 0 && !clusters.some(isOurs)) {
       throw new ProblemError({ code: 'STORE_OF_OTHER_CLUSTERS', user, clusters })
     }
+    const { next, restores } = await resolveNew(store, user, labels, given.newPasswords.get(user))
+    const stored = labels.current?.password ?? null
     const typed = given.typedPasswords.get(user)
-    const old = typed ?? labels.current?.password ?? null
-    const next = await resolveNew(store, user, labels, given.newPasswords.get(user))
-    return { user, labels, old, typed: typed !== undefined, ...next }
+    // After a rotation, `current-password` in lockstep.yaml still names the password that this one restores.
+    const old = typed === undefined || (restores !== null && typed.equals(next)) ? stored : typed
+    return { user, labels, old, typed: old !== null && !stored?.equals(old), next, restores }
   }
   const passwords = await Promise.all(record.users.map(read))
   await store.checkWritable(record.users)
