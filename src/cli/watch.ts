@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { rotationLocks } from '../adapters/rotation-state.js'
 import { EXIT } from '../domain/errors.js'
 import type { RotationId } from '../domain/ids.js'
+import type { Sought } from '../rotation/history.js'
 import type { Checkpoint, OnEntry } from '../rotation/journal/journal.js'
 import { journalDirectory } from '../rotation/journal/journal-directory.js'
 import { applyEntry, type RotationState } from '../rotation/state.js'
@@ -9,7 +10,6 @@ import type { Output } from './base-command.js'
 import { renderError } from './error-report.js'
 import { leaveOnInterrupt } from './interrupts.js'
 import { openListeners } from './listeners.js'
-import type { Sought } from './which-rotation.js'
 
 const POLL_MS = 250
 

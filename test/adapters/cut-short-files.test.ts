@@ -4,17 +4,13 @@ import { describe, expect, test } from '@jest/globals'
 import { readAccounts } from '../../src/adapters/accounts-file.js'
 import { BackupRecordFile } from '../../src/adapters/backup-record-file.js'
 import { readConfig } from '../../src/adapters/config-file.js'
-import { readPlan, writePlan } from '../../src/adapters/plan-file.js'
-import { requireFixedConfig } from '../../src/adapters/utilities/cloudhsm-cli/fixed-config.js'
 import { mergedCliConfig } from '../../src/domain/cli-config.js'
 import { OperatorError } from '../../src/domain/errors.js'
 import type { ClusterId, RegionName } from '../../src/domain/ids.js'
 import { twoClones } from '../helpers/clusters.js'
-import { planOver, ROTATION, rosterOf } from '../helpers/rotation.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 
 const newFolder = tempFolders()
-const NOW = () => new Date('2026-03-01T03:15:00Z')
 const [CLUSTER] = ['cluster-aaaaaaaaaaa'] as [ClusterId]
 
 /** A file that is read again by a later invocation, and what reads it. */
@@ -28,29 +24,17 @@ const { a, b } = twoClones()
 
 const FILES: readonly (readonly [string, () => Promise<Kept>, readonly string[]])[] = [
   [
-    'plan',
-    async () => {
-      const path = join(await newFolder(), 'plan.json')
-      await writePlan(path, planOver(rosterOf(2, 2)), NOW())
-      // Any other file has another hash.
-      const plan = async () => ({ ...(await readPlan(path)), bytes: null, sha256: null })
-      return { path, reads: [plan] }
-    },
-    ['PLAN_MALFORMED'],
-  ],
-  [
     'client config',
     async () => {
       const path = join(await newFolder(), 'merged.cfg')
-      const { document, roster } = mergedCliConfig({ source: a, destinations: [b] })
+      const { document } = mergedCliConfig({ source: a, destinations: [b] })
       await writeFile(path, JSON.stringify(document))
-      const whole = roster.filter(({ clusterId }) => clusterId === a.clusterId)
       return {
         path,
-        reads: [() => readConfig(path), () => requireFixedConfig(path, [{ clusterId: a.clusterId, whole }])],
+        reads: [() => readConfig(path)],
       }
     },
-    ['CONFIG_MALFORMED', 'CONFIG_UNREADABLE', 'CLI_CONFIG_DIFFERS'],
+    ['CONFIG_MALFORMED', 'CONFIG_UNREADABLE'],
   ],
   [
     'accounts file',

@@ -6,7 +6,6 @@ import { describe, expect, test } from '@jest/globals'
 import { socketPath } from '../../../src/adapters/lock/abstract-socket.js'
 import { machineLocks } from '../../../src/adapters/lock/machine-locks.js'
 import type { ClusterId } from '../../../src/domain/ids.js'
-import { gone } from '../../helpers/cli-bench.js'
 import { operatorErrorOf } from '../../helpers/errors.js'
 import { lockedAt, ownRotation, ownService } from '../../helpers/own-service.js'
 
@@ -89,7 +88,7 @@ const takenElsewhere = (service: string, then: string) => {
   const moduleAt = (path: string) => JSON.stringify(new URL(`../../../src/adapters/${path}`, import.meta.url).href)
   const program = `
     const { machineLocks } = await import(${moduleAt('lock/machine-locks.js')})
-    const { startInTerminal } = await import(${moduleAt('utilities/process/terminal.js')})
+    const { startInTerminal } = await import(${moduleAt('../hsm/process/terminal.js')})
     const locks = machineLocks('${service}')
     await locks.acquire(['${one}'], null)
     ${then}`
@@ -101,8 +100,8 @@ describe('the lock of another process', () => {
     const service = ownService()
     const holder = takenElsewhere(
       service,
-      `const utility = startInTerminal('/bin/sleep', ['60'], { cwd: '/', env: {}, outlives: true })
-      console.log(utility.pid)`,
+      `const options = { args: ['-c', 'echo $$; exec /bin/sleep 60'], cwd: '/', ignoredSignals: ['HUP'] }
+      startInTerminal({ path: '/bin/sh', env: {} }, options).onOutput(console.log)`,
     )
     const [line] = await once(holder.stdout, 'data')
     const utility = Number(String(line))
@@ -115,7 +114,6 @@ describe('the lock of another process', () => {
     expect(() => process.kill(utility, 0)).not.toThrow()
     await held.release()
     process.kill(-utility, 'SIGKILL')
-    await gone(utility)
   })
 
   test('does not keep it from its end', async () => {
