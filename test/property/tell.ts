@@ -101,7 +101,7 @@ class Telling {
       // Skipping what works, or giving up the direction, would hide that the first advice leads nowhere.
       const choices = offered.filter((command) => {
         const isRetreat = command.startsWith('rollback') && !offered[0]?.startsWith('rollback')
-        return !isRetreat && addedSkips(command, this.#command).every((skip) => this.#staysBroken(skip))
+        return !isRetreat && addedSkips(command, offered[0] ?? '').every((skip) => this.#staysBroken(skip))
       })
       const times = tried.get(code) ?? 0
       tried.set(code, times + 1)

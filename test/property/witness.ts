@@ -89,7 +89,7 @@ export class Witness implements Observer {
       return
     }
     // syncUser copies whatever its origin has, and a person may have changed that since the login there.
-    const isByHand = call.name === 'replicate' && this.world.hsm(call.detail ?? '').account(user).setBy === null
+    const isByHand = call.name === 'replicate' && !this.world.hsm(call.detail ?? '').accounts.get(user)?.setBy
     if (!isByHand && !this.#stored.has(`${user} ${password}`))
       this.report(`${target.id} gets a password before the store`)
     if (!process.calls.some(({ name, result }) => name === 'before-change' && result === 'done')) {
