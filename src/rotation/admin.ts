@@ -6,6 +6,7 @@ import type { TargetState } from './fleet.js'
 import { readUsers } from './inspect.js'
 import { ProblemError } from './problem.js'
 import { allSettled, type Run } from './run.js'
+import { problemOfFailure } from './sessions.js'
 
 /**
  * Logs the admin in on one target of a session.
@@ -25,14 +26,23 @@ export const logInAdmin = async (run: Run, session: HsmSession, target: Target):
   if (user.twoFactor && !signer) throw new ProblemError({ code: 'ADMIN_NEEDS_MFA', where, admin: admin.name })
   const mfa = signer && { ...signer, isQuorumKey: false }
 
-  const answer = await run.gate.loginOneFirst(session, { target, user, password, mfa, isAdmin: true })
   const refusedOn = (refuser: Target) =>
     new ProblemError({ code: 'ADMIN_LOGIN_FAILED', where: whereOf(refuser), admin: admin.name, at: null })
-  if (answer.kind === 'refused-by') throw refusedOn(answer.target)
-  const result = loginResult(answer, target)
-  await run.recorder.emit({ type: 'login', user: userKey(user), where, password: 'admin', result })
-  if (result === 'refused') throw refusedOn(target)
-  requireClear(answer, target)
+  let mayHaveFailed = false
+  const onSend = (acceptedElsewhere: boolean) => {
+    mayHaveFailed = !acceptedElsewhere
+  }
+  try {
+    const answer = await run.gate.loginOneFirst(session, { target, user, password, mfa, isAdmin: true, onSend })
+    if (answer.kind === 'refused-by') throw refusedOn(answer.target)
+    const result = loginResult(answer, target)
+    await run.recorder.emit({ type: 'login', user: userKey(user), where, password: 'admin', result })
+    if (result === 'refused') throw refusedOn(target)
+    requireClear(answer, target)
+  } catch (error) {
+    // A lost connection is tried again, but not with a password that no HSM has accepted yet.
+    throw mayHaveFailed && error instanceof HsmFailure ? new ProblemError(problemOfFailure(error)) : error
+  }
 }
 
 /** @throws {HsmFailure} if the target was too busy to look at the password */

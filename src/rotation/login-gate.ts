@@ -40,7 +40,7 @@ export interface Login {
   readonly mfa?: CommandOptions['mfa']
   readonly isAdmin?: boolean
   /** Called when the login is about to reach the HSMs. */
-  readonly onSend?: () => void
+  readonly onSend?: (acceptedElsewhere: boolean) => void
 }
 
 /** Whether the user is locked. CloudHSM CLI says so; CMU shows the number of failed logins. */
@@ -96,7 +96,7 @@ export class LoginGate {
     let noted = false
     // Noted first, because this process may be killed before the answer. An HSM that counts failures doesn't need it.
     const beforeSend = async () => {
-      login.onSend?.()
+      login.onSend?.(acceptedElsewhere)
       if (noted || user.loginFailureCount !== null) return
       await this.memory.update(user, target, count(+1))
       noted = true

@@ -31,6 +31,7 @@ export class SessionPool {
   readonly #slots = new Map<string, Slot>()
   readonly #limit = pLimit(MAX_TARGETS)
   readonly #closing = heardByMany()
+  readonly #abandoned: unknown[] = []
 
   /** @param signal ends what only connects or reads */
   constructor(
@@ -58,6 +59,7 @@ export class SessionPool {
           admin: (targets, logIn) => this.#admin(slot, targets, logIn),
         })
       } catch (error) {
+        this.#abandonUnusedAdmin(slot)
         await closeSlot(slot)
         throw error
       } finally {
@@ -79,6 +81,14 @@ export class SessionPool {
   async close(): Promise<void> {
     this.#closing.abort()
     await Promise.all([...this.#slots.values()].map((slot) => slot.queue.then(() => closeSlot(slot))))
+    await Promise.all(this.#abandoned)
+  }
+
+  /** It may still be waiting for a silent HSM. A second attempt that came after it would wait again. */
+  #abandonUnusedAdmin(slot: Slot): void {
+    if (slot.admin?.loggedIn.length !== 0) return
+    this.#abandoned.push(closeSession(slot.admin.session))
+    slot.admin = null
   }
 
   #slot(target: Target): Slot {

@@ -99,7 +99,9 @@ const noteEnding = async (run: OwningRun): Promise<void> => {
   // Without the record, nothing would keep the next rotation from being overwritten by a late command of this one.
   await announceWait(run, 'unanswered-command', run.quietAt)
   await waitUntil(run, run.quietAt)
-  await ownership.check()
+  // The ending is written only once, so a run that takes over from here must not come to another one.
+  if (isPromoted(run)) await ownership.check()
+  else await ownership.update({ verified: true })
   const outcome = outcomeOf(run)
   await run.recorder.emit({ type: 'finished', outcome, elsewhere: false })
   const endedAt = ports.clock.now().toISOString()

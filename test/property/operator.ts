@@ -1,6 +1,6 @@
 import { advise } from '../../src/cli/advice/advise.js'
 import type { Summary } from '../../src/rotation/summary.js'
-import { FAMILY, flagsOf } from '../world/command.js'
+import { FAMILY } from '../world/command.js'
 import type { Process } from '../world/process.js'
 import type { World } from '../world/world.js'
 
@@ -53,7 +53,3 @@ export const mend = (world: World, { code, commands }: Advice): void => {
     }
   }
 }
-
-/** What a command skips that the one before it didn't. */
-export const addedSkips = (command: string, before: string): readonly string[] =>
-  (flagsOf(command).get('skip') ?? []).filter((skip) => !flagsOf(before).get('skip')?.includes(skip))

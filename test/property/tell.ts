@@ -1,9 +1,10 @@
-import type { Hsm } from '../world/fleet.js'
+import { flagsOf } from '../world/command.js'
+import type { Cluster, Hsm } from '../world/fleet.js'
 import type { Process } from '../world/process.js'
 import { World } from '../world/world.js'
 import { CHANGES } from './changes.js'
 import { Claims } from './claims.js'
-import { type Advice, addedSkips, mend, readAdvice } from './operator.js'
+import { type Advice, mend, readAdvice } from './operator.js'
 import { type Event, Random, type Story, type Turn } from './story.js'
 import { Witness } from './witness.js'
 
@@ -98,17 +99,30 @@ class Telling {
       if (world.record === null && (hasEnded || this.#advice === null)) return
       const { code, commands: offered } = this.#advice ?? { code: 'no advice', commands: [] }
       mend(world, { code, commands: offered })
-      // Skipping what works, or giving up the direction, would hide that the first advice leads nowhere.
-      const choices = offered.filter((command) => {
-        const isRetreat = command.startsWith('rollback') && !offered[0]?.startsWith('rollback')
-        return !isRetreat && addedSkips(command, offered[0] ?? '').every((skip) => this.#staysBroken(skip))
-      })
+      const choices = this.#sensible(offered)
       const times = tried.get(code) ?? 0
       tried.set(code, times + 1)
       const command = choices[times % choices.length] ?? (code === 'USER_NOT_FOUND' ? this.#command : undefined)
       if (command === undefined || commands === PATIENCE) return witness.report(`the operator is stuck at ${code}`)
       await this.#run(this.#random.pick(['A', 'B'] as const), command)
     }
+  }
+
+  /** Skipping what works, or giving up the direction, would hide that the first advice leads nowhere. */
+  #sensible(offered: readonly string[]): readonly string[] {
+    const [retry = ''] = offered
+    const { clusters, record } = this.world
+    const skips = [...skipsOf(retry), ...(record?.skipped.map(({ clusterId }) => clusterId) ?? [])]
+    const isBroken = (cluster: Cluster) => this.#conditions.some(({ hsm }) => hsm.cluster === cluster)
+    // The operator skipped the one cluster that works during an outage that is over now.
+    const isHopeless = clusters.every((cluster) => isBroken(cluster) || skips.some((skip) => belongs(skip, cluster)))
+    const skipsBroken = (command: string) =>
+      skipsOf(command).every(
+        (skip) => skips.includes(skip) || clusters.some((cluster) => belongs(skip, cluster) && isBroken(cluster)),
+      )
+    const isRetreat = (command: string) => command.startsWith('rollback') && !retry.startsWith('rollback')
+    const choices = offered.filter((command) => skipsBroken(command) && (isHopeless || !isRetreat(command)))
+    return isHopeless && retry.startsWith('start') ? [...choices, retry.replace(/ --skip \S+/g, '')] : choices
   }
 
   async #run(machine: 'A' | 'B', command: string): Promise<void> {
@@ -155,12 +169,9 @@ class Telling {
     }
     this.#conditions = this.#conditions.filter(({ event }) => !isOver(event))
   }
-
-  /** Whether the cluster that a value of `--skip` belongs to has something that stays broken. */
-  #staysBroken(skip: string): boolean {
-    return this.#conditions.some(
-      ({ hsm: { cluster } }) =>
-        skip === cluster.id || skip === cluster.region || cluster.all.some(({ id }) => id === skip),
-    )
-  }
 }
+
+const skipsOf = (command: string): readonly string[] => flagsOf(command).get('skip') ?? []
+
+const belongs = (skip: string, { id, region, all }: Cluster): boolean =>
+  skip === id || skip === region || all.some((hsm) => hsm.id === skip)

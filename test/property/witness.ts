@@ -164,7 +164,7 @@ export class Witness implements Observer {
     }
   }
 
-  #checkLogin({ process, user = '' }: Call, hsm: Hsm): void {
+  #checkLogin({ process, user = '', fault }: Call, hsm: Hsm): void {
     const account = hsm.accounts.get(user)
     if (account === undefined) return
     if (account.failures === 0) return void this.#failuresBy.delete(account)
@@ -178,6 +178,8 @@ export class Witness implements Observer {
     const own = failuresBy.filter((machine) => machine === process.machine).length
     // CMU shows the count. If it's above the limit, an application locked the user after lockstep had looked.
     const known = this.world.utility === 'cmu' && account.failures <= LOCKS_AT ? account.failures : own
+    // A login that arrives late was allowed by the count that the HSM had when it was sent.
+    if (fault === 'late' || fault === 'kill-late') return
     const limit = Number(flagsOf(process.commandLine).get('lockout-limit')?.at(-1) ?? LOCKS_AT)
     if (known >= limit - 1) this.report(`lockstep causes failed login ${known} of ${user} on ${hsm.id}`)
   }

@@ -16,7 +16,9 @@ export const skipStep = (obstacles: readonly Obstacle[], situation: Situation): 
   const byCluster = groupBy(obstacles, ({ where }) => where.clusterId)
   const isLost = ({ clusterId }: Pick<Where, 'clusterId'>) =>
     losesCluster(summary, clusterId, byCluster.get(clusterId) ?? [])
-  if (retryCommand !== 'rotate rollback' && summary.clusters.every(isLost)) return false
+  // Without a rollback, skipping everything is the only way to end an open rotation.
+  const mustKeepOne = !situation.hasBegun || (retryCommand !== 'rotate rollback' && summary.rollback.possible !== false)
+  if (mustKeepOne && summary.clusters.every(isLost)) return false
 
   const values = new Set(
     obstacles.flatMap(({ where }): readonly string[] => {
