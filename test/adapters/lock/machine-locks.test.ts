@@ -113,7 +113,7 @@ describe('the lock of another process', () => {
     const held = await machineLocks(service).acquire([one], null)
     expect(() => process.kill(utility, 0)).not.toThrow()
     await held.release()
-    process.kill(-utility, 'SIGKILL')
+    process.kill(utility, 'SIGKILL')
   })
 
   test('does not keep it from its end', async () => {
