@@ -24,7 +24,7 @@ test('force-unlock refuses while the rotation runs on this host', async () => {
   expect(await forceUnlock('--rotation', rotation)).toEqual([0, []])
 })
 
-test("force-unlock removes another host's lease only if it has expired and you confirm", async () => {
+test("force-unlock removes another host's lease if you confirm, and no other", async () => {
   const table = new LockTable(await tables.create(), tables.env)
   const takenAt = (wall: number) =>
     sharedLocks({
@@ -33,12 +33,11 @@ test("force-unlock removes another host's lease only if it has expired and you c
       self: { host: 'elsewhere', bootId: 'b', pid: 1, startTicks: '1', pidNamespace: null, user: 'u' },
       clock: { wall: () => wall, steady: () => 0, sleep: async () => {} },
     })
-  const [running, killed] = [ownRotation(), ownRotation()]
-  await takenAt(Date.now()).acquire([one], running)
-  await takenAt(0).acquire([two], killed)
+  const [other, killed] = [ownRotation(), ownRotation()]
+  await takenAt(Date.now()).acquire([one], other)
+  await takenAt(Date.now()).acquire([two], killed)
   const lock = ['--lock', `dynamodb:${table.name}`]
-  expect(await forceUnlock('--rotation', running, ...lock, '--yes')).toEqual([5, 'LOCKED'])
   expect(await forceUnlock('--rotation', killed, ...lock)).toEqual([3, 'DECLINED'])
   expect(await forceUnlock('--rotation', killed, ...lock, '--yes')).toEqual([0, [two]])
-  expect((await table.all()).flatMap(({ holder }) => holder?.rotationId ?? [])).toEqual([running])
+  expect((await table.all()).flatMap(({ holder }) => holder?.rotationId ?? [])).toEqual([other])
 })

@@ -1,3 +1,4 @@
+import { hostname } from 'node:os'
 import { lockedBy } from '../../adapters/lock/locked-by.js'
 import { rotationLocks } from '../../adapters/rotation-state.js'
 import { BaseCommand } from '../../cli/base-command.js'
@@ -12,9 +13,9 @@ import { parseLockForm } from '../../domain/lock-form.js'
 export default class RotateForceUnlock extends BaseCommand {
   static override summary = 'Remove the locks that a killed rotation left in the lock table.'
   static override description =
-    `You rarely need it: locks on this host end with their process, and the next run takes over an expired lease.
+    `Saves the minutes until another host's lease expires. Locks on this host end with their process.
 
-${exitCodes({ 0: 'removed, or there were none', 2: 'usage', 3: 'declined', 5: 'the process may still be running' })}`
+${exitCodes({ 0: 'removed, or there were none', 2: 'usage', 3: 'declined', 5: 'the process is running on this host' })}`
   static override usage = ['--rotation ID --lock dynamodb:TABLE']
   static override examples = [
     '<%= config.bin %> <%= command.id %> --rotation r-20260301-031500-k7q2 --lock dynamodb:hsm-rotations',
@@ -27,12 +28,9 @@ ${exitCodes({ 0: 'removed, or there were none', 2: 'usage', 3: 'declined', 5: 't
     const shared = flags.lock ? { form: parseLockForm(flags.lock), commandMs: 0, notice: () => undefined } : undefined
     const locks = await (await rotationLocks({ shared })).find(rotationId)
 
-    const running = locks.find(({ process }) => process === 'runs')
-    if (running !== undefined) {
-      const advice = running.remove === null ? [] : ['If that process has stopped, its lease expires within minutes.']
-      throw lockedBy(running.clusterId, running.holder, advice)
-    }
-    const { pid, host } = locks.find(({ process }) => process === 'unknown')?.holder ?? {}
+    const running = locks.find(({ process, holder }) => process === 'runs' && holder.host === hostname())
+    if (running !== undefined) throw lockedBy(running.clusterId, running.holder)
+    const { pid, host } = locks.find(({ process }) => process !== 'gone')?.holder ?? {}
     const question = `Has process ${pid} on ${host} stopped? If it still runs, two rotations could change the same HSMs.`
     if (host !== undefined && !(await (await this.wiring.operator(flags.yes)).confirm(question))) {
       throw refusal('DECLINED', 'no lock was removed', [`If process ${pid} on ${host} has stopped, add --yes.`])

@@ -47,7 +47,11 @@ export const sharedLocks = (parts: SharedLocksParts): ClusterLocks & LockFinder 
       if (item.holder.claim === holder.claim) return item.fence
       if (!(await isDead(item, item.holder))) {
         const expiry = new Date(item.leaseUntil).toISOString()
-        throw lockedBy(clusterId, item.holder, [`If that process has stopped, its lease expires at ${expiry}.`])
+        const unlock = `lockstep rotate force-unlock --rotation ${item.holder.rotationId} --lock dynamodb:${table.name}`
+        throw lockedBy(clusterId, item.holder, [
+          `If that process has stopped, its lease expires at ${expiry}.`,
+          ...(item.holder.rotationId === null ? [] : [`${unlock}   or remove its lock now`]),
+        ])
       }
       const taken = await table.take(clusterId, holder, leaseUntil(), item)
       if (taken !== null) return taken
