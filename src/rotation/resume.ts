@@ -149,6 +149,8 @@ const readHistory = async ({ journals }: RotationPorts, record: PendingRecord): 
     })
   for (const entry of entries) applyEntry(state, entry)
   applyRecord(state, record)
+  // Until the run has read the store.
+  state.promoted ||= null
   return { state, runIds: state.runs.map(({ owner }) => owner.runId), quietAt: quietAtOf(entries) }
 }
 

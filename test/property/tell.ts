@@ -142,6 +142,13 @@ class Telling {
     this.world.note(`${process.machine.name}${process.pid}: ${[process.outcome, ...codes].join(' ')}`)
     await this.#claims.check(process)
     this.#advice = await readAdvice(process)
+    const { record, decided } = this.witness.rotation ?? {}
+    const wasRollback =
+      process.state === 'ended' && process.commandLine.startsWith('rollback') && !codes.includes('TAKEN_OVER')
+    const canTurn = this.world.record !== null && record?.direction === 'forward' && record.knowsOld && decided === null
+    if (wasRollback && canTurn && this.#advice?.commands[0]?.startsWith('resume')) {
+      this.witness.report('the advice after a rollback continues forward')
+    }
   }
 
   #wake(sleeper: Process): Process {

@@ -51,7 +51,7 @@ export class Situation {
     if (summary === null) return line.command
     if (!this.hasBegun) return line.command === 'rotate plan' ? line.command : 'rotate start'
     const goesBack = summary.direction === 'back' || line.command === 'rotate rollback'
-    return goesBack && summary.rollback.possible === true ? 'rotate rollback' : 'rotate resume'
+    return goesBack && summary.rollback.possible !== false ? 'rotate rollback' : 'rotate resume'
   }
 
   typed(flag: string): readonly string[] {

@@ -1,0 +1,88 @@
+import { afterEach, expect, test } from '@jest/globals'
+import { readAdvice } from '../property/operator.js'
+import { Witness } from '../property/witness.js'
+import { type Setup, World } from '../world/world.js'
+
+// Each of these is the core of a random story in which the witness found a bug.
+
+let witness: Witness
+const watched = (setup: Setup = {}): World => {
+  witness = new Witness(new World({ clusters: [1, 1], ...setup }))
+  return witness.world
+}
+afterEach(() => expect(witness.violations).toEqual([]))
+
+test('a rotation of two users to their current passwords ends', async () => {
+  const world = watched({ users: ['app', 'batch'] })
+  expect((await world.A.run('start --new-password current')).outcome).toBe('completed')
+  expect(world.stored('batch')).toEqual({ pending: null, current: 'old', previous: null })
+})
+
+test("a start continues if only the store's answer to its record is lost", async () => {
+  const world = watched()
+  world.at('store.put pending', 'no-answer')
+  expect((await world.A.run('start')).outcome).toBe('completed')
+})
+
+test('status beside a frozen run shows that another machine has rolled back', async () => {
+  const world = watched()
+  world.at('login cluster-b new', 'sleep')
+  await world.A.run('start')
+  await world.B.run('rollback')
+  expect((await world.A.status()).outcome).toBe('rolled-back')
+})
+
+test('a frozen run that was about to pause claims nothing after a takeover', async () => {
+  const world = watched()
+  world.at('logout', 'sleep', { nth: 3 })
+  const frozen = await world.A.run('start --pause-before canary')
+  await world.B.run('rollback')
+  await frozen.wake().stopped()
+  expect(frozen.codes).toEqual(['TAKEN_OVER'])
+  expect(frozen.summary.hsmUsers.map(({ state }) => state)).toEqual(['unknown', 'unknown'])
+  expect(frozen.summary.rollback.possible).toBeNull()
+})
+
+test('a rotation keeps the outcome that a killed run has written to the store', async () => {
+  const world = watched()
+  world.at('store.archive', 'kill-after')
+  await world.A.run('start --new-password current')
+  expect((await world.B.run('rollback')).outcome).toBe('completed')
+  expect((await world.A.status()).outcome).toBe('completed')
+})
+
+test("an admin login without an answer isn't repeated before any HSM has accepted the password", async () => {
+  const world = watched({ clusters: [1] })
+  world.adminPassword = 'wrong'
+  world.at('login admin', 'no-answer')
+  await world.A.run('start')
+  expect(world.hsm('a1').account('admin').failures).toBe(1)
+})
+
+test('an HSM that drops a session and then is silent is waited for once', async () => {
+  const world = watched({ utility: 'cmu' })
+  world.at('listUsers hsm-b1', 'fail')
+  world.at('listUsers hsm-b1', () => {
+    world.hsm('b1').network = 'silent'
+  })
+  const began = world.time.ms
+  expect((await world.A.run('start')).codes).toEqual(['HSM_NOT_RESPONDING'])
+  expect(world.time.ms - began).toBeLessThan(70_000)
+})
+
+test("a run that can't read the store promises no rollback, and a rollback is still advised as one", async () => {
+  const world = watched()
+  await world.A.run('start --pause-before canary')
+  world.at('store.read', 'fail')
+  const rollback = await world.B.run('rollback')
+  expect(rollback.summary.rollback.possible).toBeNull()
+  expect((await readAdvice(rollback))?.commands).toEqual(['rollback'])
+})
+
+test("the advice ends a rotation that can't roll back, if its last cluster is lost for good", async () => {
+  const world = watched({ clusters: [1], stored: null })
+  await world.A.run('start --no-rollback --pause-before finalize')
+  world.cluster('a').loseRegion()
+  const advice = await readAdvice(await world.A.run('resume'))
+  expect((await world.A.run(advice?.commands.at(-1) ?? '')).codes).toEqual(['HSMS_SKIPPED'])
+})
