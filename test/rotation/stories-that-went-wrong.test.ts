@@ -26,7 +26,7 @@ test("a start continues if only the store's answer to its record is lost", async
 
 test('status beside a frozen run shows that another machine has rolled back', async () => {
   const world = watched()
-  world.at('login cluster-b new', 'sleep')
+  world.at('setPassword cluster-b', 'sleep')
   await world.A.run('start')
   await world.B.run('rollback')
   expect((await world.A.status()).outcome).toBe('rolled-back')
