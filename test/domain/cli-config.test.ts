@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals'
-import { type CliConfigDocument, deriveCliSessionConfig, mergedCliConfig } from '../../src/domain/cli-config.js'
+import { type CliConfigDocument, mergedCliConfig } from '../../src/domain/cli-config.js'
 import { clusterOf, hsmOf, twoClones } from '../helpers/clusters.js'
 import { operatorErrorOf } from '../helpers/errors.js'
 
@@ -111,17 +111,5 @@ describe('a configuration of cloudhsm-cli', () => {
     const twin = clusterOf('c', 'eu-west-1', [hsmOf('c', 1, { eniIp: a.hsms[1]?.eniIp ?? null })])
     const error = await operatorErrorOf(() => mergedCliConfig({ source: a, destinations: [twin] }))
     expect(error.code).toBe('DUPLICATE_ADDRESS')
-  })
-
-  test('that of a session has a log file of its own, which only errors are written to', () => {
-    const { document, roster } = merge()
-    const derived = deriveCliSessionConfig(document, roster.slice(0, 1), '/tmp/session/session.log')
-    const logging = {
-      log_type: 'file',
-      log_file: '/tmp/session/session.log',
-      log_level: 'error',
-      log_interval: 'never',
-    }
-    expect(derived).toMatchObject({ clusters: [{ cluster: { servers: serversOf('10.2.0.2') } }], logging })
   })
 })

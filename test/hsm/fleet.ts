@@ -1,3 +1,4 @@
+import { join } from 'node:path'
 import { afterEach } from '@jest/globals'
 import type { ClusterId, EniIp, HsmId, RegionName } from '../../src/domain/ids.js'
 import { Secret } from '../../src/domain/secret.js'
@@ -43,7 +44,8 @@ export const startFleet = async (utility: UtilityName, options: FleetOptions = {
   }
   const sim = await simulate({ version: 1, behaviour, families: [family] })
   cleanups.push(sim.stop)
-  const env = { PATH: process.env['PATH'], ...sim.env, ...options.env }
+  const config = { LOCKSTEP_CLOUDHSM_CLI_CONFIG: join(sim.dir, 'cloudhsm-cli.cfg') }
+  const env = { PATH: process.env['PATH'], ...sim.env, ...config, ...options.env }
   const client = await openClient({ utility, ...clientOptions, env })
 
   /** The first target of a cluster, as AWS lists it now. */

@@ -4,7 +4,7 @@ import { isClusterId } from '../../domain/ids.js'
 
 const clusterId = text.refine(isClusterId, { error: 'expected a cluster ID' })
 
-/** Faults of a list in which no two elements may have the same value. */
+/** Reports each value that an earlier element of the list has too. */
 const refuseTwice = (
   { issues }: { readonly issues: z.core.$ZodRawIssue[] },
   found: readonly { readonly value: string | undefined; readonly path: readonly PropertyKey[] }[],

@@ -1,8 +1,8 @@
-const COLOUR = String.raw`\u001b\[[\d;]*m`
+const COLOR = String.raw`\u001b\[[\d;]*m`
 const TIME = String.raw`\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z`
 const LEVEL = '(?:ERROR|WARN|INFO|DEBUG|TRACE)'
-const RECORD = `(?:${COLOUR})*${TIME}(?:${COLOUR}| )+${LEVEL}(?:${COLOUR}| )`
-/** The main thread ends the program with it: that is no aside. Newer ones tell the message on a line of its own. */
+const RECORD = `(?:${COLOR})*${TIME}(?:${COLOR}| )+${LEVEL}(?:${COLOR}| )`
+/** A panic of the main thread ends the program, so it stays. Newer versions print the message on its own line. */
 const PANIC = String.raw`thread '(?!main')[^'\n]*'(?: \(\d+\))? panicked at `
 const OTHERS = [
   'note: run with `RUST_BACKTRACE=',
@@ -16,11 +16,10 @@ const LOG = new RegExp(
 const UNFINISHED = new RegExp(String.raw`${PANIC}[^\n]*:\r*\n$`)
 
 /**
- * Takes the program's own log out of what it prints. Where it may not write its log file, or `log_type` is `term`, one of
- * its threads says so, and then lines come at any moment: behind a prompt, or in the middle of an answer. Each ends with
- * its line end, behind which the words go on that it stands in.
+ * Removes the program's log from its output. If it can't write its log file, or `log_type` is `term`, log lines come at
+ * any moment: after a prompt, or in the middle of a line, which continues after the log line's end.
  * Source: a public transcript of version 5.8 (issue 16 of AWS's CloudFormation template for CloudHSM).
  * @param text whole lines
- * @returns null where it ends between the two lines of a panic
+ * @returns null if it ends between the two lines of a panic
  */
 export const withoutLog = (text: string): string | null => (UNFINISHED.test(text) ? null : text.replace(LOG, ''))

@@ -3,17 +3,13 @@ import { join } from 'node:path'
 import { plainText } from '../process/plain-text.js'
 
 const NAME = 'session.log'
-/** Read of the end of a log, in bytes: a program that tries again and again may write without end. */
+/** A program that keeps retrying may log without end, so only this many bytes are read. */
 const MOST = 16 * 1024
 const LINES = 2
 
-/** Where the program of a session writes its log. */
 export const sessionLog = (folder: string): string => join(folder, NAME)
 
-/**
- * The last errors that the program logged: they may tell of a certificate or a route what its answer does not. Not what
- * an HSM said, so each is marked.
- */
+/** The last errors in the program's log. They may name a certificate or a route that its answer doesn't. */
 export const loggedErrors = (folder: string): readonly string[] => {
   try {
     // The program may add a date to the name.

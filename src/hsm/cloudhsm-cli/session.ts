@@ -58,7 +58,7 @@ export class CliSession implements HsmSession {
   /** AWS doesn't document a quorum for `user replicate`, which takes no approval. */
   async quorum(target: Target): Promise<Quorum> {
     const data = await this.dialog.read([target], () => dataOf(this.dialog, target, QUORUMS, null))
-    return { change: parseQuorumValues(data) ?? 0, replicate: 0 }
+    return { change: parseQuorumValues(data), replicate: 0 }
   }
 
   async login(target: Target, user: HsmUserRef, password: Secret, options: CommandOptions): Promise<Answer> {

@@ -6,8 +6,8 @@ const digest = z.string().regex(/^[A-Za-z0-9+/]{43}=$/, 'expected a SHA-256 dige
 
 /** A quorum token: one digest for all HSMs. Source: AWS CloudHSM User Guide, `quorum-auth-chsm-cli-admin`. */
 const QUORUM = z.looseObject({ approval_data: z.string(), token: digest, signatures: z.array(z.unknown()) })
-/** Tokens of a second factor: one for each HSM. Source: the same, `reference-mfa-cloudhsm-cli`. */
-const FACTOR = z.looseObject({ tokens: z.array(z.looseObject({ unsigned: digest })).min(1) })
+/** MFA tokens: one for each HSM. Source: the same guide, `reference-mfa-cloudhsm-cli`. */
+const MFA = z.looseObject({ tokens: z.array(z.looseObject({ unsigned: digest })).min(1) })
 
 const documentOf = <T extends z.ZodType>(file: Uint8Array, schema: T): z.infer<T> | null => {
   try {
@@ -28,22 +28,24 @@ export const readQuorumToken = (file: Uint8Array): UnsignedToken => {
   return { file, digests: [{ hsmId: null, digest: bytesOf(document.token) }] }
 }
 
-/** The file with the signatures of admins in it. */
 export const signedQuorumToken = (file: Uint8Array, signatures: readonly ApproverSignature[]): string => {
-  const its = signatures.map(({ name, signature }) => ({ username: name, role: 'admin', signature: textOf(signature) }))
-  return JSON.stringify({ ...documentOf(file, QUORUM), signatures: its }, null, 2)
+  const signed = signatures.map(({ name, signature }) => ({
+    username: name,
+    role: 'admin',
+    signature: textOf(signature),
+  }))
+  return JSON.stringify({ ...documentOf(file, QUORUM), signatures: signed }, null, 2)
 }
 
 /** @throws {NotUnderstood} */
 export const readMfaToken = (file: Uint8Array): UnsignedToken => {
-  const document = documentOf(file, FACTOR)
-  if (document === null) throw new NotUnderstood('the tokens of the second factor do not have the known form')
+  const document = documentOf(file, MFA)
+  if (document === null) throw new NotUnderstood('the MFA tokens do not have the known form')
   return { file, digests: document.tokens.map(({ unsigned }) => ({ hsmId: null, digest: bytesOf(unsigned) })) }
 }
 
-/** The file with a signature for each token in it. */
 export const signedMfaToken = (file: Uint8Array, signatures: readonly Uint8Array[]): string => {
-  const document = documentOf(file, FACTOR)
+  const document = documentOf(file, MFA)
   const tokens = document?.tokens.map((token, at) => ({ ...token, signed: textOf(signatures[at] ?? new Uint8Array()) }))
   return JSON.stringify({ ...document, tokens }, null, 2)
 }
@@ -53,7 +55,6 @@ const LIST = z.looseObject({
   tokens: z.array(z.looseObject({ username: z.string(), service: z.string(), 'token-timeout-seconds': number })),
 })
 
-/** A quorum token as the program lists it. */
 export interface ListedToken {
   readonly username: string
   readonly service: string
@@ -61,9 +62,8 @@ export interface ListedToken {
 }
 
 /**
- * Reads `quorum token-sign list`; numbers are plain on one page and stand in objects on another.
+ * Reads `quorum token-sign list`. Its numbers are plain on one page and wrapped in objects on another.
  * Source: AWS CloudHSM User Guide, `cloudhsm_cli-qm-token-list`, `quorum-auth-chsm-cli-admin`.
- * @param data of an answer with `error_code` 0
  * @throws {NotUnderstood}
  */
 export const parseTokenList = (data: unknown): readonly ListedToken[] => {

@@ -14,7 +14,7 @@ const server = {
   CApath: text.optional(),
   server_ssl: yesNo.optional(),
   ssl_ciphers: text.optional(),
-  // Nobody documents whether a disabled server keeps its number, and a wrong number is the wrong HSM.
+  // AWS doesn't document whether a disabled server keeps its number, and a wrong number is the wrong HSM.
   enable: z.literal('yes', { error: 'expected "yes"' }).optional(),
   e2e_encryption: z
     .looseObject({ enable: yesNo.optional(), owner_cert_path: text.optional() }, { error: OBJECT })

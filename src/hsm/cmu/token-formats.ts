@@ -10,10 +10,7 @@ export const readQuorumToken = (file: Uint8Array): UnsignedToken => ({
   digests: [{ hsmId: null, digest: sha256(file) }],
 })
 
-/**
- * The file that `approveToken` reads. Source: the same page.
- * @param signatures and the files that each of them stands in
- */
+/** The file that `approveToken` reads. Source: the same page. */
 export const approvalFile = (
   token: string,
   signatures: readonly (Pick<ApproverSignature, 'name'> & { readonly file: string })[],
@@ -31,15 +28,15 @@ export const approvalFile = (
   ].join('\n')
 
 /** Source: AWS CloudHSM User Guide, `reference-2fa`. */
-const FACTOR = z.looseObject({
+const MFA = z.looseObject({
   Data: z.array(z.looseObject({ HsmId: z.string(), Digest: z.string().regex(/^[A-Za-z0-9+/]{43}=$/) })).min(1),
 })
 
-const documentOf = (file: Uint8Array): z.infer<typeof FACTOR> => {
+const documentOf = (file: Uint8Array): z.infer<typeof MFA> => {
   try {
-    return FACTOR.parse(JSON.parse(Buffer.from(file).toString('utf8')))
+    return MFA.parse(JSON.parse(Buffer.from(file).toString('utf8')))
   } catch {
-    throw new NotUnderstood('the authentication data of the second factor do not have the known form')
+    throw new NotUnderstood('the MFA data does not have the known form')
   }
 }
 
@@ -52,7 +49,7 @@ export const readMfaToken = (file: Uint8Array): UnsignedToken => ({
   })),
 })
 
-/** @param publicKey PEM, where the factor is registered */
+/** @param publicKey PEM, to register it */
 export const signedMfaToken = (
   file: Uint8Array,
   signatures: readonly Uint8Array[],
@@ -68,8 +65,8 @@ export const signedMfaToken = (
 
 const LISTED = /^Service:(\d+)\n[\s\S]*?^User:(.*)\n[\s\S]*?^Token Validity: (\d+) sec$/gm
 
-/** For how many seconds each token of an officer for a service is good yet, as listed. Source: AWS CloudHSM User Guide, `listTokens`. */
-export const validitiesOf = (text: string, officer: string, service: number): readonly number[] =>
+/** How many seconds each of an admin's tokens is still valid. Source: AWS CloudHSM User Guide, `listTokens`. */
+export const validitiesOf = (text: string, admin: string, service: number): readonly number[] =>
   [...text.matchAll(LISTED)].flatMap(([, number, user, seconds]) =>
-    Number(number) === service && user?.trim().toLowerCase() === officer.toLowerCase() ? [Number(seconds)] : [],
+    Number(number) === service && user?.trim().toLowerCase() === admin.toLowerCase() ? [Number(seconds)] : [],
   )

@@ -1,4 +1,4 @@
-/** The utility's words do not have the form they are known to have. Never answered by guessing. */
+/** A utility's output doesn't have a known form. lockstep never guesses what it means. */
 export class NotUnderstood extends Error {
   override readonly name = 'NotUnderstood'
 }

@@ -1,7 +1,7 @@
-/** A piece of a secret of this many characters is taken out too: echoes get cut and lines get wrapped. */
+/** Parts of a secret of this length are removed too, because echoes get cut and lines get wrapped. */
 const PIECE = 8
 
-/** Takes every secret that was typed, and every longer piece of one, out of what is shown later. */
+/** Removes typed secrets from what is shown later. */
 export class Redactor {
   readonly #pieces = new Set<string>()
 

@@ -6,10 +6,8 @@ const INFO = z.looseObject({
 })
 
 /**
- * Reads the serial numbers of the HSMs the program is connected to, sorted. Nothing else there tells HSMs apart: they
- * are counted, not named.
+ * The sorted serial numbers of the HSMs that the program is connected to. Nothing else tells them apart.
  * Source: AWS CloudHSM User Guide, `cloudhsm_cli-cluster-hsm-info`.
- * @param data of an answer with `error_code` 0
  * @throws {NotUnderstood}
  */
 export const parseHsmInfo = (data: unknown): readonly string[] => {

@@ -7,11 +7,10 @@ const VALUES = z.looseObject({
 })
 
 /**
- * How many officers have to approve a change to users, or null where the words are unknown.
+ * How many admins must approve a change to users. 0 if the answer doesn't say.
  * Source: AWS CloudHSM User Guide, `cloudhsm_cli-qm-token-list-qm`.
- * @param data of an answer with `error_code` 0
  */
-export const parseQuorumValues = (data: unknown): number | null => {
+export const parseQuorumValues = (data: unknown): number => {
   const values = VALUES.safeParse(data)
-  return values.success ? values.data.user : null
+  return values.success ? values.data.user : 0
 }

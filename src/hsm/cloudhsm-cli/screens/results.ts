@@ -6,7 +6,6 @@ import { type CliAnswer, failureText } from '../json-answer.js'
 import { type CliRole, sameRole } from '../roles.js'
 import { inconsistentKeys, LISTED_USER } from './user-list.js'
 
-/** A user as it was named to the program. */
 export interface TypedUser {
   readonly name: string
   readonly role: CliRole
@@ -14,9 +13,9 @@ export interface TypedUser {
 
 const PARTIAL = /failed on (\d+) of (\d+) connections?\b/i
 /**
- * Words of a write that is known to have changed nothing. Those about a logged-in user are the HSM's own, as the other
- * utility prints them; this one's are not known. Source: AWS CloudHSM User Guide, `quorum-auth-chsm-cli-admin`,
- * `troubleshoot-sdk5-user-replicate-failures`; public measurements.
+ * Messages of a write that changed nothing. The one about a logged-in user is CMU's; this program's isn't known.
+ * Source: AWS CloudHSM User Guide, `quorum-auth-chsm-cli-admin`, `troubleshoot-sdk5-user-replicate-failures`;
+ * public measurements.
  */
 const REFUSALS: readonly (readonly [RegExp, RefusalReason])[] = [
   [/quorum approval|quorum failed|quorum authorization|invalid ?quorum ?signature|no token signatures/i, 'quorum'],
@@ -26,11 +25,11 @@ const REFUSALS: readonly (readonly [RegExp, RefusalReason])[] = [
   [/logged.?in user is denied|user is (?:(?:still|already|currently) )?logged.?in\b/i, 'user-logged-in'],
 ]
 /**
- * A login whose password was refused, or whose user is locked.
- * Source: the same SDK in Java says "Incorrect authentication credentials"; what this program says is not known.
+ * A wrong password or a locked user. This program's message isn't known.
+ * Source: the same SDK in Java says "Incorrect authentication credentials".
  */
 const LOGIN_REFUSAL = /credential|password|authenticat|login.?failure|\blocked\b/i
-/** Such words where it failed for another reason, or may have. */
+/** With any of these, the login may have failed for another reason. */
 const NO_LOGIN_REFUSAL =
   /connection|disconnect|communication|lost|partial|quorum|token|mfa|time.?out|timed out|already logged|failed on/i
 
@@ -41,16 +40,15 @@ const ECHO = z.looseObject({ username: z.string(), role: z.string() })
 const REPLICATED = z.looseObject({ user: LISTED_USER })
 
 /**
- * What a login came to. Only words that speak of credentials are a refusal of them; of any others nobody knows whether the
- * HSMs counted a failed login.
- * @param asked whether the password was asked for and typed; before that nothing was attempted
- * @throws {NotUnderstood} a success for somebody else
+ * Only a message about the password is a refusal. After any other, the HSMs may or may not have counted the login.
+ * @param asked whether the password was typed
+ * @throws {NotUnderstood} if it succeeded for another user
  */
 export const loginResult = (answer: CliAnswer, user: TypedUser, asked: boolean): Answer => {
   const success = successOf(answer)
   if (success !== null) return echoed('login', success.data, user)
   const text = failureText(answer)
-  // Where some HSM spoke of credentials as well, it has counted a login, and the next one would be one more.
+  // If an HSM also rejected the password, it counted the login, and a retry would count again.
   if (isBusy(text) && !PARTIAL.test(text) && !LOGIN_REFUSAL.test(text)) return { kind: 'refused', reason: 'busy', text }
   const isRefused = answer.kind === 'answered' && asked && LOGIN_REFUSAL.test(text) && !NO_LOGIN_REFUSAL.test(text)
   return isRefused ? { kind: 'refused', reason: 'login-refused', text } : failedOrUnknown(answer)
@@ -58,7 +56,7 @@ export const loginResult = (answer: CliAnswer, user: TypedUser, asked: boolean):
 
 /**
  * The result of `user change-password`, `user change-mfa` or `user create`.
- * @throws {NotUnderstood} a success for somebody else
+ * @throws {NotUnderstood} if it succeeded for another user
  */
 export const changeResult = (answer: CliAnswer, user: TypedUser): Answer => {
   const success = successOf(answer)
@@ -66,9 +64,8 @@ export const changeResult = (answer: CliAnswer, user: TypedUser): Answer => {
 }
 
 /**
- * What `user replicate` came to.
- * @param connections how many HSMs the destination has: where as many connections failed, none of them has it
- * @throws {NotUnderstood} a success for somebody else
+ * @param connections how many HSMs the destination has. If as many connections failed, none of them changed.
+ * @throws {NotUnderstood} if it succeeded for another user
  */
 export const replicateResult = (answer: CliAnswer, user: TypedUser, connections: number): Answer => {
   const success = successOf(answer)
@@ -86,7 +83,6 @@ export const replicateResult = (answer: CliAnswer, user: TypedUser, connections:
   return { kind: 'failed', text: `${user.name} was replicated, and its ${differing.join(', ')} is inconsistent there` }
 }
 
-/** The data of a success, or null. */
 const successOf = (answer: CliAnswer): { readonly data: unknown } | null =>
   answer.kind === 'answered' && answer.errorCode === 0 ? answer : null
 
@@ -105,7 +101,7 @@ const failedOrUnknown = (answer: CliAnswer): Answer => {
   return { kind: isOpen ? 'unknown' : 'failed', text }
 }
 
-/** A success is believed when it names the user it was asked for. */
+/** A success counts only if it names the user. */
 const echoed = (command: string, data: unknown, { name, role }: TypedUser): Answer => {
   const echo = ECHO.safeParse(data)
   if (!echo.success) throw new NotUnderstood(`"${command}" succeeded without naming the user`)

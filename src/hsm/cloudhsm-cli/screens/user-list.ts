@@ -3,16 +3,16 @@ import type { HsmUser, HsmUserType } from '../../../domain/hsm-user.js'
 import { NotUnderstood } from '../../process/not-understood.js'
 import { typeOf } from '../roles.js'
 
-/** Words that `locked` and booleans share: they are texts in every page, and may become booleans. */
+/** Every page shows strings, which may become booleans. */
 const truth = z.union([
   z.enum(['true', 'false', 'inconsistent']),
   z.boolean().transform((value) => `${value}` as const),
 ])
 const strategies = z.array(z.looseObject({ status: z.enum(['enabled', 'inconsistent']) })).default([])
 
-/** One row as it is printed; `quorum` is missing before 5.8. Keys that are not named here pass. */
+/** `quorum` is missing before 5.8. */
 export const LISTED_USER = z.looseObject({
-  // Nothing that a terminal would obey, or that hides.
+  // No control characters and no invisible ones.
   username: z.string().regex(/^[^\p{Cc}\p{Cf}]{1,255}$/u),
   role: z.string(),
   locked: truth,
@@ -24,14 +24,13 @@ export type ListedUser = z.infer<typeof LISTED_USER>
 
 const LISTING = z.looseObject({ users: z.array(LISTED_USER) })
 
-/** Types of a name that is a crypto user on some HSMs of the cluster and an admin on others. */
+/** For a name that is a crypto user on some HSMs of the cluster and an admin on others. */
 const EITHER: readonly HsmUserType[] = ['CO', 'CU']
 
 /**
- * Reads the users of a cluster. A user whose role is inconsistent stands there under both roles, so that it is found
- * by either; one that is locked on some HSMs counts as locked.
+ * A user whose role is inconsistent is listed under both roles, so that either finds it. A user that is locked on some
+ * HSMs counts as locked.
  * Source: AWS CloudHSM User Guide, `cloudhsm_cli-user-list`, `troubleshoot-sdk5-inconsistent-value`.
- * @param data of an answer with `error_code` 0
  * @throws {NotUnderstood}
  */
 export const parseUserList = (data: unknown): readonly HsmUser[] => {

@@ -13,10 +13,9 @@ export interface ServerInfo {
 const ROW = /^\s*\d+\s+(\S+)\s+(\S+)\s+\d+\s+(\S+)\s+(hsm-[0-9a-zA-Z]+)\b/m
 
 /**
- * Reads the reply of `info server N`. The number in its first column is not used: a documented sample shows 0 there
- * for server 1.
+ * Reads the reply of `info server N`. Its first column isn't used, because a documented sample shows 0 for server 1.
  * Source: AWS CloudHSM User Guide, `info`.
- * @throws {NotUnderstood} when no row with an HSM ID is there
+ * @throws {NotUnderstood} if no row has an HSM ID
  */
 export const parseInfoServer = (text: string): ServerInfo => {
   const row = ROW.exec(text)

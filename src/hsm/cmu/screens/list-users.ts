@@ -2,7 +2,6 @@ import { type HsmUser, type HsmUserType, userKey } from '../../../domain/hsm-use
 import { NotUnderstood } from '../../process/not-understood.js'
 import { plainText } from '../../process/plain-text.js'
 
-/** The listing of one server. */
 export interface ServerListing {
   readonly serverId: number
   readonly label: string
@@ -14,18 +13,17 @@ const COUNT = /^Number of users found ?: ?(\d+)$/
 const TYPES: readonly string[] = ['CO', 'CU', 'AU', 'PCO', 'PRECO']
 
 /**
- * Reads the reply of `listUsers` while it is printed: 28 HSMs with 1,024 users each are megabytes. Columns are separated by
- * any blanks or TABs, because their offsets differ between versions; names cannot hold blanks. Headings are read without
- * control characters, names with them: two names that look the same are two users.
+ * Reads the reply of `listUsers` as it arrives, because 28 HSMs with 1,024 users each are megabytes. Column offsets differ
+ * between versions, and names have no blanks. Names keep control characters, so two that look alike are two users.
  * Source: AWS CloudHSM User Guide, `listUsers`; public transcripts.
  */
 export class UserListings {
   readonly #listings: OpenListing[] = []
-  /** HSMs of a family mostly show the same rows: each is read once, and kept once. */
+  /** Clones mostly show the same rows, so each is parsed and kept once. */
   readonly #rows = new Map<string, ListedRow>()
   #otherLines = ''
-  /** The first one; what comes behind it is read all the same. */
-  #trouble: NotUnderstood | null = null
+  /** The first one. Later lines are still read. */
+  #error: NotUnderstood | null = null
 
   /** @param verbatim whole lines as they were printed, with plain line ends */
   read(verbatim: string): void {
@@ -34,13 +32,13 @@ export class UserListings {
         this.#readLine(line)
       } catch (error) {
         if (!(error instanceof NotUnderstood)) throw error
-        this.#trouble ??= error
+        this.#error ??= error
         this.#otherLines += `${line}\n`
       }
     }
   }
 
-  /** What was said beside the users: it may be that an HSM is busy. */
+  /** The lines that aren't part of a table. They may say that an HSM is busy. */
   get otherLines(): string {
     return this.#otherLines
   }
@@ -57,7 +55,7 @@ export class UserListings {
    * or a user comes twice
    */
   close(): ServerListing[] {
-    if (this.#trouble !== null) throw this.#trouble
+    if (this.#error !== null) throw this.#error
     const serverIds = new Set(this.#listings.map(({ serverId }) => serverId))
     if (serverIds.size !== this.#listings.length) throw new NotUnderstood('listUsers shows one server twice')
     return this.#listings.map((listing) => listing.close())
@@ -86,11 +84,10 @@ export class UserListings {
 
 interface ListedRow {
   readonly user: HsmUser
-  /** By which it is the same user on every HSM. */
+  /** The same for a user on every HSM. */
   readonly key: string
 }
 
-/** The listing of one server while it is read. */
 class OpenListing {
   readonly serverId: number
   readonly label: string

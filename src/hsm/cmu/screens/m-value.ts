@@ -1,6 +1,6 @@
 /**
- * Services of the HSM that may want approvals: 3 covers creating, deleting and changing users, 2 cloning. AWS documents
- * nothing of 2; the source that the vendor published names it, so that syncUser may stand under it.
+ * Service 3 covers creating, deleting and changing users. AWS doesn't document service 2, but the vendor's published
+ * source calls it cloning, so it may apply to `syncUser`.
  */
 export const SERVICE = { change: 3, replicate: 2 } as const
 

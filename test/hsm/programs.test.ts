@@ -1,0 +1,118 @@
+import { existsSync } from 'node:fs'
+import { readFile, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { describe, expect, test } from '@jest/globals'
+import { clusterElement } from '../../src/domain/cli-config.js'
+import type { EniIp, HsmId, RegionName } from '../../src/domain/ids.js'
+import type { UtilityName } from '../../src/domain/utility/utility.js'
+import { openClient } from '../../src/hsm/open-client.js'
+import { type Target, targetsOf } from '../../src/hsm/target.js'
+import { operatorErrorOf } from '../helpers/errors.js'
+import { tempFolders } from '../helpers/temp-folder.js'
+import { A, APP, failureOf, NEW, SEND, startFleet } from './fleet.js'
+
+const newFolder = tempFolders()
+const RESPONSE_MS = 4_500
+/** No HSM listens there. */
+const CLUSTER: Omit<Target, 'id'> = {
+  clusterId: A,
+  region: 'us-east-1' as RegionName,
+  hsms: [{ hsmId: 'hsm-aaaaaaaaaa2' as HsmId, eniIp: '127.0.0.1' as EniIp }],
+  ignored: [],
+}
+
+const openWith = async (utility: UtilityName, path: string, env: NodeJS.ProcessEnv = {}) => {
+  const programs = { LOCKSTEP_CMU: path, LOCKSTEP_CLOUDHSM_CLI: path }
+  const client = await openClient({
+    utility,
+    responseTimeoutMs: RESPONSE_MS,
+    env: { PATH: process.env['PATH'], ...programs, ...env },
+  })
+  return client.open(targetsOf(utility, CLUSTER), new AbortController().signal)
+}
+
+const script = async (lines: string, mode = 0o755): Promise<string> => {
+  const path = join(await newFolder(), 'utility')
+  await writeFile(path, `#!/bin/sh\n${lines}\n`, { mode })
+  return path
+}
+
+describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
+  test.each([
+    ['lacks a library', "echo 'error while loading shared libraries: libssl.so.1.1' >&2; exit 127", 'libssl.so.1.1'],
+    ['needs a newer system', "echo 'version `GLIBC_2.34'\\'' not found' >&2; exit 1", 'GLIBC_2.34'],
+    ['crashes', 'kill -SEGV $$', 'it crashed'],
+  ])('a program that %s is blamed, not an HSM', async (_, lines, reason) => {
+    const error = await operatorErrorOf(async () => openWith(utility, await script(lines)))
+    expect(error).toMatchObject({ code: 'UTILITY_CANNOT_RUN', message: expect.stringContaining(reason) })
+  })
+
+  test('a silent program is given up early if its HSM refuses connections, and its folder is removed', async () => {
+    const path = await script('case "$*" in *session.cfg) pwd > "$0.cwd"; read -r _ ;; *) echo --config ;; esac')
+    const startedAt = performance.now()
+    expect(await failureOf(openWith(utility, path))).toMatchObject({ kind: 'unreachable' })
+    expect(performance.now() - startedAt).toBeLessThan(RESPONSE_MS)
+    expect(existsSync((await readFile(`${path}.cwd`, 'utf8')).trim())).toBe(false)
+  })
+
+  test("a program that is missing, a folder or isn't executable is refused", async () => {
+    const codeOf = async (path: string) => (await operatorErrorOf(() => openWith(utility, path))).code
+    expect(await codeOf('/no/such/program')).toBe('UTILITY_NOT_FOUND')
+    expect(await codeOf(await newFolder())).toBe('UTILITY_NOT_EXECUTABLE')
+    expect(await codeOf(await script('', 0o644))).toBe('UTILITY_NOT_EXECUTABLE')
+  })
+})
+
+describe('cloudhsm-cli', () => {
+  /** Takes `--config` only before the mode, keeps a copy of that file, and fails. */
+  const FAILING = `case "$*" in
+    --version) echo 'CloudHSM CLI, version 5.17.1-1.el9 (10.0.0.1)' ;;
+    --help) echo '  --config <CONFIG>' ;;
+    --config*) cp "$2" "$0.cfg"
+      echo '2026-11-29T02:31:02.150Z ERROR unknown issuer' > session.log.2026-11-29
+      echo 'Error: "Could not read certificate"'; exit 1 ;;
+  esac`
+
+  test("a session's client config has the host's settings, the target's HSMs and its own log", async () => {
+    const path = await script(FAILING)
+    const servers = [{ hostname: '10.0.0.9', port: 2223 }]
+    const installed = { clusters: [{ type: 'hsm1', cluster: { hsm_ca_file: '/own/ca.crt', servers } }] }
+    await writeFile(`${path}.installed`, JSON.stringify({ ...installed, logging: { log_type: 'term' } }))
+    await failureOf(openWith('cloudhsm-cli', path, { LOCKSTEP_CLOUDHSM_CLI_CONFIG: `${path}.installed` }))
+    expect(JSON.parse(await readFile(`${path}.cfg`, 'utf8'))).toMatchObject({
+      clusters: [{ cluster: { cluster_id: A, hsm_ca_file: '/own/ca.crt', servers: [{ hostname: '127.0.0.1' }] } }],
+      logging: { log_type: 'file', log_file: expect.stringContaining('lockstep-session-') },
+    })
+  })
+
+  test("a start that fails because of a certificate shows the program's log and blames no HSM", async () => {
+    expect(await failureOf(openWith('cloudhsm-cli', await script(FAILING)))).toMatchObject({
+      kind: 'not-understood',
+      message: "cloudhsm-cli can't connect: Could not read certificate",
+      where: { hsmIds: [] },
+      transcript: expect.stringContaining('its log: unknown issuer'),
+    })
+  })
+
+  test('a version without --cluster-id is refused', async () => {
+    const error = await operatorErrorOf(async () => openWith('cloudhsm-cli', await script('echo cloudhsm-cli 5.9.0')))
+    expect(error.code).toBe('CLI_TOO_OLD')
+  })
+
+  test('a version without "user replicate" is refused only for that, and so is a name with a blank', async () => {
+    const { a, b, open } = await startFleet('cloudhsm-cli', { behaviour: { cliVersion: '5.14.0' } })
+    const session = await open([a, b])
+    const [user] = (await session.listUsers()).get(a.id) ?? []
+    expect((await operatorErrorOf(() => user && session.replicate(a, b, user, SEND))).code).toBe('CLI_TOO_OLD')
+    const login = () => session.login(a, { ...APP, name: 'app --password' }, NEW, SEND)
+    expect((await operatorErrorOf(login)).code).toBe('USER_NOT_TYPEABLE')
+  })
+
+  test('a program without --config works once its fixed client config lists the cluster', async () => {
+    const { sim, a, open } = await startFleet('cloudhsm-cli', { behaviour: { cliConfigOption: false } })
+    expect((await operatorErrorOf(() => open([a]))).code).toBe('CLI_CONFIG_DIFFERS')
+    const config = { clusters: [clusterElement(A, a.hsms, undefined)] }
+    await writeFile(join(sim.dir, 'cloudhsm-cli.cfg'), JSON.stringify(config))
+    expect((await (await open([a])).listUsers()).get(a.id)).not.toHaveLength(0)
+  })
+})

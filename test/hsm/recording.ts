@@ -1,0 +1,60 @@
+import type { Terminal } from '../../src/hsm/process/terminal.js'
+import type { PlayedTerminal } from '../helpers/played-utilities.js'
+
+/** What a utility printed, and the line that was typed next. */
+export interface Turn {
+  printed: string
+  typed: string | null
+}
+
+/** A terminal that appends what passes through it to `turns`. */
+export const recording = (played: PlayedTerminal, turns: Turn[]): Terminal => {
+  let turn: Turn = { printed: '', typed: null }
+  turns.push(turn)
+  return {
+    type: (text) => {
+      turn.typed = text
+      turn = { printed: '', typed: null }
+      turns.push(turn)
+      played.write(text)
+    },
+    kill: () => played.kill(),
+    onOutput: (listener) =>
+      played.onData((piece) => {
+        turn.printed += piece
+        listener(piece)
+      }),
+    onExit: (listener) => played.onExit(({ exitCode }) => listener(exitCode)),
+  }
+}
+
+/** A terminal that prints each turn once the recorded line was typed. It ends after the last, or at any other line. */
+export const replaying = (turns: readonly Turn[], split = (text: string): readonly string[] => [text]): Terminal => {
+  let index = 0
+  let onOutput: (piece: string) => void = () => undefined
+  let onExit: (exitCode: number) => void = () => undefined
+  const end = () => void setImmediate(() => onExit(1))
+  const print = async () => {
+    const turn = turns[index]
+    for (const piece of split(turn?.printed ?? '')) {
+      await new Promise((resolve) => setImmediate(resolve))
+      onOutput(piece)
+    }
+    if (!turn?.typed) end()
+  }
+  return {
+    type: (text) => {
+      if (turns[index]?.typed !== text) return end()
+      index += 1
+      void print()
+    },
+    kill: end,
+    onOutput: (listener) => {
+      onOutput = listener
+      void print()
+    },
+    onExit: (listener) => {
+      onExit = listener
+    },
+  }
+}
