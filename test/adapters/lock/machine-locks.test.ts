@@ -100,7 +100,7 @@ describe('the lock of another process', () => {
     const service = ownService()
     const holder = takenElsewhere(
       service,
-      `const options = { args: ['-c', 'echo $$; exec /bin/sleep 60'], cwd: '/', ignoredSignals: ['HUP'] }
+      `const options = { args: ['-c', 'echo $PPID; exec /bin/sleep 60'], cwd: '/', ignoredSignals: ['HUP'] }
       startInTerminal({ path: '/bin/sh', env: {} }, options).onOutput(console.log)`,
     )
     const [line] = await once(holder.stdout, 'data')
