@@ -10,8 +10,8 @@ const fleet = sharedFleet({
 
 test('the operator and a watcher see the running step on a terminal, and only finished ones stay', async () => {
   const place = await fleet.at('drawn')
-  const [hsm = ''] = (await place.hsmIds()).source
-  const application = ['logged-in', '--hsm', hsm, '--user', 'CU:app_crypto']
+  const hsms = (await place.hsmIds()).source.flatMap((hsmId) => ['--hsm', hsmId])
+  const application = ['logged-in', ...hsms, '--user', 'CU:app_crypto']
   await fleet.fault(...application)
   const terminal = { env: { ...place.env, LANG: 'C.UTF-8' }, cwd: place.folder, columns: 80, rows: 40 }
   const run = lockstepOnScreen(

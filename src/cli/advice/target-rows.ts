@@ -42,7 +42,10 @@ export const TARGET_ROWS: Rows<TargetProblem> = {
   HSM_UNREACHABLE: {
     meaning: "The utility can't connect to an HSM",
     skip: true,
-    message: ({ where, detail }) => [`can't reach ${formatHsms(where)}`, detail],
+    // The detail says the same with addresses, which fit into the line for one HSM only.
+    message: ({ where, detail }) => [
+      where.hsmIds.length === 1 && detail !== '' ? detail : `can't reach ${formatHsms(where)}`,
+    ],
     next: retryWhen('when the HSM is back'),
   },
   HSM_NOT_RESPONDING: {

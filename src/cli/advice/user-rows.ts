@@ -164,7 +164,7 @@ export const USER_ROWS: Rows<UserProblem> = {
     skip: true,
     message: ({ user, where, detail }) => [`can't change ${user} on ${formatWhere(where)}`, detail],
     next: ({ user }, situation) => [
-      step('Try again', situation.retry()),
+      step('Stop any application that is logged in as this user, then try again', situation.retry()),
       situation.retryCommand === 'rotate resume' &&
         situation.summary?.direction === 'forward' &&
         step(

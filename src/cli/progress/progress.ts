@@ -72,7 +72,7 @@ export class Progress {
     this.work = next
     if (work === null) return []
     const { step } = work
-    const succeeded = reachedEnd && !(step === 'preflight' && work.hasProblems)
+    const succeeded = step === 'preflight' ? reachedEnd && !work.hasProblems : reachedEnd || work.isComplete(state)
     const text = work.result(state, succeeded)
     const targets = (succeeded ? [] : work.unverified()).map((text): News => ({ kind: 'target', step, text }))
     return text === null ? targets : [...targets, { kind: 'step', step, succeeded, text }]

@@ -1,6 +1,6 @@
 import { counted } from '../../domain/counted.js'
 import type { UserKey } from '../../domain/hsm-user.js'
-import type { Where } from '../../hsm/target.js'
+import { type Where, whereOf } from '../../hsm/target.js'
 import type { RotationEvent, RotationStep } from '../../rotation/events.js'
 import type { RotationState } from '../../rotation/state.js'
 
@@ -49,6 +49,12 @@ export class StepWork {
       if (target.isDone) return `${nameOf(target.where)} ${target.changed ? 'changed, ' : ''}login succeeded`
     }
     return null
+  }
+
+  /** Whether all targets of this step's groups are verified, although the run may have stopped for another one. */
+  isComplete({ groups }: RotationState): boolean {
+    const planned = groups.flatMap(({ stage, targets }) => (stage === this.step ? targets : []))
+    return planned.length > 0 && planned.every((target) => this.#targets.get(whereOf(target).hsmIds.join())?.isDone)
   }
 
   /** A line for each target that was written to, but isn't verified. */

@@ -79,6 +79,6 @@ const factsOf = (plan: Plan, { store, bakeMs = 0, endpointUrl }: PlanContext): R
     Passwords:
       store === undefined
         ? []
-        : [store.onThisMachine ? `kept on this host only (${store.description}): back it up` : store.description],
+        : [store.description, ...(store.onThisMachine ? ['kept on this host only: back it up'] : [])],
   }
 }

@@ -34,7 +34,8 @@ test('a plan shows the order, the rollback, the account and the store', () => {
     '',
     'Rollback   possible',
     'Account    111122223333 (profile prod)',
-    'Passwords  kept on this host only (passwords.age): back it up',
+    'Passwords  passwords.age',
+    '           kept on this host only: back it up',
   ])
 })
 
