@@ -1,8 +1,7 @@
 import stringWidth from 'fast-string-width'
 
 /**
- * Words that stay in one line, because nobody could paste them out of two: a command up to what is said of it, flags with
- * their values, and each word by itself.
+ * What is never wrapped, so that it can be pasted: a command up to its explanation, flags with their values, and single words.
  */
 const TOGETHER =
   /\b(?:lockstep|aws) [a-z](?:\S| (?! ))*|--[a-z][\w-]*(?:[ =](?!--)\S+)?(?: --[a-z][\w-]*(?: (?!--)\S+)?)*|(?:# )?\S+/g

@@ -20,7 +20,7 @@ export function* jsonPieces(document: object): Generator<string> {
   yield printableJson(`${piece}\n`)
 }
 
-/** @param indent what the line begins with that the value stands in */
+/** @param indent the indentation of the value's line */
 function* partsOf(value: unknown, indent: string): Generator<string> {
   if (!isLong(value)) yield written(value, indent) ?? 'null'
   else if (Array.isArray(value) && !value.some(isLong)) {

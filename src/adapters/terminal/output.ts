@@ -7,8 +7,8 @@ const failures = new Map<NodeJS.WriteStream, NodeJS.ErrnoException>()
 let isWorkDone = false
 
 /**
- * Takes notice of output that cannot be written, which would else end the program in the middle of its work: whoever read a
- * pipe has gone, a terminal was closed, a disk is full. What other listeners make of it is over: the command framework throws.
+ * Records write errors (a closed pipe or terminal, a full disk), which would otherwise end the program in the middle of its
+ * work. It removes oclif's listeners, which throw.
  */
 export const surviveLostOutput = (): void => {
   for (const stream of [process.stdout, process.stderr]) {
@@ -31,10 +31,10 @@ export const surviveLostTerminal = (): void => {
   })
 }
 
-/** Whether nothing that is written there arrives any more, as far as somebody has tried. */
+/** Whether a write to the stream has failed. */
 export const isLost = (stream: NodeJS.WriteStream): boolean => failures.has(stream)
 
-/** A document that is longer than whoever reads it has taken so far. */
+/** The document that is still being written. */
 let underWay: Promise<void> = Promise.resolve()
 
 /**

@@ -13,7 +13,7 @@ export const printable = (text: string): string =>
 export const printableLines = (text: string): string => text.split('\n').map(printable).join('\n')
 
 /**
- * JSON for a terminal: JSON escapes what stands below the blank by itself, and leaves the rest to whoever prints it.
+ * JSON for a terminal. `JSON.stringify` escapes only the control characters below U+0020.
  * @param json as `JSON.stringify` returns it
  */
 export const printableJson = (json: string): string =>

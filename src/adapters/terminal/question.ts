@@ -21,7 +21,7 @@ export const terminalOperator = (assumeYes: boolean): Operator => ({
 /** What the question adds behind its words, in columns: `[input is masked]`, `(y/N)`. */
 const BEHIND = 20
 
-/** A question in lines of the terminal: whoever draws it would break it in the middle of a word. */
+/** Wraps a question, because inquirer would break it in the middle of a word. */
 export const forQuestion = (question: string): string =>
   printableLines(question)
     .split('\n')
@@ -35,7 +35,7 @@ interface QuestionContext {
 }
 
 /**
- * Asks a question that Ctrl-C ends, and also a terminal that is closed, or input that ends: nobody can answer any more then.
+ * Asks a question. Ctrl-C, a closed terminal and the end of input all cancel it.
  * @param words what is said of it
  * @throws {OperatorError} `INTERRUPTED` (exit 130)
  */
@@ -53,7 +53,7 @@ export const unlessInterrupted = async <T>(
     try {
       return setRawMode(mode)
     } catch {
-      // The terminal is gone: there is nothing to set back, and whoever reads from it would end the program over that.
+      // The terminal is gone. There is nothing to restore, and the error would end the program.
       return process.stdin
     }
   }
