@@ -1,51 +1,51 @@
 import type { UtilityName } from '../../src/domain/utility/utility.js'
+import { type RunningFleet, startSimulator } from '../helpers/simulator.js'
 
-/** A fleet to measure on. */
-export interface Shape {
-  /** HSMs of each cluster, the source first. */
+/** One family of clones. */
+export interface Fleet {
+  readonly utility: UtilityName
+  /** The number of HSMs in each cluster, the source first. */
   readonly clusters: readonly number[]
   readonly users: number
 }
 
-/** What every HSM operation takes, in milliseconds. */
-export const LATENCY_MS = 20
+export const ADMIN_PASSWORD = 'TEST-admin-1'
+export const FIRST_PASSWORD = 'TEST-old-1'
 
-export const OFFICER = { name: 'admin', password: 'TEST-officer-1' } as const
-
-/** In the order of the merged configuration, the source first. */
-export const CLUSTERS = [
+const CLUSTERS = [
   { region: 'us-east-1', clusterId: 'cluster-aaaaaaaaaaa' },
   { region: 'eu-west-1', clusterId: 'cluster-bbbbbbbbbbb' },
   { region: 'ap-southeast-2', clusterId: 'cluster-ddddddddddd' },
   { region: 'sa-east-1', clusterId: 'cluster-eeeeeeeeeee' },
 ] as const
 
-/** HSMs of four clusters as large as AWS lets them be. */
-export const LARGEST = [28, 28, 28, 28] as const
+export const clustersOf = ({ clusters }: Fleet) => CLUSTERS.slice(0, clusters.length)
 
-export const userNames = ({ users }: Shape): readonly string[] =>
-  Array.from({ length: users }, (_, index) => `app_${String(index + 1).padStart(2, '0')}`)
+export const userNames = ({ users }: Fleet): string[] => Array.from({ length: users }, (_, index) => `app_${index + 1}`)
 
-/** As `--fleet` takes it: `2+1x5` has two clusters with two HSMs and one, and five users. */
-export const inWords = ({ clusters, users }: Shape): string => `${clusters.join('+')}x${users}`
+export const clusterFlags = (fleet: Fleet): string[] =>
+  clustersOf(fleet).map(({ region, clusterId }, index) => {
+    return `--${index === 0 ? 'source' : 'destination'}=${region}/${clusterId}`
+  })
 
-/** A fleet for the simulator: one family of clones, of the HSM type that is the utility's. */
-export const fleetOf = (shape: Shape, utility: UtilityName): object => ({
-  version: 1,
-  families: [
-    {
-      name: 'payments',
-      users: [
-        { type: 'CO', ...OFFICER },
-        ...userNames(shape).map((name) => ({ type: 'CU', name, password: `TEST-old-${name}` })),
-      ],
-      clusters: shape.clusters.map((hsms, index) => ({
-        ...CLUSTERS[index],
-        hsms,
-        hsmType: utility === 'cmu' ? 'hsm1.medium' : 'hsm2m.medium',
-        ...(index === 0 ? {} : { clonedFrom: CLUSTERS[0].clusterId }),
-      })),
-    },
-  ],
-  latencyMs: LATENCY_MS,
-})
+export const userFlags = (fleet: Fleet): string[] => userNames(fleet).map((name) => `--user=CU:${name}`)
+
+/** @param latencyMs how long an HSM takes for one operation; it does one at a time */
+export const withSimulator = async (
+  fleet: Fleet,
+  latencyMs: number,
+  work: (simulator: RunningFleet) => Promise<void>,
+): Promise<void> => {
+  const users = [
+    { type: 'CO', name: 'admin', password: ADMIN_PASSWORD },
+    ...userNames(fleet).map((name) => ({ type: 'CU', name, password: FIRST_PASSWORD })),
+  ]
+  const clusters = fleet.clusters.map((hsms, index) => ({
+    ...CLUSTERS[index],
+    hsms,
+    hsmType: fleet.utility === 'cmu' ? 'hsm1.medium' : 'hsm2m.medium',
+    ...(index > 0 && { clonedFrom: CLUSTERS[0].clusterId }),
+  }))
+  const simulator = await startSimulator({ version: 1, latencyMs, families: [{ name: 'payments', users, clusters }] })
+  await work(simulator).finally(() => simulator.stop())
+}

@@ -1,225 +1,126 @@
-import { mkdir } from 'node:fs/promises'
+import { deepStrictEqual, ok } from 'node:assert/strict'
+import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { generateX25519Identity, identityToRecipient } from 'age-encryption'
-import { criticalPath, lengthOf, type PathTerm } from '../../src/domain/rotation/critical-path.js'
-import { type RotationPlan, type Spread, spreadBy, spreadOf } from '../../src/domain/rotation/plan.js'
-import type { PlanFile } from '../../src/domain/rotation/plan-file.js'
-import type { UtilityName } from '../../src/domain/utility/utility.js'
-import { type RunningFleet, startSimulator } from '../helpers/simulator.js'
-import { operationsDriven } from './as-driven.js'
-import { countStarts, type Starts } from './counted-starts.js'
-import { CLUSTERS, fleetOf, inWords, LATENCY_MS, OFFICER, type Shape, userNames } from './fleet.js'
-import { interleaved, type Measure, median, timesOf } from './measure.js'
-import { lockstep, type Ran, weighedLockstep } from './program.js'
-import { expectInstalled, runRunbook } from './runbook.js'
+import type { RunningFleet } from '../helpers/simulator.js'
+import { STORE_IDENTITY, STORE_RECIPIENT } from '../helpers/store-key.js'
+import {
+  ADMIN_PASSWORD,
+  clusterFlags,
+  clustersOf,
+  FIRST_PASSWORD,
+  type Fleet,
+  userFlags,
+  userNames,
+  withSimulator,
+} from './fleet.js'
+import { atLeast, atMost, LOCKSTEP, medians, print, projectPath, timed } from './measure.js'
 
-/** What is measured. */
-export interface RotationBench {
-  readonly rounds: number
-  readonly shapes: readonly Shape[]
-  readonly utilities: readonly UtilityName[]
-  readonly spreads: readonly Spread[]
-  /** How many seconds the utility takes to start, beside what the simulator's takes: a real one waits for secure channels. */
-  readonly startS: number
-}
+export const LATENCY_MS = 20
 
-/** One rotation, by the product or by a script. */
-interface Turn extends Ran, Starts {
-  /** Of all HSMs together, connections included. */
-  readonly operations: number
-}
+/** The operations of an HSM that lockstep and the script must ask for equally often. */
+const COMPARED = ['list', 'quorum', 'change', 'extract', 'insert'] as const
+
+type Rotate = (env: Readonly<Record<string, string>>) => ReturnType<typeof timed>
 
 /**
- * Rotations: how long against what the HSMs allow and against a script, how many conversations, how much work of our own.
- * One fleet after the other.
+ * Prints how much faster lockstep rotates than the script, and how often it starts the utility.
+ * @param startSeconds is added to each start of the utility
+ * @throws if a rotation fails, or if the two didn't do the same work
  */
-export async function* rotation({ shapes, utilities, ...how }: RotationBench): AsyncGenerator<Measure[]> {
-  for (const utility of utilities) {
-    for (const shape of shapes) yield await rotationOn(shape, utility, how)
-  }
-}
-
-const rotationOn = async (
-  shape: Shape,
-  utility: UtilityName,
-  { rounds, spreads, startS }: Pick<RotationBench, 'rounds' | 'spreads' | 'startS'>,
-): Promise<Measure[]> => {
-  const simulator = await startSimulator(fleetOf(shape, utility))
-  try {
-    const { plan, product, script } = await turnsOn(simulator, shape, utility, startS)
-    // Where there is one wave, or none, either spread is the same.
-    const different = plan.parts.waves.length > 1 ? spreads : spreads.slice(0, 1)
-    const taken = await interleaved<Turn, string>(rounds, {
-      ...Object.fromEntries(different.map((spread) => [spread, () => product(spread)])),
-      ...((await expectInstalled()) ? { script } : {}),
+export const compareRotations = (fleet: Fleet, rounds: number, startSeconds = 0): Promise<void> =>
+  withSimulator(fleet, LATENCY_MS, async (simulator) => {
+    const utility = await countingUtility(simulator, fleet, startSeconds)
+    const rotate = rotationsOn(simulator, fleet)
+    const byScript = await scriptFor(simulator, fleet, utility.path)
+    let starts = 0
+    const { lockstep, script } = await medians(rounds, {
+      script: () => rotate(byScript),
+      lockstep: async () => {
+        const before = await utility.starts()
+        const result = await rotate((env) => byLockstep(fleet, { ...simulator.env, ...env, ...utility.env }))
+        starts = Math.max(starts, (await utility.starts()) - before)
+        return result
+      },
     })
-    const measures: Measure[] = []
-    for (const spread of different) {
-      const driven = await operationsDriven(shape, utility, spread)
-      measures.push(
-        ...measuresOf(shape, spreadBy(plan, spread), {
-          driven,
-          product: taken[spread] ?? [],
-          script: taken['script'] ?? [],
-          startS,
-        }),
-      )
-    }
-    return measures
-  } finally {
-    await simulator.stop()
+
+    const hsms = fleet.clusters.reduce((sum, count) => sum + count)
+    const targets = fleet.utility === 'cmu' ? hsms : fleet.clusters.length
+    const name = `${fleet.utility} ${fleet.clusters.join('+')} x ${fleet.users}`
+    const times = [lockstep, script].map((seconds) => `${seconds.toFixed(2)} s`.padStart(8)).join(' ')
+    const ratio = atLeast(hsms >= 12 && fleet.users >= 20 ? 2.3 : 1, script / lockstep, 'x')
+    print(`${name.padEnd(24)}${times} ${ratio}${atMost(2 * targets + 4, starts, 'starts')}`.trimEnd())
+  })
+
+/** Each rotation begins with the password that the last one set, an empty state folder, and no store. */
+const rotationsOn = (simulator: RunningFleet, fleet: Fleet) => {
+  let password = FIRST_PASSWORD
+  let count = 0
+  let firstWork: readonly number[] | undefined
+  return async (rotate: Rotate) => {
+    const next = `TEST-new-${++count}`
+    const before = await workDone(simulator)
+    const folder = join(simulator.dir, `state-${count}`)
+    const result = await rotate({ ADMIN: ADMIN_PASSWORD, OLD: password, NEW: next, LOCKSTEP_STATE_DIR: folder })
+    password = next
+
+    const { hsms } = await simulator.check(`CU:app_${fleet.users}`, next)
+    ok(
+      hsms.every(({ match }) => match),
+      "an HSM doesn't have the new password",
+    )
+    const work = (await workDone(simulator)).map((total, index) => total - (before[index] ?? 0))
+    firstWork ??= work
+    deepStrictEqual(work, firstWork, `lockstep and the script differ in ${COMPARED.join(', ')} or logouts`)
+    return result
   }
 }
 
-/** The plan for every user of a fleet, and ways to carry it out once. */
-const turnsOn = async (simulator: RunningFleet, shape: Shape, utility: UtilityName, startS: number) => {
-  const { ready } = simulator
-  const [variable, program] =
-    utility === 'cmu' ? ['LOCKSTEP_CMU', ready.managementUtility] : ['LOCKSTEP_CLOUDHSM_CLI', ready.cloudhsmCli]
-  const counted = await countStarts(simulator.dir, program, startS)
-  // A passphrase would cost seconds of key stretching, which has nothing to do with HSMs.
-  const identity = await generateX25519Identity()
-  const recipient = await identityToRecipient(identity)
-  const [source = '', ...destinations] = CLUSTERS.slice(0, shape.clusters.length).map(
-    ({ region, clusterId }) => `${region}/${clusterId}`,
+/** Logouts count the users' logins. With CMU, lockstep's admin logs in more often, because it has more sessions. */
+const workDone = async (simulator: RunningFleet): Promise<readonly number[]> => {
+  const { hsms } = await simulator.state({ counters: true })
+  return [...COMPARED, 'logout' as const].map((name) =>
+    hsms.reduce((sum, hsm) => sum + (hsm.operations?.[name] ?? 0), 0),
   )
-  const what = [
-    ...['--json', '--source', source],
-    ...destinations.flatMap((destination) => ['--destination', destination]),
-    ...userNames(shape).flatMap((name) => ['--user', `CU:${name}`]),
+}
+
+/** With a passphrase, most of the time would go into key stretching. */
+const byLockstep = (fleet: Fleet, env: Readonly<Record<string, string>>) => {
+  const passwords = ['--admin-password=env:ADMIN', '--current-password=env:OLD', '--new-password=env:NEW']
+  const store = [
+    `--store=file:${env['LOCKSTEP_STATE_DIR']}.age`,
+    `--store-recipient=${STORE_RECIPIENT}`,
+    '--store-identity=env:IDENTITY',
   ]
-  const env = { ...simulator.env, [variable]: counted.path, LOCKSTEP_STATE_DIR: simulator.dir }
-  const { plan } = JSON.parse((await lockstep(['rotate', 'plan', ...what], env)).stdout) as PlanFile
-  await counted.take()
-
-  let turn = 0
-  const operations = async (): Promise<number> =>
-    (await simulator.state({ counters: true })).hsms
-      .flatMap((hsm) => Object.values(hsm.operations ?? {}))
-      .reduce((sum, count) => sum + count, 0)
-  const counting = async (work: (folder: string, password: string) => Promise<Ran>): Promise<Turn> => {
-    const folder = join(simulator.dir, `turn-${++turn}`)
-    await mkdir(folder)
-    const before = await operations()
-    const ran = await work(folder, `TEST-bench-${turn}`)
-    return { ...ran, ...(await counted.take()), operations: (await operations()) - before }
-  }
-  return {
-    plan,
-    product: (spread: Spread) =>
-      counting((folder, password) =>
-        weighedLockstep(
-          [
-            ...['rotate', 'start', ...what, '--yes', '--spread', spread],
-            ...['--officer', OFFICER.name, '--officer-password', 'env:OFFICER_PASSWORD'],
-            ...['--new-password', 'env:NEW_PASSWORD', '--accept-no-way-back'],
-            ...['--store', `file:${folder}/store.age`, '--store-recipient', recipient],
-            ...['--store-identity', 'env:IDENTITY'],
-          ],
-          {
-            ...env,
-            LOCKSTEP_STATE_DIR: folder,
-            OFFICER_PASSWORD: OFFICER.password,
-            NEW_PASSWORD: password,
-            IDENTITY: identity,
-          },
-        ),
-      ),
-    script: () =>
-      counting((folder, password) => runRunbook(plan, { program: counted.path, officer: OFFICER }, folder, password)),
-  }
+  const flags = [...clusterFlags(fleet), ...userFlags(fleet), '--admin=admin', ...passwords, ...store, '--yes']
+  return timed(process.execPath, [LOCKSTEP, 'rotate', 'start', ...flags], { ...env, IDENTITY: STORE_IDENTITY })
 }
 
-/** What is asked for on a fleet of this size: the larger it is, the less counts what does not depend on it. */
-const barsFor = ({ clusters, users }: Shape, hsms: number, isAtOnce: boolean) => {
-  if (hsms >= 12 && users >= 20) return { path: 1.3, script: isAtOnce && clusters.length > 1 ? 4 : 2.3 }
-  return { path: hsms >= 6 && users >= 5 ? 1.6 : null, script: 1.3 }
+const scriptFor = async (simulator: RunningFleet, fleet: Fleet, utility: string): Promise<Rotate> => {
+  const config = join(simulator.dir, 'merged.cfg')
+  const generate = [LOCKSTEP, 'config', 'generate', ...clusterFlags(fleet), `--out=${config}`]
+  await timed(process.execPath, generate, { ...simulator.env, LOCKSTEP_STATE_DIR: simulator.dir })
+
+  const servers = fleet.clusters.flatMap((count) => Array(count).fill(null)).keys()
+  const canary = fleet.clusters[0]
+  const targets =
+    fleet.utility === 'cmu'
+      ? [...new Set([0, canary, ...servers])]
+      : clustersOf(fleet).flatMap(({ clusterId }, index) => [clusterId, fleet.clusters[index]])
+  const script = projectPath(`test/bench/${fleet.utility}.exp`)
+  return (env) => timed('expect', [script, utility, config, targets.join(' '), userNames(fleet).join(' ')], env)
 }
 
-const termsInWords = (terms: readonly PathTerm[]): string =>
-  terms
-    .filter(({ operations }) => operations > 0)
-    .map(({ stage, operations }) => `${stage} ${operations}`)
-    .join(', ')
-
-/** What was seen of one plan. */
-interface Seen {
-  readonly driven: readonly PathTerm[]
-  readonly product: readonly Turn[]
-  readonly script: readonly Turn[]
-  readonly startS: number
-}
-
-const measuresOf = (shape: Shape, plan: RotationPlan, { driven, product, script, startS }: Seen): Measure[] => {
-  const { utility, roster } = plan
-  const isAtOnce = spreadOf(plan) === 'all-at-once'
-  const where = `${utility} ${inWords(shape)}${isAtOnce ? ' at once' : ''}`
-  const hsms = roster.length
-  const bars = barsFor(shape, hsms, isAtOnce)
-  const took = product.map(({ ms }) => ms)
-  const scripted = script.map(({ ms }) => ms)
-  const middle = (turns: readonly Turn[], key: 'conversations' | 'questions' | 'operations' | 'cpuMs'): number =>
-    median(turns.map((turn) => turn[key]))
-  const terms = criticalPath(plan)
-  const length = lengthOf(terms)
-  const ofScript = (text: string): string => (script.length === 0 ? '' : `; the script ${text}`)
-  return [
-    {
-      name: `${where}, critical path`,
-      value: length,
-      unit: '',
-      bar: null,
-      kind: 'most',
-      how: `operations: ${termsInWords(terms)}`,
-    },
-    {
-      name: `${where}, as it is driven`,
-      value: lengthOf(driven) / length,
-      unit: 'x',
-      bar: bars.path,
-      kind: 'most',
-      how: `${lengthOf(driven)} operations, were nothing else to take time: ${termsInWords(driven)}`,
-    },
-    {
-      name: `${where}, time against it`,
-      value: median(took) / (length * LATENCY_MS),
-      unit: 'x',
-      // The path knows of no programs that start.
-      bar: startS === 0 ? bars.path : null,
-      kind: 'most',
-      how: `${timesOf(took)} against ${length * LATENCY_MS} ms`,
-    },
-    {
-      name: `${where}, against a script`,
-      value: scripted.length === 0 ? null : median(scripted) / median(took),
-      unit: 'x',
-      bar: bars.script,
-      kind: 'least',
-      how: scripted.length === 0 ? 'expect is not installed' : `script ${timesOf(scripted)} against ${timesOf(took)}`,
-    },
-    {
-      name: `${where}, starts of the utility`,
-      value: middle(product, 'conversations'),
-      unit: '',
-      bar: utility === 'cmu' ? 2 * hsms + 4 : 3 * shape.clusters.length + 4,
-      kind: 'most',
-      how: `and ${middle(product, 'questions')} for --version and --help${ofScript(`${script.length === 0 ? '' : middle(script, 'conversations')}`)}`,
-    },
-    {
-      name: `${where}, operations per cell`,
-      value: middle(product, 'operations') / (hsms * shape.users),
-      unit: '',
-      bar: null,
-      kind: 'most',
-      how: `${middle(product, 'operations')} in all${ofScript(`${script.length === 0 ? '' : middle(script, 'operations')}`)}`,
-    },
-    {
-      name: `${where}, own processor time`,
-      value: (100 * middle(product, 'cpuMs')) / median(took),
-      unit: '%',
-      bar: 25,
-      kind: 'most',
-      how: `${Math.round(middle(product, 'cpuMs'))} ms of one core, the utilities apart; peak memory ${Math.round(Math.max(...product.map(({ peakMb }) => peakMb)))} MB`,
-    },
-  ]
+/** Wraps the simulated utility, to count and to delay its sessions. `--version` and `--help` connect nowhere. */
+const countingUtility = async ({ dir, env }: RunningFleet, fleet: Fleet, startSeconds: number) => {
+  const variable = fleet.utility === 'cmu' ? 'LOCKSTEP_CMU' : 'LOCKSTEP_CLOUDHSM_CLI'
+  const path = join(dir, 'counting-utility')
+  const log = `${path}.starts`
+  const delay = startSeconds > 0 ? `sleep ${startSeconds}` : ''
+  const wrapper = `#!/bin/sh
+case "$*" in *--version | *--help) ;; *) printf . >> '${log}'; ${delay} ;; esac
+exec '${env[variable]}' "$@"
+`
+  await writeFile(path, wrapper, { mode: 0o755 })
+  await writeFile(log, '')
+  return { path, env: { [variable]: path }, starts: async () => (await readFile(log)).length }
 }

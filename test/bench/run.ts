@@ -1,79 +1,86 @@
-import { mkdtemp, rm } from 'node:fs/promises'
-import { cpus, loadavg, tmpdir } from 'node:os'
+// npm run bench -- [--quick] [--utility-start SECONDS] [start-up] [rotation] [scale]
+// Prints each figure next to its bar. A missed bar doesn't fail the run, because timings depend on the machine.
+import { spawnSync } from 'node:child_process'
+import { availableParallelism, loadavg, tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { discovery } from './discovery.js'
-import { isMet, type Measure, tableOf, valueInWords } from './measure.js'
-import { type BenchOptions, HELP, type Part, readOptions, WrongUsage } from './options.js'
-import { rotation } from './rotation.js'
-import { scale } from './scale.js'
-import { startUp } from './start-up.js'
+import { parseArgs } from 'node:util'
+import { clusterFlags, userFlags, withSimulator } from './fleet.js'
+import { atMost, LOCKSTEP, medians, print, timed } from './measure.js'
+import { compareRotations, LATENCY_MS } from './rotation.js'
 
-const rendered = (measure: Measure): string => {
-  const { name, unit, bar, kind, how } = measure
-  const asked = bar === null ? '' : `${kind === 'most' ? '<=' : '>='} ${bar} ${unit}`.trim()
-  const met = isMet(measure)
-  const verdict = met === null ? '' : met ? 'met' : 'MISSED'
-  return `${name.padEnd(56)} ${valueInWords(measure).padStart(10)}  ${asked.padEnd(10)} ${verdict.padEnd(7)} ${how}`.trimEnd()
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
+  options: { quick: { type: 'boolean', default: false }, 'utility-start': { type: 'string', default: '2' } },
+})
+const { quick } = values
+
+const UTILITIES = ['cloudhsm-cli', 'cmu'] as const
+
+const row = (name: string, ...figures: string[]) => print(`${name.padEnd(24)}${figures.join('')}`.trimEnd())
+
+const startUp = async (): Promise<void> => {
+  const env = { LOCKSTEP_STATE_DIR: join(tmpdir(), `lockstep-bench-${process.pid}`) }
+  const node = (args: readonly string[]) => () => timed(process.execPath, args, env)
+  const { bare, version, help, list } = await medians(quick ? 3 : 21, {
+    bare: node(['-e', '0']),
+    version: node([LOCKSTEP, '--version']),
+    help: node([LOCKSTEP, '--help']),
+    list: node([LOCKSTEP, 'rotate', 'list']),
+  })
+  print(`Start-up, relative to node -e 0 (${Math.round(bare * 1000)} ms)`)
+  row('--version', atMost(1.3, version / bare, 'x'))
+  row('--help', atMost(1.3, help / bare, 'x'))
+  row('rotate list', atMost(3.2, list / bare, 'x'))
 }
 
-const FLEETS = [
-  [2, 1],
-  [2, 2, 2],
-  [4, 4, 4],
-].flatMap((clusters) => [1, 5, 20].map((users) => ({ clusters, users })))
-const SMALL = [
-  { clusters: [2, 1], users: 1 },
-  { clusters: [2, 2, 2], users: 5 },
-]
+const rotation = async (): Promise<void> => {
+  if (spawnSync('expect', ['-v']).error) return print("Rotations weren't measured: expect isn't installed")
+  const rounds = quick ? 1 : 3
+  const largest = { clusters: [4, 4, 4], users: 20 }
+  const all = [[2, 1], [2, 2, 2], largest.clusters].flatMap((clusters) =>
+    [1, 5, 20].map((users) => ({ clusters, users })),
+  )
 
-async function* atOnce(taken: Promise<Measure[]>): AsyncGenerator<Measure[]> {
-  yield await taken
-}
-
-const measure = async ({ quick, json, table, parts, shapes, rounds, ...how }: BenchOptions): Promise<void> => {
-  const home = await mkdtemp(join(tmpdir(), 'lockstep-bench-'))
-  const measured: Readonly<Record<Part, () => AsyncIterable<Measure[]>>> = {
-    'start-up': () => atOnce(startUp(quick ? 5 : 21, home)),
-    discovery: () => atOnce(discovery(quick ? 3 : 7, quick ? 12 : 34)),
-    rotation: () => rotation({ ...how, rounds: rounds ?? (quick ? 1 : 3), shapes: shapes ?? (quick ? SMALL : FLEETS) }),
-    scale: () => atOnce(scale(quick ? 64 : 1024)),
+  print(`Rotation, with ${LATENCY_MS} ms for each operation of an HSM`)
+  row('utility, HSMs x users', 'lockstep   script  speed relative to the script')
+  for (const utility of UTILITIES) {
+    for (const size of quick ? all.slice(0, 1) : all) await compareRotations({ utility, ...size }, rounds)
   }
-  try {
-    // Whatever else runs takes time from utilities that start, which no median takes out again.
-    const load = Number((loadavg()[0] ?? 0).toFixed(1))
-    const machine = { node: process.version, cpus: cpus().length, load, quick }
-    const measures: Measure[] = []
-    const show = (text: string): void => void (json || process.stdout.write(`${text}\n`))
-    show(`Node ${machine.node}, ${machine.cpus} CPUs, load ${load}${quick ? ', quick: few runs, small fleet' : ''}`)
-    if (load > machine.cpus / 2) show('The machine is busy: these figures are worth little, a rotation suffers most.')
-    for (const part of parts) {
-      const rows: Measure[] = []
-      try {
-        for await (const taken of measured[part]()) {
-          measures.push(...taken)
-          if (table && part === 'rotation') rows.push(...taken)
-          else show(taken.map(rendered).join('\n'))
-        }
-      } finally {
-        // Minutes of measuring are not lost with one that fails.
-        if (rows.length > 0) show(tableOf(rows))
-      }
-    }
-    if (json) {
-      const document = { ...machine, measures: measures.map((one) => ({ ...one, met: isMet(one) })) }
-      process.stdout.write(`${JSON.stringify(document, null, 2)}\n`)
-    }
-  } finally {
-    await rm(home, { recursive: true, force: true })
+  if (quick) return
+  const startSeconds = Number(values['utility-start'])
+  print(`The same if the utility takes ${startSeconds} s to start`)
+  for (const utility of UTILITIES) await compareRotations({ utility, ...largest }, 1, startSeconds)
+}
+
+const PRINT_PEAK = 'data:text/javascript,process.on("exit", () => console.error(process.resourceUsage().maxRSS))'
+
+const scale = async (): Promise<void> => {
+  const size = quick ? { clusters: [2, 2], users: 64 } : { clusters: [28, 28, 28, 28], users: 1024 }
+  print(`Scale: ${size.users} users on ${size.clusters.join('+')} HSMs`)
+  for (const utility of UTILITIES) {
+    // The admin and AWS's appliance user count too.
+    const fleet = { ...size, utility, users: size.users - 2 }
+    await withSimulator(fleet, 0, async ({ env, dir }) => {
+      const lockstep = (...args: string[]) =>
+        timed(process.execPath, ['--import', PRINT_PEAK, LOCKSTEP, ...args, ...clusterFlags(fleet), '--json'], {
+          ...env,
+          LOCKSTEP_STATE_DIR: dir,
+        })
+      const plan = await lockstep('rotate', 'plan', ...userFlags(fleet))
+      row(`${utility} plan`, atMost(5, plan.seconds, 's'))
+      const list = await lockstep('users', 'list')
+      const peakKilobytes = Number(list.stderr.trim().split('\n').at(-1))
+      row(`${utility} users list`, atMost(4, list.seconds, 's'), atMost(150, Math.round(peakKilobytes / 1024), 'MB'))
+    })
   }
 }
 
-try {
-  const options = readOptions(process.argv.slice(2))
-  if (options.help) process.stdout.write(HELP)
-  else await measure(options)
-} catch (error) {
-  if (!(error instanceof WrongUsage)) throw error
-  process.stderr.write(`${error.message}\nnpm run bench -- --help\n`)
-  process.exitCode = 2
+const PARTS: Readonly<Record<string, () => Promise<void>>> = { 'start-up': startUp, rotation, scale }
+
+print(`Node ${process.version}, ${availableParallelism()} cores, load ${loadavg()[0]?.toFixed(1)}`)
+for (const name of positionals.length > 0 ? positionals : Object.keys(PARTS)) {
+  const part = PARTS[name]
+  if (part === undefined) throw new Error(`unknown part "${name}": expected ${Object.keys(PARTS).join(', ')}`)
+  print()
+  await part()
 }
