@@ -74,7 +74,7 @@ export const RUN_ROWS: Rows<RunProblem> = {
   INTERRUPTED: {
     meaning: 'Ctrl-C, SIGTERM or SIGHUP stopped the run; the exit code is 130 if nothing changed',
     message: () => ['interrupted'],
-    next: (_, situation) => [step(situation.hasBegun ? 'Continue' : 'Start again', situation.retry())],
+    next: (_, situation) => [step(situation.hasBegun ? 'Continue' : 'Start again', situation.retryReplacing())],
   },
   NO_ROTATION: {
     meaning: 'Neither the journal directory nor the store has the rotation',

@@ -67,7 +67,8 @@ export class Situation {
   /** For a run that may have stopped before it replaced the pending password. */
   retryReplacing(changes: FlagChanges = {}): string {
     const isResume = this.line.command === 'rotate resume' && this.retryCommand === 'rotate resume'
-    return this.retry({ ...(isResume && { 'new-password': this.typed('new-password') }), ...changes })
+    const mayReplace = isResume && this.summary?.rollback.reason !== 'too-late'
+    return this.retry({ ...(mayReplace && { 'new-password': this.typed('new-password') }), ...changes })
   }
 
   /** `rotate resume`, `rollback` or `status`. A repeated `--new-password` would replace the pending password. */
