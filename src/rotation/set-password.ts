@@ -10,6 +10,7 @@ import { isMissing } from './inspect.js'
 import type { OwningRun } from './owning-run.js'
 import { ProblemError, stopAt } from './problem.js'
 import { type Job, userOf } from './verify.js'
+import { drain } from './waits.js'
 
 /** One command that changes a user. */
 interface Write {
@@ -56,7 +57,11 @@ export const setPassword = async (run: OwningRun, job: Job): Promise<void> => {
     progress.row = { ...row, locked: false, loginFailureCount, inconsistent: [], twoFactor: mfa !== undefined }
     if (progress.sync === 'replicated') progress.sync = 'failed'
     await run.gate.clear(row, target)
-  } else if (!progress.inUse) retryOrFail(run, job, answer.text)
+    return
+  }
+  // CloudHSM CLI doesn't say why a change failed on some HSMs. An application may be logged in to only those.
+  if (answer.kind === 'failed' && needed < 2 && !run.did.drained) return drain(run, progress)
+  if (!progress.inUse) retryOrFail(run, job, answer.text)
 }
 
 /** The listing may be outdated: the user was deleted, or a quorum was set. */

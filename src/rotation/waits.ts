@@ -41,9 +41,10 @@ export const enterGroup = async (run: OwningRun, index: number): Promise<void> =
 
   const hasBaked = group?.targets.every(({ clusterId }) => run.changedEarlier.includes(clusterId)) ?? true
   if (bakeMs > 0 && index > 0 && !hasBaked) await bake(run, index)
+  const continuesStage = run.did.entered >= 0 && run.recorder.state.step === stage
   Object.assign(run.did, { entered: index, drained: drainMs === 0 })
   run.drainUntil = null
-  if (run.recorder.state.step !== stage) await run.recorder.emit({ type: 'step', step: stage })
+  if (!continuesStage) await run.recorder.emit({ type: 'step', step: stage })
 }
 
 /** Applications that still use the old password lock the user. That stops the rollout. */

@@ -49,10 +49,7 @@ export class Progress {
         return this.#endStep(state, !problem || problem.code === 'PAUSE_REQUESTED' || state.finished !== null)
       }
     }
-    // A resume that continues the step in which the rotation stopped has no `step` event.
-    const isChanging = event.type === 'write' || (event.type === 'login' && event.password !== 'admin')
-    const continues = isChanging && this.work?.step === 'preflight' && state.step !== 'preflight'
-    const news = continues ? [...this.#endStep(state, true, new StepWork(state.step))] : []
+    const news: News[] = []
     const step = this.work?.step ?? state.step
     const target = this.work?.onEvent(event, state) ?? null
     const notice = noticeOf(at, event)

@@ -59,12 +59,6 @@ test('a write without a clear answer is logged as one that may have worked', () 
   ])
 })
 
-test('a resume logs its targets under the step in which the rotation stopped', () => {
-  const resume = { ...run(), command: 'resume' } as RotationEvent
-  const lines = linesOf(...begun(), SOURCE, stopped({ code: 'INTERRUPTED' }), resume, ...change(US))
-  expect(withoutTime(lines).at(-1)).toBe('source     us-east-1 cluster-a changed, login succeeded')
-})
-
 test('a wait shows its end, and a signing request its folder and code', () => {
   const wait: RotationEvent = { type: 'wait', reason: 'bake-time', until: '2026-12-23T08:05:04.000Z' }
   expect(withoutTime(linesOf(...begun(), SOURCE, wait, SIGNING_REQUEST)).slice(1)).toEqual([
