@@ -1,0 +1,71 @@
+import { expect, test } from '@jest/globals'
+import type { Process } from '../world/process.js'
+import { RESPONSE_TIMEOUT_MS } from '../world/session.js'
+import { World } from '../world/world.js'
+
+/** How long a command took, in response timeouts. */
+const timeouts = async (world: World, run: () => Promise<Process>) => {
+  const began = world.time.ms
+  const { codes } = await run()
+  return { codes, waited: Math.floor((world.time.ms - began) / RESPONSE_TIMEOUT_MS) }
+}
+
+test("a rollback doesn't wait for a lost Region that the rotation never changed", async () => {
+  const world = new World()
+  await world.A.run('start --pause-before canary')
+  world.cluster('b').loseRegion()
+  expect(await timeouts(world, () => world.B.run('rollback'))).toEqual({ codes: [], waited: 0 })
+  expect(world.passwords()).toEqual({ a1: 'old', a2: 'old', b1: 'old' })
+})
+
+test('a resume changes the clusters that answer first, and waits once for the silent ones', async () => {
+  const world = new World({ clusters: [1, 1, 1, 1] })
+  await world.A.run('start --pause-before canary')
+  for (const id of ['b1', 'c1']) world.hsm(id).network = 'silent'
+  const codes = ['HSM_NOT_RESPONDING', 'HSM_NOT_RESPONDING']
+  expect(await timeouts(world, () => world.A.run('resume'))).toEqual({ codes, waited: 1 })
+  expect(world.passwords()).toEqual({ a1: 'new', b1: 'old', c1: 'old', d1: 'new' })
+})
+
+test.each([
+  ['A', 'login cluster-b new', 0],
+  ['A', 'setPassword cluster-b', 1],
+  ['B', 'login cluster-b new', 1],
+] as const)('machine %s, after a kill at %s, waits for %i response timeouts', async (machine, call, waited) => {
+  const world = new World()
+  world.at(call, 'kill-after')
+  await world.A.run('start')
+  expect(await timeouts(world, () => world[machine].run('resume'))).toEqual({ codes: [], waited })
+})
+
+test('another machine asks before it takes over, unless the owner has paused', async () => {
+  const world = new World()
+  await world.A.run('start --pause-before canary')
+  world.answer = null
+  world.at('setPassword cluster-b', 'sleep')
+  expect((await world.B.run('resume')).outcome).toBe('asleep')
+  expect((await world.A.run('resume')).codes).toEqual(['OWNER_MAY_BE_RUNNING'])
+})
+
+test('resume --new-password replaces the pending password, also where it was already set', async () => {
+  const world = new World({ users: ['app', 'batch'] })
+  await world.A.run('start --pause-before canary')
+  await world.B.run('resume --new-password env:other')
+  expect(world.passwords('batch')).toEqual({ a1: 'other', a2: 'other', b1: 'other' })
+  expect(world.stored()).toEqual({ pending: null, current: 'other', previous: 'old' })
+})
+
+test('a version can be restored twice, although the family still names it as the current password', async () => {
+  const world = new World()
+  await world.A.run('start')
+  const restore = `start --new-password store:${world.labels().previous?.versionId} --current-password env:old`
+  for (let runs = 0; runs < 2; runs++) expect((await world.A.run(restore)).codes).toEqual([])
+  expect(world.stored()).toEqual({ pending: null, current: 'old', previous: 'new' })
+})
+
+test('a resume that would skip every HSM is refused', async () => {
+  const world = new World({ clusters: [1] })
+  await world.A.run('start --pause-before source')
+  expect((await world.A.run('resume --skip cluster-a')).codes).toEqual(['EVERYTHING_SKIPPED'])
+  expect(world.stored().current).toBe('old')
+})
