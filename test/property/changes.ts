@@ -22,7 +22,6 @@ const add =
   }
 
 const remove: Change = (hsm, world) => {
-  // An empty cluster is a case of its own, and the last HSM of all would end the story.
   if (hsm.cluster.hsms.filter(({ answers }) => answers).length > 1) hsm.state = 'DELETED'
   hsm.cluster.changedAt = world.time.ms
 }
@@ -57,6 +56,14 @@ export const OUTAGES = {
       cluster.listed = true
     }
   },
+  emptied: ({ cluster }, world) => {
+    for (const hsm of cluster.all) hsm.state = 'DELETED'
+    cluster.changedAt = world.time.ms
+    return () => {
+      cluster.add('backup')
+      cluster.changedAt = world.time.ms
+    }
+  },
   'ignores-changes': (hsm) => {
     hsm.ignoresChanges = true
     return () => {
@@ -75,7 +82,7 @@ export const CHANGES = {
     hsm.state = 'CREATE_IN_PROGRESS'
     cluster.changedAt = world.time.ms
     return () => {
-      hsm.state = 'ACTIVE'
+      if (hsm.state === 'CREATE_IN_PROGRESS') hsm.state = 'ACTIVE'
       cluster.changedAt = world.time.ms
     }
   },

@@ -40,7 +40,8 @@ class Telling {
   #conditions: { readonly event: Event; readonly hsm: Hsm; readonly end: () => void }[] = []
   /** The processes whose end the witness hasn't seen. */
   readonly #open = new Set<Process>()
-  #command = 'start'
+  /** The process that stopped last, and what it advises. */
+  #last: Process | null = null
   #advice: Advice | null = null
 
   constructor({ seed, setup, syncUser }: Story) {
@@ -94,15 +95,17 @@ class Telling {
 
     const tried = new Map<string, number>()
     for (let commands = 0; witness.violations.length === 0; commands += 1) {
-      const last = world.processes.at(-1)
-      const hasEnded = last?.state === 'ended' && last.outcome !== 'refused' && last.outcome !== 'paused'
+      const hasEnded =
+        ['HSMS_SKIPPED', 'ROLLBACK_TOO_LATE'].includes(this.#advice?.code ?? '') ||
+        ['completed', 'rolled-back'].includes(this.#last?.outcome ?? '')
       if (world.record === null && (hasEnded || this.#advice === null)) return
       const { code, commands: offered } = this.#advice ?? { code: 'no advice', commands: [] }
       mend(world, { code, commands: offered })
       const choices = this.#sensible(offered)
       const times = tried.get(code) ?? 0
       tried.set(code, times + 1)
-      const command = choices[times % choices.length] ?? (code === 'USER_NOT_FOUND' ? this.#command : undefined)
+      const command =
+        choices[times % choices.length] ?? (code === 'USER_NOT_FOUND' ? this.#last?.commandLine : undefined)
       if (command === undefined || commands === PATIENCE) return witness.report(`the operator is stuck at ${code}`)
       await this.#run(this.#random.pick(['A', 'B'] as const), command)
     }
@@ -127,7 +130,6 @@ class Telling {
 
   async #run(machine: 'A' | 'B', command: string): Promise<void> {
     await this.world.time.pass(this.#random.pick([1000, 1000, 20_000, 200_000]))
-    this.#command = command
     const process = this.world[machine].launch(command)
     this.#open.add(process)
     await process.stopped()
@@ -141,6 +143,7 @@ class Telling {
     const codes = process.state === 'ended' ? process.codes : []
     this.world.note(`${process.machine.name}${process.pid}: ${[process.outcome, ...codes].join(' ')}`)
     await this.#claims.check(process)
+    this.#last = process
     this.#advice = await readAdvice(process)
     const { record, decided } = this.witness.rotation ?? {}
     const wasRollback =

@@ -65,9 +65,7 @@ export const runCommand = async (process: Process): Promise<Summary> => {
     return source === 'current' ? source : secret(source)
   }
   const oldPassword = (source: string, user: UserKey) =>
-    source === 'prompt'
-      ? secretOf(world.clusters[0]?.hsms[0]?.accounts.get(user.slice(3))?.password ?? '')
-      : secret(source)
+    source === 'prompt' ? secretOf(world.hsms[0]?.accounts.get(user.slice(3))?.password ?? '') : secret(source)
 
   const options: RunOptions = {
     invocation: {

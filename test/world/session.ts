@@ -165,7 +165,8 @@ export class Session implements HsmSession {
     const write = (hsms: readonly Hsm[], call: Call): Answer => {
       const needsApproval = name !== 'replicate' && this.process.world.cluster(target.clusterId).quorum > 1
       if (needsApproval && options.approval?.id !== target.id) return refused('quorum')
-      if (hsms.some(({ logins }) => [...logins.values()].includes(user))) return refused('user-logged-in')
+      const isInUse = ({ logins, accounts }: Hsm) => accounts.has(user) && [...logins.values()].includes(user)
+      if (name !== 'createUser' && hsms.some(isInUse)) return refused('user-logged-in')
       return change(hsms, (changing, to) => {
         for (const hsm of call.fault === 'partial' ? changing.slice(0, -1) : changing) {
           const kept = hsm.ignoresChanges ? hsm.accounts.get(user) : undefined

@@ -116,7 +116,8 @@ export class World {
 
   /** @param id `hsm-a1` or `a1` */
   hsm(id: string): Hsm {
-    return this.cluster(id.at(-2) ?? '').all[Number(id.at(-1)) - 1] ?? missing(id)
+    const name = id.replace('hsm-', '')
+    return this.cluster(name[0] ?? '?').all[Number(name.slice(1)) - 1] ?? missing(id)
   }
 
   /** @param id `cluster-a` or `a` */
