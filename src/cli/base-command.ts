@@ -78,7 +78,8 @@ export abstract class BaseCommand extends Command {
     this.typed = Object.fromEntries(typed)
     if (given.raw.length > 0) {
       const { typedWords } = await import('./typed-flags.js')
-      this.line = { ...this.line, flags: typedWords(given.raw, this.ctor.flags) }
+      const line = { ...this.line, family: (given.args['family'] as string | undefined) ?? null }
+      this.line = { ...this.line, flags: typedWords(given.raw, this.ctor.flags, line) }
     }
     this.family = await this.familyFor({ args: given.args, flags: this.typed })
     if (this.family === null) return given

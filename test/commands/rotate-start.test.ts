@@ -78,7 +78,7 @@ test("--plan takes the clusters, the users and the skips from the plan's file", 
 test('--plan is refused if an HSM was added since', async () => {
   const place = await fleet.at('grown')
   await place.run(['rotate', 'plan', ...what(place), '--out=plan.json'])
-  await fleet.fault('add-hsm', families.grown.source.split('/')[1] ?? '')
+  await fleet.fault('added', '--cluster', families.grown.source.split('/')[1] ?? '')
   expect(await place.start(['--plan=plan.json'])).toMatchObject({
     exitCode: 3,
     json: { error: { code: 'PLAN_OUTDATED' } },
