@@ -77,9 +77,9 @@ export abstract class BaseCommand extends Command {
     const typed = Object.entries(given.flags).filter(([name]) => !given.metadata.flags[name]?.setFromDefault)
     this.typed = Object.fromEntries(typed)
     if (given.raw.length > 0) {
-      const { typedWords } = await import('./typed-flags.js')
+      const { parsedWords } = await import('./parsed-words.js')
       const line = { ...this.line, family: (given.args['family'] as string | undefined) ?? null }
-      this.line = { ...this.line, flags: typedWords(given.raw, this.ctor.flags, line) }
+      this.line = { ...this.line, flags: parsedWords(given.raw, this.ctor.flags, line) }
     }
     this.family = await this.familyFor({ args: given.args, flags: this.typed })
     if (this.family === null) return given

@@ -1,5 +1,4 @@
 import { systemClock } from '../adapters/rotation-state.js'
-import { openAws } from '../clusters/aws.js'
 import { awsInventory } from '../clusters/aws-inventory.js'
 import { isSkipped } from '../clusters/choose-clusters.js'
 import { refOf } from '../domain/cluster.js'
@@ -15,7 +14,6 @@ import { concludeRotation } from '../rotation/status.js'
 import { type Summary, summarize } from '../rotation/summary.js'
 import type { Store } from '../store/store.js'
 import { formatCommand } from './advice/command-line.js'
-import { discoveryScope } from './discovery-scope.js'
 import { ExistingRotationCommand } from './existing-rotation.js'
 import { followRun, type Run } from './follow-run.js'
 import type { ROLLBACK_OPTIONS } from './options/commands.js'
@@ -23,6 +21,7 @@ import type { FlagValues } from './options/flags.js'
 import { readNewPasswords, resolveNewPasswords } from './passwords.js'
 import {
   askToTakeOver,
+  awsFor,
   identitiesFor,
   invocationOf,
   type RunFlags,
@@ -63,8 +62,8 @@ export abstract class ContinueCommand extends ExistingRotationCommand {
     const { record, store } = found
     const options = readRunOptions(flags)
     const skip = [...options.skip, ...record.skipped.flatMap(({ clusterId, hsmId }) => (hsmId ? [] : clusterId))]
-    const aws = openAws(await discoveryScope(flags, this.wiring))
     const about = { clusters: record.clusters.map(refOf), skip, users: record.users.map(parseUserRef) }
+    const aws = await awsFor(flags, about.clusters, run)
     const people = await readPeople(flags, about, await this.wiring.secrets())
     const passwords = await this.#passwords(flags, record)
     const [identities, reading, writing] = await Promise.all([

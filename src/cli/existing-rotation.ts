@@ -1,17 +1,18 @@
 import { rotationLocks } from '../adapters/rotation-state.js'
 import { takeMoreSecretVariables } from '../adapters/shell/secret-variables.js'
 import { OperatorError } from '../domain/errors.js'
+import type { UserKey } from '../domain/hsm-user.js'
 import type { RotationId } from '../domain/ids.js'
 import type { Settings } from '../domain/settings.js'
 import { isOpen, isSought } from '../rotation/history.js'
 import { journalDirectory } from '../rotation/journal/journal-directory.js'
-import type { PendingRecord } from '../rotation/pending-record.js'
 import { ProblemError } from '../rotation/problem.js'
 import { findRecords } from '../rotation/record-store.js'
 import type { RotationState } from '../rotation/state.js'
 import { readStatus } from '../rotation/status.js'
 import type { Store } from '../store/store.js'
 import type { CommandLine } from './advice/advise.js'
+import { typedValues } from './advice/command-line.js'
 import { BaseCommand, type Given } from './base-command.js'
 import { lockChoice } from './lock-choice.js'
 import type { STATUS_OPTIONS } from './options/commands.js'
@@ -33,16 +34,16 @@ export abstract class ExistingRotationCommand extends BaseCommand {
     const named = await super.familyFor(given)
     const sought = soughtBy({ ...named, ...given.flags })
     if (given.flags['watch']) await (await import('./watch.js')).awaitJournal(sought, given.flags, this.output)
-    const { state, errors } = await findJournal(journalDirectory(), sought)
-    // A typed store may belong to a rotation of which this machine has no journal.
-    const isUnrelated = state !== null && !isOpen(state) && 'store' in given.flags && !('rotation' in given.flags)
-    this.journal = isUnrelated && named === null && !('user' in given.flags) ? null : state
+    const { state, errors } = await findJournal(journalDirectory(), sought, this.line)
+    this.journal = state
     this.#journalErrors = errors
-    const earlier = this.earlierLine().flags
-    takeMoreSecretVariables(this.journal?.runs.flatMap(({ invocation }) => invocation.flags) ?? [])
-    const name = this.journal?.record.family
-    if (named !== null || !name) return named
-    const file = given.flags['file'] ?? flagsIn(earlier).find((flag) => flag.name === 'file')?.value
+    if (state === null) return named
+    takeMoreSecretVariables(state.runs.flatMap(({ invocation }) => invocation.flags))
+    const name = state.record.family
+    // With a typed store, the command may be meant for a newer rotation that began on another machine.
+    const isDoubtful = 'store' in given.flags && sought.rotationId === null && !isOpen(state)
+    if (named !== null || name === null || isDoubtful) return named
+    const file = given.flags['file'] ?? typedValues(this.earlierLine(), 'file')[0]
     return super.familyFor({ args: { family: name }, flags: { file } }).catch((error) => {
       if (!(error instanceof OperatorError)) throw error
       this.note(`Warning: can't use the settings of family ${name}: ${error.message}`)
@@ -79,23 +80,14 @@ export abstract class ExistingRotationCommand extends BaseCommand {
    * @throws {ProblemError} `NO_ROTATION`
    */
   protected async locate(flags: Flags, store: Store | null) {
-    const [sought, known] = [soughtBy(flags), this.#usersOf(flags)]
-    const users = known.length > 0 || store === null ? known : await store.users()
+    const sought = soughtBy(flags)
+    const listed = sought.users.length === 0 && store !== null ? await store.users() : []
+    const users = [...new Set([...this.#usersOf(flags), ...listed])]
     const records = store === null ? [] : (await findRecords(store, users)).filter((found) => isSought(sought, found))
-    if (records.length > 1) throw severalRotations(records)
-    const record: PendingRecord | undefined = records[0]
-    const own = this.journal?.record.rotationId
-    let rotationId = record?.rotationId ?? sought.rotationId ?? (this.journal && isOpen(this.journal) ? own : undefined)
-    if (rotationId === undefined) {
-      const labels = store === null ? [] : await Promise.all(users.map((user) => store.read(user)))
-      const begun = this.journal?.begun ? own : undefined
-      // IDs sort by time.
-      rotationId = [begun, ...labels.map(({ current }) => current?.rotationId)]
-        .flatMap((id) => id ?? [])
-        .sort()
-        .at(-1)
-    }
-    rotationId ??= own
+    const own = records.find(({ rotationId }) => rotationId === this.journal?.record.rotationId)
+    if (own === undefined && records.length > 1) throw severalRotations(records, this.line)
+    const record = own ?? records[0]
+    const rotationId = record?.rotationId ?? sought.rotationId ?? (await this.#newestRotation(store, users))
     if (rotationId === undefined) throw this.#journalErrors[0] ?? new ProblemError({ code: 'NO_ROTATION' })
     for (const { message } of this.#journalErrors) this.note(`Warning: ${message}`)
     return { record, rotationId, users: record?.users ?? users }
@@ -132,6 +124,21 @@ export abstract class ExistingRotationCommand extends BaseCommand {
   #usersOf(flags: Flags) {
     const { users, rotationId } = soughtBy(flags)
     const own = this.journal?.record.users ?? []
-    return rotationId !== null && own.length > 0 ? own : [...new Set([...users, ...own])]
+    return users.length === 0 || (rotationId !== null && own.length > 0) ? own : users
+  }
+
+  /** A journal that looks open comes first, so that `resume` closes it. */
+  async #newestRotation(store: Store | null, users: readonly UserKey[]): Promise<RotationId | undefined> {
+    const { journal } = this
+    const own = journal?.record.rotationId
+    if (store === null || (journal !== null && isOpen(journal))) return own
+    const labels = await Promise.all(users.map((user) => store.read(user)))
+    const isOfStore = journal?.runs.some(({ invocation }) => invocation.store === store.description)
+    const ids = [isOfStore ? own : null, ...labels.map(({ current }) => current?.rotationId)]
+    // IDs sort by time.
+    return ids
+      .flatMap((id) => id ?? [])
+      .sort()
+      .at(-1)
   }
 }

@@ -1,6 +1,6 @@
 import { BackupRecordFile } from '../adapters/backup-record-file.js'
 import { stateDirectory } from '../adapters/state-directory.js'
-import { type Aws, openAws } from '../clusters/aws.js'
+import type { Aws } from '../clusters/aws.js'
 import { awsInventory } from '../clusters/aws-inventory.js'
 import { isSkipped } from '../clusters/choose-clusters.js'
 import { discoverFamily } from '../clusters/discover-family.js'
@@ -14,13 +14,11 @@ import { outOfSupport } from '../domain/utility/support.js'
 import { chooseUtility } from '../domain/utility/utility.js'
 import type { Plan } from '../rotation/plan.js'
 import { planRotation } from '../rotation/start.js'
-import { wiring } from '../wiring.js'
-import { discoveryScope } from './discovery-scope.js'
 import { namedClusters } from './find-clusters.js'
 import type { Run } from './follow-run.js'
 import type { FlagValues } from './options/flags.js'
 import { requireFlags } from './options/required.js'
-import { identitiesFor, invocationOf, type RunFlags, readingPorts, readRunOptions } from './run-ports.js'
+import { awsFor, identitiesFor, invocationOf, type RunFlags, readingPorts, readRunOptions } from './run-ports.js'
 
 export type NewRotationFlags = RunFlags & FlagValues<'utility' | 'rollout'>
 
@@ -37,14 +35,14 @@ export interface NewRotation {
  * @param required more flags that must be set, each with an example
  * @throws {OperatorError} exit 2
  */
-export const readNewRotation = async (flags: NewRotationFlags, required = {}): Promise<NewRotation> => {
+export const readNewRotation = async (flags: NewRotationFlags, run: Run, required = {}): Promise<NewRotation> => {
   requireFlags(flags, { source: 'us-east-1/cluster-aaaaaaaaaaa', user: 'CU:app_crypto', ...required })
   const users = (flags.user ?? []).map(parseUserRef)
   const twice = users.find((user, index) => users.findIndex((other) => sameUser(other, user)) < index)
   if (twice !== undefined) throw usageError('FLAG_TWICE', `--user names ${userKey(twice)} twice`)
   if (flags.lock) parseLockForm(flags.lock)
-  const aws = openAws(await discoveryScope(flags, wiring))
-  return { named: namedClusters(flags), users, options: readRunOptions(flags), aws }
+  const named = namedClusters(flags)
+  return { named, users, options: readRunOptions(flags), aws: await awsFor(flags, named, run) }
 }
 
 /** Asks AWS for the clusters, and makes what a plan and a start both need. */
@@ -88,7 +86,7 @@ export const prepare = async (flags: NewRotationFlags, { named, users, options, 
 
 /** Plans without a login, a store or a lock. */
 export const planOnly = async (flags: NewRotationFlags, run: Run, version: string) => {
-  const { request, ports, identities, warningsFor } = await prepare(flags, await readNewRotation(flags), run)
+  const { request, ports, identities, warningsFor } = await prepare(flags, await readNewRotation(flags, run), run)
   const invocation = invocationOf(flags, run, { version, identities, store: '', admins: [] })
   const state = await planRotation({ ...request, invocation }, { ...ports, ...run.begin() })
   return { state, warnings: state.plan === null ? [] : warningsFor(state.plan) }

@@ -5,7 +5,7 @@ import { rotationState, systemClock } from '../adapters/rotation-state.js'
 import { canAsk } from '../adapters/secret-source/prompt.js'
 import { systemUser, userBehind } from '../adapters/system-user.js'
 import { terminalOperator } from '../adapters/terminal/question.js'
-import { type Aws, placesFor } from '../clusters/aws.js'
+import { type Aws, openAws, placesFor } from '../clusters/aws.js'
 import { isSkipped } from '../clusters/choose-clusters.js'
 import type { KnownCluster } from '../clusters/inventory.js'
 import type { ClusterRef } from '../domain/cluster.js'
@@ -17,12 +17,15 @@ import { openClient } from '../hsm/open-client.js'
 import type { Invocation } from '../rotation/events.js'
 import type { Owner } from '../rotation/owner.js'
 import type { RunOptions } from '../rotation/ports.js'
+import { wiring } from '../wiring.js'
 import { readAdmins, resolveAdmins } from './admins.js'
+import { discoveryScope } from './discovery-scope.js'
 import type { Run } from './follow-run.js'
 import { lockChoice } from './lock-choice.js'
 import type { START_OPTIONS } from './options/commands.js'
 import type { FlagValues, SomeFlagValues } from './options/flags.js'
 import { parseTime } from './options/values.js'
+import { formatTime } from './progress/progress.js'
 import { readApprovals } from './signing.js'
 import { flagsIn, wordsOf } from './typed-flags.js'
 
@@ -112,3 +115,10 @@ export const askToTakeOver = async (flags: RunFlags, { pid, host }: Owner, { lis
   await listeners.beforeQuestion()
   return ask(flags, `Has process ${pid} on ${host} stopped? If it still runs, it stops before its next change.`)
 }
+
+/** AWS as the flags describe it. It says so if the Region of one of these clusters is slow. */
+export const awsFor = async (flags: RunFlags, clusters: readonly ClusterRef[], { listeners }: Run): Promise<Aws> =>
+  openAws(await discoveryScope(flags, wiring), (region, giveUpAt) => {
+    if (!clusters.some((cluster) => cluster.region === region)) return
+    listeners.say(`No answer yet from AWS in ${region}. Giving up at ${formatTime(giveUpAt.toISOString())}`)
+  })

@@ -50,7 +50,7 @@ export const runStart = async (start: Start): Promise<RotationState> => {
   }
 
   const complete = flags['dry-run'] ? { ...flags, 'new-password': flags['new-password'] ?? ['generate'] } : flags
-  const rotation = await readNewRotation(complete, REQUIRED)
+  const rotation = await readNewRotation(complete, run, REQUIRED)
   const { people, store, ...passwords } = await gatherSecrets(complete, rotation, run)
   const { request, ports, utility, identities, warningsFor } = await prepare(flags, rotation, run)
   const presentAll = (plan: Plan) =>

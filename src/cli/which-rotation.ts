@@ -7,6 +7,7 @@ import type { Journals } from '../rotation/journal/journal.js'
 import type { PendingRecord } from '../rotation/pending-record.js'
 import type { RotationState } from '../rotation/state.js'
 import { readState } from '../rotation/status.js'
+import { type CommandLine, formatCommand } from './advice/command-line.js'
 import { parseClusterRef, parseRotationId } from './options/values.js'
 
 /** Flags, or the settings of a family. */
@@ -32,7 +33,7 @@ export const soughtBy = (values: Values): Sought => ({
  * @returns also the errors of journals that can't be read, and might be the one
  * @throws {OperatorError} `SEVERAL_ROTATIONS` (exit 2)
  */
-export const findJournal = async (journals: Journals, sought: Sought) => {
+export const findJournal = async (journals: Journals, sought: Sought, line: CommandLine) => {
   const isNarrow = sought.clusterIds.length + sought.users.length > 0
   const states: RotationState[] = []
   const errors: OperatorError[] = []
@@ -44,17 +45,31 @@ export const findJournal = async (journals: Journals, sought: Sought) => {
     if (state && isSought(sought, state.record)) states.push(state)
     if (isNarrow && states.at(-1)?.begun) break
   }
-  const open = states.filter(isOpen)
-  // A start that was killed before it stored anything doesn't hide the rotation that is open.
-  const begun = open.filter((state) => state.begun)
-  if (begun.length > 1) throw severalRotations(begun.map(({ record }) => record))
+  const begun = states.filter((state) => state.begun)
+  // If a newer rotation of its users has begun, another machine has ended it.
+  const isSuperseded = ({ record }: RotationState, index: number) =>
+    begun.slice(0, index).some((newer) => isSought(subjectOf(record), newer.record))
+  const open = begun.filter((state, index) => isOpen(state) && !isSuperseded(state, index))
+  if (open.length > 1)
+    throw severalRotations(
+      open.map(({ record }) => record),
+      line,
+    )
   const newest = states.find((state) => state.begun || isOpen(state))
-  return { state: begun[0] ?? newest ?? states[0] ?? null, errors }
+  return { state: open[0] ?? newest ?? states[0] ?? null, errors }
 }
 
-export const severalRotations = (records: readonly PendingRecord[]): OperatorError =>
+const subjectOf = ({ clusters, users }: PendingRecord): Sought => ({
+  rotationId: null,
+  clusterIds: clusters.map(({ clusterId }) => clusterId),
+  users,
+})
+
+export const severalRotations = (records: readonly PendingRecord[], line: CommandLine): OperatorError =>
   usageError(
     'SEVERAL_ROTATIONS',
     `${records.length} rotations are open`,
-    records.map(({ rotationId, family, users }) => `--rotation ${rotationId}   ${family ?? users.join(', ')}`),
+    records.map(({ rotationId, family, users }) => {
+      return `${formatCommand(line, line.command, { rotation: rotationId })}   for ${family ?? users.join(', ')}`
+    }),
   )

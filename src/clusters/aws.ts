@@ -1,6 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { AwsCloudHsmApi } from '../adapters/cloudhsm-api/aws-cloudhsm-api.js'
+import { DEFAULT_LIMITS } from '../adapters/cloudhsm-api/limits.js'
 import { regionCatalogue } from '../adapters/cloudhsm-api/regions.js'
+import type { RegionName } from '../domain/ids.js'
 import { placesOf } from '../domain/places.js'
 import type { CloudHsmApi, DiscoveryScope, Place } from '../domain/ports.js'
 import type { KnownCluster } from './inventory.js'
@@ -16,14 +18,30 @@ export interface Aws {
 /** A rotation doesn't depend on the caller's ARN, and a network may have no route to STS. */
 const CALLER_MS = 1_000
 
-export const openAws = (scope: DiscoveryScope): Aws => {
+/** A Region that takes longer is reported. */
+const SLOW_MS = 4_000
+
+/** @param onWaiting is called for a Region that is slow to answer */
+export const openAws = (scope: DiscoveryScope, onWaiting: (region: RegionName, giveUpAt: Date) => void): Aws => {
+  const api = new AwsCloudHsmApi({ regions: regionCatalogue().all })
+  const open: CloudHsmApi['open'] = async (place, endpointUrl) => {
+    const opened = await api.open(place, endpointUrl)
+    const giveUpAt = new Date(Date.now() + DEFAULT_LIMITS.placeMs)
+    const timer = setTimeout(() => onWaiting(place.region, giveUpAt), SLOW_MS).unref()
+    const close = opened.close.bind(opened)
+    opened.close = () => {
+      clearTimeout(timer)
+      close()
+    }
+    return opened
+  }
   const callers = new Map<string, Promise<string | null>>()
   const ask = async (place: Place) => {
     const { callerOf } = await import('../adapters/aws/caller.js')
     return callerOf(place, { ...scope, regions: [place.region] }).catch(() => null)
   }
   return {
-    api: new AwsCloudHsmApi({ regions: regionCatalogue().all }),
+    api: { regions: api.regions, open },
     scope,
     callerAt: (place) => {
       const key = `${place.profile} ${place.roleArn}`

@@ -7,7 +7,7 @@ import { sharedFleet } from '../helpers/shared-fleet.js'
 import { STORE_RECIPIENT } from '../helpers/store-key.js'
 import { NEW_PASSWORD, type Workplace } from '../helpers/workplace.js'
 
-const NAMES = ['flags', 'family', 'typed', 'older', 'newer', 'status', 'watched'] as const
+const NAMES = ['flags', 'family', 'typed', 'older', 'newer', 'status', 'watched', 'stale'] as const
 const families = Object.fromEntries(NAMES.map((name) => [name, testFamily(name)]))
 const fleet = sharedFleet(families)
 
@@ -64,6 +64,7 @@ test('without a name a command takes the only open rotation, and list shows all 
   expect(await older.rollback()).toMatchObject({ exitCode: 2, json: { error: { code: 'SEVERAL_ROTATIONS' } } })
   expect(await newer.resume([`--rotation=${second}`], sameHost)).toMatchObject(COMPLETED)
   expect((await older.rollback()).json).toMatchObject({ rotationId: first, outcome: 'rolled-back' })
+  expect((await older.resume(older.clusterFlags)).json).toMatchObject({ rotationId: first, outcome: 'rolled-back' })
 
   await appendFile(join(older.stateDir, 'rotations', `${first}.jsonl`), '{}\n{}\n')
   expect(await older.run(['rotate', 'list', '--json'])).toMatchObject({
@@ -73,6 +74,14 @@ test('without a name a command takes the only open rotation, and list shows all 
       unreadable: [{ rotationId: first, error: { code: 'JOURNAL_BROKEN' } }],
     },
   })
+})
+
+test("a rotation that another machine has ended doesn't count as open once a newer one has begun", async () => {
+  const place = await fleet.at('stale')
+  await place.start(PAUSE)
+  await place.rollback([], onOtherMachine(place))
+  const { rotationId } = (await place.start(PAUSE)).json
+  expect((await place.status()).json.rotationId).toBe(rotationId)
 })
 
 test("status answers from the journal if the store fails, and says that it wasn't compared", async () => {

@@ -37,8 +37,7 @@ describe('where a secret comes from', () => {
     expect(error.code).toBe('LITERAL_SECRET')
     expect(error.exitCode).toBe(2)
     expect(error.message).toContain('--admin-password')
-    expect(error.suggestions[0]).toContain('prompt, env:NAME, file:PATH, command:CMD, secretsmanager:ID[#KEY]',
-    )
+    expect(error.suggestions[0]).toContain('prompt, env:NAME, file:PATH, command:CMD, secretsmanager:ID[#KEY]')
     expect(shownParts(error)).not.toContain('TEST-SECRET')
   })
 })

@@ -53,10 +53,8 @@ ${exitCodes({ 0: 'planned', 2: 'a flag is wrong', 3: "the rotation couldn't star
         : JSON.stringify(result, null, 2)
     if (path !== undefined) await writeOut(path, `${text.trimEnd()}\n`, { mode: 0o644 })
     if (format && path === undefined) this.logRaw(text)
-    else
-      this.log(
-        `${renderPlan(plan, { endpointUrl: flags['endpoint-url'] })}${path === undefined ? '' : `\nWritten to ${path}`}`,
-      )
+    else this.log(renderPlan(plan, { endpointUrl: flags['endpoint-url'] }))
+    if (path !== undefined) this.log(`Wrote ${path}`)
     for (const warning of planned?.warnings ?? []) this.note(warning)
     return result
   }
