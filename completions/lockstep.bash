@@ -5,7 +5,7 @@ _lockstep() {
   # A blank before the cursor begins another word.
   [[ ${COMP_LINE:0:COMP_POINT} == *[[:space:]] ]] && typed+=('')
   word=${typed[-1]}
-  # Bash completes what stands behind the last of its own word breaks.
+  # Bash completes the text after the last of its own word breaks.
   prefix=''
   [[ $word == *[:=]* && $COMP_WORDBREAKS == *:* ]] && prefix=${word%"${word##*[:=]}"}
   COMPREPLY=()

@@ -7,7 +7,7 @@ _lockstep() {
   from=$answer[1]
   for line in "${(@)answer[2,-1]}"; do
     [[ -z $line ]] && continue
-    # What ends so goes on without a blank.
+    # No space follows a word with such an ending.
     if [[ ${line%%$'\t'*} == *[:=] ]]; then
       open+=("${line%%$'\t'*}")
     else

@@ -6,7 +6,7 @@ import { answerCompletion } from './completion/answer.js'
 const HELP_PAGE = 'dist/app/help.txt'
 /** What the scripts in `completions/` call first. */
 const COMPLETE = '__complete'
-/** Stands in that page for what is only known when it is shown. */
+/** A placeholder in that page, for what is only known when it's shown. */
 const VERSION_MARK = '{version}'
 
 /**
@@ -51,7 +51,7 @@ const helpPage = (read: (path: string) => string): string | null => {
 }
 
 /**
- * Gives such an answer from a package whose folder `dist/app/cli` this file stands in.
+ * Gives such an answer from the package that has this file in `dist/app/cli`.
  * @returns false where it has none, or cannot write it: the program then tells why
  */
 export const answeredAtOnce = (argv: string[]): boolean => {

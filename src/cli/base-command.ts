@@ -79,7 +79,7 @@ export abstract class BaseCommand extends Command {
     if (given.raw.length > 0) {
       const { parsedWords } = await import('./parsed-words.js')
       const line = { ...this.line, family: (given.args['family'] as string | undefined) ?? null }
-      this.line = { ...this.line, flags: parsedWords(given.raw, this.ctor.flags, line) }
+      this.line = { ...this.line, flags: parsedWords(given.raw, this.ctor.flags ?? {}, line) }
     }
     this.family = await this.familyFor({ args: given.args, flags: this.typed })
     if (this.family === null) return given
@@ -136,7 +136,7 @@ export abstract class BaseCommand extends Command {
     const [report, exitCode] = [reportOf(error), exitCodeOf(error) as ExitCode]
     if (report.next.length > 0 || exitCode !== EXIT.usage) return { report, exitCode }
     const [, unknown] = /^Nonexistent flags?: --([^\s,]+)/.exec(error.message) ?? []
-    const meant = unknown === undefined ? [] : nearest(unknown, Object.keys(this.ctor.flags))
+    const meant = unknown === undefined ? [] : nearest(unknown, Object.keys(this.ctor.flags ?? {}))
     const next = [
       ...meant.map((flag) => `Did you mean --${flag}?`),
       `lockstep ${this.line.command} --help   see the flags`,

@@ -28,7 +28,7 @@ export const GENERATED = {
 /**
  * The rule a new password breaks, in words that do not show it, or null. Reasons: the utility documents no quoting,
  * takes words with a leading `-` for options (`-hpswd`, `-2fa`), and a terminal gives control characters a meaning of
- * their own; PKCS #11 splits `user:password` at the colon; nobody documents in which encoding other than ASCII an HSM
+ * their own; PKCS #11 splits `user:password` at the colon; AWS doesn't document in which encoding other than ASCII an HSM
  * compares, so two clients may send different bytes for one letter.
  */
 export const brokenPasswordRule = (password: Secret): string | null => {
@@ -88,10 +88,10 @@ const impossible = (text: string): string | null => {
   return null
 }
 
-/** Somebody may have one of these in force; nobody wants it as a new one. */
+/** An existing password may be one of these words, but as a new one it's a mistake. */
 const wordForNone = (text: string): Mistake | null =>
   /^(?:generate|undefined)$/.test(text)
-    ? { looks: 'is a word that stands for one', instead: '--new-password generate   makes one' }
+    ? { looks: 'is a keyword, not a password', instead: 'To have one generated: --new-password generate' }
     : null
 
 const nameIn = (of: string): string => of.slice(of.indexOf(':') + 1)
@@ -105,7 +105,7 @@ const mistaken = (whose: string, { looks, instead }: Mistake) =>
  */
 export const generatePassword = (randomInt: (below: number) => number = (below) => cryptoRandomInt(below)): Secret => {
   const { length, alphabet } = GENERATED
-  // Drawn anew as a whole where a class is missing: mending single places would make some passwords likelier.
+  // If a class is missing, all of it is drawn again: replacing single characters would make some passwords likelier.
   for (;;) {
     const text = Array.from({ length }, () => alphabet.charAt(randomInt(alphabet.length))).join('')
     if (CLASSES.every((letters) => [...letters].some((letter) => text.includes(letter)))) return new Secret(text)

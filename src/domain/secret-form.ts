@@ -72,7 +72,7 @@ const newPasswordFormOf = (text: string): NewPasswordForm | null => {
 }
 
 /**
- * Reads `[CLUSTER=]SECRET`. What stands before the first `=` names a cluster only where it has the form of one and a
+ * Reads `[CLUSTER=]SECRET`. The text before the first `=` names a cluster only if it has the form of one and a
  * SECRET follows, because paths and commands may hold `=` too.
  * @throws {OperatorError} `LITERAL_SECRET` (exit 2)
  */

@@ -58,7 +58,7 @@ const notFound = (discovery: Discovery, ref: ClusterRef): OperatorError => {
     'CLUSTER_NOT_FOUND',
     ref.region === undefined || isLookedUp
       ? `cluster ${showClusterRef(ref)} was not found in ${(asked.length > 0 ? asked : regions).join(', ')}${failed}`
-      : `nobody knows whether cluster ${showClusterRef(ref)} is there: ${gaps.join('; ')}`,
+      : `can't tell whether cluster ${showClusterRef(ref)} exists: ${gaps.join('; ')}`,
     [
       ...problemAdvice(problemsIn(discovery, ref.region)),
       ...(sameId.length > 0 ? sameId : near)

@@ -14,7 +14,12 @@ const LITERAL = 'TEST-SECRET-typed-1'
 
 /** By code and exit code. `HERE` is a folder that has `notes.txt`. */
 const WRONG: Readonly<Record<string, readonly string[]>> = {
-  'USAGE 2': ['rotate start --store --yes', 'rotate start --user CU:one CU:two', `${ALL} --pause-before lunch`],
+  'USAGE 2': [
+    'rotate list --all',
+    'rotate start --store --yes',
+    'rotate start --user CU:one CU:two',
+    `${ALL} --pause-before lunch`,
+  ],
   'FLAG_MISSING 2': [
     'rotate start',
     `${START} ${STORE}`,

@@ -51,7 +51,7 @@ export const complete = (typed: readonly string[], { commands, topics, values }:
   ])
 }
 
-/** The first sentence of an explanation, or what stands before its semicolon. */
+/** The first sentence of an explanation, or the part before its semicolon. */
 const brief = (description = ''): string => /^.*?(?=;|\.(?: [A-Z]|$)|$)/s.exec(description)?.[0] ?? ''
 
 const isRepeatable = (flag: Command.Flag.Cached | undefined): boolean =>
@@ -84,7 +84,7 @@ const fitting = (word: string, words: Completion['words']): Completion => ({
 
 /**
  * @param form how the help writes the value, e.g. `[CLUSTER=]SECRET|generate`
- * @param word all of it, with the flag where `=` stands behind that
+ * @param word all of it, including the flag if `=` follows that
  * @param value the part that is the value
  */
 const formsOf = (form: string, word: string, value: string, values: Choices['values']): Completion => {

@@ -70,8 +70,8 @@ export const refuseSharedClusters = ({ families }: Families): void => {
       if (clusters.length === others.length && others.every((one) => clusters.includes(one))) continue
       throw usageError(
         'BAD_FAMILIES',
-        `${family.position} families.${family.name}: ${clusterId} stands in ${other.name} too, with other clusters beside it`,
-        ['clusters that are clones of one another are one family; lockstep clusters list   shows which are'],
+        `${family.position} families.${family.name}: ${clusterId} is also in ${other.name}, which has different clusters`,
+        ['lockstep clusters list   clones belong in one family. To see them'],
       )
     }
   }

@@ -3,14 +3,14 @@ import { Args } from '@oclif/core'
 /** The argument of commands that take a family's name in the place of flags. */
 export const familyArg = {
   family: Args.string({
-    description: 'Family of the families file: what stands there are the defaults of the flags.',
-    // Else the command would wait for somebody to write one into its stdin.
+    description: 'Family in lockstep.yaml; its settings are the defaults of the flags',
+    // Otherwise the command would wait for a name on stdin.
     ignoreStdin: true,
   }),
 }
 
 /** Advice wherever a family would say what is missing. */
-export const FAMILY_NAMES = 'lockstep families list   shows names that may stand behind the command'
+export const FAMILY_NAMES = 'lockstep families list   name a family; to see which there are'
 
-/** Where families are looked for when nobody says where. */
+/** The default of `--file`. */
 export const FAMILIES_FILE = 'lockstep.yaml'

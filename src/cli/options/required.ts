@@ -27,5 +27,10 @@ const missing = (flags: readonly (readonly [flag: string, example: string])[]) =
   const message =
     others.length === 0 ? `${last} is missing` : `${others.toReversed().join(', ')} and ${last} are missing`
   const examples = flags.map(([, example]) => example).join(' ')
-  return usageError('FLAG_MISSING', message, names.includes('--source') ? [FAMILY_NAMES, examples] : [examples])
+  const advice = examples.startsWith('-') ? `Add it, for example: ${examples}` : examples
+  return usageError(
+    'FLAG_MISSING',
+    message,
+    names.includes('--source') ? [FAMILY_NAMES, `Or add ${examples}`] : [advice],
+  )
 }

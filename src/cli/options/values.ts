@@ -15,13 +15,13 @@ export const parseClusterRef = (text: string): ClusterRef => {
   ])
 }
 
-/** What no cluster ID has, where `text` looks like one all the same. Source: CloudHSM v2 API model. */
+/** Why a text that looks like a cluster ID isn't one. Source: CloudHSM v2 API model. */
 const slipIn = (text: string): string[] => {
   const id = /(?:^|\/)cluster-([^/]*)$/.exec(text)?.[1]
   if (id === undefined) return []
   const strange = [...new Set(id.replace(/[2-7a-zA-Z]/g, ''))]
   if (strange.length > 0) return [`no cluster ID has ${strange.map((one) => `"${one}"`).join(' or ')} in it`]
-  return id.length < 11 || id.length > 16 ? [`${id.length} characters stand behind "cluster-", and 11 are usual`] : []
+  return id.length < 11 || id.length > 16 ? [`${id.length} characters follow "cluster-", and 11 are usual`] : []
 }
 
 /** Parses `[CLUSTER=]NAME`. */

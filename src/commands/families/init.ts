@@ -18,9 +18,8 @@ interface InitDocument {
 export default class FamiliesInit extends BaseCommand {
   static override summary = 'Write a families file from the clusters that AWS reports.'
   static override description = `${paragraph(
-    'Each family of clones gets its clusters, and lines to complete: users, admin, where passwords come from, store. Beside',
-    'the file stands its schema, by which editors complete and check it. Name the families as you speak of them, and keep',
-    'both files in version control: there is no secret in them. A file that is there already is not touched.',
+    'Writes a family for each set of clones that AWS lists, and beside the file a schema for your editor.',
+    'Rename the families as you like, and keep the file in version control. An existing file is never replaced.',
   )}
 
 ${exitCodes({

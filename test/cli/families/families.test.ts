@@ -130,7 +130,7 @@ describe('a mistake in the file is told with its place', () => {
 
   test('a cluster in two families with different others', async () => {
     const words = await complaint(...FAMILY, `    destination: ${OTHER}`, '  other:', `    source: ${OTHER}`)
-    expect(words).toContain('families.other: cluster-bbbbbbbbbbb stands in payments too')
+    expect(words).toContain('families.other: cluster-bbbbbbbbbbb is also in payments')
   })
 
   test('two families of the same clusters have different users, and are right', async () => {
