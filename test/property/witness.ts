@@ -20,6 +20,10 @@ export const accepts = (call: Call, hsm: Pick<Hsm, 'id'>, user: string, password
   call.password === password &&
   call.target?.hsms.some(({ hsmId }) => hsmId === hsm.id) === true
 
+/** Whether a user's ID on one HSM is that of the same user on the other, or is free there along with the name. */
+const isSameUser = (from: Hsm, to: Hsm, user: string): boolean =>
+  [...to.accounts].every(([name, { id }]) => (id === from.accounts.get(user)?.id) === (name === user))
+
 /** Watches what lockstep does to the HSMs and the store. It never asks the engine what it knows. */
 export class Witness implements Observer {
   readonly violations: string[] = []
@@ -92,6 +96,9 @@ export class Witness implements Observer {
     const isByHand = call.name === 'replicate' && !this.world.hsm(call.detail ?? '').accounts.get(user)?.setBy
     if (!isByHand && !this.#stored.has(`${user} ${password}`))
       this.report(`${target.id} gets a password before the store`)
+    if (call.name === 'replicate' && !isSameUser(this.world.hsm(call.detail ?? ''), this.world.hsm(target.id), user)) {
+      this.report(`syncUser names an ID that is another user on ${target.id}`)
+    }
     if (!process.calls.some(({ name, result }) => name === 'before-change' && result === 'done')) {
       this.report('a run writes before --before-change')
     }
@@ -249,6 +256,11 @@ export class Witness implements Observer {
 
   #checkEnd(rotation: Rotation): void {
     if (rotation.hook === null) this.report('the rotation ends, and --after-change never succeeded')
+    const isUnderWay = (call: Call) =>
+      isWrite(call) && call.fault?.endsWith('late') && call.at + RESPONSE_TIMEOUT_MS - 1 > this.world.time.ms
+    if (this.world.processes.some(({ calls }) => calls.some(isUnderWay))) {
+      this.report('the rotation ends while a command may still overwrite the next one')
+    }
     const promotes = directionOf(rotation) === 'forward' && !rotation.record.repeat
     for (const user of this.world.users) {
       const { current, previous } = this.world.stored(user)
