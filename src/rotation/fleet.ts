@@ -97,11 +97,8 @@ export class Fleet {
     })
   }
 
-  /**
-   * Makes targets and groups from the last list. What the run has seen of a target stays.
-   * @returns whether there is new work
-   */
-  async arrange(record: PendingRecord): Promise<boolean> {
+  /** Makes targets and groups from the last list. What the run has seen of a target stays. */
+  async arrange(record: PendingRecord): Promise<void> {
     const unusable: TargetProblem[] = []
     const targets = neededClusters(record).flatMap((cluster) => {
       const { clusterId, region } = cluster
@@ -115,13 +112,12 @@ export class Fleet {
       return found.targets ?? known.map(({ origin: _origin, ...target }) => target)
     })
 
-    let hasNewWork = false
     this.unusable = unusable
     this.groups = groupsOf(record.utility, targets, record.rollout, ({ id }) => this.get(id)?.late ?? false)
     this.targets = this.groups.flatMap((group, index) =>
       group.targets.map((target) => {
         const known = this.get(target.id)
-        if (known === undefined || reconcile(known, target)) hasNewWork = true
+        if (known !== undefined) reconcile(known, target)
         return Object.assign(known ?? newTarget(target, record), { target, group: index })
       }),
     )
@@ -130,7 +126,6 @@ export class Fleet {
     const text = JSON.stringify(event)
     if (text !== this.#announced) await this.recorder.emit(event)
     this.#announced = text
-    return hasNewWork
   }
 }
 
@@ -152,20 +147,16 @@ const newTarget = (target: PlannedTarget, record: PendingRecord): TargetState =>
   users: record.users.map(newProgress),
 })
 
-/**
- * Gives a target another chance if HSMs were added, deleted or moved, unless the ones at fault are still there.
- * @returns whether it changed
- */
-const reconcile = (state: TargetState, now: Target): boolean => {
+/** Gives a target another chance if HSMs were added, deleted or moved, unless the ones at fault are still there. */
+const reconcile = (state: TargetState, now: Target): void => {
   const addressOf = (target: Target, id: string) => target.hsms.find(({ hsmId }) => hsmId === id)?.eniIp
   const isSame = (id: string) => addressOf(state.target, id) === addressOf(now, id)
   const { error } = state
 
   const isReplaced = error?.code === 'HSMS_CHANGED' && state.changes++ < MAX_CHANGES
-  if (!isReplaced && [...state.target.hsms, ...now.hsms].every(({ hsmId }) => isSame(hsmId))) return false
+  if (!isReplaced && [...state.target.hsms, ...now.hsms].every(({ hsmId }) => isSame(hsmId))) return
 
   const atFault = error !== null && 'where' in error ? error.where.hsmIds : []
   if (isReplaced || atFault.length === 0 || !atFault.every(isSame)) state.error = null
   state.inspection = null
-  return true
 }

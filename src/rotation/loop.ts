@@ -57,6 +57,8 @@ const loop = async (run: OwningRun): Promise<void> => {
   const working = new Map<TargetState, Promise<void>>()
   const failures: unknown[] = []
   const begin = (state: TargetState, step: TargetStep) => {
+    // AWS's list is read after the last step on any target.
+    run.did.refreshed = false
     const done = doTargetStep(run, state, step).catch((error) => void failures.push(error))
     working.set(
       state,
@@ -187,7 +189,8 @@ const runBeforeHook = async (run: OwningRun): Promise<void> => {
 const refresh = async (run: OwningRun): Promise<void> => {
   const { fleet, ownership } = run
   await fleet.read(ownership.record)
-  run.did.refreshed = !(await fleet.arrange(ownership.record))
+  await fleet.arrange(ownership.record)
+  run.did.refreshed = true
   ownership.record = { ...ownership.record, clusters: fleet.clusters }
 }
 

@@ -16,14 +16,12 @@ const network =
 
 const add =
   (from: 'sibling' | 'backup'): Change =>
-  ({ cluster }, world) => {
+  ({ cluster }) => {
     if (cluster.all.length < 6) cluster.add(from)
-    cluster.changedAt = world.time.ms
   }
 
-const remove: Change = (hsm, world) => {
+const remove: Change = (hsm) => {
   if (hsm.cluster.hsms.filter(({ answers }) => answers).length > 1) hsm.state = 'DELETED'
-  hsm.cluster.changedAt = world.time.ms
 }
 
 const failures =
@@ -37,13 +35,11 @@ const failures =
 export const OUTAGES = {
   silent: network('silent'),
   unreachable: network('unreachable'),
-  degraded: (hsm, world) => {
+  degraded: (hsm) => {
     if (hsm.state !== 'ACTIVE') return
     hsm.state = 'DEGRADED'
-    hsm.cluster.changedAt = world.time.ms
     return () => {
       if (hsm.state === 'DEGRADED') hsm.state = 'ACTIVE'
-      hsm.cluster.changedAt = world.time.ms
     }
   },
   'region-lost': ({ cluster }) => {
@@ -56,12 +52,10 @@ export const OUTAGES = {
       cluster.listed = true
     }
   },
-  emptied: ({ cluster }, world) => {
+  emptied: ({ cluster }) => {
     for (const hsm of cluster.all) hsm.state = 'DELETED'
-    cluster.changedAt = world.time.ms
     return () => {
       cluster.add('backup')
-      cluster.changedAt = world.time.ms
     }
   },
   'ignores-changes': (hsm) => {
@@ -76,14 +70,12 @@ export const CHANGES = {
   ...OUTAGES,
   added: add('sibling'),
   'added-from-backup': add('backup'),
-  'being-created': ({ cluster }, world) => {
+  'being-created': ({ cluster }) => {
     if (cluster.all.length >= 6) return
     const hsm = cluster.add('backup')
     hsm.state = 'CREATE_IN_PROGRESS'
-    cluster.changedAt = world.time.ms
     return () => {
       if (hsm.state === 'CREATE_IN_PROGRESS') hsm.state = 'ACTIVE'
-      cluster.changedAt = world.time.ms
     }
   },
   deleted: remove,
@@ -91,9 +83,8 @@ export const CHANGES = {
     add('backup')(hsm, world, user)
     remove(hsm, world, user)
   },
-  moved: (hsm, world) => {
+  moved: (hsm) => {
     hsm.address = `${hsm.address}0` as EniIp
-    hsm.cluster.changedAt = world.time.ms
   },
   // An application logs out only when the operator is told to stop it.
   'logged-in': (hsm, _, user) => void hsm.logins.set('application', user),

@@ -5,8 +5,9 @@ import type { Hsm } from '../world/fleet.js'
 import type { Machine } from '../world/machine.js'
 import { PASSWORD_MARK } from '../world/passwords.js'
 import { fails, type Process } from '../world/process.js'
+import { isWrite } from './calls.js'
 import { directionOf, type Rotation } from './rotations.js'
-import { accepts, isWrite, type Witness } from './witness.js'
+import { has, type Witness } from './witness.js'
 
 /** The store took the record without an answer, and then couldn't be read. The next command finds the record. */
 const cannotKnowItBegan = (start: Process): boolean =>
@@ -15,7 +16,7 @@ const cannotKnowItBegan = (start: Process): boolean =>
 /** Compares what commands and `status` say with what the witness has seen. */
 export class Claims {
   /** Who said what about a rollback since the store last changed. */
-  #promises: { readonly by: string; readonly possible: boolean | null; readonly version: unknown }[] = []
+  #promises: { readonly by: string; readonly possible: boolean | null; readonly version: number }[] = []
 
   constructor(
     private readonly witness: Witness,
@@ -102,7 +103,7 @@ export class Claims {
       if (wrong !== undefined) witness.report(`${by} says ${row.state} of ${wrong}, which is false`)
     }
     if (knowsStore && summary.rollback.reason !== 'ended') {
-      this.#promises.push({ by, possible: summary.rollback.possible, version: this.#version() })
+      this.#promises.push({ by, possible: summary.rollback.possible, version: world.storeVersion })
     }
   }
 
@@ -118,10 +119,7 @@ export class Claims {
       return hsms.some(({ accounts }) => (accounts.get(user)?.password ?? 'by-hand') === 'by-hand')
     }
     const password = rotation[row.state].get(user)
-    if (account?.password === password) return true
-    // No engine can know what a person changes after its last login there.
-    const wasAccepted = world.processes.some(({ calls }) => calls.some((call) => accepts(call, hsm, user, password)))
-    return wasAccepted && (account?.setBy ?? null) === null
+    return world.processes.some((process) => has(process, hsm, user, password))
   }
 
   /** `rollback.possible` has to be what the next rollback finds. */
@@ -134,9 +132,5 @@ export class Claims {
     if (broken !== undefined)
       this.witness.report(`${broken.by} said ${broken.possible} of a rollback that is ${outcome}`)
     this.#promises = []
-  }
-
-  #version(): number {
-    return this.witness.world.storeVersion
   }
 }

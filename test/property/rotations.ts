@@ -19,13 +19,13 @@ export interface Rotation {
   readonly ownedUntil: Map<number, number>
 }
 
-/** Follows the store. Call it after each change of the store. */
-export const follow = (world: World, rotations: Map<string, Rotation>): void => {
+/** Call it after each change of the store. Returns the rotation whose record is there. */
+export const follow = (world: World, rotations: Map<string, Rotation>): Rotation | undefined => {
   for (const { ownedUntil } of rotations.values()) {
     for (const [pid, until] of ownedUntil) if (until > world.time.ms) ownedUntil.set(pid, world.time.ms)
   }
   const { record } = world
-  if (record === null) return
+  if (record === null) return undefined
   const { rotationId } = record
   const rotation = rotations.get(rotationId) ?? {
     record,
@@ -48,6 +48,7 @@ export const follow = (world: World, rotations: Map<string, Rotation>): void => 
     rotation.old.set(user, current)
     rotation.previous.set(user, previous)
   }
+  return rotation
 }
 
 export const directionOf = ({ decided, record }: Rotation): 'forward' | 'back' => decided ?? record.direction

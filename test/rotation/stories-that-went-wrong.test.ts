@@ -86,3 +86,13 @@ test("the advice ends a rotation that can't roll back, if its last cluster is lo
   const advice = await readAdvice(await world.A.run('resume'))
   expect((await world.A.run(advice?.commands.at(-1) ?? '')).codes).toEqual(['HSMS_SKIPPED'])
 })
+
+test("AWS's list is read again after the last write, also if it was read when an HSM was deleted", async () => {
+  const world = watched()
+  world.at('setPassword cluster-a', () => {
+    world.hsm('a1').state = 'DELETED'
+  })
+  world.at('setPassword cluster-b', () => world.cluster('a').add('backup'))
+  await world.A.run('start')
+  expect(world.passwords()).toEqual({ a2: 'new', b1: 'new' })
+})

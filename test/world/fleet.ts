@@ -53,8 +53,6 @@ export class Cluster {
   listed = true
   /** How many admins must approve a change. */
   quorum = 0
-  /** When a story last changed what AWS lists, in milliseconds. */
-  changedAt = 0
 
   constructor(
     readonly id: ClusterId,

@@ -1,0 +1,21 @@
+import type { Hsm } from '../world/fleet.js'
+import { type Call, HSM_WRITES, type Process } from '../world/process.js'
+
+export const isWrite = ({ name }: Call): boolean => (HSM_WRITES as readonly string[]).includes(name)
+
+/** The command arrives just before the response timeout. */
+export const isLate = ({ fault }: Call): boolean => fault === 'late' || fault === 'kill-late'
+
+/** Whether a login of this process has succeeded with this password on this HSM. */
+export const wasAccepted = ({ calls }: Process, hsm: Hsm, user: string, password: unknown): boolean =>
+  calls.some(
+    (call) =>
+      call.name === 'login' &&
+      call.result === 'done' &&
+      call.user === user &&
+      call.password === password &&
+      call.target?.hsms.some(({ hsmId }) => hsmId === hsm.id),
+  )
+
+/** A process may be frozen between a listing and its command. It can't know what people change meanwhile. */
+export const hasSlept = ({ calls }: Process): boolean => calls.some(({ fault }) => fault === 'sleep')

@@ -1,0 +1,37 @@
+import type { Target } from '../../src/hsm/target.js'
+import type { Hsm } from '../world/fleet.js'
+import type { Process } from '../world/process.js'
+import { isWrite, wasAccepted } from './calls.js'
+import { isSkipped, type Rotation } from './rotations.js'
+
+/** How long a target may take to answer, and still keep its place in a `resume`. */
+const GRACE_MS = 5000
+
+/**
+ * The source goes alone, then the canary, then one Region at a time or all at once.
+ * @returns the cluster or HSM that had to be verified before this write, and isn't
+ */
+export const unverifiedBefore = (process: Process, rotation: Rotation, target: Target): string | undefined => {
+  const { world, calls } = process
+  const hsms = world.hsms.filter((hsm) => !isSkipped(rotation.record, hsm))
+  const isVerified = (hsm: Hsm) => world.users.every((user) => wasAccepted(process, hsm, user, rotation.new.get(user)))
+
+  if (process.commandLine.startsWith('start')) {
+    const clusters = [...new Set(hsms.map(({ cluster }) => cluster))]
+    const place = clusters.findIndex(({ id }) => id === target.clusterId)
+    const open = clusters.slice(0, Math.min(place, 2)).find((cluster) => !cluster.hsms.some(isVerified))
+    if (open !== undefined) return open.id
+  }
+
+  // `resume` takes all targets that didn't answer at first together, at the end.
+  const graceEnds = (calls.find(({ name }) => name === 'inventory')?.at ?? 0) + GRACE_MS
+  const reads = calls.filter((call) => call.target?.id === target.id && !isWrite(call))
+  const answeredAtOnce = reads.some(({ name, at }) => name === 'listUsers' && at < graceEnds)
+  if (!answeredAtOnce || reads.some(({ fault }) => fault !== undefined)) return undefined
+
+  const verified = new Set(hsms.filter(isVerified).map((hsm) => (world.utility === 'cmu' ? hsm.id : hsm.cluster.id)))
+  const isParallel = ({ region }: Target) =>
+    verified.size >= 2 && (rotation.record.rollout === 'all-at-once' || region === target.region)
+  const written = calls.filter(isWrite).map((call) => call.target as Target)
+  return written.find((other) => other.id !== target.id && !verified.has(other.id) && !isParallel(other))?.id
+}

@@ -1,0 +1,39 @@
+import { flagsOf } from '../world/command.js'
+import { type Account, type Hsm, LOCKS_AT } from '../world/fleet.js'
+import type { Machine } from '../world/machine.js'
+import type { Call } from '../world/process.js'
+import { hasSlept, isLate } from './calls.js'
+
+/** A run adds at most one failed login between two writes, and no run causes the failure before the one that locks. */
+export class Logins {
+  /** `pid hsm user`: a login of this process has failed there, and it hasn't written since. */
+  readonly #failed = new Set<string>()
+  /** Which machine caused each failed login since the HSM's count was 0. A write makes a new `Account`. */
+  readonly #causes = new WeakMap<Account, Machine[]>()
+
+  wrote({ process, target, user }: Call): void {
+    for (const { hsmId } of target?.hsms ?? []) this.#failed.delete(`${process.pid} ${hsmId} ${user}`)
+  }
+
+  /** Call it when a login has reached an HSM. Returns what is wrong with it. */
+  check(call: Call, hsm: Hsm): string | null {
+    const { process, user = '' } = call
+    const account = hsm.accounts.get(user)
+    if (account === undefined) return null
+    const causes = account.failures === 0 ? [] : [...(this.#causes.get(account) ?? []), process.machine]
+    this.#causes.set(account, causes)
+    if (account.failures === 0) return null
+
+    const key = `${process.pid} ${hsm.id} ${user}`
+    if (this.#failed.has(key)) return `two logins of ${user} fail on ${hsm.id} without a write between them`
+    this.#failed.add(key)
+    // A login that arrives late was allowed by the count that the HSM had when it was sent.
+    if (isLate(call)) return null
+
+    // CMU shows the count. If it's above the limit, an application locked the user after lockstep had looked.
+    const seesCount = process.world.utility === 'cmu' && account.failures <= LOCKS_AT && !hasSlept(process)
+    const known = seesCount ? account.failures : causes.filter((machine) => machine === process.machine).length
+    const limit = Number(flagsOf(process.commandLine).get('lockout-limit')?.at(-1) ?? LOCKS_AT)
+    return known >= limit - 1 ? `lockstep causes failed login ${known} of ${user} on ${hsm.id}` : null
+  }
+}
