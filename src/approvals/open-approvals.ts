@@ -38,12 +38,6 @@ export const openApprovals =
   (run) =>
     new RunApprovals(signers, clock, run)
 
-/** No signers, so a quorum ends in `NotApproved` before any wait. */
-export const NO_APPROVALS: OpenApprovals = openApprovals(
-  { approvers: () => [], mfa: () => undefined, waitMs: 0, allowSelfApproval: false },
-  { now: () => new Date(), wait: async () => undefined },
-)
-
 class RunApprovals implements Approvals {
   readonly #unused = new WeakMap<HsmSession, Approval>()
   #requests = 0

@@ -84,9 +84,6 @@ export const mergedCliConfig = (clusters: MergedClusters, base?: CliConfigDocume
   return { ...merged, document }
 }
 
-/** Whether cloudhsm-cli would print its log among its answers. */
-export const logsToTerminal = ({ logging }: CliConfigDocument): boolean => logging?.log_type === 'term'
-
 type Addresses = readonly { readonly eniIp: EniIp }[]
 
 export const clusterElement = (

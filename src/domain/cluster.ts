@@ -77,12 +77,6 @@ export const refOf = ({
   ...(profile === null ? {} : { profile }),
 })
 
-/** The same with the role that was assumed to see it. */
-export const withRole = (cluster: Cluster): ClusterRef & Pick<Cluster, 'roleArn'> => ({
-  ...refOf(cluster),
-  ...(cluster.roleArn === undefined ? {} : { roleArn: cluster.roleArn }),
-})
-
 /** A cluster that is known, by where it is found again. */
 export type KnownCluster = Parameters<typeof refOf>[0]
 
@@ -91,10 +85,6 @@ export const clusterFlags = (clusters: readonly KnownCluster[]): string =>
   clusters
     .map((cluster, index) => `${index === 0 ? '--source' : '--destination'} ${showClusterRef(refOf(cluster))}`)
     .join(' ')
-
-/** Members of their family that are left out, in the same way. */
-export const leaveOutFlags = (clusters: readonly KnownCluster[]): string =>
-  clusters.map((cluster) => `--leave-out ${showClusterRef(refOf(cluster))}`).join(' ')
 
 const CLUSTER_REF = /^(?:(?:([^:/]+):)?([^:/]+)\/)?([^:/]+)$/
 

@@ -16,7 +16,7 @@ export const groupDiscovery = (found: Pick<Discovery, 'clusters' | 'backups' | '
  * Joins clusters into families, the strongest evidence first. A link whose two sides hold a member each that
  * contradict one another is not taken: it is returned as a conflict, because one of the two readings must be wrong.
  */
-export const groupFamilies = (
+const groupFamilies = (
   clusters: readonly Cluster[],
   backups: readonly BackupRecord[],
 ): { families: CloneFamily[]; conflicts: CloneConflict[] } => {

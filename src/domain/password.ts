@@ -8,7 +8,7 @@ import { Secret } from './secret.js'
  * In characters. Documented are 7 to 32; 8 is what the successor of the utility asks for, so that a password set
  * today outlives the change of the tool. Source: AWS CloudHSM User Guide, `limits`.
  */
-export const PASSWORD_LENGTH = { min: 8, max: 32 } as const
+const PASSWORD_LENGTH = { min: 8, max: 32 } as const
 /** Of one in force, in characters. Source: the same. */
 const SHORTEST_IN_FORCE = 7
 
@@ -19,7 +19,7 @@ const GENERATED_LENGTH = 28
 const CLASSES = ['ABCDEFGHIJKLMNOPQRSTUVWXYZ', 'abcdefghijklmnopqrstuvwxyz', '0123456789'] as const
 
 /** How `generatePassword` makes one, for those who want to know how hard it is to guess. */
-export const GENERATED = {
+const GENERATED = {
   length: GENERATED_LENGTH,
   alphabet: CLASSES.join(''),
   bits: Math.floor(GENERATED_LENGTH * Math.log2(CLASSES.join('').length)),

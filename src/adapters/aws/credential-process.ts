@@ -90,7 +90,7 @@ const lastWords = (stderr: string): string => {
  * Without what looks like a secret: what stands behind a word for one, what a URL has before its `@`, and whatever is
  * long and mixes letters and digits, but for paths.
  */
-export const withoutSecrets = (text: string): string =>
+const withoutSecrets = (text: string): string =>
   text
     .replace(/(:\/\/)[^/\s@]+@/g, '$1[secret]@')
     .replace(/\b(bearer|basic) +[^\s"',;]+/gi, '$1 [secret]')

@@ -51,7 +51,7 @@ export class TimedOut extends Error {
 }
 
 /** HTTP status of the answer, where there was one. */
-export const statusOf = (error: unknown): number | undefined => {
+const statusOf = (error: unknown): number | undefined => {
   const { $metadata, $response } = error as SdkError
   return $metadata?.httpStatusCode ?? $response?.statusCode
 }

@@ -20,7 +20,7 @@ export const decodeText = (bytes: Uint8Array): string => {
 export const readText = async (path: string): Promise<string> => decodeText(await readFile(path))
 
 /** UTF-16 shows by its mark, or by the empty half of the first character; UTF-8 has no empty bytes. */
-export const encodingOf = ([first, second]: Uint8Array): string => {
+const encodingOf = ([first, second]: Uint8Array): string => {
   if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le'
   if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0 && second !== undefined)) return 'utf-16be'
   return 'utf-8'

@@ -51,7 +51,7 @@ export const writeOut = async (path: string, content: Content, how: AtomicWrite)
 }
 
 /** @param why continues `… cannot be written:` */
-export const outUnwritable = (path: string, why: string): OperatorError =>
+const outUnwritable = (path: string, why: string): OperatorError =>
   usageError('OUT_UNWRITABLE', `${path} cannot be written: ${why}`, [
     'name a file in a folder that exists and can be written with --out',
     '--out -   for stdout',

@@ -8,10 +8,9 @@ import { printableLines } from './printable.js'
  * @param assumeYes the operator said yes to questions beforehand
  */
 export const terminalOperator = (assumeYes: boolean): Operator => ({
-  async confirm(question, about) {
-    if (assumeYes && about?.noWayBack !== true) return true
+  async confirm(question) {
+    if (assumeYes) return true
     if (!process.stdin.isTTY || !process.stderr.isTTY) return false
-    await about?.beforeWaiting?.()
     const { default: confirm } = await import('@inquirer/confirm')
     const message = forQuestion(question)
     return unlessInterrupted('interrupted at the question', (context) => confirm({ message, default: false }, context))

@@ -55,24 +55,6 @@ export const renderTable = (
     .join('\n')
 }
 
-/** Whether each row of such a table would be a line of the terminal, but for what is said once. */
-export const fitsInLines = (
-  head: Row,
-  rows: readonly Row[],
-  { width = Number.POSITIVE_INFINITY }: TableStyle = tableStyle(),
-  heading: readonly string[] = [],
-): boolean => {
-  const isBeside = (column: number) => !heading.includes(head[column] ?? '')
-  const widths = widthsOf([head, ...rows])
-  return (
-    isWithin(widths, width) ||
-    isWithin(
-      widths.filter((_, column) => isBeside(column)),
-      width - INDENT,
-    )
-  )
-}
-
 const sum = (numbers: readonly number[]): number => numbers.reduce((all, one) => all + one, 0)
 
 const isWithin = (widths: readonly number[], width: number): boolean =>

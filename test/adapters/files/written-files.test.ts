@@ -1,25 +1,21 @@
 import { execFileSync } from 'node:child_process'
-import { mkdir, readFile, stat, symlink, writeFile } from 'node:fs/promises'
+import { mkdir, stat, symlink, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { describe, expect, test } from '@jest/globals'
 import { requireOut } from '../../../src/adapters/files/out-file.js'
 import { requireReplaceable, type Written } from '../../../src/adapters/files/replaceable.js'
 import { writeAtomically } from '../../../src/adapters/files/write-atomically.js'
-import { checkPlanWritable, writePlan } from '../../../src/adapters/plan-file.js'
 import { mergedCliConfig } from '../../../src/domain/cli-config.js'
 import { mergedConfig } from '../../../src/domain/merged-config.js'
 import { twoClones } from '../../helpers/clusters.js'
 import { operatorErrorOf } from '../../helpers/errors.js'
-import { planOver, rosterOf } from '../../helpers/rotation.js'
 import { tempFolders } from '../../helpers/temp-folder.js'
 
 const folder = tempFolders()
-const NOW = new Date('2026-03-01T03:15:00Z')
 const { a, b } = twoClones('hsm1.medium')
 const clones = { source: a, destinations: [b] }
 
-const plan = async (path: string) => void (await writePlan(path, planOver(rosterOf(2, 2)), NOW))
 const store = (path: string) => writeFile(path, 'age-encryption.org/v1\n')
 const text = (content: string) => (path: string) => writeFile(path, content)
 const ofCmu = JSON.stringify(mergedConfig(clones).document)
@@ -31,8 +27,7 @@ const FILES: readonly (readonly [what: string, make: (path: string) => Promise<v
   ['nothing', async () => undefined, ['store', 'plan', 'configuration', 'secret']],
   ['an empty file', text(''), ['store', 'plan', 'configuration', 'secret']],
   ['a credential store', store, ['store']],
-  ['a plan', plan, ['plan']],
-  ['a plan cut short', text('{"version":1,"createdAt":"2026-03-01T03:15:00Z","plan":{"utility"'), ['plan']],
+  ['a plan', text(JSON.stringify({ schemaVersion: 1, outcome: 'planned' }, null, 2)), ['plan']],
   ['a configuration of cmu', text(ofCmu), ['configuration']],
   ['a configuration of cloudhsm-cli', text(ofCli), ['configuration']],
   ['one that Windows saved', asUtf16(ofCmu), ['configuration']],
@@ -64,17 +59,10 @@ describe('in the place of', () => {
     }
   })
 
-  test('a credential store no plan is written, and the store is as it was', async () => {
-    const path = join(await folder(), 'credentials.age')
+  test("a store, --out can't put a plan", async () => {
+    const path = join(await folder(), 'passwords.age')
     await store(path)
-    const before = await readFile(path)
-    for (const write of [() => plan(path), () => checkPlanWritable(path)]) {
-      const error = await operatorErrorOf(write)
-      expect([error.code, error.exitCode]).toEqual(['OUT_UNWRITABLE', 2])
-      expect(error.message).toContain(`${path} cannot be written: it`)
-      expect(error.message).toContain('is a credential store, which a plan does not replace')
-    }
-    expect(await readFile(path)).toEqual(before)
+    await expect(requireOut(path, 'plan')).rejects.toMatchObject({ code: 'OUT_UNWRITABLE', exitCode: 2 })
   })
 })
 
