@@ -3,12 +3,12 @@ import { isDeepStrictEqual } from 'node:util'
 import { createPatch, FILE_HEADERS_ONLY } from 'diff'
 import type { ConfigFile, UtilityConfig } from '../domain/config-files.js'
 import { usageError } from '../domain/errors.js'
+import { cliSchema } from '../hsm/cloudhsm-cli/config-format.js'
+import { cmuSchema } from '../hsm/cmu/config-format.js'
 import { readText } from './files/decode-text.js'
 import { requireOwnKind, writeOut } from './files/out-file.js'
 import { parseDocument } from './files/parse-document.js'
 import { fileTrouble } from './files/trouble.js'
-import { cliSchema } from '../hsm/cloudhsm-cli/config-format.js'
-import { cmuSchema } from '../hsm/cmu/config-format.js'
 
 /** @throws {OperatorError} `CONFIG_UNREADABLE`, `CONFIG_MALFORMED` (exit 2) */
 export const readConfig = async (path: string): Promise<UtilityConfig> => parseConfig(path, await textOf(path))

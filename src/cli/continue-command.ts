@@ -6,11 +6,11 @@ import { EXIT, usageError } from '../domain/errors.js'
 import type { UserKey } from '../domain/hsm-user.js'
 import { parseUserRef } from '../domain/hsm-user-text.js'
 import { Secret } from '../domain/secret.js'
+import { concludeRotation } from '../rotation/conclude.js'
 import { journalDirectory } from '../rotation/journal/journal-directory.js'
 import type { PendingRecord } from '../rotation/pending-record.js'
 import { ProblemError } from '../rotation/problem.js'
 import { resumeRotation } from '../rotation/resume.js'
-import { concludeRotation } from '../rotation/status.js'
 import { type Summary, summarize } from '../rotation/summary.js'
 import type { Store } from '../store/store.js'
 import { formatCommand } from './advice/command-line.js'
@@ -43,7 +43,12 @@ export abstract class ContinueCommand extends ExistingRotationCommand {
       const store = await this.openStore(flags, true)
       const { record, ...sought } = await this.locate(flags, store)
       if (record !== undefined) return this.#resume(command, flags, { record, store }, run)
-      const ports = { journals: journalDirectory(), store, clock: systemClock }
+      const ports = {
+        journals: journalDirectory(),
+        store,
+        clock: systemClock,
+        isRunning: await this.runningCheck(flags),
+      }
       return (await concludeRotation({ ...sought, command }, ports)).summary
     })
     if (flags['dry-run'] && document.error === null && document.outcome === 'paused') {

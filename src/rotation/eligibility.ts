@@ -1,3 +1,4 @@
+import { groupBy } from '../domain/group-by.js'
 import { type HsmUser, sameName, sameUser, type UserKey, userKey } from '../domain/hsm-user.js'
 import { parseUserRef } from '../domain/hsm-user-text.js'
 import { nearest } from '../domain/nearest.js'
@@ -65,3 +66,13 @@ export const staffProblem = (run: Run, user: UserKey, row: HsmUser | null, state
 export const hasMfa = (row: HsmUser): boolean => row.twoFactor || row.inconsistent.includes('mfa')
 
 export const hasQuorumKey = (row: HsmUser): boolean => row.mofnPubKey || row.inconsistent.includes('quorum')
+
+/** The users that have MFA on any of these targets. */
+export const usersWithMfa = (targets: readonly TargetState[]): PendingRecord['mfa'] => {
+  const listed = targets.flatMap(({ users }) =>
+    users.flatMap(({ user, row }) => (row && hasMfa(row) ? { user, row } : [])),
+  )
+  return [...groupBy(listed, ({ user }) => user)].map(([user, rows]) => {
+    return { user, isQuorumKey: rows.some(({ row }) => hasQuorumKey(row)) }
+  })
+}

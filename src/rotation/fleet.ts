@@ -1,5 +1,5 @@
 import type { KnownCluster, Listing } from '../clusters/inventory.js'
-import type { HsmUser } from '../domain/hsm-user.js'
+import type { HsmUser, UserKey } from '../domain/hsm-user.js'
 import type { ClusterId } from '../domain/ids.js'
 import type { Quorum } from '../hsm/hsm-client.js'
 import type { Target, TargetId } from '../hsm/target.js'
@@ -19,12 +19,15 @@ export interface Inspection {
 
 /** One user on one target, in this run. */
 export interface UserProgress extends Progress {
+  readonly user: UserKey
   /** The user as listed, or as the last write left it. Null if it's missing. */
   row: HsmUser | null
   /** `replicated`: the last write was `syncUser`. `failed`: it didn't work, so `changePswd` is used. */
   sync: 'untried' | 'replicated' | 'failed'
   /** The user was found locked after a write. */
   wasLocked: boolean
+  /** This run has created the user. */
+  created: boolean
   retries: number
 }
 
@@ -47,7 +50,8 @@ export interface TargetState {
 /** A new serial number needs a new session once. If an address keeps leading to another HSM, the run pauses. */
 const MAX_CHANGES = 2
 
-export const newProgress = (): UserProgress => ({
+const newProgress = (user: UserKey): UserProgress => ({
+  user,
   reached: [],
   verified: false,
   needsWrite: false,
@@ -57,6 +61,7 @@ export const newProgress = (): UserProgress => ({
   row: null,
   sync: 'untried',
   wasLocked: false,
+  created: false,
   retries: 0,
 })
 

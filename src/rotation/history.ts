@@ -36,7 +36,8 @@ export const isSought = ({ rotationId, clusterIds, users }: Sought, record: Pend
 
 /** Whether the journal shows work that is left. Another machine may have done it. */
 export const isOpen = ({ begun, finished, stopped }: RotationState): boolean =>
-  stopped === null || (begun && (finished === null || stopped.problems[0]?.code === 'HOOK_FAILED'))
+  stopped === null ||
+  (begun && (finished === null || stopped.problems.some(({ code }) => code !== 'ROLLBACK_TOO_LATE')))
 
 /** The rotations that wrote a pending record for any of these users on any of these clusters. */
 export const rotationsOf = (rotations: readonly RotationState[], sought: Omit<Sought, 'rotationId'>) =>

@@ -32,7 +32,7 @@ export const readUsers = async ({ sessions, recorder, options }: ReadingRun, sta
   })
   state.inspection = inspection
 
-  const { users } = recorder.state.record
+  const users = state.users.map(({ user }) => user)
   const rows = users.map((user) => findUser(inspection.users, parseUserRef(user)) ?? null)
   for (const [index, progress] of state.users.entries()) progress.row = rows[index] ?? null
   const usersThat = (test: (row: HsmUser | null) => boolean) => users.filter((_, index) => test(rows[index] ?? null))

@@ -14,6 +14,8 @@ export interface Failures {
   readonly unanswered: number
   /** When the last one was refused: UTC, ISO 8601. */
   readonly refusedAt: string | null
+  /** The `label` of that login, if it had one. */
+  readonly label?: string | undefined
 }
 
 export const NO_FAILURES: Failures = { refused: 0, unanswered: 0, refusedAt: null }
@@ -39,6 +41,8 @@ export interface Login {
   readonly password: Secret
   readonly mfa?: CommandOptions['mfa']
   readonly isAdmin?: boolean
+  /** Names the password without revealing it, for `hasRefused`. */
+  readonly label?: string
   /** Called when the login is about to reach the HSMs. */
   readonly onSend?: (acceptedElsewhere: boolean) => void
 }
@@ -108,7 +112,8 @@ export class LoginGate {
     await this.memory.update(user, target, (before) => {
       const failures = noted ? count(-1)(before) : before
       if (answer.reason !== 'login-refused') return failures
-      return { ...failures, refused: failures.refused + 1, refusedAt: this.options.now().toISOString() }
+      const refusedAt = this.options.now().toISOString()
+      return { ...failures, refused: failures.refused + 1, refusedAt, label: login.label }
     })
     return answer
   }
@@ -122,6 +127,11 @@ export class LoginGate {
     if (failures.refused === 0 || this.options.retryAdmin) return failures
     const where = whereOf(target)
     throw new ProblemError({ code: 'ADMIN_LOGIN_FAILED', where, admin: admin.name, at: failures.refusedAt })
+  }
+
+  /** Whether the target has refused the password with this label, and lockstep hasn't set one there since. */
+  async hasRefused(user: HsmUserRef, target: Target, label: string): Promise<boolean> {
+    return (await this.memory.read(user, target)).label === label
   }
 
   /** A successful login or a password change resets the HSM's count. */

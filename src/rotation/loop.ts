@@ -2,19 +2,20 @@ import type { UserKey } from '../domain/hsm-user.js'
 import { whereOf } from '../hsm/target.js'
 import { logInAdmins } from './admin.js'
 import { attempt } from './attempt.js'
-import { newProgress, type TargetState, type UserProgress } from './fleet.js'
+import type { TargetState, UserProgress } from './fleet.js'
 import { inspect } from './inspect.js'
 import { type Knowledge, nextSteps, type Obstacle, type Step, type TargetStep } from './next-step.js'
 import type { OwningRun } from './owning-run.js'
 import { type Problem, ProblemError, stopAt } from './problem.js'
 import { allSettled, problemsOf, type Run, stopIfInterrupted } from './run.js'
 import { setPassword } from './set-password.js'
+import { requireSomethingLeft } from './skips.js'
 import { checkpointOf, discard, isPromoted, promote, readLabels, runAfterHook, storePending } from './store-steps.js'
 import { verify } from './verify.js'
 import { drain, enterGroup, waitUntil } from './waits.js'
 
 /** What a run brings along when it has become the owner. */
-type Beginning = Pick<OwningRun, 'ownership' | 'newPending' | 'toReplace' | 'quietAt' | 'adminsLoggedIn'>
+type Beginning = Pick<OwningRun, 'ownership' | 'newPending' | 'quietAt'> & Pick<OwningRun['did'], 'loggedInAdmins'>
 
 /**
  * Works on a rotation until it has ended. If it has to pause, it says so in the record, so that the next owner neither
@@ -23,7 +24,6 @@ type Beginning = Pick<OwningRun, 'ownership' | 'newPending' | 'toReplace' | 'qui
  */
 export const work = async (base: Run, beginning: Beginning, prepare?: () => Promise<void>): Promise<void> => {
   const { written } = beginning.ownership.record
-  const drained = base.options.drainMs === 0
   const run: OwningRun = {
     ...base,
     ...beginning,
@@ -31,7 +31,15 @@ export const work = async (base: Run, beginning: Beginning, prepare?: () => Prom
     changed: new Set(written),
     changedEarlier: written,
     drainUntil: null,
-    did: { waited: false, entered: -1, ranBeforeHook: false, drained, refreshed: false, ranAfterHook: false },
+    did: {
+      waited: false,
+      entered: -1,
+      loggedInAdmins: beginning.loggedInAdmins,
+      ranBeforeHook: false,
+      drained: base.options.drainMs === 0,
+      refreshed: false,
+      ranAfterHook: false,
+    },
   }
   try {
     await prepare?.()
@@ -87,19 +95,18 @@ const loop = async (run: OwningRun): Promise<void> => {
   }
 }
 
-const knowledgeOf = ({ ownership: { record }, labels, toReplace, fleet, did }: OwningRun): Knowledge => ({
-  record: {
-    id: record.rotationId,
-    back: record.direction === 'back',
-    repeat: record.repeat,
-    verified: record.verified,
-  },
-  store: labels.map(({ pending, current }, index) => ({
-    pending: pending?.rotationId === record.rotationId && !toReplace.has(record.users[index] as UserKey),
-    currentFrom: current?.rotationId ?? null,
-  })),
-  targets: [
-    ...fleet.targets.map(({ target, group, inspection, error, users }) => ({
+const knowledgeOf = (run: OwningRun): Knowledge => {
+  const { record } = run.ownership
+  const { rotationId, repeat, finishing } = record
+  const back = record.direction === 'back'
+  const replacing = back || isPromoted(run) ? [] : record.replacing
+  return {
+    record: { id: rotationId, back, repeat, finishing },
+    store: run.labels.map(({ pending, current }, index) => ({
+      pending: pending?.rotationId === rotationId && !replacing.includes(record.users[index] as UserKey),
+      currentFrom: current?.rotationId ?? null,
+    })),
+    targets: run.fleet.targets.map(({ target, group, inspection, error, users }) => ({
       hsms: whereOf(target).hsmIds,
       group,
       quorum: (inspection?.quorum.change ?? 0) > 1,
@@ -107,18 +114,10 @@ const knowledgeOf = ({ ownership: { record }, labels, toReplace, fleet, did }: O
       error,
       users,
     })),
-    // What can't be a target comes last, and keeps the rotation from ending.
-    ...fleet.unusable.map((error) => ({
-      hsms: [error.where.clusterId],
-      group: fleet.groups.length,
-      quorum: false,
-      written: true,
-      error,
-      users: [newProgress()],
-    })),
-  ],
-  did,
-})
+    hasUnusable: run.fleet.unusable.length > 0,
+    did: run.did,
+  }
+}
 
 const doTargetStep = async (run: OwningRun, state: TargetState, { step, user: index }: TargetStep): Promise<void> => {
   // What the listing shows, a quorum for example, may lead to another step.
@@ -128,11 +127,11 @@ const doTargetStep = async (run: OwningRun, state: TargetState, { step, user: in
   if (step === 'drain') return drain(run, progress)
 
   const { direction, repeat, users } = run.ownership.record
+  const user = users[index] as UserKey
   const which = direction === 'back' ? 'old' : 'new'
   const password = run.labels[index]?.[which === 'old' || repeat ? 'current' : 'pending']?.password
-  if (!password)
-    throw new ProblemError({ code: 'PASSWORD_NOT_IN_STORE', user: users[index] as UserKey, version: which })
-  const job = { state, progress, index, password, which } as const
+  if (!password) throw new ProblemError({ code: 'PASSWORD_NOT_IN_STORE', user, version: which })
+  const job = { state, progress, user, password, which } as const
   await attempt(run, state, progress, () => (step === 'login' ? verify(run, job) : setPassword(run, job)))
 }
 
@@ -144,6 +143,9 @@ const doStep = async (run: OwningRun, step: Step): Promise<void> => {
       return storePending(run, step.user)
     case 'enter':
       return enterGroup(run, step.group)
+    case 'logInAdmins':
+      run.did.loggedInAdmins = true
+      return logInAdmins(run)
     case 'runBeforeHook':
       return runBeforeHook(run)
     case 'refresh':
@@ -164,18 +166,12 @@ const waitForPreviousOwner = async (run: OwningRun): Promise<void> => {
   await allSettled(run.ownership.record.users.map((_, index) => readLabels(run, index)))
   // The previous owner may have promoted the passwords after this run had looked.
   if (isPromoted(run)) {
-    run.toReplace.clear()
     await run.recorder.emit({ type: 'store', user: run.ownership.firstUser, action: 'promoted' })
   }
   run.did.waited = true
 }
 
 const runBeforeHook = async (run: OwningRun): Promise<void> => {
-  // A wrong admin password must not stop applications. If no target is left to write, this step doesn't come again.
-  if (!run.adminsLoggedIn) {
-    run.adminsLoggedIn = true
-    return logInAdmins(run)
-  }
   const hook = run.ports.hooks['before-change']
   if (hook !== undefined) {
     await run.ownership.check()
@@ -190,8 +186,9 @@ const refresh = async (run: OwningRun): Promise<void> => {
   const { fleet, ownership } = run
   await fleet.read(ownership.record)
   await fleet.arrange(ownership.record)
+  ownership.noteClusters(fleet.clusters)
+  if (fleet.unusable.length === 0) requireSomethingLeft(ownership.record)
   run.did.refreshed = true
-  ownership.record = { ...ownership.record, clusters: fleet.clusters }
 }
 
 const problemOf = ({ fleet, ownership }: OwningRun, { reason, user, target }: Obstacle): Problem => {

@@ -31,17 +31,26 @@ export interface KnownTarget {
 
 /** All that `nextSteps` knows. Users and targets are indexes. */
 export interface Knowledge {
-  readonly record: { readonly id: string; readonly back: boolean; readonly repeat: boolean; readonly verified: boolean }
+  readonly record: {
+    readonly id: string
+    readonly back: boolean
+    readonly repeat: boolean
+    readonly finishing: boolean
+  }
   /** For each user: whether it has this rotation's pending password, and which rotation its current one comes from. */
   readonly store: readonly { readonly pending: boolean; readonly currentFrom: string | null }[]
   /** In the order of their groups. */
   readonly targets: readonly KnownTarget[]
+  /** Whether AWS lists an HSM or cluster that is needed, but can't be a target. */
+  readonly hasUnusable: boolean
   /** What this run has done. `entered` is the last group that it has begun, or -1. */
   readonly did: {
     readonly waited: boolean
     readonly entered: number
+    readonly loggedInAdmins: boolean
     readonly ranBeforeHook: boolean
     readonly drained: boolean
+    /** It has read AWS's list since its last step on a target. */
     readonly refreshed: boolean
     readonly ranAfterHook: boolean
   }
@@ -60,7 +69,7 @@ export type Step =
   | TargetStep
   | { readonly step: 'store' | 'promote' | 'discard'; readonly user: number }
   | { readonly step: 'enter'; readonly group: number }
-  | { readonly step: 'wait' | 'runBeforeHook' | 'refresh' | 'runAfterHook' }
+  | { readonly step: 'wait' | 'logInAdmins' | 'runBeforeHook' | 'refresh' | 'runAfterHook' }
   | { readonly step: 'pause'; readonly obstacles: readonly Obstacle[] }
 
 export interface Obstacle {
@@ -74,7 +83,8 @@ export interface Obstacle {
  * Returns every step that may run now, at most one for each target. A step stays in the list until it's done.
  *
  * `test/model` runs this function through every order of events. A rule is a line that ends with its [name]; the comment
- * above it says what happens without it, and `npm run model -- --without NAME` shows that.
+ * above it says what happens without it, and `npm run model -- --without NAME` shows that. It deletes the
+ * line, which is why each rule has a line of its own.
  */
 export const nextSteps = (known: Knowledge): readonly Step[] => {
   const { record, store, did } = known
@@ -89,7 +99,7 @@ export const nextSteps = (known: Knowledge): readonly Step[] => {
 
   let changing = !promoted
   // Only --after-change had failed. Applications would have to stop again for a password that is verified.
-  if (record.verified) changing = false // [only-hook]
+  if (record.finishing) changing = false // [only-hook]
   // A rotation to the current password promotes nothing. It would store again each password that it has discarded.
   if (changing && !did.ranAfterHook) {
     const unstored = back ? [] : users.filter((user) => !store[user]?.pending)
@@ -99,7 +109,7 @@ export const nextSteps = (known: Knowledge): readonly Step[] => {
     if (steps.length > 0) return steps
     // AWS added an HSM from an older backup during the rotation. It would keep the old password.
     if (!did.refreshed) return [{ step: 'refresh' }] // [refresh]
-    if (obstacles.length > 0) return [{ step: 'pause', obstacles }]
+    if (obstacles.length > 0 || known.hasUnusable) return [{ step: 'pause', obstacles }]
     if (!back && did.entered < FINALIZE) return [{ step: 'enter', group: FINALIZE }]
   }
 
@@ -148,8 +158,9 @@ const targetSteps = (known: Knowledge, back: boolean): { steps: readonly Step[];
 
   if (steps.length === 0 || openGroup === null) return { steps, obstacles }
   if (!back && did.entered < openGroup) return { steps: [{ step: 'enter', group: openGroup }], obstacles }
-  const writes = steps.some(({ step }) => step === 'setPassword')
-  return { steps: writes && !did.ranBeforeHook ? [{ step: 'runBeforeHook' }] : steps, obstacles }
+  if (!steps.some(({ step }) => step === 'setPassword') || did.ranBeforeHook) return { steps, obstacles }
+  // A wrong admin password must not stop applications.
+  return { steps: [{ step: did.loggedInAdmins ? 'runBeforeHook' : 'logInAdmins' }], obstacles }
 }
 
 const userStep = (

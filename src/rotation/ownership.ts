@@ -1,3 +1,4 @@
+import { refusal } from '../domain/errors.js'
 import type { UserKey } from '../domain/hsm-user.js'
 import type { ClusterId } from '../domain/ids.js'
 import type { Version } from '../store/store.js'
@@ -10,20 +11,25 @@ import type { Recorder } from './recorder.js'
 /** A command is sent at most this long after the record was read. A new owner waits that much longer. */
 export const SEND_WITHIN_MS = 5_000
 
-/** After that many slow reads in a row it's the store that is slow, and not this process that was frozen. */
-const MAX_READS = 3
+/** One slow attempt may be a frozen process, or the first write to a cluster. After that many, the store is too slow. */
+const MAX_ATTEMPTS = 3
+
+type Change = Partial<PendingRecord>
 
 type Ports = Pick<RotationPorts, 'store' | 'clock' | 'uuid'>
 
 /** The pending record, while this run owns it. Every method throws `TAKEN_OVER` once it doesn't. */
 export class Ownership {
+  #record: PendingRecord
   #updates: Promise<unknown> = Promise.resolve()
 
   private constructor(
-    public record: PendingRecord,
+    record: PendingRecord,
     private readonly ports: Ports,
     private readonly recorder: Recorder,
-  ) {}
+  ) {
+    this.#record = record
+  }
 
   /**
    * Writes the record into the first user's pending version, by compare-and-set.
@@ -41,6 +47,10 @@ export class Ownership {
     return ownership
   }
 
+  get record(): PendingRecord {
+    return this.#record
+  }
+
   get firstUser(): UserKey {
     return this.record.users[0] as UserKey
   }
@@ -53,23 +63,39 @@ export class Ownership {
     throw new ProblemError({ code: 'TAKEN_OVER', owner })
   }
 
-  /** The last thing before a command is sent to a cluster. */
-  async beforeWrite(clusterId: ClusterId): Promise<void> {
-    await this.#inTurn(async () => {
-      const { written } = this.record
-      if (!written.includes(clusterId)) await this.#change({ written: [...written, clusterId] })
-    })
-    const { clock } = this.ports
-    for (let reads = 1; reads <= MAX_READS; reads++) {
+  /**
+   * The last thing before a command is sent to a cluster. The next owner counts on it being sent within
+   * `SEND_WITHIN_MS` of both `writeIntent` and the check.
+   * @throws {OperatorError} `STORE_TOO_SLOW`
+   */
+  async beforeWrite(clusterId: ClusterId, writeIntent: () => Promise<void>): Promise<void> {
+    const { clock, store } = this.ports
+    for (let attempts = 1; attempts <= MAX_ATTEMPTS; attempts++) {
       const startedAt = clock.now().getTime()
+      await writeIntent()
+      await this.#inTurn(async () => {
+        const { written } = this.record
+        if (!written.includes(clusterId)) await this.#change({ written: [...written, clusterId] })
+      })
       await this.check()
       if (clock.now().getTime() - startedAt < SEND_WITHIN_MS) return
     }
+    throw refusal('STORE_TOO_SLOW', `${store.description} takes more than ${SEND_WITHIN_MS / 1000} s to read`, [
+      'lockstep reads it just before each change, so that two machines never change the same HSM.',
+    ])
   }
 
-  /** @param pending another pending password for the first user */
-  update(change: Partial<PendingRecord>, pending?: Version): Promise<void> {
-    return this.#inTurn(() => this.#change(change, pending))
+  /** The next write of the record includes AWS's latest list. */
+  noteClusters(clusters: PendingRecord['clusters']): void {
+    this.#record = { ...this.#record, clusters }
+  }
+
+  /**
+   * @param change may be computed from the record as it is when the update has its turn
+   * @param pending another pending password for the first user
+   */
+  update(change: Change | ((record: PendingRecord) => Change), pending?: Version): Promise<void> {
+    return this.#inTurn(() => this.#change(typeof change === 'function' ? change(this.record) : change, pending))
   }
 
   #inTurn(update: () => Promise<void>): Promise<void> {
@@ -78,7 +104,7 @@ export class Ownership {
     return result
   }
 
-  async #change(change: Partial<PendingRecord>, pending?: Version): Promise<void> {
+  async #change(change: Change, pending?: Version): Promise<void> {
     const before = await this.check()
     await this.#put({ ...this.record, ...change }, pending ?? before, before)
   }
@@ -97,7 +123,7 @@ export class Ownership {
       const winner = recordIn((await store.read(this.firstUser)).pending)
       throw new ProblemError({ code: 'TAKEN_OVER', owner: winner?.owner ?? null })
     }
-    this.record = record
+    this.#record = record
     await this.recorder.emit({ type: 'record', record })
   }
 }

@@ -10,8 +10,6 @@ export interface OwningRun extends Run {
   readonly ownership: Ownership
   /** Returns the version to store for a user that needs a pending password. */
   readonly newPending: (user: UserKey) => Promise<Version>
-  /** The users whose pending password must still be replaced, for `resume --new-password`. */
-  readonly toReplace: Set<UserKey>
   /** The store, by user, as it was read after the previous owner's commands had run out. */
   labels: Labels[]
   /** No command that was sent can arrive after this time, in milliseconds since 1970. */
@@ -21,7 +19,6 @@ export interface OwningRun extends Run {
   /** The clusters that earlier runs may have changed. */
   readonly changedEarlier: readonly ClusterId[]
   readonly did: { -readonly [Key in keyof Knowledge['did']]: Knowledge['did'][Key] }
-  adminsLoggedIn: boolean
   /** When this group stops waiting for users to log out, in milliseconds since 1970. */
   drainUntil: number | null
 }

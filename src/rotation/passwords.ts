@@ -32,16 +32,13 @@ export const readPasswords = async (
   record: PendingRecord,
   given: { newPasswords: ReadonlyMap<UserKey, NewPassword>; typedPasswords: ReadonlyMap<UserKey, Secret> },
 ): Promise<readonly UserPasswords[]> => {
-  const clusterIds = clusterIdsOf(record)
-  const isOurs = (clusterId: string) => clusterIds.some((ours) => ours === clusterId)
-  const open = (await findRecords(store, [])).find((other) => clusterIdsOf(other).some(isOurs))
-  if (open !== undefined) throw inProgress(open, open.users[0] as UserKey)
+  await requireFreeClusters(store, record)
 
   const read = async (user: UserKey): Promise<UserPasswords> => {
     const labels = await store.read(user)
     await requireNoPending(store, user, labels)
     const clusters = labels.current?.clusters ?? []
-    if (clusters.length > 0 && !clusters.some(isOurs)) {
+    if (clusters.length > 0 && !clusters.some((clusterId) => clusterIdsOf(record).includes(clusterId))) {
       throw new ProblemError({ code: 'STORE_OF_OTHER_CLUSTERS', user, clusters })
     }
     const { next, restores } = await resolveNew(store, user, labels, given.newPasswords.get(user))
@@ -58,6 +55,13 @@ export const readPasswords = async (
 
 const inProgress = (other: PendingRecord | null, user: UserKey) =>
   new ProblemError({ code: 'ROTATION_IN_PROGRESS', rotationId: other?.rotationId ?? null, user })
+
+/** Rotations of other users count too, as far as the store can list them. */
+const requireFreeClusters = async (store: Store, record: PendingRecord): Promise<void> => {
+  const ours = clusterIdsOf(record)
+  const open = (await findRecords(store, [])).find((other) => clusterIdsOf(other).some((id) => ours.includes(id)))
+  if (open !== undefined) throw inProgress(open, open.users[0] as UserKey)
+}
 
 /** A pending version of a rotation that has ended is no obstacle. One that another tool added is. */
 const requireNoPending = async (store: Store, user: UserKey, { pending, current }: Labels): Promise<void> => {
@@ -93,7 +97,7 @@ export const newVersion = (
  * Makes sure that the store's current passwords are the ones that preflight tested, because a rollback sets those.
  * @throws {ProblemError} `ROTATION_IN_PROGRESS`, `TAKEN_OVER` if another machine has rotated meanwhile
  */
-export const storeTypedPasswords = (
+export const storeTypedPasswords = async (
   ports: Pick<RotationPorts, 'store' | 'uuid' | 'clock'>,
   record: PendingRecord,
   passwords: readonly UserPasswords[],
@@ -110,5 +114,6 @@ export const storeTypedPasswords = (
     }
     if (!isCurrent) throw new ProblemError({ code: 'TAKEN_OVER', owner: null })
   }
-  return allSettled(passwords.map(confirm))
+  await requireFreeClusters(store, record)
+  await allSettled(passwords.map(confirm))
 }

@@ -40,8 +40,12 @@ export interface PendingRecord {
   readonly skipped: readonly Skipped[]
   /** The clusters that may have been changed. A cluster is added before its first write. */
   readonly written: readonly ClusterId[]
-  /** Only `--after-change` is left to do. */
-  readonly verified: boolean
+  /** The users that had MFA in preflight. A target that lacks the user, or its MFA, gets it too. */
+  readonly mfa: readonly { readonly user: UserKey; readonly isQuorumKey: boolean }[]
+  /** The users whose pending password `resume --new-password` has yet to replace. It must not become current. */
+  readonly replacing: readonly UserKey[]
+  /** Every target is verified. Only `--after-change` and removing the record are left. */
+  readonly finishing: boolean
   readonly owner: Owner
   /** Set if the owner has paused. None of its commands can arrive after `quietAt` (UTC, ISO 8601). */
   readonly held: {

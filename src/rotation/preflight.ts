@@ -13,7 +13,7 @@ import type { RunOptions } from './ports.js'
 import { type Problem, ProblemError, stopAt } from './problem.js'
 import { allSettled, type ReadingRun, type Run, stopIfInterrupted } from './run.js'
 import { problemOfFailure } from './sessions.js'
-import { isClusterSkipped, namesCluster, resolveSkips } from './skips.js'
+import { namesCluster, resolveSkips } from './skips.js'
 import { logIn } from './verify.js'
 
 /**
@@ -37,13 +37,7 @@ export const readInventory = async (
 export const checkTargets = async (run: ReadingRun, record: PendingRecord, prepareAdmins = false): Promise<void> => {
   const { fleet, sessions } = run
   await fleet.arrange(record)
-  const empty = record.clusters
-    .filter(({ clusterId, hsmIds }) => hsmIds.length === 0 && !isClusterSkipped(record.skipped, clusterId))
-    .filter(({ clusterId }) => !fleet.unusable.some(({ where }) => where.clusterId === clusterId))
-    .map(({ region, clusterId }): Problem => {
-      return { code: 'CLUSTER_NOT_ACTIVE', where: { region, clusterId, hsmIds: [] }, state: 'without HSMs' }
-    })
-  stopAt([...fleet.unusable, ...empty])
+  stopAt(fleet.unusable)
   if (fleet.targets.length === 0) throw new ProblemError({ code: 'EVERYTHING_SKIPPED' })
 
   if (prepareAdmins) for (const state of fleet.targets) sessions.prepareAdmin(state.target, adminTargetsOf(state))
@@ -80,7 +74,7 @@ export const checkOldPasswords = async (
       const onSend = () => {
         sent = true
       }
-      const job = { state, progress, index, password, which: 'old' } as const
+      const job = { state, progress, user, password, which: 'old' } as const
       const result = await logIn(run, job, progress.row, { oneFirst: true, onSend })
       const refuser = typeof result === 'string' ? state.target : result
       if (result !== 'accepted') problems.push({ code: 'OLD_PASSWORD_REFUSED', where: whereOf(refuser), user, typed })

@@ -9,7 +9,7 @@ import { hasMfa, hasQuorumKey, rowProblem, staffProblem } from './eligibility.js
 import { isMissing } from './inspect.js'
 import type { OwningRun } from './owning-run.js'
 import { ProblemError, stopAt } from './problem.js'
-import { type Job, userOf } from './verify.js'
+import type { Job } from './verify.js'
 import { drain } from './waits.js'
 
 /** One command that changes a user. */
@@ -23,9 +23,8 @@ interface Write {
 
 /** Makes one write toward the job's password: `syncUser` if possible, or creating the user, or changing its password. */
 export const setPassword = async (run: OwningRun, job: Job): Promise<void> => {
-  const { state, progress, password } = job
+  const { state, progress, user, password } = job
   const { target } = state
-  const user = userOf(run, job)
   const { row } = progress
   const problem =
     rowProblem(user, row, target, run.ownership.record.createMissing) ?? staffProblem(run, user, row, state)
@@ -43,7 +42,11 @@ export const setPassword = async (run: OwningRun, job: Job): Promise<void> => {
     })
     // HSMs that had the user keep their password, and a new user has no MFA. So the password is set next.
     progress.needsWrite = true
-    return retryOrFail(run, job, answer.kind === 'done' ? 'the user is still missing' : answer.text)
+    if (answer.kind !== 'done') return retryOrFail(job, answer.text)
+    if (progress.created) return retryOrFail(job, 'the user is still missing')
+    progress.created = true
+    state.inspection = null
+    return
   }
 
   const mfa = mfaToKeep(run, job, row)
@@ -61,24 +64,25 @@ export const setPassword = async (run: OwningRun, job: Job): Promise<void> => {
   }
   // CloudHSM CLI doesn't say why a change failed on some HSMs. An application may be logged in to only those.
   if (answer.kind === 'failed' && needed < 2 && !run.did.drained) return drain(run, progress)
-  if (!progress.inUse) retryOrFail(run, job, answer.text)
+  if (!progress.inUse) retryOrFail(job, answer.text)
 }
 
 /** The listing may be outdated: the user was deleted, or a quorum was set. */
-const retryOrFail = (run: OwningRun, job: Job, detail: string): void => {
+const retryOrFail = (job: Job, detail: string): void => {
   job.state.inspection = null
   if (job.progress.retries++ < MAX_RETRIES) return
-  throw new ProblemError({ code: 'CHANGE_FAILED', where: whereOf(job.state.target), user: userOf(run, job), detail })
+  throw new ProblemError({ code: 'CHANGE_FAILED', where: whereOf(job.state.target), user: job.user, detail })
 }
 
-/** A password change drops MFA, so it's registered again if the user has it on any target. */
-const mfaToKeep = (run: OwningRun, { state, index, which }: Job, row: HsmUser): CommandOptions['mfa'] => {
+/** A password change drops MFA, so it's registered again. */
+const mfaToKeep = (run: OwningRun, { state, user, which }: Job, row: HsmUser): CommandOptions['mfa'] => {
   const { target } = state
-  const rows = run.fleet.targets.flatMap(({ users }) => users[index]?.row ?? [])
-  if (!rows.some(hasMfa)) return undefined
+  const recorded = run.ownership.record.mfa.find((known) => known.user === user)
+  if (recorded === undefined && !hasMfa(row)) return undefined
   const admin = run.ports.adminOf(target.clusterId).user
   const signer = run.approvals.mfa({ operation: 'set-password', target, user: row, password: which, admin })
-  return signer && { ...signer, isQuorumKey: rows.some(hasQuorumKey) }
+  if (signer === undefined) throw new ProblemError({ code: 'USER_NEEDS_MFA', where: whereOf(target), user })
+  return { ...signer, isQuorumKey: recorded?.isQuorumKey === true || hasQuorumKey(row) }
 }
 
 interface ReplicationSource {
@@ -91,7 +95,7 @@ interface ReplicationSource {
 const replicationSource = ({ fleet, ownership }: OwningRun, job: Job): ReplicationSource | null => {
   const { state, progress } = job
   const origin = fleet.get(state.target.origin?.id)
-  const there = origin?.users[job.index]
+  const there = origin?.users.find(({ user }) => user === job.user)
   if (ownership.record.direction === 'back' || progress.sync !== 'untried') return null
   if (!origin?.inspection || !state.inspection || origin.error !== null || !there?.verified || !there.row) return null
 
@@ -130,25 +134,26 @@ const replicate = async (run: OwningRun, job: Job, source: ReplicationSource): P
 const write = (run: OwningRun, job: Job, { operation, from, needed, send }: Write): Promise<Answer> =>
   run.sessions.use(job.state.target, async (sessions) => {
     const { recorder, ports } = run
-    const { progress, which } = job
+    const { progress, user, which } = job
     const { target } = job.state
-    const user = userOf(run, job)
     const where = whereOf(target)
     const session = await sessions.admin(from ? [from, target] : [target], (...on) => logInAdmin(run, ...on))
 
+    const intent = {
+      type: 'write',
+      user,
+      where,
+      password: which,
+      operation,
+      ...(from && { from: whereOf(from) }),
+    } as const
     const sendOnce = async (approval: CommandOptions['approval']): Promise<Answer> => {
       let sentAt: number | null = null
       const beforeSend = async () => {
-        await recorder.emit({
-          type: 'write',
-          user,
-          where,
-          password: which,
-          operation,
-          ...(from && { from: whereOf(from) }),
+        await run.ownership.beforeWrite(target.clusterId, async () => {
+          await recorder.emit(intent)
+          await run.lock.assertHeld()
         })
-        await run.lock.assertHeld()
-        await run.ownership.beforeWrite(target.clusterId)
         sentAt = ports.clock.now().getTime()
       }
       let answer: Answer = { kind: 'unknown', text: 'no answer' }

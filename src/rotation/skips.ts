@@ -1,7 +1,8 @@
 import type { KnownCluster } from '../clusters/inventory.js'
 import type { ClusterId } from '../domain/ids.js'
-import type { Skipped } from './pending-record.js'
+import type { PendingRecord, Skipped } from './pending-record.js'
 import { ProblemError } from './problem.js'
+import { rollbackVerdict } from './summary.js'
 
 /**
  * Finds the HSMs and clusters that the values of `--skip` name.
@@ -44,3 +45,13 @@ const namedBy = (value: string, cluster: KnownCluster): Omit<Skipped, 'reason'>[
 
 export const isClusterSkipped = (skipped: readonly Skipped[], clusterId: ClusterId): boolean =>
   skipped.some((skip) => skip.clusterId === clusterId && skip.hsmId === null)
+
+/** A password that no HSM was seen to accept becomes current only if there is no other way to end the rotation. */
+export const requireSomethingLeft = (record: PendingRecord): void => {
+  const { clusters, skipped } = record
+  const isSkipped = ({ clusterId, hsmIds }: (typeof clusters)[number]) =>
+    isClusterSkipped(skipped, clusterId) || hsmIds.every((id) => skipped.some(({ hsmId }) => hsmId === id))
+  if (record.direction === 'forward' && clusters.every(isSkipped) && rollbackVerdict(record, false).possible) {
+    throw new ProblemError({ code: 'EVERYTHING_SKIPPED' })
+  }
+}

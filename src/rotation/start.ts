@@ -2,6 +2,7 @@ import type { KnownCluster } from '../clusters/inventory.js'
 import type { UserKey } from '../domain/hsm-user.js'
 import type { Secret } from '../domain/secret.js'
 import type { Version } from '../store/store.js'
+import { usersWithMfa } from './eligibility.js'
 import { work } from './loop.js'
 import { Ownership } from './ownership.js'
 import { type NewPassword, newVersion, readPasswords, storeTypedPasswords, type UserPasswords } from './passwords.js'
@@ -67,7 +68,7 @@ export const startRotation = (request: StartRequest, ports: RotationPorts): Prom
     await checkStaff(run, checked)
     // A rotation to the current password mends the targets that would refuse it.
     const knowsOld = repeat || (unknown === undefined && (await acceptsOld(run, passwords, request)))
-    const record = { ...checked, knowsOld }
+    const record = { ...checked, knowsOld, mfa: usersWithMfa(run.fleet.targets) }
 
     const written = record.clusters.map(({ clusterId }) => clusterId)
     const plan = await makePlan(run, record, rollbackVerdict({ ...record, written }, false))
@@ -97,7 +98,9 @@ const draftRecord = (request: PlanRequest, ports: PlanPorts): PendingRecord => {
     direction: 'forward',
     skipped: [],
     written: [],
-    verified: false,
+    mfa: [],
+    replacing: [],
+    finishing: false,
     owner,
     held: null,
   }
@@ -141,7 +144,7 @@ const storeAndWork = async (run: Run, record: PendingRecord, passwords: readonly
   const newPending = async (user: UserKey) => pendingOf(byUser.get(user) as UserPasswords)
   // No HSM has a new password yet, so a login before the first write would only fail.
   for (const progress of fleet.targets.flatMap(({ users }) => users)) progress.needsWrite = !record.repeat
-  await work(run, { ownership, newPending, toReplace: new Set(), quietAt: 0, adminsLoggedIn: true }, () =>
+  await work(run, { ownership, newPending, quietAt: 0, loggedInAdmins: true }, () =>
     recorder.emit({ type: 'store', user: first.user, action: 'stored' }),
   )
 }

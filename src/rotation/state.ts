@@ -22,7 +22,7 @@ export interface HsmUserState {
 
 type RunEvent = Extract<RotationEvent, { type: 'run' }>
 
-/** What a journal says about a rotation. It's for people and scripts; the engine decides nothing from it. */
+/** What a journal says about a rotation. It's for people and scripts; `nextSteps` never sees it. */
 export interface RotationState {
   record: PendingRecord
   /** This machine's runs, oldest first. */

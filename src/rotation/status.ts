@@ -3,14 +3,12 @@ import type { RotationId } from '../domain/ids.js'
 import type { Store } from '../store/store.js'
 import type { Journals } from './journal/journal.js'
 import type { Ending, PendingRecord, RunCheckpoint } from './pending-record.js'
-import type { RotationPorts } from './ports.js'
 import { type Problem, ProblemError } from './problem.js'
 import { findEnding, findRecords } from './record-store.js'
-import { Recorder } from './recorder.js'
 import { applyEntry, applyRecord, hasRun, type RotationState, stateOf } from './state.js'
 import { type Summary, summarize } from './summary.js'
 
-export interface Sought {
+export interface RotationRef {
   readonly rotationId: RotationId
   /** Where to look in the store if there is no journal. If empty, all users that the store lists. */
   readonly users: readonly UserKey[]
@@ -46,7 +44,7 @@ export const readState = async (
  * @throws {ProblemError} `NO_ROTATION`
  */
 export const readStatus = async (
-  { rotationId, users }: Sought,
+  { rotationId, users }: RotationRef,
   ports: { journals: Journals; store: Store | null; isRunning(rotationId: RotationId): Promise<boolean> },
 ): Promise<Status> => {
   const { journals, store } = ports
@@ -105,7 +103,7 @@ const applyStored = (state: RotationState, { record, promoted, ending }: Stored)
   } else if (record.held !== null) {
     const at = state.stopped?.at ?? record.owner.since
     const outcome = record.direction === 'back' && !promoted ? 'rolled-back' : 'completed'
-    state.finished = record.verified ? { outcome, at } : null
+    state.finished = record.finishing ? { outcome, at } : null
     if (!isLocal || state.stopped === null) state.stopped = { problems: record.held.problems, at }
   } else if (!isLocal) {
     state.finished = null
@@ -127,44 +125,4 @@ const applyNotStored = (state: RotationState): void => {
 const compare = (state: RotationState, hashes: readonly string[], checkpoint: RunCheckpoint | null) => {
   if (checkpoint === null || !hasRun(state, checkpoint)) return 'not-checked'
   return hashes[checkpoint.entries - 1] === checkpoint.sha256 ? 'intact' : 'modified'
-}
-
-/**
- * Answers a `resume` or `rollback` that finds no pending record. If the rotation has ended without this machine's
- * journal saying so, it adds that.
- * @throws {ProblemError} `NO_ROTATION`
- */
-export const concludeRotation = async (
-  sought: Sought & { readonly command: 'resume' | 'rollback' },
-  ports: Pick<RotationPorts, 'journals' | 'store' | 'clock'>,
-): Promise<Status> => {
-  const status = await readStatus(sought, { ...ports, isRunning: async () => false })
-  const { state, summary } = status
-  const local = await readState(ports.journals, sought.rotationId)
-  const isOpenHere = local !== null && (local.stopped === null || (local.begun && local.stopped.problems.length > 0))
-
-  if (isOpenHere && state.stopped !== null && summary.outcome !== 'paused') {
-    const recorder = new Recorder(local, { clock: ports.clock, onEvent: () => undefined })
-    await recorder.openJournal(ports.journals)
-    if (state.finished !== null) {
-      await recorder.emit({ type: 'record', record: state.record })
-      await recorder.emit({ type: 'finished', outcome: state.finished.outcome, elsewhere: local.finished === null })
-    }
-    await recorder.emit({ type: 'stopped', problems: state.stopped.problems })
-    await recorder.close()
-  }
-
-  if (sought.command === 'resume' || summary.outcome !== 'completed') return status
-  const problems = [await tooLateToRollBack(ports.store, state.record), ...summary.problems]
-  return { ...status, summary: { ...summary, problems } }
-}
-
-/** Names the versions that a new rotation can restore. */
-export const tooLateToRollBack = async (store: Store, record: PendingRecord): Promise<Problem> => {
-  const versions: Record<UserKey, string> = {}
-  for (const user of record.knowsOld ? record.users : []) {
-    const { current, previous } = await store.read(user)
-    if (current?.rotationId === record.rotationId && previous?.password) versions[user] = previous.versionId
-  }
-  return { code: 'ROLLBACK_TOO_LATE', versions }
 }

@@ -1,6 +1,6 @@
 import type { UserKey } from '../domain/hsm-user.js'
 import type { OwningRun } from './owning-run.js'
-import type { RunCheckpoint } from './pending-record.js'
+import type { PendingRecord, RunCheckpoint } from './pending-record.js'
 import { ProblemError } from './problem.js'
 import { type RecordPointer, recordFor, writeEnding } from './record-store.js'
 import { announceWait, waitUntil } from './waits.js'
@@ -34,13 +34,14 @@ export const storePending = async (run: OwningRun, index: number): Promise<void>
   const pending = await run.newPending(user)
   // First, so that the journal never calls a password new that the store has replaced.
   if (isOurs) await run.recorder.emit({ type: 'store', user, action: 'replaced' })
-  if (index === 0) await run.ownership.update({}, pending)
+  const done = ({ replacing }: PendingRecord) => ({ replacing: replacing.filter((other) => other !== user) })
+  if (index === 0) await run.ownership.update(done, pending)
   else {
     const record: RecordPointer = { firstUser: run.ownership.firstUser }
     await run.ownership.check()
     await requireWon(run, await store.put(user, 'pending', { ...pending, record }, before?.versionId ?? null))
+    if (run.ownership.record.replacing.includes(user)) await run.ownership.update(done)
   }
-  run.toReplace.delete(user)
   await readLabels(run, index)
   await run.recorder.emit({ type: 'store', user, action: 'stored' })
 }
@@ -79,7 +80,7 @@ export const runAfterHook = async (run: OwningRun): Promise<void> => {
   const error = await hook(ownership.record, hasIssues ? 'completed-with-issues' : outcome)
   await recorder.emit({ type: 'hook', hook: 'after-change', error })
   if (error === null) return
-  await ownership.update({ verified: true })
+  await ownership.update({ finishing: true })
   await recorder.emit({ type: 'finished', outcome, elsewhere: false })
   throw new ProblemError({ code: 'HOOK_FAILED', hook: 'after-change', detail: error })
 }
@@ -87,11 +88,17 @@ export const runAfterHook = async (run: OwningRun): Promise<void> => {
 /** Removes a user's pending label. The first user's holds the record, so that ends the rotation. */
 export const discard = async (run: OwningRun, index: number): Promise<void> => {
   if (index === 0) await noteEnding(run)
-  const { pending } = await readLabels(run, index)
+  const labels = await readLabels(run, index)
+  const { pending } = labels
   await run.ownership.check()
   if (pending?.rotationId !== run.ownership.record.rotationId) return
-  await requireWon(run, await run.ports.store.discard(userAt(run, index), pending.versionId))
-  await readLabels(run, index)
+  const won = await run.ports.store.discard(userAt(run, index), pending.versionId).catch(async (error) => {
+    // Only the answer may be lost.
+    if ((await readLabels(run, index)).pending === null) return true
+    throw error
+  })
+  await requireWon(run, won)
+  run.labels[index] = { ...labels, pending: null }
 }
 
 const noteEnding = async (run: OwningRun): Promise<void> => {
@@ -101,7 +108,7 @@ const noteEnding = async (run: OwningRun): Promise<void> => {
   await waitUntil(run, run.quietAt)
   // The ending is written only once, so a run that takes over from here must not come to another one.
   if (isPromoted(run)) await ownership.check()
-  else await ownership.update({ verified: true })
+  else await ownership.update({ finishing: true })
   const outcome = outcomeOf(run)
   await run.recorder.emit({ type: 'finished', outcome, elsewhere: false })
   const endedAt = ports.clock.now().toISOString()

@@ -51,7 +51,7 @@ export interface Summary {
 
 /** The one answer to "can we go back?". The plan, `status` and `rollback` itself all use it. */
 export const rollbackVerdict = (record: PendingRecord, promoted: boolean): RollbackVerdict => {
-  if (promoted || (record.verified && record.direction === 'forward')) return { possible: false, reason: 'too-late' }
+  if (promoted || (record.finishing && record.direction === 'forward')) return { possible: false, reason: 'too-late' }
   if (record.knowsOld) return { possible: true, reason: 'old-password-known' }
   if (record.written.length === 0) return { possible: true, reason: 'nothing-written' }
   return { possible: false, reason: 'old-password-unknown' }

@@ -52,6 +52,11 @@ export const readListing = (
     return wholeCluster({ code: 'CLUSTER_NOT_ACTIVE', hsmIds: [], state: listing.state })
   }
 
+  // Its next HSM comes from a backup, which may have the old password.
+  if (existingHsms(listing).length === 0 && !isDeleted(listing)) {
+    return { targets: [], unusable: [{ code: 'CLUSTER_NOT_ACTIVE', hsmIds: [], state: 'without HSMs' }] }
+  }
+
   const unusable: Unusable[] = []
   const hsms = existingHsms(listing).flatMap((hsm) => {
     const { hsmId, state } = hsm

@@ -5,7 +5,8 @@ import { loginResult, requireClear } from './admin.js'
 import type { WhichPassword } from './events.js'
 import type { TargetState, UserProgress } from './fleet.js'
 import { isMissing, readUsers } from './inspect.js'
-import { isLocked } from './login-gate.js'
+import { isLocked, type Login } from './login-gate.js'
+import type { OwningRun } from './owning-run.js'
 import { ProblemError } from './problem.js'
 import { allSettled, type Run } from './run.js'
 
@@ -13,16 +14,13 @@ import { allSettled, type Run } from './run.js'
 export interface Job {
   readonly state: TargetState
   readonly progress: UserProgress
-  /** The user's index in the record. */
-  readonly index: number
+  readonly user: UserKey
   readonly password: Secret
   readonly which: WhichPassword
 }
 
-export const userOf = (run: Run, { index }: Job) => run.recorder.state.record.users[index] as UserKey
-
 /** Verifies a password by one login. If the target refuses it, it has to be set (again). */
-export const verify = async (run: Run, job: Job): Promise<void> => {
+export const verify = async (run: OwningRun, job: Job): Promise<void> => {
   const { state, progress } = job
   const { hsmIds } = whereOf(state.target)
   const wasSet = hsmIds.every((hsmId) => progress.reached.includes(hsmId))
@@ -31,13 +29,16 @@ export const verify = async (run: Run, job: Job): Promise<void> => {
   // This login may fail, so the gate needs the failure count as it is now.
   if (!wasSet) await readUsers(run, state)
   if (progress.row === null || isMissing(progress.row)) return void setAgain()
+  // Each `resume` would add another failed login.
+  const label = `${run.ownership.record.rotationId} ${job.which}`
+  if (!wasSet && (await run.gate.hasRefused(progress.row, state.target, label))) return void setAgain()
 
   let sent = false
   const onSend = () => {
     sent = true
   }
   try {
-    if ((await logIn(run, job, progress.row, { onSend })) === 'accepted') {
+    if ((await logIn(run, job, progress.row, { onSend, label })) === 'accepted') {
       return void Object.assign(progress, { reached: hsmIds, verified: true })
     }
   } catch (error) {
@@ -65,7 +66,7 @@ export const logIn = (
   run: Run,
   job: Job,
   row: HsmUser,
-  { oneFirst = false, onSend }: { readonly oneFirst?: boolean; readonly onSend: () => void },
+  { oneFirst = false, ...options }: Pick<Login, 'onSend' | 'label'> & { readonly oneFirst?: boolean },
 ): Promise<'accepted' | 'refused' | Target> =>
   run.sessions.use(job.state.target, async (sessions) => {
     const { target } = job.state
@@ -74,7 +75,7 @@ export const logIn = (
       ? run.approvals.mfa({ operation: 'login', target, user: row, password: null, admin })
       : undefined
     const where = whereOf(target)
-    const user = userOf(run, job)
+    const { user } = job
     if (row.twoFactor && !signer) throw new ProblemError({ code: 'USER_NEEDS_MFA', where, user })
 
     const session = await sessions.user()
@@ -83,7 +84,7 @@ export const logIn = (
       user: row,
       password: job.password,
       mfa: signer && { ...signer, isQuorumKey: false },
-      onSend,
+      ...options,
     }
     const answer = await (oneFirst ? run.gate.loginOneFirst(session, login) : run.gate.login(session, login))
     if (answer.kind === 'refused-by') return answer.target

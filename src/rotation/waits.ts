@@ -1,4 +1,4 @@
-import { whereOf } from '../hsm/target.js'
+import { type Target, whereOf } from '../hsm/target.js'
 import type { RotationEvent } from './events.js'
 import type { UserProgress } from './fleet.js'
 import { inspect } from './inspect.js'
@@ -39,7 +39,10 @@ export const enterGroup = async (run: OwningRun, index: number): Promise<void> =
     throw new ProblemError({ code: 'PAUSE_REQUESTED', before: stage })
   }
 
-  const hasBaked = group?.targets.every(({ clusterId }) => run.changedEarlier.includes(clusterId)) ?? true
+  // An earlier run has entered this group if it changed clusters that no group before this one has.
+  const before = run.fleet.targets.filter((state) => state.group < index).map(({ target }) => target.clusterId)
+  const wasEntered = ({ clusterId }: Target) => run.changedEarlier.includes(clusterId) && !before.includes(clusterId)
+  const hasBaked = group === undefined || group.targets.some(wasEntered)
   if (bakeMs > 0 && index > 0 && !hasBaked) await bake(run, index)
   const continuesStage = run.did.entered >= 0 && run.recorder.state.step === stage
   Object.assign(run.did, { entered: index, drained: drainMs === 0 })

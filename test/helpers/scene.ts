@@ -52,7 +52,9 @@ const RECORD: PendingRecord = {
   direction: 'forward',
   skipped: [],
   written: [],
-  verified: false,
+  mfa: [],
+  replacing: [],
+  finishing: false,
   owner: OWNER,
   held: null,
 }

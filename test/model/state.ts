@@ -15,7 +15,7 @@ export interface ModelRecord {
   owner: number
   back: boolean
   repeat: boolean
-  verified: boolean
+  finishing: boolean
   skipped: number[]
   written: number[]
 }

@@ -26,7 +26,7 @@ export const nextStep = (model: Model, state: State, machine: number): Step => {
   const { record, progress } = at(state.journals, machine)
   const { waited, refreshed, ranAfterHook } = at(state.processes, machine)
   const known: Knowledge = {
-    record: { id: String(record.id), back: record.back, repeat: record.repeat, verified: record.verified },
+    record: { id: String(record.id), back: record.back, repeat: record.repeat, finishing: record.finishing },
     store: state.store.map(({ pending, current }) => ({ pending: pending !== null, currentFrom: String(current.id) })),
     targets: progress.map((users, target) => ({
       hsms: neededOn(model, state, machine, target).map(String),
@@ -36,7 +36,16 @@ export const nextStep = (model: Model, state: State, machine: number): Step => {
       error: null,
       users,
     })),
-    did: { waited, refreshed, ranAfterHook, entered: FINALIZE, ranBeforeHook: true, drained: true },
+    hasUnusable: false,
+    did: {
+      loggedInAdmins: true,
+      waited,
+      refreshed,
+      ranAfterHook,
+      entered: FINALIZE,
+      ranBeforeHook: true,
+      drained: true,
+    },
   }
   return at(model.nextSteps(known), 0)
 }
@@ -55,7 +64,7 @@ const work = (model: Model, state: State, machine: number, hookFails: boolean): 
   else if (next.step === 'store') {
     secret.pending = { id: record.id, password: record.repeat ? secret.current.password : record.id }
   } else if ('target' in next) {
-    if (record.verified) model.violations.add('after a failed hook, more than the hook is repeated')
+    if (record.finishing) model.violations.add('after a failed hook, more than the hook is repeated')
     if (record.back && !record.written.includes(next.target))
       model.violations.add('a rollback needs an unchanged target')
     const { password } = record.back || !secret.pending ? secret.current : secret.pending
@@ -69,7 +78,7 @@ const work = (model: Model, state: State, machine: number, hookFails: boolean): 
     if (!isPromoted(state, record.id)) checkClaim(model, state, machine, 'the new password can become current')
     secret.current = { ...(secret.pending ?? secret.current) }
   } else if (next.step === 'runAfterHook' && hookFails && state.record) {
-    state.record.verified = true
+    state.record.finishing = true
     stop(state, machine)
   } else if (next.step === 'runAfterHook') process.ranAfterHook = state.ranHook = true
   else if (next.step === 'discard') {

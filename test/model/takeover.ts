@@ -33,14 +33,14 @@ export const begin = (model: Model, state: State, machine: number): boolean => {
     const testsOld = old[0] !== null && !repeat && model.without !== 'old-password'
     if (testsOld && !process.session.every(accepts)) return false
     const id = ++state.rotations
-    const created = { id, owner: machine, back: false, repeat, verified: false, skipped, written: [] }
+    const created = { id, owner: machine, back: false, repeat, finishing: false, skipped, written: [] }
     state.journals[machine] = newJournal(model, created, !repeat)
     return true
   }
 
   if (!record) return false
-  const isTooLate = isPromoted(state, record.id) || record.verified
-  const back = record.back || (process.command.startsWith('rollback') && !record.verified)
+  const isTooLate = isPromoted(state, record.id) || record.finishing
+  const back = record.back || (process.command.startsWith('rollback') && !record.finishing)
   if (back && !isTooLate && current.password === null && record.written.length > 0) return false
   // The machine that skipped an HSM has died: this one would say "completed", without issues.
   if (model.without !== 'skipped') skipped.push(...less(record.skipped, skipped))
@@ -69,7 +69,7 @@ export const own = (model: Model, state: State, machine: number): boolean => {
     first.pending = { id: record.id, password: record.repeat ? first.current.password : record.id }
     state.ranHook = false
   }
-  if (!isPromoted(state, record.id) && !record.verified) {
+  if (!isPromoted(state, record.id) && !record.finishing) {
     const replaced = process.command.includes('--new-password') ? state.store : []
     for (const { pending } of replaced) if (pending?.password) pending.password += 10
     state.excused.fill(false)

@@ -123,9 +123,9 @@ export const healed = (state: State): State => ({
 export const finish = (model: Model, from: State, machine: number, command: 'resume' | 'rollback'): string[] => {
   const state = clone(from)
   const trace = ['all faults are over']
-  const { id, back, verified } = state.record as NonNullable<State['record']>
+  const { id, back, finishing } = state.record as NonNullable<State['record']>
   const { pending, current } = at(state.store, 0)
-  const goesBack = (back || (command === 'rollback' && !verified)) && !isPromoted(state, id)
+  const goesBack = (back || (command === 'rollback' && !finishing)) && !isPromoted(state, id)
   const wanted = goesBack ? current.password : pending?.password
   // Applications keep running if nothing has to change for them.
   const isRight = (hsm: number) => at(state.passwords, 0)[hsm] === wanted

@@ -40,7 +40,7 @@ export const follow = (world: World, rotations: Map<string, Rotation>): Rotation
   rotation.record = record
   rotation.ownedUntil.set(record.owner.pid, Number.POSITIVE_INFINITY)
   if (world.users.some((user) => world.labels(user).current?.rotationId === rotationId)) rotation.decided ??= 'forward'
-  if (record.verified) rotation.decided ??= record.direction
+  if (record.finishing) rotation.decided ??= record.direction
   for (const user of world.users) {
     const { pending, current, previous } = world.stored(user)
     if (pending !== null) rotation.new.set(user, pending)

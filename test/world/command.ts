@@ -1,11 +1,11 @@
 import type { UserKey } from '../../src/domain/hsm-user.js'
 import type { RotationId } from '../../src/domain/ids.js'
+import { concludeRotation } from '../../src/rotation/conclude.js'
 import { DEFAULT_LOCKOUT_LIMIT } from '../../src/rotation/login-gate.js'
 import type { RunOptions } from '../../src/rotation/ports.js'
 import { findRecords } from '../../src/rotation/record-store.js'
 import { resumeRotation } from '../../src/rotation/resume.js'
 import { type NewPassword, startRotation } from '../../src/rotation/start.js'
-import { concludeRotation } from '../../src/rotation/status.js'
 import { type Summary, summarize } from '../../src/rotation/summary.js'
 import type { Rollout, Stage } from '../../src/rotation/targets.js'
 import { secretOf } from './passwords.js'
@@ -111,7 +111,8 @@ export const runCommand = async (process: Process): Promise<Summary> => {
   const [record] = await findRecords(world.store, users)
   if (record === undefined) {
     const rotationId = (flag('rotation') ?? world.rotationId) as RotationId
-    const unfailing = { journals: process.machine.journals, store: world.store, clock: ports.clock }
+    const isRunning = async (id: string) => process.machine.lockHolder?.rotationId === id
+    const unfailing = { journals: process.machine.journals, store: world.store, clock: ports.clock, isRunning }
     return (await concludeRotation({ rotationId, users, command }, unfailing)).summary
   }
   const request = {

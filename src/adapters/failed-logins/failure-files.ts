@@ -80,9 +80,9 @@ export class FailureFiles implements FailedLogins {
 /** Synchronous, because it runs several times for each login and the file is tiny. */
 const readFailures = (path: string): { failures: Failures; sharedIn: string | null } => {
   try {
-    const { refused, unanswered, refusedAt, sharedIn } = JSON.parse(readFileSync(path, 'utf8'))
+    const { refused, unanswered, refusedAt, label, sharedIn } = JSON.parse(readFileSync(path, 'utf8'))
     if (!Number.isInteger(refused) || !Number.isInteger(unanswered)) throw new Error('no counts')
-    return { failures: { refused, unanswered, refusedAt }, sharedIn }
+    return { failures: { refused, unanswered, refusedAt, label }, sharedIn }
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException
     if (code === 'ENOENT') return { failures: NO_FAILURES, sharedIn: null }

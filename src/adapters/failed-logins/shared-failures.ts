@@ -29,11 +29,7 @@ export const sharedFailures = (
   const merge = async (user: HsmUserRef, target: TargetRef, shared = NO_FAILURES): Promise<Failures> => {
     if (files.sharedIn(user, target) === table.name) return shared
     const own = await files.read(user, target)
-    return {
-      refused: Math.max(own.refused, shared.refused),
-      unanswered: Math.max(own.unanswered, shared.unanswered),
-      refusedAt: own.refused > shared.refused ? own.refusedAt : shared.refusedAt,
-    }
+    return { ...(own.refused > shared.refused ? own : shared), unanswered: Math.max(own.unanswered, shared.unanswered) }
   }
 
   const updateTable = async (user: HsmUserRef, target: TargetRef, change: (failures: Failures) => Failures) => {

@@ -1,9 +1,9 @@
 import { usageError } from '../../domain/errors.js'
 import { Secret } from '../../domain/secret.js'
 import type { SecretUse } from '../../domain/secret-source.js'
+import { isDrawing } from '../terminal/live-list.js'
 import { printable } from '../terminal/printable.js'
 import { forQuestion, unlessInterrupted } from '../terminal/question.js'
-import { isDrawing } from '../terminal/live-list.js'
 
 /**
  * Asks one question without showing the answer.

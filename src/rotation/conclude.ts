@@ -1,0 +1,49 @@
+import type { UserKey } from '../domain/hsm-user.js'
+import type { RotationId } from '../domain/ids.js'
+import type { Store } from '../store/store.js'
+import { isOpen } from './history.js'
+import type { PendingRecord } from './pending-record.js'
+import type { RotationPorts } from './ports.js'
+import type { Problem } from './problem.js'
+import { Recorder } from './recorder.js'
+import { type RotationRef, readState, readStatus, type Status } from './status.js'
+
+/**
+ * Answers a `resume` or `rollback` that finds no pending record. If the rotation has ended without this machine's
+ * journal saying so, it adds that.
+ * @throws {ProblemError} `NO_ROTATION`
+ */
+export const concludeRotation = async (
+  sought: RotationRef & { readonly command: 'resume' | 'rollback' },
+  ports: Pick<RotationPorts, 'journals' | 'store' | 'clock'> & { isRunning(rotationId: RotationId): Promise<boolean> },
+): Promise<Status> => {
+  const status = await readStatus(sought, ports)
+  const { state, summary } = status
+  const local = await readState(ports.journals, sought.rotationId)
+  const isOpenHere = local !== null && isOpen(local)
+
+  if (isOpenHere && state.stopped !== null && !['paused', 'running'].includes(summary.outcome)) {
+    const recorder = new Recorder(local, { clock: ports.clock, onEvent: () => undefined })
+    await recorder.openJournal(ports.journals)
+    if (state.finished !== null) {
+      await recorder.emit({ type: 'record', record: state.record })
+      await recorder.emit({ type: 'finished', outcome: state.finished.outcome, elsewhere: local.finished === null })
+    }
+    await recorder.emit({ type: 'stopped', problems: state.stopped.problems })
+    await recorder.close()
+  }
+
+  if (sought.command === 'resume' || summary.outcome !== 'completed') return status
+  const problems = [await tooLateToRollBack(ports.store, state.record), ...summary.problems]
+  return { ...status, summary: { ...summary, problems } }
+}
+
+/** Names the versions that a new rotation can restore. */
+export const tooLateToRollBack = async (store: Store, record: PendingRecord): Promise<Problem> => {
+  const versions: Record<UserKey, string> = {}
+  for (const user of record.knowsOld ? record.users : []) {
+    const { current, previous } = await store.read(user)
+    if (current?.rotationId === record.rotationId && previous?.password) versions[user] = previous.versionId
+  }
+  return { code: 'ROLLBACK_TOO_LATE', versions }
+}

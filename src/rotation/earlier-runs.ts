@@ -1,0 +1,69 @@
+import { OperatorError } from '../domain/errors.js'
+import type { Entry } from './events.js'
+import type { Owner } from './owner.js'
+import { SEND_WITHIN_MS } from './ownership.js'
+import type { PendingRecord } from './pending-record.js'
+import type { RotationPorts } from './ports.js'
+import { applyEntry, applyRecord, hasRun, type RotationState, stateOf } from './state.js'
+
+// The only use that a run has for earlier runs in its journal: it may save the question and the wait of a takeover.
+
+const TAKEOVER_EVENTS = ['store', 'record', 'stopped']
+
+export interface History {
+  readonly state: RotationState
+  readonly entries: readonly Entry[]
+}
+
+/** A damaged journal counts as none. */
+export const readHistory = async ({ journals }: RotationPorts, record: PendingRecord): Promise<History> => {
+  const entries: Entry[] = []
+  try {
+    await journals.read(record.rotationId, (entry) => entries.push(entry))
+  } catch (error) {
+    if (!(error instanceof OperatorError)) throw error
+    entries.length = 0
+  }
+  const state = stateOf(record)
+  for (const entry of entries) applyEntry(state, entry)
+  applyRecord(state, record)
+  // Not known until the run has read the store.
+  state.promoted ||= null
+  return { state, entries }
+}
+
+/** Such an owner has ended, because this run holds the machine's lock. */
+export const ranHere = (owner: Owner, { state }: History, host: string): boolean =>
+  owner.host === host && hasRun(state, owner)
+
+/**
+ * When the previous owner's commands can't arrive any more, in milliseconds since 1970.
+ * @returns null if neither the record nor the journal says
+ */
+export const knownQuietAt = ({ owner, held }: PendingRecord, history: History, host: string): number | null => {
+  if (held !== null) return Date.parse(held.quietAt)
+  if (!ranHere(owner, history, host)) return null
+
+  const unanswered = new Map<string, number>()
+  let quietAt = 0
+  let timeoutMs = 0
+  // A run announces its own wait right after its takeover. One that was killed before that has left no trace of it.
+  let isTakingOver = false
+  for (const { at, event } of history.entries) {
+    if (event.type === 'run') {
+      timeoutMs = event.owner.responseTimeoutMs + SEND_WITHIN_MS
+      isTakingOver = event.command !== 'start'
+    } else if (!TAKEOVER_EVENTS.includes(event.type)) isTakingOver = false
+
+    if (event.type === 'wait' && event.reason === 'unanswered-command') {
+      quietAt = Math.max(quietAt, Date.parse(event.until))
+    } else if (event.type === 'write') unanswered.set(keyOf(event), Date.parse(at) + timeoutMs)
+    else if (event.type === 'answer') {
+      if (event.answer.kind === 'unknown') quietAt = Math.max(quietAt, unanswered.get(keyOf(event)) ?? 0)
+      unanswered.delete(keyOf(event))
+    }
+  }
+  return isTakingOver ? null : Math.max(quietAt, ...unanswered.values())
+}
+
+const keyOf = ({ user, where }: Extract<Entry['event'], { type: 'write' | 'answer' }>) => `${user} ${where.hsmIds}`
