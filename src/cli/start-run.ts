@@ -93,7 +93,12 @@ const gatherSecrets = async (flags: StartFlags, { named, users, options }: NewRo
     secrets,
     note: (text) => run.listeners.say(text),
   })
-  const typedPasswords = await resolvePasswords(typedForms, secrets)
+  // The family's setting is outdated after the first rotation, so only a typed flag overrides the store.
+  const forms = new Map(typedForms.forms)
+  for (const user of run.line.flags.includes('--current-password') ? [] : [...forms.keys()]) {
+    if ((await store.read(user)).current?.password) forms.delete(user)
+  }
+  const typedPasswords = await resolvePasswords({ ...typedForms, forms }, secrets)
   const newPasswords = await resolveNewPasswords(newForms, secrets)
   for (const [user, password] of newPasswords) {
     if (!(password instanceof Secret) || !typedPasswords.get(user)?.equals(password)) continue

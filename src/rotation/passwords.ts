@@ -43,9 +43,7 @@ export const readPasswords = async (
     }
     const { next, restores } = await resolveNew(store, user, labels, given.newPasswords.get(user))
     const stored = labels.current?.password ?? null
-    const typed = given.typedPasswords.get(user)
-    // After a rotation, `current-password` in lockstep.yaml still names the password that this one restores.
-    const old = typed === undefined || (restores !== null && typed.equals(next)) ? stored : typed
+    const old = given.typedPasswords.get(user) ?? stored
     return { user, labels, old, typed: old !== null && !stored?.equals(old), next, restores }
   }
   const passwords = await Promise.all(record.users.map(read))

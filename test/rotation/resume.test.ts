@@ -55,10 +55,10 @@ test('resume --new-password replaces the pending password, also where it was alr
   expect(world.stored()).toEqual({ pending: null, current: 'other', previous: 'old' })
 })
 
-test('a version can be restored twice, although the family still names it as the current password', async () => {
+test('restoring a version twice is harmless', async () => {
   const world = new World()
   await world.A.run('start')
-  const restore = `start --new-password store:${world.labels().previous?.versionId} --current-password env:old`
+  const restore = `start --new-password store:${world.labels().previous?.versionId}`
   for (let runs = 0; runs < 2; runs++) expect((await world.A.run(restore)).codes).toEqual([])
   expect(world.stored()).toEqual({ pending: null, current: 'old', previous: 'new' })
 })

@@ -1,9 +1,11 @@
 import { afterEach, expect, test } from '@jest/globals'
+import type { PendingRecord } from '../../src/rotation/pending-record.js'
+import type { Version } from '../../src/store/store.js'
 import { readAdvice } from '../property/operator.js'
 import { Witness } from '../property/witness.js'
 import { type Setup, World } from '../world/world.js'
 
-// Each of these is the core of a random story in which the witness found a bug.
+// Each of these is the core of a story in which the witness, or a reader, found a bug.
 
 let witness: Witness
 const watched = (setup: Setup = {}): World => {
@@ -95,4 +97,103 @@ test("AWS's list is read again after the last write, also if it was read when an
   world.at('setPassword cluster-b', () => world.cluster('a').add('backup'))
   await world.A.run('start')
   expect(world.passwords()).toEqual({ a2: 'new', b1: 'new' })
+})
+
+/** Makes the store take its time for one write. */
+const slowPut = (world: World, ms: number, isMeant: (version: Version) => boolean): void => {
+  const put = world.store.put.bind(world.store)
+  world.store.put = async (...change) => {
+    if (isMeant(change[2])) {
+      world.store.put = put
+      await world.time.wait(ms)
+    }
+    return put(...change)
+  }
+}
+
+const recordOf = (version: Version) => version.record as Partial<PendingRecord> | undefined
+
+const passwordsLater = async (world: World, user = 'app') => {
+  let isLater = false
+  world.time.after(600_000, () => {
+    isLater = true
+  })
+  await world.time.passUntil(() => isLater)
+  return world.passwords(user)
+}
+
+test('a rollback outlasts a late command that a slow store had held up', async () => {
+  const world = watched({ clusters: [1] })
+  slowPut(world, 8_000, (version) => recordOf(version)?.written?.length === 1)
+  world.at('setPassword', 'kill-late')
+  await world.A.run('start')
+  expect((await world.A.run('rollback')).outcome).toBe('rolled-back')
+  expect(await passwordsLater(world)).toEqual({ a1: 'old' })
+})
+
+test('a rollback outlasts a command that was sent while it took over', async () => {
+  const world = watched({ clusters: [1], users: ['app', 'batch'] })
+  world.latency = () => 3_000
+  slowPut(world, 15_000, (version) => recordOf(version)?.owner?.host === 'B')
+  world.at('setPassword batch new', 'kill-late')
+  const start = world.A.launch('start')
+  await world.time.passUntil(() => start.callsOf('setPassword').length > 0)
+  world.at('setPassword batch new', () => {
+    world.latency = () => 100
+  })
+  expect((await world.B.run('rollback')).outcome).toBe('rolled-back')
+  expect(await passwordsLater(world, 'batch')).toEqual({ a1: 'old' })
+})
+
+test("a rotation whose only HSM is deleted doesn't make its password current", async () => {
+  const world = watched({ clusters: [1] })
+  world.at('setPassword', () => {
+    world.hsm('a1').state = 'DELETED'
+  })
+  expect((await world.A.run('start')).codes).toContain('CLUSTER_NOT_ACTIVE')
+  expect(world.stored().current).toBe('old')
+})
+
+test("a rotation is completed if only the store's answer to its last step is lost", async () => {
+  const world = watched()
+  world.at('store.discard', 'no-answer')
+  expect((await world.A.run('start')).codes).toEqual([])
+})
+
+test('resuming again and again without signatures costs one failed login', async () => {
+  const world = watched({ clusters: [1], quorum: 2 })
+  world.at('sign', 'fail', { times: Number.POSITIVE_INFINITY })
+  for (const command of ['start', 'resume', 'resume', 'resume']) await world.A.run(command)
+  expect(world.hsm('a1').account().failures).toBe(1)
+})
+
+test('with CMU, a resume after --pause-before rollout still bakes', async () => {
+  const world = watched({ utility: 'cmu', clusters: [2, 2] })
+  await world.A.run('start --pause-before rollout')
+  const { events } = await world.A.run('resume --bake-time 60')
+  expect(events.filter(({ event }) => event.type === 'wait')).toHaveLength(2)
+})
+
+test("a password that was to be replaced doesn't become current on another machine", async () => {
+  const world = watched({ users: ['app', 'batch'] })
+  await world.A.run('start --pause-before canary')
+  world.at('store.put pending batch', 'fail')
+  await world.A.run('resume --new-password env:other')
+  expect((await world.B.run('resume')).codes).toEqual(['NEW_PASSWORD_MISSING'])
+})
+
+test('a user that is created gets MFA although no target that has it answers', async () => {
+  const world = watched({ mfa: ['app'] })
+  await world.A.run('start --pause-before source')
+  world.hsm('a1').accounts.delete('app')
+  world.hsm('b1').network = 'silent'
+  await world.A.run('resume --create-missing')
+  expect(world.hsm('a1').account().mfa).toBe(true)
+})
+
+test('a user that is created at the third attempt is rotated', async () => {
+  const world = watched()
+  world.hsm('b1').accounts.delete('app')
+  world.at('createUser', 'fail', { times: 2 })
+  expect((await world.A.run('start --create-missing')).codes).toEqual([])
 })
