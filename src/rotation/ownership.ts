@@ -55,12 +55,18 @@ export class Ownership {
     return this.record.users[0] as UserKey
   }
 
-  /** Reads the record, and returns the version that holds it. */
+  /** Reads the record, again if the answer is already old, and returns the version that holds it. */
   async check(): Promise<Version> {
-    const { pending } = await this.ports.store.read(this.firstUser)
-    const owner = recordIn(pending)?.owner ?? null
-    if (pending !== null && owner?.runId === this.record.owner.runId) return pending
-    throw new ProblemError({ code: 'TAKEN_OVER', owner })
+    const { store, clock } = this.ports
+    for (let reads = 1; ; reads++) {
+      const startedAt = clock.now().getTime()
+      const { pending } = await store.read(this.firstUser)
+      const owner = recordIn(pending)?.owner ?? null
+      if (pending === null || owner?.runId !== this.record.owner.runId) {
+        throw new ProblemError({ code: 'TAKEN_OVER', owner })
+      }
+      if (clock.now().getTime() - startedAt < SEND_WITHIN_MS || reads === MAX_ATTEMPTS) return pending
+    }
   }
 
   /**

@@ -19,7 +19,8 @@ export class Logins {
   check(call: Call, hsm: Hsm): string | null {
     const { process, user = '' } = call
     const account = hsm.accounts.get(user)
-    if (account === undefined) return null
+    // No engine can know whether a login that arrives late comes before or after the next successful one.
+    if (account === undefined || (isLate(call) && account.failures > 0)) return null
     const causes = account.failures === 0 ? [] : [...(this.#causes.get(account) ?? []), process.machine]
     this.#causes.set(account, causes)
     if (account.failures === 0) return null
@@ -27,8 +28,6 @@ export class Logins {
     const key = `${process.pid} ${hsm.id} ${user}`
     if (this.#failed.has(key)) return `two logins of ${user} fail on ${hsm.id} without a write between them`
     this.#failed.add(key)
-    // A login that arrives late was allowed by the count that the HSM had when it was sent.
-    if (isLate(call)) return null
 
     // CMU shows the count. If it's above the limit, an application locked the user after lockstep had looked.
     const seesCount = process.world.utility === 'cmu' && account.failures <= LOCKS_AT && !hasSlept(process)

@@ -3,6 +3,7 @@ import type { Summary } from '../../src/rotation/summary.js'
 import { FAMILY } from '../world/command.js'
 import type { Process } from '../world/process.js'
 import type { World } from '../world/world.js'
+import { hasSlept } from './calls.js'
 
 /** All that the operator reads. The commands are those that the world can run. */
 export interface Advice {
@@ -28,7 +29,9 @@ const adviceOf = (summary: Summary, command: string, flags: readonly string[]): 
 export const readAdvice = async (process: Process): Promise<Advice | null> => {
   const { world, machine, commandLine } = process
   const [command = '', ...flags] = commandLine.split(' ')
-  if (process.state === 'ended') {
+  // A process that slept may speak of an earlier rotation.
+  const isOutdated = world.record !== null && process.rotationId !== world.rotationId && hasSlept(process)
+  if (process.state === 'ended' && !isOutdated) {
     const advice = adviceOf(process.summary, command, flags)
     if (!advice?.commands[0]?.startsWith('status')) {
       return advice && { ...advice, commands: advice.commands.filter((next) => !next.startsWith('status')) }

@@ -44,6 +44,7 @@ export class Witness implements Observer {
   }
 
   sent(call: Call): void {
+    if (isWrite(call) || call.name.endsWith('-change')) this.#checkOwner(call)
     if (!isWrite(call)) return
     const target = call.target as Target
     const hsms = target.hsms.map(({ hsmId }) => this.world.hsm(hsmId))
@@ -85,12 +86,15 @@ export class Witness implements Observer {
     return this.#stored.has(`${user} ${password}`) ? null : `${hsm.id} gets a password before the store has it`
   }
 
-  #faultOfWrite({ process, at }: Call, target: Target, hsms: readonly Hsm[]): string | null {
-    const rotation = this.rotations.get(process.rotationId ?? '')
-    const ownedUntil = rotation?.ownedUntil.get(process.pid) ?? 0
-    if (rotation === undefined || ownedUntil + RECORD_IS_FRESH_MS < at) return 'a run writes without owning the record'
-    // It has only just lost the record, which is now another run's.
-    if (ownedUntil < Number.POSITIVE_INFINITY) return null
+  #checkOwner({ name, process, at }: Call): void {
+    const ownedUntil = this.rotations.get(process.rotationId ?? '')?.ownedUntil.get(process.pid) ?? 0
+    if (ownedUntil + RECORD_IS_FRESH_MS < at) this.report(`${name} by a run that doesn't own the record`)
+  }
+
+  #faultOfWrite({ process }: Call, target: Target, hsms: readonly Hsm[]): string | null {
+    const rotation = this.#open
+    // If it has only just lost the record, that is another run's.
+    if (rotation?.record.owner.pid !== process.pid) return null
 
     const { record } = rotation
     const listed = this.#listings.last(process, this.world.cluster(target.clusterId))?.hsms ?? []

@@ -197,3 +197,12 @@ test('a user that is created at the third attempt is rotated', async () => {
   world.at('createUser', 'fail', { times: 2 })
   expect((await world.A.run('start --create-missing')).codes).toEqual([])
 })
+
+test('a run that was frozen while it read the record runs no hook after a takeover', async () => {
+  const world = watched()
+  world.at('journal.append plan', () => world.at('store.read', 'sleep', { nth: 3 }))
+  const frozen = await world.A.run('start')
+  await world.B.run('rollback')
+  await frozen.wake().stopped()
+  expect(frozen.callsOf('before-change')).toEqual([])
+})
