@@ -161,7 +161,8 @@ const reconcile = (state: TargetState, now: Target): void => {
   const isReplaced = error?.code === 'HSMS_CHANGED' && state.changes++ < MAX_CHANGES
   if (!isReplaced && [...state.target.hsms, ...now.hsms].every(({ hsmId }) => isSame(hsmId))) return
 
-  const atFault = error !== null && 'where' in error ? error.where.hsmIds : []
-  if (isReplaced || atFault.length === 0 || !atFault.every(isSame)) state.error = null
+  const named = error !== null && 'where' in error ? error.where.hsmIds : []
+  const suspects = named.length > 0 ? named : state.target.hsms.map(({ hsmId }) => hsmId)
+  if (isReplaced || !suspects.every(isSame)) state.error = null
   state.inspection = null
 }

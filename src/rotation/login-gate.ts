@@ -86,7 +86,7 @@ export class LoginGate {
 
   /**
    * Logs in once, unless a failure would be the one before the one that locks.
-   * @param acceptedElsewhere a clone accepted the password, so unanswered logins with it most likely succeeded
+   * @param acceptedElsewhere a clone accepted the password, so an admin's unanswered logins with it most likely succeeded
    * @throws {ProblemError} `USER_LOCKED`, `LOCKOUT_RISK`, `ADMIN_LOGIN_FAILED`; then no login was made
    */
   async login(session: HsmSession, login: Login, acceptedElsewhere = false): Promise<Answer> {
@@ -145,7 +145,8 @@ export class LoginGate {
     if (isLocked(user, lockoutLimit)) throw new ProblemError({ code: 'USER_LOCKED', ...facts })
 
     const remembered = isAdmin ? await this.checkAdmin(user, target) : await this.memory.read(user, target)
-    const unanswered = acceptedElsewhere || user.loginFailureCount !== null ? 0 : remembered.unanswered
+    // Only a login clears an admin's count, so it mustn't be shut out. Users' passwords often differ between clones.
+    const unanswered = (isAdmin && acceptedElsewhere) || user.loginFailureCount !== null ? 0 : remembered.unanswered
     const failures = user.loginFailureCount ?? remembered.refused + unanswered
     if (failures + 1 >= lockoutLimit - 1)
       throw new ProblemError({ code: 'LOCKOUT_RISK', ...facts, failures, unanswered })

@@ -16,7 +16,7 @@ export class Logins {
   }
 
   /** Call it when a login has reached an HSM. Returns what is wrong with it. */
-  check(call: Call, hsm: Hsm): string | null {
+  check(call: Call, hsm: Hsm, hsmsHaveChanged: boolean): string | null {
     const { process, user = '' } = call
     const account = hsm.accounts.get(user)
     // No engine can know whether a login that arrives late comes before or after the next successful one.
@@ -26,7 +26,9 @@ export class Logins {
     if (account.failures === 0) return null
 
     const key = `${process.pid} ${hsm.id} ${user}`
-    if (this.#failed.has(key)) return `two logins of ${user} fail on ${hsm.id} without a write between them`
+    // If an HSM is moved or deleted during the admin's login, that gets no answer, and the cluster is opened again.
+    const isRepeated = this.#failed.has(key) && !(user === 'admin' && hsmsHaveChanged)
+    if (isRepeated) return `two logins of ${user} fail on ${hsm.id} without a write between them`
     this.#failed.add(key)
 
     // CMU shows the count. If it's above the limit, an application locked the user after lockstep had looked.

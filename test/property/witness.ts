@@ -56,7 +56,8 @@ export class Witness implements Observer {
 
   tookEffect(call: Call, hsms: readonly Hsm[]): void {
     const { name, process, result } = call
-    if (name === 'login') for (const hsm of hsms) this.report(this.#logins.check(call, hsm))
+    if (name === 'login')
+      for (const hsm of hsms) this.report(this.#logins.check(call, hsm, this.#listings.hasChanged(process)))
     if (isWrite(call)) for (const hsm of hsms) this.#checkArrival(call, hsm)
     if (name === 'inventory') this.#listings.add(call)
     if (name === 'after-change') this.#checkHook(call)

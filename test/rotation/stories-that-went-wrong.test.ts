@@ -206,3 +206,25 @@ test('a run that was frozen while it read the record runs no hook after a takeov
   await frozen.wake().stopped()
   expect(frozen.callsOf('before-change')).toEqual([])
 })
+
+test("a silent cluster isn't waited for again because AWS has added an HSM to it", async () => {
+  const world = watched({ clusters: [2] })
+  world.at('setPassword', () => {
+    world.cluster('a').add()
+    world.hsm('a1').network = 'silent'
+  })
+  const began = world.time.ms
+  expect((await world.A.run('start')).codes).toEqual(['HSM_NOT_RESPONDING'])
+  expect(world.time.ms - began).toBeLessThan(70_000)
+})
+
+test("a user's unanswered logins count as failed, although a clone accepts the password", async () => {
+  const world = watched()
+  world.hsm('b1').setByHand('other')
+  world.at('login cluster-b app', 'kill-after', { times: 3 })
+  for (let runs = 1; runs <= 3; runs += 1) {
+    await world.A.run('start')
+    await world.time.pass(1000)
+  }
+  expect((await world.A.run('start')).codes).toEqual(['LOCKOUT_RISK'])
+})
