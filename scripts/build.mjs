@@ -41,12 +41,12 @@ const bundle = async () => {
     format: 'esm',
     platform: 'node',
     target: 'node20',
+    // From a package's ES modules only the used part is included, and what it imports lazily stays lazy.
+    mainFields: ['module', 'main'],
     alias: {
       tinyglobby: join(root, 'scripts/unneeded.cjs'),
       typescript: join(root, 'scripts/unneeded.cjs'),
       'wsl-utils': join(root, 'scripts/unneeded.cjs'),
-      // Its form for bundlers, of which only the used part is included: a third of the other one.
-      '@aws-sdk/client-sns': join(root, 'node_modules/@aws-sdk/client-sns/dist-es/index.js'),
     },
     // Native code is loaded from its own package.
     external: ['@lydell/node-pty'],

@@ -1,5 +1,5 @@
 import { parse } from 'yaml'
-import { z } from 'zod'
+import * as z from 'zod'
 import { OperatorError, usageError } from '../domain/errors.js'
 import type { RegionName } from '../domain/ids.js'
 import type { DiscoveryTarget } from '../domain/ports.js'

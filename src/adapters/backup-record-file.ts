@@ -1,6 +1,6 @@
 import { mkdir, readFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { z } from 'zod'
+import * as z from 'zod'
 import type { BackupRecord } from '../domain/backup-record.js'
 import type { BackupRecordCache } from '../domain/ports.js'
 import { writeAtomically } from './files/write-atomically.js'

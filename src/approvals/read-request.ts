@@ -1,6 +1,6 @@
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { z } from 'zod'
+import * as z from 'zod'
 import { fileTrouble } from '../adapters/files/trouble.js'
 import { refusal, usageError } from '../domain/errors.js'
 import { shellWord } from '../domain/shell-word.js'

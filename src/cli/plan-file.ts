@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises'
-import { z } from 'zod'
+import * as z from 'zod'
 import { decodeText } from '../adapters/files/decode-text.js'
 import { parseDocument } from '../adapters/files/parse-document.js'
 import { fileTrouble } from '../adapters/files/trouble.js'

@@ -1,4 +1,4 @@
-import { z } from 'zod'
+import * as z from 'zod'
 import { refusal } from '../domain/errors.js'
 import type { UserKey } from '../domain/hsm-user.js'
 import { Secret } from '../domain/secret.js'

@@ -1,4 +1,4 @@
-import { z } from 'zod'
+import * as z from 'zod'
 
 /** Said where something else stands in the place of an object. */
 export const OBJECT = 'expected an object'

@@ -1,4 +1,4 @@
-import { z } from 'zod'
+import * as z from 'zod'
 import { OperatorError } from '../../domain/errors.js'
 import { ALL_OPTIONS, type Option } from '../options/table.js'
 import { parseClusterRef, parseTime } from '../options/values.js'

@@ -1,4 +1,4 @@
-import { z } from 'zod'
+import * as z from 'zod'
 import { filledText, OBJECT, oneOf, port, text } from '../../adapters/files/schema-fields.js'
 import { isClusterId } from '../../domain/ids.js'
 

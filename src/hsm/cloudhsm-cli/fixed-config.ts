@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises'
-import { z } from 'zod'
+import * as z from 'zod'
 import { shortAddress } from '../../domain/address.js'
 import { clusterFlags } from '../../domain/cluster.js'
 import { type OperatorError, refusal } from '../../domain/errors.js'

@@ -1,4 +1,4 @@
-import { z } from 'zod'
+import * as z from 'zod'
 import type { ApproverSignature, UnsignedToken } from '../hsm-client.js'
 import { NotUnderstood } from '../process/not-understood.js'
 

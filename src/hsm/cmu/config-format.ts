@@ -1,4 +1,4 @@
-import { z } from 'zod'
+import * as z from 'zod'
 import { filledText, OBJECT, port, text } from '../../adapters/files/schema-fields.js'
 
 const yesNo = z.enum(['yes', 'no'], { error: 'expected "yes" or "no"' })

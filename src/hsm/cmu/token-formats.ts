@@ -1,4 +1,4 @@
-import { z } from 'zod'
+import * as z from 'zod'
 import type { HsmId } from '../../domain/ids.js'
 import { sha256 } from '../../domain/sha256.js'
 import type { ApproverSignature, UnsignedToken } from '../hsm-client.js'

@@ -1,4 +1,4 @@
-import { z } from 'zod'
+import * as z from 'zod'
 
 /** An object that refuses keys it does not know, and names those it does. */
 const object = <Shape extends z.ZodRawShape>(shape: Shape) =>

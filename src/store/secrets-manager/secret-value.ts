@@ -1,4 +1,4 @@
-import { z } from 'zod'
+import * as z from 'zod'
 import type { UserKey } from '../../domain/hsm-user.js'
 import { parseUserRef } from '../../domain/hsm-user-text.js'
 import { Secret } from '../../domain/secret.js'

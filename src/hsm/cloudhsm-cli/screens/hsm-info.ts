@@ -1,4 +1,4 @@
-import { z } from 'zod'
+import * as z from 'zod'
 import { NotUnderstood } from '../../process/not-understood.js'
 
 const INFO = z.looseObject({

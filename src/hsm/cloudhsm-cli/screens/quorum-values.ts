@@ -1,4 +1,4 @@
-import { z } from 'zod'
+import * as z from 'zod'
 
 const number = z.union([z.int().nonnegative(), z.string().regex(/^\d+$/).transform(Number)])
 /** One page prints numbers, another objects around them. */

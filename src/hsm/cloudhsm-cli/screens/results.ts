@@ -1,4 +1,4 @@
-import { z } from 'zod'
+import * as z from 'zod'
 import { isBusy } from '../../busy.js'
 import type { Answer, RefusalReason } from '../../hsm-client.js'
 import { NotUnderstood } from '../../process/not-understood.js'

@@ -1,4 +1,4 @@
-import { z } from 'zod'
+import * as z from 'zod'
 import type { HsmUser, HsmUserType } from '../../../domain/hsm-user.js'
 import { NotUnderstood } from '../../process/not-understood.js'
 import { typeOf } from '../roles.js'
