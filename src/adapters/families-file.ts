@@ -1,5 +1,5 @@
 import { dirname, resolve } from 'node:path'
-import type { z } from 'zod'
+import type * as z from 'zod'
 import { type OperatorError, usageError } from '../domain/errors.js'
 import { readText } from './files/decode-text.js'
 import { fileTrouble } from './files/trouble.js'

@@ -1,4 +1,4 @@
-import type { z } from 'zod'
+import type * as z from 'zod'
 
 /** How many faults of a file are named at once. */
 const SHOWN = 5

@@ -1,6 +1,6 @@
 import { dirname } from 'node:path'
 import { parse } from 'yaml'
-import type { z } from 'zod'
+import type * as z from 'zod'
 import { readText } from '../read-text.js'
 import { buildFleet } from './build-fleet.js'
 import type { Fleet } from './fleet.js'
