@@ -2,43 +2,78 @@ import { availableParallelism } from 'node:os'
 import { parseArgs } from 'node:util'
 import pLimit from 'p-limit'
 import { shared, shareIn } from '../helpers/share.js'
-import { casesOf } from './crash-case.js'
-import { killedRunsOf } from './killed-runs.js'
-import { judgeAll, type Row, renderTable, sumOf } from './table.js'
-import { VARIANTS, type Variant } from './variant.js'
+import { CONTINUATIONS, judgeContinuation, judgeMoment } from './judge.js'
+import { requireEnd, Stage } from './stage.js'
+import { type Command, VARIANTS, type Variant } from './variants.js'
 
-// `npm run crash-table [-- options] [WORD]`: every boundary of every run of every variant, or of those whose name contains WORD.
+// Kills the real program before and after each line of its journal, then resumes and rolls back on two machines.
 //
-//   --share K/N   every N-th boundary of a variant, from the K-th on
+//   npm run crash-table [-- --share K/N] [WORD]
+//
+//   --share K/N   only every N-th kill, from the K-th on
+//   WORD          only the rows whose name contains it
 
-// A lane waits for one process after the other, and so keeps less than a core busy.
-const LANES = 3 * availableParallelism()
 const { values, positionals } = parseArgs({
   options: { share: { type: 'string', default: '1/1' } },
   allowPositionals: true,
 })
 const share = shareIn(values.share)
 const [word = ''] = positionals
-const began = Date.now()
-const seconds = () => Math.round((Date.now() - began) / 1000)
-const limit = pLimit(LANES)
 
-/** Its table is told as soon as it is whole. */
-const tableOf = async (variant: Variant): Promise<{ readonly total: Row; readonly passed: number }> => {
-  const runs = await Promise.all(killedRunsOf(variant).map((run) => limit(casesOf, run)))
-  const table = await judgeAll(shared(runs.flat(), share), limit, (judged, failures) => {
-    for (const { boundary, verdict } of failures) process.stderr.write(`FAILED ${boundary}: ${verdict}\n`)
-    if (judged % 25 === 0) process.stderr.write(`${variant.name}: ${judged} after ${seconds()} s\n`)
-  })
-  process.stdout.write(`${renderTable(variant.name, table)}\n`)
-  return { total: sumOf(variant.name, table.rows), passed: table.passed }
+/** Runs the command once, and names the points at which it can be killed. */
+const killPoints = async (stage: Stage, command: Command): Promise<string[]> => {
+  const earlier = (await stage.events()).length
+  requireEnd(await stage.run(command, 'A'), '0')
+  const events = (await stage.events()).slice(earlier)
+  // A start keeps its lines until preflight is over, and writes them at once. Nothing happens between them.
+  const first = events.findIndex(({ type }) => type === 'plan') + 1
+  const lines = events.map((_, index) => index + 1).filter((line) => line === 1 || line > first)
+  return [...lines.flatMap((line) => [`before ${line}`, `after ${line}`]), 'inside write']
 }
 
-const tables = await Promise.all(VARIANTS.filter(({ name }) => name.includes(word)).map(tableOf))
-const totals = tables.map(({ total }) => total)
-const passed = tables.reduce((sum, table) => sum + table.passed, 0)
-const all = sumOf('all', totals)
-process.stdout.write(`${renderTable('in all', { rows: [...totals, all], failures: [] })}\n`)
-process.stderr.write(`${seconds()} s\n`)
-process.stdout.write(`${passed} passed, ${all.failed} failed\n`)
-process.exitCode = all.failed === 0 && passed > 0 ? 0 : 1
+const judgeRow = async (name: string, variant: Variant, command: Command) => {
+  const stage = await Stage.open(variant)
+  await using _site = stage.site
+  const row = { name, kills: 0, continued: 0, failed: 0 }
+  const note = async (what: string, judging: Promise<string[]>) => {
+    const wrong = await judging.catch((error: Error) => [error.message])
+    if (wrong.length > 0) process.stderr.write(`FAILED ${name} ${what}: ${wrong.join('; ')}\n`)
+    if (wrong.length > 0) row.failed += 1
+  }
+
+  await stage.prepare(command)
+  const toPrepared = await stage.remember()
+  for (const point of shared(await killPoints(stage, command), share)) {
+    await toPrepared()
+    await note(
+      point,
+      stage.kill(command, point).then(() => judgeMoment(stage)),
+    )
+    row.kills += 1
+    const toKilled = await stage.remember()
+    for (const [next, machine] of CONTINUATIONS) {
+      await toKilled()
+      await note(`${point}, then ${next} on ${machine}`, judgeContinuation(stage, next, machine))
+      row.continued += 1
+    }
+  }
+  return row
+}
+
+const startedAt = Date.now()
+// A lane often waits for a process, so it uses less than a core.
+const limit = pLimit(2 * availableParallelism())
+const rows = await Promise.all(
+  VARIANTS.flatMap((variant) => variant.killed.map((command) => ({ variant, command })))
+    .map((run) => ({ ...run, name: `${run.variant.name}: ${run.command}` }))
+    .filter(({ name }) => name.includes(word))
+    .map(({ name, variant, command }) => limit(judgeRow, name, variant, command)),
+)
+
+const sum = (key: 'kills' | 'continued' | 'failed') => rows.reduce((total, row) => total + row[key], 0)
+const total = { name: 'in all', kills: sum('kills'), continued: sum('continued'), failed: sum('failed') }
+for (const [name, ...counts] of [['', 'kills', 'continued', 'failed'], ...[...rows, total].map(Object.values)]) {
+  process.stdout.write(`${name.padEnd(40)}${counts.map((count) => `${count}`.padStart(11)).join('')}\n`)
+}
+process.stdout.write(`${Math.round((Date.now() - startedAt) / 1000)} s\n`)
+process.exit(total.failed === 0 && total.kills > 0 ? 0 : 1)

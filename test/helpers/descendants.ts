@@ -38,3 +38,7 @@ export const descendantsOf = (pid: number): VisibleProcess[] => {
     return cmdline === own ? [] : [{ pid: child, cmdline, environ }]
   })
 }
+
+/** Whether any process has this path among its arguments. */
+export const isAnyProcessUsing = (path: string): boolean =>
+  readdirSync('/proc').some((name) => /^\d+$/.test(name) && read(`/proc/${name}/cmdline`).includes(path))

@@ -1,10 +1,7 @@
 import { readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { USER } from './cli-rotation.js'
-import type { Ended } from './lockstep.js'
-import type { RunningFleet } from './simulator.js'
-import { NEW_PASSWORD, type Workplace } from './workplace.js'
+import type { Workplace } from './workplace.js'
 
 const TIMEOUT_MS = 50_000
 
@@ -34,18 +31,4 @@ export const holdBeforeChange = ({ folder }: Workplace): Hold => {
     reached: () => until(() => readFile(path, 'utf8').then(Number, () => 0)),
     release: () => rm(path),
   }
-}
-
-/** Starts a rotation and kills it with SIGKILL once the source has executed a write that it hasn't answered. */
-export const killedInWrite = async (place: Workplace, fleet: RunningFleet): Promise<Ended> => {
-  const [hsmId = ''] = (await place.hsmIds()).source
-  const hold = holdBeforeChange(place)
-  await fleet.fault('die-after', '--operation', 'change', '--nth', '1', '--hsm', hsmId)
-  // A killed program can't remove its temporary files.
-  const started = place.start([hold.flag], { ownProcess: true, env: { TMPDIR: place.folder } })
-  const pid = await hold.reached()
-  await hold.release()
-  await until(async () => (await place.holds(USER, NEW_PASSWORD))[0])
-  process.kill(pid, 'SIGKILL')
-  return started
 }

@@ -17,6 +17,7 @@ export interface Task {
 class Left {}
 
 playUtilities()
+await import(projectPath('test/support/skip-waits.mjs'))
 // As `bin/built.js` has it.
 Object.assign(globalThis, { require: createRequire(import.meta.url) })
 const entry = projectPath('bin/run.js')

@@ -4,9 +4,20 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import type { SigningRequest } from '../../src/approvals/signing-request.js'
+import { OFFICER_PASSWORD } from './payments.js'
 
 /** Admins who can approve what `admin` does. */
 export const APPROVERS = ['alice', 'bob', 'carol'] as const
+
+/** A family whose clusters need two approvers, and whose `admin` has MFA. */
+export const QUORUM_AND_MFA = {
+  sourceFields: { quorum: 2 },
+  destinationFields: { quorum: 2 },
+  users: [
+    { type: 'CO', name: 'admin', password: OFFICER_PASSWORD, mfaKey: 'generate' },
+    ...APPROVERS.map((name) => ({ type: 'CO', name, password: OFFICER_PASSWORD, quorumKey: 'generate' })),
+  ],
+}
 
 /** Where the simulator in `dir` keeps the keys of its users. */
 export const keyOf = (dir: string, name: string, kind: 'key' | 'pem' = 'key'): string =>

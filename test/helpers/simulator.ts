@@ -8,7 +8,7 @@ import { askCheck, askFault, askState } from '../../src/simulator/control-client
 import type { FaultReport } from '../../src/simulator/faults/catalogue.js'
 import { typedUser } from '../../src/simulator/faults/options.js'
 import { parseFleet, readFleet } from '../../src/simulator/fleet/read-fleet.js'
-import { type Ready, runSimulator } from '../../src/simulator/server/run-simulator.js'
+import { type Ready, type RunningSimulator, runSimulator } from '../../src/simulator/server/run-simulator.js'
 import type { PasswordCheck, Truth } from '../../src/simulator/server/truth.js'
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
@@ -31,6 +31,8 @@ export interface RunningFleet {
   stop(): Promise<void>
 }
 
+export type RestorableFleet = RunningFleet & Pick<RunningSimulator, 'remember'>
+
 /** Path of a fleet in `fixtures/fleets/`. */
 export const fleetFixture = (name: string): string => join(ROOT, 'fixtures/fleets', name)
 
@@ -38,16 +40,17 @@ export const fleetFixture = (name: string): string => join(ROOT, 'fixtures/fleet
  * Runs a simulator in this process.
  * @param fleet a fleet as an object, or the path of a fleet file
  */
-export const simulate = async (fleet: object | string): Promise<RunningFleet> => {
+export const simulate = async (fleet: object | string): Promise<RestorableFleet> => {
   const home = await mkdtemp(join(tmpdir(), 'lockstep-sim-'))
   const dir = join(home, 'sim')
   try {
     const read = typeof fleet === 'string' ? readFleet(fleet) : parseFleet(JSON.stringify(fleet))
     const running = await runSimulator(read, dir)
-    return fleetAt(dir, running.ready, async () => {
+    const stop = async () => {
       await running.stop()
       await rm(home, { recursive: true, force: true })
-    })
+    }
+    return { ...fleetAt(dir, running.ready, stop), remember: running.remember }
   } catch (error) {
     await rm(home, { recursive: true, force: true })
     throw error

@@ -1,42 +1,29 @@
-// Preloaded with `node --import`: kills the program with SIGKILL at one boundary of the journal it writes.
-// CRASH_AT is `before-line N`, `torn-line N` or `after-line N`; N counts the lines this process appends, from 1, but for logins of
-// officers: how many there are depends on which conversations are opened ahead, and nobody waits for their lines.
-// Several lines may share one write, so the write is cut where the boundary lies.
-import fsPromises from 'node:fs/promises'
+// Preloaded with `node --import`: fails at one line of the journal. CRASH_AT is `HOW LINE`.
+//   HOW   before, inside, after: SIGKILL there; full: the disk is full in the middle of the line
+//   LINE  an event type, or a number that counts this process's lines from 1
+import files from 'node:fs/promises'
 import { syncBuiltinESMExports } from 'node:module'
 
-const [kind, number] = (process.env.CRASH_AT ?? '').split(' ')
-const target = Number(number)
-let written = 0
+const [how, wanted] = process.env.CRASH_AT.split(' ')
+let count = 0
 
-const isCounted = (line) => line !== '' && !/^[^{]*\{"seq":\d+,"at":"[^"]*","event":\{"type":"officer-login"/.test(line)
+// The number of lines can vary with timing, so a run that gets to its last line fails there.
+const isWanted = (line) => [String(++count), JSON.parse(line).event.type].includes(wanted) || line.includes('"stopped"')
 
-/** What is on the disk when the process dies in this write, or null where it survives it. */
-const cut = (text) => {
-  const lines = text.split(/(?<=\n)/)
-  const counted = lines.flatMap((line, index) => (isCounted(line) ? [index] : []))
-  const index = counted[target - written - 1]
-  if (index === undefined) return null
-  const whole = lines.slice(0, index).join('')
-  const line = lines[index]
-  if (kind === 'before-line') return whole
-  return whole + (kind === 'torn-line' ? line.slice(0, line.length / 2) : line)
-}
-
-const open = fsPromises.open
-fsPromises.open = async (path, ...rest) => {
+const { open } = files
+files.open = async (path, ...rest) => {
   const file = await open(path, ...rest)
   if (!String(path).endsWith('.jsonl')) return file
   const append = file.appendFile.bind(file)
-  file.appendFile = async (text) => {
-    const last = cut(text)
-    if (last !== null) {
-      if (last !== '') await append(last)
-      await file.datasync()
-      process.kill(process.pid, 'SIGKILL')
-    }
-    written += text.split('\n').filter(isCounted).length
-    await append(text)
+  file.appendFile = async (data) => {
+    // Several lines may share one write.
+    const lines = String(data).split(/(?<=\n)/)
+    const index = lines.findIndex(isWanted)
+    if (index < 0) return append(data)
+    const part = { before: 0, after: 1 }[how] ?? 0.5
+    await append(lines.slice(0, index).join('') + lines[index].slice(0, lines[index].length * part))
+    if (how !== 'full') process.kill(process.pid, 'SIGKILL')
+    throw Object.assign(new Error('ENOSPC: no space left on device, write'), { code: 'ENOSPC' })
   }
   return file
 }

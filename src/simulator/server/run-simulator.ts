@@ -2,8 +2,6 @@ import { randomBytes } from 'node:crypto'
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { type ControlFile, controlPath, isRunning } from '../control-client.js'
 import type { Fleet } from '../fleet/fleet.js'
-import type { Hsm } from '../hsm/hsm.js'
-import type { User } from '../hsm/user.js'
 import { Problem } from '../problem.js'
 import { type AddressBlock, claimBlock } from './address-block.js'
 import { controlChannel } from './control-channel.js'
@@ -27,16 +25,11 @@ export interface Ready {
   readonly control: string
 }
 
-/** The users of every HSM at one moment. */
-export type FleetMemory = ReadonlyMap<Hsm, readonly Readonly<User>[]>
-
 export interface RunningSimulator {
   readonly ready: Ready
   readonly simulator: Simulator
-  /** Remembers the users of every HSM as they are now, for `restore`. */
-  remember(): FleetMemory
-  /** Gives the HSMs the users they had then. */
-  restore(memory: FleetMemory): void
+  /** @returns what puts the users of every HSM, and the secrets, back to how they are now */
+  remember(): () => void
   /** Closes every port and removes what was written into the folder. */
   stop(): Promise<void>
 }
@@ -76,15 +69,21 @@ export const runSimulator = async (fleet: Fleet, dir: string): Promise<RunningSi
       env,
       control: controlPath(dir),
     },
-    remember: () => new Map(running.appliances.map(({ hsm }) => [hsm, hsm.users.map((user) => ({ ...user }))])),
-    restore: (memory) => {
-      for (const [hsm, users] of memory) hsm.replaceUsers(users)
-    },
+    remember: () => remember(running),
     stop: async () => {
       rmSync(controlPath(dir), { force: true })
       programs.remove()
       await giveUp(running, block)
     },
+  }
+}
+
+const remember = ({ appliances, secrets }: Simulator): (() => void) => {
+  const hsms = appliances.map(({ hsm }) => ({ hsm, users: hsm.users.map((user) => ({ ...user })) }))
+  const restoreSecrets = secrets.all.map((secret) => secret.remember())
+  return () => {
+    for (const { hsm, users } of hsms) hsm.replaceUsers(users)
+    for (const restore of restoreSecrets) restore()
   }
 }
 

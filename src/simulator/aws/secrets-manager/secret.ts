@@ -8,11 +8,11 @@ export const PREVIOUS = 'AWSPREVIOUS'
 export class Secret {
   readonly name: string
   readonly arn: string
-  readonly #values = new Map<string, string>()
+  #values = new Map<string, string>()
   /** Version ID to seconds since 1970, as AWS sends dates. */
   readonly createdDates = new Map<string, number>()
   /** Label to version: a label stands on one version at a time. */
-  readonly #labels = new Map<string, string>()
+  #labels = new Map<string, string>()
 
   constructor(name: string, arn: string) {
     this.name = name
@@ -24,6 +24,15 @@ export class Secret {
     const found: Record<string, string[]> = {}
     for (const [label, versionId] of this.#labels) found[versionId] = [...(found[versionId] ?? []), label]
     return found
+  }
+
+  /** @returns what puts the versions and labels back to how they are now */
+  remember(): () => void {
+    const [values, labels] = [[...this.#values], [...this.#labels]]
+    return () => {
+      this.#values = new Map(values)
+      this.#labels = new Map(labels)
+    }
   }
 
   labelsOf(versionId: string): readonly string[] {

@@ -1,0 +1,93 @@
+import { OLD_BATCH_PASSWORD, OLD_PASSWORD } from '../helpers/payments.js'
+import { BATCH_USER, endOf, falseClaims } from '../helpers/site.js'
+import { NEW_PASSWORD } from '../helpers/workplace.js'
+import type { Machine, Stage } from './stage.js'
+
+/** What the operator does after a kill. */
+export const CONTINUATIONS = [
+  ['resume', 'A'],
+  ['resume', 'B'],
+  ['rollback', 'A'],
+  ['rollback', 'B'],
+] as const
+
+/** What the HSMs and the store really have, in the words `old` and `new`. */
+const look = async (stage: Stage) => {
+  const lookAt = async (user: string) => {
+    const labels = await stage.stored(user)
+    const words = { [NEW_PASSWORD]: 'new', [user === BATCH_USER ? OLD_BATCH_PASSWORD : OLD_PASSWORD]: 'old' }
+    const [pending, current, previous] = [labels.pending, labels.current, labels.previous].map(
+      (version) => version?.password && (words[version.password.reveal()] ?? 'other'),
+    )
+    const onHsms = [...(await stage.site.passwordsByHsm(user)).values()]
+    return { user, onHsms, pending, current, previous, record: labels.pending?.record as { direction?: string } }
+  }
+  const users = await Promise.all(stage.variant.users.map(lookAt))
+  const everywhere = (password: string) => users.every(({ onHsms }) => onHsms.every((word) => word === password))
+  return {
+    users,
+    everywhere,
+    isOpen: users.some(({ pending }) => pending),
+    isPromoted: users.some(({ current }) => current === 'new'),
+    isTurnedBack: users[0]?.record?.direction === 'back',
+  }
+}
+
+/** What must be true at any moment. @returns what isn't */
+export const judgeMoment = async (stage: Stage): Promise<string[]> => {
+  const { users, everywhere, isOpen, isPromoted } = await look(stage)
+  const wrong: string[] = []
+  for (const { user, onHsms, pending, current, previous } of isOpen || !everywhere('old') ? users : []) {
+    const lost = onHsms.filter((password) => ![pending, current, previous].includes(password))
+    if (lost.length > 0) wrong.push(`the store lacks the ${lost[0]} password of ${user}`)
+  }
+  if (isPromoted && !everywhere('new')) wrong.push('the new password is current, but not on every HSM')
+
+  for (const hsm of await stage.site.truth()) {
+    for (const { name } of hsm.users.filter(({ locked }) => locked)) wrong.push(`${name} is locked on ${hsm.hsmId}`)
+  }
+  for (const clusterId of (await stage.site.kept()).locks) wrong.push(`${clusterId} is still in use`)
+
+  for (const machine of ['A', 'B'] as const) {
+    const status = await stage.run('status', machine)
+    const { outcome, rollback, journalCheck } = status.json
+    const claims = await falseClaims(stage.site, status)
+    if (![0, 3, 4, 5].includes(status.exitCode ?? 1)) claims.push(endOf(status))
+    if (outcome === 'completed' && !(isPromoted && everywhere('new'))) claims.push('completed')
+    if ((outcome === 'rolled-back' || outcome === 'refused') && !everywhere('old')) claims.push(outcome)
+    if (outcome === 'refused' && isOpen) claims.push('refused, but a password is pending')
+    if (outcome === undefined && (isOpen || isPromoted)) claims.push(endOf(status))
+    if (outcome === 'paused' && rollback.possible === isPromoted) claims.push(`rollback possible: ${isPromoted}`)
+    if (journalCheck === 'modified') claims.push('the journal was modified')
+    wrong.push(...claims.map((claim) => `status on ${machine}: ${claim}`))
+  }
+  return wrong
+}
+
+/** Continues after a kill. @returns what didn't end as promised */
+export const judgeContinuation = async (
+  stage: Stage,
+  command: 'resume' | 'rollback',
+  machine: Machine,
+): Promise<string[]> => {
+  const before = await look(stage)
+  const ended = await stage.run(command, machine)
+  const wrong = await falseClaims(stage.site, ended)
+  const expectEnd = async (end: string, allowed: RegExp, password: string) => {
+    if (!allowed.test(end)) wrong.push(`ended with ${end}`)
+    const { users, everywhere, isOpen } = await look(stage)
+    if (!everywhere(password)) wrong.push(`not every HSM has the ${password} password`)
+    if (isOpen) wrong.push('a password is still pending')
+    if (users.some(({ current }) => (current ?? 'old') !== password)) wrong.push(`the ${password} one isn't current`)
+  }
+
+  if (!before.isOpen && !before.isPromoted) {
+    // The kill came before the pending record, or after a rollback had removed it.
+    await expectEnd(endOf(ended), /^(0 rolled-back|3 refused KILLED|3 NO_ROTATION|3 STORE_MISSING)$/, 'old')
+    await expectEnd(endOf(await stage.run('start', machine)), /^0 completed$/, 'new')
+  } else if (before.isPromoted && command === 'rollback') {
+    await expectEnd(endOf(ended), /^6 completed ROLLBACK_TOO_LATE$/, 'new')
+  } else if (before.isTurnedBack || command === 'rollback') await expectEnd(endOf(ended), /^0 rolled-back$/, 'old')
+  else await expectEnd(endOf(ended), /^0 completed$/, 'new')
+  return [...wrong, ...(await judgeMoment(stage))]
+}

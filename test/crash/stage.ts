@@ -1,0 +1,98 @@
+import { cp, readdir, readFile, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import type { UserKey } from '../../src/domain/hsm-user.js'
+import type { RotationEvent } from '../../src/rotation/events.js'
+import { secretsManagerStore } from '../../src/store/secrets-manager/secrets-manager-store.js'
+import type { Label, Version } from '../../src/store/store.js'
+import { isAnyProcessUsing } from '../helpers/descendants.js'
+import { until } from '../helpers/hold.js'
+import type { Ended, LockstepOptions } from '../helpers/lockstep.js'
+import { signingFlags } from '../helpers/signers.js'
+import { BATCH_USER, endOf, openSite, type Site } from '../helpers/site.js'
+import type { Command, Variant } from './variants.js'
+
+/** Machine A has the journal. B shares only the store. */
+export type Machine = 'A' | 'B'
+
+const SECRET_ID = 'hsm/{user}'
+const HUNG_AFTER_MS = 90_000
+
+/** A site on which one variant is rotated, and which can be put back to an earlier moment. */
+export class Stage {
+  #moments = 0
+
+  private constructor(
+    readonly variant: Variant,
+    readonly site: Site,
+  ) {}
+
+  static async open(variant: Variant): Promise<Stage> {
+    const site = await openSite(variant.site)
+    const [source, destination] = site.clusterFlags.map((flag) => flag.split('=')[1])
+    const payments = { source, destination, user: variant.users, 'new-password': 'env:NEW' }
+    await site.write('lockstep.yaml', JSON.stringify({ version: 1, families: { payments } }))
+    return new Stage(variant, site)
+  }
+
+  run(command: Command | 'status', machine: Machine, more: readonly string[] = [], options: LockstepOptions = {}) {
+    const { site, variant } = this
+    const store = variant.store === 'file' ? site.storeFlags : [`--store=secretsmanager:${SECRET_ID}`]
+    const signing = variant.site.sourceFields === undefined ? [] : signingFlags(site.fleet.dir)
+    const writing = command === 'status' ? [] : ['--admin=admin', '--admin-password=env:ADMIN', '--yes', ...signing]
+    const batch = variant.users.includes(BATCH_USER) ? [`--current-password=${BATCH_USER}=env:OLD_BATCH`] : []
+    const old = command === 'start' ? ['--current-password=env:OLD', ...batch] : []
+    const args = ['rotate', command, 'payments', '--json', ...store, ...writing, ...old, ...more]
+    const env = { LOCKSTEP_REGIONS: 'us-east-1,eu-west-1', ...(machine === 'B' && site.machineB.env), ...options.env }
+    return site.run(args, { env, hungAfterMs: HUNG_AFTER_MS })
+  }
+
+  /** Kills a command, and waits until its utilities have ended too. So no command is on its way to an HSM afterward. */
+  async kill(command: Command, point: string): Promise<void> {
+    const ended = await this.run(command, 'A', [], this.site.crashAt(point))
+    if (ended.exitCode !== null) throw new Error(`it ended by itself: ${ended.exitCode} ${ended.stdout}`)
+    await until(async () => !isAnyProcessUsing(this.site.fleet.dir))
+  }
+
+  /** Gets to where `command` has the most to do. */
+  async prepare(command: Command): Promise<void> {
+    if (command === 'resume') await this.kill('start', 'before answer')
+    if (command === 'rollback') requireEnd(await this.run('start', 'A', ['--pause-before=finalize']), '4 paused')
+  }
+
+  /** The events in machine A's journals. A torn line is left out. */
+  async events(): Promise<readonly RotationEvent[]> {
+    const folder = join(this.site.stateDir, 'rotations')
+    const names = await readdir(folder).catch(() => [])
+    const texts = await Promise.all(names.map((name) => readFile(join(folder, name), 'utf8')))
+    return texts.flatMap((text) => text.split('\n').slice(0, -1)).map((line) => JSON.parse(line).event)
+  }
+
+  async stored(user: string): Promise<Readonly<Record<Label, Version | null>>> {
+    const { site, variant } = this
+    if (variant.store === 'secretsmanager') {
+      // The SDK reads its credentials from the environment. They are the same for every simulator.
+      Object.assign(process.env, site.fleet.env)
+      const access = { family: null, users: [], region: 'us-east-1', endpointUrl: site.fleet.ready.endpoint }
+      return secretsManagerStore(SECRET_ID, access).read(user as UserKey)
+    }
+    const read = (label: Label) => site.stored(label, user)
+    return { pending: await read('pending'), current: await read('current'), previous: await read('previous') }
+  }
+
+  /** @returns what puts the HSMs, the store and both machines back to this moment */
+  async remember(): Promise<() => Promise<void>> {
+    const { folder, fleet } = this.site
+    const copy = join(fleet.dir, `moment-${this.#moments++}`)
+    await cp(folder, copy, { recursive: true })
+    const restoreFleet = fleet.remember()
+    return async () => {
+      restoreFleet()
+      for (const name of await readdir(folder)) await rm(join(folder, name), { recursive: true })
+      await cp(copy, folder, { recursive: true })
+    }
+  }
+}
+
+export const requireEnd = (ended: Ended, expected: string): void => {
+  if (!endOf(ended).startsWith(expected)) throw new Error(`expected ${expected}, got ${endOf(ended)}`)
+}

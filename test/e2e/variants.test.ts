@@ -1,0 +1,29 @@
+import { expect, test } from '@jest/globals'
+import { endOf, openSite, type SiteOptions } from '../helpers/site.js'
+import { expectCompleted } from './expectations.js'
+
+const behaving = (behaviour: object): SiteOptions => ({ source: 2, fleet: { behaviour } })
+
+test.each<[string, SiteOptions]>([
+  ["CloudHSM CLI doesn't discover HSMs", behaving({ cliDiscovery: false })],
+  ['CloudHSM CLI prints its log, and always exits with 0', behaving({ cliLogNoise: 2, cliExitStatus: 'zero' })],
+  ['CloudHSM CLI has no user replicate', behaving({ cliVersion: '5.14.0' })],
+  ['the HSM types differ', { destinationFields: { hsmType: 'hsm1.medium' } }],
+  ['the HSMs have only IPv6', { sourceFields: { networkType: 'IPV6' } }],
+])('a rotation completes if %s', async (_condition, options) => {
+  await using site = await openSite(options)
+  await expectCompleted(site, await site.start())
+})
+
+test('a CloudHSM CLI without --config works once the printed commands have written its client config', async () => {
+  await using site = await openSite(behaving({ cliConfigOption: false }))
+  const env = { LOCKSTEP_CLOUDHSM_CLI_CONFIG: site.env['LOCKSTEP_SIM_CLOUDHSM_CLI_CONFIG'] ?? '' }
+  let started = await site.start([], { env })
+  expect(endOf(started)).toBe('3 refused CLI_CONFIG_DIFFERS')
+  for (let clusters = 2; clusters > 0 && started.exitCode === 3; clusters--) {
+    const [, ...words] = started.json.error.next[0].command.split(' ')
+    expect(await site.run(words)).toMatchObject({ exitCode: 0 })
+    started = await site.start([], { env })
+  }
+  await expectCompleted(site, started)
+})
