@@ -1,9 +1,7 @@
 // Slow suites run only if a pattern matches them. `npm test -- .` runs every suite, as .ci/run does.
 const SLOW = [
-  // Replayed stories and special cases of the engine.
-  'stories-that-went-wrong',
-  'evidence.property',
-  'e2e/true-word/',
+  // Every printed command, pasted.
+  'e2e/advice/',
   // Pages run in a shell, and other people's programs.
   'test/readme',
   'report/in-browser',

@@ -111,7 +111,7 @@ const noteEnding = async (run: OwningRun): Promise<void> => {
   else await ownership.update({ finishing: true })
   const outcome = outcomeOf(run)
   await run.recorder.emit({ type: 'finished', outcome, elsewhere: false })
-  const endedAt = ports.clock.now().toISOString()
+  const endedAt = run.recorder.state.finished?.at ?? ports.clock.now().toISOString()
   const checkpoint = checkpointOf(run)
   await writeEnding(ports.store, ownership.firstUser, { outcome, endedAt, record: ownership.record, checkpoint })
 }

@@ -15,6 +15,8 @@ import type { Command, Variant } from './variants.js'
 export type Machine = 'A' | 'B'
 
 const SECRET_ID = 'hsm/{user}'
+/** The timeout is long enough for `skip-waits.mjs`, with CMU too. */
+const WRITING = ['--admin=admin', '--admin-password=env:ADMIN', '--yes', '--response-timeout=180']
 const HUNG_AFTER_MS = 90_000
 
 /** A site on which one variant is rotated, and which can be put back to an earlier moment. */
@@ -38,7 +40,7 @@ export class Stage {
     const { site, variant } = this
     const store = variant.store === 'file' ? site.storeFlags : [`--store=secretsmanager:${SECRET_ID}`]
     const signing = variant.site.sourceFields === undefined ? [] : signingFlags(site.fleet.dir)
-    const writing = command === 'status' ? [] : ['--admin=admin', '--admin-password=env:ADMIN', '--yes', ...signing]
+    const writing = command === 'status' ? [] : [...WRITING, ...signing]
     const batch = variant.users.includes(BATCH_USER) ? [`--current-password=${BATCH_USER}=env:OLD_BATCH`] : []
     const old = command === 'start' ? ['--current-password=env:OLD', ...batch] : []
     const args = ['rotate', command, 'payments', '--json', ...store, ...writing, ...old, ...more]

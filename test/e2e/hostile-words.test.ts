@@ -1,89 +1,79 @@
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
-import { HOSTILE, steeringIn } from '../helpers/hostile-text.js'
+import type { UtilityName } from '../../src/domain/utility/utility.js'
 import { lockstepOnTerminal } from '../helpers/lockstep-on-terminal.js'
-import { testFamily } from '../helpers/payments.js'
 import { SCRIPTS, type ScriptedHsm, type ScriptStep, scriptedUtility } from '../helpers/scripted-utility.js'
-import { sharedFleet } from '../helpers/shared-fleet.js'
+import { openSite, type Site, USER } from '../helpers/site.js'
 
-const fleet = sharedFleet({
-  hostile: testFamily('hostile'),
+/** Clears the screen, sets the title, starts a color, and reverses the reading direction. */
+const HOSTILE = 'x\u001b[2J\u001b]0;TITLE\u0007\u009b31m\u202ey'
+const ESCAPED = 'x\\x1b[2J\\x1b]0;TITLE\\x07\\x9b31m\\u202ey'
+
+/** Runs a command on a terminal, and checks that no control character but lockstep's own gets there. */
+const screenOf = async (site: Site, args: readonly string[], env = {}): Promise<string> => {
+  const { screen } = await lockstepOnTerminal(args, { env: { ...site.env, ...env }, cwd: site.folder })
+  // biome-ignore lint/suspicious/noControlCharactersInRegex: line ends, colors and the cursor are lockstep's own
+  const foreign = screen.replaceAll(/\r\n|\u001b\[(?:\d\d?m|\?25[hl])/g, '')
+  expect(foreign.match(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu)).toBeNull()
+  return screen
+}
+
+/** @returns the environment in which lockstep starts a utility that follows these steps */
+const script = async (site: Site, utility: UtilityName, steps: (hsm: ScriptedHsm) => ScriptStep[]) => {
+  const scripts = (await site.truth()).map((hsm) => [hsm.eniIp, [...SCRIPTS[utility].opening(hsm), ...steps(hsm)]])
+  await site.write('utility.json', JSON.stringify(Object.fromEntries(scripts)))
+  return { [utility === 'cmu' ? 'LOCKSTEP_CMU' : 'LOCKSTEP_CLOUDHSM_CLI']: await scriptedUtility(site.folder, utility) }
+}
+
+test('user names from CMU reach the terminal escaped, in tables, in JSON and in a transcript', async () => {
+  await using site = await openSite({ utility: 'cmu' })
+  const list = ['users', 'list', ...site.clusterFlags]
+  const env = await script(site, 'cmu', (hsm) => SCRIPTS.cmu.listing(hsm, [HOSTILE]))
+  expect(await screenOf(site, list, env)).toContain(`CU:${ESCAPED}`)
+  expect(JSON.stringify(JSON.parse(await screenOf(site, [...list, '--json'], env)))).toContain(JSON.stringify(HOSTILE))
+
+  await script(site, 'cmu', (hsm) => SCRIPTS.cmu.listing(hsm, [`bad row ${HOSTILE}`]))
+  expect(await screenOf(site, list, env)).toContain('bad row x')
 })
 
-test('names, roles and errors of cloudhsm-cli reach the terminal escaped, or not at all', async () => {
-  const place = await fleet.at('hostile')
-  const { opening, listing, login, failedLogin } = SCRIPTS['cloudhsm-cli']
-  const env = { ...place.env, LOCKSTEP_CLOUDHSM_CLI: await scriptedUtility(place.folder, 'cloudhsm-cli') }
-  const servers = await place.truth()
-  const shown = async (steps: (server: ScriptedHsm) => ScriptStep[], args: readonly string[]) => {
-    const scripts = servers.map((server) => [server.eniIp, [...opening(server), ...steps(server)]])
-    await place.write('utility.json', JSON.stringify(Object.fromEntries(scripts)))
-    const ended = await lockstepOnTerminal([...args, ...place.clusterFlags], { env, cwd: place.folder })
-    expect(ended.exitCode).not.toBe(0)
-    expect(steeringIn(ended.screen)).toEqual([])
-    return ended.screen
-  }
-
-  // JSON writes control characters as escapes: what it means is what counts.
-  for (const name of [HOSTILE[0] ?? '', HOSTILE[4] ?? '']) {
-    const screen = await shown((server) => listing(server, [name]), ['users', 'list'])
-    expect(screen).toMatch(/does not have the known form|control characters stand in the JSON/)
-  }
-  const roles = (server: ScriptedHsm): ScriptStep[] =>
-    listing(server, ['app_crypto']).map((step) => ({
-      ...step,
-      ...(step.say === undefined ? {} : { say: step.say.replace('crypto-user', 'x\\u001b[2J\\u202ey') }),
-    }))
-  expect(await shown(roles, ['users', 'list'])).toContain('unknown role "x\\x1b[2J\\u202ey"')
-
-  const refused = (server: ScriptedHsm): ScriptStep[] => [
-    ...listing(server, ['app_crypto']),
+test('an error of CloudHSM CLI reaches the terminal escaped', async () => {
+  await using site = await openSite()
+  const { listing, login, failedLogin } = SCRIPTS['cloudhsm-cli']
+  const env = await script(site, 'cloudhsm-cli', (hsm) => [
+    ...listing(hsm, ['app_crypto']),
     ...login('app_crypto'),
     { hear: '.', echo: false },
-    { say: failedLogin('x\u001b]0;TITLE\u0007\u202ey\nyes') },
-  ]
-  const prove = ['users', 'prove', '--user=CU:app_crypto', '--password=env:OLD']
-  expect(await shown(refused, prove)).toContain('x | ]0;TITLE | \\u202ey | yes')
+    { say: failedLogin(HOSTILE) },
+  ])
+  const verify = ['users', 'verify', ...site.clusterFlags, `--user=${USER}`, '--password=env:OLD']
+  expect(await screenOf(site, verify, env)).toContain('\\u202ey')
 })
 
-test('words of AWS and names of files reach the terminal escaped', async () => {
-  const place = await fleet.at('hostile')
+test('an error of AWS reaches the terminal escaped, and gets no line of its own', async () => {
+  await using site = await openSite()
   const server = createServer((_, response) => {
-    response.writeHead(400, { 'content-type': 'application/x-amz-json-1.1' })
-    response.end(
-      JSON.stringify({ __type: 'CloudHsmInvalidRequestException', Message: `no\nError: fake ${HOSTILE.join(' ')}` }),
-    )
-  })
+    response.writeHead(400, { 'content-type': 'application/x-amz-json-1.1', connection: 'close' })
+    response.end(JSON.stringify({ __type: 'CloudHsmInvalidRequestException', Message: `no\nError: fake ${HOSTILE}` }))
+  }).unref()
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
-  try {
-    const endpoint = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
-    const env = { ...place.env, AWS_ENDPOINT_URL: endpoint }
-    const list = await lockstepOnTerminal(['clusters', 'list', '--region=us-east-1'], { env, cwd: place.folder })
-    const verify = await lockstepOnTerminal(
-      ['clusters', 'verify', 'us-east-1/cluster-aaaaaaaaaaa', 'us-east-1/cluster-bbbbbbbbbbb'],
-      { env, cwd: place.folder },
-    )
-    for (const { exitCode, screen } of [list, verify]) {
-      expect(exitCode).not.toBe(0)
-      expect(screen).toContain('x\\x1b[2J')
-      expect(screen).not.toMatch(/^Error: fake/m)
-      expect(steeringIn(screen)).toEqual([])
-    }
-  } finally {
-    server.closeAllConnections()
-    await new Promise((resolve) => server.close(resolve))
+  const env = { AWS_ENDPOINT_URL: `http://127.0.0.1:${(server.address() as AddressInfo).port}` }
+  const screens = [
+    await screenOf(site, ['clusters', 'list', '--region=us-east-1'], env),
+    await screenOf(site, ['rotate', 'plan', ...site.clusterFlags, `--user=${USER}`], env),
+  ]
+  server.close()
+  for (const screen of screens) {
+    expect(screen).toContain(ESCAPED)
+    expect(screen).not.toMatch(/^Error: fake/m)
   }
-  const path = join(place.folder, 'x\u001b]0;TITLE\u0007\u202ey.cfg')
-  for (const args of [
-    ['users', 'list', 'payments', `--file=${path}`],
-    ['rotate', 'plan\u001b[2J'],
-    ['users', 'list', '--fl\u001b[2Jag'],
-  ]) {
-    const { exitCode, screen } = await lockstepOnTerminal(args, { env: place.env, cwd: place.folder })
-    expect(exitCode).not.toBe(0)
-    expect(screen).toContain('\\x1b')
-    expect(steeringIn(screen)).toEqual([])
-  }
+})
+
+test.each([
+  ['a file name', ['users', 'list', 'payments', `--file=${HOSTILE}`]],
+  ['an unknown command', ['rotate', HOSTILE]],
+  ['an unknown flag', ['users', 'list', `--${HOSTILE}`]],
+])('%s reaches the terminal escaped', async (_what, args) => {
+  await using site = await openSite()
+  expect(await screenOf(site, args)).toContain('\\x1b')
 })

@@ -1,26 +1,24 @@
 import { chmod, readFile } from 'node:fs/promises'
 import { expect, test } from '@jest/globals'
-import { testFamily } from '../helpers/payments.js'
-import { sharedFleet } from '../helpers/shared-fleet.js'
+import { openSite } from '../helpers/site.js'
 
-const fleet = sharedFleet({ own: testFamily('own', { hsmType: 'hsm2m.medium' }) })
 const STALE_ADDRESS = '192.0.2.1'
 
 test("sessions take their certificate from the host's client config, and their HSMs from AWS", async () => {
-  const place = await fleet.at('own')
+  await using site = await openSite()
   const cluster = { hsm_ca_file: '/etc/own/ca.crt', servers: [{ hostname: STALE_ADDRESS, port: 2223 }] }
-  const config = await place.write('client.cfg', JSON.stringify({ clusters: [{ type: 'hsm1', cluster }] }))
-  const seen = await place.write('seen', '')
+  const config = await site.write('client.cfg', JSON.stringify({ clusters: [{ type: 'hsm1', cluster }] }))
+  const seen = await site.write('seen', '')
   const script = [
     '#!/bin/sh',
     `cat session.cfg >> '${seen}' 2> /dev/null`,
-    `exec '${place.env['LOCKSTEP_CLOUDHSM_CLI']}' "$@"`,
+    `exec '${site.env['LOCKSTEP_CLOUDHSM_CLI']}' "$@"`,
   ]
-  const wrapper = await place.write('wrapper', script.join('\n'))
+  const wrapper = await site.write('wrapper', script.join('\n'))
   await chmod(wrapper, 0o755)
 
   const env = { LOCKSTEP_CLOUDHSM_CLI: wrapper, LOCKSTEP_CLOUDHSM_CLI_CONFIG: config }
-  const { exitCode } = await place.run(['users', 'list', ...place.clusterFlags], { env, ownProcess: true })
+  const { exitCode } = await site.run(['users', 'list', ...site.clusterFlags], { env, ownProcess: true })
 
   const sessions = await readFile(seen, 'utf8')
   expect(exitCode).toBe(0)
@@ -29,9 +27,9 @@ test("sessions take their certificate from the host's client config, and their H
 })
 
 test('a client config of the other utility is refused', async () => {
-  const place = await fleet.at('own')
+  await using site = await openSite()
   const servers = [{ name: 'hsm', hostname: STALE_ADDRESS, port: 2225 }]
-  const env = { LOCKSTEP_CLOUDHSM_CLI_CONFIG: await place.write('cmu.cfg', JSON.stringify({ servers })) }
-  const { exitCode, json } = await place.start([], { env })
+  const env = { LOCKSTEP_CLOUDHSM_CLI_CONFIG: await site.write('cmu.cfg', JSON.stringify({ servers })) }
+  const { exitCode, json } = await site.start([], { env })
   expect([exitCode, json.error.code]).toEqual([2, 'CONFIG_OF_OTHER_UTILITY'])
 })

@@ -2,21 +2,18 @@ import { spawn } from 'node:child_process'
 import { describe, expect, test } from '@jest/globals'
 import { projectPath } from '../helpers/lockstep.js'
 import { lockstepOnTerminal } from '../helpers/lockstep-on-terminal.js'
-import { testFamily } from '../helpers/payments.js'
-import { sharedFleet } from '../helpers/shared-fleet.js'
-import { NEW_PASSWORD, type Workplace } from '../helpers/workplace.js'
+import { endOf, openSite } from '../helpers/site.js'
+import type { Workplace } from '../helpers/workplace.js'
 
-const fleet = sharedFleet({ gone: testFamily('gone'), closed: testFamily('closed'), group: testFamily('group') })
-
-/** `rotate start` but for the answer to its question. */
+/** `rotate start` without `--yes`. */
 const startArguments = ({ clusterFlags, againFlags }: Workplace): readonly string[] => [
   ...['rotate', 'start', ...clusterFlags, '--user=CU:app_crypto', '--new-password=env:NEW', ...againFlags],
   '--current-password=env:OLD',
 ]
 
-/** The same in a line of a shell, with what stands behind it. */
-const startIn = (place: Workplace, behind: string): string =>
-  [process.execPath, projectPath('bin/run.js'), ...startArguments(place), '--yes', behind].join(' ')
+/** The same with `--yes`, as a shell line that ends with `behind`. */
+const startIn = (site: Workplace, behind: string): string =>
+  [process.execPath, projectPath('bin/run.js'), ...startArguments(site), '--yes', behind].join(' ')
 
 const environmentOf = ({ env }: Workplace): Record<string, string> => ({ PATH: process.env['PATH'] ?? '', ...env })
 
@@ -34,15 +31,15 @@ const bash = (lines: string, env: Readonly<Record<string, string>>): Promise<str
     child.on('close', () => resolve(said.trim()))
   })
 
-describe('output that cannot be written', () => {
-  test('ends no rotation: neither a reader that has gone nor a full disk', async () => {
-    const place = await fleet.at('gone')
-    const line = startIn(place, '2>/dev/full | true; echo $PIPESTATUS')
-    expect(await bash(line, environmentOf(place))).toBe('0')
-    expect(await place.holds('CU:app_crypto', NEW_PASSWORD)).toEqual([true, true])
+describe('unwritable output', () => {
+  test("a closed pipe and a full disk don't stop a rotation", async () => {
+    await using site = await openSite()
+    const line = startIn(site, '2>/dev/full | true; echo $PIPESTATUS')
+    expect(await bash(line, environmentOf(site))).toBe('0')
+    expect(await site.passwords()).toBe('new new')
   })
 
-  test('is a quiet end where nobody reads, and no success where an answer was all that was asked for', async () => {
+  test('a command that only prints exits with 0 on a closed pipe, and with 1 on a full disk', async () => {
     const lockstep = `${process.execPath} ${projectPath('bin/run.js')}`
     const simulator = `${process.execPath} ${projectPath('bin/lockstep-sim.js')}`
     const ended = 'echo $PIPESTATUS'
@@ -70,29 +67,29 @@ describe('output that cannot be written', () => {
   })
 })
 
-test('Ctrl-C at the question is 130; a terminal that is closed in the middle is heard as Ctrl-C is, and leaves with 4', async () => {
-  const place = await fleet.at('closed')
-  const args = startArguments(place)
-  const asked = await lockstepOnTerminal(args, { env: place.env, cwd: place.folder }, [[/\(y\/N\)/, '\u0003']])
+test('Ctrl-C at the question exits with 130, and a terminal that closes later pauses the rotation', async () => {
+  await using site = await openSite()
+  const args = startArguments(site)
+  const asked = await lockstepOnTerminal(args, { env: site.env, cwd: site.folder }, [[/\(y\/N\)/, '\u0003']])
   expect(asked.exitCode).toBe(130)
   expect(asked.screen).toContain('INTERRUPTED')
-  expect(await place.kept()).toEqual({ rotations: [], store: false, locks: [] })
+  expect(await site.kept()).toEqual({ rotations: [], store: false, locks: [] })
   // The hook ends when the terminal is closed.
   const hook = '--before-change=trap "" HUP; echo HOLDING-$LOCKSTEP_HOOK; while [ -t 1 ]; do sleep 0.05; done'
-  const closed = await lockstepOnTerminal([...args, '--yes', hook], { env: place.env, cwd: place.folder }, [
+  const closed = await lockstepOnTerminal([...args, '--yes', hook], { env: site.env, cwd: site.folder }, [
     [/HOLDING-before-change/, null],
   ])
   expect(closed.exitCode).toBe(4)
-  expect((await place.status()).json).toMatchObject({ outcome: 'paused', error: { code: 'INTERRUPTED' } })
-  expect((await place.kept()).locks).toEqual([])
+  expect(endOf(await site.status())).toBe('4 paused INTERRUPTED')
+  expect((await site.kept()).locks).toEqual([])
 })
 
 test('Ctrl-C for a whole pipeline ends its reader, reaches no utility, and pauses the rotation', async () => {
-  const place = await fleet.at('group')
-  // bash goes on, as it does for a person.
+  await using site = await openSite()
+  // bash survives, as an interactive one does.
   const interrupt = `'--before-change=trap "" INT; kill -INT 0'`
-  const line = `trap : INT; ${startIn(place, `${interrupt} 2>&1 | tee; echo $PIPESTATUS`)}`
-  const said = await bash(line, environmentOf(place))
+  const line = `trap : INT; ${startIn(site, `${interrupt} 2>&1 | tee; echo $PIPESTATUS`)}`
+  const said = await bash(line, environmentOf(site))
   expect(said.split('\n').at(-1)).toBe('4')
-  expect((await place.status()).json).toMatchObject({ outcome: 'paused', error: { code: 'INTERRUPTED' } })
+  expect(endOf(await site.status())).toBe('4 paused INTERRUPTED')
 })

@@ -58,7 +58,9 @@ test('a rotation continues after its HSMs got new addresses', async () => {
   await using site = await openSite()
   await site.start(['--pause-before=canary'])
   // Each simulator has its own addresses.
-  await using moved = await openSite({ sourceFields: { users: [{ type: 'CU', name: 'app_crypto', password: NEW_PASSWORD }] } })
+  await using moved = await openSite({
+    sourceFields: { users: [{ type: 'CU', name: 'app_crypto', password: NEW_PASSWORD }] },
+  })
   expect(endOf(await site.resume([], { env: moved.fleet.env }))).toBe('0 completed')
   expect(await moved.passwords()).toBe('new new')
 })

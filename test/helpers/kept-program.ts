@@ -33,7 +33,7 @@ for (const name of ['stdout', 'stderr'] as const) {
   }
 }
 // What a command had begun when it left ends here too, sooner or later.
-process.on('unhandledRejection', (error) => {
+process.on('uncaughtException', (error) => {
   if (!(error instanceof Left)) throw error
 })
 

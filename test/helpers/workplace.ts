@@ -4,6 +4,8 @@ import { join } from 'node:path'
 import type { UserKey } from '../../src/domain/hsm-user.js'
 import { Secret } from '../../src/domain/secret.js'
 import type { Truth } from '../../src/simulator/server/truth.js'
+import { ageBox } from '../../src/store/age-box.js'
+import { fileStore } from '../../src/store/file-store.js'
 import type { Label, Version } from '../../src/store/store.js'
 import { keptLockstep } from './kept-lockstep.js'
 import type { Ended, LockstepOptions } from './lockstep.js'
@@ -142,8 +144,6 @@ export const workplace = async (fleet: RunningFleet, family: TestFamily | Single
     },
     holds: async (user, password) => ofFamily((await fleet.check(user, password)).hsms).map(({ match }) => match),
     stored: async (label, user = 'CU:app_crypto') => {
-      const { ageBox } = await import('../../src/store/age-box.js')
-      const { fileStore } = await import('../../src/store/file-store.js')
       const box = await ageBox({ recipients: [STORE_RECIPIENT], identity: new Secret(STORE_IDENTITY) })
       return (await fileStore(storePath, box).read(user as UserKey))[label]
     },

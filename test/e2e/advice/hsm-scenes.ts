@@ -1,0 +1,210 @@
+import { chmod, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { OFFICER_PASSWORD, OLD_PASSWORD } from '../../helpers/payments.js'
+import { APPROVERS, keyOf, openssl, QUORUM_AND_MFA, signingFlags } from '../../helpers/signers.js'
+import { EU, EU_1, EU_2, US_1, USER } from '../../helpers/site.js'
+import {
+  COMPLETED,
+  GENERATED,
+  ROLLED_BACK,
+  resumeWith,
+  type Scene,
+  SOURCE_ONLY,
+  type Stage,
+  startFamily,
+  startWith,
+  UNCHANGED,
+} from './scene.js'
+
+/** Continue, skip, or roll back. */
+const THREE_WAYS = [COMPLETED, SOURCE_ONLY, ROLLED_BACK]
+const IN_EU = '--region eu-west-1'
+const WITH_MFA = { type: 'CU', name: 'app_crypto', password: OLD_PASSWORD, mfaKey: 'generate' }
+const ADMIN_WITH_MFA = { type: 'CO', name: 'admin', password: OFFICER_PASSWORD, mfaKey: 'generate' }
+
+const keysOf = (dir: string, names: readonly string[]) => names.map((name) => `${name}=${keyOf(dir, name, 'pem')}`)
+
+/** A resume whose utility prints nonsense in eu-west-1. */
+const resumeWithBrokenUtility = async (site: Stage) => {
+  await site.start(['--pause-before=canary'])
+  const real = join(site.folder, 'utility')
+  const broken = `grep -qs ${(await site.truth()).at(-1)?.eniIp} session.cfg && [ -e ${real}.broken ] && exit 101`
+  await chmod(
+    await site.write('utility', `#!/bin/sh\n${broken}\nexec ${site.env['LOCKSTEP_CLOUDHSM_CLI']} "$@"`),
+    0o755,
+  )
+  const marker = await site.write('utility.broken', '')
+  site.beforePasting(() => rm(marker))
+  Object.assign(site.env, { LOCKSTEP_CLOUDHSM_CLI: real })
+  return site.resume()
+}
+
+/** Something is wrong with a target, its admin or its user. */
+export const HSM_SCENES: readonly Scene[] = [
+  {
+    code: 'REGION_NOT_RESPONDING',
+    when: 'start',
+    stage: startWith(`aws-error ${IN_EU}`),
+    results: [COMPLETED, SOURCE_ONLY],
+  },
+  { code: 'REGION_NOT_RESPONDING', stage: resumeWith(`aws-error ${IN_EU}`), results: THREE_WAYS },
+  {
+    code: 'CLUSTER_NOT_FOUND',
+    site: {
+      fleet: {
+        accounts: [
+          { account: '111122223333', accessKeyId: 'AKIATESTTESTTESTTEST' },
+          { account: '444455556666', accessKeyId: 'AKIAOTHEROTHEROTHER2' },
+        ],
+      },
+    },
+    stage: async (site) => {
+      await site.start(['--pause-before=canary'])
+      return site.resume([], { env: { AWS_ACCESS_KEY_ID: 'AKIAOTHEROTHEROTHER2' } })
+    },
+    results: [COMPLETED, ROLLED_BACK],
+  },
+  { code: 'CLUSTER_NOT_ACTIVE', stage: resumeWith(`limited-write --cluster ${EU}`), results: THREE_WAYS },
+  {
+    code: 'HSM_NOT_ACTIVE',
+    site: { destination: 2 },
+    stage: async (site) => {
+      await site.fault(`unreachable --hsm ${EU_2}`)
+      return startWith(`degraded --hsm ${EU_2}`)(site)
+    },
+    results: ['0 new new new', '6 new new old'],
+  },
+  {
+    code: 'HSM_UNREACHABLE',
+    when: 'start',
+    stage: startWith(`unreachable ${IN_EU}`),
+    results: [COMPLETED, SOURCE_ONLY],
+  },
+  { code: 'HSM_UNREACHABLE', stage: resumeWith(`unreachable ${IN_EU}`), results: THREE_WAYS },
+  {
+    code: 'HSM_UNREACHABLE',
+    when: 'rollback',
+    stage: async (site) => {
+      await site.start(['--pause-before=finalize'])
+      await site.fault(`unreachable ${IN_EU}`)
+      return site.rollback()
+    },
+    results: [ROLLED_BACK, '6 old new'],
+  },
+  {
+    code: 'HSM_NOT_RESPONDING',
+    stage: resumeWith(`silent ${IN_EU}`, ['--response-timeout=4']),
+    results: THREE_WAYS,
+  },
+  { code: 'HSM_BUSY', stage: resumeWith(`busy ${IN_EU}`), results: THREE_WAYS },
+  { code: 'HSMS_CHANGED', site: { utility: 'cmu' }, stage: resumeWith(`replaced --hsm ${EU_1}`), results: THREE_WAYS },
+  { code: 'UTILITY_FAILED', stage: resumeWithBrokenUtility, results: THREE_WAYS },
+
+  {
+    code: 'ADMIN_NOT_FOUND',
+    stage: startWith(`missing-user --user CO:admin ${IN_EU}`),
+    results: [COMPLETED, SOURCE_ONLY],
+  },
+  {
+    code: 'ADMIN_NEEDS_MFA',
+    site: { users: [ADMIN_WITH_MFA] },
+    stage: startFamily({}, (dir) => ({ 'admin-mfa': openssl(dir, 'admin'), 'approver-key': keysOf(dir, ['admin']) })),
+    results: [COMPLETED],
+  },
+  {
+    code: 'ADMIN_LOGIN_FAILED',
+    stage: (site) => site.start([], { env: { ADMIN: 'TEST-wrong' } }),
+    results: [COMPLETED],
+  },
+  {
+    code: 'LOCKOUT_RISK',
+    when: 'admin',
+    site: { utility: 'cmu' },
+    stage: async (site) => {
+      await site.fleet.fault('failures', '--user', 'CO:admin', '--count', '3')
+      return site.start()
+    },
+    results: [COMPLETED],
+  },
+  {
+    code: 'LOCKOUT_RISK',
+    when: 'user',
+    site: { utility: 'cmu' },
+    stage: startWith(`failures --user ${USER} --count 3`),
+    results: [COMPLETED, COMPLETED],
+  },
+  {
+    code: 'QUORUM_REQUIRED',
+    site: { ...QUORUM_AND_MFA, users: QUORUM_AND_MFA.users.slice(1) },
+    stage: startFamily({}, (dir) => ({
+      approver: APPROVERS.map((name) => `${name}=${openssl(dir, name)}`),
+      'approver-key': keysOf(dir, APPROVERS),
+    })),
+    results: [COMPLETED],
+  },
+  {
+    code: 'NOT_APPROVED',
+    site: QUORUM_AND_MFA,
+    stage: async (site) => {
+      for (const name of APPROVERS) await site.fault(`other-key --user CO:${name}`)
+      return site.start(signingFlags(site.fleet.dir))
+    },
+    results: [COMPLETED, ROLLED_BACK],
+  },
+
+  { code: 'USER_NOT_FOUND', stage: (site) => site.start(['--user=CU:app_krypto']), results: [UNCHANGED] },
+  { code: 'USER_NOT_ROTATABLE', stage: startFamily({ user: 'CO:admin' }), results: [COMPLETED] },
+  {
+    code: 'USER_MISSING',
+    site: { destination: [{ users: [{ type: 'CU', name: 'app_crypto', absent: true }] }] },
+    stage: (site) => site.start(),
+    results: [COMPLETED, '6 new missing'],
+  },
+  {
+    code: 'USER_NEEDS_MFA',
+    site: { users: [WITH_MFA] },
+    stage: startFamily({}, (dir) => ({
+      'user-mfa': `${USER}=${openssl(dir, 'app_crypto')}`,
+      'approver-key': keysOf(dir, ['app_crypto']),
+    })),
+    results: [COMPLETED],
+  },
+  { code: 'USER_LOGGED_IN', stage: startWith(`logged-in --user ${USER} ${IN_EU}`), results: [COMPLETED, ROLLED_BACK] },
+  {
+    code: 'NOT_VERIFIED',
+    stage: resumeWith(`refuse-login --user ${USER} ${IN_EU}`),
+    results: [COMPLETED, '6 new new', ROLLED_BACK],
+  },
+  {
+    code: 'USER_LOCKED',
+    when: 'user',
+    stage: startWith(`failures --user ${USER} --count 5 ${IN_EU}`),
+    results: [COMPLETED, COMPLETED, SOURCE_ONLY],
+  },
+  {
+    code: 'USER_LOCKED',
+    when: 'admin',
+    stage: resumeWith(`failures --user CO:admin --count 5 ${IN_EU}`),
+    results: THREE_WAYS,
+  },
+  {
+    code: 'OLD_PASSWORD_REFUSED',
+    when: 'typed',
+    stage: (site) => site.start([], { env: { OLD: 'TEST-wrong' } }),
+    results: [COMPLETED, COMPLETED],
+  },
+  {
+    code: 'OLD_PASSWORD_REFUSED',
+    when: 'stored',
+    stage: async (site) => {
+      await site.start([`--skip=${EU}`])
+      return site.startWithoutOld(['--new-password=generate'])
+    },
+    results: [COMPLETED, GENERATED],
+  },
+  {
+    code: 'CHANGE_FAILED',
+    stage: startWith(`refuse --operation change --hsm ${US_1}`),
+    results: [COMPLETED, GENERATED, '6 old new', ROLLED_BACK],
+  },
+]

@@ -1,0 +1,60 @@
+import type { Problem } from '../../../src/rotation/problem.js'
+import type { Ended } from '../../helpers/lockstep.js'
+import { type Site, type SiteOptions, USER } from '../../helpers/site.js'
+
+/** A site that remembers what is wrong with it. */
+export interface Stage extends Site {
+  /** What the operator does before pasting a command. Faults that `fault` began end by themselves. */
+  beforePasting(mend: () => Promise<unknown>): void
+}
+
+/** A way to make lockstep print one code. */
+export interface Scene {
+  readonly code: Problem['code']
+  /** Tells scenes of one code apart. */
+  readonly when?: string
+  /** The code on the screen, if it differs. */
+  readonly shown?: string
+  readonly site?: SiteOptions
+  stage(site: Stage): Promise<Ended>
+  /** For each printed command, in order: its exit code, and the password that each HSM has afterward. */
+  readonly results: readonly string[]
+}
+
+export const COMPLETED = '0 new new'
+export const GENERATED = '0 other other'
+export const UNCHANGED = '0 old old'
+export const ROLLED_BACK = UNCHANGED
+export const SOURCE_ONLY = '6 new old'
+
+/** A start that meets a fault. */
+export const startWith =
+  (fault: string, flags: readonly string[] = []) =>
+  async (site: Stage) => {
+    await site.fault(fault)
+    return site.start(flags)
+  }
+
+/** A resume that meets a fault, after the source was changed. */
+export const resumeWith =
+  (fault: string, flags: readonly string[] = []) =>
+  async (site: Stage) => {
+    await site.start(['--pause-before=canary'])
+    await site.fault(fault)
+    return site.resume(flags)
+  }
+
+/** A start of a family that lacks something, which the operator then puts into `lockstep.yaml`. */
+export const startFamily =
+  (wrong: object, right: (simulatorDir: string) => object = () => ({})) =>
+  async (site: Stage) => {
+    const [source, destination] = site.clusterFlags.map((flag) => flag.split('=')[1])
+    const write = (settings: object) => {
+      const payments = { source, destination, user: USER, admin: 'admin', 'admin-password': 'env:ADMIN', ...settings }
+      return site.write('lockstep.yaml', JSON.stringify({ version: 1, families: { payments } }))
+    }
+    await write(wrong)
+    site.beforePasting(() => write(right(site.fleet.dir)))
+    const passwords = ['--current-password=env:OLD', '--new-password=env:NEW']
+    return site.run(['rotate', 'start', 'payments', ...site.storeFlags, ...passwords, '--yes', '--json'])
+  }

@@ -1,0 +1,61 @@
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { expect, test } from '@jest/globals'
+import { descendantsOf } from '../helpers/descendants.js'
+import { holdBeforeChange, until } from '../helpers/hold.js'
+import { endOf, openSite, type Site, US_1, US_2 } from '../helpers/site.js'
+import { expectCompleted, expectRolledBack } from './expectations.js'
+
+// These tests are about real time and real processes. They mostly wait, so they run side by side.
+
+/** Short enough to wait for, and long enough for a busy machine. */
+const TIMEOUT_SECONDS = 8
+
+/** Starts a rotation, and returns when the source's first HSM has the new password while its second has a fault. */
+const startWrite = async (site: Site, fault: string, flags: readonly string[] = [], env = {}) => {
+  const hold = holdBeforeChange(site)
+  const ended = site.start([hold.flag, ...flags], { ownProcess: true, env })
+  const pid = await hold.reached()
+  const mend = await site.fault(`${fault} --hsm ${US_2}`)
+  await hold.release()
+  await until(async () => (await site.passwordsByHsm()).get(US_1) === 'new')
+  return { pid, ended, mend }
+}
+
+test.concurrent('SIGTERM to every process, as from systemctl stop, lets a write finish', async () => {
+  await using site = await openSite({ source: 2 })
+  const { pid, ended, mend } = await startWrite(site, 'slow --ms 2000', ['--pause-before=canary'])
+  for (const target of [pid, ...descendantsOf(pid).map((child) => child.pid)]) process.kill(target, 'SIGTERM')
+  await mend()
+
+  const paused = await ended
+  expect(endOf(paused)).toMatch(/^4 paused (INTERRUPTED|PAUSE_REQUESTED)$/)
+  expect(await site.passwords()).toBe('new new old')
+  const journal = await readFile(join(site.stateDir, 'rotations', `${paused.json.rotationId}.jsonl`), 'utf8')
+  expect(journal).toContain('"answer":{"kind":"done"')
+})
+
+test.concurrent("a process that was frozen for longer than --response-timeout doesn't blame an HSM", async () => {
+  await using site = await openSite({ source: 2 })
+  const { pid, ended, mend } = await startWrite(site, 'slow --ms 2000', [`--response-timeout=${TIMEOUT_SECONDS}`])
+  process.kill(pid, 'SIGSTOP')
+  await mend()
+  await sleep((TIMEOUT_SECONDS + 1) * 1000)
+  process.kill(pid, 'SIGCONT')
+  await expectCompleted(site, await ended)
+})
+
+test.concurrent('a rollback after a kill waits for the write that is still on its way', async () => {
+  await using site = await openSite({ source: 2 })
+  const flags = [`--response-timeout=${TIMEOUT_SECONDS}`]
+  // A killed program can't remove its temporary files.
+  const { pid, ended, mend } = await startWrite(site, 'late --nth 1 --ms 4000', flags, { TMPDIR: site.folder })
+  for (const target of [pid, ...descendantsOf(pid).map((child) => child.pid)]) process.kill(target, 'SIGKILL')
+  await ended
+  await mend()
+
+  const rollingBack = site.rollback()
+  await until(async () => (await site.passwordsByHsm()).get(US_2) === 'new')
+  await expectRolledBack(site, await rollingBack)
+})
