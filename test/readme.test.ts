@@ -9,20 +9,20 @@ import { tempFolders } from './helpers/temp-folder.js'
 
 const newFolder = tempFolders()
 
-/** Blocks that no test can run, by their first words, and what runs them all the same. */
+/** Blocks that no test can run, by their first words, and what runs them instead. */
 const ELSEWHERE: Readonly<Record<string, string>> = {
   'npm start': '.ci/run',
   'npm run tarball': 'scripts/check-tarball.mjs',
 }
 
-/** What somebody types who follows the page, in the order in which it is asked. */
+/** What a reader types, in the order of the prompts. */
 const ANSWERS: readonly (readonly [RegExp, string])[] = [
-  [/Password of the officer admin:/, 'TEST-officer-1'],
-  [/Passphrase of the new credential store:/, 'TEST-passphrase-1'],
+  [/Password of .*admin.*:/i, 'TEST-officer-1'],
+  [/Passphrase of the new store:/, 'TEST-passphrase-1'],
   [/Once more:/, 'TEST-passphrase-1'],
-  [/Current password of the users:/, 'TEST-old-1'],
+  [/Current password of .*:/, 'TEST-old-1'],
   [/\(y\/N\)/, 'y'],
-  [/Passphrase of the credential store:/, 'TEST-passphrase-1'],
+  [/Passphrase of the store:/, 'TEST-passphrase-1'],
 ]
 
 const blocks = async (file = 'README.md'): Promise<readonly (readonly [language: string, text: string])[]> => {
@@ -68,7 +68,7 @@ test('the package is named as npm pack names it', async () => {
   expect((await blocks()).some(([, text]) => text.includes(`./${name}-${version}.tgz`))).toBe(true)
 })
 
-test('every link from page to page leads somewhere', async () => {
+test('every link from page to page has a target', async () => {
   const below = await readdir(projectPath('docs'), { recursive: true })
   const pages = ['README.md', 'CONTRIBUTING.md', 'src/simulator/README.md', ...below.map((file) => `docs/${file}`)]
   const broken: string[] = []

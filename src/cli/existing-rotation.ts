@@ -131,10 +131,12 @@ export abstract class ExistingRotationCommand extends BaseCommand {
   async #newestRotation(store: Store | null, users: readonly UserKey[]): Promise<RotationId | undefined> {
     const { journal } = this
     const own = journal?.record.rotationId
-    if (store === null || (journal !== null && isOpen(journal))) return own
+    const isOpenHere = journal !== null && isOpen(journal)
+    // A start that was killed before its record doesn't keep other machines from rotating.
+    if (store === null || (isOpenHere && journal.begun)) return own
     const labels = await Promise.all(users.map((user) => store.read(user)))
     const isOfStore = journal?.runs.some(({ invocation }) => invocation.store === store.description)
-    const ids = [isOfStore ? own : null, ...labels.map(({ current }) => current?.rotationId)]
+    const ids = [isOpenHere || isOfStore ? own : null, ...labels.map(({ current }) => current?.rotationId)]
     // IDs sort by time.
     return ids
       .flatMap((id) => id ?? [])

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import type { UserKey } from '../../src/domain/hsm-user.js'
 import type { RotationEvent } from '../../src/rotation/events.js'
 import { secretsManagerStore } from '../../src/store/secrets-manager/secrets-manager-store.js'
-import type { Label, Version } from '../../src/store/store.js'
+import type { Labels } from '../../src/store/store.js'
 import { isAnyProcessUsing } from '../helpers/descendants.js'
 import { until } from '../helpers/hold.js'
 import type { Ended, LockstepOptions } from '../helpers/lockstep.js'
@@ -69,7 +69,7 @@ export class Stage {
     return texts.flatMap((text) => text.split('\n').slice(0, -1)).map((line) => JSON.parse(line).event)
   }
 
-  async stored(user: string): Promise<Readonly<Record<Label, Version | null>>> {
+  async stored(user: string): Promise<Labels> {
     const { site, variant } = this
     if (variant.store === 'secretsmanager') {
       // The SDK reads its credentials from the environment. They are the same for every simulator.
@@ -77,8 +77,7 @@ export class Stage {
       const access = { family: null, users: [], region: 'us-east-1', endpointUrl: site.fleet.ready.endpoint }
       return secretsManagerStore(SECRET_ID, access).read(user as UserKey)
     }
-    const read = (label: Label) => site.stored(label, user)
-    return { pending: await read('pending'), current: await read('current'), previous: await read('previous') }
+    return (await site.store()).read(user as UserKey)
   }
 
   /** @returns what puts the HSMs, the store and both machines back to this moment */

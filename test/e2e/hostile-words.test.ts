@@ -3,7 +3,14 @@ import type { AddressInfo } from 'node:net'
 import { expect, test } from '@jest/globals'
 import type { UtilityName } from '../../src/domain/utility/utility.js'
 import { lockstepOnTerminal } from '../helpers/lockstep-on-terminal.js'
-import { SCRIPTS, type ScriptedHsm, type ScriptStep, scriptedUtility } from '../helpers/scripted-utility.js'
+import {
+  failedLogin,
+  SCRIPTS,
+  type ScriptedHsm,
+  type ScriptStep,
+  scriptedUtility,
+  untilPasswordPrompt,
+} from '../helpers/scripted-utility.js'
 import { openSite, type Site, USER } from '../helpers/site.js'
 
 /** Clears the screen, sets the title, starts a color, and reverses the reading direction. */
@@ -39,12 +46,10 @@ test('user names from CMU reach the terminal escaped, in tables, in JSON and in 
 
 test('an error of CloudHSM CLI reaches the terminal escaped', async () => {
   await using site = await openSite()
-  const { listing, login, failedLogin } = SCRIPTS['cloudhsm-cli']
   const env = await script(site, 'cloudhsm-cli', (hsm) => [
-    ...listing(hsm, ['app_crypto']),
-    ...login('app_crypto'),
+    ...untilPasswordPrompt(hsm),
     { hear: '.', echo: false },
-    { say: failedLogin(HOSTILE) },
+    ...failedLogin(hsm, HOSTILE),
   ])
   const verify = ['users', 'verify', ...site.clusterFlags, `--user=${USER}`, '--password=env:OLD']
   expect(await screenOf(site, verify, env)).toContain('\\u202ey')

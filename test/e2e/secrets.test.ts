@@ -4,7 +4,14 @@ import { expect, test } from '@jest/globals'
 import { canaryWatch } from '../helpers/canary.js'
 import { lockstepOnTerminal } from '../helpers/lockstep-on-terminal.js'
 import { startReceiver } from '../helpers/receiver.js'
-import { SCRIPTS, type ScriptedHsm, scriptedUtility } from '../helpers/scripted-utility.js'
+import {
+  failedLogin,
+  SCRIPTS,
+  type ScriptedHsm,
+  type ScriptStep,
+  scriptedUtility,
+  untilPasswordPrompt,
+} from '../helpers/scripted-utility.js'
 import { secretSearch } from '../helpers/secret-search.js'
 import { EU_1, endOf, openSite, USER } from '../helpers/site.js'
 
@@ -74,17 +81,17 @@ test.each([
   expect([exitCode, canaryWatch(SECRETS)(stdout + stderr)]).toEqual([2, []])
 })
 
-test("a password that the utility echoes, in pieces or before a crash, isn't shown", async () => {
+test.each<[string, (hsm: ScriptedHsm) => ScriptStep[]]>([
+  ['echoes and quotes', (hsm) => [{ hear: '.', echo: true }, ...failedLogin(hsm, `${OLD} in ${OLD.slice(0, 12)}`)]],
+  [
+    'splits in an unreadable answer',
+    () => [{ hear: '.', echo: false }, { split: `\n{\n${OLD.slice(0, 12)}\n${OLD.slice(12)}\naws-cloudhsm > ` }],
+  ],
+])("a password that the utility %s isn't shown", async (_how, ending) => {
   await using site = await openSite({ users })
-  const { opening, listing, login, failedLogin } = SCRIPTS['cloudhsm-cli']
-  const echoed = failedLogin(`${OLD} in ${OLD.slice(0, 12)}`).replace(/\n(?=\S+ ?> ?$)/, `\n${OLD.slice(12)}\n`)
-  const endings = [
-    [{ hear: '.', echo: true }, { split: echoed }],
-    [{ hear: '.', echo: false }, { split: OLD.slice(0, 13) }, { exit: 134 }],
-  ]
-  const scriptOf = (hsm: ScriptedHsm, index: number) => [
+  const scriptOf = (hsm: ScriptedHsm) => [
     hsm.eniIp,
-    [...opening(hsm), ...listing(hsm, ['app_crypto']), ...login('app_crypto'), ...(endings[index] ?? [])],
+    [...SCRIPTS['cloudhsm-cli'].opening(hsm), ...untilPasswordPrompt(hsm), ...ending(hsm)],
   ]
   await site.write('utility.json', JSON.stringify(Object.fromEntries((await site.truth()).map(scriptOf))))
 

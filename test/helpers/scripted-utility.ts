@@ -41,15 +41,10 @@ export interface ScriptedHsm {
 
 /** How a utility says what tests want it to say. */
 export interface UtilityScript {
-  readonly prompt: string
   /** It connects to this one HSM and says which it is. */
   opening(server: ScriptedHsm): ScriptStep[]
   /** It lists these crypto users. */
   listing(server: ScriptedHsm, names: readonly string[]): ScriptStep[]
-  /** A login of a crypto user, up to the question for the password. */
-  login(name: string): ScriptStep[]
-  /** A login that failed for a reason that says nothing about the password; what comes between its lines is kept. */
-  failedLogin(words: string): string
 }
 
 const CMU_PROMPT = 'aws-cloudhsm>'
@@ -58,9 +53,13 @@ const CLI_PROMPT = 'aws-cloudhsm > '
 const cliAnswer = (data: unknown, code = 0): string =>
   `${JSON.stringify({ error_code: code, data }, null, 2)}\n${CLI_PROMPT}`
 
+const hsmInfo = ({ hsmId }: ScriptedHsm): ScriptStep[] => [
+  { hear: '^cluster hsm-info --cluster-id cluster-' },
+  { say: cliAnswer({ hsms: [{ 'serial-number': `serial of ${hsmId}` }] }) },
+]
+
 export const SCRIPTS: Readonly<Record<UtilityName, UtilityScript>> = {
   cmu: {
-    prompt: CMU_PROMPT,
     opening: ({ hsmId, eniIp }) => [
       { say: `Connected to server '${eniIp}': hostname '${eniIp}', port 2225.\n${CMU_PROMPT}` },
       { hear: '^info server 0$' },
@@ -76,17 +75,10 @@ export const SCRIPTS: Readonly<Record<UtilityName, UtilityScript>> = {
         ].join('\r\n')}\r\n\r\n${CMU_PROMPT}`,
       },
     ],
-    login: (name) => [{ hear: `^loginHSM CU ${name} -hpswd$` }, { say: 'Enter password:' }],
-    failedLogin: (words) => `\nloginHSM failed: ${words}\n${CMU_PROMPT}`,
   },
   'cloudhsm-cli': {
-    prompt: CLI_PROMPT,
-    opening: ({ hsmId }) => [
-      { say: CLI_PROMPT },
-      { hear: '^cluster hsm-info --cluster-id cluster-' },
-      { say: cliAnswer({ hsms: [{ 'serial-number': `serial of ${hsmId}` }] }) },
-    ],
-    listing: (_server, names) => [
+    opening: (server) => [{ say: CLI_PROMPT }, ...hsmInfo(server)],
+    listing: (server, names) => [
       { hear: '^user list' },
       {
         say: cliAnswer({
@@ -100,8 +92,22 @@ export const SCRIPTS: Readonly<Record<UtilityName, UtilityScript>> = {
           })),
         }),
       },
+      ...hsmInfo(server),
     ],
-    login: (name) => [{ hear: `^login --username ${name} --role crypto-user` }, { say: 'Enter password:' }],
-    failedLogin: (words) => `\n${cliAnswer(`Login failed on 1 of 1 connections: ${words}`, 1)}`,
   },
 }
+
+/** CloudHSM CLI up to the password prompt of `users verify`. */
+export const untilPasswordPrompt = (server: ScriptedHsm): ScriptStep[] => [
+  ...SCRIPTS['cloudhsm-cli'].listing(server, ['app_crypto']),
+  { hear: '^login --username app_crypto --role crypto-user' },
+  { say: 'Enter password:' },
+]
+
+/** CloudHSM CLI fails a login for a reason that says nothing about the password. It prints byte by byte. */
+export const failedLogin = (server: ScriptedHsm, reason: string): ScriptStep[] => [
+  { split: `\n${cliAnswer(`Login failed on 1 of 1 connections: ${reason}`, 1)}` },
+  ...hsmInfo(server),
+  { hear: '^quorum token-sign list-quorum-values' },
+  { say: cliAnswer({ user: 1 }) },
+]

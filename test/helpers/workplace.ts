@@ -6,7 +6,7 @@ import { Secret } from '../../src/domain/secret.js'
 import type { Truth } from '../../src/simulator/server/truth.js'
 import { ageBox } from '../../src/store/age-box.js'
 import { fileStore } from '../../src/store/file-store.js'
-import type { Label, Version } from '../../src/store/store.js'
+import type { Label, Store, Version } from '../../src/store/store.js'
 import { keptLockstep } from './kept-lockstep.js'
 import type { Ended, LockstepOptions } from './lockstep.js'
 import { lockedAt } from './own-service.js'
@@ -43,15 +43,16 @@ export interface Workplace {
   rollback(args?: readonly string[], options?: LockstepOptions): Promise<Ended>
   /** `rotate status --json`. */
   status(args?: readonly string[]): Promise<Ended>
-  /** What the HSMs of this family really hold, in the order of the roster. */
+  /** What the HSMs of this family really hold, source first. */
   truth(options?: { readonly counters?: boolean }): Promise<Truth['hsms']>
-  /** IDs of the source's HSMs and of the destination's, in the order of the roster. */
+  /** IDs of the source's HSMs and of the destination's, source first. */
   hsmIds(): Promise<{ readonly source: readonly string[]; readonly destination: readonly string[] }>
-  /** Per HSM of this family, in the order of the roster, whether it holds the password. */
+  /** Per HSM of this family, source first, whether it holds the password. */
   holds(user: string, password: string): Promise<readonly (boolean | null)[]>
+  store(): Promise<Store>
   /** @param user `CU:app_crypto` unless given */
   stored(label: Label, user?: string): Promise<Version | null>
-  /** What was begun: journals, whether the store's file exists, clusters that somebody locks. */
+  /** What was begun: journals, whether the store's file exists, clusters that are in use. */
   kept(): Promise<{ readonly rotations: string[]; readonly store: boolean; readonly locks: string[] }>
   remove(): Promise<void>
 }
@@ -95,12 +96,14 @@ export const workplace = async (fleet: RunningFleet, family: TestFamily | Single
   const again = (args: readonly string[]) => unnamed(againFlags, args)
   const unnamed = (flags: readonly string[], args: readonly string[]) =>
     flags.filter((flag) => !named(args, flag.split('=')[0] ?? ''))
-  // As in the merged configuration: source first, then by HSM ID.
+  // As in the client config: source first, then by HSM ID.
   const ofFamily = <T extends { readonly clusterId: string; readonly hsmId: string }>(hsms: readonly T[]): T[] =>
     clusterIds.flatMap((id) =>
       hsms.filter(({ clusterId }) => clusterId === id).sort((a, b) => a.hsmId.localeCompare(b.hsmId)),
     )
   const truth = async (options = {}) => ofFamily((await fleet.state(options)).hsms)
+  const store = async () =>
+    fileStore(storePath, await ageBox({ recipients: [STORE_RECIPIENT], identity: new Secret(STORE_IDENTITY) }))
   const startWithoutOld: Workplace['start'] = (args = [], options) =>
     run(
       [
@@ -143,10 +146,8 @@ export const workplace = async (fleet: RunningFleet, family: TestFamily | Single
       return { source: of(0), destination: of(1) }
     },
     holds: async (user, password) => ofFamily((await fleet.check(user, password)).hsms).map(({ match }) => match),
-    stored: async (label, user = 'CU:app_crypto') => {
-      const box = await ageBox({ recipients: [STORE_RECIPIENT], identity: new Secret(STORE_IDENTITY) })
-      return (await fileStore(storePath, box).read(user as UserKey))[label]
-    },
+    store,
+    stored: async (label, user = 'CU:app_crypto') => (await (await store()).read(user as UserKey))[label],
     kept: async () => ({
       rotations: await filesIn(join(stateDir, 'rotations')),
       store: (await filesIn(folder)).includes('credentials.age'),

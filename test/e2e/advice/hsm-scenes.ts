@@ -1,5 +1,4 @@
 import { chmod, rm } from 'node:fs/promises'
-import { join } from 'node:path'
 import { OFFICER_PASSWORD, OLD_PASSWORD } from '../../helpers/payments.js'
 import { APPROVERS, keyOf, openssl, QUORUM_AND_MFA, signingFlags } from '../../helpers/signers.js'
 import { EU, EU_1, EU_2, US_1, USER } from '../../helpers/site.js'
@@ -27,15 +26,18 @@ const keysOf = (dir: string, names: readonly string[]) => names.map((name) => `$
 /** A resume whose utility prints nonsense in eu-west-1. */
 const resumeWithBrokenUtility = async (site: Stage) => {
   await site.start(['--pause-before=canary'])
-  const real = join(site.folder, 'utility')
-  const broken = `grep -qs ${(await site.truth()).at(-1)?.eniIp} session.cfg && [ -e ${real}.broken ] && exit 101`
-  await chmod(
-    await site.write('utility', `#!/bin/sh\n${broken}\nexec ${site.env['LOCKSTEP_CLOUDHSM_CLI']} "$@"`),
-    0o755,
-  )
-  const marker = await site.write('utility.broken', '')
+  const marker = await site.write('broken', '')
   site.beforePasting(() => rm(marker))
-  Object.assign(site.env, { LOCKSTEP_CLOUDHSM_CLI: real })
+  const script = [
+    '#!/bin/sh',
+    `if [ -e ${marker} ] && grep -qs ${EU} session.cfg; then`,
+    `  while printf 'aws-cloudhsm > '; read -r line; do echo '{"error_code": 0, "data": 42}'; done`,
+    'fi',
+    `exec ${site.env['LOCKSTEP_CLOUDHSM_CLI']} "$@"`,
+  ]
+  const utility = await site.write('utility', script.join('\n'))
+  await chmod(utility, 0o755)
+  Object.assign(site.env, { LOCKSTEP_CLOUDHSM_CLI: utility })
   return site.resume()
 }
 

@@ -64,4 +64,11 @@ const CASES = SCENES.flatMap((scene) =>
   }),
 )
 
-test.concurrent.each(CASES)('command $number of $name leads to $result', ({ scene, number }) => play(scene, number - 1))
+/** A busy HSM is asked again for 30 s. */
+const TIMEOUT_MS = 120_000
+
+test.concurrent.each(CASES)(
+  'command $number of $name leads to $result',
+  ({ scene, number }) => play(scene, number - 1),
+  TIMEOUT_MS,
+)

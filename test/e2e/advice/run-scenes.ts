@@ -1,5 +1,8 @@
 import { copyFile, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import type { UserKey } from '../../../src/domain/hsm-user.js'
+import type { ClusterId } from '../../../src/domain/ids.js'
+import { Secret } from '../../../src/domain/secret.js'
 import { holdBeforeChange } from '../../helpers/hold.js'
 import { endedWith } from '../../helpers/lockstep.js'
 import { lockstepOnTerminal } from '../../helpers/lockstep-on-terminal.js'
@@ -70,13 +73,17 @@ export const RUN_SCENES: readonly Scene[] = [
   },
   {
     code: 'STORE_OF_OTHER_CLUSTERS',
-    site: { cloned: false },
     stage: async (site) => {
-      const startOn = (cluster: string) =>
-        site.run([...startWithoutYes({ ...site, clusterFlags: [`--source=${cluster}`] }), '--yes'])
-      await startOn(`us-east-1/${US}`)
+      const current = {
+        versionId: 'v1',
+        password: new Secret('TEST-other'),
+        rotationId: null,
+        createdAt: '2026-01-01T00:00:00.000Z',
+      }
+      const store = await site.store()
+      await store.put(USER as UserKey, 'current', { ...current, clusters: ['cluster-otherxxxxxx' as ClusterId] }, null)
       site.beforePasting(() => rm(site.storePath))
-      return startOn(`eu-west-1/${EU}`)
+      return site.start()
     },
     results: [COMPLETED],
   },
@@ -172,7 +179,8 @@ export const RUN_SCENES: readonly Scene[] = [
   {
     code: 'JOURNAL_MODIFIED',
     stage: async (site) => {
-      const { json } = await site.start(PAUSE)
+      await site.fault(`logged-in --user ${USER}`)
+      const { json } = await site.start()
       const path = join(site.stateDir, 'rotations', `${json.rotationId}.jsonl`)
       const lines = (await readFile(path, 'utf8')).split(/(?<=\n)/)
       await writeFile(path, lines.slice(0, -4).join(''))
