@@ -4,7 +4,7 @@ import type { Owner } from './owner.js'
 import { SEND_WITHIN_MS } from './ownership.js'
 import type { PendingRecord } from './pending-record.js'
 import type { RotationPorts } from './ports.js'
-import { applyEntry, applyRecord, hasRun, type RotationState, stateOf } from './state.js'
+import { applyEntry, applyRecord, hasRun, type RotationState } from './state.js'
 
 // The only use that a run has for earlier runs in its journal: it may save the question and the wait of a takeover.
 
@@ -15,8 +15,9 @@ export interface History {
   readonly entries: readonly Entry[]
 }
 
-/** A damaged journal counts as none. */
-export const readHistory = async ({ journals }: RotationPorts, record: PendingRecord): Promise<History> => {
+/** Adds the journal to a state that has only the record. A damaged journal counts as none. */
+export const readHistory = async ({ journals }: RotationPorts, state: RotationState): Promise<History> => {
+  const { record } = state
   const entries: Entry[] = []
   try {
     await journals.read(record.rotationId, (entry) => entries.push(entry))
@@ -24,7 +25,6 @@ export const readHistory = async ({ journals }: RotationPorts, record: PendingRe
     if (!(error instanceof OperatorError)) throw error
     entries.length = 0
   }
-  const state = stateOf(record)
   for (const entry of entries) applyEntry(state, entry)
   applyRecord(state, record)
   // Not known until the run has read the store.

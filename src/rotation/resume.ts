@@ -14,7 +14,7 @@ import { ProblemError } from './problem.js'
 import { recordIn } from './record-store.js'
 import { newOwner, type Run, stopIfInterrupted, withRun } from './run.js'
 import { requireSomethingLeft } from './skips.js'
-import type { RotationState } from './state.js'
+import { applyRecord, type RotationState, stateOf } from './state.js'
 import { rollbackVerdict } from './summary.js'
 import { announceWait } from './waits.js'
 
@@ -31,10 +31,13 @@ export interface ResumeRequest extends RunOptions {
 }
 
 /** Takes a rotation over and continues it, or turns it back. It works the same with and without a journal. */
-export const resumeRotation = async (request: ResumeRequest, ports: RotationPorts): Promise<RotationState> => {
-  const history = await readHistory(ports, request.record)
-  return withRun(history.state, request, ports, async (run) => {
+export const resumeRotation = (request: ResumeRequest, ports: RotationPorts): Promise<RotationState> => {
+  const state = { ...stateOf(request.record), promoted: null }
+  applyRecord(state, request.record)
+  return withRun(state, request, ports, async (run) => {
     const { recorder } = run
+    // Only with the lock: until then, the owner may add a command to the journal.
+    const history = await readHistory(ports, state)
     const firstUser = request.record.users[0] as UserKey
     const { pending, current } = await ports.store.read(firstUser)
     const found = recordIn(pending)

@@ -57,7 +57,8 @@ export class Claims {
     // A process that slept speaks of the last time that it looked at the store.
     const looked = calls.findLast(({ name, result }) => name.startsWith('store.') && result !== undefined)?.index
     const isStale = witness.world.processes.some(
-      (other) => other !== process && (other.calls.at(-1)?.index ?? 0) > (looked ?? Number.POSITIVE_INFINITY),
+      (other) =>
+        other !== process && (other.calls.at(-1)?.index ?? 0) > (looked ?? calls[0]?.index ?? Number.POSITIVE_INFINITY),
     )
     if (isStale || rotation !== witness.rotation) return
     if (by === 'rollback') this.#checkRollback(process)

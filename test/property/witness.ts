@@ -64,7 +64,10 @@ export class Witness implements Observer {
     if (result === 'done' && MOVES_LABEL.includes(name)) this.#checkStore(process)
   }
 
-  waits({ pid }: Process, silent: string): void {
+  waits(process: Process, silent: string): void {
+    // In the world, the wait for a command that was sent before a sleep begins after it.
+    if (hasSlept(process)) return
+    const { pid } = process
     const since = this.#waits.get(`${pid} ${silent}`) ?? this.world.time.ms
     this.#waits.set(`${pid} ${silent}`, since)
     // Waits that overlap take no longer than one.

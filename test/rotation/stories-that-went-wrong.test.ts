@@ -228,3 +228,16 @@ test("a user's unanswered logins count as failed, although a clone accepts the p
   }
   expect((await world.A.run('start')).codes).toEqual(['LOCKOUT_RISK'])
 })
+
+test('a rollback outlasts a command that was sent just before it got the lock', async () => {
+  const world = watched()
+  world.at('before-change', 'sleep')
+  const start = await world.A.run('start')
+  world.at('lock.acquire', 'sleep')
+  const rollback = await world.A.run('rollback')
+  world.at('setPassword', 'kill-late')
+  await start.wake().stopped()
+  await rollback.wake().stopped()
+  await world.time.pass(120_000)
+  expect(world.passwords()).toEqual({ a1: 'old', b1: 'old' })
+})
