@@ -12,17 +12,17 @@ export const systemUser = (): string => {
   }
 }
 
-/** What Linux says where nobody has logged in, as in a container or a service. Source: `man 5 proc`, `/proc/pid/loginuid`. */
-const NOBODY = '4294967295'
+/** The login UID of a process without a login, as in a container or a service. Source: `man 5 proc`, `/proc/pid/loginuid`. */
+const NO_LOGIN = '4294967295'
 
 /**
- * The account that somebody logged in with, where `sudo` or `su` made another one of it; null where none did. The kernel keeps
+ * The account that the operator logged in with, if `sudo` or `su` switched to another; otherwise null. The kernel keeps
  * it from the login on, and what `sudo` says counts where the kernel keeps nothing.
  */
 export const userBehind = (env: NodeJS.ProcessEnv = process.env): string | null => {
   const uid = read('/proc/self/loginuid')
   const said = env['SUDO_USER'] || null
-  const name = uid === '' || uid === NOBODY || uid === env['SUDO_UID'] ? said : nameOf(uid)
+  const name = uid === '' || uid === NO_LOGIN || uid === env['SUDO_UID'] ? said : nameOf(uid)
   return name === systemUser() ? null : name
 }
 

@@ -122,6 +122,6 @@ export const permissionAdvice = (problems: readonly DiscoveryProblem[]): readonl
   return regions.size === 0
     ? []
     : [
-        `allow cloudhsm:DescribeClusters in ${[...regions].join(', ')} to these credentials, then the same command again`,
+        `allow cloudhsm:DescribeClusters in ${[...regions].join(', ')} to these credentials, then try again`,
       ]
 }

@@ -18,7 +18,7 @@ const NAMES: Readonly<Record<string, string>> = {
   '\ufffd': 'a character that was lost in another encoding',
 }
 
-/** What nobody sees, or takes for a blank; the blank of the keyboard is none of them. */
+/** Characters that are invisible or look like a space, except the space itself. */
 const INVISIBLE = /[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}\u2800\ufffd]|(?! )\p{Zs}/u
 
 /**

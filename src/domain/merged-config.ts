@@ -17,7 +17,7 @@ export interface ConfigDocument {
   readonly [key: string]: unknown
 }
 
-/** A configuration for several clusters, and which HSM stands where in it. */
+/** A client config for several clusters, and the position of each HSM in it. */
 export interface MergedConfig extends MergedRoster {
   readonly document: ConfigDocument
 }
@@ -63,7 +63,7 @@ export const mergedConfig = (clusters: MergedClusters, base: ConfigDocument = AW
 }
 
 /**
- * The configuration that lists these HSMs alone, in this order; server IDs count anew. An HSM that `document` does
+ * The configuration that lists these HSMs alone, in this order; server IDs start from 0 again. An HSM that `document` does
  * not list takes its first server for a pattern.
  */
 export const deriveSessionConfig = (

@@ -1,4 +1,4 @@
-/** What somebody gave in the place of a password. */
+/** A value that was given instead of a password. */
 export interface Mistake {
   /** Continues `the password of …`, and shows nothing of the value. */
   readonly looks: string
@@ -54,7 +54,7 @@ const FORMS: readonly (Mistake & { readonly form: RegExp })[] = [
   { looks: 'is what a page shows in its place', instead: 'copy it with the button for that', form: /^([*•●])\1+$/ },
   { looks: 'is a placeholder', instead: ALONE, form: /^<.*(?:pass|secret).*>$/i },
   {
-    looks: 'stands in quotes, as a value of an env file or in JSON does',
+    looks: 'is in quotes, like a value in an env file or in JSON',
     instead: 'give it without them; jq -r prints it so',
     form: new RegExp(`^(?:(["'])(?=.{8})(?:${PLAIN})\\1|[“”„‘‚«].*[“”‘’»])$`),
   },
@@ -70,7 +70,7 @@ export const mistakeIn = (text: string, name: string): Mistake | null => {
   }
   // A shorter name and a colon stand at the head of some passwords by chance.
   if (name.length >= 3 && new RegExp(`^(?:\\w+:)?${name.replace(/\W/g, '\\$&')}:`, 'i').test(text)) {
-    return { looks: 'has the form NAME:password, as CLOUDHSM_PIN has it', instead: 'give what stands behind the colon' }
+    return { looks: 'has the form NAME:password, as CLOUDHSM_PIN has it', instead: 'give only the part after the colon' }
   }
   const found = FORMS.find(({ form }) => form.test(text.slice(0, LOOKED_AT)))
   if (found !== undefined) return found

@@ -3,12 +3,12 @@ import type { ClusterId, EniIp, HsmId, RegionName, ServerId } from './ids.js'
 /** Changed first (`source`), or synced later (`destination`). */
 export type ClusterRole = 'source' | 'destination'
 
-/** One line of the roster: which HSM stands at which place of the merged config. */
+/** One line of the roster: an HSM and its position in the client config. */
 export interface RosterEntry {
   readonly serverId: ServerId
   readonly hsmId: HsmId
   readonly eniIp: EniIp
-  /** Where it has one beside `eniIp`: a configuration of somebody else may list either. */
+  /** If it has one besides `eniIp`. An existing client config may list either. */
   readonly eniIpV6?: EniIp
   readonly clusterId: ClusterId
   readonly region: RegionName

@@ -35,7 +35,7 @@ const ask = (dir: string, request: ControlRequest): Promise<unknown> =>
   new Promise((resolve, reject) => {
     const { host, port, token } = readControlFile(dir)
     const socket = connect({ host, port }, () => sendLine(socket, { token, ...request }))
-    // Also when the connection ends without an answer: then somebody else listens there now.
+    // Also when the connection ends without an answer: then another program has the port now.
     socket.on('close', () => reject(notRunning(dir)))
     socket.on('error', () => undefined)
     readLines(socket, (line) => {

@@ -36,7 +36,7 @@ export class Terminal {
     this.#input.on('end', () => this.#end())
     // A terminal that is closed from the other side reads as an error.
     this.#input.on('error', () => this.#end())
-    // Nobody reads any more.
+    // The reader has gone.
     host.stdout.on('error', () => host.exit(1))
   }
 
@@ -60,7 +60,7 @@ export class Terminal {
    * @param show where the prompt goes, when not to standard output
    */
   async askHidden(prompt: string, show = (text: string): void => this.print(text)): Promise<string | null> {
-    // Before the prompt: whoever answers at once must not be shown.
+    // Before the prompt: an immediate answer must not be echoed.
     this.#hidden = true
     show(prompt)
     const line = await this.#nextLine()

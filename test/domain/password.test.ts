@@ -51,9 +51,9 @@ describe('what cannot be a password', () => {
   test.each([
     ['admin:TEST-officer-1', 'has the form NAME:password, as CLOUDHSM_PIN has it'],
     ['CO:Admin:TEST-officer-1', 'has the form NAME:password, as CLOUDHSM_PIN has it'],
-    ['"TEST-officer-1"', 'stands in quotes, as a value of an env file or in JSON does'],
-    ["'TEST-officer-1'", 'stands in quotes, as a value of an env file or in JSON does'],
-    ['“TEST officer!”', 'stands in quotes, as a value of an env file or in JSON does'],
+    ['"TEST-officer-1"', 'is in quotes, like a value in an env file or in JSON'],
+    ["'TEST-officer-1'", 'is in quotes, like a value in an env file or in JSON'],
+    ['“TEST officer!”', 'is in quotes, like a value in an env file or in JSON'],
     ['OFFICER=TEST-officer-1', 'has the form KEY=value, as a line of an env file'],
     ['export HSM_PW=TEST-officer-1', 'has the form KEY=value, as a line of an env file'],
     ['password: TEST-officer-1', 'has the form KEY=value, as a line of an env file'],

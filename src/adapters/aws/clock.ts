@@ -7,7 +7,7 @@ const PATIENCE = { connectionTimeout: 5_000, requestTimeout: 5_000 }
 
 /**
  * How far the clock of AWS is ahead of ours, in milliseconds and to a second or so: each of its answers says what time it
- * is, also one to a request that nobody signed.
+ * is, also one to an unsigned request.
  * @throws {ApiFailure}
  */
 export const clockAhead = async (region: RegionName, endpointUrl?: string): Promise<number> => {

@@ -87,7 +87,7 @@ const lastWords = (stderr: string): string => {
 }
 
 /**
- * Without what looks like a secret: what stands behind a word for one, what a URL has before its `@`, and whatever is
+ * Without what looks like a secret: what follows a word for one, what a URL has before its `@`, and whatever is
  * long and mixes letters and digits, but for paths.
  */
 const withoutSecrets = (text: string): string =>

@@ -78,7 +78,7 @@ export const assumeRole = (own: Credentials, role: Role, by: SignIn): Promise<Cr
   return within(by.stepMs, () => load()).catch((error: Error) => {
     const { name, message } = error
     const advice = /MultiFactorAuthentication/.test(message)
-      ? ['the same command again with the next code: AWS takes each one once, and for half a minute']
+      ? ['Try again with the next code. AWS accepts each one once, and for half a minute.']
       : name === 'AccessDenied'
         ? [
             `allow sts:AssumeRole on ${role.RoleArn}, and have its trust policy name who you are: aws sts get-caller-identity`,

@@ -25,7 +25,7 @@ export const wayTrouble = (error: unknown, { hostname, port }: Destination, { pr
   const said = isTimeout ? 'no connection, or no answer, in time' : message || String(code)
   if (UNTRUSTED.test(code ?? '')) {
     return as(
-      `nobody who is trusted here vouches for the certificate of ${host}: ${said}`,
+      `can't verify the TLS certificate of ${host}: ${said}`,
       trust === null
         ? [
             `export AWS_CA_BUNDLE=FILE   with the certificates (PEM) of the authority behind it: that of your proxy, or of your endpoint`,

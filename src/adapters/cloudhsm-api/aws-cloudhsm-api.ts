@@ -21,7 +21,7 @@ export class AwsCloudHsmApi implements CloudHsmApi {
 
   async open(place: Place, endpointUrl?: string): Promise<AwsPlace> {
     const credentials = credentialsFor(place, {
-      // A Region that nobody named may not be enabled, and would refuse to sign anybody in.
+      // A Region that wasn't named may not be enabled, and would refuse the sign-in.
       region: place.named ? place.region : undefined,
       endpointUrl,
       stepMs: this.#limits.credentialsMs,

@@ -38,7 +38,7 @@ export const within = async <T>(ms: number, send: (signal: AbortSignal) => Promi
     }, ms)
   })
   const sent = send(controller.signal)
-  // lost the race: its rejection is nobody's any more
+  // If it lost the race, its rejection no longer matters.
   sent.catch(() => undefined)
   try {
     return await Promise.race([sent, tooLate])

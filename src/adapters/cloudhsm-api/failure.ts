@@ -90,7 +90,7 @@ export const toFailure = (error: unknown): ApiFailure => {
   return new ApiFailure(kind ?? 'failed', what, error, adviceOf(error))
 }
 
-/** AWS and what stands between may answer anything: no line breaks, no novels. Whoever shows it escapes the rest. */
+/** One short line, since AWS or a proxy may answer anything. Control characters are escaped when it's shown. */
 const oneLine = (text: string): string => {
   const flat = text.replace(/\s+/g, ' ').trim()
   return flat.length > 300 ? `${flat.slice(0, 300)}…` : flat

@@ -5,7 +5,7 @@ import { fileTrouble } from './trouble.js'
 import { type AtomicWrite, type Content, probeFolderOf, writeAtomically } from './write-atomically.js'
 
 /**
- * Makes sure that a file can be written where `--out` says, before anybody is asked for what it will hold.
+ * Makes sure that a file can be written where `--out` says, before the work begins.
  * @throws {OperatorError} `OUT_UNWRITABLE` (exit 2)
  */
 export const requireOut = async (path: string, written: Written): Promise<void> => {
@@ -16,7 +16,7 @@ export const requireOut = async (path: string, written: Written): Promise<void> 
 }
 
 /**
- * Makes sure that what stands there may be replaced, and that whoever gets the file can open it by its name.
+ * Makes sure that an existing file may be replaced, and that the extension fits the content.
  * @throws {OperatorError} `OUT_UNWRITABLE` (exit 2)
  */
 export const requireOwnKind = async (path: string, written: Written): Promise<void> => {

@@ -7,7 +7,7 @@ const VALUE_LENGTH = 60
 
 /**
  * A JSON text checked against a schema.
- * @returns the value, or what is wrong: the place in the file, what is expected there and what stands there
+ * @returns the value, or what is wrong: the place in the file, what is expected there and what was found
  */
 export const parseDocument = <T extends z.ZodType>(
   text: string,

@@ -22,14 +22,14 @@ const KNOWN = {
  */
 export type Written = Exclude<keyof typeof KNOWN, 'key'> | 'secret'
 
-/** In bytes: whatever tells the kinds apart stands at their beginning. */
+/** In bytes: the mark of each kind is at its beginning. */
 const HEAD = 64 * 1024
 
 /**
  * Refuses to put a file in the place of something that is no file, or of another kind. A link counts as what it leads
  * to. What is absent or empty can be replaced by anything.
  * @param written where it is absent the content does not matter: the file is this program's own
- * @throws {UnfitFile} saying what stands there, and the system's own errors
+ * @throws {UnfitFile} saying what is there, and the system's own errors
  */
 export const requireReplaceable = async (path: string, written?: Written): Promise<void> => {
   const found = await statsOf(path)

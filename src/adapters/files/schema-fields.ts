@@ -1,6 +1,6 @@
 import * as z from 'zod'
 
-/** Said where something else stands in the place of an object. */
+/** The message for a value that isn't an object. */
 export const OBJECT = 'expected an object'
 
 export const text = z.string({ error: 'expected text' })

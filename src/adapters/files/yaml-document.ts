@@ -1,7 +1,7 @@
 import { type Document, isMap, isNode, LineCounter, type Node, parseDocument } from 'yaml'
 import type * as z from 'zod'
 
-/** Where something stands, counted from 1. */
+/** A position in the file, counted from 1. */
 export interface Place {
   readonly line: number
   readonly column: number
@@ -13,7 +13,7 @@ export interface Fault extends Place {
   readonly key: string
   readonly message: string
   readonly suggestions: readonly string[]
-  /** A key that the schema does not know, and whose place it stands in. */
+  /** A key that the schema does not know, and the path of its parent. */
   readonly unknown?: { readonly name: string; readonly path: readonly PropertyKey[] }
 }
 
@@ -22,7 +22,7 @@ export type YamlFile<T> =
   | { readonly faults: readonly [Fault, ...Fault[]] }
 
 /**
- * A YAML text checked against a schema, with the places of what is wrong. Values are not shown in faults: somebody may have
+ * A YAML text checked against a schema, with the places of what is wrong. Values are not shown in faults: an operator may have
  * written a password where the name of one belongs.
  */
 export const readYamlDocument = <T extends z.ZodType>(text: string, schema: T): YamlFile<z.output<T>> => {

@@ -16,7 +16,7 @@ export interface SecretSourceParts {
   /** The words of the command line: they tell which variables hold credentials. */
   readonly argv?: readonly string[]
   readonly ask?: Ask
-  /** Whether somebody is there to be asked. */
+  /** Whether there is a terminal to prompt on. */
   readonly mayAsk?: () => boolean
   /** Told about a secret that others can read. */
   readonly warn?: (text: string) => void
@@ -24,7 +24,7 @@ export interface SecretSourceParts {
   readonly commandTimeoutMs?: number
 }
 
-/** Whether a secret is not where it was said to be, and somebody may know it. */
+/** Whether a secret isn't where its flag says, so that a prompt can replace it. */
 const isMissing = (error: unknown): error is OperatorError =>
   error instanceof OperatorError && (error.code === 'SECRET_VARIABLE' || error.code === 'SECRET_FILE')
 
@@ -49,8 +49,8 @@ export const secretSource = (parts: SecretSourceParts = {}): SecretSource => {
       case 'command':
         return fromCommand(form.command, use, { env, argv, timeoutMs: commandTimeoutMs })
       case 'secretsmanager': {
-        // The AWS client is loaded by those who ask AWS, and by nobody else.
-        // Its warning that some later version will ask for a later Node helps nobody in the middle of a rotation.
+        // The AWS SDK is slow to load.
+        // Its warning about future Node versions is of no use in the middle of a rotation.
         process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true'
         const { fromSecretsManager } = await import('./secrets-manager.js')
         return fromSecretsManager(form.id, form.key, use, env)
@@ -74,7 +74,7 @@ export const secretSource = (parts: SecretSourceParts = {}): SecretSource => {
 const DISPENSABLE_MS = 5_000
 
 /**
- * Fetches what the work can do without: nobody is asked to type it, and a Region that is lost holds nobody up. What does not come
+ * Fetches what the work can do without: it never prompts, and doesn't wait long for a lost Region. What does not come
  * in time is `SECRET_LATE` (exit 3).
  * @param longestMs how long one is waited for
  */

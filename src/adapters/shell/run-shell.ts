@@ -21,7 +21,7 @@ export interface ShellEnd {
 }
 
 /**
- * Runs `/bin/sh -c`. It has no terminal: a command that asks something would wait for ever while nobody knows why.
+ * Runs `/bin/sh -c`. It has no terminal: a command that prompts would hang without an explanation.
  * What it prints on stderr is dropped, since tools print secrets there under a debug switch.
  */
 export const runShell = (

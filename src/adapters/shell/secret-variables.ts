@@ -18,7 +18,7 @@ const taken = new Map<string, string>()
 
 /**
  * Takes these variables out of the environment of this process and keeps their values. Children that inherit it do not
- * get them, whoever starts them (the AWS SDK runs the `credential_process` of a profile), and a diagnostic report of
+ * get them, even if a library starts them (the AWS SDK runs the `credential_process` of a profile), and a diagnostic report of
  * Node does not list them.
  */
 export const takeSecretVariables = (argv: readonly string[], env: NodeJS.ProcessEnv = process.env): void => {

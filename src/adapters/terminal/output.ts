@@ -63,7 +63,7 @@ export const noteWorkDone = (): void => {
 }
 
 /**
- * Ends the program once everything that was written has left. Whoever stops reading has had enough; an answer that was lost
+ * Ends the program once everything that was written has left. A closed pipe isn't an error; an answer that was lost
  * in another way is no success of a command that does nothing but answer.
  */
 export const leave = async (): Promise<never> => {

@@ -30,7 +30,7 @@ const READABLE = 24
 
 /**
  * Lines of a table, without a final line break. Cells are printable, whatever they hold. Where a row is wider than the
- * terminal it is folded: the columns that don't fit go on an indented line.
+ * terminal it is folded: the columns that don't fit move to an indented line.
  * @param heading columns that are the same in rows which follow one another: in a folded table they are said once
  */
 export const renderTable = (

@@ -24,11 +24,11 @@ export interface ReportedCluster {
   readonly hsms: readonly ReportedHsm[]
 }
 
-/** What the AWS endpoint shows, read anew for every call. */
+/** What the AWS endpoint shows, read again for every call. */
 export interface AwsWorld {
   readonly clusters: () => readonly ReportedCluster[]
   readonly backups: () => readonly FleetBackup[]
-  /** Account of an access key, null for one nobody has. */
+  /** Account of an access key, null for an unknown one. */
   readonly accountOf: (accessKeyId: string) => string | null
   /** Access key for a role's session in the account, null where the fleet has no such account. */
   readonly sessionKeyFor: (account: string) => string | null

@@ -1,7 +1,7 @@
 import { Problem } from '../problem.js'
 
 /**
- * Writes the answer of a command. Whoever stops reading has had enough.
+ * Writes the answer of a command. A closed pipe isn't an error.
  * @throws {Problem} it could not be written for another reason
  */
 export const print = async (text: string): Promise<void> => {

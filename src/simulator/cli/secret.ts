@@ -5,7 +5,7 @@ import { readText } from '../read-text.js'
 const FORMS = 'env:NAME, file:PATH or command:CMD'
 
 /**
- * The value a SECRET form stands for; one newline at its end is dropped.
+ * The value that a SECRET names; one newline at its end is dropped.
  * @throws {Problem} a literal, or nothing is there. Never shows the text, which may be the secret itself
  */
 export const resolveSecret = (option: string, form: string): string => {

@@ -66,7 +66,7 @@ export const parseCommand = (
   }
 }
 
-/** A command may have one below it, whose name stands behind its own options: `login --username … mfa-token-sign --token …`. */
+/** A command may have one below it, whose name follows its own options: `login --username … mfa-token-sign --token …`. */
 const narrowed = (command: CliCommand, rest: string[], known: readonly CliCommand[]): CliCommand => {
   const below = known.filter(
     ({ path }) => path.length > command.path.length && command.path.every((part, at) => path[at] === part),

@@ -4,7 +4,7 @@ import { ASSUMED } from './assumed-texts.js'
 import { atLeast, type CliSettings, SINCE } from './settings.js'
 import { TEXTS, UNCONFIGURED } from './texts.js'
 
-/** One element of `clusters`. Keys that nobody knows here are passed over. */
+/** One element of `clusters`. Unknown keys are ignored. */
 export interface ConfiguredCluster {
   /** Absent where the file was written from an address. */
   readonly clusterId: string | null

@@ -9,7 +9,7 @@ import { type Role, typesOf } from './roles.js'
 import type { CliSettings } from './settings.js'
 import { TEXTS } from './texts.js'
 
-/** Code that stands for a line that broke or fell silent. */
+/** The code for a connection that broke or stopped responding. */
 const LOST: HsmStatus = { code: -1, text: TEXTS.disconnected }
 export const isLost = ({ code }: HsmStatus): boolean => code === LOST.code
 
@@ -19,7 +19,7 @@ const UNKNOWN: readonly number[] = [STATUS.noSuchUser.code, STATUS.unknownUser.c
 /** A line to one HSM. */
 export type Line = Pick<HsmLine, 'hello' | 'request' | 'close'>
 
-/** Opens a line; null where nobody answers or the end-to-end channel does not come about. */
+/** Connects; null if the HSM doesn't answer or the end-to-end channel fails. */
 export type LineTo = (hostname: string, port: number, timeoutMs: number) => Promise<Line | null>
 
 /** The program's lines to the HSMs of one cluster, and who is logged in through them. */

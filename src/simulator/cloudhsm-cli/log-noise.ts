@@ -1,4 +1,4 @@
-/** What a worker thread prints once where the log file cannot be written, as somebody saw it. */
+/** What a worker thread prints once if the log file can't be written, as a user reported it. */
 const OPENING = `thread 'CloudHSM Worker' panicked at 'failed to create appender: Os { code: 13, kind: PermissionDenied, message: "Permission denied" }', /root/.cargo/registry/src/tracing-appender-0.2.2/src/rolling.rs:499:53
 note: run with \`RUST_BACKTRACE=1\` environment variable to display a backtrace
 Error writing to log file. Falling back to standard error.

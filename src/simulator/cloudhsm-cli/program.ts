@@ -79,7 +79,7 @@ export class Program {
   /**
    * The cluster of a command that needs one.
    * @param as whose credentials serve in single command mode
-   * @throws {CommandFailed} nobody is logged in
+   * @throws {CommandFailed} if no user is logged in
    */
   async loggedIn(id: string | null, as: 'own' | 'destination' = 'own'): Promise<ClusterConnection> {
     const cluster = await this.connect(id)

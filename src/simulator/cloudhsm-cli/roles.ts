@@ -4,7 +4,7 @@ import type { UserType } from '../hsm/user.js'
 export const ROLES = ['admin', 'crypto-user'] as const
 export type Role = (typeof ROLES)[number]
 
-/** The types a role stands for on an HSM, the likely one first. */
+/** The user types that a role can mean on an HSM, the likely one first. */
 export const typesOf = (role: Role): readonly UserType[] => (role === 'admin' ? ['CO', 'PCO', 'PRECO'] : ['CU'])
 
 /** How a listing names a type. */

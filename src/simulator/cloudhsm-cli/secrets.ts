@@ -35,7 +35,7 @@ export class PasswordPrompt {
     return this.#ask(TEXTS.enterPassword)
   }
 
-  /** A new password, asked twice. @throws {CommandFailed} the two differ, or there is nobody to ask */
+  /** A new password, asked twice. @throws {CommandFailed} the two differ, or there is no terminal */
   async choose(): Promise<string> {
     const password = await this.#ask(TEXTS.enterPassword)
     if ((await this.#ask(TEXTS.confirmPassword)) !== password) throw new CommandFailed(ASSUMED.passwordsDiffer)

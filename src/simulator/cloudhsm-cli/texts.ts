@@ -30,7 +30,7 @@ export const TEXTS = {
     `Could not read configuration-referenced file ${key} at location : No such file or directory`,
 } as const
 
-/** The prompt of whoever is logged in, where the file holds several clusters. */
+/** The prompt of a logged-in user, if the file has several clusters. */
 export const loggedInPrompt = (username: string, clusterId: string): string => `${username}@${clusterId} > `
 
 /** Address in the configuration of a package that was installed and never configured. */

@@ -3,7 +3,7 @@ import type { Server } from './server.js'
 import type { UtilitySession } from './session.js'
 import { authenticationData, ENTER_FILENAME } from './texts.js'
 
-/** What stands in the file once it was signed. Source: AWS CloudHSM User Guide, `reference-2fa`. */
+/** The content of the file once it's signed. Source: AWS CloudHSM User Guide, `reference-2fa`. */
 export interface SignedFactor {
   /** PEM; only where one is registered. */
   readonly publicKey: string
@@ -18,7 +18,7 @@ export const factorPath = (args: readonly string[]): string | null => {
 }
 
 /**
- * Has a second factor signed: a digest for each server is written into the file, and read again once somebody pressed enter.
+ * Has a second factor signed: a digest for each server is written into the file, and read again after Enter is pressed.
  * @returns null where that cannot be done
  */
 export const signedFactor = async (session: UtilitySession, path: string): Promise<SignedFactor | null> => {

@@ -93,7 +93,7 @@ export const FAULTS = {
     target: 'hsm',
     takes: ['user', 'password'],
     needs: ['user', 'password'],
-    does: 'somebody changed the password of --user to --password SECRET; --off brings the last one back',
+    does: 'the password of --user was changed by hand to --password SECRET; --off restores the last one',
   },
   'sync-refuse': { target: 'hsm', takes: [], does: 'syncUser refuses a user that exists' },
   'wrong-masking-key': { target: 'hsm', takes: [], does: 'masked objects of the family cannot be opened' },
@@ -144,7 +144,7 @@ export const FAULTS = {
     target: 'cluster',
     place: 'needed',
     takes: [],
-    does: 'a migration goes on: its HSMs refuse to change users, AWS reports MODIFY_IN_PROGRESS',
+    does: 'a migration is in progress: its HSMs refuse to change users, AWS reports MODIFY_IN_PROGRESS',
   },
   partial: {
     target: 'cluster',

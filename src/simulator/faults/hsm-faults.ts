@@ -49,7 +49,7 @@ const shelf = <T>(shelves: WeakMap<Appliance, Map<string, T>>, appliance: Applia
   return map
 }
 
-/** How long a token is good that somebody left behind. */
+/** How long an abandoned token is valid. */
 const LEFT_SECONDS = 600
 
 const wanted = (options: FaultOptions): TypedUser => typedUser(options.user ?? '')

@@ -11,7 +11,7 @@ export interface FleetUser {
   readonly password: string | null
   readonly mofnPubKey: boolean
   readonly twoFactor: boolean
-  /** Where the public keys come from that it signs with, as the fleet file says it; null: nobody knows them. */
+  /** Where the public keys come from that it signs with, as the fleet file says it; null if they aren't known. */
   readonly quorumKey: string | null
   readonly mfaKey: string | null
   readonly failures: number

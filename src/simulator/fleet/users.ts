@@ -2,7 +2,7 @@ import type { FleetUser } from './fleet.js'
 import { FleetError } from './fleet-error.js'
 import type { FleetFileUser } from './schema.js'
 
-/** A list of users in the file, and where it stands there. */
+/** A list of users in the file, and its position there. */
 export interface UserList {
   readonly path: string
   readonly users: readonly FleetFileUser[]

@@ -1,6 +1,6 @@
 import type { StoredPassword } from './password.js'
 
-/** What nobody has published about the real HSM, and therefore can be switched. The fleet file's `behaviour`. */
+/** What isn't published about the real HSM, and therefore can be switched. The fleet file's `behaviour`. */
 export interface HsmBehaviour {
   /** What inserting a user does where the destination has it already. `ignore` reports success and changes nothing. */
   readonly syncUserExisting: 'overwrite' | 'refuse' | 'ignore'
@@ -10,9 +10,9 @@ export interface HsmBehaviour {
   readonly syncUserOntoLoggedIn: 'deny' | 'allow'
   /** What `user replicate` does where the destination has the user with the same attributes and another password. */
   readonly userReplicateExisting: 'overwrite' | 'refuse' | 'ignore'
-  /** Whether a quorum also stands before a user's change of its own password. */
+  /** Whether a quorum also applies to a user's change of its own password. */
   readonly quorumGatesOwnPassword: boolean
-  /** Whether a quorum also stands before `user replicate`, which takes no approval. */
+  /** Whether a quorum also applies to `user replicate`, which takes no approval. */
   readonly quorumGatesReplicate: boolean
   /** Whether a change of a password drops the second factor and the quorum key that are not registered again with it. */
   readonly changeDropsRegistrations: boolean
@@ -32,7 +32,7 @@ export interface HsmBehaviour {
 export interface HsmConditions {
   /** Users with a session through another client, by `keyOf`, with the number of sessions. */
   readonly sessionsElsewhere: Map<string, number>
-  /** Users whose applications go on with this password, by `keyOf`, until it locks them out. */
+  /** Users whose applications keep using this password, by `keyOf`, until it locks them out. */
   readonly staleClients: Map<string, StoredPassword>
   /** Officers that have to approve a change to users (the M value of service 3); 0 where none has to. */
   quorum: number

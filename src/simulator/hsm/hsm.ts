@@ -141,7 +141,7 @@ export class Hsm {
     return { ok: true }
   }
 
-  /** Applications that nobody told of a new password log in with the old one, again and again. */
+  /** Applications that don't have the new password log in with the old one, again and again. */
   #letStaleClientsTry(user: User): void {
     const known = this.conditions.staleClients.get(keyOf(user.type, user.name))
     if (!known || sameRecord(known, user.password)) return
@@ -407,12 +407,12 @@ export class Hsm {
     return service === SERVICE.cloning ? this.conditions.cloningQuorum : 0
   }
 
-  /** Adds or replaces a user without asking anybody: for faults. */
+  /** Adds or replaces a user without any checks: for faults. */
   put(user: User): void {
     this.#users.set(keyOf(user.type, user.name), user)
   }
 
-  /** Removes a user without asking anybody: for faults. */
+  /** Removes a user without any checks: for faults. */
   remove(user: User): void {
     this.#users.delete(keyOf(user.type, user.name))
   }

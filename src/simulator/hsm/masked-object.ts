@@ -11,7 +11,7 @@ const NONCE_BYTES = 12
 const TAG_BYTES = 16
 
 /**
- * Wraps the user. Failure count and lock stay behind: they belong to one HSM.
+ * Wraps the user. Failure count and lock aren't included: they belong to one HSM.
  * @param hsmType of the HSM that wraps it
  */
 export const mask = (key: MaskingKey, user: User, hsmType: string): MaskedObject => {

@@ -1,11 +1,11 @@
 import { constants, createHash, publicDecrypt } from 'node:crypto'
 
-/** What stands before a SHA-256 digest in a signature. Source: RFC 8017, section 9.2, note 1. */
+/** What precedes a SHA-256 digest in a signature. Source: RFC 8017, section 9.2, note 1. */
 const DIGEST_INFO = Buffer.from('3031300d060960864801650304020105000420', 'hex')
 
 /**
  * Whether `signature` is one of RSA PKCS#1 v1.5 over a digest as it is, by the owner of a public key.
- * @param publicKey PEM; undefined: nobody's, so that no signature is right
+ * @param publicKey PEM; if undefined, no signature is valid
  * @param signature base64
  */
 export const isSignedBy = (publicKey: string | undefined, digest: Buffer, signature: string): boolean => {

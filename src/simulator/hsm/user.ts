@@ -8,7 +8,7 @@ export interface User {
   id: number
   type: UserType
   name: string
-  /** Null for users nobody logs in as, such as the service's own `app_user`. */
+  /** Null for users that can't log in, such as the service's own `app_user`. */
   password: StoredPassword | null
   mofnPubKey: boolean
   twoFactor: boolean

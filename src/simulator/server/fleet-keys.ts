@@ -10,7 +10,7 @@ export class FleetKeys {
   readonly #known = new Map<string, string>()
 
   /**
-   * @param dir of the simulator: what is made stands below it, in `keys`
+   * @param dir of the simulator; new keys go into its folder `keys`
    * @param folder of the fleet file, which paths in it begin from
    */
   constructor(dir: string, folder: string) {

@@ -90,7 +90,7 @@ const PACKAGED_CONFIG = JSON.stringify(
   2,
 )
 
-/** What whoever starts the program asks it beforehand. */
+/** What a caller asks the program before it starts a session. */
 const ASKED_FIRST = ['--version', '--help', 'interactive --help']
 
 /** Lines of a shell that answer these at once, as the real program does: a start of Node takes longer than the answer. */

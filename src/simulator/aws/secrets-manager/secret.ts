@@ -11,7 +11,7 @@ export class Secret {
   #values = new Map<string, string>()
   /** Version ID to seconds since 1970, as AWS sends dates. */
   readonly createdDates = new Map<string, number>()
-  /** Label to version: a label stands on one version at a time. */
+  /** Label to version: a label is on one version at a time. */
   #labels = new Map<string, string>()
 
   constructor(name: string, arn: string) {
@@ -76,7 +76,7 @@ export class Secret {
   }
 
   /**
-   * Moves a label, or takes it away. Whoever moves one must say where it stands now; AWSCURRENT can only be moved.
+   * Moves a label, or removes it. The caller must name the version that has it now; AWSCURRENT can only be moved.
    * Source: AWS Secrets Manager API, `UpdateSecretVersionStage`.
    */
   move(label: string, from: string | null, to: string | null): void {

@@ -35,7 +35,7 @@ const passingOver = (replies: readonly HsmReply<object>[], code: number): readon
     ? replies.map((reply) => (reply.ok || reply.status.code !== code ? reply : { ok: true }))
     : replies
 
-/** `user change-password`: an admin for anybody, others for themselves. Never asks for the old one. */
+/** `user change-password`: an admin for any user, others for themselves. Never asks for the old one. */
 export const changePassword: CliCommand = {
   path: ['user', 'change-password'],
   about: 'Change a user’s password',

@@ -16,7 +16,7 @@ interface ChangeWords {
 }
 
 /**
- * Sends a change to one server after the other. After a failure in global mode: R asks the same server again, I goes on
+ * Sends a change to one server after the other. After a failure in global mode: R asks the same server again, I continues
  * with the next, A stops and leaves those before as they are.
  */
 const changeEverywhere = async (

@@ -8,7 +8,7 @@ import type { Server } from '../server.js'
 const shown = (server: Server, { user, service }: Pick<ShownToken, 'user' | 'service'>): string =>
   `Token:\nId:1\nService:${service}\nNode:${server.id}\nKey Handle:0\nUser:${user}\n`
 
-/** `getToken <service> <user> <file>`: the officer's own; what each server hands out stands in the file, one after the other. */
+/** `getToken <service> <user> <file>`: the admin's own; the file has the token of each server, one after the other. */
 export const getToken: Command = {
   name: 'getToken',
   mode: 'any',
