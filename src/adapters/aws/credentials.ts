@@ -91,13 +91,13 @@ const ownCredentials = (profile: string | null, by: SignIn): Promise<Credentials
     clientConfig: { requestHandler: by.handler },
   })
   return within(by.stepMs, () => chain()).catch((error: Error) => {
-    throw by.handler.failure ?? new NoAccess(error.message, NOBODY, { cause: error })
+    throw by.handler.failure ?? new NoAccess(error.message, NO_CREDENTIALS_ADVICE, { cause: error })
   })
 }
 
 const SIGNS_IN = /^(aws_access_key_id|role_arn|web_identity_token_file|credential_process|sso_\w+|login_session)$/
 
-const NOBODY = ['set AWS_PROFILE, or name a profile with --profile', 'aws configure list-profiles']
+const NO_CREDENTIALS_ADVICE = ['set AWS_PROFILE, or name a profile with --profile', 'aws configure list-profiles']
 
 /** One answer for all who ask at the same time, kept until it is about to expire. */
 export const shared = (load: CredentialsProvider): CredentialsProvider => {

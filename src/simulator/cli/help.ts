@@ -30,7 +30,7 @@ const kinds = (Object.entries(FAULTS) as [string, FaultKind][])
   })
   .join('\n')
 
-export const HELP = `Stands in for AWS and for the HSMs of CloudHSM clusters: for tests and for game days.
+export const HELP = `Simulates AWS and the HSMs of CloudHSM clusters: for tests and for game days.
 
   lockstep-sim start [--fleet FILE] --dir DIR [--ends-with-stdin]
       runs in the foreground; prints one line of JSON when ready. Without FILE it has two clones of hsm2m.medium

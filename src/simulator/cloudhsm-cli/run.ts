@@ -18,7 +18,7 @@ import { type CliSettings, readSettings } from './settings.js'
 /** Exit codes. None is documented; 2 is usual for the real program's argument parser. */
 const EXIT_CODE = { done: 0, failed: 1, usage: 2 } as const
 
-/** Stands for the words `interactive`; never run as a command. */
+/** Represents the word `interactive`; never run as a command. */
 const INTERACTIVE: CliCommand = {
   path: ['interactive'],
   about: 'Start in interactive mode',
