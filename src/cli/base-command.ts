@@ -7,6 +7,7 @@ import { pasteable } from '../adapters/terminal/pasteable.js'
 import { printableLines } from '../adapters/terminal/printable.js'
 import { EXIT, type ExitCode, OperatorError } from '../domain/errors.js'
 import { nearest } from '../domain/nearest.js'
+import { isLiteralWebhook } from '../domain/notification/notify-form.js'
 import type { Settings } from '../domain/settings.js'
 import { ProblemError } from '../rotation/problem.js'
 import { type Wiring, wiring } from '../wiring.js'
@@ -80,6 +81,9 @@ export abstract class BaseCommand extends Command {
       const { parsedWords } = await import('./parsed-words.js')
       const line = { ...this.line, family: (given.args['family'] as string | undefined) ?? null }
       this.line = { ...this.line, flags: parsedWords(given.raw, this.ctor.flags ?? {}, line) }
+    }
+    if (given.raw.some(({ input }) => isLiteralWebhook(input))) {
+      this.note("A --notify URL may be a secret, so printed commands won't repeat it. Use webhook:env:NAME instead.")
     }
     this.family = await this.familyFor({ args: given.args, flags: this.typed })
     if (this.family === null) return given

@@ -1,7 +1,6 @@
 import type { EventLog } from '../adapters/event-log.js'
 import type { Outbox } from '../adapters/notification/outbox.js'
 import { usageError } from '../domain/errors.js'
-import { isSecretHook } from '../domain/notification/notify-form.js'
 import type { Where } from '../hsm/target.js'
 import type { Entry } from '../rotation/events.js'
 import type { RotationState } from '../rotation/state.js'
@@ -102,9 +101,6 @@ const openEvents = async (path: string | undefined, say: (text: string) => void)
 const openOutboxes = async (flags: Options['flags'], say: (text: string) => void): Promise<readonly Outbox[]> => {
   const notifying = readNotifying(flags)
   if (notifying.forms.length === 0 || flags['dry-run']) return []
-  if (flags.notify?.some(isSecretHook)) {
-    say("A --notify URL looks like a secret, so printed commands won't repeat it. Use webhook:env:NAME instead.")
-  }
   const [{ openTargets }, { Outbox }] = await Promise.all([
     import('../adapters/notification/open-targets.js'),
     import('../adapters/notification/outbox.js'),

@@ -1,4 +1,4 @@
-import { isSecretHook } from '../domain/notification/notify-form.js'
+import { isLiteralWebhook } from '../domain/notification/notify-form.js'
 import { absoluteValue } from './absolute-paths.js'
 import { optionNamed } from './options/table.js'
 
@@ -9,13 +9,13 @@ export interface TypedFlag {
 }
 
 /**
- * Flags as the words of a command line, without a webhook whose address is a secret.
+ * Flags as the words of a command line, without the URL of a webhook. Journals, reports and printed commands use them.
  * @param folder makes paths absolute
  */
 export const wordsOf = (flags: readonly TypedFlag[], folder?: string): string[] =>
   flags.flatMap(({ name, value }) => {
     if (value === undefined) return [`--${name}`]
-    if (isSecretHook(value)) return []
+    if (isLiteralWebhook(value)) return []
     return [`--${name}`, folder === undefined ? value : absoluteValue(name, value, folder)]
   })
 

@@ -85,11 +85,13 @@ test('--plan is refused if an HSM was added since', async () => {
   })
 })
 
-test('the journal has the typed flags with absolute paths, and no webhook that is a secret', async () => {
+test('the journal has the typed flags with absolute paths, and no URL of a webhook', async () => {
   const place = await fleet.at('still')
-  const hook = '--notify=webhook:http://127.0.0.1:1/T0123456789abcdefgh'
-  const { json } = await place.start(['--pause-before=source', '--store=file:other.age', hook])
+  const hooks = ['--notify=webhook:http://127.0.0.1:1/plain-words', '--notify=webhook:env:HOOK']
+  const { json, stderr } = await place.start(['--pause-before=source', '--store=file:other.age', ...hooks])
   const journal = await readFile(join(place.stateDir, 'rotations', `${json.rotationId}.jsonl`), 'utf8')
   expect(journal).toContain(`"--store","file:${join(place.folder, 'other.age')}"`)
-  expect(journal + JSON.stringify(json)).not.toContain('T0123456789')
+  expect(journal).toContain('"--notify","webhook:env:HOOK"')
+  expect(journal + JSON.stringify(json) + stderr).not.toContain('plain-words')
+  expect(stderr).toContain("printed commands won't repeat it")
 })

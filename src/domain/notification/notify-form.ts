@@ -84,16 +84,8 @@ export const parseHookUrl = (text: string): URL => {
   ])
 }
 
-/** A long run of letters and digits. */
-const TOKEN = /^(?=.*\d)(?=.*[a-z])[\w.~-]{16,}$/i
-
-/** Whether the address of a webhook looks like a secret itself, as those of chat services are. */
-export const isSecretHook = (text: string): boolean => {
-  const at = /^webhook:(?=https?:)/i.exec(text)?.[0].length ?? 0
-  if (at === 0 || !URL.canParse(text.slice(at))) return false
-  const { pathname, searchParams } = new URL(text.slice(at))
-  return [...pathname.split('/'), ...searchParams.values()].some((part) => TOKEN.test(part))
-}
+/** Whether a value of `--notify` has a URL in it. Any URL may be a secret, as those of chat services are. */
+export const isLiteralWebhook = (text: string): boolean => /^webhook:https?:/i.test(text)
 
 const LOOPBACK = /^(localhost|127(\.\d+){3}|\[::1\])$/
 
