@@ -10,7 +10,6 @@ import { nearest } from '../domain/nearest.js'
 import { isLiteralWebhook } from '../domain/notification/notify-form.js'
 import type { Settings } from '../domain/settings.js'
 import { ProblemError } from '../rotation/problem.js'
-import { type Wiring, wiring } from '../wiring.js'
 import type { CommandLine } from './advice/advise.js'
 import { refuseDiagnostics } from './diagnostics.js'
 import { type ErrorReport, exitCodeOf, nextStepOf, renderError, reportOf } from './error-report.js'
@@ -37,9 +36,6 @@ export interface Output {
 export abstract class BaseCommand extends Command {
   static override enableJsonFlag = true
 
-  /** Tests replace it. */
-  static wiring: Wiring = wiring
-
   /** The settings of the command's family; null without one. */
   protected family: Settings | null = null
 
@@ -48,10 +44,6 @@ export abstract class BaseCommand extends Command {
 
   /** The command as it was typed, for commands that repeat it. */
   protected line: CommandLine = { command: this.id?.replaceAll(':', ' ') ?? '', family: null, flags: [] }
-
-  protected get wiring(): Wiring {
-    return BaseCommand.wiring
-  }
 
   protected get output(): Output {
     return {

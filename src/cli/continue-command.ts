@@ -1,4 +1,5 @@
 import { systemClock } from '../adapters/rotation-state.js'
+import { secretSource } from '../adapters/secret-source/secret-source.js'
 import { awsInventory } from '../clusters/aws-inventory.js'
 import { isSkipped } from '../clusters/choose-clusters.js'
 import { refOf } from '../domain/cluster.js'
@@ -69,7 +70,7 @@ export abstract class ContinueCommand extends ExistingRotationCommand {
     const skip = [...options.skip, ...record.skipped.flatMap(({ clusterId, hsmId }) => (hsmId ? [] : clusterId))]
     const about = { clusters: record.clusters.map(refOf), skip, users: record.users.map(parseUserRef) }
     const aws = await awsFor(flags, about.clusters, run)
-    const people = await readPeople(flags, about, await this.wiring.secrets())
+    const people = await readPeople(flags, about)
     const passwords = await this.#passwords(flags, record)
     const [identities, reading, writing] = await Promise.all([
       identitiesFor(
@@ -98,7 +99,7 @@ export abstract class ContinueCommand extends ExistingRotationCommand {
 
   /** A typed `--new-password` replaces pending passwords. The family's only serves a user that has none. */
   async #passwords(flags: Flags, record: PendingRecord) {
-    const [users, secrets] = [record.users.map(parseUserRef), await this.wiring.secrets()]
+    const [users, secrets] = [record.users.map(parseUserRef), secretSource()]
     const typed = readNewPasswords(this.typed['new-password'] as readonly string[] | undefined, users)
     const replacements = new Map<UserKey, Secret>()
     for (const [user, password] of await resolveNewPasswords(typed, secrets)) {

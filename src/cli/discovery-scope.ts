@@ -1,8 +1,12 @@
+import { regionCatalogue } from '../adapters/cloudhsm-api/regions.js'
+import { clusterSource } from '../clusters/cluster-source.js'
+import type { Discovery } from '../domain/clone-family.js'
+import type { ClusterRef } from '../domain/cluster.js'
 import { usageError } from '../domain/errors.js'
 import { isRegionName, type RegionName } from '../domain/ids.js'
 import { nearest } from '../domain/nearest.js'
 import type { DiscoveryScope } from '../domain/ports.js'
-import type { Wiring } from '../wiring.js'
+import { scopeForClusters } from '../use-cases/scope-for-clusters.js'
 import type { SomeFlagValues } from './options/flags.js'
 
 /**
@@ -10,21 +14,29 @@ import type { SomeFlagValues } from './options/flags.js'
  * @throws {OperatorError} exit 2: `BAD_REGION`, `UNKNOWN_REGION`, `BAD_PROFILE`, `BAD_ROLE_ARN`, `BAD_ENDPOINT_URL`,
  *   and those of the accounts file
  */
-export const discoveryScope = async (flags: SomeFlagValues<'AWS'>, wiring: Wiring): Promise<DiscoveryScope> => {
+export const discoveryScope = async (flags: SomeFlagValues<'AWS'>): Promise<DiscoveryScope> => {
   const endpointUrl = checkEndpoint(flags['endpoint-url'])
   const roleArn = checkRoleArn(flags['role-arn'])
-  const { known } = wiring.regions()
+  const { known } = regionCatalogue()
   const asRegion = (text: string): RegionName => parseRegion(text, endpointUrl === undefined ? known : undefined)
   const blank = flags.profile?.find((profile) => profile.trim() === '')
   if (blank !== undefined) throw usageError('BAD_PROFILE', '--profile is empty')
   return {
     regions: [...new Set((flags.region ?? []).map(asRegion))],
     profiles: [...new Set(flags.profile ?? [])],
-    targets: flags.accounts === undefined ? [] : await wiring.readAccounts(flags.accounts, asRegion),
+    targets: flags.accounts === undefined ? [] : await readAccounts(flags.accounts, asRegion),
     ...(roleArn !== undefined && { roleArn }),
     ...(endpointUrl !== undefined && { endpointUrl }),
   }
 }
+
+/** Asks AWS where the flags say, and where the references of these clusters do. */
+export const discover = async (flags: SomeFlagValues<'AWS'>, refs: readonly ClusterRef[] = []): Promise<Discovery> =>
+  clusterSource.discover(scopeForClusters(await discoveryScope(flags), refs))
+
+/** The parsers of YAML and its schema are slow to load. */
+const readAccounts = async (file: string, asRegion: (text: string) => RegionName) =>
+  (await import('../adapters/accounts-file.js')).readAccounts(file, asRegion)
 
 /**
  * @param known Regions that exist; absent where a custom endpoint may know others

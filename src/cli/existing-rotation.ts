@@ -70,7 +70,6 @@ export abstract class ExistingRotationCommand extends BaseCommand {
       region,
       mayCreate: false,
       mayPrompt,
-      secrets: await this.wiring.secrets(),
       note: (text) => this.note(text),
     })
   }

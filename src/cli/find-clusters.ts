@@ -3,9 +3,7 @@ import { type Cluster, type ClusterRef, showCluster, showClusterRef } from '../d
 import { usageError } from '../domain/errors.js'
 import { chooseUtility } from '../domain/utility/utility.js'
 import { findCluster, gapsIn } from '../use-cases/find-cluster.js'
-import { scopeForClusters } from '../use-cases/scope-for-clusters.js'
-import type { Wiring } from '../wiring.js'
-import { discoveryScope } from './discovery-scope.js'
+import { discover } from './discovery-scope.js'
 import type { FlagValues, SomeFlagValues } from './options/flags.js'
 import { requireFlag } from './options/required.js'
 import { parseClusterRef } from './options/values.js'
@@ -28,12 +26,10 @@ export const namedClusters = (flags: SomeFlagValues<'source' | 'destination'>): 
  */
 export const findClones = async (
   flags: FlagValues<'CLUSTERS' | 'AWS'>,
-  wiring: Wiring,
   { unverified }: { readonly unverified: 'refuse' | 'warn' },
 ) => {
   const named = namedClusters(flags)
-  const scope = scopeForClusters(await discoveryScope(flags, wiring), named)
-  const discovery = await (await wiring.clusterSource()).discover(scope)
+  const discovery = await discover(flags, named)
   const clusters = named.map((ref) => findCluster(discovery, ref)) as [Cluster, ...Cluster[]]
   const warnings = [
     ...checkClones(discovery, clusters, unverified),

@@ -8,9 +8,7 @@ import type { Target } from '../hsm/target.js'
 import { ProblemError, type TargetProblem } from '../rotation/problem.js'
 import { readListing } from '../rotation/targets.js'
 import { findCluster, gapsIn } from '../use-cases/find-cluster.js'
-import { scopeForClusters } from '../use-cases/scope-for-clusters.js'
-import type { Wiring } from '../wiring.js'
-import { discoveryScope } from './discovery-scope.js'
+import { discover } from './discovery-scope.js'
 import { namedClusters } from './find-clusters.js'
 import type { FlagValues } from './options/flags.js'
 import { waitingFor } from './progress/progress.js'
@@ -29,14 +27,9 @@ export interface ListedHsms {
 }
 
 /** Asks AWS for the clusters that the flags name. One that can't be used doesn't hide the others. */
-export const listedHsms = async (
-  flags: ListedFlags,
-  wiring: Wiring,
-  note: (text: string) => void,
-): Promise<ListedHsms> => {
+export const listedHsms = async (flags: ListedFlags, note: (text: string) => void): Promise<ListedHsms> => {
   const refs = namedClusters(flags)
-  const scope = scopeForClusters(await discoveryScope(flags, wiring), refs)
-  const discovery = await (await wiring.clusterSource()).discover(scope)
+  const discovery = await discover(flags, refs)
 
   const problems: TargetProblem[] = []
   const clusters = refs.flatMap((ref): Cluster[] => {

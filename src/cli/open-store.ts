@@ -1,4 +1,5 @@
 import { lstat } from 'node:fs/promises'
+import { secretSource } from '../adapters/secret-source/secret-source.js'
 import { OperatorError, refusal, usageError } from '../domain/errors.js'
 import type { UserKey } from '../domain/hsm-user.js'
 import type { SecretSource } from '../domain/secret-source.js'
@@ -20,7 +21,7 @@ export interface StoreUse {
   readonly mayCreate: boolean
   /** If false, a key that would need a prompt is the error `STORE_KEYS`. */
   readonly mayPrompt?: boolean
-  readonly secrets: SecretSource
+  readonly secrets?: SecretSource
   readonly note: (text: string) => void
 }
 
@@ -72,7 +73,7 @@ const openFile = async (path: string, flags: StoreFlags, use: StoreUse): Promise
   ])
   for (let attempt = 1; ; attempt += 1) {
     try {
-      const store = fileStore(path, await ageBox(await fetchKeys(source, use.secrets, isNew)))
+      const store = fileStore(path, await ageBox(await fetchKeys(source, use.secrets ?? secretSource(), isNew)))
       await store.users()
       const key = source.recipients === undefined ? 'passphrase' : 'identity'
       if (isNew) use.note(`${path} is a new store. Without its ${key}, the passwords in it are lost.`)

@@ -3,21 +3,20 @@ import { hostname } from 'node:os'
 import { hookCommands } from '../adapters/hook-commands.js'
 import { rotationState, systemClock } from '../adapters/rotation-state.js'
 import { canAsk } from '../adapters/secret-source/prompt.js'
+import { secretSource } from '../adapters/secret-source/secret-source.js'
 import { systemUser, userBehind } from '../adapters/system-user.js'
-import { terminalOperator } from '../adapters/terminal/question.js'
+import { confirm } from '../adapters/terminal/question.js'
 import { type Aws, openAws, placesFor } from '../clusters/aws.js'
 import { isSkipped } from '../clusters/choose-clusters.js'
 import type { KnownCluster } from '../clusters/inventory.js'
 import type { ClusterRef } from '../domain/cluster.js'
 import { usageError } from '../domain/errors.js'
 import type { HsmUserRef } from '../domain/hsm-user.js'
-import type { SecretSource } from '../domain/secret-source.js'
 import type { UtilityName } from '../domain/utility/utility.js'
 import { openClient } from '../hsm/open-client.js'
 import type { Invocation } from '../rotation/events.js'
 import type { Owner } from '../rotation/owner.js'
 import type { RunOptions } from '../rotation/ports.js'
-import { wiring } from '../wiring.js'
 import { readAdmins, resolveAdmins } from './admins.js'
 import { discoveryScope } from './discovery-scope.js'
 import type { Run } from './follow-run.js'
@@ -54,14 +53,13 @@ export const readRunOptions = (flags: RunFlags): Omit<RunOptions, 'invocation'> 
 export const readPeople = async (
   flags: RunFlags & FlagValues<'APPROVALS'>,
   about: { clusters: readonly ClusterRef[]; skip: readonly string[]; users: readonly HsmUserRef[] },
-  secrets: SecretSource,
 ) => {
   const { clusters, skip, users } = about
   const wanted = clusters.filter((cluster) => !isSkipped(cluster, skip))
   const admins = readAdmins(flags, wanted, clusters)
   const openApprovals = await readApprovals(flags, { clusters, admins, users })
   const names = [...new Set(admins.map(({ user }) => user.name))]
-  return { names, ports: { openApprovals, adminOf: await resolveAdmins(admins, secrets) } }
+  return { names, ports: { openApprovals, adminOf: await resolveAdmins(admins, secretSource()) } }
 }
 
 /** The ports that a plan needs, except the inventory. */
@@ -89,7 +87,7 @@ export const writingPorts = async (flags: RunFlags, utility: UtilityName, { list
 /** As `RotationPorts.confirm` answers. */
 export const ask = async (flags: RunFlags, question: string): Promise<boolean | null> => {
   if (flags.yes) return true
-  return canAsk() ? terminalOperator(false).confirm(question) : null
+  return canAsk() ? confirm(question) : null
 }
 
 /** The ARNs of the identities that list these clusters. */
@@ -118,7 +116,7 @@ export const askToTakeOver = async (flags: RunFlags, { pid, host }: Owner, { lis
 
 /** AWS as the flags describe it. It says so if the Region of one of these clusters is slow. */
 export const awsFor = async (flags: RunFlags, clusters: readonly ClusterRef[], { listeners }: Run): Promise<Aws> =>
-  openAws(await discoveryScope(flags, wiring), (region, giveUpAt) => {
+  openAws(await discoveryScope(flags), (region, giveUpAt) => {
     if (!clusters.some((cluster) => cluster.region === region)) return
     listeners.say(`No answer yet from AWS in ${region}. Giving up at ${formatTime(giveUpAt.toISOString())}`)
   })

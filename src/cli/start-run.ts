@@ -1,4 +1,5 @@
 import { canAsk } from '../adapters/secret-source/prompt.js'
+import { secretSource } from '../adapters/secret-source/secret-source.js'
 import { readClusterRef } from '../domain/cluster.js'
 import { usageError } from '../domain/errors.js'
 import { userKey } from '../domain/hsm-user.js'
@@ -7,7 +8,6 @@ import type { Plan } from '../rotation/plan.js'
 import type { Question } from '../rotation/ports.js'
 import { startRotation } from '../rotation/start.js'
 import type { RotationState } from '../rotation/state.js'
-import { wiring } from '../wiring.js'
 import type { Run } from './follow-run.js'
 import { type NewRotation, planOnly, prepare, readNewRotation } from './new-rotation.js'
 import { openStore } from './open-store.js'
@@ -82,15 +82,14 @@ const gatherSecrets = async (flags: StartFlags, { named, users, options }: NewRo
     requireFlag(newForms.get(user), `--new-password for ${user}`, `--new-password ${user}=generate`)
   }
   const { skip } = options
-  const secrets = await wiring.secrets()
+  const secrets = secretSource()
   const clusters = [...named, ...skip.flatMap((value) => readClusterRef(value) ?? [])]
-  const people = await readPeople(flags, { clusters, skip, users }, secrets)
+  const people = await readPeople(flags, { clusters, skip, users })
   const store = await openStore(flags, {
     family: run.line.family,
     users: users.map(userKey),
     region: named[0]?.region,
     mayCreate: true,
-    secrets,
     note: (text) => run.listeners.say(text),
   })
   // The family's setting is outdated after the first rotation, so only a typed flag overrides the store.

@@ -1,5 +1,7 @@
 import { rotationState } from '../adapters/rotation-state.js'
 import { canAsk } from '../adapters/secret-source/prompt.js'
+import { secretSource } from '../adapters/secret-source/secret-source.js'
+import { confirm } from '../adapters/terminal/question.js'
 import { EXIT, OperatorError } from '../domain/errors.js'
 import type { UserKey } from '../domain/hsm-user.js'
 import type { HsmClient } from '../hsm/hsm-client.js'
@@ -7,7 +9,6 @@ import type { Target } from '../hsm/target.js'
 import { LoginGate } from '../rotation/login-gate.js'
 import { refuseOpenRotation } from '../users/open-rotation.js'
 import type { SyncPorts } from '../users/sync.js'
-import type { Wiring } from '../wiring.js'
 import { readAdmins, resolveAdmins } from './admins.js'
 import type { Output } from './base-command.js'
 import { renderError } from './error-report.js'
@@ -40,7 +41,6 @@ interface Scope {
 export const openSyncPorts = async (
   flags: FlagValues<(typeof SYNC_OPTIONS)[number]>,
   { client, targets, region, users }: Scope,
-  wiring: Wiring,
   output: Output,
 ): Promise<SyncPorts> => {
   const { note, line } = output
@@ -49,11 +49,9 @@ export const openSyncPorts = async (
   const admins = readAdmins(flags, used, clusters)
   const openApprovals = await readApprovals(flags, { clusters, admins, users: [] })
   const { locks, failedLogins, journals, clock } = await rotationState(lockChoice(flags, client.utility, note))
-  const secrets = await wiring.secrets()
-  const adminOf = await resolveAdmins(admins, secrets)
-  const use = { family: line.family, users, region, mayCreate: false, secrets, note }
+  const adminOf = await resolveAdmins(admins, secretSource())
+  const use = { family: line.family, users, region, mayCreate: false, note }
   const store = flags.store === undefined ? null : await openStore(flags, use).catch(nullIfMissing)
-  const operator = await wiring.operator(flags.yes)
 
   const signal = stopOnInterrupt(
     () => note('Finishing the current command. To leave at once, press Ctrl-C again.'),
@@ -82,7 +80,7 @@ export const openSyncPorts = async (
     async confirm(plan) {
       if (flags.yes) return true
       note(renderSyncPlan(plan))
-      return canAsk() ? operator.confirm("You won't be able to roll back. Continue?") : null
+      return canAsk() ? confirm("You won't be able to roll back. Continue?") : null
     },
   }
 }

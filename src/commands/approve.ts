@@ -1,4 +1,6 @@
 import { Args } from '@oclif/core'
+import { secretSource } from '../adapters/secret-source/secret-source.js'
+import { confirm } from '../adapters/terminal/question.js'
 import { readRequest } from '../approvals/read-request.js'
 import { signRequest } from '../approvals/sign-request.js'
 import { codeOf, formatFacts } from '../approvals/signing-request.js'
@@ -33,8 +35,8 @@ ${exitCodes({
     const signed = await signRequest(args.dir, request, {
       name,
       key,
-      askPassphrase: async () => (await this.wiring.secrets()).resolve(passphrase, use),
-      confirm: async (question) => (await this.wiring.operator(flags.yes)).confirm(question),
+      askPassphrase: () => secretSource().resolve(passphrase, use),
+      confirm: async (question) => flags.yes || confirm(question),
     })
     this.log(`Signed as ${signed.name}: ${signed.signature}`)
     return { path: args.dir, ...signed }

@@ -1,3 +1,4 @@
+import { regionCatalogue } from '../adapters/cloudhsm-api/regions.js'
 import { BaseCommand } from '../cli/base-command.js'
 import { discoveryScope } from '../cli/discovery-scope.js'
 import { readJob } from '../cli/doctor-job.js'
@@ -41,10 +42,10 @@ ${exitCodes({ 0: 'no check failed', 2: 'a flag is wrong', 6: 'a check failed' })
 
   async run(): Promise<object> {
     const { flags } = await this.parse(Doctor)
-    const job = readJob(flags, await discoveryScope(flags, this.wiring), this.line)
+    const job = readJob(flags, await discoveryScope(flags), this.line)
     if (flags['print-policy']) return this.#printPolicy(job)
     const { runChecks } = await import('../doctor/run-checks.js')
-    const checks = await runChecks(job, await this.wiring.clusterSource())
+    const checks = await runChecks(job)
     const ok = checks.every(({ status }) => status !== 'failure')
     if (!ok) process.exitCode = EXIT.differences
     this.log(renderDoctor(checks, process.stdout.columns))
@@ -53,7 +54,7 @@ ${exitCodes({ 0: 'no check failed', 2: 'a flag is wrong', 6: 'a check failed' })
 
   async #printPolicy(job: Job): Promise<AccessPolicy> {
     const { leastPolicy } = await import('../doctor/access-policy.js')
-    const places = placesOf(scopeForClusters(job.scope, job.clusters), this.wiring.regions().all)
+    const places = placesOf(scopeForClusters(job.scope, job.clusters), regionCatalogue().all)
     const policy = leastPolicy(job, places, this.line.family)
     if (places.some(({ roleArn }) => roleArn !== undefined)) {
       this.note('The assumed role needs its own policy. To print it, run this without --role-arn and --accounts.')

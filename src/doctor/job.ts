@@ -1,9 +1,10 @@
+import { clusterSource } from '../clusters/cluster-source.js'
 import type { Discovery } from '../domain/clone-family.js'
 import type { Cluster, ClusterRef } from '../domain/cluster.js'
 import type { UserKey } from '../domain/hsm-user.js'
 import type { LockForm } from '../domain/lock-form.js'
 import type { Notifying } from '../domain/notification/notify-form.js'
-import type { ClusterSource, DiscoveryScope } from '../domain/ports.js'
+import type { DiscoveryScope } from '../domain/ports.js'
 import type { SecretForm } from '../domain/secret-form.js'
 import type { SecretUse } from '../domain/secret-source.js'
 import { chooseUtility, type UtilityChoice, type UtilityName } from '../domain/utility/utility.js'
@@ -50,8 +51,8 @@ const RESPONSE_TIMEOUT_MS = 20_000
 
 export const orNull = <T>(promise: Promise<T>): Promise<T | null> => promise.catch(() => null)
 
-export const startShared = (job: Job, source: ClusterSource): Shared => {
-  const discovery = discover(job, source)
+export const startShared = (job: Job): Shared => {
+  const discovery = discover(job)
   const clusters = orNull(discovery).then(async (found) => {
     const listed = job.clusters.map(async (ref) => found && lookForCluster(found, ref))
     return (await Promise.all(listed.map(orNull))).flatMap((cluster) => cluster ?? [])
@@ -71,9 +72,9 @@ export const startShared = (job: Job, source: ClusterSource): Shared => {
 }
 
 /** Asks only in the clusters' Regions, if they are all known. */
-const discover = async ({ clusters, scope }: Job, source: ClusterSource): Promise<Discovery | null> => {
+const discover = async ({ clusters, scope }: Job): Promise<Discovery | null> => {
   if (clusters.length === 0 && scope.regions.length === 0) return null
   const own = clusters.flatMap(({ region }) => region ?? [])
   const regions = scope.regions.length === 0 && own.length === clusters.length ? [...new Set(own)] : scope.regions
-  return source.discover(scopeForClusters({ ...scope, regions }, clusters))
+  return clusterSource.discover(scopeForClusters({ ...scope, regions }, clusters))
 }

@@ -1,5 +1,4 @@
 import { sessionOf } from '../adapters/aws/caller.js'
-import type { ClusterSource } from '../domain/ports.js'
 import { checkClock, checkCredentials, checkLock, checkNotify, checkPermissions, identitiesOf } from './aws-checks.js'
 import { checkCertificates } from './certificate-check.js'
 import { checkClientConfig, checkClusters, checkReach, checkUtility } from './cluster-checks.js'
@@ -38,10 +37,10 @@ export interface Checked extends Finding {
 const LIMIT_MS = 45_000
 
 /** Runs all checks at once. They change nothing, and log in to no HSM. */
-export const runChecks = async (job: Job, source: ClusterSource): Promise<readonly Checked[]> => {
+export const runChecks = async (job: Job): Promise<readonly Checked[]> => {
   // A profile may prompt for an MFA code, which mustn't count against the limit.
   await Promise.allSettled(identitiesOf(job).map((identity) => sessionOf(identity, job.scope)))
-  const shared = startShared(job, source)
+  const shared = startShared(job)
   const results = (Object.keys(CHECKS) as CheckId[]).map(async (id) =>
     (await settle(id, CHECKS[id](job, shared), LIMIT_MS)).map((finding) => ({ id, ...finding })),
   )

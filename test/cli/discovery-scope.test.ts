@@ -4,19 +4,15 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from '@jest/globals'
 import { regionCatalogue } from '../../src/adapters/cloudhsm-api/regions.js'
 import { discoveryScope } from '../../src/cli/discovery-scope.js'
-import type { SomeFlagValues } from '../../src/cli/options/flags.js'
 import { parseClusterRef } from '../../src/cli/options/values.js'
 import { scopeForClusters } from '../../src/use-cases/scope-for-clusters.js'
-import { wiring } from '../../src/wiring.js'
 import { everywhere, ref, refusalOf } from '../helpers/discovery.js'
-
-const scopeOf = (flags: SomeFlagValues<'AWS'>) => discoveryScope(flags, wiring)
 
 describe('discovery flags', () => {
   test('become a scope, each value once', async () => {
     const roleArn = 'arn:aws-us-gov:iam::111122223333:role/path/HsmReader'
     const region = ['eu-west-1', 'us-gov-west-1', 'eu-west-1']
-    expect(await scopeOf({ region, profile: ['a', 'b', 'a'], 'role-arn': roleArn })).toEqual({
+    expect(await discoveryScope({ region, profile: ['a', 'b', 'a'], 'role-arn': roleArn })).toEqual({
       regions: ['eu-west-1', 'us-gov-west-1'],
       profiles: ['a', 'b'],
       targets: [],
@@ -41,16 +37,16 @@ describe('discovery flags', () => {
       'endpoint "https://h.example" is not an http or https URL without a user name',
     ],
   ])('%j is refused: %s', async (flags, code, message) => {
-    expect(await refusalOf(() => scopeOf(flags))).toMatchObject({ code, message, exitCode: 2 })
+    expect(await refusalOf(() => discoveryScope(flags))).toMatchObject({ code, message, exitCode: 2 })
   })
 
   test('a mistyped Region is answered with the nearest', async () => {
-    const { suggestions } = await refusalOf(() => scopeOf({ region: ['us-esat-1'] }))
+    const { suggestions } = await refusalOf(() => discoveryScope({ region: ['us-esat-1'] }))
     expect(suggestions[0]).toBe('did you mean us-east-1?')
   })
 
   test('an endpoint of its own may know any Region', async () => {
-    const scope = await scopeOf({ region: ['xx-moon-1'], 'endpoint-url': 'http://127.0.0.1:1' })
+    const scope = await discoveryScope({ region: ['xx-moon-1'], 'endpoint-url': 'http://127.0.0.1:1' })
     expect(scope).toMatchObject({ regions: ['xx-moon-1'], endpointUrl: 'http://127.0.0.1:1' })
   })
 })
@@ -92,7 +88,7 @@ describe('an accounts file', () => {
     const accounts = write(
       `accounts:\n  - profile: prod\n    regions: [eu-west-1]\n  - {roleArn: "${roleArn}", externalId: x1}\n`,
     )
-    expect((await scopeOf({ accounts })).targets).toEqual([
+    expect((await discoveryScope({ accounts })).targets).toEqual([
       { profile: 'prod', regions: ['eu-west-1'] },
       { profile: null, regions: [], roleArn, externalId: 'x1' },
     ])
@@ -116,7 +112,7 @@ describe('an accounts file', () => {
     ],
   ])('%j is refused with the place in the file', async (text, what) => {
     const accounts = write(text)
-    expect(await refusalOf(() => scopeOf({ accounts }))).toMatchObject({
+    expect(await refusalOf(() => discoveryScope({ accounts }))).toMatchObject({
       code: 'BAD_ACCOUNTS',
       exitCode: 2,
       message: `accounts file ${accounts}: ${what}`,
@@ -125,7 +121,7 @@ describe('an accounts file', () => {
 
   test('that cannot be read is refused', async () => {
     const accounts = join(folder, 'absent.yaml')
-    expect(await refusalOf(() => scopeOf({ accounts }))).toMatchObject({
+    expect(await refusalOf(() => discoveryScope({ accounts }))).toMatchObject({
       code: 'ACCOUNTS_UNREADABLE',
       exitCode: 2,
       suggestions: ['check the path that --accounts names', expect.stringContaining('accounts: [{profile')],

@@ -1,9 +1,8 @@
 import { describe, expect, test } from '@jest/globals'
 import { renderClusters } from '../../src/cli/views/clusters.js'
 import type { DiscoveryProblem } from '../../src/domain/clone-family.js'
-import type { DiscoveryScope } from '../../src/domain/ports.js'
+import type { ClusterSource, DiscoveryScope } from '../../src/domain/ports.js'
 import { discoverClusters } from '../../src/use-cases/discover-clusters.js'
-import type { Wiring } from '../../src/wiring.js'
 import { discovered } from '../helpers/discovery.js'
 import { FixtureApi, fixture, MemoryCache } from '../helpers/fixture-api.js'
 import { run } from '../helpers/run-command.js'
@@ -17,16 +16,14 @@ const source = (
   name: string,
   failures: Partial<Record<string, DiscoveryProblem['kind']>> = {},
   scopes: DiscoveryScope[] = [],
-): Partial<Wiring> => ({
-  clusterSource: async () => ({
-    discover: (scope) => {
-      scopes.push(scope)
-      return discoverClusters({ api: new FixtureApi(fixture(name), failures), cache: new MemoryCache() }, scope)
-    },
-  }),
+): ClusterSource => ({
+  discover: (scope) => {
+    scopes.push(scope)
+    return discoverClusters({ api: new FixtureApi(fixture(name), failures), cache: new MemoryCache() }, scope)
+  },
 })
-const unasked: Partial<Wiring> = {
-  clusterSource: async () => {
+const unasked: ClusterSource = {
+  discover: async () => {
     throw new Error('AWS was asked')
   },
 }
@@ -106,10 +103,8 @@ describe('clusters list', () => {
 
   test('no clusters at all is a plain answer', async () => {
     const api = new FixtureApi({ 'eu-west-1': { Clusters: [], Backups: [] } })
-    const clusterSource = async () => ({
-      discover: (scope: DiscoveryScope) => discoverClusters({ api, cache: new MemoryCache() }, scope),
-    })
-    expect(await run(['clusters', 'list'], { clusterSource })).toEqual({
+    const discover = (scope: DiscoveryScope) => discoverClusters({ api, cache: new MemoryCache() }, scope)
+    expect(await run(['clusters', 'list'], { discover })).toEqual({
       stdout: 'No clusters found.\n',
       stderr: '',
       exitCode: 0,

@@ -21,8 +21,7 @@ const hsm1 = (cluster: Cluster) => ({ ...cluster, hsmType: 'hsm1.medium' })
 
 const generate = (clusters: readonly Cluster[], ...flags: string[]) => {
   const named = clusters.map(({ clusterId }, index) => `--${index === 0 ? 'source' : 'destination'}=${clusterId}`)
-  const clusterSource = async () => new MemoryClusterSource(clusters)
-  return run(['config', 'generate', ...named, `--out=${out}`, ...flags], { clusterSource })
+  return run(['config', 'generate', ...named, `--out=${out}`, ...flags], new MemoryClusterSource(clusters))
 }
 const refusal = async (clusters: readonly Cluster[]) => {
   const { exitCode, stdout } = await generate(clusters, '--json')

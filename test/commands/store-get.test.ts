@@ -11,6 +11,7 @@ import { APP, idOf, versionOf } from '../helpers/versions.js'
 
 const newFolder = tempFolders()
 const identity = new Secret(STORE_IDENTITY)
+process.env['KEY'] = STORE_IDENTITY
 let folder: string
 let out: string
 
@@ -25,9 +26,7 @@ beforeEach(async () => {
 const get = async (to: string, ...words: string[]) => {
   const store = [`--store=file:${folder}/store.age`, `--store-recipient=${STORE_RECIPIENT}`, '--store-identity=env:KEY']
   // The runner splits unquoted words at spaces.
-  const { stdout, stderr, exitCode } = await run(['store', 'get', ...words, ...store, '--to', `"${to}"`, '--json'], {
-    secrets: async () => ({ resolve: async () => identity }),
-  })
+  const { stdout, stderr, exitCode } = await run(['store', 'get', ...words, ...store, '--to', `"${to}"`, '--json'])
   expect(stdout + stderr).not.toContain('TEST-SECRET')
   const json = JSON.parse(stdout)
   return { json, stderr, ending: [exitCode, json.error?.code] }

@@ -1,9 +1,10 @@
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { jest } from '@jest/globals'
 import { Config } from '@oclif/core'
 import { runCommand } from '@oclif/test'
-import { BaseCommand } from '../../src/cli/base-command.js'
-import type { Wiring } from '../../src/wiring.js'
+import { clusterSource } from '../../src/clusters/cluster-source.js'
+import type { ClusterSource } from '../../src/domain/ports.js'
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '../../..')
 
@@ -14,7 +15,7 @@ export interface Ended {
   readonly exitCode: number
 }
 
-/** The commands as they were compiled: they share their wiring with the test, which those in `dist/app` do not. */
+/** The commands as they were compiled: they share their modules with the test, which those in `dist/app` do not. */
 const compiledCommands = async (): Promise<Config> => {
   const config = (await Config.load({ root })) as Config
   config.pjson.oclif.helpClass = './dist/src/cli/help/grouped-help.js'
@@ -28,10 +29,9 @@ const compiledCommands = async (): Promise<Config> => {
   return config
 }
 
-/** Runs one command in this process, with part of the wiring replaced. */
-export const run = async (argv: readonly string[], replaced: Partial<Wiring> = {}): Promise<Ended> => {
-  const before = BaseCommand.wiring
-  BaseCommand.wiring = { ...before, ...replaced }
+/** Runs one command in this process, with `source` in the place of AWS. */
+export const run = async (argv: readonly string[], source?: ClusterSource): Promise<Ended> => {
+  const replaced = source && jest.spyOn(clusterSource, 'discover').mockImplementation((scope) => source.discover(scope))
   try {
     process.exitCode = undefined
     // in test mode oclif warns of a command line that did not parse, some ticks later and so in the next test's stderr
@@ -41,7 +41,7 @@ export const run = async (argv: readonly string[], replaced: Partial<Wiring> = {
     const thrown = error as (Error & { oclif?: { exit?: number } }) | undefined
     return { stdout, stderr, exitCode: Number(process.exitCode ?? thrown?.oclif?.exit ?? (thrown ? 1 : 0)) }
   } finally {
-    BaseCommand.wiring = before
+    replaced?.mockRestore()
     process.exitCode = undefined
   }
 }

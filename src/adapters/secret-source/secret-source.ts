@@ -50,8 +50,6 @@ export const secretSource = (parts: SecretSourceParts = {}): SecretSource => {
         return fromCommand(form.command, use, { env, argv, timeoutMs: commandTimeoutMs })
       case 'secretsmanager': {
         // The AWS SDK is slow to load.
-        // Its warning about future Node versions is of no use in the middle of a rotation.
-        process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true'
         const { fromSecretsManager } = await import('./secrets-manager.js')
         return fromSecretsManager(form.id, form.key, use, env)
       }

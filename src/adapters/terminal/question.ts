@@ -1,21 +1,17 @@
 import { EXIT, OperatorError } from '../../domain/errors.js'
-import type { Operator } from '../../domain/operator.js'
 import { broken } from './in-width.js'
 import { printableLines } from './printable.js'
 
 /**
- * Asks on the terminal; the answer is no where there is none.
- * @param assumeYes the operator said yes to questions beforehand
+ * Asks yes or no. Without a terminal, the answer is no.
+ * @throws {OperatorError} `INTERRUPTED`
  */
-export const terminalOperator = (assumeYes: boolean): Operator => ({
-  async confirm(question) {
-    if (assumeYes) return true
-    if (!process.stdin.isTTY || !process.stderr.isTTY) return false
-    const { default: confirm } = await import('@inquirer/confirm')
-    const message = forQuestion(question)
-    return unlessInterrupted('interrupted at the question', (context) => confirm({ message, default: false }, context))
-  },
-})
+export const confirm = async (question: string): Promise<boolean> => {
+  if (!process.stdin.isTTY || !process.stderr.isTTY) return false
+  const { default: prompt } = await import('@inquirer/confirm')
+  const message = forQuestion(question)
+  return unlessInterrupted('interrupted at the question', (context) => prompt({ message, default: false }, context))
+}
 
 /** What the question adds behind its words, in columns: `[input is masked]`, `(y/N)`. */
 const BEHIND = 20

@@ -6,6 +6,7 @@ import { flagsOf } from '../../cli/options/flags.js'
 import { renderBackups } from '../../cli/views/backups.js'
 import { renderProblems, renderRemedies } from '../../cli/views/clusters.js'
 import { soughtBy } from '../../cli/which-rotation.js'
+import { clusterSource } from '../../clusters/cluster-source.js'
 import { isGap } from '../../domain/clone-family.js'
 import { refOf } from '../../domain/cluster.js'
 import { EXIT, refusal } from '../../domain/errors.js'
@@ -45,8 +46,8 @@ ${exitCodes({
     }
     const { rotationId, users, clusters } = rotation.record
 
-    const scope = scopeForClusters(await discoveryScope(flags, this.wiring), clusters.map(refOf))
-    const discovery = await (await this.wiring.clusterSource()).discover({ ...scope, withEveryBackup: true })
+    const scope = scopeForClusters(await discoveryScope(flags), clusters.map(refOf))
+    const discovery = await clusterSource.discover({ ...scope, withEveryBackup: true })
     const backups = listBackups(discovery, rotation, all.slice(all.indexOf(rotation) + 1))
     this.log(renderBackups(rotationId, backups))
     for (const line of [...renderProblems(discovery), ...renderRemedies(discovery)]) this.note(line)

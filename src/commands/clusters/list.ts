@@ -1,5 +1,5 @@
 import { BaseCommand } from '../../cli/base-command.js'
-import { discoveryScope } from '../../cli/discovery-scope.js'
+import { discover } from '../../cli/discovery-scope.js'
 import { exitCodes, paragraph } from '../../cli/exit-codes.js'
 import { flagsOf } from '../../cli/options/flags.js'
 import { type Discovery, familyOf, isGap } from '../../domain/clone-family.js'
@@ -28,8 +28,7 @@ ${exitCodes({
 
   async run(): Promise<unknown> {
     const { flags } = await this.parse(ClustersList)
-    const scope = await discoveryScope(flags, this.wiring)
-    const discovery = await (await this.wiring.clusterSource()).discover(scope)
+    const discovery = await discover(flags)
     const { renderClusters, renderProblems, renderRemedies } = await import('../../cli/views/clusters.js')
     if (!this.jsonEnabled()) this.log(renderClusters(discovery))
     for (const line of renderProblems(discovery)) this.note(line)

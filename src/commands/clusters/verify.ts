@@ -1,6 +1,6 @@
 import { Args } from '@oclif/core'
 import { BaseCommand, type Given } from '../../cli/base-command.js'
-import { discoveryScope } from '../../cli/discovery-scope.js'
+import { discover } from '../../cli/discovery-scope.js'
 import { exitCodes, paragraph } from '../../cli/exit-codes.js'
 import { flagsOf } from '../../cli/options/flags.js'
 import { parseClusterRef } from '../../cli/options/values.js'
@@ -8,7 +8,6 @@ import { clusterTextsOf } from '../../cli/which-rotation.js'
 import type { CloneVerdict } from '../../domain/clone-family.js'
 import { EXIT } from '../../domain/errors.js'
 import type { Settings } from '../../domain/settings.js'
-import { scopeForClusters } from '../../use-cases/scope-for-clusters.js'
 import { checkVerifyRefs, type VerifiedClones, verifyClones } from '../../use-cases/verify-clones.js'
 
 const EXIT_OF: Record<CloneVerdict['verdict'], number> = {
@@ -60,8 +59,7 @@ ${exitCodes({
       parseClusterRef,
     )
     checkVerifyRefs(refs)
-    const scope = scopeForClusters(await discoveryScope(flags, this.wiring), refs)
-    const discovery = await (await this.wiring.clusterSource()).discover(scope)
+    const discovery = await discover(flags, refs)
     const answer = verifyClones(discovery, refs)
     const { renderProblems, renderRemedies, renderVerdict } = await import('../../cli/views/clusters.js')
     if (!this.jsonEnabled()) this.log(renderVerdict(answer))

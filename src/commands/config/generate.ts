@@ -1,3 +1,4 @@
+import { openConfigFile } from '../../adapters/config-file.js'
 import { noteWorkDone } from '../../adapters/terminal/output.js'
 import { BaseCommand } from '../../cli/base-command.js'
 import { exitCodes, paragraph } from '../../cli/exit-codes.js'
@@ -36,8 +37,8 @@ ${exitCodes({
     requireFlag(flags.source, '--source', example)
     const path = requireFlag(flags.out, '--out', example)
     if (path === '-' && flags.check) throw usageError('USAGE', '--check needs a file', [example])
-    const file = path === '-' ? null : await this.wiring.configFile(path)
-    const { clusters, ...discovered } = await findClones(flags, this.wiring, { unverified: 'refuse' })
+    const file = path === '-' ? null : await openConfigFile(path)
+    const { clusters, ...discovered } = await findClones(flags, { unverified: 'refuse' })
     const request = { existing: file?.config ?? null, utility: flags.utility, skipInactive: flags['skip-inactive'] }
     const { config, ...found } = generateConfig(clusters, request)
     const warnings = [...discovered.warnings, ...found.warnings]

@@ -1,6 +1,6 @@
 import { noteWorkDone } from '../../adapters/terminal/output.js'
 import { BaseCommand } from '../../cli/base-command.js'
-import { discoveryScope } from '../../cli/discovery-scope.js'
+import { discover } from '../../cli/discovery-scope.js'
 import { exitCodes, paragraph } from '../../cli/exit-codes.js'
 import { FAMILIES_FILE } from '../../cli/families/family-arg.js'
 import { flagsOf, singleFlagsOf } from '../../cli/options/flags.js'
@@ -38,8 +38,7 @@ ${exitCodes({
     const path = flags.file ?? FAMILIES_FILE
     const { requireNewFamilies, writeFamilies } = await import('../../cli/families/new-file.js')
     await requireNewFamilies(path)
-    const scope = await discoveryScope(flags, this.wiring)
-    const discovery = await (await this.wiring.clusterSource()).discover(scope)
+    const discovery = await discover(flags)
     const { renderProblems } = await import('../../cli/views/clusters.js')
     for (const line of renderProblems(discovery)) this.note(line)
     if (discovery.problems.some(isGap)) this.note('Not every Region answered: clusters may be missing in the file.')

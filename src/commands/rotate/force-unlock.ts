@@ -1,6 +1,7 @@
 import { hostname } from 'node:os'
 import { lockedBy } from '../../adapters/lock/locked-by.js'
 import { rotationLocks } from '../../adapters/rotation-state.js'
+import { confirm } from '../../adapters/terminal/question.js'
 import { BaseCommand } from '../../cli/base-command.js'
 import { exitCodes } from '../../cli/exit-codes.js'
 import { flagsOf } from '../../cli/options/flags.js'
@@ -32,7 +33,7 @@ ${exitCodes({ 0: 'removed, or there were none', 2: 'usage', 3: 'declined', 5: 't
     if (running !== undefined) throw lockedBy(running.clusterId, running.holder)
     const { pid, host } = locks.find(({ process }) => process !== 'gone')?.holder ?? {}
     const question = `Has process ${pid} on ${host} stopped? If it still runs, two rotations could change the same HSMs.`
-    if (host !== undefined && !(await (await this.wiring.operator(flags.yes)).confirm(question))) {
+    if (host !== undefined && !flags.yes && !(await confirm(question))) {
       throw refusal('DECLINED', 'no lock was removed', [`If process ${pid} on ${host} has stopped, add --yes.`])
     }
 

@@ -42,7 +42,6 @@ ${exitCodes({ 0: 'copied', 2: 'a flag is wrong', 3: "the store doesn't have the 
       users: named,
       region: clusters[0]?.region ?? undefined,
       mayCreate: false,
-      secrets: await this.wiring.secrets(),
       note: (text) => this.note(text),
     })
     const users = named.length > 0 || this.family !== null ? named : await store.users()

@@ -27,7 +27,7 @@ ${exitCodes({ 0: 'no differences', 2: 'usage', 3: "some HSMs didn't answer", 6: 
 
   async run() {
     const { flags } = await this.parse(UsersDrift)
-    const { client, targets, problems } = await listedHsms(flags, this.wiring, (text) => this.note(text))
+    const { client, targets, problems } = await listedHsms(flags, (text) => this.note(text))
     const visited = await visitTargets(client, targets, (list) => list)
     const lists = visited.results
     const context = { line: this.line, family: this.family, utility: client.utility }

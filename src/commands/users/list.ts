@@ -22,7 +22,7 @@ ${exitCodes({ 0: 'every HSM answered', 2: 'usage', 3: "some HSMs didn't answer" 
 
   async run() {
     const { flags } = await this.parse(UsersList)
-    const { client, targets, problems } = await listedHsms(flags, this.wiring, (text) => this.note(text))
+    const { client, targets, problems } = await listedHsms(flags, (text) => this.note(text))
     const lists = await visitTargets(client, targets, (list) => list)
     const error = errorOfTargets([...problems, ...lists.problems], this.line)
     if (error !== null) process.exitCode = EXIT.refused

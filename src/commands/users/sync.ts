@@ -43,11 +43,11 @@ ${exitCodes({ 0: 'done', 2: 'usage', 3: 'nothing changed', 4: 'a rotation is ope
     const { flags } = await this.parse(UsersSync)
     const user = parseUserRef(requireFlag(flags.user, '--user', '--user CU:app_crypto'))
     const from = requireFlag(flags.from, '--from', '--from cluster-aaaaaaaaaaa')
-    const listed = await listedHsms(flags, this.wiring, (text) => this.note(text))
+    const listed = await listedHsms(flags, (text) => this.note(text))
     const { origins, destinations } = chooseTargets({ from, to: flags.to }, listed)
     const users = [this.family?.['user'] ?? userKey(user)].flat().map((text) => userKey(parseUserRef(`${text}`)))
     const scope = { ...listed, targets: [...origins, ...destinations], users }
-    const ports = await openSyncPorts(flags, scope, this.wiring, this.output)
+    const ports = await openSyncPorts(flags, scope, this.output)
 
     const outcome = await syncUser({ user, origins, destinations }, flags['dry-run'], ports)
     const { plan, written } = outcome

@@ -1,4 +1,5 @@
 import { rotationState } from '../../adapters/rotation-state.js'
+import { secretSource } from '../../adapters/secret-source/secret-source.js'
 import { adviseOnVerdicts, errorOfTargets } from '../../cli/advice/users.js'
 import { BaseCommand } from '../../cli/base-command.js'
 import { renderError } from '../../cli/error-report.js'
@@ -38,10 +39,10 @@ ${exitCodes({ 0: 'every HSM accepts it', 2: 'usage', 3: "some HSMs didn't answer
     const note = (text: string) => this.note(text)
     const user = parseUserRef(requireFlag(flags.user, '--user', '--user CU:app_crypto'))
     const form = parseSecretForm(requireFlag(flags.password, '--password', '--password prompt'), '--password')
-    const { client, targets, problems } = await listedHsms(flags, this.wiring, note)
+    const { client, targets, problems } = await listedHsms(flags, note)
     const { failedLogins, clock } = await rotationState(lockChoice(flags, client.utility, note))
     const use = { flag: '--password', what: `password of ${userKey(user)}`, ofUser: true }
-    const password = await (await this.wiring.secrets()).resolve(form, use)
+    const password = await secretSource().resolve(form, use)
     requireTypable(password, userKey(user))
 
     const gate = new LoginGate(failedLogins, { lockoutLimit: flags['lockout-limit'], now: clock.now })
