@@ -1,5 +1,6 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { showCluster } from '../domain/cluster.js'
 import type { PendingRecord } from '../rotation/pending-record.js'
 import type { HookOutcome, RotationPorts } from '../rotation/ports.js'
 import { childEnvironment } from './shell/child-environment.js'
@@ -36,7 +37,7 @@ const run = async (command: string, env: NodeJS.ProcessEnv): Promise<string | nu
 }
 
 const variablesOf = ({ rotationId, users, clusters }: PendingRecord, outcome?: HookOutcome): NodeJS.ProcessEnv => {
-  const [source, ...destinations] = clusters.map(({ region, clusterId }) => `${region}/${clusterId}`)
+  const [source, ...destinations] = clusters.map(showCluster)
   return {
     LOCKSTEP_ROTATION: rotationId,
     LOCKSTEP_USERS: users.join(' '),

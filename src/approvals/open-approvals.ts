@@ -1,4 +1,5 @@
 import type { Clock } from '../domain/clock.js'
+import { showCluster } from '../domain/cluster.js'
 import { type HsmUserRef, sameName, userKey } from '../domain/hsm-user.js'
 import type { ClusterId } from '../domain/ids.js'
 import type { ApprovalToken, HsmSession, UnsignedToken } from '../hsm/hsm-client.js'
@@ -91,7 +92,9 @@ class RunApprovals implements Approvals {
     if (unused?.subject === JSON.stringify(subject) && unused.expiresAt > this.#now() + MARGIN_MS) return unused
     const approvers = this.#approvers(target.clusterId, admin)
     if (approvers.length < needed) {
-      throw new NotApproved(`${placeOf(subject)} needs ${needed} approvers, but --approver names ${approvers.length}`)
+      throw new NotApproved(
+        `${showCluster(subject.target)} needs ${needed} approvers, but --approver names ${approvers.length}`,
+      )
     }
     const deadline = this.#now() + this.signers.waitMs
     do {
@@ -143,7 +146,9 @@ class RunApprovals implements Approvals {
 
   #giveUp(what: string, subject: Subject): never {
     const seconds = Math.round(this.signers.waitMs / 1000)
-    throw new NotApproved(`didn't get ${what} for ${placeOf(subject)} within ${seconds} s (--wait-for-approval)`)
+    throw new NotApproved(
+      `didn't get ${what} for ${showCluster(subject.target)} within ${seconds} s (--wait-for-approval)`,
+    )
   }
 
   #now(): number {
@@ -153,10 +158,8 @@ class RunApprovals implements Approvals {
 
 const quorumOf = ({ operation }: Subject) => (operation === 'replicate' ? 'replicate' : 'change')
 
-const placeOf = ({ target }: Subject): string => `${target.region}/${target.clusterId}`
-
 const rejected = (subject: Subject, names: readonly string[], text: string): NotApproved =>
   new NotApproved(
-    `${placeOf(subject)} rejected the signatures of ${names.join(', ')} (${text}). ` +
+    `${showCluster(subject.target)} rejected the signatures of ${names.join(', ')} (${text}). ` +
       'Check that each --approver-key is the quorum key that is registered there',
   )

@@ -2,13 +2,14 @@ import { randomUUID } from 'node:crypto'
 import { hostname } from 'node:os'
 import type { Notification } from '../adapters/notification/target.js'
 import { EXIT } from '../domain/errors.js'
+import { formatUsers } from '../domain/hsm-user.js'
 import type { Entry } from '../rotation/events.js'
 import type { RotationState } from '../rotation/state.js'
 import { summarize } from '../rotation/summary.js'
 import { type CommandLine, documentOf, type RotationDocument } from './advice/advise.js'
 import type { ErrorReport } from './error-report.js'
 import { describeRequest } from './progress/progress.js'
-import { formatUsers, headlineOfRotation } from './views/rotation.js'
+import { headlineOfRotation } from './views/rotation.js'
 
 /** What a command prints with `--json`. */
 export type FinalDocument = RotationDocument | { readonly error: ErrorReport }

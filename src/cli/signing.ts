@@ -17,16 +17,10 @@ import { type ClusterRef, showClusterRef } from '../domain/cluster.js'
 import { usageError } from '../domain/errors.js'
 import { type HsmUserRef, sameName, sameUser, userKey } from '../domain/hsm-user.js'
 import type { ClusterId } from '../domain/ids.js'
+import type { FlagValues, SomeFlagValues } from './options/flags.js'
 import { parseTime } from './options/values.js'
 
-export interface ApprovalFlags {
-  readonly approver?: readonly string[] | undefined
-  readonly 'approver-key'?: readonly string[] | undefined
-  readonly 'admin-mfa'?: readonly string[] | undefined
-  readonly 'user-mfa'?: readonly string[] | undefined
-  readonly 'wait-for-approval': string
-  readonly 'allow-self-approval'?: boolean | undefined
-}
+type ApprovalFlags = SomeFlagValues<'APPROVALS'> & FlagValues<'wait-for-approval'>
 
 /** What the command works on. */
 interface Scope {

@@ -1,3 +1,4 @@
+import { counted } from './counted.js'
 import type { Branded } from './ids.js'
 
 /** The utility's codes. Source: AWS CloudHSM User Guide, `manage-hsm-users-cmu`. */
@@ -34,7 +35,7 @@ export const sameName = (one: string, other: string): boolean => one.toLowerCase
 
 /** Whether two references name one user: names fold case, types do not, a PCO counts as CO. */
 export const sameUser = (a: HsmUserRef, b: HsmUserRef): boolean =>
-  officerType(a.type) === officerType(b.type) && sameName(a.name, b.name)
+  adminType(a.type) === adminType(b.type) && sameName(a.name, b.name)
 
 /** The first row of each name, of every listing in which one was looked for. */
 const firstRows = new WeakMap<readonly HsmUser[], ReadonlyMap<string, HsmUser>>()
@@ -57,4 +58,8 @@ const indexed = (users: readonly HsmUser[]): ReadonlyMap<string, HsmUser> => {
 }
 
 /** The type that counts: a PCO is a CO that has not changed its first password. */
-export const officerType = (type: HsmUserType): HsmUserType => (type === 'PCO' ? 'CO' : type)
+export const adminType = (type: HsmUserType): HsmUserType => (type === 'PCO' ? 'CO' : type)
+
+/** One or two users by name, and more by their number. */
+export const formatUsers = (users: readonly string[]): string =>
+  users.length > 2 ? counted(users.length, 'user') : users.join(' and ')

@@ -41,3 +41,7 @@ export const whereOf = ({ region, clusterId, hsms }: Target): Where => ({
   clusterId,
   hsmIds: hsms.map(({ hsmId }) => hsmId),
 })
+
+/** `hsm-a (eu-west-1)` for one HSM, otherwise the cluster. */
+export const formatWhere = ({ region, clusterId, hsmIds }: Where): string =>
+  `${hsmIds.length === 1 ? hsmIds[0] : clusterId} (${region})`

@@ -2,6 +2,7 @@ import { groupBy } from '../domain/group-by.js'
 import type { UserKey } from '../domain/hsm-user.js'
 import type { ClusterId, HsmId } from '../domain/ids.js'
 import type { Where } from '../hsm/target.js'
+import { formatWhere } from '../hsm/target.js'
 import type { Entry } from '../rotation/events.js'
 import type { Problem } from '../rotation/problem.js'
 import { type EventOf, eventsOf, type Run } from './runs.js'
@@ -29,9 +30,6 @@ export const incidentsOf = (runs: readonly Run[], describe: DescribeProblem): re
     ...runs.flatMap((run) => runIncidents(run, runs, describe)),
   ].sort((first, second) => first.at.localeCompare(second.at))
 }
-
-export const formatWhere = ({ region, clusterId, hsmIds }: Where): string =>
-  `${hsmIds.length === 1 ? hsmIds[0] : clusterId} (${region})`
 
 type PasswordEvent = EventOf<'write' | 'answer' | 'login'> & { readonly at: string }
 

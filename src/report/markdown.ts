@@ -1,10 +1,10 @@
 import { counted } from '../domain/counted.js'
 import { cutShort } from '../domain/cut-short.js'
+import { formatUsers } from '../domain/hsm-user.js'
 import { code, codeBlock, table, text } from './markdown-text.js'
 import type { Report } from './report.js'
 import { formatClock } from './times.js'
 import { formatState } from './user-groups.js'
-import { formatUsers } from './verdict.js'
 
 /** The length of a list that still fits in a ticket. */
 const MAX_ITEMS = 20

@@ -1,11 +1,8 @@
 import { counted } from '../domain/counted.js'
-import type { UserKey } from '../domain/hsm-user.js'
+import { formatUsers } from '../domain/hsm-user.js'
 import type { PendingRecord } from '../rotation/pending-record.js'
 import type { PasswordState } from '../rotation/state.js'
 import type { Summary } from '../rotation/summary.js'
-
-export const formatUsers = (users: readonly UserKey[]): string =>
-  users.length > 2 ? counted(users.length, 'user') : users.join(' and ')
 
 export const countHsms = ({ clusters }: Summary): number => clusters.reduce((sum, { hsms }) => sum + hsms, 0)
 

@@ -1,4 +1,4 @@
-import { findUser, type HsmUser, officerType } from '../domain/hsm-user.js'
+import { adminType, findUser, type HsmUser } from '../domain/hsm-user.js'
 import type { Target } from '../hsm/target.js'
 import { isLocked } from '../rotation/login-gate.js'
 import type { UserList } from './visit-targets.js'
@@ -43,7 +43,7 @@ export const findDrift = (lists: readonly UserList[], lockoutLimit: number): rea
     .flatMap((user) => {
       const rows = lists.map(({ users }) => findName(users, user.name))
       const tests: Record<DriftField, (row: HsmUser) => boolean> = {
-        role: (row) => officerType(row.type) !== officerType(user.type) || row.inconsistent.includes('role'),
+        role: (row) => adminType(row.type) !== adminType(user.type) || row.inconsistent.includes('role'),
         missing: isPartial,
         locked: (row) => isLocked(row, lockoutLimit),
         mfa: (row) => row.twoFactor !== user.twoFactor || row.inconsistent.includes('mfa'),

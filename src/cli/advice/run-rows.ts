@@ -1,3 +1,4 @@
+import { showCluster } from '../../domain/cluster.js'
 import { cutShort } from '../../domain/cut-short.js'
 import { EXIT } from '../../domain/errors.js'
 import type { UserKey } from '../../domain/hsm-user.js'
@@ -5,7 +6,7 @@ import type { Owner } from '../../rotation/owner.js'
 import type { RunProblem } from '../../rotation/problem.js'
 import type { Summary } from '../../rotation/summary.js'
 import { nextStepOf } from '../error-report.js'
-import { clusterRef, type Rows, type Situation, step } from './situation.js'
+import { type Rows, type Situation, step } from './situation.js'
 
 const formatOwner = ({ pid, user, host }: Owner): string => `process ${pid} of ${user}@${host}`
 
@@ -25,7 +26,7 @@ export const RUN_ROWS: Rows<RunProblem> = {
   CLONE_NOT_LISTED: {
     meaning: 'A clone of the source is neither a destination nor skipped',
     message: ({ clones }) => [
-      `${cutShort(clones.map(clusterRef), ', ', 1)} ${clones.length === 1 ? 'is also a clone' : 'are also clones'}`,
+      `${cutShort(clones.map(showCluster), ', ', 1)} ${clones.length === 1 ? 'is also a clone' : 'are also clones'}`,
     ],
     next: ({ clones }, situation) => {
       const typed = situation.typed('destination')
@@ -36,7 +37,7 @@ export const RUN_ROWS: Rows<RunProblem> = {
       return [
         isListedElsewhere
           ? step('Add it to the destinations in lockstep.yaml, or make a new plan.')
-          : step('Change it too', situation.retry({ destination: [...typed, ...clones.map(clusterRef)] })),
+          : step('Change it too', situation.retry({ destination: [...typed, ...clones.map(showCluster)] })),
         step('Or leave it on the old password', situation.retry({ skip })),
       ]
     },

@@ -1,6 +1,6 @@
+import { showCluster } from '../../domain/cluster.js'
 import type { ExitCode } from '../../domain/errors.js'
 import type { UserKey } from '../../domain/hsm-user.js'
-import type { Where } from '../../hsm/target.js'
 import type { Problem } from '../../rotation/problem.js'
 import type { Summary } from '../../rotation/summary.js'
 import type { NextStep } from '../error-report.js'
@@ -25,12 +25,6 @@ export interface Row<P> {
 export type Rows<P extends Problem> = { readonly [Code in P['code']]: Row<P & { readonly code: Code }> }
 
 export const step = (text: string, command: string | null = null): NextStep => ({ text, command })
-
-/** `hsm-a (eu-west-1)` for one HSM, otherwise the cluster. */
-export const formatWhere = ({ region, clusterId, hsmIds }: Where): string =>
-  `${hsmIds.length === 1 ? hsmIds[0] : clusterId} (${region})`
-
-export const clusterRef = ({ region, clusterId }: Omit<Where, 'hsmIds'>): string => `${region}/${clusterId}`
 
 /** Builds the commands that work in the state that a rotation is in. */
 export class Situation {
@@ -80,7 +74,7 @@ export class Situation {
 
   /** Another command for the clusters of this rotation. */
   onClusters(command: string, changes: FlagChanges = {}): string {
-    const [source, ...destination] = (this.summary?.clusters ?? []).map(clusterRef)
+    const [source, ...destination] = (this.summary?.clusters ?? []).map(showCluster)
     const isFamily = this.line.family !== null && this.typed('plan').length === 0
     const clusters = isFamily || source === undefined ? {} : { source, destination, plan: false }
     return formatCommand(this.line, command, { ...clusters, ...changes })

@@ -1,7 +1,8 @@
 import { cutShort } from '../../domain/cut-short.js'
 import type { Where } from '../../hsm/target.js'
+import { formatWhere } from '../../hsm/target.js'
 import type { TargetProblem } from '../../rotation/problem.js'
-import { formatWhere, type Rows, type Situation, step } from './situation.js'
+import { type Rows, type Situation, step } from './situation.js'
 
 const formatHsms = ({ region, clusterId, hsmIds }: Where): string =>
   `${hsmIds.length === 0 ? `an HSM of ${clusterId}` : cutShort(hsmIds, ', ', 1)} (${region})`

@@ -1,7 +1,8 @@
 import { counted } from '../../domain/counted.js'
+import { formatWhere } from '../../hsm/target.js'
 import type { AdminProblem, UserProblem } from '../../rotation/problem.js'
 import type { NextStep } from '../error-report.js'
-import { formatWhere, type Rows, type Situation, step } from './situation.js'
+import { type Rows, type Situation, step } from './situation.js'
 
 const NOT_ROTATABLE = {
   admin: 'It is the admin who makes the change. Use another --admin.',

@@ -1,7 +1,7 @@
 import { showCluster } from '../../domain/cluster.js'
 import { cutShort } from '../../domain/cut-short.js'
 import { groupBy } from '../../domain/group-by.js'
-import { findUser, type HsmUserRef, officerType, sameUser, userKey } from '../../domain/hsm-user.js'
+import { adminType, findUser, type HsmUserRef, sameUser, userKey } from '../../domain/hsm-user.js'
 import { parseUserRef } from '../../domain/hsm-user-text.js'
 import type { Settings } from '../../domain/settings.js'
 import type { UtilityName } from '../../domain/utility/utility.js'
@@ -39,7 +39,7 @@ export const formatTargets = (targets: readonly Target[]): string =>
     )
     .join(', ')
 
-const keyOf = (user: HsmUserRef) => userKey({ ...user, type: officerType(user.type) })
+const keyOf = (user: HsmUserRef) => userKey({ ...user, type: adminType(user.type) })
 
 export const verifyCommand = ({ line }: UsersContext, user: HsmUserRef): string =>
   formatCommand(line, 'users verify', { user: keyOf(user), password: 'prompt' })
@@ -102,7 +102,7 @@ const createSteps = ({ user, targets }: Difference, lists: readonly UserList[], 
     ? [step('Create it there, with the password that the store has', setCurrent(context, user, true))]
     : []
   const origin = lists.find(({ users }) => findUser(users, user)?.inconsistent.length === 0)
-  const admin = origin?.users.find((other) => officerType(other.type) === 'CO' && !sameUser(other, user))
+  const admin = origin?.users.find((other) => adminType(other.type) === 'CO' && !sameUser(other, user))
   const choice = origin && { user, origins: [origin.target] as const, destinations: targets }
   const canSync = choice && isReplicable(() => planSync(context.utility, choice, lists))
   if (!canSync || admin === undefined) {

@@ -1,10 +1,10 @@
 import { counted } from '../../domain/counted.js'
 import { durationInWords } from '../../domain/duration.js'
 import type { Where } from '../../hsm/target.js'
+import { formatWhere } from '../../hsm/target.js'
 import type { Entry, RotationEvent, RotationStep } from '../../rotation/events.js'
 import { hsmUserOf, type RotationState } from '../../rotation/state.js'
 import { headlineOf } from '../advice/advise.js'
-import { formatWhere } from '../advice/situation.js'
 import { StepWork } from './step-work.js'
 
 /** Something to tell the operator. */

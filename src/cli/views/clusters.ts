@@ -2,6 +2,7 @@ import { printable } from '../../adapters/terminal/printable.js'
 import { renderTable, type TableStyle } from '../../adapters/terminal/table.js'
 import { type Discovery, type DiscoveryProblem, familyOf, isDenied, isGap } from '../../domain/clone-family.js'
 import { activeHsms, type Cluster } from '../../domain/cluster.js'
+import { groupBy } from '../../domain/group-by.js'
 import { migrationWarnings } from '../../domain/migration.js'
 import { problemAdvice } from '../../domain/problem-advice.js'
 import type { VerifiedClones } from '../../use-cases/verify-clones.js'
@@ -42,7 +43,8 @@ const typesOf = ({ hsmType, hsms }: Cluster): string => {
 
 /** Lines for stderr: Regions that did not answer, one line per reason, and records that contradict one another. */
 export const renderProblems = (discovery: Discovery): string[] => [
-  ...groupProblems(discovery.problems).map(([problem, regions]) => {
+  ...[...groupBy(discovery.problems, reasonOf).values()].map((alike) => {
+    const [problem, regions] = [alike[0], alike.map(({ region }) => region)]
     const through = [problem.profile && `profile ${problem.profile}`, problem.roleArn].filter(Boolean).join(', ')
     const what = problem.operation === 'DescribeBackups' ? 'backup records not read' : problem.kind
     return printable(`${listed(regions)}${through && ` (${through})`}: ${what}: ${problem.error}`)
@@ -74,17 +76,8 @@ export const identityOf = ({ profile, otherProfiles = [], roleArn }: Cluster): s
   return roleArn === undefined ? profiles : `${profiles} as ${roleArn.split(':').slice(4).join(':')}`
 }
 
-const groupProblems = (problems: readonly DiscoveryProblem[]): [DiscoveryProblem, string[]][] => {
-  const groups = new Map<string, [DiscoveryProblem, string[]]>()
-  for (const problem of problems) {
-    const { profile, roleArn, kind, operation, error } = problem
-    const key = JSON.stringify([profile, roleArn, kind, operation, error])
-    const group = groups.get(key) ?? [problem, []]
-    group[1].push(problem.region)
-    groups.set(key, group)
-  }
-  return [...groups.values()]
-}
+const reasonOf = ({ profile, roleArn, kind, operation, error }: DiscoveryProblem): string =>
+  JSON.stringify([profile, roleArn, kind, operation, error])
 
 const listed = (regions: readonly string[]): string =>
   regions.length <= 4 ? regions.join(', ') : `${regions.slice(0, 3).join(', ')} and ${regions.length - 3} more Regions`

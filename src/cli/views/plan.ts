@@ -2,12 +2,12 @@ import { counted } from '../../domain/counted.js'
 import { cutShort } from '../../domain/cut-short.js'
 import { durationInWords } from '../../domain/duration.js'
 import { groupBy } from '../../domain/group-by.js'
+import { formatUsers } from '../../domain/hsm-user.js'
 import { isSimulator } from '../../domain/simulator-endpoint.js'
+import { formatWhere } from '../../hsm/target.js'
 import type { Plan, RollbackVerdict } from '../../rotation/plan.js'
 import type { Store } from '../../store/store.js'
-import { formatWhere } from '../advice/situation.js'
 import { columns } from './columns.js'
-import { formatUsers } from './rotation.js'
 
 export interface PlanContext {
   readonly store?: Pick<Store, 'description' | 'onThisMachine'> | undefined

@@ -1,6 +1,7 @@
 import { counted } from '../../domain/counted.js'
 import { durationInWords } from '../../domain/duration.js'
 import { groupBy } from '../../domain/group-by.js'
+import { formatUsers } from '../../domain/hsm-user.js'
 import type { HsmId } from '../../domain/ids.js'
 import type { PasswordState } from '../../rotation/state.js'
 import type { HsmUserRow, Summary } from '../../rotation/summary.js'
@@ -19,9 +20,6 @@ const STATES: Readonly<Record<PasswordState, string>> = {
   missing: 'user missing',
   unknown: 'password not known',
 }
-
-export const formatUsers = (users: readonly string[]): string =>
-  users.length > 2 ? counted(users.length, 'user') : users.join(' and ')
 
 /** How a rotation ended, or how far it got, and what to do next. */
 export const renderRotation = (summary: Summary, line: CommandLine): string => {

@@ -1,3 +1,4 @@
+import { refOf, showClusterRef } from '../../domain/cluster.js'
 import { counted } from '../../domain/counted.js'
 import { parseUserRef } from '../../domain/hsm-user-text.js'
 import type { ClusterId } from '../../domain/ids.js'
@@ -56,10 +57,9 @@ const configCommand = (plan: Plan): string => {
   const used = new Set(targetsIn(plan).map(({ clusterId }) => clusterId))
   const flags = plan.clusters
     .filter(({ clusterId }) => used.has(clusterId))
-    .map(({ profile, region, clusterId }, index) => {
-      const reference = `${profile === null ? '' : `${profile}:`}${region}/${clusterId}`
-      return `${index === 0 ? '--source' : '--destination'} ${shellWord(reference)}`
-    })
+    .map(
+      (cluster, index) => `${index === 0 ? '--source' : '--destination'} ${shellWord(showClusterRef(refOf(cluster)))}`,
+    )
   if (plan.skipped.some(({ hsmId }) => hsmId !== null)) flags.push('--skip-inactive')
   return `lockstep config generate ${flags.join(' ')} --utility ${plan.utility} --out ${CONFIG}`
 }

@@ -2,7 +2,7 @@ import { renderTable, type TableStyle, tableStyle } from '../../adapters/termina
 import { counted } from '../../domain/counted.js'
 import { cutShort } from '../../domain/cut-short.js'
 import { groupBy } from '../../domain/group-by.js'
-import { type HsmUser, officerType, userKey } from '../../domain/hsm-user.js'
+import { adminType, type HsmUser, userKey } from '../../domain/hsm-user.js'
 import type { Target } from '../../hsm/target.js'
 import { distinctUsers, findName } from '../../users/drift.js'
 import type { SyncOutcome } from '../../users/sync.js'
@@ -35,7 +35,7 @@ const describe = (row: HsmUser | undefined, user: HsmUser): string => {
   if (row === undefined) return 'missing'
   const words = [
     row.userId === null ? 'exists' : `ID ${row.userId}`,
-    officerType(row.type) !== officerType(user.type) && `as ${row.type}`,
+    adminType(row.type) !== adminType(user.type) && `as ${row.type}`,
     row.loginFailureCount && counted(row.loginFailureCount, 'failed login'),
     row.locked && 'locked',
     row.twoFactor && 'MFA',

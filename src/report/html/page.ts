@@ -1,6 +1,7 @@
 import { counted } from '../../domain/counted.js'
 import { sha256 } from '../../domain/sha256.js'
-import { formatWhere, type Incident } from '../incidents.js'
+import { formatWhere } from '../../hsm/target.js'
+import type { Incident } from '../incidents.js'
 import type { Fact, Report } from '../report.js'
 import { type Run, signingRequestsOf } from '../runs.js'
 import { formatClock, formatTime } from '../times.js'

@@ -1,8 +1,8 @@
+import { formatUsers } from '../../domain/hsm-user.js'
 import type { PasswordState } from '../../rotation/state.js'
 import type { Report } from '../report.js'
 import { formatClock } from '../times.js'
 import { formatState, STATE_MEANINGS, type UserGroup } from '../user-groups.js'
-import { formatUsers } from '../verdict.js'
 import { limited, type Markup, markup, section, table } from './markup.js'
 
 /** Each state has its own shape, so that color isn't needed to tell them apart. */
