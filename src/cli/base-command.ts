@@ -3,7 +3,6 @@ import { inWidth } from '../adapters/terminal/in-width.js'
 import { jsonPieces } from '../adapters/terminal/json-pieces.js'
 import { writePieces } from '../adapters/terminal/output.js'
 import { painted } from '../adapters/terminal/painted.js'
-import { pasteable } from '../adapters/terminal/pasteable.js'
 import { printableLines } from '../adapters/terminal/printable.js'
 import { EXIT, type ExitCode, OperatorError } from '../domain/errors.js'
 import { nearest } from '../domain/nearest.js'
@@ -29,6 +28,8 @@ export interface Output {
   readonly log: (text: string) => void
   readonly note: (text: string) => void
   readonly logJson: (document: object) => void
+  /** Prints an error as JSON or for people. */
+  readonly logError: (error: ErrorReport) => void
   readonly describe: (error: Error) => Promise<{ readonly report: ErrorReport; readonly exitCode: ExitCode }>
 }
 
@@ -52,6 +53,7 @@ export abstract class BaseCommand extends Command {
       log: (text) => this.log(text),
       note: (text) => this.note(text),
       logJson: (document) => this.logJson(document),
+      logError: (error) => this.#logError(error),
       describe: (error) => this.#describe(error),
     }
   }
@@ -95,7 +97,7 @@ export abstract class BaseCommand extends Command {
   /** The answer, on stdout. Control characters from AWS, an HSM or a file never reach the terminal. */
   override log(text = ''): void {
     if (this.jsonEnabled()) return
-    const lines = inWidth(pasteable(printableLines(text)), process.stdout.columns)
+    const lines = inWidth(printableLines(text), process.stdout.columns)
     ux.stdout(process.stdout.isTTY === true && !process.env['NO_COLOR'] ? painted(lines) : lines)
   }
 
@@ -110,7 +112,7 @@ export abstract class BaseCommand extends Command {
 
   /** A line for people on stderr, with `--json` too. */
   protected note(text: string): void {
-    ux.stderr(inWidth(pasteable(printableLines(text)), process.stderr.columns))
+    ux.stderr(inWidth(printableLines(text), process.stderr.columns))
   }
 
   protected override async catch(error: Errors.CLIError): Promise<void> {
@@ -118,9 +120,13 @@ export abstract class BaseCommand extends Command {
     if (error.oclif?.exit === 0) throw error
     const { report, exitCode } = await this.#describe(error)
     process.exitCode = exitCode
-    if (this.jsonEnabled()) this.logJson({ error: report })
-    else this.note(renderError(report))
+    this.#logError(report)
     if (process.env['DEBUG'] && !(error instanceof OperatorError)) this.note(error.stack ?? '')
+  }
+
+  #logError(error: ErrorReport): void {
+    if (this.jsonEnabled()) this.logJson({ error })
+    else this.note(renderError(error))
   }
 
   async #describe(error: Error): ReturnType<Output['describe']> {

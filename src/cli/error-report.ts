@@ -1,5 +1,4 @@
 import { EXIT, OperatorError } from '../domain/errors.js'
-import { renderNext } from './views/next.js'
 
 /** One thing that the operator can do. `command` is ready to paste. */
 export interface NextStep {
@@ -12,8 +11,6 @@ export interface ErrorReport {
   readonly code: string
   readonly message: string
   readonly next: readonly NextStep[]
-  /** The last lines of AWS's utility, without secrets. */
-  readonly transcript?: string
 }
 
 /** An error's own exit code, or 1. oclif's parser errors carry 2. */
@@ -26,8 +23,8 @@ export const reportOf = (error: Error): ErrorReport => {
   if (!(error instanceof OperatorError)) {
     return { code: exitCodeOf(error) === EXIT.usage ? 'USAGE' : 'UNEXPECTED', message: error.message, next: [] }
   }
-  const { code, message, suggestions, transcript } = error
-  return { code, message, next: suggestions.map(nextStepOf), ...(transcript !== undefined && { transcript }) }
+  const { code, message, suggestions } = error
+  return { code, message, next: suggestions.map(nextStepOf) }
 }
 
 /** A suggestion is a sentence, a `lockstep` command, or any command followed by three spaces and what it does. */
@@ -39,11 +36,14 @@ export const nextStepOf = (suggestion: string): NextStep => {
   return isCommand.test(first) ? { text: 'Run', command: first } : { text: first, command: null }
 }
 
-export const renderError = ({ code, message, next, transcript }: ErrorReport): string =>
+export const renderError = ({ code, message, next }: ErrorReport): string =>
   [
     `Error: ${message}`,
-    ...(transcript?.split('\n').map((line) => `  | ${line}`) ?? []),
     ...renderNext(next),
     ...(code === 'UNEXPECTED' ? ['This is a bug in lockstep. Run it again with DEBUG=1 and report the output.'] : []),
     `Code: ${code}`,
   ].join('\n')
+
+/** Each command is on a line of its own, so that you can paste it. */
+export const renderNext = (next: readonly NextStep[]): readonly string[] =>
+  next.flatMap(({ text, command }) => (command === null ? [text] : [`${text}:`, `  ${command}`]))

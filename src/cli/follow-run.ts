@@ -5,7 +5,6 @@ import type { RotationState } from '../rotation/state.js'
 import { type Summary, summarize } from '../rotation/summary.js'
 import { type CommandLine, documentOf, exitCodeOf } from './advice/advise.js'
 import type { Output } from './base-command.js'
-import { renderError } from './error-report.js'
 import { leaveOnInterrupt, stopOnInterrupt } from './interrupts.js'
 import { type Listeners, openListeners } from './listeners.js'
 import type { SomeFlagValues } from './options/flags.js'
@@ -66,8 +65,7 @@ const leaveNow = (output: Output, listeners: Listeners, state: RotationState | n
   if (state === null) {
     const error = { code: 'INTERRUPTED', message: NOTHING_CHANGED, next: [] }
     listeners.endNow({ error }, EXIT.interrupted)
-    if (output.json) output.logJson({ error })
-    else output.note(renderError(error))
+    output.logError(error)
     return process.exit(EXIT.interrupted)
   }
   const summary = summarize({

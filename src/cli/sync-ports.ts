@@ -11,7 +11,6 @@ import { refuseOpenRotation } from '../users/open-rotation.js'
 import type { SyncPorts } from '../users/sync.js'
 import { readAdmins, resolveAdmins } from './admins.js'
 import type { Output } from './base-command.js'
-import { renderError } from './error-report.js'
 import { namedClusters } from './find-clusters.js'
 import { stopOnInterrupt } from './interrupts.js'
 import { lockChoice } from './lock-choice.js'
@@ -91,10 +90,8 @@ const nullIfMissing = (error: unknown): null => {
   throw error
 }
 
-const leaveNow = ({ json, logJson, note }: Output): never => {
+const leaveNow = ({ logError }: Output): never => {
   const message = 'interrupted\nThe user may have been replicated to some HSMs. You can run users sync again.'
-  const error = { code: 'INTERRUPTED', message, next: [] }
-  if (json) logJson({ error })
-  else note(renderError(error))
+  logError({ code: 'INTERRUPTED', message, next: [] })
   return process.exit(EXIT.differences)
 }

@@ -7,7 +7,6 @@ import type { Checkpoint, OnEntry } from '../rotation/journal/journal.js'
 import { journalDirectory } from '../rotation/journal/journal-directory.js'
 import { applyEntry, type RotationState } from '../rotation/state.js'
 import type { Output } from './base-command.js'
-import { renderError } from './error-report.js'
 import { leaveOnInterrupt } from './interrupts.js'
 import { openListeners } from './listeners.js'
 
@@ -32,7 +31,7 @@ export const awaitJournal = async ({ clusterIds }: Sought, flags: Record<string,
 export const watch = async (
   rotationId: RotationId,
   isRunning: (rotationId: RotationId) => Promise<boolean>,
-  { line, json, note, logJson }: Output,
+  { line, json, note, logError }: Output,
 ): Promise<void> => {
   if (!(await isRunning(rotationId))) return
   const listeners = await openListeners({ flags: {}, line, json, note })
@@ -40,8 +39,7 @@ export const watch = async (
   leaveOnInterrupt(() => {
     const error = { code: 'INTERRUPTED', message: 'stopped watching; the rotation continues', next: [] }
     listeners.endNow({ error }, EXIT.interrupted)
-    if (json) logJson({ error })
-    else note(renderError(error))
+    logError(error)
     process.exit(EXIT.interrupted)
   })
   let state: RotationState | null = null

@@ -1,3 +1,4 @@
+import { requireOwnKind, writeOut } from '../adapters/files/out-file.js'
 import { noteWorkDone, writePieces } from '../adapters/terminal/output.js'
 import { documentOf, headlineOf } from '../cli/advice/advise.js'
 import { ExistingRotationCommand } from '../cli/existing-rotation.js'
@@ -9,7 +10,6 @@ import { usageError } from '../domain/errors.js'
 import { formatOf } from '../report/formats.js'
 import { renderReport } from '../report/render-report.js'
 import { readJournal, reportOf } from '../report/report.js'
-import { writeReport } from '../report/report-file.js'
 import { journalDirectory } from '../rotation/journal/journal-directory.js'
 
 export default class Report extends ExistingRotationCommand {
@@ -45,7 +45,10 @@ ${exitCodes({
     const report = reportOf(status, journal, { describe: headlineOf, next: document.error?.next ?? [] })
     const content = await renderReport(report, document, format)
     if (out !== undefined) {
-      await writeReport(out, content, format === 'bundle' ? 'bundle' : 'report')
+      const written = format === 'bundle' ? 'bundle' : 'report'
+      await requireOwnKind(out, written)
+      // Nothing in it is secret, so the umask decides who may read it.
+      await writeOut(out, content, { mode: 0o666, written })
       noteWorkDone()
       this.log(`${report.verdict}\nWrote ${out}`)
     } else if (!this.jsonEnabled()) writePieces([content.toString()])

@@ -20,8 +20,6 @@ export class OperatorError extends Error {
   override readonly name = 'OperatorError'
   readonly code: string
   readonly suggestions: readonly string[]
-  /** What a program said last, where that shows more than the message: several lines, without secrets. */
-  readonly transcript: string | undefined
   readonly exitCode: ExitCode
   /** oclif reads `exitCode` under `--json` and `oclif.exit` otherwise. */
   readonly oclif: { readonly exit: ExitCode }
@@ -33,17 +31,11 @@ export class OperatorError extends Error {
   constructor(
     code: string,
     message: string,
-    options: {
-      suggestions?: readonly string[]
-      transcript?: string | undefined
-      exitCode?: ExitCode
-      cause?: unknown
-    } = {},
+    options: { suggestions?: readonly string[]; exitCode?: ExitCode; cause?: unknown } = {},
   ) {
     super(message, options.cause === undefined ? undefined : { cause: options.cause })
     this.code = code
     this.suggestions = options.suggestions ?? []
-    this.transcript = options.transcript
     this.exitCode = options.exitCode ?? EXIT.refused
     this.oclif = { exit: this.exitCode }
   }
@@ -51,8 +43,8 @@ export class OperatorError extends Error {
 
 /** An error with other advice. */
 export const withAdvice = (error: OperatorError, suggestions: readonly string[]): OperatorError => {
-  const { code, message, transcript, exitCode } = error
-  return new OperatorError(code, message, { suggestions, transcript, exitCode, cause: error })
+  const { code, message, exitCode } = error
+  return new OperatorError(code, message, { suggestions, exitCode, cause: error })
 }
 
 /** A value that was typed wrongly: exit 2, found before anything was asked. */

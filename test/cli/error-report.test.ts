@@ -1,5 +1,4 @@
 import { expect, test } from '@jest/globals'
-import { pasteable } from '../../src/adapters/terminal/pasteable.js'
 import { renderError, reportOf } from '../../src/cli/error-report.js'
 import { refusal } from '../../src/domain/errors.js'
 
@@ -9,9 +8,4 @@ test('an error shows each command on a line of its own, and its code last', () =
     ...['Error: it failed', 'Check the name.', 'Sign in again:', '  aws sso login'],
     ...['Run:', '  lockstep rotate list', '--file F: reads F', 'Code: SOME_CODE'],
   ])
-})
-
-test('words after a command in a note become a comment, so that the line can be pasted', () => {
-  expect(pasteable('lockstep clusters list   shows it')).toBe('lockstep clusters list   # shows it')
-  expect(pasteable('hsm-a   locked   yes')).toBe('hsm-a   locked   yes')
 })

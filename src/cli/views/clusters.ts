@@ -6,6 +6,7 @@ import { groupBy } from '../../domain/group-by.js'
 import { migrationWarnings } from '../../domain/migration.js'
 import { problemAdvice } from '../../domain/problem-advice.js'
 import type { VerifiedClones } from '../../use-cases/verify-clones.js'
+import { nextStepOf, renderNext } from '../error-report.js'
 
 /** What `clusters list` prints: one line per cluster, then why families are families. */
 export const renderClusters = (discovery: Discovery, style?: TableStyle): string => {
@@ -57,7 +58,7 @@ export const renderProblems = (discovery: Discovery): string[] => [
 /** What brings the missing Regions back, where something else than a permission does; empty otherwise. */
 export const renderRemedies = ({ problems }: Discovery): string[] => {
   const advice = problemAdvice(problems.filter((problem) => isGap(problem) && !isDenied(problem)))
-  return advice.length === 0 ? [] : advice.map(printable)
+  return renderNext(advice.map(nextStepOf)).map(printable)
 }
 
 /** What `clusters verify` prints. */

@@ -9,9 +9,9 @@ import { advise, type CommandLine, type RotationDocument } from '../advice/advis
 import { formatCommand } from '../advice/command-line.js'
 import { Situation, step } from '../advice/situation.js'
 import type { NextStep } from '../error-report.js'
+import { renderNext } from '../error-report.js'
 import { columns } from './columns.js'
 import { marks } from './marks.js'
-import { renderNext } from './next.js'
 
 const STATES: Readonly<Record<PasswordState, string>> = {
   new: 'new password',
