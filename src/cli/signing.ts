@@ -20,7 +20,7 @@ import type { ClusterId } from '../domain/ids.js'
 import type { FlagValues, SomeFlagValues } from './options/flags.js'
 import { parseTime } from './options/values.js'
 
-type ApprovalFlags = SomeFlagValues<'APPROVALS'> & FlagValues<'wait-for-approval'>
+export type ApprovalFlags = SomeFlagValues<'APPROVALS'> & FlagValues<'wait-for-approval'>
 
 /** What the command works on. */
 interface Scope {

@@ -18,13 +18,6 @@ const SHORTEST_IN_FORCE = 7
 const GENERATED_LENGTH = 28
 const CLASSES = ['ABCDEFGHIJKLMNOPQRSTUVWXYZ', 'abcdefghijklmnopqrstuvwxyz', '0123456789'] as const
 
-/** How `generatePassword` makes one, for those who want to know how hard it is to guess. */
-const GENERATED = {
-  length: GENERATED_LENGTH,
-  alphabet: CLASSES.join(''),
-  bits: Math.floor(GENERATED_LENGTH * Math.log2(CLASSES.join('').length)),
-}
-
 /**
  * The rule a new password breaks, in words that do not show it, or null. Reasons: the utility documents no quoting,
  * takes words with a leading `-` for options (`-hpswd`, `-2fa`), and a terminal gives control characters a meaning of
@@ -104,10 +97,10 @@ const mistaken = (whose: string, { looks, instead }: Mistake) =>
  * @param randomInt a number from 0 up to but not including its argument
  */
 export const generatePassword = (randomInt: (below: number) => number = (below) => cryptoRandomInt(below)): Secret => {
-  const { length, alphabet } = GENERATED
+  const alphabet = CLASSES.join('')
   // If a class is missing, all of it is drawn again: replacing single characters would make some passwords likelier.
   for (;;) {
-    const text = Array.from({ length }, () => alphabet.charAt(randomInt(alphabet.length))).join('')
+    const text = Array.from({ length: GENERATED_LENGTH }, () => alphabet.charAt(randomInt(alphabet.length))).join('')
     if (CLASSES.every((letters) => [...letters].some((letter) => text.includes(letter)))) return new Secret(text)
   }
 }
