@@ -8,6 +8,7 @@ import { afterAll, beforeEach, expect, test } from '@jest/globals'
 import { secretSource } from '../../src/adapters/secret-source/secret-source.js'
 import type { UserKey } from '../../src/domain/hsm-user.js'
 import { parseSecretForm } from '../../src/domain/secret-form.js'
+import { AwsSecret } from '../../src/store/secrets-manager/aws-secret.js'
 import { type SecretsOptions, secretsManagerStore } from '../../src/store/secrets-manager/secrets-manager-store.js'
 import { operatorErrorOf, shownParts } from '../helpers/errors.js'
 import { type Answer, startSecretsServer } from '../helpers/secrets-server.js'
@@ -210,6 +211,13 @@ test.each([
   intercept('DescribeSecret', async (pass) => ({ ...(await pass()), ...details }))
   const { suggestions } = await operatorErrorOf(() => open().checkWritable([APP]))
   expect(suggestions.join()).toContain(`aws secretsmanager ${command} ${SecretId} --region eu-west-1`)
+})
+
+test('a command of the AWS CLI is advised with the profile, so that it reaches the same account', () => {
+  const connection = { client: aws, region: 'eu-west-1', profile: 'prod', wait: async () => {} }
+  expect(new AwsSecret('hsm', connection).advice('create it', 'create-secret', '--name')).toContain(
+    'aws secretsmanager create-secret --name hsm --region eu-west-1 --profile prod',
+  )
 })
 
 test("a name is looked up in the source's Region, an ARN in its own, and the description names both", async () => {

@@ -26,7 +26,7 @@ const ACCEPTED: Readonly<Record<string, readonly string[]>> = {
   'users list': READING,
   'users verify': [...READING, 'lockout-limit', 'lock'],
   'users sync': [...READING, 'lockout-limit', 'lock'],
-  'store get': ['STORE', 'AWS', 'file'],
+  'store get': ['STORE', 'file', 'region', 'profile', 'role-arn', 'endpoint-url'],
 }
 
 /** It isn't known whether a person or a script runs the next command. */

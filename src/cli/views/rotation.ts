@@ -1,3 +1,4 @@
+import { readClusterRef } from '../../domain/cluster.js'
 import { counted } from '../../domain/counted.js'
 import { durationInWords } from '../../domain/duration.js'
 import { groupBy } from '../../domain/group-by.js'
@@ -6,7 +7,7 @@ import type { HsmId } from '../../domain/ids.js'
 import type { PasswordState } from '../../rotation/state.js'
 import type { HsmUserRow, Summary } from '../../rotation/summary.js'
 import { advise, type CommandLine, type RotationDocument } from '../advice/advise.js'
-import { formatCommand } from '../advice/command-line.js'
+import { type FlagChanges, formatCommand } from '../advice/command-line.js'
 import { Situation, step } from '../advice/situation.js'
 import type { NextStep } from '../error-report.js'
 import { renderNext } from '../error-report.js'
@@ -76,13 +77,22 @@ export const headlineOfRotation = (rotation: RotationDocument): string => {
 }
 
 /** What to do if nothing is wrong. */
-const usualNext = (situation: Situation, { outcome, users }: Summary): readonly NextStep[] => {
+const usualNext = (situation: Situation, summary: Summary): readonly NextStep[] => {
+  const { outcome, users } = summary
   if (outcome === 'running') return [step('Follow it', situation.onRotation('rotate status', { watch: true }))]
   if (outcome === 'paused') return [step('Continue', situation.retry())]
   if (outcome !== 'completed' || situation.typed('new-password').includes('current')) return []
-  const changes = { user: users.slice(0, 1), to: 'file:app-password' }
+  const changes = { ...regionOfStore(situation, summary), user: users.slice(0, 1), to: 'file:app-password' }
   const text = users.length === 1 ? 'Copy it to your application' : 'Copy each one to its application, for example'
   return [step(text, formatCommand(situation.line, 'store get', changes))]
+}
+
+/** `store get` has no `--source`, so without a family it needs the Region of a secret that has no ARN. */
+const regionOfStore = (situation: Situation, { clusters }: Summary): FlagChanges => {
+  const isByName = situation.typed('store').some((store) => /^secretsmanager:(?!arn:)/.test(store))
+  const [source] = situation.typed('source')
+  const region = (source === undefined ? clusters[0] : readClusterRef(source))?.region
+  return isByName && situation.line.family === null && region !== undefined ? { region } : {}
 }
 
 /** One line for a cluster, and one for each of its HSMs if they differ. */

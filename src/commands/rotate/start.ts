@@ -22,7 +22,6 @@ ${exitCodes({
   6: 'done with issues',
   130: 'interrupted before anything changed',
 })}`
-  static override usage = ['[FAMILY] [FLAGS]']
   static override examples = [
     '<%= config.bin %> <%= command.id %> payments',
     '<%= config.bin %> <%= command.id %> payments --plan plan.json --yes --json',

@@ -17,7 +17,7 @@ export default class StoreGet extends BaseCommand {
     `The password is never printed. A file gets mode 0600 and no newline; a command gets the password on stdin.
 
 ${exitCodes({ 0: 'copied', 2: 'a flag is wrong', 3: "the store doesn't have the password, or copying failed" })}`
-  static override usage = ['FAMILY [--user CU:NAME] [--label LABEL] --to file:PATH|command:CMD']
+  static override usage = ['--store STORE [--user CU:NAME] [--label LABEL] --to file:PATH|command:CMD']
   static override examples = [
     '<%= config.bin %> <%= command.id %> payments --to file:app-password',
     "<%= config.bin %> <%= command.id %> --store secretsmanager:hsm/payments --label pending --to 'command:vault kv put secret/hsm password=-'",

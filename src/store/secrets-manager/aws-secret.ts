@@ -8,6 +8,7 @@ import {
 } from '@aws-sdk/client-secrets-manager'
 import { NoAccess } from '../../adapters/aws/no-access.js'
 import { type OperatorError, refusal } from '../../domain/errors.js'
+import { shellWord } from '../../domain/shell-word.js'
 import type { Label } from '../store.js'
 import type { StoredValue } from './secret-value.js'
 
@@ -25,6 +26,7 @@ const RETRY_MS = [50, 200, 800, 2000]
 export interface Connection {
   readonly client: SecretsManagerClient
   readonly region: string | undefined
+  readonly profile: string | undefined
   readonly wait: (ms: number) => Promise<unknown>
 }
 
@@ -48,7 +50,8 @@ export class AwsSecret {
   /** Advice to run a command of the AWS CLI on this secret. */
   advice(text: string, action: string, flag = '--secret-id'): string {
     const region = this.aws.region === undefined ? '' : ` --region ${this.aws.region}`
-    return `aws secretsmanager ${action} ${flag} ${this.id}${region}   ${text}`
+    const profile = this.aws.profile === undefined ? '' : ` --profile ${shellWord(this.aws.profile)}`
+    return `aws secretsmanager ${action} ${flag} ${this.id}${region}${profile}   ${text}`
   }
 
   async holders(): Promise<Holders> {

@@ -41,7 +41,7 @@ export const secretsManagerStore = (id: string, options: SecretsOptions): Store 
       `--store 'secretsmanager:${id}/{user}'`,
     ])
   }
-  const connection = { ...secretClient(id, process.env, options), wait }
+  const connection = { ...secretClient(id, process.env, options), profile: options.profile, wait }
   return new SecretsManagerStore(id.replaceAll('{family}', family ?? ''), connection)
 }
 

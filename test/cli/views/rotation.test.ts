@@ -32,6 +32,14 @@ test('a completed rotation shows each cluster, and how to get the password', () 
   ])
 })
 
+test("without a family, store get is printed with the source's Region and only flags that it has", () => {
+  const flags = ['--source', 'us-east-1/cluster-aaaaaaaaaaa', '--store', 'secretsmanager:hsm', '--accounts', 'a.yaml']
+  const summary = play([...begun(), ...change(US), ...change(EU), finished('completed'), stopped()])
+  expect(renderRotation(summary, { command: 'rotate start', family: null, flags }).split('\n')).toContain(
+    '  lockstep store get --store secretsmanager:hsm --region us-east-1 --user CU:app --to file:app-password',
+  )
+})
+
 test('a paused rotation lists HSMs only if they differ, and every way out', () => {
   const problem = unreachable(hsmOf(EU, 1))
   expect(screenOf(...begun(), ...change(US), { type: 'problem', problem }, stopped(problem))).toEqual([
