@@ -6,7 +6,7 @@ const MEMORY_DUMPS = /^--(heapsnapshot[\w-]*|abort-on-uncaught-exception|abort_o
 /**
  * Refuses to handle passwords where Node was told to print what passes through its streams, or to write memory to disk.
  * Both happen below this program, which cannot take anything out of them. Diagnostic reports are no such thing: they
- * hold no memory, and the variables with credentials are gone before one can be written.
+ * hold no memory, and the variables with passwords are gone before one can be written.
  * @throws {OperatorError} `DIAGNOSTICS_SHOW_SECRETS` (exit 2)
  */
 export const refuseDiagnostics = (env: NodeJS.ProcessEnv, execArgv: readonly string[]): void => {

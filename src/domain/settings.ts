@@ -1,5 +1,5 @@
 /**
- * Values of flags by their long names, as a families file or a journal keeps them. Nothing secret: a SECRET says where a
+ * Values of flags by their long names, as `lockstep.yaml` has them. Nothing secret: a SECRET says where a
  * password comes from.
  */
 export type Settings = Readonly<Record<string, Setting>>

@@ -6,7 +6,7 @@ import { UnfitFile } from './trouble.js'
 const KNOWN = {
   // First, because it contains the marks of other kinds.
   bundle: { is: 'an evidence bundle', mark: /^r-\d{8}-\d{6}-[a-z0-9]{4}\/SHA256SUMS/ },
-  store: { is: 'a credential store', mark: /^(age-encryption\.org\/|-----BEGIN AGE ENCRYPTED FILE)/ },
+  store: { is: 'a password store', mark: /^(age-encryption\.org\/|-----BEGIN AGE ENCRYPTED FILE)/ },
   key: { is: 'a private key', mark: /^(AGE-SECRET-KEY-1|-----BEGIN [A-Z ]*PRIVATE KEY)/m },
   plan: { is: 'a plan', mark: /^\{\s*"schemaVersion".*"outcome": "planned"/s },
   runbook: { is: 'a runbook', mark: /^# Change the password of / },
@@ -43,7 +43,7 @@ export const requireReplaceable = async (path: string, written?: Written): Promi
 const requireSameKind = (text: string, written: Written): void => {
   const kind = Object.entries(KNOWN).find(([, { mark }]) => mark.test(text))
   if (kind?.[0] === written || (kind === undefined && written === 'secret')) return
-  const wanted = written === 'secret' ? 'a credential' : KNOWN[written].is
+  const wanted = written === 'secret' ? 'a password' : KNOWN[written].is
   throw new UnfitFile(
     kind === undefined
       ? `is there already and is not ${wanted}, so it is not replaced`

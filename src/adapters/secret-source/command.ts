@@ -13,7 +13,7 @@ const LARGEST = 64 * 1024
 /** How a command is run. */
 export interface CommandSettings {
   readonly env: NodeJS.ProcessEnv
-  /** The words of the command line: they tell which variables hold credentials. */
+  /** The words of the command line: they tell which variables hold passwords. */
   readonly argv: readonly string[]
   readonly timeoutMs: number
 }

@@ -13,7 +13,7 @@ import { type Ask, askOnTerminal, canAsk, fromPrompt } from './prompt.js'
 /** What fetching secrets needs from outside; each has the usual meaning where it is left out. */
 export interface SecretSourceParts {
   readonly env?: NodeJS.ProcessEnv
-  /** The words of the command line: they tell which variables hold credentials. */
+  /** The words of the command line: they tell which variables hold passwords. */
   readonly argv?: readonly string[]
   readonly ask?: Ask
   /** Whether there is a terminal to prompt on. */

@@ -6,7 +6,7 @@ const NAMED =
   /^(?:--[a-z][a-z-]*=)?(?:(?:CU|CO|PCO|PRECO|AU|crypto-user|admin):\w+=|(?:(?:[^:/=]+:)?[^:/=]+\/)?[\w-]{11,}=|webhook:)?env:([A-Za-z_][A-Za-z0-9_]*)$/
 
 /**
- * Variables that hold credentials for this program and are none of a child's business: those an argument names as
+ * Variables that hold passwords for this program and are none of a child's business: those an argument names as
  * `env:NAME`, and our own.
  */
 export const secretVariables = (argv: readonly string[]): readonly string[] => [

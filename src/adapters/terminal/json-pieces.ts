@@ -7,7 +7,7 @@ const TOGETHER = 64
 
 /**
  * A document as `JSON.stringify(document, null, 2)` writes it, with a line end behind it and fit for a terminal, in pieces:
- * one of 100,000 cells is never held as a whole.
+ * one of 100,000 rows is never held as a whole.
  */
 export function* jsonPieces(document: object): Generator<string> {
   let piece = ''

@@ -17,7 +17,7 @@ export interface Family {
   readonly settings: Settings
   /** File, line and column of its source, for errors. */
   readonly position: string
-  /** How old its credentials may become, in milliseconds; null where nothing is said. */
+  /** How old its passwords may become, in milliseconds; null where nothing is said. */
   readonly everyMs: number | null
 }
 

@@ -32,10 +32,10 @@ const settings = {
   ...Object.fromEntries(keys),
   every: checked((text) => parseTime(text, 'every'))
     .optional()
-    .describe('How old the credentials may become, e.g. 90d: lockstep families list --due shows what is older.'),
+    .describe('How old the passwords may become, e.g. 90d: lockstep families list --due shows what is older.'),
 }
 
-/** A family: flags by their names, and how old its credentials may become. */
+/** A family: flags by their names, and how old its passwords may become. */
 const Family = z.strictObject({
   ...settings,
   source: z

@@ -26,7 +26,7 @@ const asUtf16 = (content: string) => (path: string) => writeFile(path, Buffer.fr
 const FILES: readonly (readonly [what: string, make: (path: string) => Promise<void>, by: readonly Written[]])[] = [
   ['nothing', async () => undefined, ['store', 'plan', 'configuration', 'secret']],
   ['an empty file', text(''), ['store', 'plan', 'configuration', 'secret']],
-  ['a credential store', store, ['store']],
+  ['a password store', store, ['store']],
   ['a plan', text(JSON.stringify({ schemaVersion: 1, outcome: 'planned' }, null, 2)), ['plan']],
   ['a configuration of cmu', text(ofCmu), ['configuration']],
   ['a configuration of cloudhsm-cli', text(ofCli), ['configuration']],

@@ -201,7 +201,7 @@ export class LockTable {
 const WITHOUT = "If its Region is down, add --lock '' and make sure that no other host works on these clusters."
 
 const makeTable = (table: string): string =>
-  `aws dynamodb create-table --table-name ${table} --attribute-definitions AttributeName=clusterId,AttributeType=S --key-schema AttributeName=clusterId,KeyType=HASH --billing-mode PAY_PER_REQUEST`
+  `aws dynamodb create-table --table-name ${table} --attribute-definitions AttributeName=clusterId,AttributeType=S --key-schema AttributeName=clusterId,KeyType=HASH --billing-mode PAY_PER_REQUEST   create the table`
 
 const keyOf = (key: ClusterId): Record<string, AttributeValue> => ({ clusterId: { S: key } })
 
