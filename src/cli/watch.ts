@@ -12,16 +12,19 @@ import { openListeners } from './listeners.js'
 
 const POLL_MS = 250
 
-/** A start has its locks from the preflight on, but a journal only once its question is answered. */
-export const awaitJournal = async ({ clusterIds }: Sought, flags: Record<string, unknown>, { note }: Output) => {
+/**
+ * A start has its locks from the preflight on, but a journal only once its question is answered. A rotation of another
+ * state folder never gets one here, so the first journal ends the wait.
+ */
+export const awaitJournal = async (sought: Sought, flags: Record<string, unknown>, { note }: Output) => {
+  const { rotationId, clusterIds } = sought
   const locks = await rotationLocks({ endpointUrl: (flags['endpoint-url'] as string) || undefined })
   for (let polls = 0; ; polls += 1) {
-    const [found, journals] = [await locks.find(), await journalDirectory().list()]
-    const isStarting = found.some(
-      ({ clusterId, holder: { rotationId } }) =>
-        (clusterIds.length === 0 || clusterIds.includes(clusterId)) && rotationId && !journals.includes(rotationId),
-    )
-    if (!isStarting) return
+    const [found, journals] = [await locks.find(rotationId ?? undefined), await journalDirectory().list()]
+    const running = found
+      .filter(({ clusterId }) => clusterIds.length === 0 || clusterIds.includes(clusterId))
+      .flatMap(({ holder }) => holder.rotationId ?? [])
+    if (running.length === 0 || running.some((id) => journals.includes(id))) return
     if (polls === 0) note('Waiting for a rotation that is about to start.')
     await sleep(POLL_MS)
   }

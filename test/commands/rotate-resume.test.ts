@@ -1,6 +1,8 @@
 import { appendFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
+import { machineLocks } from '../../src/adapters/lock/machine-locks.js'
+import type { ClusterId, RotationId } from '../../src/domain/ids.js'
 import type { Ended } from '../helpers/lockstep.js'
 import { testFamily } from '../helpers/payments.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
@@ -96,7 +98,11 @@ test("status answers from the journal if the store fails, and says that it wasn'
   })
 })
 
-test('status --watch follows a running rotation to its end', async () => {
+test('status --watch follows a running rotation to its end, while another state folder has one too', async () => {
+  const other = await machineLocks().acquire(
+    [`cluster-${process.pid}` as ClusterId],
+    'r-20260301-031500-k7q2' as RotationId,
+  )
   const place = await fleet.at('watched')
   const gate = join(place.folder, 'gate')
   let watching: Promise<Ended> | undefined
@@ -107,5 +113,6 @@ test('status --watch follows a running rotation to its end', async () => {
         watching ??= place.run(['rotate', 'status', '--watch', '--json'], { onStderr: openGate })
     },
   })
+  await other.release()
   expect(await watching).toMatchObject({ ...COMPLETED, stderr: expect.stringContaining('canary') })
 })
