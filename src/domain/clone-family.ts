@@ -121,7 +121,5 @@ export const permissionAdvice = (problems: readonly DiscoveryProblem[]): readonl
   const regions = new Set(problems.filter(isDenied).map(({ region }) => region))
   return regions.size === 0
     ? []
-    : [
-        `allow cloudhsm:DescribeClusters in ${[...regions].join(', ')} to these credentials, then try again`,
-      ]
+    : [`allow cloudhsm:DescribeClusters in ${[...regions].join(', ')} to these credentials, then try again`]
 }

@@ -70,7 +70,10 @@ export const mistakeIn = (text: string, name: string): Mistake | null => {
   }
   // A shorter name and a colon stand at the head of some passwords by chance.
   if (name.length >= 3 && new RegExp(`^(?:\\w+:)?${name.replace(/\W/g, '\\$&')}:`, 'i').test(text)) {
-    return { looks: 'has the form NAME:password, as CLOUDHSM_PIN has it', instead: 'give only the part after the colon' }
+    return {
+      looks: 'has the form NAME:password, as CLOUDHSM_PIN has it',
+      instead: 'give only the part after the colon',
+    }
   }
   const found = FORMS.find(({ form }) => form.test(text.slice(0, LOOKED_AT)))
   if (found !== undefined) return found
