@@ -124,9 +124,8 @@ const replicate = async (run: OwningRun, job: Job, source: ReplicationSource): P
   } catch (error) {
     const named = error instanceof HsmFailure ? error.where.hsmIds.join() : null
     if (named === null || named === state.target.id) throw error
-    // The other end may be at fault, so this target does without it.
-    for (const user of state.users) if (user.sync === 'untried') user.sync = 'failed'
-    state.inspection = null
+    // The other end may be at fault. Without an inspection it's no origin, so that no other target waits for it.
+    for (const end of [state, run.fleet.get(source.target.id)]) if (end !== undefined) end.inspection = null
   }
 }
 

@@ -148,7 +148,11 @@ class Telling {
     const { record, decided } = this.witness.rotation ?? {}
     const wasRollback =
       process.state === 'ended' && process.commandLine.startsWith('rollback') && !codes.includes('TAKEN_OVER')
-    const canTurn = this.world.record !== null && record?.direction === 'forward' && record.knowsOld && decided === null
+    const canTurn =
+      this.world.record?.rotationId === process.rotationId &&
+      record?.direction === 'forward' &&
+      record.knowsOld &&
+      decided === null
     if (wasRollback && canTurn && this.#advice?.commands[0]?.startsWith('resume')) {
       this.witness.report('the advice after a rollback continues forward')
     }

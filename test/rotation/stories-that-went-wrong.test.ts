@@ -241,3 +241,11 @@ test('a rollback outlasts a command that was sent just before it got the lock', 
   await world.time.pass(120_000)
   expect(world.passwords()).toEqual({ a1: 'old', b1: 'old' })
 })
+
+test('an HSM that syncUser reads from is waited for once, if it goes silent', async () => {
+  const world = watched({ utility: 'cmu', clusters: [1, 3] })
+  world.at('login hsm-a1 admin', () => Object.assign(world.hsm('a1'), { network: 'silent' }), { nth: 2 })
+  const began = world.time.ms
+  expect((await world.A.run('start')).outcome).toBe('completed')
+  expect(world.time.ms - began).toBeLessThan(75_000)
+})
