@@ -131,8 +131,8 @@ export abstract class ExistingRotationCommand extends BaseCommand {
     const { journal } = this
     const own = journal?.record.rotationId
     const isOpenHere = journal !== null && isOpen(journal)
-    // A start that was killed before its record doesn't keep other machines from rotating.
-    if (store === null || (isOpenHere && journal.begun)) return own
+    // If a run was killed before it wrote its record, or after it removed it, another machine may have rotated since.
+    if (store === null || (isOpenHere && journal.begun && journal.finished === null)) return own
     const labels = await Promise.all(users.map((user) => store.read(user)))
     const isOfStore = journal?.runs.some(({ invocation }) => invocation.store === store.description)
     const ids = [isOpenHere || isOfStore ? own : null, ...labels.map(({ current }) => current?.rotationId)]

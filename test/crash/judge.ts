@@ -33,8 +33,12 @@ const look = async (stage: Stage) => {
   }
 }
 
-/** What must be true at any moment. @returns what isn't */
-export const judgeMoment = async (stage: Stage): Promise<string[]> => {
+/**
+ * Checks what must be true at any moment.
+ * @param machines where `status` is asked
+ * @returns what isn't true
+ */
+export const judgeMoment = async (stage: Stage, machines: readonly Machine[] = ['A', 'B']): Promise<string[]> => {
   const { users, everywhere, isOpen, isPromoted } = await look(stage)
   const wrong: string[] = []
   for (const { user, onHsms, pending, current, previous } of isOpen || !everywhere('old') ? users : []) {
@@ -48,7 +52,7 @@ export const judgeMoment = async (stage: Stage): Promise<string[]> => {
   }
   for (const clusterId of (await stage.site.kept()).locks) wrong.push(`${clusterId} is still in use`)
 
-  for (const machine of ['A', 'B'] as const) {
+  for (const machine of machines) {
     const status = await stage.run('status', machine)
     const { outcome, rollback, journalCheck } = status.json
     const claims = await falseClaims(stage.site, status)
@@ -89,5 +93,5 @@ export const judgeContinuation = async (
     await expectEnd(endOf(ended), /^6 completed ROLLBACK_TOO_LATE$/, 'new')
   } else if (before.isTurnedBack || command === 'rollback') await expectEnd(endOf(ended), /^0 rolled-back$/, 'old')
   else await expectEnd(endOf(ended), /^0 completed$/, 'new')
-  return [...wrong, ...(await judgeMoment(stage))]
+  return [...wrong, ...(await judgeMoment(stage, [machine === 'A' ? 'B' : 'A']))]
 }

@@ -15,8 +15,8 @@ import type { Command, Variant } from './variants.js'
 export type Machine = 'A' | 'B'
 
 const SECRET_ID = 'hsm/{user}'
-/** The timeout is long enough for `skip-waits.mjs`, with CMU too. */
-const WRITING = ['--admin=admin', '--admin-password=env:ADMIN', '--yes', '--response-timeout=180']
+/** The timeout is so long that `skip-waits.mjs` skips the wait for it, however long ago the kill was. */
+const WRITING = ['--admin=admin', '--admin-password=env:ADMIN', '--yes', '--response-timeout=3600']
 const HUNG_AFTER_MS = 90_000
 
 /** A site on which one variant is rotated, and which can be put back to an earlier moment. */

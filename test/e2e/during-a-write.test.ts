@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -11,6 +12,15 @@ import { expectCompleted, expectRolledBack } from './expectations.js'
 
 /** Short enough to wait for, and long enough for a busy machine. */
 const TIMEOUT_SECONDS = 8
+
+/** Unlike `process.kill`, the shell's doesn't stop at a process that has just ended. */
+const signalTree = (pid: number, signal: 'TERM' | 'KILL') =>
+  spawnSync('sh', [
+    '-c',
+    `kill -${signal} ${pid} ${descendantsOf(pid)
+      .map((child) => child.pid)
+      .join(' ')}`,
+  ])
 
 /** Starts a rotation, and returns when the source's first HSM has the new password while its second has a fault. */
 const startWrite = async (site: Site, fault: string, flags: readonly string[] = [], env = {}) => {
@@ -26,7 +36,7 @@ const startWrite = async (site: Site, fault: string, flags: readonly string[] = 
 test.concurrent('SIGTERM to every process, as from systemctl stop, lets a write finish', async () => {
   await using site = await openSite({ source: 2 })
   const { pid, ended, mend } = await startWrite(site, 'slow --ms 2000', ['--pause-before=canary'])
-  for (const target of [pid, ...descendantsOf(pid).map((child) => child.pid)]) process.kill(target, 'SIGTERM')
+  signalTree(pid, 'TERM')
   await mend()
 
   const paused = await ended
@@ -51,7 +61,7 @@ test.concurrent('a rollback after a kill waits for the write that is still on it
   const flags = [`--response-timeout=${TIMEOUT_SECONDS}`]
   // A killed program can't remove its temporary files.
   const { pid, ended, mend } = await startWrite(site, 'late --nth 1 --ms 4000', flags, { TMPDIR: site.folder })
-  for (const target of [pid, ...descendantsOf(pid).map((child) => child.pid)]) process.kill(target, 'SIGKILL')
+  signalTree(pid, 'KILL')
   await ended
   await mend()
 

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals'
-import { OFFICER_PASSWORD, OLD_PASSWORD } from '../helpers/payments.js'
+import { ADMIN_PASSWORD, OLD_PASSWORD } from '../helpers/payments.js'
 import { BATCH_USER, EU, EU_1, endOf, openSite, US, US_1, US_2, USER } from '../helpers/site.js'
 import { NEW_PASSWORD } from '../helpers/workplace.js'
 import { expectCompleted, expectRolledBack } from './expectations.js'
@@ -103,7 +103,7 @@ test('each cluster can have its own admin', async () => {
 test('a scheduler that repeats a wrong admin password causes one failed login in all', async () => {
   await using site = await openSite()
   for (const _run of [1, 2]) {
-    expect(endOf(await site.start([], { env: { ADMIN: `not-${OFFICER_PASSWORD}` } }))).toBe(
+    expect(endOf(await site.start([], { env: { ADMIN: `not-${ADMIN_PASSWORD}` } }))).toBe(
       '3 refused ADMIN_LOGIN_FAILED',
     )
   }

@@ -60,7 +60,7 @@ export const discoveryOf = (clusters: readonly Cluster[], problems: Discovery['p
     asked: clusters.map(({ region, profile }) => ({ region, profile })),
   })
 
-/** AWS with these clusters, at each question anew; remembers where it was asked. */
+/** AWS with these clusters, read at each call; remembers where it was asked. */
 export class MemoryClusterSource implements ClusterSource {
   readonly scopes: DiscoveryScope[] = []
 

@@ -21,7 +21,7 @@ export interface RegionAnswers {
 
 const root = join(fileURLToPath(import.meta.url), '../../../../fixtures/aws')
 
-/** The answers of a case of `fixtures/aws`, by Region; each call reads them anew. */
+/** The answers of a case of `fixtures/aws`, by Region; each call reads them again. */
 export const fixture = (name: string): Record<string, RegionAnswers> =>
   Object.fromEntries(
     readdirSync(join(root, name)).map((file) => [

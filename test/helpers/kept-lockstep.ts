@@ -13,7 +13,7 @@ const idle = worker[KEPT]
 const begin = async (): Promise<ChildProcess> => {
   const child = childProcess.fork(projectPath('dist/test/helpers/kept-program.js'), {
     env: { PATH: process.env['PATH'] },
-    execArgv: ['--no-opt'],
+    execArgv: process.execArgv.filter((flag) => flag === '--no-opt'),
     stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
   })
   await heard(child)
@@ -35,7 +35,7 @@ const hold = (child: ChildProcess, holds: boolean): void => {
 
 /**
  * As `lockstep`, but in a program that was loaded once for many commands, with the simulated utilities in it; in a process of
- * its own where somebody speaks to it meanwhile.
+ * its own if the test interacts with it.
  */
 export const keptLockstep = async (args: readonly string[], options: LockstepOptions = {}): Promise<Ended> => {
   const { env = {}, cwd = tmpdir(), stdin, onStderr, ownProcess = false, hungAfterMs } = options

@@ -11,7 +11,7 @@ export interface Ended {
   readonly stderr: string
   /**
    * stdout as one JSON document.
-   * @throws {SyntaxError} when anything else stands there too
+   * @throws {SyntaxError} if stdout has anything else
    */
   // biome-ignore lint/suspicious/noExplicitAny: a test states what it expects of the document
   readonly json: any

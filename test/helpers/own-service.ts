@@ -15,7 +15,7 @@ export const ownRotation = (): RotationId =>
     .toString(36)
     .padStart(4, '0')}` as RotationId
 
-/** Clusters reported by this service that somebody locks. */
+/** Clusters reported by this service that are in use. */
 export const lockedAt = async (endpointUrl: string): Promise<readonly ClusterId[]> => {
   const { host } = new URL(endpointUrl)
   return (await labels()).flatMap(({ name, clusterId }) => (name.endsWith(`/${host}`) ? [clusterId] : []))

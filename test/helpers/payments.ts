@@ -4,18 +4,15 @@ export interface TestFamily {
   readonly destination: string
   /** A second destination, where there is one. */
   readonly third?: string
-  /** As it stands in a fleet file. */
+  /** Its entry in a fleet file. */
   readonly spec: object
 }
-
-/** A cluster without clones: nothing but a source in us-east-1. */
-export type SingleFamily = Pick<TestFamily, 'source' | 'spec'>
 
 export interface FamilyOptions {
   /** HSMs of the source: how many (1 unless given), or a list as in a fleet file. */
   readonly source?: number | readonly object[]
   readonly destination?: number | readonly object[]
-  /** Beside the officers and the two crypto users, or in the place of one of them. */
+  /** They are added to the two admins and two crypto users, or replace one of them. */
   readonly users?: readonly { readonly name: string }[]
   /** Whether the destination was made from the source's backup. */
   readonly cloned?: boolean
@@ -31,12 +28,12 @@ export interface FamilyOptions {
   readonly hsmType?: string
 }
 
-export const OFFICER_PASSWORD = 'TEST-officer-1'
+export const ADMIN_PASSWORD = 'TEST-officer-1'
 export const OLD_PASSWORD = 'TEST-old-1'
 export const OLD_BATCH_PASSWORD = 'TEST-old-2'
 
 const USERS = [
-  { type: 'CO', name: 'admin', password: OFFICER_PASSWORD },
+  { type: 'CO', name: 'admin', password: ADMIN_PASSWORD },
   { type: 'CO', name: 'second_officer', password: 'TEST-officer-2' },
   { type: 'CU', name: 'app_crypto', password: OLD_PASSWORD },
   { type: 'CU', name: 'app_batch', password: OLD_BATCH_PASSWORD },
@@ -72,19 +69,6 @@ export const testFamily = (name: string, options: FamilyOptions = {}): TestFamil
     ...(third === undefined ? {} : { third: `ap-south-1/${thirdId}` }),
     spec: { name, users: usersWith(others), clusters },
   }
-}
-
-/**
- * A family of one cluster.
- * @param name up to eleven letters, part of the cluster ID
- */
-export const singleFamily = (
-  name: string,
-  { source = 1, users = [], hsmType = 'hsm2m.medium' }: Pick<FamilyOptions, 'source' | 'users' | 'hsmType'> = {},
-): SingleFamily => {
-  const clusterId = `cluster-${name.padEnd(11, 'x')}one`
-  const clusters = [{ clusterId, region: 'us-east-1', hsmType, hsms: source }]
-  return { source: `us-east-1/${clusterId}`, spec: { name, users: usersWith(users), clusters } }
 }
 
 const usersWith = (others: readonly { readonly name: string }[]) => [

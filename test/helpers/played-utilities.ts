@@ -8,7 +8,7 @@ import { run as cloudhsmCli } from '../../src/simulator/cloudhsm-cli/run.js'
 import { run as managementUtility } from '../../src/simulator/cmu/run.js'
 import type { Host } from '../../src/simulator/host.js'
 
-// An import would fix what whoever loads them later gets.
+// An import would freeze the exports before they are replaced.
 const require = createRequire(import.meta.url)
 
 interface PlayedOptions {
@@ -39,7 +39,7 @@ const behind = (file: string): ((host: Host, args: readonly string[]) => Promise
   return program === undefined || settings === undefined ? null : (host, args) => program(host, [settings, ...args])
 }
 
-/** What is printed, as long as somebody may hear it. */
+/** A stream that calls `print`. */
 const output = (print: (text: string) => void): Writable =>
   new Writable({
     decodeStrings: false,
@@ -73,7 +73,7 @@ const play = (
     if (!isTerminal) throw new Error('no terminal')
     return { input: stdin, write: (text: string) => stdout.write(text) }
   }
-  // Not before somebody listens.
+  // After the caller has added its listeners.
   setImmediate(async () => {
     try {
       await program({ cwd, env, stdin, stdout, stderr, killed: killed.signal, exit, openTerminal }, args)

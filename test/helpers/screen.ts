@@ -4,7 +4,7 @@ import { projectPath } from './lockstep.js'
 
 /** A program on a terminal, as a person sees it. */
 export interface Screen {
-  /** What stands on it, line by line. */
+  /** What it shows. */
   text(): string
   /** Waits until it shows that. @returns all that it shows then */
   until(shown: RegExp): Promise<string>

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll } from '@jest/globals'
-import { fleetOf, type SingleFamily, type TestFamily } from './payments.js'
+import { fleetOf, type TestFamily } from './payments.js'
 import { type RunningFleet, simulate } from './simulator.js'
 import { type Workplace, workplace } from './workplace.js'
 
@@ -17,7 +17,7 @@ export interface SharedFleet<Name extends string> {
  * @param settings of the fleet file, beside the families
  */
 export const sharedFleet = <Name extends string>(
-  families: Readonly<Record<Name, TestFamily | SingleFamily>>,
+  families: Readonly<Record<Name, TestFamily>>,
   settings: object = {},
 ): SharedFleet<Name> => {
   let fleet: RunningFleet | null = null
@@ -27,7 +27,7 @@ export const sharedFleet = <Name extends string>(
     return fleet
   }
   beforeAll(async () => {
-    fleet = await simulate(fleetOf(Object.values<TestFamily | SingleFamily>(families), settings))
+    fleet = await simulate(fleetOf(Object.values<TestFamily>(families), settings))
   })
   afterAll(async () => {
     await fleet?.stop()

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import type { SigningRequest } from '../../src/approvals/signing-request.js'
-import { OFFICER_PASSWORD } from './payments.js'
+import { ADMIN_PASSWORD } from './payments.js'
 
 /** Admins who can approve what `admin` does. */
 export const APPROVERS = ['alice', 'bob', 'carol'] as const
@@ -14,8 +14,8 @@ export const QUORUM_AND_MFA = {
   sourceFields: { quorum: 2 },
   destinationFields: { quorum: 2 },
   users: [
-    { type: 'CO', name: 'admin', password: OFFICER_PASSWORD, mfaKey: 'generate' },
-    ...APPROVERS.map((name) => ({ type: 'CO', name, password: OFFICER_PASSWORD, quorumKey: 'generate' })),
+    { type: 'CO', name: 'admin', password: ADMIN_PASSWORD, mfaKey: 'generate' },
+    ...APPROVERS.map((name) => ({ type: 'CO', name, password: ADMIN_PASSWORD, quorumKey: 'generate' })),
   ],
 }
 

@@ -10,7 +10,7 @@ import type { Label, Store, Version } from '../../src/store/store.js'
 import { keptLockstep } from './kept-lockstep.js'
 import type { Ended, LockstepOptions } from './lockstep.js'
 import { lockedAt } from './own-service.js'
-import { OFFICER_PASSWORD, OLD_BATCH_PASSWORD, OLD_PASSWORD, type SingleFamily, type TestFamily } from './payments.js'
+import { ADMIN_PASSWORD, OLD_BATCH_PASSWORD, OLD_PASSWORD, type TestFamily } from './payments.js'
 import type { RunningFleet } from './simulator.js'
 import { STORE_IDENTITY, STORE_RECIPIENT } from './store-key.js'
 
@@ -58,12 +58,12 @@ export interface Workplace {
 }
 
 /** @param fleet where the family's HSMs are */
-export const workplace = async (fleet: RunningFleet, family: TestFamily | SingleFamily): Promise<Workplace> => {
+export const workplace = async (fleet: RunningFleet, family: TestFamily): Promise<Workplace> => {
   const folder = await mkdtemp(join(tmpdir(), 'lockstep-e2e-'))
   const [stateDir, tempDir] = [join(folder, 'state'), join(folder, 'temp')]
   await mkdir(tempDir)
   const storePath = join(folder, 'credentials.age')
-  const { destination, third }: Partial<TestFamily> = family
+  const { destination, third } = family
   const destinations = [destination, third].filter((ref) => ref !== undefined)
   const clusterIds = [family.source, ...destinations].map((ref) => ref.split('/')[1] ?? '')
   const env = {
@@ -71,7 +71,7 @@ export const workplace = async (fleet: RunningFleet, family: TestFamily | Single
     HOME: folder,
     TMPDIR: tempDir,
     LOCKSTEP_STATE_DIR: stateDir,
-    ADMIN: OFFICER_PASSWORD,
+    ADMIN: ADMIN_PASSWORD,
     NEW: NEW_PASSWORD,
     OLD: OLD_PASSWORD,
     OLD_BATCH: OLD_BATCH_PASSWORD,

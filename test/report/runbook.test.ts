@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals'
 import { spawn } from '@lydell/node-pty'
-import { cmuFamily, OFFICER_PASSWORD, OLD_PASSWORD, testFamily } from '../helpers/payments.js'
+import { ADMIN_PASSWORD, cmuFamily, OLD_PASSWORD, testFamily } from '../helpers/payments.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
 import { NEW_PASSWORD, type Workplace } from '../helpers/workplace.js'
 
@@ -14,7 +14,7 @@ const type = ([program = '', ...args]: string[], lines: string[], password: stri
     const terminal = spawn(path, args, { cwd: folder, env, cols: 200 })
     let [screen, answered, line] = ['', 0, '']
     const answerTo = (question: string): string | undefined => {
-      if (/password: ?$/.test(question)) return /^login.* admin/.test(line) ? OFFICER_PASSWORD : password
+      if (/password: ?$/.test(question)) return /^login.* admin/.test(line) ? ADMIN_PASSWORD : password
       if (/\(y\/n\)\? ?$/.test(question)) return 'y'
       if (/\(R\/I\/A\): ?$/.test(question)) return 'A'
       if (!/\n[\w.@ -]+> ?$/.test(question)) return undefined

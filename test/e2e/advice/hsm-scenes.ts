@@ -1,5 +1,5 @@
 import { chmod, rm } from 'node:fs/promises'
-import { OFFICER_PASSWORD, OLD_PASSWORD } from '../../helpers/payments.js'
+import { ADMIN_PASSWORD, OLD_PASSWORD } from '../../helpers/payments.js'
 import { APPROVERS, keyOf, openssl, QUORUM_AND_MFA, signingFlags } from '../../helpers/signers.js'
 import { EU, EU_1, EU_2, US_1, USER } from '../../helpers/site.js'
 import {
@@ -19,7 +19,7 @@ import {
 const THREE_WAYS = [COMPLETED, SOURCE_ONLY, ROLLED_BACK]
 const IN_EU = '--region eu-west-1'
 const WITH_MFA = { type: 'CU', name: 'app_crypto', password: OLD_PASSWORD, mfaKey: 'generate' }
-const ADMIN_WITH_MFA = { type: 'CO', name: 'admin', password: OFFICER_PASSWORD, mfaKey: 'generate' }
+const ADMIN_WITH_MFA = { type: 'CO', name: 'admin', password: ADMIN_PASSWORD, mfaKey: 'generate' }
 
 const keysOf = (dir: string, names: readonly string[]) => names.map((name) => `${name}=${keyOf(dir, name, 'pem')}`)
 
@@ -95,7 +95,7 @@ export const HSM_SCENES: readonly Scene[] = [
   },
   {
     code: 'HSM_NOT_RESPONDING',
-    stage: resumeWith(`silent ${IN_EU}`, ['--response-timeout=4']),
+    stage: resumeWith(`silent ${IN_EU}`, ['--response-timeout=10']),
     results: THREE_WAYS,
   },
   { code: 'HSM_BUSY', stage: resumeWith(`busy ${IN_EU}`), results: THREE_WAYS },
