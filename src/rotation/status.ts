@@ -59,6 +59,8 @@ export const readStatus = async (
   // While a run on this machine works, its journal is the best source. A frozen run may have been taken over.
   const isOwner = stored === null || (stored.ending === null && hasRun(state, stored.record.owner))
   if (running && local?.stopped === null && isOwner) {
+    // The store gets each record before the journal does.
+    if (stored !== null) applyRecord(state, stored.record)
     return { state, summary: summarize(state, true), journalCheck: 'not-checked' }
   }
 

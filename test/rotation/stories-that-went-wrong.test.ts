@@ -249,3 +249,10 @@ test('an HSM that syncUser reads from is waited for once, if it goes silent', as
   expect((await world.A.run('start')).outcome).toBe('completed')
   expect(world.time.ms - began).toBeLessThan(75_000)
 })
+
+test('status beside a frozen run promises no rollback that the record rules out', async () => {
+  const world = watched()
+  world.at('after-change', () => world.at('store.put', 'sleep'))
+  await world.A.run('start --new-password current')
+  expect((await world.A.status()).rollback.possible).toBe(false)
+})
