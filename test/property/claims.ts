@@ -4,7 +4,8 @@ import type { HsmUserRow, Summary } from '../../src/rotation/summary.js'
 import type { Hsm } from '../world/fleet.js'
 import type { Machine } from '../world/machine.js'
 import { PASSWORD_MARK } from '../world/passwords.js'
-import { fails, type Process } from '../world/process.js'
+import { type Call, fails, type Process } from '../world/process.js'
+import { MOVES_LABEL } from '../world/world.js'
 import { isWrite } from './calls.js'
 import { directionOf, type Rotation } from './rotations.js'
 import { has, type Witness } from './witness.js'
@@ -124,7 +125,11 @@ export class Claims {
   }
 
   /** `rollback.possible` has to be what the next rollback finds. */
-  #checkRollback({ outcome, codes, storeVersion }: Process): void {
+  #checkRollback(process: Process): void {
+    const { outcome, codes, storeVersion, world, calls } = process
+    // A run that woke beside the rollback may have promoted the password first.
+    const isRace = (call: Call) => MOVES_LABEL.includes(call.name) && call.index > (calls[0]?.index ?? 0)
+    if (world.processes.some((other) => other !== process && other.calls.some(isRace))) return
     const isRefused = codes.includes('CANNOT_ROLL_BACK') || codes.includes('ROLLBACK_TOO_LATE')
     const broken = this.#promises.find(
       ({ possible, version }) =>
