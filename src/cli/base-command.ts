@@ -137,13 +137,15 @@ export abstract class BaseCommand extends Command {
     }
     const [report, exitCode] = [reportOf(error), exitCodeOf(error) as ExitCode]
     if (report.next.length > 0 || exitCode !== EXIT.usage) return { report, exitCode }
-    const [, unknown] = /^Nonexistent flags?: --([^\s,]+)/.exec(error.message) ?? []
+    const [, unknown] = /^Nonexistent flags?: --([^\s,=]+)/.exec(error.message) ?? []
     const meant = unknown === undefined ? [] : nearest(unknown, Object.keys(this.ctor.flags ?? {}))
     const next = [
       ...meant.map((flag) => `Did you mean --${flag}?`),
       `lockstep ${this.line.command} --help   see the flags`,
     ]
-    const message = error.message.replace(/\nSee more help.*/s, '').replace(/\s*\n\s*/g, ' ')
+    // The value of an unknown flag may be a password.
+    const text = unknown === undefined ? error.message : error.message.replace(/=.*/, '')
+    const message = text.replace(/\nSee more help.*/s, '').replace(/\s*\n\s*/g, ' ')
     return { report: { ...report, message, next: next.map(nextStepOf) }, exitCode }
   }
 }

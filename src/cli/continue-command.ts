@@ -69,6 +69,11 @@ export abstract class ContinueCommand extends ExistingRotationCommand {
     const options = readRunOptions(flags)
     const skip = [...options.skip, ...record.skipped.flatMap(({ clusterId, hsmId }) => (hsmId ? [] : clusterId))]
     const about = { clusters: record.clusters.map(refOf), skip, users: record.users.map(parseUserRef) }
+    for (const hook of ['before-change', 'after-change'] as const) {
+      const wasTyped = this.journal?.runs.some(({ invocation }) => invocation.flags.includes(`--${hook}`))
+      if (wasTyped && flags[hook] === undefined)
+        this.note(`Warning: an earlier run had --${hook}, and this one doesn't.`)
+    }
     const aws = await awsFor(flags, about.clusters, run)
     const people = await readPeople(flags, about)
     const passwords = await this.#passwords(flags, record)

@@ -88,6 +88,8 @@ export abstract class ExistingRotationCommand extends BaseCommand {
     const record = own ?? records[0]
     const rotationId = record?.rotationId ?? sought.rotationId ?? (await this.#newestRotation(store, users))
     if (rotationId === undefined) throw this.#journalErrors[0] ?? new ProblemError({ code: 'NO_ROTATION' })
+    // Without the store, an older rotation must not pass for the one whose journal is damaged.
+    if (store === null && this.#journalErrors[0] !== undefined) throw this.#journalErrors[0]
     for (const { message } of this.#journalErrors) this.note(`Warning: ${message}`)
     return { record, rotationId, users: record?.users ?? users }
   }
@@ -105,7 +107,10 @@ export abstract class ExistingRotationCommand extends BaseCommand {
       return await read(await this.openStore(flags, 'store' in this.typed || this.journal === null))
     } catch (error) {
       if (!(error instanceof OperatorError) || error.code === 'INTERRUPTED' || this.journal === null) throw error
-      if (error.code !== 'STORE_KEYS') this.note(`Warning: ${error.message}`)
+      if (error.code === 'STORE_KEYS') return read(null)
+      // An ended rotation says nothing about whether another machine has begun a newer one.
+      if (!isOpen(this.journal) && flags.rotation === undefined) throw error
+      this.note(`Warning: ${error.message}`)
       return read(null)
     }
   }

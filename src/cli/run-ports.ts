@@ -111,7 +111,7 @@ export const invocationOf = (
 
 export const askToTakeOver = async (flags: RunFlags, { pid, host }: Owner, { listeners }: Run) => {
   await listeners.beforeQuestion()
-  return ask(flags, `Has process ${pid} on ${host} stopped? If it still runs, it stops before its next change.`)
+  return ask(flags, `Process ${pid} on ${host} may still be running. Take over? It can then change nothing more.`)
 }
 
 /** AWS as the flags describe it. It says so if the Region of one of these clusters is slow. */

@@ -30,7 +30,7 @@ export const soughtBy = (values: Values): Sought => ({
 /**
  * The journal that a command means: the named one, the family's newest, the only open one, or else the newest.
  * A start that stored nothing counts only if there is nothing else.
- * @returns also the errors of journals that can't be read, and might be the one
+ * @returns also the errors of newer journals that can't be read, and might be the one
  * @throws {OperatorError} `SEVERAL_ROTATIONS` (exit 2)
  */
 export const findJournal = async (journals: Journals, sought: Sought, line: CommandLine) => {
@@ -40,7 +40,7 @@ export const findJournal = async (journals: Journals, sought: Sought, line: Comm
   for (const rotationId of sought.rotationId === null ? (await journals.list()).toReversed() : [sought.rotationId]) {
     const state = await readState(journals, rotationId).catch((error) => {
       if (!(error instanceof OperatorError)) throw error
-      errors.push(error)
+      if (!states.some(({ begun }) => begun)) errors.push(error)
     })
     if (state && isSought(sought, state.record)) states.push(state)
     if (isNarrow && states.at(-1)?.begun) break

@@ -31,8 +31,9 @@ export const listFamily = (family: Family, rotations: readonly RotationState[], 
   const dueAt = last === undefined || everyMs === null ? null : new Date(Date.parse(last.startedAt) + everyMs)
   const open = rotationsOf(rotations, family).filter(isOpen)
   const needsCatchingUp = histories.some(({ clusterId, history }) => {
-    const completed = history.findLast(isCompleted)
-    return completed !== undefined && hasSkipped(completed, clusterId)
+    // A rollback concerns only the clusters that were changed.
+    const last = history.findLast((state) => isCompleted(state) || state.record.written.includes(clusterId))
+    return last !== undefined && hasSkipped(last, clusterId)
   })
 
   const nextOf = (): ListedFamily['next'] => {

@@ -19,7 +19,7 @@ export const concludeRotation = async (
 ): Promise<Status> => {
   const status = await readStatus(sought, ports)
   const { state, summary } = status
-  const local = await readState(ports.journals, sought.rotationId)
+  const local = status.journalCheck === 'modified' ? null : await readState(ports.journals, sought.rotationId)
   const isOpenHere = local !== null && isOpen(local)
 
   if (isOpenHere && state.stopped !== null && !['paused', 'running'].includes(summary.outcome)) {

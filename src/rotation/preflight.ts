@@ -1,5 +1,3 @@
-import type { UserKey } from '../domain/hsm-user.js'
-import type { Secret } from '../domain/secret.js'
 import { HsmFailure } from '../hsm/hsm-client.js'
 import { whereOf } from '../hsm/target.js'
 import { adminTargetsOf, logInAdmins } from './admin.js'
@@ -7,6 +5,7 @@ import { attemptWithRetries } from './attempt.js'
 import { hasMfa, staffProblem, userProblems } from './eligibility.js'
 import type { TargetState } from './fleet.js'
 import { inspect, isMissing } from './inspect.js'
+import type { UserPasswords } from './passwords.js'
 import type { PendingRecord } from './pending-record.js'
 import type { Plan, RollbackVerdict } from './plan.js'
 import type { RunOptions } from './ports.js'
@@ -59,16 +58,13 @@ export const checkStaff = async (run: Run, record: PendingRecord): Promise<void>
  * Logs in with each old password on every target, so that a rollback never sets a password that a target didn't have.
  * @returns why a rollback isn't safe; empty if it is
  */
-export const checkOldPasswords = async (
-  run: Run,
-  passwords: readonly { readonly user: UserKey; readonly password: Secret; readonly typed: boolean }[],
-): Promise<readonly Problem[]> => {
+export const checkOldPasswords = async (run: Run, passwords: readonly UserPasswords[]): Promise<readonly Problem[]> => {
   const problems: Problem[] = []
   const check = async (state: TargetState, index: number): Promise<void> => {
     const progress = state.users[index]
-    const old = passwords[index]
-    if (!progress?.row || isMissing(progress.row) || old === undefined) return
-    const { user, password, typed } = old
+    const { user, old: password, typed, labels } = passwords[index] as UserPasswords
+    if (!progress?.row || isMissing(progress.row) || password === null) return
+    const stored = Boolean(labels.current?.password)
     let sent = false
     try {
       const onSend = () => {
@@ -77,7 +73,8 @@ export const checkOldPasswords = async (
       const job = { state, progress, user, password, which: 'old' } as const
       const result = await logIn(run, job, progress.row, { oneFirst: true, onSend })
       const refuser = typeof result === 'string' ? state.target : result
-      if (result !== 'accepted') problems.push({ code: 'OLD_PASSWORD_REFUSED', where: whereOf(refuser), user, typed })
+      if (result !== 'accepted')
+        problems.push({ code: 'OLD_PASSWORD_REFUSED', where: whereOf(refuser), user, typed, stored })
     } catch (error) {
       if (error instanceof ProblemError) return void problems.push(error.problem)
       // It may have been a failed login, so it isn't repeated.

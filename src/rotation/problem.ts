@@ -32,7 +32,8 @@ export type UserProblem =
   | At<'USER_MISSING' | 'USER_NEEDS_MFA' | 'USER_LOGGED_IN' | 'NOT_VERIFIED', { user: UserKey }>
   | At<'USER_INCONSISTENT', { user: UserKey; attributes: readonly string[] }>
   | At<'USER_LOCKED', { user: UserKey; isAdmin: boolean }>
-  | At<'OLD_PASSWORD_REFUSED', { user: UserKey; typed: boolean }>
+  /** `typed`: it isn't the store's. `stored`: the store has one. */
+  | At<'OLD_PASSWORD_REFUSED', { user: UserKey; typed: boolean; stored?: boolean }>
   | At<'CHANGE_FAILED', { user: UserKey; detail: string }>
 
 export type RunProblem =
@@ -52,7 +53,8 @@ export type RunProblem =
   | Of<'OWNER_MAY_BE_RUNNING' | 'KILLED', { owner: Owner }>
   | Of<'TAKEN_OVER', { owner: Owner | null }>
   | Of<'PAUSE_REQUESTED', { before: Stage }>
-  | Of<'HOOK_FAILED', { hook: 'before-change' | 'after-change'; detail: string }>
+  /** `isMissing`: it failed in an earlier run, and this one has no such hook. */
+  | Of<'HOOK_FAILED', { hook: 'before-change' | 'after-change'; detail: string; isMissing?: true }>
   /** The old password isn't known, and something was written. */
   | Of<'CANNOT_ROLL_BACK'>
   /** `versions` has the old password of each user, as far as the store knows them. */

@@ -15,7 +15,7 @@ import { recordIn } from './record-store.js'
 import { newOwner, type Run, stopIfInterrupted, withRun } from './run.js'
 import { requireSomethingLeft } from './skips.js'
 import { applyRecord, type RotationState, stateOf } from './state.js'
-import { rollbackVerdict } from './summary.js'
+import { endingOf, rollbackVerdict } from './summary.js'
 import { announceWait } from './waits.js'
 
 export interface ResumeRequest extends RunOptions {
@@ -56,13 +56,15 @@ export const resumeRotation = (request: ResumeRequest, ports: RotationPorts): Pr
 
     const changing = !promoted && !found.finishing
     const turned = { ...found, owner, held: null, ...decide(request, found, promoted) }
+    // Before anything that may take long, so that the question doesn't come when the operator has left.
+    const mayRun = found.held === null && !ranHere(found.owner, history, ports.process.host)
+    if (mayRun && !request.leased && !request.dryRun) await confirmTakeover(run, found.owner)
+    await requireFailedHook(run, found, promoted)
     const record = changing ? await readInventory(run, turned, request) : turned
     if (changing) requireSomethingLeft(record)
     if (request.dryRun) return
 
     const known = knownQuietAt(found, history, ports.process.host)
-    const mayRun = found.held === null && !ranHere(found.owner, history, ports.process.host)
-    if (mayRun && !request.leased) await confirmTakeover(run, found.owner)
     stopIfInterrupted(run)
     await recorder.openJournal(ports.journals)
     const ownership = await Ownership.take(record, pending, pending, ports, recorder)
@@ -107,6 +109,14 @@ const newPassword = async (request: ResumeRequest, { store }: RotationPorts, rec
   else if (!record.replacing.includes(user)) password = await request.newPasswordOf(user)
   if (password === null) throw new ProblemError({ code: 'NEW_PASSWORD_MISSING', user })
   return password
+}
+
+/** A resume without the hook would end the rotation, and leave the applications stopped. */
+const requireFailedHook = async ({ ports, recorder }: Run, found: PendingRecord, promoted: boolean): Promise<void> => {
+  const failed = found.held?.problems[0]
+  if (failed?.code !== 'HOOK_FAILED' || failed.hook !== 'after-change' || ports.hooks['after-change']) return
+  await recorder.emit({ type: 'finished', outcome: endingOf(found, promoted), elsewhere: false })
+  throw new ProblemError({ ...failed, isMissing: true })
 }
 
 const confirmTakeover = async ({ ports }: Run, owner: Owner): Promise<void> => {

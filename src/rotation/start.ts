@@ -121,8 +121,7 @@ const begin = async (run: ReadingRun, draft: PendingRecord, request: PlanRequest
 
 /** With `--no-rollback`, an old password that a target refuses only counts as unknown. */
 const acceptsOld = async (run: Run, passwords: readonly UserPasswords[], request: StartRequest): Promise<boolean> => {
-  const known = passwords.flatMap(({ user, old, typed }) => (old === null ? [] : [{ user, password: old, typed }]))
-  const problems = await checkOldPasswords(run, known)
+  const problems = await checkOldPasswords(run, passwords)
   if (request.noRollback !== 'accepted') stopAt(problems)
   return problems.length === 0
 }

@@ -1,3 +1,4 @@
+import { OperatorError } from '../domain/errors.js'
 import type { UserKey } from '../domain/hsm-user.js'
 import type { RotationId } from '../domain/ids.js'
 import type { Store } from '../store/store.js'
@@ -6,7 +7,7 @@ import type { Ending, PendingRecord, RunCheckpoint } from './pending-record.js'
 import { type Problem, ProblemError } from './problem.js'
 import { findEnding, findRecords } from './record-store.js'
 import { applyEntry, applyRecord, hasRun, type RotationState, stateOf } from './state.js'
-import { type Summary, summarize } from './summary.js'
+import { endingOf, type Summary, summarize } from './summary.js'
 
 export interface RotationRef {
   readonly rotationId: RotationId
@@ -42,6 +43,7 @@ export const readState = async (
 /**
  * What the journal and the store say together. Only the store shows what other machines did.
  * @throws {ProblemError} `NO_ROTATION`
+ * @throws {OperatorError} `JOURNAL_BROKEN`, unless the store has the rotation
  */
 export const readStatus = async (
   { rotationId, users }: RotationRef,
@@ -51,11 +53,16 @@ export const readStatus = async (
   // The lock first: a run writes its last line before it releases its lock.
   const running = await ports.isRunning(rotationId)
   const hashes: string[] = []
-  const local = await readState(journals, rotationId, (sha256) => hashes.push(sha256))
+  let damage: OperatorError | null = null
+  const local = await readState(journals, rotationId, (sha256) => hashes.push(sha256)).catch((error) => {
+    if (!(error instanceof OperatorError) || error.code !== 'JOURNAL_BROKEN') throw error
+    damage = error
+    return null
+  })
   const stored = store && (await readStored(store, rotationId, local?.record.users.slice(0, 1) ?? users))
 
   const state = local ?? (stored && stateOf(stored.record))
-  if (state === null) throw new ProblemError({ code: 'NO_ROTATION' })
+  if (state === null) throw damage ?? new ProblemError({ code: 'NO_ROTATION' })
   // While a run on this machine works, its journal is the best source. A frozen run may have been taken over.
   const isOwner = stored === null || (stored.ending === null && hasRun(state, stored.record.owner))
   if (running && local?.stopped === null && isOwner) {
@@ -66,7 +73,7 @@ export const readStatus = async (
 
   if (stored !== null) applyStored(state, stored)
   else if (store !== null) applyNotStored(state)
-  const journalCheck = compare(state, hashes, stored?.checkpoint ?? null)
+  const journalCheck = damage !== null ? 'modified' : compare(state, hashes, stored?.checkpoint ?? null)
   const summary = summarize(state)
   const modified: Problem[] = journalCheck === 'modified' ? [{ code: 'JOURNAL_MODIFIED' }] : []
   const outcome = summary.problems[0]?.code === 'OWNER_MAY_BE_RUNNING' ? 'running' : summary.outcome
@@ -104,8 +111,7 @@ const applyStored = (state: RotationState, { record, promoted, ending }: Stored)
     state.stopped = { problems: [], at: ending.endedAt }
   } else if (record.held !== null) {
     const at = state.stopped?.at ?? record.owner.since
-    const outcome = record.direction === 'back' && !promoted ? 'rolled-back' : 'completed'
-    state.finished = record.finishing ? { outcome, at } : null
+    state.finished = record.finishing ? { outcome: endingOf(record, promoted), at } : null
     if (!isLocal || state.stopped === null) state.stopped = { problems: record.held.problems, at }
   } else if (!isLocal) {
     state.finished = null

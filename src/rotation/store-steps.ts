@@ -3,6 +3,7 @@ import type { OwningRun } from './owning-run.js'
 import type { PendingRecord, RunCheckpoint } from './pending-record.js'
 import { ProblemError } from './problem.js'
 import { type RecordPointer, recordFor, writeEnding } from './record-store.js'
+import { endingOf } from './summary.js'
 import { announceWait, waitUntil } from './waits.js'
 
 const userAt = ({ ownership }: OwningRun, index: number) => ownership.record.users[index] as UserKey
@@ -64,9 +65,6 @@ export const promote = async (run: OwningRun, index: number): Promise<void> => {
 export const isPromoted = ({ labels, ownership }: OwningRun): boolean =>
   labels.some(({ current }) => current?.rotationId === ownership.record.rotationId)
 
-const outcomeOf = (run: OwningRun) =>
-  run.ownership.record.direction === 'back' && !isPromoted(run) ? 'rolled-back' : 'completed'
-
 /** If the hook fails, the record stays, so that `resume` runs it again. */
 export const runAfterHook = async (run: OwningRun): Promise<void> => {
   const { ownership, recorder } = run
@@ -75,7 +73,7 @@ export const runAfterHook = async (run: OwningRun): Promise<void> => {
   if (hook === undefined) return
 
   await ownership.check()
-  const outcome = outcomeOf(run)
+  const outcome = endingOf(ownership.record, isPromoted(run))
   const hasIssues = outcome === 'completed' && ownership.record.skipped.length > 0
   const error = await hook(ownership.record, hasIssues ? 'completed-with-issues' : outcome)
   await recorder.emit({ type: 'hook', hook: 'after-change', error })
@@ -109,7 +107,7 @@ const noteEnding = async (run: OwningRun): Promise<void> => {
   // The ending is written only once, so a run that takes over from here must not come to another one.
   if (isPromoted(run)) await ownership.check()
   else await ownership.update({ finishing: true })
-  const outcome = outcomeOf(run)
+  const outcome = endingOf(ownership.record, isPromoted(run))
   await run.recorder.emit({ type: 'finished', outcome, elsewhere: false })
   const endedAt = run.recorder.state.finished?.at ?? ports.clock.now().toISOString()
   const checkpoint = checkpointOf(run)

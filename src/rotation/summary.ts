@@ -30,6 +30,8 @@ export interface Summary {
   readonly family: string | null
   readonly users: readonly UserKey[]
   readonly direction: 'forward' | 'back'
+  /** It sets the store's current password again, so `new` and `old` both mean that one. */
+  readonly repeat: boolean
   readonly outcome: Outcome
   readonly step: RotationStep
   readonly startedAt: string
@@ -48,6 +50,10 @@ export interface Summary {
   /** The first one is the one to show. Empty if nothing is wrong. */
   readonly problems: readonly Problem[]
 }
+
+/** How a rotation ends once every target is verified. */
+export const endingOf = ({ direction }: PendingRecord, promoted: boolean): 'completed' | 'rolled-back' =>
+  direction === 'back' && !promoted ? 'rolled-back' : 'completed'
 
 /** The one answer to "can we go back?". The plan, `status` and `rollback` itself all use it. */
 export const rollbackVerdict = (record: PendingRecord, promoted: boolean): RollbackVerdict => {
@@ -70,6 +76,7 @@ export const summarize = (state: RotationState, running = false): Summary => {
     family: record.family,
     users: record.users,
     direction: state.promoted ? 'forward' : record.direction,
+    repeat: record.repeat,
     outcome,
     step: state.step,
     startedAt: record.startedAt,

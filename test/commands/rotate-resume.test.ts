@@ -116,3 +116,21 @@ test('status --watch follows a running rotation to its end, while another state 
   await other.release()
   expect(await watching).toMatchObject({ ...COMPLETED, stderr: expect.stringContaining('canary') })
 })
+
+test("status never shows an older rotation in the place of one that it can't read", async () => {
+  const place = await fleet.at('damaged')
+  await place.start(PAUSE)
+  await place.rollback()
+  const { rotationId } = (await place.start(PAUSE)).json
+  await appendFile(join(place.stateDir, 'rotations', `${rotationId}.jsonl`), '{}\n{}\n')
+  const status = (flags: readonly string[]) => place.run(['rotate', 'status', '--json', ...flags])
+
+  expect(await status([])).toMatchObject({ exitCode: 3, json: { error: { code: 'JOURNAL_BROKEN' } } })
+  expect(await status(place.storeFlags)).toMatchObject({
+    exitCode: 4,
+    json: { rotationId, outcome: 'paused', journalCheck: 'modified' },
+  })
+
+  await place.rollback()
+  expect(await status(['--store=command:false'])).toMatchObject({ json: { error: { code: 'STORE_UNREADABLE' } } })
+})

@@ -21,6 +21,7 @@ test('after a failed --after-change a start is refused, and resume runs only the
   expect(endOf(await site.start(['--after-change=false']))).toBe('6 completed HOOK_FAILED')
   expect(endOf(await site.status())).toBe('6 completed HOOK_FAILED')
   expect(endOf(await site.startWithoutOld(['--new-password=generate']))).toBe('4 refused ROTATION_IN_PROGRESS')
+  expect(endOf(await site.resume())).toBe('6 completed HOOK_FAILED')
 
   await site.fault(`logged-in --user ${USER}`)
   const before = await site.truth({ counters: true })

@@ -15,6 +15,7 @@ test('a rotation changes one user on every HSM, stores the password and prints t
   const verified = { user: USER, state: 'new', answers: true, locked: false, verifiedAt: time }
   expect(started.json).toEqual({
     schemaVersion: 1,
+    repeat: false,
     rotationId: expect.stringMatching(/^r-\d{8}-\d{6}-\w{4}$/),
     family: null,
     users: [USER],

@@ -75,17 +75,14 @@ const explain = (problem: Problem, situation: Situation): ErrorReport => {
   const also = others.slice(0, MORE_TARGETS).map((other) => `Also: ${other}`)
   if (others.length > MORE_TARGETS) also.push(`And ${others.length - MORE_TARGETS} more.`)
 
-  const offersRollback =
-    row.rollback !== false &&
-    summary?.outcome === 'paused' &&
-    summary.rollback.possible === true &&
-    situation.retryCommand !== 'rotate rollback'
+  const offersRollback = row.rollback !== false && situation.offersRollback
   const rollbackText =
     summary?.rollback.reason === 'nothing-written' ? 'Or cancel the rotation' : 'Or restore the old password everywhere'
   return {
     code: problem.code === 'EXTERNAL' ? problem.cause.code : problem.code,
     message: [headline, ...sentences, ...also].filter((line) => line !== '').join('\n'),
     next: [
+      situation.lacksAdmin && step('Add --admin and --admin-password to these commands.'),
       ...row.next(problem, situation),
       obstacles.length > 0 && skipStep(obstacles, situation),
       offersRollback && step(rollbackText, situation.onRotation('rotate rollback')),

@@ -79,7 +79,7 @@ export const RUN_ROWS: Rows<RunProblem> = {
   },
   NO_ROTATION: {
     meaning: 'Neither the journal directory nor the store has the rotation',
-    message: () => ['no rotation found', 'If it ran on another host, name its family or its --store.'],
+    message: () => ['no rotation found', 'If it ran on another host, add the name of its family, or its --store.'],
     next: () => [step("See this host's rotations", 'lockstep rotate list')],
   },
   OLD_PASSWORD_UNKNOWN: {
@@ -150,7 +150,11 @@ export const RUN_ROWS: Rows<RunProblem> = {
       `${formatOwner(owner)} may still be running`,
       `It has had the rotation since ${owner.since}.`,
     ],
-    next: (_, situation) => [step('If it has stopped, take over', situation.retryReplacing({ yes: true }))],
+    next: (_, situation) => [
+      step('If it has stopped, take over', situation.retryReplacing({ yes: true })),
+      situation.offersRollback &&
+        step('Or take over and roll back', situation.onRotation('rotate rollback', { yes: true })),
+    ],
   },
   KILLED: {
     meaning: "The last run didn't record how it ended",
@@ -175,13 +179,17 @@ export const RUN_ROWS: Rows<RunProblem> = {
   },
   HOOK_FAILED: {
     meaning: '`--before-change` or `--after-change` failed',
-    message: ({ hook, detail }) => [`the --${hook} command failed`, detail],
-    next: ({ hook }, situation) => [
-      step(
-        hook === 'after-change' ? 'Fix it, then run only that command again' : 'Fix it, then run',
-        situation.retry(),
-      ),
-    ],
+    message: ({ hook, detail, isMissing }) =>
+      isMissing
+        ? ['the --after-change command failed earlier, and this run has none', detail]
+        : [`the --${hook} command failed`, detail],
+    next: ({ hook, isMissing }, situation) =>
+      isMissing
+        ? [
+            step('Add the same --after-change again.'),
+            step('Or, if you have done its work by hand', situation.retry({ 'after-change': 'true' })),
+          ]
+        : [step(`Fix it, then run${hook === 'after-change' ? ' only that command again' : ''}`, situation.retry())],
   },
   CANNOT_ROLL_BACK: {
     meaning: "HSMs may have changed, and the old password isn't known",
@@ -195,9 +203,15 @@ export const RUN_ROWS: Rows<RunProblem> = {
     next: ({ versions }, situation) => {
       if (situation.summary?.outcome === 'paused') return [step('Finish the rotation first', situation.retry())]
       const users = Object.keys(versions) as UserKey[]
-      if (users.length === 0) return [step('Enter the old password for a new rotation', situation.startAgain('prompt'))]
+      // What was skipped may still be down, and still has the old password.
+      const skip = (situation.summary?.skipped ?? []).map(({ clusterId, hsmId }) => hsmId ?? clusterId)
+      if (users.length === 0) {
+        return [step('Enter the old password for a new rotation', situation.startAgain('prompt', { skip }))]
+      }
       const passwords = users.map((user) => situation.forUser(user, `store:${versions[user]}`))
-      return [step('Restore the old password with a new rotation', situation.startAgain(passwords, users))]
+      return [
+        step('Restore the old password with a new rotation', situation.startAgain(passwords, { user: users, skip })),
+      ]
     },
   },
   HSMS_SKIPPED: {
@@ -231,7 +245,7 @@ export const RUN_ROWS: Rows<RunProblem> = {
     meaning: "The journal doesn't match the checkpoint in the store",
     message: () => [
       "the journal doesn't match the checkpoint in the store",
-      "It was modified, so don't rely on what it says. Resume and rollback don't read it.",
+      "It was modified or damaged, so don't rely on what it says. Resume and rollback don't read it.",
     ],
     next: (_, situation) => [situation.summary?.outcome === 'paused' && step('Continue', situation.retry())],
   },

@@ -26,6 +26,8 @@ export type Rows<P extends Problem> = { readonly [Code in P['code']]: Row<P & { 
 
 export const step = (text: string, command: string | null = null): NextStep => ({ text, command })
 
+const ONE_RUN = { 'new-password': false, 'dry-run': false, 'retry-admin': false }
+
 /** Builds the commands that work in the state that a rotation is in. */
 export class Situation {
   /** @param summary null outside a rotation */
@@ -46,6 +48,19 @@ export class Situation {
     if (!this.hasBegun) return line.command === 'rotate plan' ? line.command : 'rotate start'
     const goesBack = summary.direction === 'back' || line.command === 'rotate rollback'
     return goesBack && summary.rollback.possible !== false ? 'rotate rollback' : 'rotate resume'
+  }
+
+  /** Whether a rollback is another way out. A rotation to the store's current password has nothing to restore. */
+  get offersRollback(): boolean {
+    const { summary } = this
+    const isOpen = summary?.outcome === 'paused' || summary?.outcome === 'running'
+    return isOpen && summary.rollback.possible === true && !summary.repeat && this.retryCommand !== 'rotate rollback'
+  }
+
+  /** `status` with nothing but `--store` can't know who makes the change. */
+  get lacksAdmin(): boolean {
+    const { command, family } = this.line
+    return command === 'rotate status' && family === null && this.typed('admin').length === 0
   }
 
   typed(flag: string): readonly string[] {
@@ -69,7 +84,7 @@ export class Situation {
   onRotation(command: string, changes: FlagChanges = {}): string {
     const isNamed = this.line.family === null || this.typed('rotation').length > 0
     const rotation = isNamed && (this.summary?.rotationId ?? false)
-    return formatCommand(this.line, command, { rotation, 'new-password': false, 'dry-run': false, ...changes })
+    return formatCommand(this.line, command, { rotation, ...ONE_RUN, ...changes })
   }
 
   /** Another command for the clusters of this rotation. */
@@ -81,15 +96,17 @@ export class Situation {
   }
 
   /** A new rotation after this one, on all of its HSMs. */
-  startAgain(newPassword: string | readonly string[], users = this.summary?.users ?? []): string {
+  startAgain(newPassword: string | readonly string[], changes: FlagChanges = {}): string {
     return this.onClusters('rotate start', {
       skip: false,
       reason: false,
       'pause-before': false,
       'current-password': false,
       'no-rollback': false,
-      user: users,
+      'retry-admin': false,
+      user: this.summary?.users ?? [],
       'new-password': newPassword,
+      ...changes,
     })
   }
 

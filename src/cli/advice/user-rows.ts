@@ -28,7 +28,10 @@ const withoutOldPassword = (
   ]
 }
 
-const thenRetry = (text: string, situation: Situation) => [step(text), step('Then run', situation.retry())]
+const thenRetry = (text: string, situation: Situation) => [
+  step(text),
+  step('Then run this, with that change', situation.retry()),
+]
 
 /** The admin can't log in, or lacks approvals. */
 export const ADMIN_ROWS: Rows<AdminProblem> = {
@@ -41,7 +44,8 @@ export const ADMIN_ROWS: Rows<AdminProblem> = {
   ADMIN_NEEDS_MFA: {
     meaning: 'The admin has MFA, and `--admin-mfa` is missing',
     message: ({ admin, where }) => [`admin "${admin}" needs MFA on ${formatWhere(where)}`],
-    next: (_, situation) => thenRetry('Name a signer with --admin-mfa dir:DIR or command:CMD.', situation),
+    next: (_, situation) =>
+      thenRetry('Name a signer with --admin-mfa dir:DIR and --approver-key NAME=FILE.', situation),
   },
   ADMIN_LOGIN_FAILED: {
     meaning: "The admin's password was rejected, now or in an earlier run",
@@ -78,7 +82,8 @@ export const ADMIN_ROWS: Rows<AdminProblem> = {
       `${formatWhere(where)} needs the approval of ${needed} admins`,
       approvers.length === 0 ? 'No approver is available.' : `Available approvers: ${approvers.join(', ')}.`,
     ],
-    next: (_, situation) => thenRetry('Name each with --approver NAME=dir:DIR or NAME=command:CMD.', situation),
+    next: (_, situation) =>
+      thenRetry('Name each with --approver NAME=dir:DIR and --approver-key NAME=FILE.', situation),
   },
   NOT_APPROVED: {
     meaning: "Signatures didn't arrive in time, or the HSMs rejected them",
@@ -158,7 +163,10 @@ export const USER_ROWS: Rows<UserProblem> = {
       `${formatWhere(where)} rejected the old password of ${user}`,
       `lockstep tried ${typed ? '--current-password' : "the store's current password"}, which a rollback would set.`,
     ],
-    next: ({ typed }, situation) => withoutOldPassword(situation, typed),
+    next: ({ typed, stored }, situation) => [
+      typed && stored === true && step("Use the store's password", situation.retry({ 'current-password': false })),
+      ...withoutOldPassword(situation, typed),
+    ],
   },
   CHANGE_FAILED: {
     meaning: 'An HSM refused or failed the change',

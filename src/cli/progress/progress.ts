@@ -30,6 +30,7 @@ export class Progress {
   work: StepWork | null = null
   state: RotationState | null = null
   #count: string | null = null
+  #lastProblem: string | null = null
 
   onEvent({ at, event }: Entry, state: RotationState): readonly News[] {
     // `status --watch` joins in the middle of a step.
@@ -54,7 +55,10 @@ export class Progress {
     const target = this.work?.onEvent(event, state) ?? null
     const notice = noticeOf(at, event)
     if (target !== null) news.push({ kind: 'target', step, text: target })
-    if (notice !== null) news.push({ kind: 'notice', step, text: notice })
+    // Every target reports a refused admin password, although only one was asked.
+    const isRepeated = event.type === 'problem' && notice === this.#lastProblem
+    if (event.type === 'problem') this.#lastProblem = notice
+    if (notice !== null && !isRepeated) news.push({ kind: 'notice', step, text: notice })
     return news
   }
 

@@ -82,11 +82,13 @@ export class StepWork {
   result(state: RotationState, succeeded: boolean): string | null {
     if (this.step === 'preflight') {
       if (reachable(state) === 0) return null
-      return `${counted(reachable(state), 'HSM')} reachable${this.#adminLoggedIn ? ', admin logged in' : ''}`
+      const isResume = state.runs.at(-1)?.command !== 'start'
+      const goesFirst = isResume && this.hasProblems && state.stopped === null ? '; those go first' : ''
+      return `${counted(reachable(state), 'HSM')} reachable${this.#adminLoggedIn ? ', admin logged in' : goesFirst}`
     }
     const done = [...this.#targets.values()].filter(({ isDone }) => isDone).map(({ where }) => where)
     const hsms = counted(new Set(done.flatMap(({ hsmIds }) => hsmIds)).size, 'HSM')
-    if (!succeeded) return done.length === 0 ? 'stopped' : `stopped after ${hsms}`
+    if (!succeeded) return done.length === 0 ? 'stopped' : `${hsms} verified, then stopped`
     if (this.step === 'store') return state.record.repeat ? "using the store's current password" : 'new password stored'
     if (this.step === 'finalize') return state.promoted ? 'new password is current' : 'done'
     const [first, second] = done

@@ -22,6 +22,8 @@ const STATES: Readonly<Record<PasswordState, string>> = {
   unknown: 'password not known',
 }
 
+const REPEAT_STATES = { ...STATES, new: "store's password", old: "store's password" }
+
 /** How a rotation ended, or how far it got, and what to do next. */
 export const renderRotation = (summary: Summary, line: CommandLine): string => {
   const { outcome, rotationId } = summary
@@ -54,6 +56,7 @@ export const headlineOfRotation = (rotation: RotationDocument): string => {
   const took = endedAt === null ? '' : ` (${durationInWords(Date.parse(endedAt) - Date.parse(startedAt))})`
   const all = clusters.reduce((sum, { hsms }) => sum + hsms, 0)
   const changed = clusters.reduce((sum, cluster) => sum + cluster.new, 0)
+  const password = rotation.repeat ? "store's current password" : 'new password'
   const goingBack = rotation.direction === 'back'
   switch (outcome) {
     case 'planned':
@@ -62,7 +65,7 @@ export const headlineOfRotation = (rotation: RotationDocument): string => {
       return `Error: ${problem}`
     case 'running':
       if (problem !== undefined) return `Not finished: ${problem}`
-      return `${goingBack ? 'Rolling back' : 'Running'}: ${changed} of ${counted(all, 'HSM')} verified with the new password`
+      return `${goingBack ? 'Rolling back' : 'Running'}: ${changed} of ${counted(all, 'HSM')} verified with the ${password}`
     case 'paused':
       return `${goingBack ? 'Rollback paused' : 'Paused'}${problem === undefined ? '' : `: ${problem}`}`
     case 'rolled-back':
@@ -71,7 +74,7 @@ export const headlineOfRotation = (rotation: RotationDocument): string => {
       // A machine that didn't do the work knows from the store that it's completed, but saw no logins.
       if (changed === 0) return `The rotation of ${formatUsers(users)} is completed${took}`
       const hsms = `${changed === all ? (all === 1 ? '' : 'all ') : `${changed} of `}${counted(all, 'HSM')}`
-      return `${formatUsers(users)} ${users.length === 1 ? 'has' : 'have'} the new password on ${hsms}${took}`
+      return `${formatUsers(users)} ${users.length === 1 ? 'has' : 'have'} the ${password} on ${hsms}${took}`
     }
   }
 }
@@ -81,7 +84,7 @@ const usualNext = (situation: Situation, summary: Summary): readonly NextStep[] 
   const { outcome, users } = summary
   if (outcome === 'running') return [step('Follow it', situation.onRotation('rotate status', { watch: true }))]
   if (outcome === 'paused') return [step('Continue', situation.retry())]
-  if (outcome !== 'completed' || situation.typed('new-password').includes('current')) return []
+  if (outcome !== 'completed' || summary.repeat) return []
   const changes = { ...regionOfStore(situation, summary), user: users.slice(0, 1), to: 'file:app-password' }
   const text = users.length === 1 ? 'Copy it to your application' : 'Copy each one to its application, for example'
   return [step(text, formatCommand(situation.line, 'store get', changes))]
@@ -103,6 +106,7 @@ const clusterRows = (summary: Summary, { region, clusterId, hsms }: Summary['clu
     describeHsm(
       rows.filter(({ hsmIds }) => hsmIds.includes(hsmId)),
       skipped.includes(null) || skipped.includes(hsmId),
+      summary.repeat ? REPEAT_STATES : STATES,
     )
   const described = [...new Set(rows.flatMap(({ hsmIds }) => hsmIds))].map((hsmId) => [hsmId, describe(hsmId)] as const)
   const [first] = described
@@ -114,10 +118,10 @@ const clusterRows = (summary: Summary, { region, clusterId, hsms }: Summary['clu
 }
 
 /** @param rows one for each user */
-const describeHsm = (rows: readonly HsmUserRow[], isSkipped: boolean): string => {
+const describeHsm = (rows: readonly HsmUserRow[], isSkipped: boolean, names: typeof STATES): string => {
   const byState = groupBy(rows, ({ state }) => state)
   const usersOf = (some: readonly HsmUserRow[]) => formatUsers(some.map(({ user }) => user))
-  const states = [...byState].map(([state, some]) => `${STATES[state]}${byState.size > 1 ? ` (${usersOf(some)})` : ''}`)
+  const states = [...byState].map(([state, some]) => `${names[state]}${byState.size > 1 ? ` (${usersOf(some)})` : ''}`)
   const locked = rows.filter((row) => row.locked === true)
   return [
     ...states,

@@ -34,7 +34,7 @@ ${exitCodes({ 0: 'listed, or there are none', 6: "a journal can't be read; the o
     if (rotations.length + unreadable.length === 0) this.log('No rotations yet.')
     if (rotations.length > 0 && !this.jsonEnabled()) {
       const { renderTable } = await import('../../adapters/terminal/table.js')
-      this.log(renderTable(['ROTATION', 'FAMILY', 'USERS', 'OUTCOME', 'NEW ON HSMS'], rotations.map(rowOf)))
+      this.log(renderTable(['ROTATION', 'FAMILY', 'USERS', 'OUTCOME', 'VERIFIED FROM HERE'], rotations.map(rowOf)))
     }
     for (const { error } of unreadable) this.note(`Warning: ${error.message}`)
     if (unreadable.length > 0) process.exitCode = EXIT.differences

@@ -33,8 +33,8 @@ ${exitCodes({
     }
     const { summary, journalCheck, line, storeCompared } = await this.status(flags)
     const document = showRotation(this.output, summary, line)
-    if (!storeCompared && summary.outcome === 'paused') {
-      this.note("The store wasn't compared, so another machine may have continued. To check, add --store.")
+    if (!storeCompared && summary.outcome !== 'running') {
+      this.note("The store wasn't compared, so another machine may have worked since. To check, add --store.")
     }
     return { ...document, journalCheck }
   }

@@ -102,7 +102,7 @@ export const RUN_SCENES: readonly Scene[] = [
       Object.assign(site.env, site.machineB.env)
       return site.resume()
     },
-    results: [COMPLETED],
+    results: [COMPLETED, ROLLED_BACK],
   },
   {
     code: 'KILLED',
