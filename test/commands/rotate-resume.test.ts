@@ -9,7 +9,7 @@ import { sharedFleet } from '../helpers/shared-fleet.js'
 import { STORE_RECIPIENT } from '../helpers/store-key.js'
 import { NEW_PASSWORD, type Workplace } from '../helpers/workplace.js'
 
-const NAMES = ['flags', 'family', 'typed', 'older', 'newer', 'status', 'watched', 'stale'] as const
+const NAMES = ['flags', 'family', 'typed', 'older', 'newer', 'status', 'watched', 'stale', 'damaged'] as const
 const families = Object.fromEntries(NAMES.map((name) => [name, testFamily(name)]))
 const fleet = sharedFleet(families)
 
