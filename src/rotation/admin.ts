@@ -5,7 +5,7 @@ import { attemptWithRetries } from './attempt.js'
 import type { TargetState } from './fleet.js'
 import { readUsers } from './inspect.js'
 import { ProblemError } from './problem.js'
-import { allSettled, type Run } from './run.js'
+import { allSettled, type ReadingRun, type Run } from './run.js'
 import { problemOfFailure } from './sessions.js'
 
 /**
@@ -65,8 +65,11 @@ export const lostConnection = (target: Target, text: string): HsmFailure => {
 }
 
 /** With CMU, the admin's session also reaches the HSM that `syncUser` reads from. */
-export const adminTargetsOf = ({ target }: TargetState): readonly Target[] =>
-  target.origin === undefined ? [target] : [target.origin, target]
+export const adminTargetsOf = ({ fleet, recorder }: ReadingRun, { target }: TargetState): readonly Target[] => {
+  const origin = fleet.get(target.origin?.id)
+  const mayReplicate = origin?.error === null && recorder.state.record.direction === 'forward'
+  return mayReplicate ? [origin.target, target] : [target]
+}
 
 /**
  * Logs the admin in on every target that has answered, before anything is stopped or written: first where the fewest
@@ -90,7 +93,7 @@ export const logInAdmins = async (run: Run): Promise<void> => {
         admin([state.target], (session, target) => logInAdmin(run, session, target)),
       )
     })
-  for (const state of answering) run.sessions.prepareAdmin(state.target, adminTargetsOf(state))
+  for (const state of answering) run.sessions.prepareAdmin(state.target, adminTargetsOf(run, state))
   if (first !== undefined) await logIn(first)
   await allSettled(others.map(logIn))
 }

@@ -39,7 +39,7 @@ export const checkTargets = async (run: ReadingRun, record: PendingRecord, prepa
   stopAt(fleet.unusable)
   if (fleet.targets.length === 0) throw new ProblemError({ code: 'EVERYTHING_SKIPPED' })
 
-  if (prepareAdmins) for (const state of fleet.targets) sessions.prepareAdmin(state.target, adminTargetsOf(state))
+  if (prepareAdmins) for (const state of fleet.targets) sessions.prepareAdmin(state.target, adminTargetsOf(run, state))
   await allSettled(fleet.targets.map((state) => inspect(run, state)))
   stopIfFailed(run)
   stopAt(userProblems(record, fleet.targets))

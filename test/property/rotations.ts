@@ -43,7 +43,8 @@ export const follow = (world: World, rotations: Map<string, Rotation>): Rotation
   if (record.finishing) rotation.decided ??= record.direction
   for (const user of world.users) {
     const { pending, current, previous } = world.stored(user)
-    if (pending !== null) rotation.new.set(user, pending)
+    // A rotation to the current password sets that one, also if another became current while its start was frozen.
+    if (pending !== null) rotation.new.set(user, record.repeat ? current : pending)
     if (rotation.old.has(user)) continue
     rotation.old.set(user, current)
     rotation.previous.set(user, previous)

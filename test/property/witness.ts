@@ -163,7 +163,10 @@ export class Witness implements Observer {
   }
 
   #checkOldPassword(process: Process, rotation: Rotation): void {
+    // A start may be frozen after its preflight while a whole other rotation skips an HSM. No login of its own can tell.
+    const others = hasSlept(process) ? [...this.rotations.values()].filter((other) => other !== rotation) : []
     for (const [hsm, user] of this.#hsmUsers(rotation)) {
+      if (others.some(({ record }) => isSkipped(record, hsm))) continue
       // With --create-missing, no login can test a target on which an HSM lacks the user.
       const target = this.world.utility === 'cmu' ? [hsm] : hsm.cluster.all
       if (target.some(({ accounts }) => !accounts.has(user))) continue

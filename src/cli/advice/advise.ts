@@ -76,8 +76,8 @@ const explain = (problem: Problem, situation: Situation): ErrorReport => {
   if (others.length > MORE_TARGETS) also.push(`And ${others.length - MORE_TARGETS} more.`)
 
   const offersRollback = row.rollback !== false && situation.offersRollback
-  const rollbackText =
-    summary?.rollback.reason === 'nothing-written' ? 'Or cancel the rotation' : 'Or restore the old password everywhere'
+  const restoresNothing = summary?.repeat || summary?.rollback.reason === 'nothing-written'
+  const rollbackText = restoresNothing ? 'Or cancel the rotation' : 'Or restore the old password everywhere'
   return {
     code: problem.code === 'EXTERNAL' ? problem.cause.code : problem.code,
     message: [headline, ...sentences, ...also].filter((line) => line !== '').join('\n'),

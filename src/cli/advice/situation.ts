@@ -50,11 +50,11 @@ export class Situation {
     return goesBack && summary.rollback.possible !== false ? 'rotate rollback' : 'rotate resume'
   }
 
-  /** Whether a rollback is another way out. A rotation to the store's current password has nothing to restore. */
+  /** Whether a rollback is another way out. */
   get offersRollback(): boolean {
     const { summary } = this
     const isOpen = summary?.outcome === 'paused' || summary?.outcome === 'running'
-    return isOpen && summary.rollback.possible === true && !summary.repeat && this.retryCommand !== 'rotate rollback'
+    return isOpen && summary.rollback.possible === true && this.retryCommand !== 'rotate rollback'
   }
 
   /** `status` with nothing but `--store` can't know who makes the change. */
