@@ -68,7 +68,7 @@ export const TARGET_ROWS: Rows<TargetProblem> = {
     next: retryWhen('when AWS has finished changing the cluster'),
   },
   UTILITY_FAILED: {
-    meaning: "AWS's utility ended, or printed something unexpected",
+    meaning: "AWS's utility printed something unexpected",
     skip: true,
     message: ({ where, detail, transcript }) => [
       `AWS's utility failed on ${formatWhere(where)}`,

@@ -23,17 +23,14 @@ export interface Token {
 
 /** The quorum tokens of one HSM. */
 export class Tokens {
-  readonly #now: () => number
   #all: Token[] = []
   #made = 0
 
-  constructor(now: () => number) {
-    this.#now = now
-  }
+  constructor(private readonly now: () => number) {}
 
   /** Those that are still good. */
   get active(): readonly Token[] {
-    const now = this.#now()
+    const now = this.now()
     this.#all = this.#all.filter(({ expiresAt }) => expiresAt > now)
     return this.#all
   }
@@ -45,7 +42,7 @@ export class Tokens {
   /** @param seconds how long it is good */
   make(session: Session, owner: User, service: number, seconds: number): Token {
     this.#made += 1
-    const now = this.#now()
+    const now = this.now()
     const record = Buffer.alloc(RECORD_BYTES)
     record.writeUInt16BE(1, 0)
     record.writeUInt16BE(service, 2)

@@ -6,18 +6,16 @@ export const PREVIOUS = 'AWSPREVIOUS'
 
 /** One secret of one account and Region, with its versions and the staging labels on them. */
 export class Secret {
-  readonly name: string
-  readonly arn: string
   #values = new Map<string, string>()
   /** Version ID to seconds since 1970, as AWS sends dates. */
   readonly createdDates = new Map<string, number>()
   /** Label to version: a label is on one version at a time. */
   #labels = new Map<string, string>()
 
-  constructor(name: string, arn: string) {
-    this.name = name
-    this.arn = arn
-  }
+  constructor(
+    readonly name: string,
+    readonly arn: string,
+  ) {}
 
   /** Version ID to labels; versions without a label count as deprecated and are not listed. */
   get labelled(): Readonly<Record<string, readonly string[]>> {
