@@ -111,6 +111,8 @@ export const applyEntry = (before: RotationState | null, { at, event }: Entry): 
       break
     case 'plan':
       state.plan = event.plan
+      // A password that only some targets accepted in preflight isn't the old one.
+      if (event.plan.rollback.possible === false) forget(state, 'old', UNCHANGED)
       break
     case 'targets':
       state.clusters = event.clusters
@@ -147,7 +149,7 @@ export const applyEntry = (before: RotationState | null, { at, event }: Entry): 
       break
     case 'store':
       if (event.action === 'promoted') state.promoted = true
-      if (event.action === 'replaced') forgetNew(state, event.user)
+      if (event.action === 'replaced') forget(state, 'new', UNKNOWN, `${event.user} `)
       break
     case 'finished':
       state.finished = { outcome: event.outcome, at }
@@ -198,8 +200,8 @@ const forgetAll = (state: RotationState): void => {
   state.finished = null
 }
 
-const forgetNew = (state: RotationState, user: UserKey): void => {
+const forget = (state: RotationState, password: PasswordState, instead: HsmUserState, keyPrefix = ''): void => {
   for (const [key, known] of state.hsmUsers) {
-    if (key.startsWith(`${user} `) && known.state === 'new') state.hsmUsers.set(key, UNKNOWN)
+    if (key.startsWith(keyPrefix) && known.state === password) state.hsmUsers.set(key, instead)
   }
 }

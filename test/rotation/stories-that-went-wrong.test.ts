@@ -256,3 +256,10 @@ test('status beside a frozen run promises no rollback that the record rules out'
   await world.A.run('start --new-password current')
   expect((await world.A.status()).rollback.possible).toBe(false)
 })
+
+test("a password that only one cluster accepts isn't called the old one", async () => {
+  const world = watched()
+  world.hsm('a1').setByHand('by-hand')
+  const { summary } = await world.A.run('start --no-rollback --current-password env:by-hand --pause-before source')
+  expect(summary.hsmUsers.map(({ state }) => state)).toEqual(['unchanged', 'unchanged'])
+})
