@@ -35,7 +35,6 @@ const startUp = async (): Promise<void> => {
 
 const rotation = async (): Promise<void> => {
   if (spawnSync('expect', ['-v']).error) return print("Rotations weren't measured: expect isn't installed")
-  const rounds = quick ? 1 : 3
   const largest = { clusters: [4, 4, 4], users: 20 }
   const all = [[2, 1], [2, 2, 2], largest.clusters].flatMap((clusters) =>
     [1, 5, 20].map((users) => ({ clusters, users })),
@@ -44,7 +43,10 @@ const rotation = async (): Promise<void> => {
   print(`Rotation, with ${LATENCY_MS} ms for each operation of an HSM`)
   row('utility, HSMs x users', 'lockstep   script  speed relative to the script')
   for (const utility of UTILITIES) {
-    for (const size of quick ? all.slice(0, 1) : all) await compareRotations({ utility, ...size }, rounds)
+    for (const size of quick ? all.slice(0, 1) : all) {
+      // A long rotation evens out the machine's slow moments by itself.
+      await compareRotations({ utility, ...size }, quick || size.users === largest.users ? 1 : 3)
+    }
   }
   if (quick) return
   const startSeconds = Number(values['utility-start'])
