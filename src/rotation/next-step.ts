@@ -82,9 +82,9 @@ export interface Obstacle {
  * Decides what a run does next: set the password on every target, verify it by a login, read AWS's list again, finish.
  * Returns every step that may run now, at most one for each target. A step stays in the list until it's done.
  *
- * `test/model` runs this function through every order of events. A rule is a line that ends with its [name]; the comment
- * above it says what happens without it, and `npm run model -- --without NAME` shows that. It deletes the
- * line, which is why each rule has a line of its own.
+ * `test/model` runs this function through every order of events. A rule is a line that ends with its [name], and the
+ * comment above it says what happens without it. `npm run model -- --without NAME` deletes that line to show it, which
+ * is why each rule has a line of its own.
  */
 export const nextSteps = (known: Knowledge): readonly Step[] => {
   const { record, store, did } = known
@@ -101,7 +101,8 @@ export const nextSteps = (known: Knowledge): readonly Step[] => {
   // Only --after-change had failed. Applications would have to stop again for a password that is verified.
   if (record.finishing) changing = false // [only-hook]
   // A rotation to the current password promotes nothing. It would store again each password that it has discarded.
-  if (changing && !did.ranAfterHook) {
+  if (did.ranAfterHook) changing = false // [ending]
+  if (changing) {
     const unstored = back ? [] : users.filter((user) => !store[user]?.pending)
     if (unstored.length > 0) return unstored.map((user) => ({ step: 'store', user }))
 

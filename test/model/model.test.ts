@@ -24,6 +24,7 @@ test.each([
   ['groups', small('refused')],
   ['refresh', small('hsms')],
   ['repeat', small('skipped')],
+  ['ending', small('repeatUsers')],
   ['skipped', small('skipped', 2, 2)],
   ['login-if-in-use', small('canary', 2)],
   ['login-before-signing', small('quorum')],

@@ -53,5 +53,6 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   drift: { ...common, passwords: [0, 5], commands: 1 },
   newPassword: { ...common, users: 2, targets: [[0]], newPassword: true },
   refused: { ...common, refuses: 1, newPassword: true },
+  repeatUsers: { ...common, users: 2, targets: [[0]], repeat: true },
   hook: { ...common, hookFails: true },
 }

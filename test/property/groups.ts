@@ -1,7 +1,7 @@
 import type { Target } from '../../src/hsm/target.js'
 import type { Hsm } from '../world/fleet.js'
 import type { Process } from '../world/process.js'
-import { isWrite, wasAccepted } from './calls.js'
+import { hasSlept, isWrite, wasAccepted } from './calls.js'
 import { isSkipped, type Rotation } from './rotations.js'
 
 /** How long a target may take to answer, and still keep its place in a `resume`. */
@@ -23,7 +23,8 @@ export const unverifiedBefore = (process: Process, rotation: Rotation, target: T
     if (open !== undefined) return open.id
   }
 
-  // `resume` takes all targets that didn't answer at first together, at the end.
+  // `resume` takes all targets that didn't answer at first together, at the end. A sleep may make any of them late.
+  if (!process.commandLine.startsWith('start') && hasSlept(process)) return undefined
   const graceEnds = (calls.find(({ name }) => name === 'inventory')?.at ?? 0) + GRACE_MS
   const reads = calls.filter((call) => call.target?.id === target.id && !isWrite(call))
   const answeredAtOnce = reads.some(({ name, at }) => name === 'listUsers' && at < graceEnds)
