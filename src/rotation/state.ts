@@ -103,6 +103,8 @@ export const applyEntry = (before: RotationState | null, { at, event }: Entry): 
       else applyRecord(state, event.record)
       state.promoted ??= false
       state.runs.push(event)
+      // A write that an earlier run left without an answer may have taken effect, whatever the next one's answer is.
+      for (const [key, known] of state.hsmUsers) if (known.beforeWrite) state.hsmUsers.set(key, UNKNOWN)
       state.answers.clear()
       state.finished = state.stopped = null
       break

@@ -55,7 +55,8 @@ const bake = async (run: OwningRun, nextGroup: number): Promise<void> => {
   const until = run.ports.clock.now().getTime() + run.options.bakeMs
   await announceWait(run, 'bake-time', until)
   await waitUntil(run, until)
-  const done = run.fleet.targets.filter(({ group }) => group < nextGroup)
+  // A target without an inspection has stopped answering since it was verified.
+  const done = run.fleet.targets.filter(({ group, inspection }) => group < nextGroup && inspection !== null)
   await allSettled(done.map((state) => inspect(run, state)))
   for (const { target, users } of done) {
     for (const [index, user] of run.ownership.record.users.entries()) {

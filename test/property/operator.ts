@@ -52,7 +52,9 @@ export const mend = (world: World, { code, commands }: Advice): void => {
     if (code === 'USER_LOCKED') hsm.account('admin').failures = 0
     if (!mustCreate) continue
     for (const [user, account] of hsm.cluster.backup) {
-      if (!hsm.accounts.has(user)) hsm.accounts.set(user, { ...account, password: 'by-hand' })
+      const taken = [...hsm.accounts.values()].map(({ id }) => id)
+      const id = taken.includes(account.id) ? Math.max(...taken) + 1 : account.id
+      if (!hsm.accounts.has(user)) hsm.accounts.set(user, { ...account, id, password: 'by-hand' })
     }
   }
 }

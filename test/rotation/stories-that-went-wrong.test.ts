@@ -263,3 +263,19 @@ test("a password that only one cluster accepts isn't called the old one", async 
   const { summary } = await world.A.run('start --no-rollback --current-password env:by-hand --pause-before source')
   expect(summary.hsmUsers.map(({ state }) => state)).toEqual(['unchanged', 'unchanged'])
 })
+
+test("a refused write doesn't make the unanswered one of a killed run undone", async () => {
+  const world = watched({ clusters: [1] })
+  world.at('setPassword', 'kill-after')
+  await world.A.run('start')
+  world.at('setPassword', 'busy')
+  expect((await world.A.run('rollback')).summary.hsmUsers).toMatchObject([{ state: 'unknown' }])
+})
+
+test("syncUser doesn't replicate a user whose MFA wasn't registered", async () => {
+  const world = watched({ utility: 'cmu', mfa: ['app'] })
+  world.hsm('a1').accounts.delete('app')
+  world.hsm('a1').ignoresChanges = true
+  await world.A.run('start --create-missing')
+  expect(world.hsm('b1').account().mfa).toBe(true)
+})
