@@ -1,6 +1,7 @@
 import { join } from 'node:path'
+import { setFlagsFromString } from 'node:v8'
 import { CreateSecretCommand } from '@aws-sdk/client-secrets-manager'
-import { beforeEach, expect, test } from '@jest/globals'
+import { afterAll, beforeAll, beforeEach, expect, test } from '@jest/globals'
 import { generateIdentity } from 'age-encryption'
 import { openStore, type StoreFlags, type StoreUse } from '../../src/cli/open-store.js'
 import { Secret } from '../../src/domain/secret.js'
@@ -15,6 +16,10 @@ const [RIGHT, WRONG] = ['TEST-SECRET-rïght', 'TEST-SECRET-wrong']
 const PROMPT = { 'store-passphrase': 'prompt' }
 const VARIABLE = { 'store-passphrase': 'env:PASSPHRASE' }
 const KEYS = { 'store-recipient': [STORE_RECIPIENT], 'store-identity': 'file:identity' }
+
+// `npm test` turns V8's optimizer off, which speeds up short tests. Without it, scrypt takes about 10 seconds.
+beforeAll(() => setFlagsFromString('--turbofan'))
+afterAll(() => setFlagsFromString('--no-turbofan'))
 
 let path: string
 /** The questions and notes so far. */
