@@ -62,3 +62,16 @@ export interface Ending {
   readonly record: PendingRecord
   readonly checkpoint: RunCheckpoint | null
 }
+
+type Progress = Pick<PendingRecord, 'direction' | 'skipped' | 'written' | 'mfa' | 'replacing' | 'finishing' | 'held'>
+
+/** What the record of a new rotation says about its progress. */
+export const noProgress = (): Progress => ({
+  direction: 'forward',
+  skipped: [],
+  written: [],
+  mfa: [],
+  replacing: [],
+  finishing: false,
+  held: null,
+})

@@ -6,7 +6,7 @@ import { usersWithMfa } from './eligibility.js'
 import { work } from './loop.js'
 import { Ownership } from './ownership.js'
 import { type NewPassword, newVersion, readPasswords, storeTypedPasswords, type UserPasswords } from './passwords.js'
-import type { PendingRecord } from './pending-record.js'
+import { noProgress, type PendingRecord } from './pending-record.js'
 import type { RotationPorts, RunOptions } from './ports.js'
 import { checkOldPasswords, checkStaff, checkTargets, makePlan, readInventory } from './preflight.js'
 import { ProblemError, stopAt } from './problem.js'
@@ -95,14 +95,8 @@ const draftRecord = (request: PlanRequest, ports: PlanPorts): PendingRecord => {
     createMissing,
     repeat: false,
     knowsOld: false,
-    direction: 'forward',
-    skipped: [],
-    written: [],
-    mfa: [],
-    replacing: [],
-    finishing: false,
+    ...noProgress(),
     owner,
-    held: null,
   }
 }
 

@@ -6,7 +6,7 @@ import type { Answer } from '../../src/hsm/hsm-client.js'
 import type { Where } from '../../src/hsm/target.js'
 import type { Entry, RotationEvent, WhichPassword } from '../../src/rotation/events.js'
 import type { Owner } from '../../src/rotation/owner.js'
-import type { PendingRecord } from '../../src/rotation/pending-record.js'
+import { noProgress, type PendingRecord } from '../../src/rotation/pending-record.js'
 import type { Problem } from '../../src/rotation/problem.js'
 import { applyEntry, type RotationState } from '../../src/rotation/state.js'
 import { type Summary, summarize } from '../../src/rotation/summary.js'
@@ -49,14 +49,8 @@ const RECORD: PendingRecord = {
   createMissing: false,
   repeat: false,
   knowsOld: true,
-  direction: 'forward',
-  skipped: [],
-  written: [],
-  mfa: [],
-  replacing: [],
-  finishing: false,
+  ...noProgress(),
   owner: OWNER,
-  held: null,
 }
 
 /** A run's first event. */

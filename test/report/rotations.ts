@@ -5,7 +5,7 @@ import type { RotationId } from '../../src/domain/ids.js'
 import type { Where } from '../../src/hsm/target.js'
 import { reportOf } from '../../src/report/report.js'
 import type { Entry, Invocation, RotationEvent, WhichPassword } from '../../src/rotation/events.js'
-import type { PendingRecord } from '../../src/rotation/pending-record.js'
+import { noProgress, type PendingRecord } from '../../src/rotation/pending-record.js'
 import type { Problem } from '../../src/rotation/problem.js'
 import { applyEntry, type RotationState } from '../../src/rotation/state.js'
 import type { Status } from '../../src/rotation/status.js'
@@ -31,14 +31,8 @@ export const recordOf = (change: Partial<PendingRecord> = {}): PendingRecord => 
   createMissing: false,
   repeat: false,
   knowsOld: true,
-  direction: 'forward',
-  skipped: [],
-  written: [],
-  mfa: [],
-  replacing: [],
-  finishing: false,
+  ...noProgress(),
   owner: { runId: 'run-1', user: 'alice', host: 'bastion', pid: 4711, since: '', responseTimeoutMs: 1 },
-  held: null,
   ...change,
 })
 
