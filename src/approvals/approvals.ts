@@ -1,5 +1,5 @@
-import type { HsmUserRef, UserKey } from '../domain/hsm-user.js'
-import type { ClusterId, RotationId } from '../domain/ids.js'
+import type { HsmUserRef, UserKey } from '../common/hsm-user.js'
+import type { ClusterId, RotationId } from '../common/ids.js'
 import type { Answer, ApprovalToken, HsmSession, Mfa } from '../hsm/hsm-client.js'
 import type { Target, Where } from '../hsm/target.js'
 

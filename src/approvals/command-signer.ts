@@ -1,6 +1,6 @@
-import { childEnvironment } from '../adapters/shell/child-environment.js'
-import { runShell } from '../adapters/shell/run-shell.js'
-import { refusal } from '../domain/errors.js'
+import { refusal } from '../common/errors.js'
+import { childEnvironment } from '../host/shell/child-environment.js'
+import { runShell } from '../host/shell/run-shell.js'
 import type { ProgramSigner } from './signer.js'
 import { codeOf, describeRequest } from './signing-request.js'
 

@@ -1,8 +1,8 @@
 import { access, constants, lstat, mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { fileTrouble, UnfitFile } from '../adapters/files/trouble.js'
-import { writeAtomically } from '../adapters/files/write-atomically.js'
-import { usageError } from '../domain/errors.js'
+import { usageError } from '../common/errors.js'
+import { fileTrouble, UnfitFile } from '../host/files/trouble.js'
+import { writeAtomically } from '../host/files/write-atomically.js'
 import type { DirectorySigner } from './signer.js'
 import { CLOSED, describeRequest, formatRequest, type SigningRequest } from './signing-request.js'
 

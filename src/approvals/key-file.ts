@@ -1,8 +1,8 @@
 import { createPrivateKey, createPublicKey, type KeyObject } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
-import { fileTrouble } from '../adapters/files/trouble.js'
-import { usageError } from '../domain/errors.js'
-import type { Secret } from '../domain/secret.js'
+import { usageError } from '../common/errors.js'
+import type { Secret } from '../common/secret.js'
+import { fileTrouble } from '../host/files/trouble.js'
 
 /** Source: AWS CloudHSM User Guide, `quorum-auth-chsm-cli-first-time`. */
 const RSA_BITS = 2048

@@ -1,5 +1,5 @@
 import { constants, type KeyObject, privateEncrypt, publicDecrypt } from 'node:crypto'
-import { sha256 } from '../domain/sha256.js'
+import { sha256 } from '../common/sha256.js'
 
 export interface NamedKey {
   readonly name: string

@@ -1,7 +1,7 @@
-import { type ClusterRef, readClusterRef } from '../domain/cluster.js'
-import { type OperatorError, usageError } from '../domain/errors.js'
-import type { HsmUserRef } from '../domain/hsm-user.js'
-import { parseUserRef } from '../domain/hsm-user-text.js'
+import { type ClusterRef, readClusterRef } from '../clusters/cluster.js'
+import { type OperatorError, usageError } from '../common/errors.js'
+import type { HsmUserRef } from '../common/hsm-user.js'
+import { parseUserRef } from '../common/hsm-user.js'
 
 /** SIGNER: `dir:DIR` or `command:CMD`. */
 export interface SignerForm {

@@ -1,5 +1,5 @@
-import { counted } from '../domain/counted.js'
-import { sha256Of } from '../domain/sha256.js'
+import { sha256Of } from '../common/sha256.js'
+import { counted } from '../common/text.js'
 import type { Subject } from './approvals.js'
 
 /** One thing to sign, as `request.json` has it. */

@@ -1,17 +1,17 @@
 import { Command, Errors, type Interfaces, ux } from '@oclif/core'
-import { inWidth } from '../adapters/terminal/in-width.js'
-import { jsonPieces } from '../adapters/terminal/json-pieces.js'
-import { writePieces } from '../adapters/terminal/output.js'
-import { painted } from '../adapters/terminal/painted.js'
-import { printableLines } from '../adapters/terminal/printable.js'
-import { EXIT, type ExitCode, OperatorError } from '../domain/errors.js'
-import { nearest } from '../domain/nearest.js'
-import { isLiteralWebhook } from '../domain/notification/notify-form.js'
-import type { Settings } from '../domain/settings.js'
+import { EXIT, type ExitCode, OperatorError } from '../common/errors.js'
+import { nearest } from '../common/text.js'
+import { inWidth } from '../host/terminal/in-width.js'
+import { jsonPieces } from '../host/terminal/json-pieces.js'
+import { writePieces } from '../host/terminal/output.js'
+import { painted } from '../host/terminal/painted.js'
+import { printableLines } from '../host/terminal/printable.js'
+import { isLiteralWebhook } from '../notifications/notify-form.js'
 import { ProblemError } from '../rotation/problem.js'
 import type { CommandLine } from './advice/advise.js'
 import { refuseDiagnostics } from './diagnostics.js'
-import { type ErrorReport, exitCodeOf, nextStepOf, renderError, reportOf } from './error-report.js'
+import { type ErrorReport, exitCodeOf, nextSteps, renderError, reportOf } from './error-report.js'
+import type { Settings } from './options/settings.js'
 
 type Values = Record<string, unknown>
 
@@ -72,7 +72,7 @@ export abstract class BaseCommand extends Command {
     const typed = Object.entries(given.flags).filter(([name]) => !given.metadata.flags[name]?.setFromDefault)
     this.typed = Object.fromEntries(typed)
     if (given.raw.length > 0) {
-      const { parsedWords } = await import('./parsed-words.js')
+      const { parsedWords } = await import('./options/parsed-words.js')
       const line = { ...this.line, family: (given.args['family'] as string | undefined) ?? null }
       this.line = { ...this.line, flags: parsedWords(given.raw, this.ctor.flags ?? {}, line) }
     }
@@ -135,7 +135,9 @@ export abstract class BaseCommand extends Command {
       const { exitCode, ...report } = errorOf(error.problem, this.line)
       return { report, exitCode }
     }
-    const [report, exitCode] = [reportOf(error), exitCodeOf(error) as ExitCode]
+    const { formatCommand } = await import('./advice/command-line.js')
+    const report = reportOf(error, (flags) => formatCommand(this.line, this.line.command, flags))
+    const exitCode = exitCodeOf(error) as ExitCode
     if (report.next.length > 0 || exitCode !== EXIT.usage) return { report, exitCode }
     const [, unknown] = /^Nonexistent flags?: --([^\s,=]+)/.exec(error.message) ?? []
     const meant = unknown === undefined ? [] : nearest(unknown, Object.keys(this.ctor.flags ?? {}))
@@ -146,6 +148,6 @@ export abstract class BaseCommand extends Command {
     // The value of an unknown flag may be a password.
     const text = unknown === undefined ? error.message : error.message.replace(/=.*/, '')
     const message = text.replace(/\nSee more help.*/s, '').replace(/\s*\n\s*/g, ' ')
-    return { report: { ...report, message, next: next.map(nextStepOf) }, exitCode }
+    return { report: { ...report, message, next: nextSteps(next) }, exitCode }
   }
 }

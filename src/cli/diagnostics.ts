@@ -1,4 +1,4 @@
-import { usageError } from '../domain/errors.js'
+import { usageError } from '../common/errors.js'
 
 /** Options of Node that write this program's memory into a file. */
 const MEMORY_DUMPS = /^--(heapsnapshot[\w-]*|abort-on-uncaught-exception|abort_on_uncaught_exception)(=.*)?$/

@@ -1,4 +1,4 @@
-import { EXIT, OperatorError } from '../domain/errors.js'
+import { type Advice, EXIT, type FlagChanges, OperatorError } from '../common/errors.js'
 
 /** One thing that the operator can do. `command` is ready to paste. */
 export interface NextStep {
@@ -19,16 +19,23 @@ export const exitCodeOf = (error: unknown): number => {
   return typeof exit === 'number' ? exit : EXIT.unexpected
 }
 
-export const reportOf = (error: Error): ErrorReport => {
+export const reportOf = (error: Error, retyped?: (flags: FlagChanges) => string): ErrorReport => {
   if (!(error instanceof OperatorError)) {
     return { code: exitCodeOf(error) === EXIT.usage ? 'USAGE' : 'UNEXPECTED', message: error.message, next: [] }
   }
-  const { code, message, suggestions } = error
-  return { code, message, next: suggestions.map(nextStepOf) }
+  const { code, message, next } = error
+  return { code, message, next: nextSteps(next, retyped) }
 }
 
+/** @param retyped returns the typed command with other flags */
+export const nextSteps = (advice: readonly Advice[], retyped?: (flags: FlagChanges) => string): NextStep[] =>
+  advice.map((step) => {
+    if (typeof step === 'string') return nextStepOf(step)
+    return { text: step.text, command: 'command' in step ? step.command : (retyped?.(step.flags) ?? null) }
+  })
+
 /** A suggestion is a sentence, a `lockstep` command, or any command followed by three spaces and what it does. */
-export const nextStepOf = (suggestion: string): NextStep => {
+const nextStepOf = (suggestion: string): NextStep => {
   const [first = '', text] = suggestion.split(/ {3,}/)
   if (first.startsWith('-')) return { text: text === undefined ? first : `${first}: ${text}`, command: null }
   if (text !== undefined) return { text: `${text.charAt(0).toUpperCase()}${text.slice(1)}`, command: first }

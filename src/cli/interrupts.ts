@@ -1,4 +1,4 @@
-import { heardByMany } from '../domain/heard-by-many.js'
+import { heardByMany } from '../common/heard-by-many.js'
 
 /** Ctrl-C, a request to end, and a terminal that was closed. */
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const

@@ -1,4 +1,4 @@
-import { EXIT, NOTHING_CHANGED } from '../domain/errors.js'
+import { EXIT, NOTHING_CHANGED } from '../common/errors.js'
 
 /** Whether the command line asks for a JSON document; for when no command has been found that could say so. */
 export const wantsJson = (argv: readonly string[]): boolean => {

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { leave, surviveLostOutput, surviveLostTerminal } from '../adapters/terminal/output.js'
+import { leave, surviveLostOutput, surviveLostTerminal } from '../host/terminal/output.js'
 import { withFlags } from './at-once.js'
 import { leaveOnInterrupt } from './interrupts.js'
 import { leaveEarly, wantsJson } from './leave-early.js'
@@ -16,7 +16,7 @@ export const start = async (root: string): Promise<void> => {
   leaveOnInterrupt(() => leaveEarly(argv))
   const read = (path: string) => readFileSync(join(root, path), 'utf8')
   // Before anything is loaded that could start a program.
-  const { takeSecretVariables } = await import('../adapters/shell/secret-variables.js')
+  const { takeSecretVariables } = await import('../host/shell/secret-variables.js')
   takeSecretVariables(argv)
   // package.json asks for a newer Node than oclif does; its own check would load semver at every start.
   process.env['OCLIF_DISABLE_ENGINE_WARNING'] ??= '1'
@@ -35,7 +35,7 @@ export const start = async (root: string): Promise<void> => {
   await leave()
 }
 
-type FrameworkError = Error & { oclif?: { exit?: number }; suggestions?: string[] }
+type FrameworkError = Error & { oclif?: { exit?: number }; next?: string[] }
 
 /** What the command framework could not hand to a command: above all one that does not exist. */
 const fail = async (
@@ -47,7 +47,7 @@ const fail = async (
   // Its way to end `--help` and the like.
   if (error.oclif?.exit === 0) return
   const [{ printableJson, printableLines }, { reportOf, exitCodeOf, renderError }] = await Promise.all([
-    import('../adapters/terminal/printable.js'),
+    import('../host/terminal/printable.js'),
     import('./error-report.js'),
   ])
   // The framework ends an unknown command with 2, or with 127 once a hook looks at it; here it is 2.

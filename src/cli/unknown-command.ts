@@ -1,5 +1,5 @@
-import { type OperatorError, usageError } from '../domain/errors.js'
-import { nearest } from '../domain/nearest.js'
+import { type OperatorError, usageError } from '../common/errors.js'
+import { nearest } from '../common/text.js'
 
 /**
  * The error for a command line that names no command.

@@ -1,11 +1,11 @@
-import { ApiFailure } from '../domain/api-failure.js'
-import type { Discovery } from '../domain/clone-family.js'
-import { type Cluster, isDeleted } from '../domain/cluster.js'
-import { mergedRoster } from '../domain/merged-roster.js'
-import type { Place } from '../domain/ports.js'
-import { unansweredIn } from '../use-cases/find-cluster.js'
+import { ApiFailure } from '../aws/failure.js'
+import { mergedRoster } from '../client-config/merged-hsms.js'
 import { type Aws, accountOf, placesFor } from './aws.js'
+import { type Cluster, isDeleted } from './cluster.js'
+import { unansweredIn } from './discovery/find-cluster.js'
+import type { Place } from './discovery/ports.js'
 import type { Inventory, KnownCluster, Listing } from './inventory.js'
+import type { Discovery } from './lineage/family.js'
 
 const DELETED: Listing = { kind: 'listed', state: 'DELETED', hsms: [] }
 

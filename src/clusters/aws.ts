@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { AwsCloudHsmApi } from '../adapters/cloudhsm-api/aws-cloudhsm-api.js'
-import { DEFAULT_LIMITS } from '../adapters/cloudhsm-api/limits.js'
-import { regionCatalogue } from '../adapters/cloudhsm-api/regions.js'
-import type { RegionName } from '../domain/ids.js'
-import { placesOf } from '../domain/places.js'
-import type { CloudHsmApi, DiscoveryScope, Place } from '../domain/ports.js'
+import { regionCatalogue } from '../aws/regions.js'
+import type { RegionName } from '../common/ids.js'
+import { AwsCloudHsmApi } from './cloudhsm-api/aws-cloudhsm-api.js'
+import { DEFAULT_LIMITS } from './cloudhsm-api/limits.js'
+import type { CloudHsmApi, DiscoveryScope, Place } from './discovery/ports.js'
+import { placesOf } from './discovery/scope.js'
 import type { KnownCluster } from './inventory.js'
 
 /** The way to AWS that the flags describe. */
@@ -37,7 +37,7 @@ export const openAws = (scope: DiscoveryScope, onWaiting: (region: RegionName, g
   }
   const callers = new Map<string, Promise<string | null>>()
   const ask = async (place: Place) => {
-    const { callerOf } = await import('../adapters/aws/caller.js')
+    const { callerOf } = await import('../aws/caller.js')
     return callerOf(place, { ...scope, regions: [place.region] }).catch(() => null)
   }
   return {

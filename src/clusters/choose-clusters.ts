@@ -1,5 +1,5 @@
-import { type Discovery, familyOf } from '../domain/clone-family.js'
-import { isDisproved, judgePair } from '../domain/clone-verdict.js'
+import { refusal } from '../common/errors.js'
+import { ProblemError } from '../rotation/problem.js'
 import {
   type Cluster,
   type ClusterRef,
@@ -8,11 +8,11 @@ import {
   refOf,
   showCluster,
   showClusterRef,
-} from '../domain/cluster.js'
-import { refusal } from '../domain/errors.js'
-import { ProblemError } from '../rotation/problem.js'
-import { findCluster, gapsIn, lookForCluster } from '../use-cases/find-cluster.js'
+} from './cluster.js'
+import { findCluster, gapsIn, lookForCluster } from './discovery/find-cluster.js'
 import type { KnownCluster } from './inventory.js'
+import { type Discovery, familyOf } from './lineage/family.js'
+import { isDisproved, judgePair } from './lineage/verdict.js'
 
 /** The clusters of a rotation that is about to start. */
 export interface ChosenClusters {

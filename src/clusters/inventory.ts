@@ -1,5 +1,5 @@
-import type { Hsm } from '../domain/cluster.js'
-import type { ClusterId, HsmId, RegionName } from '../domain/ids.js'
+import type { ClusterId, HsmId, RegionName } from '../common/ids.js'
+import type { Hsm } from './cluster.js'
 
 /** A cluster of a rotation, and how to find it again on any machine. */
 export interface KnownCluster {

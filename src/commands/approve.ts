@@ -1,14 +1,14 @@
 import { Args } from '@oclif/core'
-import { secretSource } from '../adapters/secret-source/secret-source.js'
-import { confirm } from '../adapters/terminal/question.js'
 import { readRequest } from '../approvals/read-request.js'
 import { signRequest } from '../approvals/sign-request.js'
 import { codeOf, formatFacts } from '../approvals/signing-request.js'
 import { BaseCommand } from '../cli/base-command.js'
-import { exitCodes } from '../cli/exit-codes.js'
+import { exitCodes } from '../cli/help/exit-codes.js'
 import { flagsOf } from '../cli/options/flags.js'
 import { requireFlag } from '../cli/options/required.js'
-import { parseSecretForm } from '../domain/secret-form.js'
+import { confirm } from '../host/terminal/question.js'
+import { parseSecretForm } from '../secrets/secret-form.js'
+import { secretSource } from '../secrets/secret-source.js'
 
 export default class Approve extends BaseCommand {
   static override summary = 'Sign a request for a quorum or MFA.'

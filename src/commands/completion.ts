@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Args } from '@oclif/core'
 import { BaseCommand } from '../cli/base-command.js'
-import { exitCodes } from '../cli/exit-codes.js'
+import { exitCodes } from '../cli/help/exit-codes.js'
 
 const SHELLS = ['bash', 'zsh', 'fish']
 

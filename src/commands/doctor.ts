@@ -1,17 +1,16 @@
-import { regionCatalogue } from '../adapters/cloudhsm-api/regions.js'
+import { regionCatalogue } from '../aws/regions.js'
 import { BaseCommand } from '../cli/base-command.js'
-import { discoveryScope } from '../cli/discovery-scope.js'
-import { readJob } from '../cli/doctor-job.js'
-import { nextStepOf } from '../cli/error-report.js'
-import { exitCodes, paragraph } from '../cli/exit-codes.js'
+import { nextSteps } from '../cli/error-report.js'
 import { familyArg } from '../cli/families/family-arg.js'
+import { exitCodes, paragraph } from '../cli/help/exit-codes.js'
+import { discoveryScope } from '../cli/inputs/discovery-scope.js'
+import { readJob } from '../cli/inputs/doctor-job.js'
 import { flagsOf } from '../cli/options/flags.js'
 import { renderDoctor } from '../cli/views/doctor.js'
+import { placesOf, scopeForClusters } from '../clusters/discovery/scope.js'
+import { EXIT } from '../common/errors.js'
 import type { AccessPolicy } from '../doctor/access-policy.js'
 import type { Job } from '../doctor/job.js'
-import { EXIT } from '../domain/errors.js'
-import { placesOf } from '../domain/places.js'
-import { scopeForClusters } from '../use-cases/scope-for-clusters.js'
 
 export default class Doctor extends BaseCommand {
   static override summary = 'Check this host, AWS access and every HSM.'
@@ -49,7 +48,7 @@ ${exitCodes({ 0: 'no check failed', 2: 'a flag is wrong', 6: 'a check failed' })
     const ok = checks.every(({ status }) => status !== 'failure')
     if (!ok) process.exitCode = EXIT.differences
     this.log(renderDoctor(checks, process.stdout.columns))
-    return { ok, checks: checks.map(({ suggestions, ...check }) => ({ ...check, next: suggestions.map(nextStepOf) })) }
+    return { ok, checks: checks.map(({ next, ...check }) => ({ ...check, next: nextSteps(next) })) }
   }
 
   async #printPolicy(job: Job): Promise<AccessPolicy> {

@@ -1,4 +1,4 @@
-import type { Place } from '../domain/ports.js'
+import type { Place } from '../clusters/discovery/ports.js'
 import { defaultRegion } from './aws-checks.js'
 import type { Job } from './job.js'
 

@@ -1,12 +1,12 @@
-import { callerOf, sessionOf } from '../adapters/aws/caller.js'
-import { clockAhead } from '../adapters/aws/clock.js'
-import type { Identity } from '../adapters/aws/credentials.js'
-import { type DiscoveryProblem, isGap } from '../domain/clone-family.js'
-import { cutShort } from '../domain/cut-short.js'
-import { groupBy } from '../domain/group-by.js'
-import type { RegionName } from '../domain/ids.js'
-import { placesOf } from '../domain/places.js'
-import { problemAdvice } from '../domain/problem-advice.js'
+import { callerOf, sessionOf } from '../aws/caller.js'
+import { clockAhead } from '../aws/clock.js'
+import type { Identity } from '../aws/credentials.js'
+import { problemAdvice } from '../clusters/discovery/problem-advice.js'
+import { placesOf } from '../clusters/discovery/scope.js'
+import { type DiscoveryProblem, isGap } from '../clusters/lineage/family.js'
+import { groupBy } from '../common/group-by.js'
+import type { RegionName } from '../common/ids.js'
+import { cutShort } from '../common/text.js'
 import { type Finding, failedBy, failure, ok, skipped, warning } from './finding.js'
 import type { Check, Job } from './job.js'
 
@@ -81,8 +81,8 @@ const unanswered = (problems: readonly [DiscoveryProblem, ...DiscoveryProblem[]]
 
 export const checkLock: Check = async ({ lock, clusters }) => {
   if (lock === null) return [skipped('lock', "without --lock, other hosts don't see this host's locks")]
-  const { LockTable } = await import('../adapters/lock/dynamodb/lock-table.js')
-  const { checkLockTable } = await import('../adapters/lock/dynamodb/check-table.js')
+  const { LockTable } = await import('../locks/dynamodb/lock-table.js')
+  const { checkLockTable } = await import('../locks/dynamodb/check-table.js')
   const clusterIds = clusters.map(({ clusterId }) => clusterId)
   await checkLockTable(new LockTable(lock.table, process.env), clusterIds)
   return [ok(`dynamodb:${lock.table}`, 'can be read and written')]
@@ -91,7 +91,7 @@ export const checkLock: Check = async ({ lock, clusters }) => {
 /** Sends no notification. A rotation doesn't depend on them, so a problem is only a warning. */
 export const checkNotify: Check = async ({ notifying }) => {
   if (notifying.forms.length === 0) return []
-  const { reachTargets } = await import('../adapters/notification/reach-targets.js')
+  const { reachTargets } = await import('../notifications/reach-targets.js')
   const reached = await reachTargets(notifying)
   if (reached.length === 0) return [skipped('notify', "doctor doesn't run commands")]
   return reached.map(({ name, trouble, advice }) =>

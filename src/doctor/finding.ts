@@ -1,5 +1,6 @@
-import { ApiFailure } from '../domain/api-failure.js'
-import { OperatorError } from '../domain/errors.js'
+import { ApiFailure } from '../aws/failure.js'
+import type { Advice } from '../common/errors.js'
+import { OperatorError } from '../common/errors.js'
 
 /** One result of a check. */
 export interface Finding {
@@ -8,19 +9,18 @@ export interface Finding {
   /** What was checked: a program, a file, a cluster. */
   readonly subject: string
   readonly message: string
-  /** In the form of `OperatorError.suggestions`. */
-  readonly suggestions: readonly string[]
+  readonly next: readonly Advice[]
   /** The error that a rotation would stop with, if it's known. */
   readonly code?: string
 }
 
 const finding =
   (status: Finding['status']) =>
-  (subject: string, message: string, ...suggestions: readonly string[]): Finding => ({
+  (subject: string, message: string, ...next: readonly Advice[]): Finding => ({
     status,
     subject,
     message,
-    suggestions,
+    next,
   })
 
 export const ok = finding('ok')
@@ -30,7 +30,7 @@ export const skipped = finding('skipped')
 
 export const failedBy = (subject: string, error: unknown): Finding => {
   if (error instanceof OperatorError) {
-    return { ...failure(subject, error.message, ...error.suggestions), code: error.code }
+    return { ...failure(subject, error.message, ...error.next), code: error.code }
   }
   if (error instanceof ApiFailure) {
     return failure(subject, error.message, ...(error.advice.length > 0 ? error.advice : [adviceOn(error)]))

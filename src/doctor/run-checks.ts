@@ -1,4 +1,4 @@
-import { sessionOf } from '../adapters/aws/caller.js'
+import { sessionOf } from '../aws/caller.js'
 import { checkClock, checkCredentials, checkLock, checkNotify, checkPermissions, identitiesOf } from './aws-checks.js'
 import { checkCertificates } from './certificate-check.js'
 import { checkClientConfig, checkClusters, checkReach, checkUtility } from './cluster-checks.js'

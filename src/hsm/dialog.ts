@@ -1,5 +1,5 @@
 import { setMaxListeners } from 'node:events'
-import { Secret } from '../domain/secret.js'
+import { Secret } from '../common/secret.js'
 import { findUnreachable, formatHsms, whereAmong } from './blame.js'
 import { retryBusyAnswer, retryBusyFailure } from './busy.js'
 import { type Answer, HsmFailure, type HsmFailureKind } from './hsm-client.js'

@@ -1,7 +1,7 @@
-import type { HsmUser, HsmUserRef } from '../domain/hsm-user.js'
-import type { HsmId } from '../domain/ids.js'
-import type { Secret } from '../domain/secret.js'
-import type { UtilityName } from '../domain/utility/utility.js'
+import type { UtilityName } from '../clusters/utility.js'
+import type { HsmUser, HsmUserRef } from '../common/hsm-user.js'
+import type { HsmId } from '../common/ids.js'
+import type { Secret } from '../common/secret.js'
 import type { Target, TargetId, Where } from './target.js'
 
 /** One of AWS's two utilities, run as a program. */

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
-import type { UtilityConfig } from '../domain/config-files.js'
-import { usageError } from '../domain/errors.js'
-import type { UtilityName } from '../domain/utility/utility.js'
+import type { UtilityConfig } from '../client-config/config-file.js'
+import type { UtilityName } from '../clusters/utility.js'
+import { usageError } from '../common/errors.js'
 
 /** Where AWS's packages put their files. Source: AWS CloudHSM User Guide, `cloudhsm_cli-modes`, `activate-cluster`. */
 export const LOCATIONS = {
@@ -30,7 +30,7 @@ export const configPath = (utility: UtilityName, env = process.env): string =>
 export const installedConfig = async <Utility extends UtilityName>(utility: Utility, env = process.env) => {
   const path = configPath(utility, env)
   if (path === LOCATIONS[utility].config && !existsSync(path)) return null
-  const { readConfig } = await import('../adapters/config-file.js')
+  const { readConfig } = await import('../client-config/config-file.js')
   const config = await readConfig(path)
   if (config.utility === utility) return config as Extract<UtilityConfig, { utility: Utility }>
   throw usageError('CONFIG_OF_OTHER_UTILITY', `${path} is a client config of ${config.utility}, not of ${utility}`, [

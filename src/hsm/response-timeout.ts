@@ -1,4 +1,4 @@
-import type { UtilityName } from '../domain/utility/utility.js'
+import type { UtilityName } from '../clusters/utility.js'
 
 /** CloudHSM CLI retries by itself. A published measurement shows an error only after 87 s. */
 const DEFAULT_SECONDS: Readonly<Record<UtilityName, number>> = { 'cloudhsm-cli': 180, cmu: 30 }

@@ -1,5 +1,5 @@
-import type { ClusterId, EniIp, HsmId, RegionName } from '../domain/ids.js'
-import type { UtilityName } from '../domain/utility/utility.js'
+import type { UtilityName } from '../clusters/utility.js'
+import type { ClusterId, EniIp, HsmId, RegionName } from '../common/ids.js'
 
 /** An HSM that a utility can connect to. */
 export interface HsmEndpoint {

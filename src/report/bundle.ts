@@ -1,4 +1,4 @@
-import { sha256Of } from '../domain/sha256.js'
+import { sha256Of } from '../common/sha256.js'
 
 const BLOCK = 512
 

@@ -1,4 +1,4 @@
-import type { RotationId } from '../domain/ids.js'
+import type { RotationId } from '../common/ids.js'
 import { hasSkipped, isCompleted, isOpen, madeNewPassword, rotationsOf, type Sought } from '../rotation/history.js'
 import type { RotationState } from '../rotation/state.js'
 

@@ -1,6 +1,6 @@
 import { extname } from 'node:path'
-import { usageError } from '../domain/errors.js'
-import { shellWord } from '../domain/shell-word.js'
+import { usageError } from '../common/errors.js'
+import { shellWord } from '../common/text.js'
 
 export const REPORT_FORMATS = ['html', 'markdown', 'json', 'bundle'] as const
 export type ReportFormat = (typeof REPORT_FORMATS)[number]

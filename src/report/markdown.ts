@@ -1,6 +1,5 @@
-import { counted } from '../domain/counted.js'
-import { cutShort } from '../domain/cut-short.js'
-import { formatUsers } from '../domain/hsm-user.js'
+import { formatUsers } from '../common/hsm-user.js'
+import { counted, cutShort } from '../common/text.js'
 import { code, codeBlock, table, text } from './markdown-text.js'
 import type { Report } from './report.js'
 import { formatClock } from './times.js'

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises'
-import { jsonPieces } from '../adapters/terminal/json-pieces.js'
-import { refusal } from '../domain/errors.js'
+import { refusal } from '../common/errors.js'
+import { jsonPieces } from '../host/terminal/json-pieces.js'
 import { journalPath } from '../rotation/journal/journal-directory.js'
 import { bundleOf } from './bundle.js'
 import type { ReportFormat } from './formats.js'

@@ -1,6 +1,5 @@
-import { counted } from '../domain/counted.js'
-import { durationInWords } from '../domain/duration.js'
-import type { RotationId } from '../domain/ids.js'
+import type { RotationId } from '../common/ids.js'
+import { counted, durationInWords } from '../common/text.js'
 import type { Entry } from '../rotation/events.js'
 import type { Checkpoint, Journals } from '../rotation/journal/journal.js'
 import type { RotationState } from '../rotation/state.js'

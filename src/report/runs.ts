@@ -1,4 +1,4 @@
-import { groupBy } from '../domain/group-by.js'
+import { groupBy } from '../common/group-by.js'
 import type { Entry, RotationEvent } from '../rotation/events.js'
 
 export type EventOf<Type extends RotationEvent['type']> = Extract<RotationEvent, { type: Type }>

@@ -1,5 +1,5 @@
-import { groupBy } from '../domain/group-by.js'
-import type { UserKey } from '../domain/hsm-user.js'
+import { groupBy } from '../common/group-by.js'
+import type { UserKey } from '../common/hsm-user.js'
 import type { PasswordState } from '../rotation/state.js'
 import type { HsmUserRow } from '../rotation/summary.js'
 

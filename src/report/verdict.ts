@@ -1,5 +1,5 @@
-import { counted } from '../domain/counted.js'
-import { formatUsers } from '../domain/hsm-user.js'
+import { formatUsers } from '../common/hsm-user.js'
+import { counted } from '../common/text.js'
 import type { PendingRecord } from '../rotation/pending-record.js'
 import type { PasswordState } from '../rotation/state.js'
 import type { Summary } from '../rotation/summary.js'

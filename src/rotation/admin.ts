@@ -1,4 +1,4 @@
-import { findUser, userKey } from '../domain/hsm-user.js'
+import { findUser, userKey } from '../common/hsm-user.js'
 import { type Answer, HsmFailure, type HsmSession } from '../hsm/hsm-client.js'
 import { type Target, whereOf } from '../hsm/target.js'
 import { attemptWithRetries } from './attempt.js'

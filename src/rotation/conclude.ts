@@ -1,5 +1,5 @@
-import type { UserKey } from '../domain/hsm-user.js'
-import type { RotationId } from '../domain/ids.js'
+import type { UserKey } from '../common/hsm-user.js'
+import type { RotationId } from '../common/ids.js'
 import type { Store } from '../store/store.js'
 import { isOpen } from './history.js'
 import type { PendingRecord } from './pending-record.js'

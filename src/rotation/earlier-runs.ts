@@ -1,4 +1,4 @@
-import { OperatorError } from '../domain/errors.js'
+import { OperatorError } from '../common/errors.js'
 import type { Entry } from './events.js'
 import type { Owner } from './owner.js'
 import { SEND_WITHIN_MS } from './ownership.js'

@@ -1,6 +1,6 @@
 import type { ApprovalEvent } from '../approvals/approvals.js'
 import type { KnownCluster } from '../clusters/inventory.js'
-import type { UserKey } from '../domain/hsm-user.js'
+import type { UserKey } from '../common/hsm-user.js'
 import type { Answer } from '../hsm/hsm-client.js'
 import type { Where } from '../hsm/target.js'
 import type { Owner } from './owner.js'

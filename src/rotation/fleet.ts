@@ -1,6 +1,6 @@
 import type { KnownCluster, Listing } from '../clusters/inventory.js'
-import type { HsmUser, UserKey } from '../domain/hsm-user.js'
-import type { ClusterId } from '../domain/ids.js'
+import type { HsmUser, UserKey } from '../common/hsm-user.js'
+import type { ClusterId } from '../common/ids.js'
 import type { Quorum } from '../hsm/hsm-client.js'
 import type { Target, TargetId } from '../hsm/target.js'
 import type { Progress } from './next-step.js'

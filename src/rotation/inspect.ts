@@ -1,6 +1,5 @@
-import { heardByMany } from '../domain/heard-by-many.js'
-import { findUser, type HsmUser } from '../domain/hsm-user.js'
-import { parseUserRef } from '../domain/hsm-user-text.js'
+import { heardByMany } from '../common/heard-by-many.js'
+import { findUser, type HsmUser, parseUserRef } from '../common/hsm-user.js'
 import { whereOf } from '../hsm/target.js'
 import { attemptWithRetries } from './attempt.js'
 import type { TargetState } from './fleet.js'

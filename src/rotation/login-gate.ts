@@ -1,5 +1,5 @@
-import { type HsmUser, type HsmUserRef, userKey } from '../domain/hsm-user.js'
-import type { Secret } from '../domain/secret.js'
+import { type HsmUser, type HsmUserRef, userKey } from '../common/hsm-user.js'
+import type { Secret } from '../common/secret.js'
 import type { Answer, CommandOptions, HsmSession } from '../hsm/hsm-client.js'
 import { type Target, whereOf } from '../hsm/target.js'
 import { ProblemError } from './problem.js'

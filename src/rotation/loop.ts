@@ -1,4 +1,4 @@
-import type { UserKey } from '../domain/hsm-user.js'
+import type { UserKey } from '../common/hsm-user.js'
 import { whereOf } from '../hsm/target.js'
 import { logInAdmins } from './admin.js'
 import { attempt } from './attempt.js'

@@ -1,5 +1,5 @@
-import type { UserKey } from '../domain/hsm-user.js'
-import type { ClusterId } from '../domain/ids.js'
+import type { UserKey } from '../common/hsm-user.js'
+import type { ClusterId } from '../common/ids.js'
 import type { Labels, Version } from '../store/store.js'
 import type { Knowledge } from './next-step.js'
 import type { Ownership } from './ownership.js'

@@ -1,5 +1,5 @@
-import type { UserKey } from '../domain/hsm-user.js'
-import type { Secret } from '../domain/secret.js'
+import type { UserKey } from '../common/hsm-user.js'
+import type { Secret } from '../common/secret.js'
 import type { Labels, Store, Version } from '../store/store.js'
 import type { PendingRecord } from './pending-record.js'
 import type { RotationPorts } from './ports.js'

@@ -1,6 +1,6 @@
 import type { KnownCluster } from '../clusters/inventory.js'
-import type { UserKey } from '../domain/hsm-user.js'
-import type { UtilityName } from '../domain/utility/utility.js'
+import type { UtilityName } from '../clusters/utility.js'
+import type { UserKey } from '../common/hsm-user.js'
 import type { Where } from '../hsm/target.js'
 import type { Skipped } from './pending-record.js'
 import type { Group, Rollout } from './targets.js'

@@ -1,6 +1,6 @@
-import type { ExitCode } from '../domain/errors.js'
-import type { UserKey } from '../domain/hsm-user.js'
-import type { RotationId } from '../domain/ids.js'
+import type { Advice, ExitCode } from '../common/errors.js'
+import type { UserKey } from '../common/hsm-user.js'
+import type { RotationId } from '../common/ids.js'
 import type { Where } from '../hsm/target.js'
 import type { Owner } from './owner.js'
 import type { Stage } from './targets.js'
@@ -65,7 +65,7 @@ export type RunProblem =
   | Of<'RECORD_MISSING'>
   | Of<'JOURNAL_MODIFIED'>
   /** An `OperatorError` of the store, the journal, a lock or the host. */
-  | Of<'EXTERNAL', { cause: { code: string; message: string; suggestions: readonly string[]; exitCode: ExitCode } }>
+  | Of<'EXTERNAL', { cause: { code: string; message: string; next: readonly Advice[]; exitCode: ExitCode } }>
 
 /** What stops a rotation, as plain facts. The sentences and next commands are in `cli/advice`. */
 export type Problem = TargetProblem | AdminProblem | UserProblem | RunProblem

@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto'
-import type { UserKey } from '../domain/hsm-user.js'
-import type { RotationId } from '../domain/ids.js'
+import type { UserKey } from '../common/hsm-user.js'
+import type { RotationId } from '../common/ids.js'
 import type { Store, Version } from '../store/store.js'
 import type { Ending, PendingRecord } from './pending-record.js'
 

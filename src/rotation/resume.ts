@@ -1,5 +1,5 @@
-import type { UserKey } from '../domain/hsm-user.js'
-import type { Secret } from '../domain/secret.js'
+import type { UserKey } from '../common/hsm-user.js'
+import type { Secret } from '../common/secret.js'
 import { tooLateToRollBack } from './conclude.js'
 import { knownQuietAt, ranHere, readHistory } from './earlier-runs.js'
 import { putAnsweringFirst } from './inspect.js'

@@ -1,4 +1,4 @@
-import type { RotationId } from '../domain/ids.js'
+import type { RotationId } from '../common/ids.js'
 
 /**
  * A rotation ID: sorts by time, to the millisecond, and does not repeat on machines that know nothing of each other.

@@ -1,6 +1,6 @@
 import type { Approvals } from '../approvals/approvals.js'
-import type { HeldLock } from '../domain/cluster-lock.js'
-import { OperatorError } from '../domain/errors.js'
+import { OperatorError } from '../common/errors.js'
+import type { HeldLock } from '../locks/cluster-lock.js'
 import { Fleet } from './fleet.js'
 import { LoginGate } from './login-gate.js'
 import type { Owner } from './owner.js'
@@ -99,8 +99,8 @@ export const clusterIdsOf = ({ clusters }: Pick<PendingRecord, 'clusters'>) =>
 export const problemsOf = (error: unknown): readonly Problem[] => {
   if (error instanceof ProblemError) return [error.problem, ...error.others]
   if (!(error instanceof OperatorError)) throw error
-  const { code, message, suggestions, exitCode } = error
-  return [code === 'INTERRUPTED' ? { code } : { code: 'EXTERNAL', cause: { code, message, suggestions, exitCode } }]
+  const { code, message, next, exitCode } = error
+  return [code === 'INTERRUPTED' ? { code } : { code: 'EXTERNAL', cause: { code, message, next, exitCode } }]
 }
 
 /** @throws {ProblemError} `INTERRUPTED` */

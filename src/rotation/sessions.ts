@@ -1,5 +1,5 @@
 import pLimit from 'p-limit'
-import { heardByMany } from '../domain/heard-by-many.js'
+import { heardByMany } from '../common/heard-by-many.js'
 import type { HsmClient, HsmFailure, HsmSession } from '../hsm/hsm-client.js'
 import type { Target } from '../hsm/target.js'
 import type { TargetProblem } from './problem.js'

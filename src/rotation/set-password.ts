@@ -1,6 +1,6 @@
 import type { Subject } from '../approvals/approvals.js'
-import type { HsmUser } from '../domain/hsm-user.js'
-import { parseUserRef } from '../domain/hsm-user-text.js'
+import type { HsmUser } from '../common/hsm-user.js'
+import { parseUserRef } from '../common/hsm-user.js'
 import { type Answer, type CommandOptions, HsmFailure, type HsmSession } from '../hsm/hsm-client.js'
 import { type Target, whereOf } from '../hsm/target.js'
 import { logInAdmin, lostConnection } from './admin.js'

@@ -1,5 +1,5 @@
 import type { KnownCluster } from '../clusters/inventory.js'
-import type { ClusterId } from '../domain/ids.js'
+import type { ClusterId } from '../common/ids.js'
 import type { PendingRecord, Skipped } from './pending-record.js'
 import { ProblemError } from './problem.js'
 import { rollbackVerdict } from './summary.js'

@@ -1,6 +1,6 @@
 import type { KnownCluster } from '../clusters/inventory.js'
-import type { UserKey } from '../domain/hsm-user.js'
-import type { Secret } from '../domain/secret.js'
+import type { UserKey } from '../common/hsm-user.js'
+import type { Secret } from '../common/secret.js'
 import type { Version } from '../store/store.js'
 import { usersWithMfa } from './eligibility.js'
 import { work } from './loop.js'

@@ -1,6 +1,6 @@
 import type { KnownCluster } from '../clusters/inventory.js'
-import type { UserKey } from '../domain/hsm-user.js'
-import type { ClusterId, HsmId } from '../domain/ids.js'
+import type { UserKey } from '../common/hsm-user.js'
+import type { ClusterId, HsmId } from '../common/ids.js'
 import type { Where } from '../hsm/target.js'
 import type { Entry, RotationEvent, RotationStep } from './events.js'
 import type { PendingRecord } from './pending-record.js'

@@ -1,4 +1,4 @@
-import type { UserKey } from '../domain/hsm-user.js'
+import type { UserKey } from '../common/hsm-user.js'
 import type { OwningRun } from './owning-run.js'
 import type { PendingRecord, RunCheckpoint } from './pending-record.js'
 import { ProblemError } from './problem.js'

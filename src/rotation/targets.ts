@@ -1,8 +1,8 @@
+import { addressOf, type Hsm, isDeleted, secondAddress } from '../clusters/cluster.js'
 import type { KnownCluster, Listing } from '../clusters/inventory.js'
-import { addressOf, type Hsm, isDeleted, secondAddress } from '../domain/cluster.js'
-import { groupBy } from '../domain/group-by.js'
-import type { HsmId } from '../domain/ids.js'
-import type { UtilityName } from '../domain/utility/utility.js'
+import type { UtilityName } from '../clusters/utility.js'
+import { groupBy } from '../common/group-by.js'
+import type { HsmId } from '../common/ids.js'
 import { type Target, targetsOf } from '../hsm/target.js'
 
 export const STAGES = ['source', 'canary', 'rollout', 'finalize'] as const

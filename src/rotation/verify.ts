@@ -1,5 +1,5 @@
-import type { HsmUser, UserKey } from '../domain/hsm-user.js'
-import type { Secret } from '../domain/secret.js'
+import type { HsmUser, UserKey } from '../common/hsm-user.js'
+import type { Secret } from '../common/secret.js'
 import { type Target, whereOf } from '../hsm/target.js'
 import { loginResult, requireClear } from './admin.js'
 import type { WhichPassword } from './events.js'

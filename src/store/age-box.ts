@@ -1,6 +1,6 @@
 import { Decrypter, Encrypter } from 'age-encryption'
-import { refusal, usageError } from '../domain/errors.js'
-import type { Secret } from '../domain/secret.js'
+import { refusal, usageError } from '../common/errors.js'
+import type { Secret } from '../common/secret.js'
 
 /** Recipients are public keys, `age1…`. The identity is the text of an age identity file. */
 export type StoreKeys =

@@ -1,10 +1,10 @@
-import { requireReplaceable } from '../adapters/files/replaceable.js'
-import { fileTrouble, UnfitFile } from '../adapters/files/trouble.js'
-import { writeAtomically } from '../adapters/files/write-atomically.js'
-import { childEnvironment } from '../adapters/shell/child-environment.js'
-import { runShell } from '../adapters/shell/run-shell.js'
-import { refusal, usageError } from '../domain/errors.js'
-import type { Secret } from '../domain/secret.js'
+import { refusal, usageError } from '../common/errors.js'
+import type { Secret } from '../common/secret.js'
+import { requireReplaceable } from '../host/files/replaceable.js'
+import { fileTrouble, UnfitFile } from '../host/files/trouble.js'
+import { writeAtomically } from '../host/files/write-atomically.js'
+import { childEnvironment } from '../host/shell/child-environment.js'
+import { runShell } from '../host/shell/run-shell.js'
 import { absolutePath } from './store-form.js'
 
 /** The value of `--to`. It's never the screen, because scrollback and logs would keep the password. */

@@ -1,5 +1,5 @@
 import { setImmediate } from 'node:timers/promises'
-import type { UserKey } from '../domain/hsm-user.js'
+import type { UserKey } from '../common/hsm-user.js'
 import { StoreDocument } from './document.js'
 import type { Labels, Store, Version } from './store.js'
 import { archive, type Change, discard, findVersion, labelsOf, promote, put } from './user-secret.js'

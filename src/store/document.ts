@@ -1,7 +1,7 @@
 import * as z from 'zod'
-import { refusal } from '../domain/errors.js'
-import type { UserKey } from '../domain/hsm-user.js'
-import { Secret } from '../domain/secret.js'
+import { refusal } from '../common/errors.js'
+import type { UserKey } from '../common/hsm-user.js'
+import { Secret } from '../common/secret.js'
 import type { Version } from './store.js'
 import { EMPTY_SECRET, type UserSecret } from './user-secret.js'
 

@@ -1,12 +1,12 @@
 import { readFile, realpath } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { requireReplaceable } from '../adapters/files/replaceable.js'
-import { fileTrouble, UnfitFile } from '../adapters/files/trouble.js'
-import { probeFolderOf, writeAtomically } from '../adapters/files/write-atomically.js'
-import { listenOn } from '../adapters/lock/abstract-socket.js'
-import { EXIT, OperatorError, refusal } from '../domain/errors.js'
-import { sha256Of } from '../domain/sha256.js'
+import { EXIT, OperatorError, refusal } from '../common/errors.js'
+import { sha256Of } from '../common/sha256.js'
+import { listenOn } from '../host/abstract-socket.js'
+import { requireReplaceable } from '../host/files/replaceable.js'
+import { fileTrouble, UnfitFile } from '../host/files/trouble.js'
+import { probeFolderOf, writeAtomically } from '../host/files/write-atomically.js'
 import type { AgeBox } from './age-box.js'
 import { formatDocument, parseDocument, StoreDocument } from './document.js'
 import { DocumentStore, type Medium } from './document-store.js'
@@ -74,7 +74,7 @@ class AgeFile implements Medium {
       if (lock !== null) return work().finally(() => lock.close())
     }
     throw new OperatorError('STORE_BUSY', `another process is writing to ${this.description}`, {
-      suggestions: ['Try again when that process has ended.'],
+      next: ['Try again when that process has ended.'],
       exitCode: EXIT.locked,
     })
   }

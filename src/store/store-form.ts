@@ -1,6 +1,6 @@
 import { homedir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { usageError } from '../domain/errors.js'
+import { usageError } from '../common/errors.js'
 
 /** The value of `--store`. An `id` is a name or an ARN, and may contain `{user}` and `{family}`. */
 export type StoreForm =

@@ -1,6 +1,6 @@
-import type { UserKey } from '../domain/hsm-user.js'
-import type { ClusterId, RotationId } from '../domain/ids.js'
-import type { Secret } from '../domain/secret.js'
+import type { UserKey } from '../common/hsm-user.js'
+import type { ClusterId, RotationId } from '../common/ids.js'
+import type { Secret } from '../common/secret.js'
 
 /** In Secrets Manager: AWSPENDING, AWSCURRENT and AWSPREVIOUS. */
 export type Label = 'pending' | 'current' | 'previous'

@@ -1,5 +1,5 @@
-import { readClusterRef } from '../domain/cluster.js'
-import { usageError } from '../domain/errors.js'
+import { readClusterRef } from '../clusters/cluster.js'
+import { usageError } from '../common/errors.js'
 import type { Target } from '../hsm/target.js'
 import { ProblemError, type TargetProblem } from '../rotation/problem.js'
 import type { SyncChoice } from './sync-plan.js'

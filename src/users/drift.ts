@@ -1,4 +1,4 @@
-import { adminType, findUser, type HsmUser } from '../domain/hsm-user.js'
+import { adminType, findUser, type HsmUser } from '../common/hsm-user.js'
 import type { Target } from '../hsm/target.js'
 import { isLocked } from '../rotation/login-gate.js'
 import type { UserList } from './visit-targets.js'

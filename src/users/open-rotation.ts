@@ -1,5 +1,5 @@
-import type { UserKey } from '../domain/hsm-user.js'
-import type { ClusterId } from '../domain/ids.js'
+import type { UserKey } from '../common/hsm-user.js'
+import type { ClusterId } from '../common/ids.js'
 import { readRotations } from '../rotation/history.js'
 import type { Journals } from '../rotation/journal/journal.js'
 import type { PendingRecord } from '../rotation/pending-record.js'

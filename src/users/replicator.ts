@@ -1,5 +1,5 @@
 import { type Approvals, NotApproved, type Subject } from '../approvals/approvals.js'
-import { findUser, sameUser, userKey } from '../domain/hsm-user.js'
+import { findUser, sameUser, userKey } from '../common/hsm-user.js'
 import { type Answer, HsmFailure, type HsmSession } from '../hsm/hsm-client.js'
 import { type Target, type TargetId, whereOf } from '../hsm/target.js'
 import type { LoginGate } from '../rotation/login-gate.js'

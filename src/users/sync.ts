@@ -1,5 +1,5 @@
-import { OperatorError, refusal } from '../domain/errors.js'
-import type { ClusterId } from '../domain/ids.js'
+import { OperatorError, refusal } from '../common/errors.js'
+import type { ClusterId } from '../common/ids.js'
 import { HsmFailure, type HsmSession } from '../hsm/hsm-client.js'
 import type { Target, TargetId } from '../hsm/target.js'
 import type { RotationPorts } from '../rotation/ports.js'

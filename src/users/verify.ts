@@ -1,5 +1,5 @@
-import { findUser, type HsmUserRef } from '../domain/hsm-user.js'
-import type { Secret } from '../domain/secret.js'
+import { findUser, type HsmUserRef } from '../common/hsm-user.js'
+import type { Secret } from '../common/secret.js'
 import type { HsmClient, HsmSession } from '../hsm/hsm-client.js'
 import type { Target } from '../hsm/target.js'
 import type { LoginGate } from '../rotation/login-gate.js'

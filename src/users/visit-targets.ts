@@ -1,5 +1,5 @@
-import { groupBy } from '../domain/group-by.js'
-import type { HsmUser } from '../domain/hsm-user.js'
+import { groupBy } from '../common/group-by.js'
+import type { HsmUser } from '../common/hsm-user.js'
 import { type HsmClient, HsmFailure, type HsmSession } from '../hsm/hsm-client.js'
 import type { Target } from '../hsm/target.js'
 import type { TargetProblem } from '../rotation/problem.js'

@@ -1,6 +1,6 @@
 import { signDigest } from '../../src/approvals/signature.js'
 import { digestsOf, type SigningRequest } from '../../src/approvals/signing-request.js'
-import { sha256 } from '../../src/domain/sha256.js'
+import { sha256 } from '../../src/common/sha256.js'
 import { keysOf } from '../helpers/rsa-keys.js'
 
 const DATA = Buffer.from('records of all HSMs')

@@ -1,7 +1,7 @@
 import { sign } from 'node:crypto'
 import { expect, test } from '@jest/globals'
 import { checkSignatures, signDigest } from '../../src/approvals/signature.js'
-import { sha256 } from '../../src/domain/sha256.js'
+import { sha256 } from '../../src/common/sha256.js'
 import { keysOf } from '../helpers/rsa-keys.js'
 
 const alice = { name: 'alice', ...keysOf('alice') }

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
 import { commandSigner } from '../../src/approvals/command-signer.js'
 import { directorySigner } from '../../src/approvals/directory-signer.js'
-import { sha256 } from '../../src/domain/sha256.js'
+import { sha256 } from '../../src/common/sha256.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 import { requestOf, TOKEN } from './fixtures.js'
 

@@ -14,7 +14,7 @@ test.each([
   ],
   [['frobnicate'], ['lockstep --help']],
   [[], ['lockstep --help']],
-])('%j is answered with the command that is near', (words, suggestions) => {
+])('%j is answered with the command that is near', (words, next) => {
   const { message, exitCode, ...told } = unknownCommand(words, IDS)
-  expect([message, exitCode, told.suggestions]).toEqual([`there is no command "${words.join(' ')}"`, 2, suggestions])
+  expect([message, exitCode, told.next]).toEqual([`there is no command "${words.join(' ')}"`, 2, next])
 })

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals'
 import { awsInventory } from '../../src/clusters/aws-inventory.js'
+import type { Cluster } from '../../src/clusters/cluster.js'
 import type { KnownCluster } from '../../src/clusters/inventory.js'
-import type { Cluster } from '../../src/domain/cluster.js'
 import { clusterOf, discoveryOf, hsmOf, twoClones } from '../helpers/clusters.js'
 import { ACCOUNT, MemoryAws } from '../helpers/memory-aws.js'
 

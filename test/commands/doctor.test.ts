@@ -38,7 +38,7 @@ afterEach(async () => {
 const doctor = async (args: readonly string[] = [], env: Record<string, string> = {}, at = place) => {
   const AWS_ENDPOINT_URL_DYNAMODB = tables.env['AWS_ENDPOINT_URL_DYNAMODB'] ?? ''
   const { exitCode, json } = await at.run(['doctor', '--json', ...args], { env: { AWS_ENDPOINT_URL_DYNAMODB, ...env } })
-  const checks = json.checks as readonly (Checked & { next: NextStep[] })[]
+  const checks = json.checks as readonly (Omit<Checked, 'next'> & { next: NextStep[] })[]
   const fails = checks.some(({ status }) => status === 'failure')
   expect([exitCode, json.ok]).toEqual(fails ? [6, false] : [0, true])
   const of = (id: CheckId) => checks.filter((check) => check.id === id)

@@ -1,7 +1,7 @@
 import { readdir, readFile, stat, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { beforeEach, expect, test } from '@jest/globals'
-import { Secret } from '../../src/domain/secret.js'
+import { Secret } from '../../src/common/secret.js'
 import { ageBox } from '../../src/store/age-box.js'
 import { fileStore } from '../../src/store/file-store.js'
 import { run } from '../helpers/run-command.js'

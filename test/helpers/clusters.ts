@@ -1,8 +1,8 @@
-import type { Discovery } from '../../src/domain/clone-family.js'
-import type { Cluster, Hsm } from '../../src/domain/cluster.js'
-import { groupDiscovery } from '../../src/domain/group-discovery.js'
-import type { ClusterId, EniIp, HsmId, RegionName, Sha256 } from '../../src/domain/ids.js'
-import type { ClusterSource, DiscoveryScope } from '../../src/domain/ports.js'
+import type { Cluster, Hsm } from '../../src/clusters/cluster.js'
+import type { ClusterSource, DiscoveryScope } from '../../src/clusters/discovery/ports.js'
+import type { Discovery } from '../../src/clusters/lineage/family.js'
+import { groupDiscovery } from '../../src/clusters/lineage/group.js'
+import type { ClusterId, EniIp, HsmId, RegionName, Sha256 } from '../../src/common/ids.js'
 
 /** An HSM that can be used. @param at tells it from the others of its cluster */
 export const hsmOf = (letter: string, at: number, change: Partial<Hsm> = {}): Hsm => ({

@@ -1,8 +1,9 @@
-import type { Discovery } from '../../src/domain/clone-family.js'
-import { type ClusterRef, readClusterRef } from '../../src/domain/cluster.js'
-import { OperatorError } from '../../src/domain/errors.js'
-import type { DiscoveryScope } from '../../src/domain/ports.js'
-import { discoverClusters } from '../../src/use-cases/discover-clusters.js'
+import { type ClusterRef, readClusterRef } from '../../src/clusters/cluster.js'
+import { discoverClusters } from '../../src/clusters/discovery/discover-clusters.js'
+import type { DiscoveryScope } from '../../src/clusters/discovery/ports.js'
+import type { Discovery } from '../../src/clusters/lineage/family.js'
+import type { Advice } from '../../src/common/errors.js'
+import { OperatorError } from '../../src/common/errors.js'
 import { FixtureApi, fixture, MemoryCache, type RegionAnswers } from './fixture-api.js'
 
 /** Every Region, default credentials. */
@@ -28,13 +29,13 @@ export const ref = (text: string): ClusterRef => {
 /** The refusal `act` ends with: code, exit code and message. */
 export const refusalOf = async (
   act: () => unknown,
-): Promise<{ code: string; exitCode: number; message: string; suggestions: readonly string[] }> => {
+): Promise<{ code: string; exitCode: number; message: string; next: readonly Advice[] }> => {
   try {
     await act()
   } catch (error) {
     if (!(error instanceof OperatorError)) throw error
-    const { code, exitCode, message, suggestions } = error
-    return { code, exitCode, message, suggestions }
+    const { code, exitCode, message, next } = error
+    return { code, exitCode, message, next }
   }
   throw new Error('nothing was refused')
 }

@@ -1,4 +1,4 @@
-import { OperatorError } from '../../src/domain/errors.js'
+import { OperatorError } from '../../src/common/errors.js'
 
 /** The `OperatorError` that `work` ends with; fails the test when it ends otherwise. */
 export const operatorErrorOf = async (work: () => unknown): Promise<OperatorError> => {
@@ -13,4 +13,4 @@ export const operatorErrorOf = async (work: () => unknown): Promise<OperatorErro
 
 /** Everything of an error that could reach a person or a log. */
 export const shownParts = (error: OperatorError): string =>
-  JSON.stringify([error.message, error.code, error.suggestions, String(error.cause ?? ''), error.stack])
+  JSON.stringify([error.message, error.code, error.next, String(error.cause ?? ''), error.stack])

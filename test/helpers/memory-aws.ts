@@ -1,8 +1,8 @@
+import { ApiFailure } from '../../src/aws/failure.js'
 import type { Aws } from '../../src/clusters/aws.js'
-import { ApiFailure } from '../../src/domain/api-failure.js'
-import type { Cluster } from '../../src/domain/cluster.js'
-import type { RegionName } from '../../src/domain/ids.js'
-import type { CloudHsmApi } from '../../src/domain/ports.js'
+import type { Cluster } from '../../src/clusters/cluster.js'
+import type { CloudHsmApi } from '../../src/clusters/discovery/ports.js'
+import type { RegionName } from '../../src/common/ids.js'
 import { everywhere } from './discovery.js'
 
 export const ACCOUNT = '111122223333'

@@ -1,4 +1,4 @@
-import { failureKey } from '../../src/adapters/failed-logins/failure-files.js'
+import { failureKey } from '../../src/locks/failed-logins/failure-files.js'
 import { type FailedLogins, type Failures, NO_FAILURES } from '../../src/rotation/login-gate.js'
 
 /** The failed logins of one state folder. */

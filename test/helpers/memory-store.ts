@@ -1,4 +1,4 @@
-import type { UserKey } from '../../src/domain/hsm-user.js'
+import type { UserKey } from '../../src/common/hsm-user.js'
 import { StoreDocument } from '../../src/store/document.js'
 import type { Labels, Store, Version } from '../../src/store/store.js'
 import { archive, type Change, discard, findVersion, labelsOf, promote, put } from '../../src/store/user-secret.js'

@@ -1,6 +1,6 @@
-import type { UserKey } from '../../src/domain/hsm-user.js'
-import type { ClusterId, RotationId } from '../../src/domain/ids.js'
-import { Secret } from '../../src/domain/secret.js'
+import type { UserKey } from '../../src/common/hsm-user.js'
+import type { ClusterId, RotationId } from '../../src/common/ids.js'
+import { Secret } from '../../src/common/secret.js'
 import type { Store, Version } from '../../src/store/store.js'
 
 export const APP = 'CU:app' as UserKey

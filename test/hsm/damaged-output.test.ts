@@ -1,6 +1,6 @@
 import { describe, expect, jest, test } from '@jest/globals'
 import fc from 'fast-check'
-import type { UtilityName } from '../../src/domain/utility/utility.js'
+import type { UtilityName } from '../../src/clusters/utility.js'
 import { type Answer, HsmFailure } from '../../src/hsm/hsm-client.js'
 import type { startInTerminal } from '../../src/hsm/process/terminal.js'
 import { inTerminal } from '../helpers/played-utilities.js'

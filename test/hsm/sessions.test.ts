@@ -1,6 +1,6 @@
 import { afterAll, describe, expect, jest, test } from '@jest/globals'
 import { signDigest } from '../../src/approvals/signature.js'
-import { findUser, type HsmUser } from '../../src/domain/hsm-user.js'
+import { findUser, type HsmUser } from '../../src/common/hsm-user.js'
 import type { Mfa } from '../../src/hsm/hsm-client.js'
 import { playUtilities } from '../helpers/played-utilities.js'
 import { keysOf } from '../helpers/rsa-keys.js'

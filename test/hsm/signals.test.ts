@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { expect, test } from '@jest/globals'
-import { isRunning } from '../../src/adapters/lock/process-identity.js'
+import { isRunning } from '../../src/host/process-identity.js'
 import { descendantsOf } from '../helpers/descendants.js'
 import { ADMIN, ADMIN_PASSWORD, APP, DONE, failureOf, idsOf, NEW, startFleet } from './fleet.js'
 
@@ -52,7 +52,7 @@ test('cloudhsm-cli finishes a write after lockstep was killed, and then ends', a
   await sim.fault('slow', '--ms', '300')
   const module = (path: string) => JSON.stringify(new URL(`../../src/${path}.js`, import.meta.url))
   const script = `
-    import { Secret } from ${module('domain/secret')}
+    import { Secret } from ${module('common/secret')}
     import { openClient } from ${module('hsm/open-client')}
     import { descendantsOf } from ${module('../test/helpers/descendants')}
     const [target, admin, user] = ${JSON.stringify([a, ADMIN, APP])}

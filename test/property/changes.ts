@@ -1,4 +1,4 @@
-import type { EniIp } from '../../src/domain/ids.js'
+import type { EniIp } from '../../src/common/ids.js'
 import { type Hsm, LOCKS_AT } from '../world/fleet.js'
 import type { World } from '../world/world.js'
 

@@ -1,4 +1,4 @@
-import type { UtilityName } from '../../src/domain/utility/utility.js'
+import type { UtilityName } from '../../src/clusters/utility.js'
 import type { Story } from './story.js'
 import { formatTold, tell } from './tell.js'
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals'
-import type { UserKey } from '../../src/domain/hsm-user.js'
-import type { HsmId } from '../../src/domain/ids.js'
+import type { UserKey } from '../../src/common/hsm-user.js'
+import type { HsmId } from '../../src/common/ids.js'
 import { renderHtml } from '../../src/report/html/page.js'
 import { renderMarkdown } from '../../src/report/markdown.js'
 import type { RotationEvent } from '../../src/rotation/events.js'

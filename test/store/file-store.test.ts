@@ -2,8 +2,8 @@ import { execFileSync } from 'node:child_process'
 import { lstat, readdir, readFile, stat, symlink, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { expect, test } from '@jest/globals'
-import type { UserKey } from '../../src/domain/hsm-user.js'
-import { Secret } from '../../src/domain/secret.js'
+import type { UserKey } from '../../src/common/hsm-user.js'
+import { Secret } from '../../src/common/secret.js'
 import { ageBox } from '../../src/store/age-box.js'
 import { fileStore } from '../../src/store/file-store.js'
 import { operatorErrorOf, shownParts } from '../helpers/errors.js'
@@ -91,7 +91,7 @@ test('a missing or read-only folder is found before the first write', async () =
   const folder = join(await newFolder(), 'missing')
   await expect(fileStore(join(folder, 'store.age'), box).checkWritable([APP])).rejects.toMatchObject({
     code: 'STORE_UNWRITABLE',
-    suggestions: [expect.stringContaining(`mkdir -m 700 -p ${folder}`)],
+    next: [expect.stringContaining(`mkdir -m 700 -p ${folder}`)],
   })
   // Not even root can create a file in /proc.
   await expect(fileStore('/proc/store.age', box).checkWritable([APP])).rejects.toThrow("can't write the store")

@@ -5,9 +5,9 @@ import {
   PutSecretValueCommand,
 } from '@aws-sdk/client-secrets-manager'
 import { afterAll, beforeEach, expect, test } from '@jest/globals'
-import { secretSource } from '../../src/adapters/secret-source/secret-source.js'
-import type { UserKey } from '../../src/domain/hsm-user.js'
-import { parseSecretForm } from '../../src/domain/secret-form.js'
+import type { UserKey } from '../../src/common/hsm-user.js'
+import { parseSecretForm } from '../../src/secrets/secret-form.js'
+import { secretSource } from '../../src/secrets/secret-source.js'
 import { AwsSecret } from '../../src/store/secrets-manager/aws-secret.js'
 import { type SecretsOptions, secretsManagerStore } from '../../src/store/secrets-manager/secrets-manager-store.js'
 import { operatorErrorOf, shownParts } from '../helpers/errors.js'
@@ -209,8 +209,8 @@ test.each([
   [{ PrimaryRegion: 'us-east-1' }, 'stop-replication-to-replica --secret-id'],
 ])('a secret described with %j is refused with the command that fixes it', async (details, command) => {
   intercept('DescribeSecret', async (pass) => ({ ...(await pass()), ...details }))
-  const { suggestions } = await operatorErrorOf(() => open().checkWritable([APP]))
-  expect(suggestions.join()).toContain(`aws secretsmanager ${command} ${SecretId} --region eu-west-1`)
+  const { next } = await operatorErrorOf(() => open().checkWritable([APP]))
+  expect(next.join()).toContain(`aws secretsmanager ${command} ${SecretId} --region eu-west-1`)
 })
 
 test('a command of the AWS CLI is advised with the profile, so that it reaches the same account', () => {

@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals'
 import { explainDifference } from '../../src/cli/advice/users.js'
+import type { Settings } from '../../src/cli/options/settings.js'
 import { renderUsers } from '../../src/cli/views/users.js'
-import type { HsmUser } from '../../src/domain/hsm-user.js'
-import type { Settings } from '../../src/domain/settings.js'
+import type { HsmUser } from '../../src/common/hsm-user.js'
 import { findDrift } from '../../src/users/drift.js'
 import { ADMIN, app, listsOf } from './lists.js'
 

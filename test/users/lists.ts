@@ -1,4 +1,4 @@
-import type { HsmUser } from '../../src/domain/hsm-user.js'
+import type { HsmUser } from '../../src/common/hsm-user.js'
 import type { Target } from '../../src/hsm/target.js'
 import type { UserList } from '../../src/users/visit-targets.js'
 

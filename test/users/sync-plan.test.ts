@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals'
-import type { HsmUser } from '../../src/domain/hsm-user.js'
-import type { UtilityName } from '../../src/domain/utility/utility.js'
+import type { UtilityName } from '../../src/clusters/utility.js'
+import type { HsmUser } from '../../src/common/hsm-user.js'
 import type { Target } from '../../src/hsm/target.js'
 import type { TargetProblem } from '../../src/rotation/problem.js'
 import { chooseTargets } from '../../src/users/choose-targets.js'

@@ -1,5 +1,5 @@
-import type { UserKey } from '../../src/domain/hsm-user.js'
-import type { RotationId } from '../../src/domain/ids.js'
+import type { UserKey } from '../../src/common/hsm-user.js'
+import type { RotationId } from '../../src/common/ids.js'
 import { concludeRotation } from '../../src/rotation/conclude.js'
 import { DEFAULT_LOCKOUT_LIMIT } from '../../src/rotation/login-gate.js'
 import type { RunOptions } from '../../src/rotation/ports.js'

@@ -1,5 +1,5 @@
 import type { Listing } from '../../src/clusters/inventory.js'
-import type { ClusterId, EniIp, HsmId, RegionName } from '../../src/domain/ids.js'
+import type { ClusterId, EniIp, HsmId, RegionName } from '../../src/common/ids.js'
 
 /** The failed login that locks a user. */
 export const LOCKS_AT = 5

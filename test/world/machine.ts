@@ -1,4 +1,4 @@
-import type { RotationId } from '../../src/domain/ids.js'
+import type { RotationId } from '../../src/common/ids.js'
 import type { Entry } from '../../src/rotation/events.js'
 import type { Checkpoint, Journals } from '../../src/rotation/journal/journal.js'
 import { readStatus } from '../../src/rotation/status.js'

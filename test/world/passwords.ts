@@ -1,4 +1,4 @@
-import { Secret } from '../../src/domain/secret.js'
+import { Secret } from '../../src/common/secret.js'
 
 /** Every password of the world begins with this, so that a search finds all of them. */
 export const PASSWORD_MARK = 'TEST-pw-'

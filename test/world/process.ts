@@ -1,4 +1,4 @@
-import { OperatorError } from '../../src/domain/errors.js'
+import { OperatorError } from '../../src/common/errors.js'
 import type { Target } from '../../src/hsm/target.js'
 import type { Entry } from '../../src/rotation/events.js'
 import type { Summary } from '../../src/rotation/summary.js'

@@ -1,5 +1,5 @@
-import type { HsmUser, HsmUserRef } from '../../src/domain/hsm-user.js'
-import type { Secret } from '../../src/domain/secret.js'
+import type { HsmUser, HsmUserRef } from '../../src/common/hsm-user.js'
+import type { Secret } from '../../src/common/secret.js'
 import {
   type Answer,
   type ApprovalToken,

@@ -1,5 +1,5 @@
-import type { UserKey } from '../../src/domain/hsm-user.js'
-import type { UtilityName } from '../../src/domain/utility/utility.js'
+import type { UtilityName } from '../../src/clusters/utility.js'
+import type { UserKey } from '../../src/common/hsm-user.js'
 import type { PendingRecord } from '../../src/rotation/pending-record.js'
 import type { Label, Labels } from '../../src/store/store.js'
 import { labelsOf } from '../../src/store/user-secret.js'

@@ -1,4 +1,4 @@
-import { EXIT, type ExitCode } from '../../domain/errors.js'
+import { EXIT, type ExitCode } from '../../common/errors.js'
 import type { Problem } from '../../rotation/problem.js'
 import type { Summary } from '../../rotation/summary.js'
 import type { ErrorReport } from '../error-report.js'

@@ -1,7 +1,8 @@
-import { shellWord } from '../../domain/shell-word.js'
+import type { FlagChanges } from '../../common/errors.js'
+import { shellWord } from '../../common/text.js'
 import { RESUME_OPTIONS, ROLLBACK_OPTIONS, START_OPTIONS, STATUS_OPTIONS } from '../options/commands.js'
 import { ALL_OPTIONS } from '../options/table.js'
-import { flagsIn, type TypedFlag, wordsOf } from '../typed-flags.js'
+import { flagsIn, type TypedFlag, wordsOf } from '../options/typed-flags.js'
 
 /** How lockstep was called. For `status` and reports, `flags` are those of the rotation's last run. */
 export interface CommandLine {
@@ -11,9 +12,6 @@ export interface CommandLine {
   /** The flags that were typed, as `wordsOf` writes them. */
   readonly flags: readonly string[]
 }
-
-/** By flag: the values that replace the typed ones, `true` for a switch, or `false` to drop it. */
-export type FlagChanges = Readonly<Record<string, string | readonly string[] | boolean>>
 
 const READING = ['CLUSTERS', 'AWS', 'file', 'response-timeout']
 

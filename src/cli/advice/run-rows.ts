@@ -1,11 +1,12 @@
-import { showCluster } from '../../domain/cluster.js'
-import { cutShort } from '../../domain/cut-short.js'
-import { EXIT } from '../../domain/errors.js'
-import type { UserKey } from '../../domain/hsm-user.js'
+import { showCluster } from '../../clusters/cluster.js'
+import { EXIT } from '../../common/errors.js'
+import type { UserKey } from '../../common/hsm-user.js'
+import { cutShort } from '../../common/text.js'
 import type { Owner } from '../../rotation/owner.js'
 import type { RunProblem } from '../../rotation/problem.js'
 import type { Summary } from '../../rotation/summary.js'
-import { nextStepOf } from '../error-report.js'
+import { nextSteps } from '../error-report.js'
+import { formatCommand } from './command-line.js'
 import { type Rows, type Situation, step } from './situation.js'
 
 const formatOwner = ({ pid, user, host }: Owner): string => `process ${pid} of ${user}@${host}`
@@ -253,7 +254,7 @@ export const RUN_ROWS: Rows<RunProblem> = {
     meaning: 'The store, the journal, a lock or this host failed; the error has the code of that failure',
     message: ({ cause }) => [cause.message],
     next: ({ cause }, situation) => [
-      ...cause.suggestions.map(nextStepOf),
+      ...nextSteps(cause.next, (flags) => formatCommand(situation.line, situation.line.command, flags)),
       step('When that is fixed, run', situation.retryReplacing()),
     ],
   },

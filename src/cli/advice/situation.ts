@@ -1,10 +1,10 @@
-import { showCluster } from '../../domain/cluster.js'
-import type { ExitCode } from '../../domain/errors.js'
-import type { UserKey } from '../../domain/hsm-user.js'
+import { showCluster } from '../../clusters/cluster.js'
+import type { ExitCode, FlagChanges } from '../../common/errors.js'
+import type { UserKey } from '../../common/hsm-user.js'
 import type { Problem } from '../../rotation/problem.js'
 import type { Summary } from '../../rotation/summary.js'
 import type { NextStep } from '../error-report.js'
-import { type CommandLine, type FlagChanges, formatCommand, typedValues } from './command-line.js'
+import { type CommandLine, formatCommand, typedValues } from './command-line.js'
 
 /** The advice for one code. */
 export interface Row<P> {

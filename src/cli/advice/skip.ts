@@ -1,4 +1,4 @@
-import { groupBy } from '../../domain/group-by.js'
+import { groupBy } from '../../common/group-by.js'
 import type { Where } from '../../hsm/target.js'
 import type { Summary } from '../../rotation/summary.js'
 import type { NextStep } from '../error-report.js'

@@ -1,4 +1,4 @@
-import { cutShort } from '../../domain/cut-short.js'
+import { cutShort } from '../../common/text.js'
 import type { Where } from '../../hsm/target.js'
 import { formatWhere } from '../../hsm/target.js'
 import type { TargetProblem } from '../../rotation/problem.js'

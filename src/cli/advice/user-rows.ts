@@ -1,4 +1,4 @@
-import { counted } from '../../domain/counted.js'
+import { counted } from '../../common/text.js'
 import { formatWhere } from '../../hsm/target.js'
 import type { AdminProblem, UserProblem } from '../../rotation/problem.js'
 import type { NextStep } from '../error-report.js'

@@ -1,8 +1,8 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { regionCatalogue } from '../../adapters/cloudhsm-api/regions.js'
-import { stateDirectory } from '../../adapters/state-directory.js'
-import { isRotationId } from '../../domain/ids.js'
+import { regionCatalogue } from '../../aws/regions.js'
+import { isRotationId } from '../../common/ids.js'
+import { stateDirectory } from '../../host/state-directory.js'
 import { type Choices, complete } from './complete.js'
 
 /**

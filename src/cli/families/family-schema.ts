@@ -1,5 +1,5 @@
 import * as z from 'zod'
-import { OperatorError } from '../../domain/errors.js'
+import { OperatorError } from '../../common/errors.js'
 import { ALL_OPTIONS, type Option } from '../options/table.js'
 import { parseClusterRef, parseTime } from '../options/values.js'
 
@@ -8,7 +8,7 @@ const complain = (check: (text: string) => unknown) => (text: string, context: z
     check(text)
   } catch (error) {
     if (!(error instanceof OperatorError)) throw error
-    context.addIssue({ code: 'custom', message: error.message, params: { suggestions: error.suggestions } })
+    context.addIssue({ code: 'custom', message: error.message, params: { next: error.next } })
   }
 }
 

@@ -1,10 +1,10 @@
 import { lstat } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { stringify } from 'yaml'
-import { fileTrouble } from '../../adapters/files/trouble.js'
-import { probeFolderOf, writeAtomically } from '../../adapters/files/write-atomically.js'
-import { type OperatorError, usageError } from '../../domain/errors.js'
-import type { FoundFamily } from '../../use-cases/families/describe-found.js'
+import { type OperatorError, usageError } from '../../common/errors.js'
+import { fileTrouble } from '../../host/files/trouble.js'
+import { probeFolderOf, writeAtomically } from '../../host/files/write-atomically.js'
+import type { FoundFamily } from './describe-found.js'
 import { jsonSchema } from './family-schema.js'
 
 /** What holds for every family, where it is known already. */

@@ -1,5 +1,5 @@
 import type { Command } from '@oclif/core'
-import { groupBy } from '../../domain/group-by.js'
+import { groupBy } from '../../common/group-by.js'
 
 /** Something that is explained: a flag, an argument, an exit code. */
 export type Explained = readonly [term: string, meaning: string]

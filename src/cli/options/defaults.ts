@@ -1,9 +1,8 @@
 import type { Interfaces } from '@oclif/core'
-import { secretVariable } from '../../adapters/shell/secret-variables.js'
-import { readClusterRef } from '../../domain/cluster.js'
-import { userKey } from '../../domain/hsm-user.js'
-import { isUserText, parseUserRef } from '../../domain/hsm-user-text.js'
-import type { Settings } from '../../domain/settings.js'
+import { readClusterRef } from '../../clusters/cluster.js'
+import { isUserText, parseUserRef, userKey } from '../../common/hsm-user.js'
+import { secretVariable } from '../../host/shell/secret-variables.js'
+import type { Settings } from './settings.js'
 import { optionNamed } from './table.js'
 
 type Values = Readonly<Record<string, unknown>>

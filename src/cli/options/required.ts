@@ -1,4 +1,4 @@
-import { usageError } from '../../domain/errors.js'
+import { usageError } from '../../common/errors.js'
 import { FAMILY_NAMES } from '../families/family-arg.js'
 
 /** A flag a command cannot do without, asked for in our own words. */

@@ -1,8 +1,8 @@
-import { type ClusterRef, readClusterRef } from '../../domain/cluster.js'
-import { usageError } from '../../domain/errors.js'
-import type { HsmUserRef } from '../../domain/hsm-user.js'
-import { parseAdmin } from '../../domain/hsm-user-text.js'
-import { isRotationId, type RotationId } from '../../domain/ids.js'
+import { type ClusterRef, readClusterRef } from '../../clusters/cluster.js'
+import { usageError } from '../../common/errors.js'
+import type { HsmUserRef } from '../../common/hsm-user.js'
+import { parseAdmin } from '../../common/hsm-user.js'
+import { isRotationId, type RotationId } from '../../common/ids.js'
 
 /** @throws {OperatorError} exit 2: `BAD_CLUSTER_REFERENCE` */
 export const parseClusterRef = (text: string): ClusterRef => {

@@ -1,5 +1,5 @@
-import { type Frame, LiveList } from '../../adapters/terminal/live-list.js'
-import { printable } from '../../adapters/terminal/printable.js'
+import { type Frame, LiveList } from '../../host/terminal/live-list.js'
+import { printable } from '../../host/terminal/printable.js'
 import type { Entry, RotationStep } from '../../rotation/events.js'
 import type { RotationState } from '../../rotation/state.js'
 import { marks } from '../views/marks.js'

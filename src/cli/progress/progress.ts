@@ -1,5 +1,4 @@
-import { counted } from '../../domain/counted.js'
-import { durationInWords } from '../../domain/duration.js'
+import { counted, durationInWords } from '../../common/text.js'
 import type { Where } from '../../hsm/target.js'
 import { formatWhere } from '../../hsm/target.js'
 import type { Entry, RotationEvent, RotationStep } from '../../rotation/events.js'

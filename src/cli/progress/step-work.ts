@@ -1,5 +1,5 @@
-import { counted } from '../../domain/counted.js'
-import type { UserKey } from '../../domain/hsm-user.js'
+import type { UserKey } from '../../common/hsm-user.js'
+import { counted } from '../../common/text.js'
 import { type Where, whereOf } from '../../hsm/target.js'
 import type { RotationEvent, RotationStep } from '../../rotation/events.js'
 import type { RotationState } from '../../rotation/state.js'

@@ -1,5 +1,5 @@
-import { renderTable } from '../../adapters/terminal/table.js'
-import { counted } from '../../domain/counted.js'
+import { counted } from '../../common/text.js'
+import { renderTable } from '../../host/terminal/table.js'
 import type { ListedBackup } from '../../report/backups.js'
 
 /** `--json` has all of them. */

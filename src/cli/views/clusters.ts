@@ -1,12 +1,12 @@
-import { printable } from '../../adapters/terminal/printable.js'
-import { renderTable, type TableStyle } from '../../adapters/terminal/table.js'
-import { type Discovery, type DiscoveryProblem, familyOf, isDenied, isGap } from '../../domain/clone-family.js'
-import { activeHsms, type Cluster } from '../../domain/cluster.js'
-import { groupBy } from '../../domain/group-by.js'
-import { migrationWarnings } from '../../domain/migration.js'
-import { problemAdvice } from '../../domain/problem-advice.js'
-import type { VerifiedClones } from '../../use-cases/verify-clones.js'
-import { nextStepOf, renderNext } from '../error-report.js'
+import { activeHsms, type Cluster } from '../../clusters/cluster.js'
+import { problemAdvice } from '../../clusters/discovery/problem-advice.js'
+import { type Discovery, type DiscoveryProblem, familyOf, isDenied, isGap } from '../../clusters/lineage/family.js'
+import type { VerifiedClones } from '../../clusters/lineage/verify-clones.js'
+import { migrationWarnings } from '../../clusters/utility.js'
+import { groupBy } from '../../common/group-by.js'
+import { printable } from '../../host/terminal/printable.js'
+import { renderTable, type TableStyle } from '../../host/terminal/table.js'
+import { nextSteps, renderNext } from '../error-report.js'
 
 /** What `clusters list` prints: one line per cluster, then why families are families. */
 export const renderClusters = (discovery: Discovery, style?: TableStyle): string => {
@@ -58,7 +58,7 @@ export const renderProblems = (discovery: Discovery): string[] => [
 /** What brings the missing Regions back, where something else than a permission does; empty otherwise. */
 export const renderRemedies = ({ problems }: Discovery): string[] => {
   const advice = problemAdvice(problems.filter((problem) => isGap(problem) && !isDenied(problem)))
-  return renderNext(advice.map(nextStepOf)).map(printable)
+  return renderNext(nextSteps(advice)).map(printable)
 }
 
 /** What `clusters verify` prints. */

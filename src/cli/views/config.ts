@@ -1,5 +1,5 @@
-import { renderTable, tableStyle } from '../../adapters/terminal/table.js'
-import type { Roster } from '../../domain/roster.js'
+import type { Roster } from '../../client-config/merged-hsms.js'
+import { renderTable, tableStyle } from '../../host/terminal/table.js'
 
 interface ConfigResult {
   readonly path: string

@@ -1,8 +1,8 @@
-import { broken } from '../../adapters/terminal/in-width.js'
-import { printable } from '../../adapters/terminal/printable.js'
+import { counted } from '../../common/text.js'
 import type { Checked, CheckId } from '../../doctor/run-checks.js'
-import { counted } from '../../domain/counted.js'
-import { nextStepOf } from '../error-report.js'
+import { broken } from '../../host/terminal/in-width.js'
+import { printable } from '../../host/terminal/printable.js'
+import { nextSteps } from '../error-report.js'
 
 const SECTIONS: Readonly<Record<string, readonly CheckId[]>> = {
   'This host': ['terminal', 'environment', 'folders'],
@@ -27,11 +27,11 @@ export const renderDoctor = (checks: readonly Checked[], width = Number.POSITIVE
   return [...sections, `${verdict}${warnings}`].join('\n')
 }
 
-const linesOf = ({ status, subject, message, suggestions }: Checked, width: number): readonly string[] => {
+const linesOf = ({ status, subject, message, next }: Checked, width: number): readonly string[] => {
   const wrap = (text: string) => broken(printable(text), width - INDENT)
-  const advice = suggestions
-    .map(nextStepOf)
-    .flatMap(({ text, command }) => (command === null ? wrap(text) : [...wrap(`${text}:`), `  ${printable(command)}`]))
+  const advice = nextSteps(next).flatMap(({ text, command }) =>
+    command === null ? wrap(text) : [...wrap(`${text}:`), `  ${printable(command)}`],
+  )
   return [...wrap(message.startsWith(subject) ? message : `${subject}: ${message}`), ...advice].map(
     (line, at) => `${(at === 0 ? status : '').padEnd(INDENT)}${line}`,
   )

@@ -1,5 +1,5 @@
-import { renderTable } from '../../adapters/terminal/table.js'
-import { cutShort } from '../../domain/cut-short.js'
+import { cutShort } from '../../common/text.js'
+import { renderTable } from '../../host/terminal/table.js'
 import type { ListedFamily } from '../../report/due-families.js'
 
 const dayOf = (at: string | null | undefined): string => at?.slice(0, 10) ?? '-'

@@ -1,9 +1,9 @@
 import { BaseCommand } from '../../cli/base-command.js'
-import { discover } from '../../cli/discovery-scope.js'
-import { exitCodes, paragraph } from '../../cli/exit-codes.js'
+import { exitCodes, paragraph } from '../../cli/help/exit-codes.js'
+import { discover } from '../../cli/inputs/discovery-scope.js'
 import { flagsOf } from '../../cli/options/flags.js'
-import { type Discovery, familyOf, isGap } from '../../domain/clone-family.js'
-import { EXIT } from '../../domain/errors.js'
+import { type Discovery, familyOf, isGap } from '../../clusters/lineage/family.js'
+import { EXIT } from '../../common/errors.js'
 
 export default class ClustersList extends BaseCommand {
   static override summary = 'List the clusters of every Region, grouped into clone families.'

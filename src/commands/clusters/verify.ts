@@ -1,14 +1,14 @@
 import { Args } from '@oclif/core'
 import { BaseCommand, type Given } from '../../cli/base-command.js'
-import { discover } from '../../cli/discovery-scope.js'
-import { exitCodes, paragraph } from '../../cli/exit-codes.js'
+import { exitCodes, paragraph } from '../../cli/help/exit-codes.js'
+import { discover } from '../../cli/inputs/discovery-scope.js'
 import { flagsOf } from '../../cli/options/flags.js'
+import type { Settings } from '../../cli/options/settings.js'
 import { parseClusterRef } from '../../cli/options/values.js'
-import { clusterTextsOf } from '../../cli/which-rotation.js'
-import type { CloneVerdict } from '../../domain/clone-family.js'
-import { EXIT } from '../../domain/errors.js'
-import type { Settings } from '../../domain/settings.js'
-import { checkVerifyRefs, type VerifiedClones, verifyClones } from '../../use-cases/verify-clones.js'
+import { clusterTextsOf } from '../../cli/rotate/which-rotation.js'
+import type { CloneVerdict } from '../../clusters/lineage/family.js'
+import { checkVerifyRefs, type VerifiedClones, verifyClones } from '../../clusters/lineage/verify-clones.js'
+import { EXIT } from '../../common/errors.js'
 
 const EXIT_OF: Record<CloneVerdict['verdict'], number> = {
   clone: EXIT.done,

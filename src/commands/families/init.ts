@@ -1,12 +1,12 @@
-import { noteWorkDone } from '../../adapters/terminal/output.js'
 import { BaseCommand } from '../../cli/base-command.js'
-import { discover } from '../../cli/discovery-scope.js'
-import { exitCodes, paragraph } from '../../cli/exit-codes.js'
+import { describeFound, type FoundFamily } from '../../cli/families/describe-found.js'
 import { FAMILIES_FILE } from '../../cli/families/family-arg.js'
+import { exitCodes, paragraph } from '../../cli/help/exit-codes.js'
+import { discover } from '../../cli/inputs/discovery-scope.js'
 import { flagsOf, singleFlagsOf } from '../../cli/options/flags.js'
-import { isGap } from '../../domain/clone-family.js'
-import { refusal } from '../../domain/errors.js'
-import { describeFound, type FoundFamily } from '../../use-cases/families/describe-found.js'
+import { isGap } from '../../clusters/lineage/family.js'
+import { refusal } from '../../common/errors.js'
+import { noteWorkDone } from '../../host/terminal/output.js'
 
 interface InitDocument {
   readonly path: string

@@ -1,8 +1,8 @@
-import { rotationLocks } from '../../adapters/rotation-state.js'
 import { BaseCommand } from '../../cli/base-command.js'
 import { reportOf } from '../../cli/error-report.js'
-import { exitCodes } from '../../cli/exit-codes.js'
-import { EXIT, OperatorError } from '../../domain/errors.js'
+import { exitCodes } from '../../cli/help/exit-codes.js'
+import { rotationLocks } from '../../cli/rotate/rotation-state.js'
+import { EXIT, OperatorError } from '../../common/errors.js'
 import { journalDirectory } from '../../rotation/journal/journal-directory.js'
 import { readState } from '../../rotation/status.js'
 import { type Summary, summarize } from '../../rotation/summary.js'
@@ -33,7 +33,7 @@ ${exitCodes({ 0: 'listed, or there are none', 6: "a journal can't be read; the o
     }
     if (rotations.length + unreadable.length === 0) this.log('No rotations yet.')
     if (rotations.length > 0 && !this.jsonEnabled()) {
-      const { renderTable } = await import('../../adapters/terminal/table.js')
+      const { renderTable } = await import('../../host/terminal/table.js')
       this.log(renderTable(['ROTATION', 'FAMILY', 'USERS', 'OUTCOME', 'VERIFIED FROM HERE'], rotations.map(rowOf)))
     }
     for (const { error } of unreadable) this.note(`Warning: ${error.message}`)

@@ -1,8 +1,8 @@
-import { ContinueCommand } from '../../cli/continue-command.js'
-import { exitCodes } from '../../cli/exit-codes.js'
 import { familyArg } from '../../cli/families/family-arg.js'
+import { exitCodes } from '../../cli/help/exit-codes.js'
 import { RESUME_OPTIONS } from '../../cli/options/commands.js'
 import { flagsOf } from '../../cli/options/flags.js'
+import { ContinueCommand } from '../../cli/rotate/continue-command.js'
 
 export default class RotateResume extends ContinueCommand {
   static override summary = 'Continue a rotation that has stopped, on any machine.'

@@ -1,10 +1,10 @@
 import { BaseCommand } from '../../cli/base-command.js'
-import { exitCodes } from '../../cli/exit-codes.js'
 import { familyArg } from '../../cli/families/family-arg.js'
-import { followRun } from '../../cli/follow-run.js'
+import { exitCodes } from '../../cli/help/exit-codes.js'
 import { START_OPTIONS } from '../../cli/options/commands.js'
 import { flagsOf } from '../../cli/options/flags.js'
-import { runStart } from '../../cli/start-run.js'
+import { followRun } from '../../cli/rotate/follow-run.js'
+import { runStart } from '../../cli/rotate/start-run.js'
 import type { Plan } from '../../rotation/plan.js'
 import { summarize } from '../../rotation/summary.js'
 
@@ -35,7 +35,9 @@ ${exitCodes({
     let plan: Plan | null = null
     const document = await followRun(this.output, flags, async (run) => {
       const file =
-        flags.plan === undefined ? null : await (await import('../../cli/plan-file.js')).readPlan(flags.plan, flags)
+        flags.plan === undefined
+          ? null
+          : await (await import('../../cli/rotate/plan-file.js')).readPlan(flags.plan, flags)
       const state = await runStart({
         flags: { ...flags, ...file?.flags },
         run,

@@ -1,9 +1,9 @@
-import { ExistingRotationCommand } from '../../cli/existing-rotation.js'
-import { exitCodes } from '../../cli/exit-codes.js'
 import { familyArg } from '../../cli/families/family-arg.js'
-import { showRotation } from '../../cli/follow-run.js'
+import { exitCodes } from '../../cli/help/exit-codes.js'
 import { STATUS_OPTIONS } from '../../cli/options/commands.js'
 import { flagsOf } from '../../cli/options/flags.js'
+import { ExistingRotationCommand } from '../../cli/rotate/existing-rotation.js'
+import { showRotation } from '../../cli/rotate/follow-run.js'
 
 export default class RotateStatus extends ExistingRotationCommand {
   static override summary = 'Show which HSM has which password. It changes nothing.'
@@ -28,7 +28,7 @@ ${exitCodes({
   async run() {
     const { flags } = await this.parse(RotateStatus)
     if (flags.watch && this.journal !== null) {
-      const { watch } = await import('../../cli/watch.js')
+      const { watch } = await import('../../cli/progress/watch.js')
       await watch(this.journal.record.rotationId, await this.runningCheck(flags), this.output)
     }
     const { summary, journalCheck, line, storeCompared } = await this.status(flags)

@@ -1,5 +1,5 @@
-import { CLI_PORT, type CliConfigDocument, clusterElement } from '../../domain/cli-config.js'
-import { OperatorError, withAdvice } from '../../domain/errors.js'
+import { CLI_PORT, type CliConfigDocument, clusterElement } from '../../client-config/cloudhsm-cli.js'
+import { OperatorError, withAdvice } from '../../common/errors.js'
 import { retryBusyFailure } from '../busy.js'
 import { Dialog, type Timeouts } from '../dialog.js'
 import type { HsmClient } from '../hsm-client.js'
@@ -93,5 +93,5 @@ const checkFixedConfig = ({ path, version }: CliProgram, config: string, targets
     if (version !== null || !(error instanceof OperatorError)) throw error
     // Without a version and without --config, it's probably another program.
     const check = `check LOCKSTEP_CLOUDHSM_CLI: ${path} prints no version and may not be CloudHSM CLI`
-    throw withAdvice(error, [check, ...error.suggestions])
+    throw withAdvice(error, [check, ...error.next])
   })

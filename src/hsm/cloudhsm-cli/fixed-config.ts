@@ -1,8 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import * as z from 'zod'
-import { shortAddress } from '../../domain/address.js'
-import { clusterFlags } from '../../domain/cluster.js'
-import { type OperatorError, refusal } from '../../domain/errors.js'
+import { clusterFlags, shortAddress } from '../../clusters/cluster.js'
+import { type OperatorError, refusal } from '../../common/errors.js'
 import type { HsmEndpoint, Target } from '../target.js'
 
 const FIXED = z.looseObject({

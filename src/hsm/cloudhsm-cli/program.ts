@@ -1,4 +1,4 @@
-import { type OperatorError, refusal } from '../../domain/errors.js'
+import { type OperatorError, refusal } from '../../common/errors.js'
 import { askProgram, cannotRun, findProgram, type Program } from '../process/program.js'
 import { withoutLog } from './log-lines.js'
 

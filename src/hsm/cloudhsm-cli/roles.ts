@@ -1,5 +1,5 @@
-import { refusal } from '../../domain/errors.js'
-import { type HsmUserRef, type HsmUserType, userKey } from '../../domain/hsm-user.js'
+import { refusal } from '../../common/errors.js'
+import { type HsmUserRef, type HsmUserType, userKey } from '../../common/hsm-user.js'
 
 /** Roles that can be typed. Source: AWS CloudHSM User Guide, `cloudhsm_cli-login`. */
 export type CliRole = 'admin' | 'crypto-user'

@@ -1,5 +1,5 @@
-import { type HsmUser, type HsmUserRef, sameName } from '../../domain/hsm-user.js'
-import type { Secret } from '../../domain/secret.js'
+import { type HsmUser, type HsmUserRef, sameName } from '../../common/hsm-user.js'
+import type { Secret } from '../../common/secret.js'
 import { retryBusyFailure } from '../busy.js'
 import type { Command, Question } from '../dialog.js'
 import type {

@@ -1,4 +1,4 @@
-import { AWS_DEFAULTS, CMU_PORT, deriveSessionConfig } from '../../domain/merged-config.js'
+import { AWS_DEFAULTS, CMU_PORT, deriveSessionConfig } from '../../client-config/cmu.js'
 import { Dialog, type Timeouts } from '../dialog.js'
 import type { HsmClient } from '../hsm-client.js'
 import { installedConfig } from '../installed-config.js'

@@ -1,5 +1,5 @@
-import type { HsmUser, HsmUserRef } from '../../domain/hsm-user.js'
-import type { Secret } from '../../domain/secret.js'
+import type { HsmUser, HsmUserRef } from '../../common/hsm-user.js'
+import type { Secret } from '../../common/secret.js'
 import { retryBusyFailure } from '../busy.js'
 import type { Command, Question } from '../dialog.js'
 import type {

@@ -1,6 +1,6 @@
 import * as z from 'zod'
-import type { HsmId } from '../../domain/ids.js'
-import { sha256 } from '../../domain/sha256.js'
+import type { HsmId } from '../../common/ids.js'
+import { sha256 } from '../../common/sha256.js'
 import type { ApproverSignature, UnsignedToken } from '../hsm-client.js'
 import { NotUnderstood } from '../process/not-understood.js'
 

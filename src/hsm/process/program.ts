@@ -1,8 +1,8 @@
 import { spawn } from 'node:child_process'
 import { access, constants as modes, stat } from 'node:fs/promises'
 import { constants } from 'node:os'
-import { type OperatorError, refusal } from '../../domain/errors.js'
-import type { UtilityName } from '../../domain/utility/utility.js'
+import type { UtilityName } from '../../clusters/utility.js'
+import { type OperatorError, refusal } from '../../common/errors.js'
 import { LOCATIONS } from '../installed-config.js'
 
 /** An executable file, and the whole environment that it gets. */

@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { readdir, rm, stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { isRunning } from '../../adapters/lock/process-identity.js'
+import { isRunning } from '../../host/process-identity.js'
 import { NotUnderstood } from './not-understood.js'
 
 const PREFIX = 'lockstep-session-'

@@ -1,4 +1,4 @@
-import { printable } from '../../adapters/terminal/printable.js'
+import { printable } from '../../host/terminal/printable.js'
 
 /** Text that is already HTML. */
 export class Markup {

@@ -1,5 +1,5 @@
-import { counted } from '../../domain/counted.js'
-import { sha256 } from '../../domain/sha256.js'
+import { sha256 } from '../../common/sha256.js'
+import { counted } from '../../common/text.js'
 import { formatWhere } from '../../hsm/target.js'
 import type { Incident } from '../incidents.js'
 import type { Fact, Report } from '../report.js'

@@ -1,4 +1,4 @@
-import { formatUsers } from '../../domain/hsm-user.js'
+import { formatUsers } from '../../common/hsm-user.js'
 import type { PasswordState } from '../../rotation/state.js'
 import type { Report } from '../report.js'
 import { formatClock } from '../times.js'

@@ -1,6 +1,5 @@
-import { counted } from '../../domain/counted.js'
-import { durationInWords } from '../../domain/duration.js'
-import { groupBy } from '../../domain/group-by.js'
+import { groupBy } from '../../common/group-by.js'
+import { counted, durationInWords } from '../../common/text.js'
 import { eventsOf, type Run } from '../runs.js'
 import { formatClock, millisecondsBetween } from '../times.js'
 import { type Content, type Markup, markup } from './markup.js'

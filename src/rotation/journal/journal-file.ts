@@ -1,5 +1,5 @@
 import type { FileHandle } from 'node:fs/promises'
-import { type OperatorError, refusal } from '../../domain/errors.js'
+import { type OperatorError, refusal } from '../../common/errors.js'
 import type { Entry } from '../events.js'
 import { formatLine } from './chain.js'
 import type { Checkpoint, Journal } from './journal.js'

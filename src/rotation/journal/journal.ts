@@ -1,4 +1,4 @@
-import type { RotationId } from '../../domain/ids.js'
+import type { RotationId } from '../../common/ids.js'
 import type { Entry } from '../events.js'
 
 /** Identifies the first `entries` lines of a journal: changing any of them changes the hash. */

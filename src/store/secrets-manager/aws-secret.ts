@@ -6,9 +6,9 @@ import {
   type SecretsManagerClient,
   UpdateSecretVersionStageCommand,
 } from '@aws-sdk/client-secrets-manager'
-import { NoAccess } from '../../adapters/aws/no-access.js'
-import { type OperatorError, refusal } from '../../domain/errors.js'
-import { shellWord } from '../../domain/shell-word.js'
+import { NoAccess } from '../../aws/no-access.js'
+import { type OperatorError, refusal } from '../../common/errors.js'
+import { shellWord } from '../../common/text.js'
 import type { Label } from '../store.js'
 import type { StoredValue } from './secret-value.js'
 

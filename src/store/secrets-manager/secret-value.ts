@@ -1,7 +1,7 @@
 import * as z from 'zod'
-import type { UserKey } from '../../domain/hsm-user.js'
-import { parseUserRef } from '../../domain/hsm-user-text.js'
-import { Secret } from '../../domain/secret.js'
+import type { UserKey } from '../../common/hsm-user.js'
+import { parseUserRef } from '../../common/hsm-user.js'
+import { Secret } from '../../common/secret.js'
 import { metadataSchema, parseJson } from '../document.js'
 import type { Version } from '../store.js'
 

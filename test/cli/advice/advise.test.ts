@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals'
 import { advise, errorOf, exitCodeOf } from '../../../src/cli/advice/advise.js'
-import type { ExitCode } from '../../../src/domain/errors.js'
+import type { ExitCode } from '../../../src/common/errors.js'
 import type { RotationEvent } from '../../../src/rotation/events.js'
 import type { Problem } from '../../../src/rotation/problem.js'
 import {
@@ -25,7 +25,7 @@ const commandsAfter = (events: readonly RotationEvent[], line = lineOf('rotate s
 const INTERRUPTED = stopped({ code: 'INTERRUPTED' })
 const external = (exitCode: ExitCode): Problem => ({
   code: 'EXTERNAL',
-  cause: { code: 'STORE_UNREADABLE', message: "can't read it", suggestions: ['Check the path.'], exitCode },
+  cause: { code: 'STORE_UNREADABLE', message: "can't read it", next: ['Check the path.'], exitCode },
 })
 
 test('a refused start is advised again as it was typed, still as a dry run', () => {
@@ -92,7 +92,7 @@ test('a rollback that is too late names the old password by its version', () => 
   ])
 })
 
-test('an external failure keeps its own code and suggestions', () => {
+test('an external failure keeps its own code and next', () => {
   expect(advise(play([...begun({ direction: 'back' }), stopped(external(3))]), lineOf('rotate resume'))).toEqual({
     code: 'STORE_UNREADABLE',
     exitCode: 4,

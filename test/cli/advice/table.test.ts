@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { expect, test } from '@jest/globals'
 import { type Command, Parser } from '@oclif/core'
 import { ADVICE, advise, type CommandLine } from '../../../src/cli/advice/advise.js'
-import { EXIT } from '../../../src/domain/errors.js'
+import { EXIT } from '../../../src/common/errors.js'
 import type { Problem } from '../../../src/rotation/problem.js'
 import { APP, begun, change, EU, finished, hsmOf, OWNER, play, run, stopped, US } from '../../helpers/scene.js'
 
@@ -12,7 +12,7 @@ const FACTS = {
   ...{ state: 'DEGRADED', failures: 3, unanswered: 1, needed: 2, approvers: [], similar: [], attributes: ['mfa'] },
   ...{ reason: 'kms', clones: [EU], value: 'x', known: ['y'], version: 'v', clusters: ['c'], before: 'canary' },
   ...{ hook: 'after-change', versions: { [APP]: 'v1' }, rotationId: 'r-2' },
-  cause: { code: 'STORE_UNREADABLE', message: 'why', suggestions: [], exitCode: EXIT.refused },
+  cause: { code: 'STORE_UNREADABLE', message: 'why', next: [], exitCode: EXIT.refused },
 }
 const CODES = Object.keys(ADVICE)
 const problemsOf = (code: string) =>

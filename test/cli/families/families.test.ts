@@ -71,14 +71,12 @@ describe('a family', () => {
   })
 
   test('that does not exist is told with the ones that do', async () => {
-    const { code, message, suggestions } = await operatorErrorOf(async () =>
-      familyNamed('paymets', await file(...FAMILY)),
-    )
+    const { code, message, next } = await operatorErrorOf(async () => familyNamed('paymets', await file(...FAMILY)))
     expect({ code, message }).toEqual({
       code: 'UNKNOWN_FAMILY',
       message: `${folder}/lockstep.yaml has no family "paymets"`,
     })
-    expect(suggestions).toEqual(['did you mean payments?', 'families: payments'])
+    expect(next).toEqual(['did you mean payments?', 'families: payments'])
   })
 })
 

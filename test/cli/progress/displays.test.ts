@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals'
 import { plainDisplay } from '../../../src/cli/progress/displays.js'
-import type { UserKey } from '../../../src/domain/hsm-user.js'
+import type { UserKey } from '../../../src/common/hsm-user.js'
 import type { RotationEvent } from '../../../src/rotation/events.js'
 import {
   APP,

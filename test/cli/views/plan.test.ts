@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals'
 import { renderPlan } from '../../../src/cli/views/plan.js'
-import type { EniIp } from '../../../src/domain/ids.js'
+import type { EniIp } from '../../../src/common/ids.js'
 import type { Plan } from '../../../src/rotation/plan.js'
 import { groupsOf } from '../../../src/rotation/targets.js'
 import { APP, EU, US } from '../../helpers/scene.js'

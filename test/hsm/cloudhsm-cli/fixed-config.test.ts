@@ -30,5 +30,5 @@ test.each([
 ])('a fixed client config with %j is refused: it %s', async (servers, problem, advice) => {
   const error = await operatorErrorOf(() => check(servers))
   expect(error.message).toContain(`which ${problem}`)
-  expect(error.suggestions[0]).toContain(advice)
+  expect(error.next[0]).toContain(advice)
 })

@@ -1,5 +1,5 @@
 import * as z from 'zod'
-import type { HsmUser, HsmUserType } from '../../../domain/hsm-user.js'
+import type { HsmUser, HsmUserType } from '../../../common/hsm-user.js'
 import { NotUnderstood } from '../../process/not-understood.js'
 import { typeOf } from '../roles.js'
 

@@ -1,4 +1,4 @@
-import type { HsmId } from '../../../domain/ids.js'
+import type { HsmId } from '../../../common/ids.js'
 import { NotUnderstood } from '../../process/not-understood.js'
 
 /** Which HSM answers behind a server ID. */

@@ -1,4 +1,4 @@
-import { type HsmUser, type HsmUserType, userKey } from '../../../domain/hsm-user.js'
+import { type HsmUser, type HsmUserType, userKey } from '../../../common/hsm-user.js'
 import { NotUnderstood } from '../../process/not-understood.js'
 import { plainText } from '../../process/plain-text.js'
 

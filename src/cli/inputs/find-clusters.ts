@@ -1,0 +1,40 @@
+import { checkClones, otherClones } from '../../clusters/choose-clusters.js'
+import { type Cluster, type ClusterRef, showCluster, showClusterRef } from '../../clusters/cluster.js'
+import { findCluster, gapsIn } from '../../clusters/discovery/find-cluster.js'
+import { chooseUtility } from '../../clusters/utility.js'
+import { usageError } from '../../common/errors.js'
+import type { FlagValues, SomeFlagValues } from '../options/flags.js'
+import { requireFlag } from '../options/required.js'
+import { parseClusterRef } from '../options/values.js'
+import { discover } from './discovery-scope.js'
+
+/**
+ * The source, then the destinations.
+ * @throws {OperatorError} exit 2: `FLAG_MISSING`, `BAD_CLUSTER_REFERENCE`, `DUPLICATE_CLUSTER`
+ */
+export const namedClusters = (flags: SomeFlagValues<'source' | 'destination'>): readonly ClusterRef[] => {
+  const source = requireFlag(flags.source, '--source', '--source us-east-1/cluster-aaaaaaaaaaa')
+  const named = [source, ...(flags.destination ?? [])].map(parseClusterRef)
+  const twice = named.find((ref, index) => named.findIndex(({ clusterId }) => clusterId === ref.clusterId) < index)
+  if (twice !== undefined) throw usageError('DUPLICATE_CLUSTER', `${showClusterRef(twice)} is named twice`)
+  return named
+}
+
+/**
+ * The named clusters as AWS lists them, in any state, for commands that don't rotate.
+ * @throws {OperatorError} those of `namedClusters`, `findCluster`, `checkClones` and `chooseUtility`
+ */
+export const findClones = async (
+  flags: FlagValues<'CLUSTERS' | 'AWS'>,
+  { unverified }: { readonly unverified: 'refuse' | 'warn' },
+) => {
+  const named = namedClusters(flags)
+  const discovery = await discover(flags, named)
+  const clusters = named.map((ref) => findCluster(discovery, ref)) as [Cluster, ...Cluster[]]
+  const warnings = [
+    ...checkClones(discovery, clusters, unverified),
+    ...gapsIn(discovery).map((gap) => `Can't check for more clones: ${gap}`),
+    ...otherClones(discovery, clusters).map((clone) => `${showCluster(clone)} is also a clone, and isn't included.`),
+  ]
+  return { clusters, utility: chooseUtility(flags.utility, clusters).utility, warnings }
+}

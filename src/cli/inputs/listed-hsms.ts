@@ -1,0 +1,74 @@
+import { mergedRoster } from '../../client-config/merged-hsms.js'
+import { checkClones, otherClones } from '../../clusters/choose-clusters.js'
+import { type Cluster, showCluster } from '../../clusters/cluster.js'
+import { findCluster, gapsIn } from '../../clusters/discovery/find-cluster.js'
+import { chooseUtility } from '../../clusters/utility.js'
+import type { HsmClient } from '../../hsm/hsm-client.js'
+import { openClient } from '../../hsm/open-client.js'
+import type { Target } from '../../hsm/target.js'
+import { ProblemError, type TargetProblem } from '../../rotation/problem.js'
+import { readListing } from '../../rotation/targets.js'
+import type { FlagValues } from '../options/flags.js'
+import { waitingFor } from '../progress/progress.js'
+import { discover } from './discovery-scope.js'
+import { namedClusters } from './find-clusters.js'
+
+type ListedFlags = FlagValues<'CLUSTERS' | 'AWS' | 'response-timeout'>
+
+/** The HSMs that a `users` command works on. */
+export interface ListedHsms {
+  readonly client: HsmClient
+  /** The source's Region. */
+  readonly region: string | undefined
+  /** The source's first. */
+  readonly targets: readonly Target[]
+  /** Why AWS's list rules out other HSMs or whole clusters. */
+  readonly problems: readonly TargetProblem[]
+}
+
+/** Asks AWS for the clusters that the flags name. One that can't be used doesn't hide the others. */
+export const listedHsms = async (flags: ListedFlags, note: (text: string) => void): Promise<ListedHsms> => {
+  const refs = namedClusters(flags)
+  const discovery = await discover(flags, refs)
+
+  const problems: TargetProblem[] = []
+  const clusters = refs.flatMap((ref): Cluster[] => {
+    const { region, clusterId } = ref
+    const [gap] = gapsIn(discovery, region)
+    const isListed = discovery.clusters.some((cluster) => cluster.clusterId === clusterId)
+    if (isListed || region === undefined || gap === undefined) return [findCluster(discovery, ref)]
+    problems.push({ code: 'REGION_NOT_RESPONDING', where: { region, clusterId, hsmIds: [] }, detail: gap })
+    return []
+  })
+  const [source, ...destinations] = clusters
+  // It refuses equal addresses.
+  if (source !== undefined) mergedRoster({ source, destinations })
+  for (const warning of checkClones(discovery, clusters, 'warn')) note(warning)
+  for (const clone of otherClones(discovery, refs)) note(`${showCluster(clone)} is also a clone, and isn't included.`)
+  const { utility } = chooseUtility(flags.utility, clusters)
+
+  const targets = clusters.flatMap((cluster) => {
+    const { region, clusterId, state } = cluster
+    const known = { ...cluster, account: null, hsmIds: [] }
+    const { targets, unusable } = readListing(
+      utility,
+      known,
+      { ...cluster, kind: 'listed' },
+      { skipped: [], inUse: [] },
+    )
+    for (const { hsmIds, ...facts } of unusable) problems.push({ ...facts, where: { region, clusterId, hsmIds } })
+    if (targets?.length === 0 && unusable.length === 0) {
+      const where = { region, clusterId, hsmIds: [] }
+      problems.push({ code: 'CLUSTER_NOT_ACTIVE', where, state: state === 'ACTIVE' ? 'without HSMs' : state })
+    }
+    return targets ?? []
+  })
+  if (targets.length === 0 && problems[0] !== undefined) throw new ProblemError(problems[0])
+
+  const client = await openClient({
+    utility,
+    ...(flags['response-timeout'] && { responseTimeoutMs: flags['response-timeout'] * 1000 }),
+    onWaiting: (where, giveUpAt) => note(waitingFor(where, giveUpAt)),
+  })
+  return { client, region: refs[0]?.region ?? source?.region, targets, problems }
+}

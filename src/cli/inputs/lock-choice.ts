@@ -1,0 +1,20 @@
+import type { UtilityName } from '../../clusters/utility.js'
+import { responseTimeoutMs } from '../../hsm/response-timeout.js'
+import { parseLockForm } from '../../locks/lock-form.js'
+import type { SomeFlagValues } from '../options/flags.js'
+import type { LockChoice } from '../rotate/rotation-state.js'
+
+/**
+ * This machine's locks, and the table of `--lock`. An empty `--lock` overrides the family's.
+ * @throws {OperatorError} `LOCK_MALFORMED` (exit 2)
+ */
+export const lockChoice = (
+  flags: SomeFlagValues<'lock' | 'response-timeout' | 'endpoint-url'>,
+  utility: UtilityName,
+  notice: (text: string) => void,
+): LockChoice => ({
+  endpointUrl: flags['endpoint-url'] || undefined,
+  shared: flags.lock
+    ? { form: parseLockForm(flags.lock), commandMs: responseTimeoutMs(utility, flags['response-timeout']), notice }
+    : undefined,
+})

@@ -1,0 +1,97 @@
+import { EXIT, OperatorError } from '../../common/errors.js'
+import type { UserKey } from '../../common/hsm-user.js'
+import { canAsk } from '../../host/terminal/prompt.js'
+import { confirm } from '../../host/terminal/question.js'
+import type { HsmClient } from '../../hsm/hsm-client.js'
+import type { Target } from '../../hsm/target.js'
+import { LoginGate } from '../../rotation/login-gate.js'
+import { secretSource } from '../../secrets/secret-source.js'
+import { refuseOpenRotation } from '../../users/open-rotation.js'
+import type { SyncPorts } from '../../users/sync.js'
+import type { Output } from '../base-command.js'
+import { stopOnInterrupt } from '../interrupts.js'
+import type { FlagValues } from '../options/flags.js'
+import { noticeOf } from '../progress/progress.js'
+import { rotationState } from '../rotate/rotation-state.js'
+import { renderSyncPlan } from '../views/users.js'
+import { readAdmins, resolveAdmins } from './admins.js'
+import { namedClusters } from './find-clusters.js'
+import { lockChoice } from './lock-choice.js'
+import { openStore } from './open-store.js'
+import { readApprovals } from './signing.js'
+
+export const SYNC_OPTIONS = [
+  ...(['CLUSTERS', 'AWS', 'ADMIN', 'STORE', 'file', 'from', 'dry-run', 'yes'] as const),
+  ...(['retry-admin', 'lockout-limit', 'response-timeout', 'lock'] as const),
+  ...(['approver', 'approver-key', 'admin-mfa', 'wait-for-approval', 'allow-self-approval'] as const),
+] as const
+
+interface Scope {
+  readonly client: HsmClient
+  /** The origins and destinations. */
+  readonly targets: readonly Target[]
+  /** The Region of `--source`, which has the store's secrets. */
+  readonly region: string | undefined
+  /** Those whose secrets may have a pending record. */
+  readonly users: readonly UserKey[]
+}
+
+/** Fetches the secrets of `users sync`, then listens for Ctrl-C. */
+export const openSyncPorts = async (
+  flags: FlagValues<(typeof SYNC_OPTIONS)[number]>,
+  { client, targets, region, users }: Scope,
+  output: Output,
+): Promise<SyncPorts> => {
+  const { note, line } = output
+  const clusters = namedClusters(flags)
+  const used = clusters.filter(({ clusterId }) => targets.some((target) => target.clusterId === clusterId))
+  const admins = readAdmins(flags, used, clusters)
+  const openApprovals = await readApprovals(flags, { clusters, admins, users: [] })
+  const { locks, failedLogins, journals, clock } = await rotationState(lockChoice(flags, client.utility, note))
+  const adminOf = await resolveAdmins(admins, secretSource())
+  const use = { family: line.family, users, region, mayCreate: false, note }
+  const store = flags.store === undefined ? null : await openStore(flags, use).catch(nullIfMissing)
+
+  const signal = stopOnInterrupt(
+    () => note('Finishing the current command. To leave at once, press Ctrl-C again.'),
+    () => leaveNow(output),
+  )
+  return {
+    client,
+    clock,
+    locks,
+    adminOf,
+    signal,
+    gate: new LoginGate(failedLogins, {
+      lockoutLimit: flags['lockout-limit'],
+      retryAdmin: flags['retry-admin'],
+      now: clock.now,
+    }),
+    approvals: openApprovals({
+      rotationId: null,
+      signal,
+      async onEvent(event) {
+        const notice = noticeOf(clock.now().toISOString(), event)
+        if (notice !== null) note(notice)
+      },
+    }),
+    refuseOpenRotation: (clusterIds) => refuseOpenRotation(clusterIds, { store, journals, users, warn: note }),
+    async confirm(plan) {
+      if (flags.yes) return true
+      note(renderSyncPlan(plan))
+      return canAsk() ? confirm("You won't be able to roll back. Continue?") : null
+    },
+  }
+}
+
+/** A family has no store file before its first rotation. */
+const nullIfMissing = (error: unknown): null => {
+  if (error instanceof OperatorError && error.code === 'STORE_MISSING') return null
+  throw error
+}
+
+const leaveNow = ({ logError }: Output): never => {
+  const message = 'interrupted\nThe user may have been replicated to some HSMs. You can run users sync again.'
+  logError({ code: 'INTERRUPTED', message, next: [] })
+  return process.exit(EXIT.differences)
+}

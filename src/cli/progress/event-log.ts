@@ -1,0 +1,70 @@
+import { closeSync, constants, fstatSync, openSync, writeFileSync } from 'node:fs'
+import { Socket } from 'node:net'
+import { dirname } from 'node:path'
+import { usageError } from '../../common/errors.js'
+import { fileTrouble } from '../../host/files/trouble.js'
+
+/** How long the reader of a pipe has for the last lines. */
+const LAST_LINES_MS = 2_000
+
+/** Writes JSON Lines. It never blocks on a slow reader, and never throws. */
+export interface EventLog {
+  write(value: object): void
+  close(): Promise<void>
+}
+
+/**
+ * @param path a file to append to, a named pipe that has a reader, or `-` for stdout
+ * @param onLost called once if lines can't be written any more
+ * @throws {OperatorError} `EVENTS_UNWRITABLE` (exit 2)
+ */
+export const openEventLog = (path: string, onLost: (reason: string) => void): EventLog => {
+  const lineOf = (value: object) => `${JSON.stringify(value)}\n`
+  if (path === '-') return { write: (value) => void process.stdout.write(lineOf(value)), close: async () => {} }
+
+  const fd = open(path)
+  let isLost = false
+  const lose = (reason: string) => {
+    if (!isLost) onLost(reason)
+    isLost = true
+  }
+  if (!fstatSync(fd).isFIFO()) {
+    const write = (value: object) => {
+      try {
+        if (!isLost) writeFileSync(fd, lineOf(value))
+      } catch (error) {
+        lose(`it ${fileTrouble(error)}`)
+      }
+    }
+    return { write, close: async () => closeSync(fd) }
+  }
+
+  const pipe = new Socket({ fd, readable: false }).on('error', () => lose('its reader has gone'))
+  const closed = new Promise((resolve) => pipe.once('close', resolve))
+  return {
+    write: (value) => void pipe.write(lineOf(value)),
+    close: async () => {
+      const timer = setTimeout(() => {
+        lose('its reader is too slow')
+        pipe.destroy()
+      }, LAST_LINES_MS)
+      pipe.destroySoon()
+      await closed
+      clearTimeout(timer)
+    },
+  }
+}
+
+const open = (path: string): number => {
+  try {
+    // Without O_NONBLOCK, opening a pipe waits until it has a reader.
+    return openSync(path, constants.O_WRONLY | constants.O_CREAT | constants.O_APPEND | constants.O_NONBLOCK, 0o600)
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException
+    const subject = code === 'ENOENT' ? `the folder ${dirname(path)}` : 'it'
+    const reason = code === 'ENXIO' ? 'it has no reader' : `${subject} ${fileTrouble(error)}`
+    throw usageError('EVENTS_UNWRITABLE', `can't write --events ${path}: ${reason}`, [
+      'Name a file that you can write, or - for stdout.',
+    ])
+  }
+}

@@ -1,0 +1,110 @@
+import { usageError } from '../../common/errors.js'
+import type { Where } from '../../hsm/target.js'
+import type { Outbox } from '../../notifications/outbox.js'
+import type { Entry } from '../../rotation/events.js'
+import type { RotationState } from '../../rotation/state.js'
+import type { CommandLine } from '../advice/advise.js'
+import { readNotifying } from '../inputs/notifying.js'
+import type { SomeFlagValues } from '../options/flags.js'
+import { plainDisplay, terminalDisplay } from './displays.js'
+import type { EventLog } from './event-log.js'
+import { type FinalDocument, Notifier } from './notifier.js'
+import { waitingFor } from './progress.js'
+
+/** Progress, `--events` and `--notify` together. None of them throws or delays a run. */
+export interface Listeners {
+  onEvent(entry: Entry, state: RotationState): void
+  onWaiting(where: Where, giveUpAt: Date): void
+  /** Prints a line on stderr without disturbing the progress. */
+  say(text: string): void
+  /** Frees the terminal until the next entry. Call it before you print or ask anything. */
+  beforeQuestion(): Promise<void>
+  /** Frees the terminal, sends the last event and notification, and waits briefly for them. Later calls send nothing. */
+  end(document: FinalDocument, exitCode: number): Promise<void>
+  /** For a program that is about to exit. It sends no notification. */
+  endNow(document: FinalDocument, exitCode: number): void
+}
+
+interface Options {
+  readonly flags: SomeFlagValues<'NOTIFICATIONS' | 'events' | 'dry-run'>
+  readonly line: CommandLine
+  readonly json: boolean
+  /** Writes a line to stderr. */
+  readonly note: (text: string) => void
+}
+
+/** @throws {OperatorError} `EVENTS_AND_JSON`, `EVENTS_UNWRITABLE`, and those of `readNotifying` (exit 2) */
+export const openListeners = async ({ flags, line, json, note }: Options): Promise<Listeners> => {
+  if (flags.events === '-' && json) {
+    throw usageError('EVENTS_AND_JSON', '--events - and --json both write to stdout', [
+      'Leave out --json: the last event contains its document.',
+    ])
+  }
+  const isTerminal = process.stdout.isTTY && process.stderr.isTTY && process.env['TERM'] !== 'dumb'
+  const display = isTerminal && !json && flags.events !== '-' ? terminalDisplay(note) : plainDisplay(note)
+  const outboxes = await openOutboxes(flags, display.say)
+  let events = await openEvents(flags.events, display.say)
+  let notifier =
+    outboxes.length === 0
+      ? null
+      : new Notifier(line, (notification) => {
+          for (const outbox of outboxes) outbox.add(notification)
+        })
+
+  const saidOnce = new Set<string>()
+  const sayOnce = (text: string) => {
+    if (!saidOnce.has(text)) display.say(text)
+    saidOnce.add(text)
+  }
+  const safely = (what: string, work: () => void) => {
+    try {
+      work()
+    } catch (error) {
+      sayOnce(`A bug in ${what} didn't stop the rotation: ${(error as Error).message}`)
+    }
+  }
+  const endEvents = (document: FinalDocument, exitCode: number) => {
+    const log = events
+    events = null
+    log?.write({ at: new Date().toISOString(), event: { type: 'ended', exitCode, document } })
+    return log?.close()
+  }
+  return {
+    onEvent: (entry, state) => {
+      events?.write(entry)
+      safely('the progress display', () => display.onEvent(entry, state))
+      safely('--notify', () => notifier?.onEvent(entry, state))
+    },
+    onWaiting: (where, giveUpAt) => sayOnce(waitingFor(where, giveUpAt)),
+    say: display.say,
+    beforeQuestion: display.pause,
+    end: async (document, exitCode) => {
+      safely('--notify', () => notifier?.end(document, exitCode))
+      notifier = null
+      await Promise.all([display.pause(), endEvents(document, exitCode), ...outboxes.map((outbox) => outbox.end())])
+      await display.pause()
+    },
+    endNow: (document, exitCode) => {
+      void endEvents(document, exitCode)
+      for (const outbox of outboxes) outbox.close()
+      display.release()
+    },
+  }
+}
+
+const openEvents = async (path: string | undefined, say: (text: string) => void): Promise<EventLog | null> => {
+  if (path === undefined) return null
+  const { openEventLog } = await import('./event-log.js')
+  return openEventLog(path, (reason) => say(`Can't write --events ${path} any more: ${reason}. The run continues.`))
+}
+
+const openOutboxes = async (flags: Options['flags'], say: (text: string) => void): Promise<readonly Outbox[]> => {
+  const notifying = readNotifying(flags)
+  if (notifying.forms.length === 0 || flags['dry-run']) return []
+  const [{ openTargets }, { Outbox }] = await Promise.all([
+    import('../../notifications/open-targets.js'),
+    import('../../notifications/outbox.js'),
+  ])
+  const targets = await openTargets(notifying, (name, { message }) => say(`Can't notify ${name}: ${message}`))
+  return targets.map((target) => new Outbox(target, say))
+}

@@ -1,0 +1,81 @@
+import { randomUUID } from 'node:crypto'
+import { hostname } from 'node:os'
+import { EXIT } from '../../common/errors.js'
+import { formatUsers } from '../../common/hsm-user.js'
+import type { Notification } from '../../notifications/target.js'
+import type { Entry } from '../../rotation/events.js'
+import type { RotationState } from '../../rotation/state.js'
+import { summarize } from '../../rotation/summary.js'
+import { type CommandLine, documentOf, type RotationDocument } from '../advice/advise.js'
+import type { ErrorReport } from '../error-report.js'
+import { headlineOfRotation } from '../views/rotation.js'
+import { describeRequest } from './progress.js'
+
+/** What a command prints with `--json`. */
+export type FinalDocument = RotationDocument | { readonly error: ErrorReport }
+
+const BEGINNINGS = {
+  start: ['started', 'Started the rotation'],
+  resume: ['resumed', 'Resumed the rotation'],
+  rollback: ['rollback-started', 'Started the rollback'],
+} as const
+
+/** Decides what of a run is worth a message to people who don't watch it. */
+export class Notifier {
+  #ownsRecord = false
+
+  constructor(
+    private readonly line: CommandLine,
+    private readonly send: (notification: Notification) => void,
+  ) {}
+
+  onEvent({ event }: Entry, state: RotationState): void {
+    const document = () => documentOf(summarize(state, true), this.line)
+    if (event.type === 'record' && !this.#ownsRecord) {
+      this.#ownsRecord = true
+      const [beginning, what] = BEGINNINGS[state.runs.at(-1)?.command ?? 'start']
+      this.#notify(beginning, `${what} of ${formatUsers(state.record.users)}`, document())
+    }
+    if (event.type === 'signing-requested' && event.folders.length > 0) {
+      // The code must reach the signers another way, or it would prove nothing about the request.
+      const { type: _type, code: _code, ...signingRequest } = event
+      this.#notify('approval-needed', describeRequest(event), document(), { signingRequest })
+    }
+  }
+
+  end(document: FinalDocument, exitCode: number): void {
+    const { error } = document
+    const outcome = 'outcome' in document ? document.outcome : exitCode === EXIT.unexpected ? 'failed' : 'refused'
+    const isKnownToOperator = exitCode === EXIT.usage || exitCode === EXIT.interrupted || error?.code === 'DECLINED'
+    const hadEndedBefore = (outcome === 'completed' || outcome === 'rolled-back') && !this.#ownsRecord
+    if (isKnownToOperator || hadEndedBefore) return
+
+    const problem = error?.message.split('\n')[0]
+    const headline = 'outcome' in document ? headlineOfRotation(document) : `Error: ${problem}`
+    const issue = exitCode === EXIT.differences ? `. With issues: ${problem}` : ''
+    const command = error?.next.find((next) => next.command !== null)
+    const next = command === undefined ? '' : `. ${command.text}: ${command.command}`
+    this.#notify(outcome, `${headline}${issue}${next}`, document, { exitCode })
+  }
+
+  #notify(event: string, text: string, document: FinalDocument, more: object = {}): void {
+    // With many users, `hsmUsers` is larger than an SNS message may be.
+    const { hsmUsers: _hsmUsers, ...facts } = {
+      hsmUsers: null,
+      rotationId: null,
+      outcome: null,
+      family: null,
+      ...document,
+    }
+    const family = this.line.family ?? facts.family
+    const host = hostname()
+    const heading = { id: randomUUID(), event, at: new Date().toISOString(), host }
+    this.send({
+      ...heading,
+      text: `lockstep${family === null ? '' : ` ${family}`} on ${host}: ${text}`,
+      ...facts,
+      family,
+      ...more,
+    })
+  }
+}

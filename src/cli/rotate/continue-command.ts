@@ -1,0 +1,132 @@
+import { awsInventory } from '../../clusters/aws-inventory.js'
+import { isSkipped } from '../../clusters/choose-clusters.js'
+import { refOf } from '../../clusters/cluster.js'
+import { EXIT, usageError } from '../../common/errors.js'
+import type { UserKey } from '../../common/hsm-user.js'
+import { parseUserRef } from '../../common/hsm-user.js'
+import { Secret } from '../../common/secret.js'
+import { concludeRotation } from '../../rotation/conclude.js'
+import { journalDirectory } from '../../rotation/journal/journal-directory.js'
+import type { PendingRecord } from '../../rotation/pending-record.js'
+import { ProblemError } from '../../rotation/problem.js'
+import { resumeRotation } from '../../rotation/resume.js'
+import { type Summary, summarize } from '../../rotation/summary.js'
+import { secretSource } from '../../secrets/secret-source.js'
+import type { Store } from '../../store/store.js'
+import { formatCommand } from '../advice/command-line.js'
+import { readNewPasswords, resolveNewPasswords } from '../inputs/passwords.js'
+import type { ROLLBACK_OPTIONS } from '../options/commands.js'
+import type { FlagValues } from '../options/flags.js'
+import { ExistingRotationCommand } from './existing-rotation.js'
+import { followRun, type Run } from './follow-run.js'
+import { systemClock } from './rotation-state.js'
+import {
+  askToTakeOver,
+  awsFor,
+  identitiesFor,
+  invocationOf,
+  type RunFlags,
+  readingPorts,
+  readPeople,
+  readRunOptions,
+  writingPorts,
+} from './run-ports.js'
+
+type Flags = FlagValues<(typeof ROLLBACK_OPTIONS)[number]> & RunFlags
+type Command = 'resume' | 'rollback'
+
+/** `rotate resume` and `rotate rollback`. They decide from the store, so they work the same on every machine. */
+export abstract class ContinueCommand extends ExistingRotationCommand {
+  protected async continueRotation(command: Command, flags: Flags) {
+    const document = await followRun(this.output, flags, async (run) => {
+      readRunOptions(flags)
+      this.#requireStore(flags)
+      const store = await this.openStore(flags, true)
+      const { record, ...sought } = await this.locate(flags, store)
+      if (record !== undefined) return this.#resume(command, flags, { record, store }, run)
+      const ports = {
+        journals: journalDirectory(),
+        store,
+        clock: systemClock,
+        isRunning: await this.runningCheck(flags),
+      }
+      return (await concludeRotation({ ...sought, command }, ports)).summary
+    })
+    if (flags['dry-run'] && document.error === null && document.outcome === 'paused') {
+      this.note(`Dry run: ${command} would continue. Logins and HSMs weren't checked.`)
+      process.exitCode = EXIT.done
+    }
+    return document
+  }
+
+  async #resume(
+    command: Command,
+    flags: Flags,
+    found: { record: PendingRecord; store: Store },
+    run: Run,
+  ): Promise<Summary> {
+    const { record, store } = found
+    const options = readRunOptions(flags)
+    const skip = [...options.skip, ...record.skipped.flatMap(({ clusterId, hsmId }) => (hsmId ? [] : clusterId))]
+    const about = { clusters: record.clusters.map(refOf), skip, users: record.users.map(parseUserRef) }
+    for (const hook of ['before-change', 'after-change'] as const) {
+      const wasTyped = this.journal?.runs.some(({ invocation }) => invocation.flags.includes(`--${hook}`))
+      if (wasTyped && flags[hook] === undefined)
+        this.note(`Warning: an earlier run had --${hook}, and this one doesn't.`)
+    }
+    const aws = await awsFor(flags, about.clusters, run)
+    const people = await readPeople(flags, about)
+    const passwords = await this.#passwords(flags, record)
+    const [identities, reading, writing] = await Promise.all([
+      identitiesFor(
+        aws,
+        record.clusters.filter((cluster) => !isSkipped(cluster, skip)),
+      ),
+      readingPorts(flags, record.utility, run),
+      writingPorts(flags, record.utility, run),
+    ])
+    const facts = { version: this.config.version, identities, store: store.description, admins: people.names }
+    const invocation = invocationOf(flags, run, facts)
+    const state = await resumeRotation(
+      { ...options, ...passwords, command, record, invocation, leased: Boolean(flags.lock) },
+      {
+        ...reading,
+        ...writing,
+        ...people.ports,
+        store,
+        inventory: awsInventory(aws),
+        confirm: async (question) => (question.about === 'takeover' ? askToTakeOver(flags, question.owner, run) : true),
+        ...run.begin(),
+      },
+    )
+    return summarize(state)
+  }
+
+  /** A typed `--new-password` replaces pending passwords. The family's only serves a user that has none. */
+  async #passwords(flags: Flags, record: PendingRecord) {
+    const [users, secrets] = [record.users.map(parseUserRef), secretSource()]
+    const typed = readNewPasswords(this.typed['new-password'] as readonly string[] | undefined, users)
+    const replacements = new Map<UserKey, Secret>()
+    for (const [user, password] of await resolveNewPasswords(typed, secrets)) {
+      if (!(password instanceof Secret)) throw new ProblemError({ code: 'CANNOT_REPLACE_PASSWORD' })
+      replacements.set(user, password)
+    }
+    const newPasswordOf = async (user: UserKey): Promise<Secret | null> => {
+      const form = readNewPasswords(flags['new-password'], users).get(user)
+      const password = form && (await resolveNewPasswords(new Map([[user, form]]), secrets)).get(user)
+      return password instanceof Secret ? password : null
+    }
+    return { replacements, newPasswordOf }
+  }
+
+  /** Journals keep no settings, but they know the command that has them. */
+  #requireStore(flags: Flags): void {
+    if (flags.store !== undefined) return
+    const earlier = { ...this.earlierLine(), command: 'rotate start' }
+    throw usageError('FLAG_MISSING', '--store is missing', [
+      earlier.flags.includes('--store')
+        ? `${formatCommand(earlier, this.line.command, { rotation: this.journal?.record.rotationId ?? false })}   repeat the flags of the last run`
+        : 'Name the family, or add the --store and --admin of the start.',
+    ])
+  }
+}

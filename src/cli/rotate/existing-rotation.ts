@@ -1,0 +1,151 @@
+import { OperatorError } from '../../common/errors.js'
+import type { UserKey } from '../../common/hsm-user.js'
+import type { RotationId } from '../../common/ids.js'
+import { takeMoreSecretVariables } from '../../host/shell/secret-variables.js'
+import { isOpen, isSought } from '../../rotation/history.js'
+import { journalDirectory } from '../../rotation/journal/journal-directory.js'
+import { ProblemError } from '../../rotation/problem.js'
+import { findRecords } from '../../rotation/record-store.js'
+import type { RotationState } from '../../rotation/state.js'
+import { readStatus } from '../../rotation/status.js'
+import type { Store } from '../../store/store.js'
+import type { CommandLine } from '../advice/advise.js'
+import { typedValues } from '../advice/command-line.js'
+import { BaseCommand, type Given } from '../base-command.js'
+import { lockChoice } from '../inputs/lock-choice.js'
+import type { STATUS_OPTIONS } from '../options/commands.js'
+import type { FlagValues } from '../options/flags.js'
+import type { Settings } from '../options/settings.js'
+import { flagsIn, wordsOf } from '../options/typed-flags.js'
+import { parseClusterRef } from '../options/values.js'
+import { rotationLocks } from './rotation-state.js'
+import { findJournal, severalRotations, soughtBy } from './which-rotation.js'
+
+type Flags = FlagValues<(typeof STATUS_OPTIONS)[number]>
+
+/** A command that takes FAMILY or `--rotation ID`, or neither if this machine's journals leave no doubt. */
+export abstract class ExistingRotationCommand extends BaseCommand {
+  /** This machine's journal of the rotation, as it was when the flags were parsed. */
+  protected journal: RotationState | null = null
+  #journalErrors: readonly OperatorError[] = []
+
+  /** Without FAMILY, the journal names the family. */
+  protected override async familyFor(given: Given): Promise<Settings | null> {
+    const named = await super.familyFor(given)
+    const sought = soughtBy({ ...named, ...given.flags })
+    if (given.flags['watch'])
+      await (await import('../progress/watch.js')).awaitJournal(sought, given.flags, this.output)
+    const { state, errors } = await findJournal(journalDirectory(), sought, this.line)
+    this.journal = state
+    this.#journalErrors = errors
+    if (state === null) return named
+    takeMoreSecretVariables(state.runs.flatMap(({ invocation }) => invocation.flags))
+    const name = state.record.family
+    // With a typed store, the command may be meant for a newer rotation that began on another machine.
+    const isDoubtful = 'store' in given.flags && sought.rotationId === null && !isOpen(state)
+    if (named !== null || name === null || isDoubtful) return named
+    const file = given.flags['file'] ?? typedValues(this.earlierLine(), 'file')[0]
+    return super.familyFor({ args: { family: name }, flags: { file } }).catch((error) => {
+      if (!(error instanceof OperatorError)) throw error
+      this.note(`Warning: can't use the settings of family ${name}: ${error.message}`)
+      return null
+    })
+  }
+
+  /** How this machine's last run was called, less what only a script wants. Without a journal, this command's line. */
+  protected earlierLine(): CommandLine {
+    const earlier = this.journal?.runs.at(-1)?.invocation
+    if (earlier === undefined) return this.line
+    const typed = flagsIn(this.line.flags)
+    const dropped = ['yes', 'json', 'events', ...typed.map(({ name }) => name)]
+    const flags = [...flagsIn(earlier.flags).filter(({ name }) => !dropped.includes(name)), ...typed]
+    return { ...this.line, family: this.line.family ?? earlier.family, flags: wordsOf(flags) }
+  }
+
+  protected async openStore(flags: Flags, mayPrompt: boolean): Promise<Store> {
+    const { openStore } = await import('../inputs/open-store.js')
+    const { region } = flags.source ? parseClusterRef(flags.source) : (this.journal?.record.clusters[0] ?? {})
+    return openStore(flags, {
+      family: this.line.family ?? this.journal?.record.family ?? null,
+      users: this.#usersOf(flags),
+      region,
+      mayCreate: false,
+      mayPrompt,
+      note: (text) => this.note(text),
+    })
+  }
+
+  /**
+   * Finds the open rotation in the store. Without one, it's the newest rotation that the journals or the store know.
+   * @throws {ProblemError} `NO_ROTATION`
+   */
+  protected async locate(flags: Flags, store: Store | null) {
+    const sought = soughtBy(flags)
+    const listed = sought.users.length === 0 && store !== null ? await store.users() : []
+    const users = [...new Set([...this.#usersOf(flags), ...listed])]
+    const records = store === null ? [] : (await findRecords(store, users)).filter((found) => isSought(sought, found))
+    const own = records.find(({ rotationId }) => rotationId === this.journal?.record.rotationId)
+    if (own === undefined && records.length > 1) throw severalRotations(records, this.line)
+    const record = own ?? records[0]
+    const rotationId = record?.rotationId ?? sought.rotationId ?? (await this.#newestRotation(store, users))
+    if (rotationId === undefined) throw this.#journalErrors[0] ?? new ProblemError({ code: 'NO_ROTATION' })
+    // Without the store, an older rotation must not pass for the one whose journal is damaged.
+    if (store === null && this.#journalErrors[0] !== undefined) throw this.#journalErrors[0]
+    for (const { message } of this.#journalErrors) this.note(`Warning: ${message}`)
+    return { record, rotationId, users: record?.users ?? users }
+  }
+
+  /** What the journal, the locks and, if it opens without a prompt, the store say. */
+  protected async status(flags: Flags) {
+    const isRunning = await this.runningCheck(flags)
+    const read = async (store: Store | null) => {
+      const sought = await this.locate(flags, store)
+      const status = await readStatus(sought, { journals: journalDirectory(), store, isRunning })
+      return { ...status, line: this.earlierLine(), storeCompared: store !== null }
+    }
+    if (flags.store === undefined) return read(null)
+    try {
+      return await read(await this.openStore(flags, 'store' in this.typed || this.journal === null))
+    } catch (error) {
+      if (!(error instanceof OperatorError) || error.code === 'INTERRUPTED' || this.journal === null) throw error
+      if (error.code === 'STORE_KEYS') return read(null)
+      // An ended rotation says nothing about whether another machine has begun a newer one.
+      if (!isOpen(this.journal) && flags.rotation === undefined) throw error
+      this.note(`Warning: ${error.message}`)
+      return read(null)
+    }
+  }
+
+  /** Tells whether a process has the locks of a rotation. If the lock table fails, this machine's locks answer. */
+  protected async runningCheck(flags: Flags): Promise<(rotationId: RotationId) => Promise<boolean>> {
+    const choice = lockChoice(flags, 'cloudhsm-cli', (text) => this.note(text))
+    const [all, local] = await Promise.all([rotationLocks(choice), rotationLocks({ ...choice, shared: undefined })])
+    return async (rotationId) => {
+      const locks = await all.find(rotationId).catch(() => local.find(rotationId))
+      return locks.some(({ process }) => process === 'runs')
+    }
+  }
+
+  #usersOf(flags: Flags) {
+    const { users, rotationId } = soughtBy(flags)
+    const own = this.journal?.record.users ?? []
+    return users.length === 0 || (rotationId !== null && own.length > 0) ? own : users
+  }
+
+  /** A journal that looks open comes first, so that `resume` closes it. */
+  async #newestRotation(store: Store | null, users: readonly UserKey[]): Promise<RotationId | undefined> {
+    const { journal } = this
+    const own = journal?.record.rotationId
+    const isOpenHere = journal !== null && isOpen(journal)
+    // If a run was killed before it wrote its record, or after it removed it, another machine may have rotated since.
+    if (store === null || (isOpenHere && journal.begun && journal.finished === null)) return own
+    const labels = await Promise.all(users.map((user) => store.read(user)))
+    const isOfStore = journal?.runs.some(({ invocation }) => invocation.store === store.description)
+    const ids = [isOpenHere || isOfStore ? own : null, ...labels.map(({ current }) => current?.rotationId)]
+    // IDs sort by time.
+    return ids
+      .flatMap((id) => id ?? [])
+      .sort()
+      .at(-1)
+  }
+}

@@ -1,0 +1,81 @@
+import { EXIT, NOTHING_CHANGED } from '../../common/errors.js'
+import { noteWorkDone } from '../../host/terminal/output.js'
+import type { RotationPorts } from '../../rotation/ports.js'
+import type { RotationState } from '../../rotation/state.js'
+import { type Summary, summarize } from '../../rotation/summary.js'
+import { type CommandLine, documentOf, exitCodeOf } from '../advice/advise.js'
+import type { Output } from '../base-command.js'
+import { leaveOnInterrupt, stopOnInterrupt } from '../interrupts.js'
+import type { SomeFlagValues } from '../options/flags.js'
+import { type Listeners, openListeners } from '../progress/listeners.js'
+import { renderRotation } from '../views/rotation.js'
+
+/** A command while it works. */
+export interface Run {
+  readonly line: CommandLine
+  readonly listeners: Listeners
+  /** From this call on, a signal asks the engine to stop, instead of ending the program. */
+  begin(): Pick<RotationPorts, 'signal' | 'onEvent'>
+}
+
+/** Prints a rotation, and sets the exit code. @returns its JSON */
+export const showRotation = (output: Output, summary: Summary, line = output.line) => {
+  process.exitCode = exitCodeOf(summary)
+  if (!output.json && summary.outcome !== 'planned') {
+    const show = summary.outcome === 'refused' ? output.note : output.log
+    show(renderRotation(summary, line))
+  }
+  return documentOf(summary, line)
+}
+
+/** Runs `work` with progress, `--events`, `--notify` and signals, and shows how it ended. */
+export const followRun = async (
+  output: Output,
+  flags: SomeFlagValues<'NOTIFICATIONS' | 'events' | 'dry-run'>,
+  work: (run: Run) => Promise<Summary>,
+) => {
+  const { line, json, note } = output
+  const screen = flags.events === '-' ? { ...output, log: note } : output
+  const listeners = await openListeners({ flags, line, json, note })
+  let state: RotationState | null = null
+  const leave = () => leaveNow(screen, listeners, state)
+  leaveOnInterrupt(leave)
+  const begin: Run['begin'] = () => ({
+    signal: stopOnInterrupt(() => listeners.say('Stopping. To leave at once, press Ctrl-C again.'), leave),
+    onEvent: (entry, latest) => {
+      state = latest
+      listeners.onEvent(entry, latest)
+    },
+  })
+
+  let summary: Summary
+  try {
+    summary = await work({ line, listeners, begin })
+  } catch (error) {
+    const { report, exitCode } = await output.describe(error as Error)
+    await listeners.end({ error: report }, exitCode)
+    throw error
+  }
+  if (!flags['dry-run']) noteWorkDone()
+  await listeners.end(documentOf(summary, line), exitCodeOf(summary))
+  return showRotation(screen, summary)
+}
+
+const leaveNow = (output: Output, listeners: Listeners, state: RotationState | null): never => {
+  if (state === null) {
+    const error = { code: 'INTERRUPTED', message: NOTHING_CHANGED, next: [] }
+    listeners.endNow({ error }, EXIT.interrupted)
+    output.logError(error)
+    return process.exit(EXIT.interrupted)
+  }
+  const summary = summarize({
+    ...state,
+    // The pending record may be on its way to the store.
+    begun: state.begun || state.step !== 'preflight' || state.runs.at(-1)?.command !== 'start',
+    stopped: state.stopped ?? { problems: [{ code: 'INTERRUPTED' }], at: new Date().toISOString() },
+  })
+  listeners.endNow(documentOf(summary, output.line), exitCodeOf(summary))
+  const document = showRotation(output, summary)
+  if (output.json) output.logJson(document)
+  return process.exit()
+}

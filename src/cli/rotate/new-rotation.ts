@@ -1,0 +1,90 @@
+import type { Aws } from '../../clusters/aws.js'
+import { awsInventory } from '../../clusters/aws-inventory.js'
+import { isSkipped } from '../../clusters/choose-clusters.js'
+import type { ClusterRef } from '../../clusters/cluster.js'
+import { discoverFamily } from '../../clusters/discovery/discover-family.js'
+import { BackupRecordFile } from '../../clusters/lineage/backup-record-file.js'
+import { chooseUtility, migrationWarnings, outOfSupport } from '../../clusters/utility.js'
+import { usageError } from '../../common/errors.js'
+import { type HsmUserRef, parseUserRef, sameUser, userKey } from '../../common/hsm-user.js'
+import { stateDirectory } from '../../host/state-directory.js'
+import { parseLockForm } from '../../locks/lock-form.js'
+import type { Plan } from '../../rotation/plan.js'
+import { planRotation } from '../../rotation/start.js'
+import { namedClusters } from '../inputs/find-clusters.js'
+import type { FlagValues } from '../options/flags.js'
+import { requireFlags } from '../options/required.js'
+import type { Run } from './follow-run.js'
+import { awsFor, identitiesFor, invocationOf, type RunFlags, readingPorts, readRunOptions } from './run-ports.js'
+
+export type NewRotationFlags = RunFlags & FlagValues<'utility' | 'rollout'>
+
+/** What the flags of `rotate plan` and `rotate start` ask for. */
+export interface NewRotation {
+  readonly named: readonly ClusterRef[]
+  readonly users: readonly HsmUserRef[]
+  readonly options: ReturnType<typeof readRunOptions>
+  readonly aws: Aws
+}
+
+/**
+ * Checks the flags, and asks nothing yet.
+ * @param required more flags that must be set, each with an example
+ * @throws {OperatorError} exit 2
+ */
+export const readNewRotation = async (flags: NewRotationFlags, run: Run, required = {}): Promise<NewRotation> => {
+  requireFlags(flags, { source: 'us-east-1/cluster-aaaaaaaaaaa', user: 'CU:app_crypto', ...required })
+  const users = (flags.user ?? []).map(parseUserRef)
+  const twice = users.find((user, index) => users.findIndex((other) => sameUser(other, user)) < index)
+  if (twice !== undefined) throw usageError('FLAG_TWICE', `--user names ${userKey(twice)} twice`)
+  if (flags.lock) parseLockForm(flags.lock)
+  const named = namedClusters(flags)
+  return { named, users, options: readRunOptions(flags), aws: await awsFor(flags, named, run) }
+}
+
+/** Asks AWS for the clusters, and makes what a plan and a start both need. */
+export const prepare = async (flags: NewRotationFlags, { named, users, options, aws }: NewRotation, run: Run) => {
+  const cache = new BackupRecordFile(stateDirectory())
+  const wanted = named.filter((ref) => !isSkipped(ref, options.skip))
+  // Asked early so that STS answers while the Regions do.
+  identitiesFor(
+    aws,
+    wanted.flatMap(({ region, profile = null }) => (region ? [{ region, profile, account: null }] : [])),
+  )
+  const { clusters, listed, discovery, ...found } = await discoverFamily(aws, cache, named, options.skip)
+  // Without a listed cluster the HSM type isn't known, and the preflight refuses anyway.
+  const { utility } = chooseUtility(listed.length === 0 ? 'cloudhsm-cli' : flags.utility, listed)
+  const [ports, identities] = await Promise.all([
+    readingPorts(flags, utility, run),
+    identitiesFor(
+      aws,
+      clusters.filter(({ clusterId }) => listed.some((cluster) => cluster.clusterId === clusterId)),
+    ),
+  ])
+  // A silent Region without a known cluster has nothing to skip.
+  const isEmptyRegion = (value: string) =>
+    discovery.problems.some(({ region }) => region === value) && !clusters.some(({ region }) => region === value)
+  const skip = options.skip.filter((value) => !isEmptyRegion(value))
+  return {
+    request: { ...options, skip, family: run.line.family, clusters, users: users.map(userKey), rollout: flags.rollout },
+    ports: { ...ports, inventory: awsInventory(aws, discovery) },
+    utility,
+    identities,
+    warningsFor: (plan: Plan): string[] =>
+      [
+        ...found.warnings,
+        ...migrationWarnings(listed, new Date()),
+        outOfSupport(utility, plan.utilityVersion, new Date()) ?? [],
+      ]
+        .flat()
+        .map((warning) => `Warning: ${warning}`),
+  }
+}
+
+/** Plans without a login, a store or a lock. */
+export const planOnly = async (flags: NewRotationFlags, run: Run, version: string) => {
+  const { request, ports, identities, warningsFor } = await prepare(flags, await readNewRotation(flags, run), run)
+  const invocation = invocationOf(flags, run, { version, identities, store: '', admins: [] })
+  const state = await planRotation({ ...request, invocation }, { ...ports, ...run.begin() })
+  return { state, warnings: state.plan === null ? [] : warningsFor(state.plan) }
+}

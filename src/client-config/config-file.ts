@@ -1,0 +1,81 @@
+import { stat } from 'node:fs/promises'
+import { isDeepStrictEqual } from 'node:util'
+import { createPatch, FILE_HEADERS_ONLY } from 'diff'
+import type { UtilityName } from '../clusters/utility.js'
+import { usageError } from '../common/errors.js'
+import { readText } from '../host/files/decode-text.js'
+import { requireOwnKind, writeOut } from '../host/files/out-file.js'
+import { parseDocument } from '../host/files/parse-document.js'
+import { fileTrouble } from '../host/files/trouble.js'
+import { type CliConfigDocument, mergedCliConfig } from './cloudhsm-cli.js'
+import { cliSchema } from './cloudhsm-cli-format.js'
+import { type ConfigDocument, mergedConfig } from './cmu.js'
+import { cmuSchema } from './cmu-format.js'
+import type { MergedClusters } from './merged-hsms.js'
+
+/** A client config, in the format of its utility. */
+export type UtilityConfig =
+  | { readonly utility: 'cmu'; readonly document: ConfigDocument }
+  | { readonly utility: 'cloudhsm-cli'; readonly document: CliConfigDocument }
+
+/** The file that `config generate` writes. */
+export interface ConfigFile {
+  /** Null if the file is missing or empty. */
+  readonly config: UtilityConfig | null
+  /** What `write` would change, as a unified diff. Empty if at most the layout differs. */
+  diff(config: UtilityConfig): string
+  /** Replaces the file atomically. Keeps its owner, mode and indentation. */
+  write(config: UtilityConfig): Promise<void>
+}
+
+/** A client config that lists only these clusters, with the settings of `base`, or AWS's defaults if it has no document. */
+export const newConfig = (
+  clusters: MergedClusters,
+  base: UtilityConfig | { utility: UtilityName; document?: never },
+): UtilityConfig =>
+  base.utility === 'cmu'
+    ? { utility: 'cmu', document: mergedConfig(clusters, base.document).document }
+    : { utility: 'cloudhsm-cli', document: mergedCliConfig(clusters, base.document).document }
+
+/** @throws {OperatorError} `CONFIG_UNREADABLE`, `CONFIG_MALFORMED` (exit 2) */
+export const readConfig = async (path: string): Promise<UtilityConfig> => parseConfig(path, await textOf(path))
+
+/** @throws {OperatorError} those of `readConfig`; `OUT_UNWRITABLE` (exit 2) if the file isn't a client config */
+export const openConfigFile = async (path: string): Promise<ConfigFile> => {
+  await requireOwnKind(path, 'configuration')
+  const stats = await stat(path).catch(() => null)
+  const text = stats === null ? '' : await textOf(path)
+  const config = text === '' ? null : parseConfig(path, text)
+  const indent = /^[ \t]+(?=\S)/m.exec(text)?.[0] ?? 4
+  const render = ({ document }: UtilityConfig) => {
+    const rendered = `${JSON.stringify(document, null, indent)}\n`
+    // Another cluster in the file may already have the address of a new HSM.
+    parseConfig(`${path}, if updated,`, rendered)
+    return rendered
+  }
+  const access = stats === null ? { mode: 0o600 } : { mode: stats.mode & 0o7777, owner: stats }
+  return {
+    config,
+    diff: (next) =>
+      isDeepStrictEqual(config, next)
+        ? ''
+        : createPatch(path, text, render(next), undefined, undefined, { context: 3, headerOptions: FILE_HEADERS_ONLY }),
+    write: (next) => writeOut(path, render(next), { ...access, written: 'configuration' }),
+  }
+}
+
+const textOf = (path: string): Promise<string> =>
+  readText(path).catch((error) => {
+    throw usageError('CONFIG_UNREADABLE', `the client config ${path} ${fileTrouble(error)}`, [
+      'check its path, permissions and encoding',
+    ])
+  })
+
+const parseConfig = (path: string, text: string): UtilityConfig => {
+  const utility = /"clusters"\s*:/.test(text) ? 'cloudhsm-cli' : 'cmu'
+  const result = parseDocument(text, utility === 'cmu' ? cmuSchema : cliSchema)
+  if ('value' in result) return { utility, document: result.value } as UtilityConfig
+  throw usageError('CONFIG_MALFORMED', `the client config ${path} ${result.fault}`, [
+    'correct the file, or move it away and generate a new one',
+  ])
+}

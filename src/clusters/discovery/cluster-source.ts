@@ -1,0 +1,16 @@
+import { regionCatalogue } from '../../aws/regions.js'
+import { stateDirectory } from '../../host/state-directory.js'
+import type { ClusterSource } from './ports.js'
+
+/** It loads the AWS SDK only when it's asked, so that a wrong flag is reported fast. */
+export const clusterSource: ClusterSource = {
+  async discover(scope) {
+    const [{ AwsCloudHsmApi }, { BackupRecordFile }, { discoverClusters }] = await Promise.all([
+      import('../cloudhsm-api/aws-cloudhsm-api.js'),
+      import('../lineage/backup-record-file.js'),
+      import('./discover-clusters.js'),
+    ])
+    const api = new AwsCloudHsmApi({ regions: regionCatalogue().all })
+    return discoverClusters({ api, cache: new BackupRecordFile(stateDirectory()) }, scope)
+  },
+}

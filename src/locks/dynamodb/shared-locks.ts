@@ -1,0 +1,126 @@
+import { randomUUID } from 'node:crypto'
+import { readlinkSync } from 'node:fs'
+import type { ClusterId } from '../../common/ids.js'
+import { isGone, ownIdentity } from '../../host/process-identity.js'
+import { systemUser } from '../../host/system-user.js'
+import type { ClusterLocks, LockFinder } from '../cluster-lock.js'
+import { lockedBy } from '../locked-by.js'
+import { type LeaseClock, systemClock } from './clock.js'
+import { Lease, type LeaseTimes } from './lease.js'
+import type { LockItem, LockTable, SharedHolder } from './lock-table.js'
+
+/** What shared locks need. */
+export interface SharedLocksParts {
+  readonly table: LockTable
+  readonly times: LeaseTimes
+  /** Told about a wait. */
+  readonly notice?: (text: string) => void
+  readonly clock?: LeaseClock
+  /** Who takes locks here; by default, this process. */
+  readonly self?: Self
+}
+
+type Self = Pick<SharedHolder, 'host' | 'bootId' | 'pid' | 'startTicks' | 'pidNamespace' | 'user'>
+
+/** A lease beyond the command time-out that a few missed heartbeats do not use up. */
+export const leaseTimes = (commandMs: number): LeaseTimes => ({
+  commandMs,
+  leaseMs: commandMs + 120_000,
+  heartbeatMs: 30_000,
+})
+
+/**
+ * Locks that other machines see: one item for each cluster in a DynamoDB table, taken by conditional writes. An expired
+ * lease is taken over only if it isn't renewed for two more heartbeats, because the hosts' clocks may differ.
+ */
+export const sharedLocks = (parts: SharedLocksParts): ClusterLocks & LockFinder => {
+  const { table, times, notice = () => {}, clock = systemClock, self = thisProcess() } = parts
+
+  const take = async (clusterId: ClusterId, holder: SharedHolder): Promise<number> => {
+    for (;;) {
+      const leaseUntil = () => clock.wall() + times.leaseMs
+      const fence = await table.take(clusterId, holder, leaseUntil(), null)
+      if (fence !== null) return fence
+      const item = await table.get(clusterId)
+      if (item === null || item.holder === null) continue
+      // Our own, whose answer was lost on the way.
+      if (item.holder.claim === holder.claim) return item.fence
+      if (!(await isDead(item, item.holder))) {
+        const expiry = new Date(item.leaseUntil).toISOString()
+        const unlock = `lockstep rotate force-unlock --rotation ${item.holder.rotationId} --lock dynamodb:${table.name}`
+        throw lockedBy(clusterId, item.holder, [
+          `If that process has stopped, its lease expires at ${expiry}.`,
+          ...(item.holder.rotationId === null ? [] : [`${unlock}   or remove its lock now`]),
+        ])
+      }
+      const taken = await table.take(clusterId, holder, leaseUntil(), item)
+      if (taken !== null) return taken
+    }
+  }
+
+  const isDead = async (item: LockItem, holder: SharedHolder): Promise<boolean> => {
+    if (isHere(holder, self)) return isGone(holder)
+    if (clock.wall() <= item.leaseUntil) return false
+    const silenceMs = 2 * holder.heartbeatMs
+    notice(
+      `The lease of ${holder.host} on ${item.clusterId} has expired. Waiting ${Math.ceil(silenceMs / 1000)} s in case it's renewed.`,
+    )
+    await clock.sleep(silenceMs)
+    const now = await table.get(item.clusterId)
+    return now === null || (now.fence === item.fence && now.renewals === item.renewals)
+  }
+
+  return {
+    async acquire(clusterIds, rotationId) {
+      const since = { wall: clock.wall(), steady: clock.steady() }
+      const holder: SharedHolder = {
+        ...self,
+        rotationId,
+        since: new Date(since.wall).toISOString(),
+        claim: randomUUID(),
+        heartbeatMs: times.heartbeatMs,
+      }
+      const fences = new Map<ClusterId, number>()
+      try {
+        for (const clusterId of [...new Set(clusterIds)].sort()) {
+          fences.set(clusterId, await take(clusterId, holder))
+        }
+      } catch (error) {
+        await Promise.allSettled([...fences].map(([clusterId, fence]) => table.free(clusterId, fence)))
+        throw error
+      }
+      return new Lease({ table, times, clock }, fences, since)
+    },
+
+    async find(rotationId) {
+      const items = (await table.all()).toSorted((a, b) => (a.clusterId < b.clusterId ? -1 : 1))
+      return items.flatMap((item) => {
+        const { clusterId, holder, fence } = item
+        if (holder === null) return []
+        if (rotationId !== undefined && holder.rotationId !== rotationId) return []
+        const here = isHere(holder, self)
+        const lives = here ? !isGone(holder) : clock.wall() <= item.leaseUntil
+        const process = lives ? 'runs' : here ? 'gone' : 'unknown'
+        const remove = () => table.free(clusterId, fence)
+        return [{ clusterId, holder, process, remove } as const]
+      })
+    },
+  }
+}
+
+/** Whether a process number of the holder means the same here: the same machine since its last start. */
+const isHere = (holder: SharedHolder, self: Self): boolean =>
+  holder.host === self.host &&
+  holder.bootId !== null &&
+  holder.bootId === self.bootId &&
+  holder.pidNamespace === self.pidNamespace
+
+const thisProcess = (): Self => ({ ...ownIdentity(), user: systemUser(), pidNamespace: pidNamespace() })
+
+const pidNamespace = (): string | null => {
+  try {
+    return readlinkSync('/proc/self/ns/pid')
+  } catch {
+    return null
+  }
+}

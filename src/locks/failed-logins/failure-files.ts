@@ -1,0 +1,103 @@
+import { readFileSync } from 'node:fs'
+import { mkdir, rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { refusal } from '../../common/errors.js'
+import type { HsmUserRef } from '../../common/hsm-user.js'
+import { sha256Of } from '../../common/sha256.js'
+import { listenOn } from '../../host/abstract-socket.js'
+import { fileTrouble } from '../../host/files/trouble.js'
+import { writeAtomically } from '../../host/files/write-atomically.js'
+import type { Target } from '../../hsm/target.js'
+import { type FailedLogins, type Failures, NO_FAILURES } from '../../rotation/login-gate.js'
+
+const LOCK_WAIT_MS = 2_000
+
+type TargetRef = Pick<Target, 'id'>
+
+/** HSMs ignore the case of names, and a name is unique across user types. */
+export const failureKey = (user: HsmUserRef, target: TargetRef): string =>
+  `${target.id}.${encodeURIComponent(user.name.toLowerCase())}`
+
+export const isClear = ({ refused, unanswered }: Failures): boolean => refused + unanswered === 0
+
+export const sameFailures = (one: Failures, other: Failures): boolean =>
+  one.refused === other.refused && one.unanswered === other.unanswered && one.refusedAt === other.refusedAt
+
+/**
+ * One small file for each user and target that has failures, so that processes don't overwrite each other's counts.
+ * Throws `FAILED_LOGINS_UNREADABLE` and `STATE_UNWRITABLE`.
+ */
+export class FailureFiles implements FailedLogins {
+  constructor(private readonly folder: string) {}
+
+  async read(user: HsmUserRef, target: TargetRef): Promise<Failures> {
+    return readFailures(this.#path(user, target)).failures
+  }
+
+  /** The lock table that was given the same count, if any. */
+  sharedIn(user: HsmUserRef, target: TargetRef): string | null {
+    return readFailures(this.#path(user, target)).sharedIn
+  }
+
+  async update(
+    user: HsmUserRef,
+    target: TargetRef,
+    change: (failures: Failures) => Failures,
+    sharedIn: string | null = null,
+  ): Promise<void> {
+    const path = this.#path(user, target)
+    const before = readFailures(path).failures
+    if (sameFailures(before, change(before))) return
+
+    const lock = await lockFile(path)
+    try {
+      const failures = change(readFailures(path).failures)
+      await this.#write(path, failures, sharedIn)
+    } finally {
+      lock?.close()
+    }
+  }
+
+  async #write(path: string, failures: Failures, sharedIn: string | null): Promise<void> {
+    try {
+      // No fsync: if a power failure brings the file back, the count is too high, which is safe.
+      if (isClear(failures)) return await rm(path, { force: true })
+      await mkdir(this.folder, { recursive: true, mode: 0o700 })
+      await writeAtomically(path, `${JSON.stringify({ ...failures, sharedIn })}\n`, { mode: 0o600 })
+    } catch (error) {
+      throw refusal('STATE_UNWRITABLE', `can't count failed logins: ${this.folder} ${fileTrouble(error)}`, [
+        'Free some space, or make the folder writable for this user.',
+      ])
+    }
+  }
+
+  #path(user: HsmUserRef, target: TargetRef): string {
+    return join(this.folder, `${failureKey(user, target)}.json`)
+  }
+}
+
+/** Synchronous, because it runs several times for each login and the file is tiny. */
+const readFailures = (path: string): { failures: Failures; sharedIn: string | null } => {
+  try {
+    const { refused, unanswered, refusedAt, label, sharedIn } = JSON.parse(readFileSync(path, 'utf8'))
+    if (!Number.isInteger(refused) || !Number.isInteger(unanswered)) throw new Error('no counts')
+    return { failures: { refused, unanswered, refusedAt, label }, sharedIn }
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException
+    if (code === 'ENOENT') return { failures: NO_FAILURES, sharedIn: null }
+    const reason = code === undefined ? 'is damaged' : fileTrouble(error)
+    throw refusal('FAILED_LOGINS_UNREADABLE', `can't read the count of failed logins: ${path} ${reason}`, [
+      "Restore the file. If you know that the user isn't close to being locked, you can delete it.",
+    ])
+  }
+}
+
+/** Returns null if there is no lock to be had: counting without it is better than not counting. */
+const lockFile = async (path: string) => {
+  for (const since = performance.now(); performance.now() - since < LOCK_WAIT_MS; await sleep(2)) {
+    const lock = await listenOn(`lockstep-logins/${sha256Of(path)}`).catch(() => undefined)
+    if (lock !== null) return lock ?? null
+  }
+  return null
+}

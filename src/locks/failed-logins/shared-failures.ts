@@ -1,0 +1,60 @@
+import type { HsmUserRef } from '../../common/hsm-user.js'
+import type { ClusterId } from '../../common/ids.js'
+import type { Target } from '../../hsm/target.js'
+import { type FailedLogins, type Failures, NO_FAILURES } from '../../rotation/login-gate.js'
+import type { LockTable } from '../dynamodb/lock-table.js'
+import { type FailureFiles, failureKey, isClear, sameFailures } from './failure-files.js'
+
+type TargetRef = Pick<Target, 'id' | 'clusterId'>
+
+const parse = (text: string | null): Record<string, Failures> => JSON.parse(text ?? '{}')
+
+/**
+ * Failed logins in the lock table, in the item of their cluster. The files get a copy for commands without `--lock`.
+ */
+export const sharedFailures = (
+  table: Pick<LockTable, 'name' | 'get' | 'setFailedLogins'>,
+  files: FailureFiles,
+): FailedLogins => {
+  /** Saves a read before each update. A write succeeds only if the table still has this text. */
+  const lastSeen = new Map<ClusterId, string | null>()
+
+  const fetch = async (clusterId: ClusterId): Promise<string | null> => {
+    const text = (await table.get(clusterId))?.failedLogins ?? null
+    lastSeen.set(clusterId, text)
+    return text
+  }
+
+  /** If the table once had the file's count and has less now, a login from another host has succeeded since. */
+  const merge = async (user: HsmUserRef, target: TargetRef, shared = NO_FAILURES): Promise<Failures> => {
+    if (files.sharedIn(user, target) === table.name) return shared
+    const own = await files.read(user, target)
+    return { ...(own.refused > shared.refused ? own : shared), unanswered: Math.max(own.unanswered, shared.unanswered) }
+  }
+
+  const updateTable = async (user: HsmUserRef, target: TargetRef, change: (failures: Failures) => Failures) => {
+    const { clusterId } = target
+    const key = failureKey(user, target)
+    for (let seen = lastSeen.get(clusterId); ; seen = undefined) {
+      if (seen === undefined) seen = await fetch(clusterId)
+      const { [key]: before = NO_FAILURES, ...others } = parse(seen)
+      const after = change(await merge(user, target, before))
+      if (sameFailures(before, after)) return after
+      const text = JSON.stringify(isClear(after) ? others : { ...others, [key]: after })
+      if (!(await table.setFailedLogins(clusterId, text, seen))) continue
+      lastSeen.set(clusterId, text)
+      return after
+    }
+  }
+
+  return {
+    read: async (user, target) => merge(user, target, parse(await fetch(target.clusterId))[failureKey(user, target)]),
+    async update(user, target, change) {
+      const after = await updateTable(user, target, change).catch(async (error: unknown) => {
+        await files.update(user, target, change)
+        throw error
+      })
+      await files.update(user, target, () => after, table.name)
+    },
+  }
+}

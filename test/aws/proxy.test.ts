@@ -1,0 +1,67 @@
+import { describe, expect, test } from '@jest/globals'
+import { proxyFor, shown } from '../../src/aws/proxy.js'
+import { wayTrouble } from '../../src/aws/way-trouble.js'
+
+const HOST = 'cloudhsmv2.eu-west-1.amazonaws.com'
+const to = (url: string) => {
+  const { protocol, hostname, port } = new URL(url)
+  return { protocol, hostname, port: port === '' ? undefined : Number(port) }
+}
+const chosen = (url: string, env: NodeJS.ProcessEnv): string | null => {
+  const proxy = proxyFor(to(url), env)
+  return proxy === null ? null : shown(proxy)
+}
+
+describe('the proxy of a request', () => {
+  test.each([
+    ['by the scheme', { HTTPS_PROXY: 'http://s:1', HTTP_PROXY: 'http://p:1' }, 'http://s:1 (HTTPS_PROXY)'],
+    ['in lower case before upper case', { HTTPS_PROXY: 'http://a:1', https_proxy: 'b:2' }, 'http://b:2 (https_proxy)'],
+    ['none where the one in lower case is empty', { HTTPS_PROXY: 'http://a:1', https_proxy: '' }, null],
+    ['not that of the other scheme, nor of all', { HTTP_PROXY: 'http://p:1', ALL_PROXY: 'http://p:1' }, null],
+  ])('is %s', (_, env, proxy) => {
+    expect(chosen(`https://${HOST}`, env)).toBe(proxy)
+  })
+
+  test.each([
+    ['*', `https://${HOST}`, true],
+    ['amazonaws.com', `https://${HOST}`, true],
+    ['.AmazonAWS.com', `https://${HOST}`, true],
+    ['example.com, *.amazonaws.com', `https://${HOST}`, true],
+    ['onaws.com', `https://${HOST}`, false],
+    [`${HOST}:443`, `https://${HOST}`, true],
+    [`${HOST}:8443`, `https://${HOST}`, false],
+    ['10.0.0.0/8', 'https://10.1.2.3', true],
+    ['10.0.0.0/8', 'https://11.1.2.3', false],
+    ['10.1.2.3:4566', 'https://10.1.2.3:4566', true],
+    ['fd00::/8', 'https://[fd00::5]:4566', true],
+    ['::1', 'https://[::1]:4566', true],
+    ['10.0.0.0/nonsense', 'https://10.1.2.3', false],
+    ['', `https://${HOST}`, false],
+  ])('NO_PROXY=%s and %s: straight %s', (noProxy, url, straight) => {
+    expect(chosen(url, { https_proxy: 'p:1', NO_PROXY: noProxy }) === null).toBe(straight)
+  })
+
+  test('never shows its password; a value that is none is not repeated', () => {
+    const proxy = proxyFor(to(`https://${HOST}`), { HTTPS_PROXY: 'http://me:TEST-SECRET%3A@p:3128' })
+    expect([proxy?.url.href, proxy?.authorization]).toEqual([
+      'http://p:3128/',
+      `Basic ${Buffer.from('me:TEST-SECRET:').toString('base64')}`,
+    ])
+    for (const HTTPS_PROXY of ['socks5://me:TEST-SECRET@p:1', 'http://me:TEST-SECRET@p:port'])
+      expect(() => proxyFor(to(`https://${HOST}`), { HTTPS_PROXY })).toThrow(
+        new Error('HTTPS_PROXY is not the URL of an HTTP proxy'),
+      )
+  })
+})
+
+test('a host that does not exist may be that of a Region that does not', () => {
+  const error = Object.assign(new Error('getaddrinfo ENOTFOUND'), { code: 'ENOTFOUND' })
+  const way = { proxy: null, trust: null }
+  const trouble = (region: string) => wayTrouble(error, to(`https://dynamodb.${region}.amazonaws.com`), way)
+  expect(trouble('eu-wset-1')).toMatchObject({
+    message: 'there is no dynamodb.eu-wset-1.amazonaws.com: no Region "eu-wset-1" is known',
+    advice: expect.arrayContaining(['did you mean eu-west-1?']),
+    code: 'ENOTFOUND',
+  })
+  expect(trouble('eu-west-1').advice).toEqual([expect.stringMatching(/^export HTTPS_PROXY=/)])
+})

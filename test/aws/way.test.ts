@@ -1,0 +1,154 @@
+import { execFile } from 'node:child_process'
+import { createHash } from 'node:crypto'
+import { mkdir, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { promisify } from 'node:util'
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from '@jest/globals'
+import { ApiFailure } from '../../src/aws/failure.js'
+import { AwsCloudHsmApi } from '../../src/clusters/cloudhsm-api/aws-cloudhsm-api.js'
+import type { ClusterId, RegionName } from '../../src/common/ids.js'
+import { LockTable } from '../../src/locks/dynamodb/lock-table.js'
+import { secretSource } from '../../src/secrets/secret-source.js'
+import { type AwsBehindProxy, startAwsBehindProxy } from '../helpers/aws-behind-proxy.js'
+import { startAwsServer } from '../helpers/aws-server.js'
+import { tempFolders } from '../helpers/temp-folder.js'
+
+const PROGRAM = fileURLToPath(new URL('../../../bin/run.js', import.meta.url))
+const EU = 'eu-west-1' as RegionName
+const LOGIN = 'operator:TEST-SECRET-p@ss'
+const makeFolder = tempFolders()
+const saved = { ...process.env }
+let home: string
+let aws: AwsBehindProxy
+
+const proxyUrl = (login = 'operator:TEST-SECRET-p%40ss@') => `http://${login}127.0.0.1:${aws.port}`
+
+beforeAll(async () => {
+  home = await makeFolder()
+  aws = await startAwsBehindProxy(home, { login: LOGIN })
+  await mkdir(join(home, '.aws/sso/cache'), { recursive: true })
+  await writeFile(
+    join(home, '.aws/config'),
+    `[default]\nca_bundle = ${aws.caFile}
+[profile people]\nsso_session = work\nsso_account_id = 111122223333\nsso_role_name = Operator
+[profile hsm]\nrole_arn = arn:aws:iam::111122223333:role/Hsm\nsource_profile = people\nregion = eu-west-1
+[sso-session work]\nsso_region = eu-west-1\nsso_start_url = https://people.example.com/start\n`,
+  )
+  const token = createHash('sha1').update('work').digest('hex')
+  const session = { accessToken: 'TEST-SECRET-token', expiresAt: '2999-01-01T00:00:00Z' }
+  await writeFile(join(home, `.aws/sso/cache/${token}.json`), JSON.stringify(session))
+})
+beforeEach(() => {
+  for (const name of Object.keys(process.env)) if (/^AWS_|_proxy$/i.test(name)) delete process.env[name]
+  Object.assign(process.env, {
+    AWS_ACCESS_KEY_ID: 'AKIATESTTESTTESTTEST',
+    AWS_SECRET_ACCESS_KEY: 'TEST-SECRET-way',
+    AWS_REGION: EU,
+    AWS_CONFIG_FILE: '/dev/null',
+    AWS_SHARED_CREDENTIALS_FILE: '/dev/null',
+    AWS_CA_BUNDLE: aws.caFile,
+    HTTPS_PROXY: proxyUrl(),
+  })
+  aws.asked.length = 0
+  aws.refuseWith = null
+})
+afterAll(async () => {
+  process.env = saved
+  await aws?.[Symbol.asyncDispose]()
+})
+
+describe('behind a proxy whose authority nobody else knows', () => {
+  test('the program signs in, assumes a role and asks: each through the proxy, with what the shared configuration says', async () => {
+    const env = { PATH: process.env['PATH'], HOME: home, LOCKSTEP_STATE_DIR: home, HTTPS_PROXY: proxyUrl() }
+    const argv = [PROGRAM, 'clusters', 'list', '--profile', 'hsm', '--region', EU, '--json']
+    const { stdout, stderr } = await promisify(execFile)(process.execPath, argv, {
+      env: { ...env, AWS_CA_BUNDLE: aws.caFile },
+    })
+    expect([JSON.parse(stdout).problems, stderr]).toEqual([[], ''])
+    expect(aws.asked).toEqual(
+      ['portal.sso', 'sts', 'cloudhsmv2'].map((name) => `CONNECT ${name}.eu-west-1.amazonaws.com:443`),
+    )
+  })
+
+  test('stores and locks are reached the same way', async () => {
+    const use = { flag: '--password', what: 'password' }
+    const secret = await secretSource({ env: process.env }).resolve({ kind: 'secretsmanager', id: 'x', key: null }, use)
+    expect(secret.reveal()).toBe('TEST-SECRET-behind-proxy')
+    expect(await new LockTable('locks', process.env).get('cluster-aaaaaaaaaaa' as ClusterId)).toBeNull()
+    expect(aws.asked.map((line) => line.split(/[ .]/)[1])).toEqual(['secretsmanager', 'dynamodb'])
+  })
+})
+
+describe('the way to AWS', () => {
+  const ask = async (endpointUrl?: string) => {
+    const place = { region: EU, profile: null, named: true }
+    const region = await new AwsCloudHsmApi({ regions: [EU], limits: { attempts: 1 } }).open(place, endpointUrl)
+    return region.describeClusters().finally(() => region.close())
+  }
+  const failure = async (endpointUrl?: string): Promise<Pick<ApiFailure, 'kind' | 'message' | 'advice'>> => {
+    const error: unknown = await ask(endpointUrl).then(
+      () => null,
+      (thrown) => thrown,
+    )
+    if (!(error instanceof ApiFailure)) throw new Error(`no ApiFailure: ${error}`)
+    expect(JSON.stringify([error.message, error.advice, String(error.cause), error.stack])).not.toContain('TEST-SECRET')
+    const { kind, message, advice } = error
+    return { kind, message, advice }
+  }
+  const HOST = 'cloudhsmv2.eu-west-1.amazonaws.com'
+
+  test('an endpoint without TLS is asked in absolute form, and straight where NO_PROXY names it', async () => {
+    await using plain = await startAwsServer({ [EU]: { Clusters: [], Backups: [] } })
+    process.env['HTTP_PROXY'] = proxyUrl()
+    expect(await ask(plain.url)).toEqual([])
+    process.env['NO_PROXY'] = '127.0.0.0/8'
+    expect(await ask(plain.url)).toEqual([])
+    expect(aws.asked).toEqual([`POST ${plain.url}/`])
+  })
+
+  test('a proxy that wants another login is told from AWS, in both forms', async () => {
+    const wanted = {
+      kind: 'unreachable',
+      advice: [expect.stringContaining(`=http://USER:PASSWORD@127.0.0.1:${aws.port}`)],
+    }
+    process.env['HTTPS_PROXY'] = proxyUrl('operator:TEST-SECRET-old@')
+    const name = `the proxy http://127.0.0.1:${aws.port}`
+    const refused = 'does not accept the user name and password it was given (HTTP 407)'
+    expect(await failure()).toEqual({ ...wanted, message: `${name} (HTTPS_PROXY) ${refused}` })
+    process.env['http_proxy'] = proxyUrl('')
+    const message = `${name} (http_proxy) wants a user name and a password (HTTP 407)`
+    expect(await failure('http://hsm.example.com')).toEqual({ ...wanted, message })
+  })
+
+  test('a proxy that lets nobody through to AWS, and one that is not there', async () => {
+    aws.refuseWith = 403
+    expect(await failure()).toEqual({
+      kind: 'unreachable',
+      message: `the proxy http://127.0.0.1:${aws.port} (HTTPS_PROXY) does not let requests through to ${HOST} (HTTP 403)`,
+      advice: [`have ${HOST} allowed there, or go without the proxy: export NO_PROXY=${HOST}`],
+    })
+    process.env['HTTPS_PROXY'] = '127.0.0.1:9'
+    expect(await failure()).toEqual({
+      kind: 'unreachable',
+      message: `${HOST} was not reached through the proxy http://127.0.0.1:9 (HTTPS_PROXY): connect ECONNREFUSED 127.0.0.1:9`,
+      advice: [`correct HTTPS_PROXY, or name what is reached without the proxy: export NO_PROXY=${HOST}`],
+    })
+  })
+
+  test('a certificate nobody vouches for names AWS_CA_BUNDLE; ca_bundle of the profile does as well as it', async () => {
+    delete process.env['AWS_CA_BUNDLE']
+    expect(await failure()).toMatchObject({
+      kind: 'unreachable',
+      message: expect.stringContaining(`certificate of ${HOST}`),
+      advice: [expect.stringMatching(/^export AWS_CA_BUNDLE=FILE {3}/)],
+    })
+    process.env['AWS_CONFIG_FILE'] = join(home, '.aws/config')
+    expect(await ask()).toEqual([])
+    process.env['AWS_CA_BUNDLE'] = join(home, 'nowhere.pem')
+    expect(await failure()).toMatchObject({
+      message: `AWS_CA_BUNDLE names ${home}/nowhere.pem, which does not exist`,
+      advice: ['correct AWS_CA_BUNDLE, or unset it'],
+    })
+  })
+})

@@ -1,0 +1,107 @@
+import { join } from 'node:path'
+import { setFlagsFromString } from 'node:v8'
+import { CreateSecretCommand } from '@aws-sdk/client-secrets-manager'
+import { afterAll, beforeAll, beforeEach, expect, test } from '@jest/globals'
+import { generateIdentity } from 'age-encryption'
+import { openStore, type StoreFlags, type StoreUse } from '../../../src/cli/inputs/open-store.js'
+import { Secret } from '../../../src/common/secret.js'
+import { operatorErrorOf, shownParts } from '../../helpers/errors.js'
+import { startSecretsServer } from '../../helpers/secrets-server.js'
+import { STORE_IDENTITY, STORE_RECIPIENT } from '../../helpers/store-key.js'
+import { tempFolders } from '../../helpers/temp-folder.js'
+import { APP, passwordsOf, versionOf } from '../../helpers/versions.js'
+
+const newFolder = tempFolders()
+const [RIGHT, WRONG] = ['TEST-SECRET-rïght', 'TEST-SECRET-wrong']
+const PROMPT = { 'store-passphrase': 'prompt' }
+const VARIABLE = { 'store-passphrase': 'env:PASSPHRASE' }
+const KEYS = { 'store-recipient': [STORE_RECIPIENT], 'store-identity': 'file:identity' }
+
+// `npm test` turns V8's optimizer off, which speeds up short tests. Without it, scrypt takes about 10 seconds.
+beforeAll(() => setFlagsFromString('--turbofan'))
+afterAll(() => setFlagsFromString('--no-turbofan'))
+
+let path: string
+/** The questions and notes so far. */
+let screen: string[]
+beforeEach(async () => {
+  path = join(await newFolder(), 'store.age')
+  screen = []
+})
+
+const open = (flags: StoreFlags, answers: string[], use: Partial<StoreUse> = {}) =>
+  openStore(
+    { store: `file:${path}`, ...flags },
+    {
+      family: null,
+      users: [APP],
+      mayCreate: true,
+      note: (text) => screen.push(text),
+      secrets: {
+        resolve: async (_, { what, confirm }) => {
+          screen.push(confirm ? `${what}, twice` : what)
+          return new Secret(answers.shift() ?? '')
+        },
+      },
+      ...use,
+    },
+  )
+
+test('a prompt asks twice for a new passphrase, and again after a wrong one', async () => {
+  await (await open(PROMPT, [RIGHT])).put(APP, 'current', versionOf('old'), null)
+  expect(await passwordsOf(await open(PROMPT, [WRONG, RIGHT]))).toEqual({ current: 'old' })
+  expect(screen).toEqual([
+    'passphrase of the new store, twice',
+    `${path} is a new store. Without its passphrase, the passwords in it are lost.`,
+    'passphrase of the store',
+    `this passphrase doesn't open file:${path}`,
+    'passphrase of the store',
+  ])
+})
+
+test('a wrong passphrase is final after three prompts, or at once if it comes from a variable', async () => {
+  await (await open(KEYS, [STORE_IDENTITY])).put(APP, 'current', versionOf('old'), null)
+  for (const [flags, left] of [[PROMPT, 1] as const, [VARIABLE, 3] as const]) {
+    const answers = Array(4).fill(WRONG)
+    await expect(open(flags, answers)).rejects.toMatchObject({ code: 'STORE_LOCKED', exitCode: 3 })
+    expect(answers).toHaveLength(left)
+  }
+})
+
+test('nothing is asked if the store is missing and must exist, or if prompts are off', async () => {
+  await expect(open(PROMPT, [], { mayCreate: false })).rejects.toMatchObject({ code: 'STORE_MISSING' })
+  await expect(open(PROMPT, [], { mayPrompt: false })).rejects.toMatchObject({ code: 'STORE_KEYS' })
+  expect(screen).toEqual([])
+})
+
+test.each<[string, StoreFlags, string[]]>([
+  ['needs a passphrase or a key', {}, []],
+  ['need each other', { 'store-recipient': [STORE_RECIPIENT] }, []],
+  ['not both', { ...KEYS, ...PROMPT }, []],
+  ["doesn't take a passphrase", { store: 'command:true', ...PROMPT }, []],
+  ['fewer than 12 characters', VARIABLE, ['TEST-SECRET']],
+  ['variable', VARIABLE, ['$STORE_PASSPHRASE']],
+  ['U+200B', VARIABLE, [`${RIGHT}\u200b`]],
+  ['another passphrase each time', { 'store-passphrase': 'command:pwgen' }, [RIGHT, WRONG]],
+  ["isn't an age recipient", { ...KEYS, 'store-recipient': [STORE_IDENTITY] }, [STORE_IDENTITY]],
+  ["isn't an age identity", KEYS, [RIGHT]],
+  ["doesn't belong to any --store-recipient", KEYS, [await generateIdentity()]],
+])('unfit keys are a usage error that says "%s" and shows no key', async (reason, flags, answers) => {
+  const error = await operatorErrorOf(() => open(flags, answers))
+  expect(error).toMatchObject({ code: 'STORE_KEYS', exitCode: 2, message: expect.stringContaining(reason) })
+  expect(shownParts(error)).not.toMatch(/TEST-SECRET|AGE-SECRET-KEY-1\w/)
+})
+
+test('a secret is reached through --endpoint-url, with the credentials of --profile', async () => {
+  const server = await startSecretsServer()
+  try {
+    const { AWS_ENDPOINT_URL, ...credentials } = server.env
+    Object.assign(process.env, credentials)
+    await server.client().send(new CreateSecretCommand({ Name: 'hsm' }))
+    const flags = { store: 'secretsmanager:hsm', 'endpoint-url': AWS_ENDPOINT_URL }
+    expect((await open(flags, [])).description).toContain(':eu-west-1:111122223333:secret:hsm-')
+    await expect(open({ ...flags, profile: ['no-such-profile'] }, [])).rejects.toThrow('no-such-profile')
+  } finally {
+    await server.stop()
+  }
+})

@@ -1,0 +1,37 @@
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { expect, test } from '@jest/globals'
+import { hookCommands } from '../../../src/cli/rotate/hooks.js'
+import type { PendingRecord } from '../../../src/rotation/pending-record.js'
+import { tempFolders } from '../../helpers/temp-folder.js'
+
+const newFolder = tempFolders()
+const record = {
+  rotationId: 'r-1',
+  users: ['CU:a', 'CU:b'],
+  clusters: ['a', 'b', 'c'].map((name) => ({ region: 'eu-west-1', clusterId: `cluster-${name}` })),
+} as unknown as PendingRecord
+
+test('a hook gets the rotation and our environment, but no password variable', async () => {
+  const out = join(await newFolder(), 'env')
+  const environment = { KUBECONFIG: 'kube', LOCKSTEP_STORE_PASSPHRASE: 'secret' }
+  const hooks = hookCommands({ 'after-change': `/usr/bin/env > ${out}` }, environment)
+  expect(await hooks['after-change']?.(record, 'rolled-back')).toBeNull()
+  expect((await readFile(out, 'utf8')).match(/^(KUBE|LOCKSTEP).*/gm)?.sort()).toEqual([
+    'KUBECONFIG=kube',
+    'LOCKSTEP_DESTINATIONS=eu-west-1/cluster-b eu-west-1/cluster-c',
+    'LOCKSTEP_HOOK=after-change',
+    'LOCKSTEP_OUTCOME=rolled-back',
+    'LOCKSTEP_ROTATION=r-1',
+    'LOCKSTEP_SOURCE=eu-west-1/cluster-a',
+    'LOCKSTEP_USERS=CU:a CU:b',
+  ])
+  expect(hooks['before-change']).toBeUndefined()
+})
+
+test.each([
+  ['exit 7', 'exit code 7'],
+  ['kill -TERM $$', 'killed by SIGTERM'],
+])('the hook "%s" fails with "%s"', async (command, reason) => {
+  expect(await hookCommands({ 'before-change': command })['before-change']?.(record)).toBe(reason)
+})

@@ -1,0 +1,77 @@
+import { afterEach, expect, jest, test } from '@jest/globals'
+import { awsInventory } from '../../../src/clusters/aws-inventory.js'
+import type { Cluster } from '../../../src/clusters/cluster.js'
+import { discoverFamily } from '../../../src/clusters/discovery/discover-family.js'
+import type { Sha256 } from '../../../src/common/ids.js'
+import { clusterOf, hsmOf, twoClones } from '../../helpers/clusters.js'
+import { ref } from '../../helpers/discovery.js'
+import { MemoryCache } from '../../helpers/fixture-api.js'
+import { ACCOUNT, MemoryAws } from '../../helpers/memory-aws.js'
+
+const { a, b } = twoClones()
+const c = clusterOf('c', 'ap-south-1', [hsmOf('c', 2)])
+const [A, B, C] = [a, b, c].map(({ region, clusterId }) => `${region}/${clusterId}`) as [string, string, string]
+
+const discover = (aws: MemoryAws, named: readonly string[], skip: readonly string[] = []) =>
+  discoverFamily(aws, new MemoryCache(), named.map(ref), skip)
+const hsmCounts = ({ clusters }: Awaited<ReturnType<typeof discover>>) =>
+  clusters.map(({ region, hsmIds }) => `${region} ${hsmIds.length}`)
+
+afterEach(() => {
+  jest.useRealTimers()
+})
+
+test('the named clusters keep their order, and get their Region, account and HSMs', async () => {
+  const found = await discover(new MemoryAws([a, b]), [b.clusterId, A])
+  expect(hsmCounts(found)).toEqual(['eu-west-1 2', 'us-east-1 3'])
+  expect(found).toMatchObject({ clusters: [{ account: ACCOUNT }, { account: ACCOUNT }], warnings: [] })
+})
+
+test.each<[string, Partial<Cluster>]>([
+  ['CLUSTER_NOT_FOUND', { region: c.region }],
+  ['NOT_A_CLONE', { certificateFingerprint: 'e'.repeat(64) as Sha256 }],
+  ['CLONE_NOT_VERIFIED', { certificateFingerprint: null, sourceBackupId: 'backup-purged' }],
+])('a destination is refused with %s', async (code, change) => {
+  await expect(discover(new MemoryAws([a, { ...b, ...change }]), [A, B])).rejects.toMatchObject({ code })
+})
+
+test('a clone that is neither named nor skipped is refused, unless it is deleted', async () => {
+  await expect(discover(new MemoryAws([a, b, c]), [A, B])).rejects.toMatchObject({
+    problem: { code: 'CLONE_NOT_LISTED', clones: [{ clusterId: c.clusterId, region: c.region }] },
+  })
+  expect((await discover(new MemoryAws([a, b, { ...c, state: 'DELETED' }]), [A, B])).clusters).toHaveLength(2)
+})
+
+test.each([C, c.clusterId, c.region])('a clone that --skip %s names comes last', async (skip) => {
+  const found = await discover(new MemoryAws([a, b, c]), [A, B], [skip])
+  expect(hsmCounts(found)).toEqual(['us-east-1 3', 'eu-west-1 2', 'ap-south-1 1'])
+})
+
+test.each([A, a.region])("the Region of a source that --skip %s names isn't asked", async (skip) => {
+  const aws = new MemoryAws([a, b])
+  expect(hsmCounts(await discover(aws, [A, B], [skip]))).toEqual(['us-east-1 0', 'eu-west-1 2'])
+  expect(aws.asked).not.toContain(a.region)
+})
+
+test('skipping every named cluster is refused without asking AWS', async () => {
+  const aws = new MemoryAws([a, b])
+  await expect(discover(aws, [A, B], [A, b.region])).rejects.toMatchObject({ problem: { code: 'EVERYTHING_SKIPPED' } })
+  expect(aws.asked).toEqual([])
+})
+
+test("a named cluster in a Region that fails is passed on, and the Region isn't asked again", async () => {
+  const aws = new MemoryAws([a, b], { 'eu-west-1': 'fails' })
+  const { clusters, discovery } = await discover(aws, [A, B])
+  aws.asked.length = 0
+  const listings = await awsInventory(aws, discovery).list(clusters)
+  expect([...listings.values()].map(({ kind }) => kind)).toEqual(['listed', 'no-answer'])
+  expect(aws.asked).toEqual([])
+})
+
+test('a silent Region without a named cluster costs 3 seconds and a warning', async () => {
+  jest.useFakeTimers()
+  const found = discover(new MemoryAws([a, b], { 'ap-south-1': 'hangs' }), [A, B], [C])
+  await jest.advanceTimersByTimeAsync(3_000)
+  expect((await found).warnings).toEqual([expect.stringContaining('ap-south-1')])
+  expect(hsmCounts(await found)).toEqual(['us-east-1 3', 'eu-west-1 2', 'ap-south-1 0'])
+})

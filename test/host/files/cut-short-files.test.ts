@@ -1,0 +1,107 @@
+import { readFile, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { describe, expect, test } from '@jest/globals'
+import { readAccounts } from '../../../src/aws/accounts-file.js'
+import { mergedCliConfig } from '../../../src/client-config/cloudhsm-cli.js'
+import { readConfig } from '../../../src/client-config/config-file.js'
+import { BackupRecordFile } from '../../../src/clusters/lineage/backup-record-file.js'
+import { OperatorError } from '../../../src/common/errors.js'
+import type { ClusterId, RegionName } from '../../../src/common/ids.js'
+import { twoClones } from '../../helpers/clusters.js'
+import { tempFolders } from '../../helpers/temp-folder.js'
+
+const newFolder = tempFolders()
+const [CLUSTER] = ['cluster-aaaaaaaaaaa'] as [ClusterId]
+
+/** A file that is read again by a later invocation, and what reads it. */
+interface Kept {
+  readonly path: string
+  /** Each of these comes upon the file as it stands. */
+  readonly reads: readonly (() => Promise<unknown>)[]
+}
+
+const { a, b } = twoClones()
+
+const FILES: readonly (readonly [string, () => Promise<Kept>, readonly string[]])[] = [
+  [
+    'client config',
+    async () => {
+      const path = join(await newFolder(), 'merged.cfg')
+      const { document } = mergedCliConfig({ source: a, destinations: [b] })
+      await writeFile(path, JSON.stringify(document))
+      return {
+        path,
+        reads: [() => readConfig(path)],
+      }
+    },
+    ['CONFIG_MALFORMED', 'CONFIG_UNREADABLE'],
+  ],
+  [
+    'accounts file',
+    async () => {
+      const path = join(await newFolder(), 'accounts.yaml')
+      await writeFile(path, 'accounts:\n  - {profile: prod, regions: [eu-west-1]}\n')
+      return { path, reads: [() => readAccounts(path, (text) => text as RegionName)] }
+    },
+    ['BAD_ACCOUNTS'],
+  ],
+]
+
+/** What a reader makes of a file: its value, or the code of what it tells the operator. Anything else is a fault. */
+const outcomeOf = async (read: () => Promise<unknown>): Promise<unknown> => {
+  try {
+    return { value: await read() }
+  } catch (error) {
+    if (!(error instanceof OperatorError) || error.next.length === 0) throw error
+    return error.code
+  }
+}
+
+/** What a power failure can leave: the beginning of the file, of any length, or nothing but zeros in its blocks. */
+const leftovers = (whole: Buffer): readonly Buffer[] => {
+  const atAnEnd = (length: number) => length < 20 || length > whole.length - 20
+  const lengths = [...whole.keys()].filter((length) => atAnEnd(length) || length % 13 === 0)
+  return [...lengths.map((length) => whole.subarray(0, length)), Buffer.alloc(whole.length)]
+}
+
+describe('a file that is cut short', () => {
+  test.each(FILES)('at any length is told of or reads as the whole one: %s', async (_, make, codes) => {
+    const { path, reads } = await make()
+    const whole = await readFile(path)
+    const wanted = await Promise.all(reads.map(outcomeOf))
+    for (const bytes of leftovers(whole)) {
+      for (const [index, read] of reads.entries()) {
+        await writeFile(path, bytes)
+        const outcome = await outcomeOf(read)
+        if (!codes.includes(String(outcome))) expect([bytes.length, outcome]).toEqual([bytes.length, wanted[index]])
+      }
+    }
+    for (const read of reads) {
+      await writeFile(path, '')
+      expect(codes).toContain(await outcomeOf(read))
+    }
+  })
+
+  test('costs the backup records that are no longer whole, and AWS is asked for them again', async () => {
+    const folder = await newFolder()
+    const file = new BackupRecordFile(folder)
+    const record = (backupId: string) =>
+      ({
+        backupId,
+        region: 'eu-west-1' as RegionName,
+        account: null,
+        clusterId: CLUSTER,
+        sourceRegion: null,
+        sourceBackup: null,
+        sourceCluster: null,
+        seen: 'live',
+      }) as const
+    await file.add([record('backup-a'), record('backup-b')])
+    const path = join(folder, 'backup-records.jsonl')
+    for (const bytes of leftovers(await readFile(path))) {
+      await writeFile(path, bytes)
+      const ids = (await file.load()).map(({ backupId }) => backupId)
+      expect([[], ['backup-a'], ['backup-a', 'backup-b']]).toContainEqual(ids)
+    }
+  })
+})

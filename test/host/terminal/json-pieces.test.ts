@@ -1,0 +1,53 @@
+import { describe, expect, test } from '@jest/globals'
+import fc from 'fast-check'
+import { jsonPieces } from '../../../src/host/terminal/json-pieces.js'
+
+const written = (document: object): string => [...jsonPieces(document)].join('')
+const asOne = (document: object): string => `${JSON.stringify(document, null, 2)}\n`
+
+describe('a document in pieces is the document', () => {
+  test.each([
+    ['nothing in it', {}],
+    ['an empty list, and a list of them', { none: [], nested: [[], {}, [[]]] }],
+    [
+      'what JSON has no form for',
+      { gone: undefined, call: () => 1, name: Symbol('a'), list: [undefined, () => 1, Number.NaN] },
+    ],
+    [
+      'what has a form of its own',
+      { at: new Date(0), map: new Map([[1, 2]]), text: new String('boxed'), of: { toJSON: () => 'word' } },
+    ],
+    ['line ends and quotes in texts and names', { 'a\n"b': 'c\n  d\\', list: [{ 'e\n': ['f\n'] }] }],
+    ['a list', [1, [2, [3, [{ four: 5 }]]]]],
+    ['an object without a prototype', { bare: Object.assign(Object.create(null), { a: 1 }) }],
+  ])('with %s', (_, document) => {
+    expect(written(document)).toBe(asOne(document))
+  })
+
+  test('with long lists in lists and objects', () => {
+    const long = Array.from({ length: 200 }, (_, at) => (at % 3 === 0 ? undefined : { at, list: ['\n'] }))
+    const document = { long, none: undefined, in: [[long], { long, call: () => 1 }], own: { long, toJSON: () => long } }
+    expect(written(document)).toBe(asOne(document))
+  })
+
+  test('whatever it holds', () => {
+    const value = fc.jsonValue({ maxDepth: 3, stringUnit: 'grapheme-ascii' })
+    const list = fc.array(value, { minLength: 60, maxLength: 140 })
+    const document = fc.dictionary(fc.string(), fc.oneof(value, list, fc.array(list, { maxLength: 3 })), { maxKeys: 3 })
+    fc.assert(
+      fc.property(document, (one) => written(one) === asOne(one)),
+      { numRuns: 10, seed: 1 },
+    )
+  })
+
+  test('and no piece is much longer than a line of a list, however long that is', () => {
+    const cells = Array.from({ length: 20_000 }, (_, at) => ({ user: `CU:app_${at}`, state: 'new' }))
+    const pieces = [...jsonPieces({ cells })]
+    expect(pieces.join('')).toBe(asOne({ cells }))
+    expect(Math.max(...pieces.map(({ length }) => length))).toBeLessThan(80_000)
+  })
+})
+
+test('nothing in a document steers the terminal', () => {
+  expect(written({ name: 'a\u202eb\u009b' })).toBe('{\n  "name": "a\\u202eb\\u009b"\n}\n')
+})

@@ -1,0 +1,37 @@
+import { expect, test } from '@jest/globals'
+import type { Notification } from '../../src/notifications/target.js'
+import { webhook } from '../../src/notifications/webhook.js'
+import { startAwsBehindProxy } from '../helpers/aws-behind-proxy.js'
+import { startReceiver } from '../helpers/receiver.js'
+import { tempFolders } from '../helpers/temp-folder.js'
+
+const newFolder = tempFolders()
+const message = { id: 'one', event: 'paused' } as Notification
+const { signal } = new AbortController()
+
+test('a webhook behind a proxy, with a certificate of its own authority, is told like AWS', async () => {
+  const bodies: string[] = []
+  const take = (body: string) => {
+    bodies.push(body)
+    return { body: '' }
+  }
+  // Any host will do that has a certificate there.
+  await using aws = await startAwsBehindProxy(await newFolder(), { services: { dynamodb: take } })
+  const env = { HTTPS_PROXY: `http://127.0.0.1:${aws.port}`, AWS_CA_BUNDLE: aws.caFile }
+  const hook = webhook({ name: 'hook', url: new URL('https://dynamodb.eu-west-1.amazonaws.com/hook'), key: null }, env)
+  await hook.send(message, signal)
+  hook.close()
+  expect([aws.asked, bodies]).toEqual([['CONNECT dynamodb.eu-west-1.amazonaws.com:443'], [JSON.stringify(message)]])
+})
+
+test.each([
+  [400, true],
+  [302, true],
+  [429, false],
+  [503, false],
+])('a message that is answered by HTTP %i has not arrived; whether it never will: %j', async (status, isFinal) => {
+  await using receiver = await startReceiver(() => status)
+  const hook = webhook({ name: 'hook', url: new URL(receiver.url), key: null }, {})
+  await expect(hook.send(message, signal)).rejects.toMatchObject({ message: `it answers HTTP ${status}`, isFinal })
+  hook.close()
+})
