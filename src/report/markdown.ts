@@ -2,7 +2,7 @@ import { formatUsers } from '../common/hsm-user.js'
 import { counted, cutShort } from '../common/text.js'
 import { code, codeBlock, table, text } from './markdown-text.js'
 import type { Report } from './report.js'
-import { formatClock } from './times.js'
+import { formatClock } from './runs.js'
 import { formatState } from './user-groups.js'
 
 /** The length of a list that still fits in a ticket. */

@@ -1,8 +1,8 @@
 import { readFile } from 'node:fs/promises'
 import { refusal } from '../common/errors.js'
+import { sha256Of } from '../common/sha256.js'
 import { jsonPieces } from '../host/terminal/json-pieces.js'
 import { journalPath } from '../rotation/journal/journal-directory.js'
-import { bundleOf } from './bundle.js'
 import type { ReportFormat } from './formats.js'
 import { renderHtml } from './html/page.js'
 import { renderMarkdown } from './markdown.js'
@@ -50,4 +50,45 @@ const firstLines = (file: Buffer, count: number): Buffer => {
   let end = 0
   for (let line = 0; line < count; line++) end = file.indexOf('\n', end) + 1
   return file.subarray(0, end)
+}
+
+const BLOCK = 512
+
+/**
+ * A tar archive of one folder, with these files and their `SHA256SUMS`. The same files always make the same bytes.
+ * @param folder with a slash and a file name, at most 100 bytes
+ * @param modifiedAt UTC, ISO 8601
+ */
+export const bundleOf = (
+  folder: string,
+  files: Readonly<Record<string, string | Buffer>>,
+  modifiedAt: string,
+): Buffer => {
+  const sums = Object.entries(files).map(([name, content]) => `${sha256Of(content)}  ${name}\n`)
+  const members = Object.entries({ SHA256SUMS: sums.join(''), ...files }).flatMap(([name, content]) => {
+    const bytes = Buffer.from(content)
+    const padding = Buffer.alloc((BLOCK - (bytes.length % BLOCK)) % BLOCK)
+    return [headerOf(`${folder}/${name}`, bytes.length, modifiedAt), bytes, padding]
+  })
+  return Buffer.concat([...members, Buffer.alloc(2 * BLOCK)])
+}
+
+/** Source of the offsets: POSIX, `pax`, "ustar Interchange Format". */
+const headerOf = (path: string, size: number, modifiedAt: string): Buffer => {
+  const header = Buffer.alloc(BLOCK)
+  const octal = (value: number, offset: number, digits: number) =>
+    header.write(value.toString(8).padStart(digits, '0'), offset)
+  header.write(path, 0)
+  octal(0o644, 100, 7)
+  // Owner and group.
+  octal(0, 108, 7)
+  octal(0, 116, 7)
+  octal(size, 124, 11)
+  octal(Math.floor(Date.parse(modifiedAt) / 1000), 136, 11)
+  // The checksum counts its own field as spaces. The type flag of a regular file follows.
+  header.write('        0', 148)
+  header.write('ustar\x0000', 257)
+  const checksum = header.reduce((sum, byte) => sum + byte, 0)
+  octal(checksum, 148, 7)
+  return header
 }

@@ -1,7 +1,6 @@
 import { groupBy } from '../../common/group-by.js'
 import { counted, durationInWords } from '../../common/text.js'
-import { eventsOf, type Run } from '../runs.js'
-import { formatClock, millisecondsBetween } from '../times.js'
+import { eventsOf, formatClock, millisecondsBetween, type Run } from '../runs.js'
 import { type Content, type Markup, markup } from './markup.js'
 
 /** Times are UTC, ISO 8601. */

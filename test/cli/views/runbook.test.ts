@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals'
 import { spawn } from '@lydell/node-pty'
-import { ADMIN_PASSWORD, cmuFamily, OLD_PASSWORD, testFamily } from '../helpers/payments.js'
-import { sharedFleet } from '../helpers/shared-fleet.js'
-import { NEW_PASSWORD, type Workplace } from '../helpers/workplace.js'
+import { ADMIN_PASSWORD, cmuFamily, OLD_PASSWORD, testFamily } from '../../helpers/payments.js'
+import { sharedFleet } from '../../helpers/shared-fleet.js'
+import { NEW_PASSWORD, type Workplace } from '../../helpers/workplace.js'
 
 const SIZES = { source: 2, destination: 2, third: 1 }
 const fleet = sharedFleet({ cli: testFamily('clibook', SIZES), cmu: cmuFamily('cmubook', SIZES) })
