@@ -9,7 +9,7 @@ import type { Target } from '../../hsm/target.js'
 import { ProblemError, type TargetProblem } from '../../rotation/problem.js'
 import { readListing } from '../../rotation/targets.js'
 import type { FlagValues } from '../options/flags.js'
-import { waitingFor } from '../progress/progress.js'
+import { waitingFor } from '../progress/notices.js'
 import { discover } from './discovery-scope.js'
 import { namedClusters } from './find-clusters.js'
 

@@ -2,7 +2,7 @@ import type { UtilityName } from '../../clusters/utility.js'
 import { responseTimeoutMs } from '../../hsm/response-timeout.js'
 import { parseLockForm } from '../../locks/lock-form.js'
 import type { SomeFlagValues } from '../options/flags.js'
-import type { LockChoice } from '../rotate/rotation-state.js'
+import type { LockChoice } from './locks.js'
 
 /**
  * This machine's locks, and the table of `--lock`. An empty `--lock` overrides the family's.

@@ -3,7 +3,8 @@ import { printable } from '../../host/terminal/printable.js'
 import type { Entry, RotationStep } from '../../rotation/events.js'
 import type { RotationState } from '../../rotation/state.js'
 import { marks } from '../views/marks.js'
-import { formatTime, Progress } from './progress.js'
+import { formatTime } from './notices.js'
+import { Progress } from './progress.js'
 
 /** Shows a run's progress on stderr. */
 export interface Display {

@@ -8,8 +8,8 @@ import { readNotifying } from '../inputs/notifying.js'
 import type { SomeFlagValues } from '../options/flags.js'
 import { plainDisplay, terminalDisplay } from './displays.js'
 import type { EventLog } from './event-log.js'
+import { waitingFor } from './notices.js'
 import { type FinalDocument, Notifier } from './notifier.js'
-import { waitingFor } from './progress.js'
 
 /** Progress, `--events` and `--notify` together. None of them throws or delays a run. */
 export interface Listeners {

@@ -9,7 +9,7 @@ import { summarize } from '../../rotation/summary.js'
 import { type CommandLine, documentOf, type RotationDocument } from '../advice/advise.js'
 import type { ErrorReport } from '../error-report.js'
 import { headlineOfRotation } from '../views/rotation.js'
-import { describeRequest } from './progress.js'
+import { describeRequest } from './notices.js'
 
 /** What a command prints with `--json`. */
 export type FinalDocument = RotationDocument | { readonly error: ErrorReport }

@@ -1,27 +1,15 @@
-import { counted, durationInWords } from '../../common/text.js'
-import type { Where } from '../../hsm/target.js'
-import { formatWhere } from '../../hsm/target.js'
-import type { Entry, RotationEvent, RotationStep } from '../../rotation/events.js'
+import { counted } from '../../common/text.js'
+import type { Entry, RotationStep } from '../../rotation/events.js'
 import { hsmUserOf, type RotationState } from '../../rotation/state.js'
 import { headlineOf } from '../advice/advise.js'
-import { StepWork } from './step-work.js'
+import { noticeOf } from './notices.js'
+import { StepWork } from './step-progress.js'
 
 /** Something to tell the operator. */
 export type News = { readonly step: RotationStep; readonly text: string } & (
   | { readonly kind: 'target' | 'notice' }
   | { readonly kind: 'step'; readonly succeeded: boolean }
 )
-
-const WAITS = {
-  'unanswered-command': 'an earlier command may still reach an HSM',
-  'bake-time': 'bake time',
-  drain: 'an application is still logged in',
-}
-
-export const formatTime = (at: string): string => at.replace(/\.\d+/, '')
-
-export const waitingFor = (where: Where, giveUpAt: Date): string =>
-  `No answer yet from ${formatWhere(where)}. Giving up at ${formatTime(giveUpAt.toISOString())}`
 
 /** Follows a run's entries, and says which of them are news. Both the terminal and plain lines show these. */
 export class Progress {
@@ -52,7 +40,7 @@ export class Progress {
     const news: News[] = []
     const step = this.work?.step ?? state.step
     const target = this.work?.onEvent(event, state) ?? null
-    const notice = noticeOf(at, event)
+    const notice = event.type === 'problem' ? headlineOf(event.problem) : noticeOf(at, event)
     if (target !== null) news.push({ kind: 'target', step, text: target })
     // Every target reports a refused admin password, although only one was asked.
     const isRepeated = event.type === 'problem' && notice === this.#lastProblem
@@ -89,43 +77,4 @@ const countOf = (state: RotationState): string => {
   )
   const done = hsms.filter(Boolean).length
   return `${done} of ${counted(hsms.length, 'HSM')} verified with the ${isBack ? 'old password, or unchanged' : 'new password'}`
-}
-
-export const noticeOf = (at: string, event: RotationEvent): string | null => {
-  switch (event.type) {
-    case 'problem':
-      return headlineOf(event.problem)
-    case 'wait': {
-      const duration = durationInWords(Date.parse(event.until) - Date.parse(at))
-      return `Waiting ${duration}, until ${formatTime(event.until)}: ${WAITS[event.reason]}`
-    }
-    case 'hook':
-      return event.error === null ? `--${event.hook} succeeded` : `--${event.hook} failed`
-    case 'signing-requested':
-      if (event.folders.length === 0) return null
-      return [
-        `Signing request ${event.request}: ${describeRequest(event)}`,
-        ...event.folders.map((folder) => `  Folder  ${folder}`),
-        `  Code    ${event.code} (tell it to the signers yourself)`,
-      ].join('\n')
-    case 'signed':
-      return `${event.by} signed request ${event.request}`
-    case 'signature-rejected':
-      return `No valid signature from ${event.by} for request ${event.request}: ${event.detail}`
-    default:
-      return null
-  }
-}
-
-const OPERATIONS = {
-  login: 'the login of',
-  'set-password': 'changing',
-  'create-user': 'creating',
-  replicate: 'replicating',
-}
-
-export const describeRequest = (request: Extract<RotationEvent, { type: 'signing-requested' }>): string => {
-  const { needed, signers, operation, user, where, expiresAt } = request
-  const who = `${needed < signers.length ? `${needed} of ` : ''}${signers.join(', ')}`
-  return `${who} must approve ${OPERATIONS[operation]} ${user} on ${formatWhere(where)} by ${formatTime(expiresAt)}`
 }

@@ -6,8 +6,8 @@ import type { Checkpoint, OnEntry } from '../../rotation/journal/journal.js'
 import { journalDirectory } from '../../rotation/journal/journal-directory.js'
 import { applyEntry, type RotationState } from '../../rotation/state.js'
 import type { Output } from '../base-command.js'
+import { rotationLocks } from '../inputs/locks.js'
 import { leaveOnInterrupt } from '../interrupts.js'
-import { rotationLocks } from '../rotate/rotation-state.js'
 import { openListeners } from './listeners.js'
 
 const POLL_MS = 250

@@ -1,7 +1,7 @@
 import { BaseCommand } from '../../cli/base-command.js'
 import { exitCodes, paragraph } from '../../cli/help/exit-codes.js'
+import { soughtBy } from '../../cli/inputs/sought-rotation.js'
 import { flagsOf } from '../../cli/options/flags.js'
-import { soughtBy } from '../../cli/rotate/which-rotation.js'
 import { renderFamilies } from '../../cli/views/families.js'
 import { EXIT } from '../../common/errors.js'
 import { listFamily } from '../../report/due-families.js'

@@ -1,7 +1,7 @@
 import { BaseCommand } from '../../cli/base-command.js'
 import { reportOf } from '../../cli/error-report.js'
 import { exitCodes } from '../../cli/help/exit-codes.js'
-import { rotationLocks } from '../../cli/rotate/rotation-state.js'
+import { rotationLocks } from '../../cli/inputs/locks.js'
 import { EXIT, OperatorError } from '../../common/errors.js'
 import { journalDirectory } from '../../rotation/journal/journal-directory.js'
 import { readState } from '../../rotation/status.js'

@@ -2,7 +2,7 @@ import { familyArg } from '../../cli/families/family-arg.js'
 import { exitCodes } from '../../cli/help/exit-codes.js'
 import { RESUME_OPTIONS } from '../../cli/options/commands.js'
 import { flagsOf } from '../../cli/options/flags.js'
-import { ContinueCommand } from '../../cli/rotate/continue-command.js'
+import { ContinueCommand } from '../../cli/rotate/resume-command.js'
 
 export default class RotateResume extends ContinueCommand {
   static override summary = 'Continue a rotation that has stopped, on any machine.'

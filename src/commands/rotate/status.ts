@@ -2,8 +2,8 @@ import { familyArg } from '../../cli/families/family-arg.js'
 import { exitCodes } from '../../cli/help/exit-codes.js'
 import { STATUS_OPTIONS } from '../../cli/options/commands.js'
 import { flagsOf } from '../../cli/options/flags.js'
-import { ExistingRotationCommand } from '../../cli/rotate/existing-rotation.js'
-import { showRotation } from '../../cli/rotate/follow-run.js'
+import { showRotation } from '../../cli/progress/with-progress.js'
+import { ExistingRotationCommand } from '../../cli/rotate/existing-rotation-command.js'
 
 export default class RotateStatus extends ExistingRotationCommand {
   static override summary = 'Show which HSM has which password. It changes nothing.'

@@ -13,13 +13,14 @@ import type { CommandLine } from '../advice/advise.js'
 import { typedValues } from '../advice/command-line.js'
 import { BaseCommand, type Given } from '../base-command.js'
 import { lockChoice } from '../inputs/lock-choice.js'
+import { rotationLocks } from '../inputs/locks.js'
+import { soughtBy } from '../inputs/sought-rotation.js'
 import type { STATUS_OPTIONS } from '../options/commands.js'
 import type { FlagValues } from '../options/flags.js'
 import type { Settings } from '../options/settings.js'
 import { flagsIn, wordsOf } from '../options/typed-flags.js'
 import { parseClusterRef } from '../options/values.js'
-import { rotationLocks } from './rotation-state.js'
-import { findJournal, severalRotations, soughtBy } from './which-rotation.js'
+import { findJournal, severalRotations } from './find-journal.js'
 
 type Flags = FlagValues<(typeof STATUS_OPTIONS)[number]>
 

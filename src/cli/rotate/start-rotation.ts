@@ -13,10 +13,10 @@ import { readNewPasswords, readPasswords, resolveNewPasswords, resolvePasswords 
 import type { START_OPTIONS } from '../options/commands.js'
 import type { FlagValues } from '../options/flags.js'
 import { requireFlag } from '../options/required.js'
+import type { Run } from '../progress/with-progress.js'
 import { renderPlan } from '../views/plan.js'
-import type { Run } from './follow-run.js'
-import { type NewRotation, planOnly, prepare, readNewRotation } from './new-rotation.js'
-import { ask, askToTakeOver, invocationOf, readPeople, writingPorts } from './run-ports.js'
+import { ask, askToTakeOver, invocationOf, readPeople, writingPorts } from './engine-inputs.js'
+import { type NewRotation, planOnly, prepare, readNewRotation } from './plan-rotation.js'
 
 type StartFlags = FlagValues<(typeof START_OPTIONS)[number]>
 

@@ -7,8 +7,8 @@ import { type CommandLine, documentOf, exitCodeOf } from '../advice/advise.js'
 import type { Output } from '../base-command.js'
 import { leaveOnInterrupt, stopOnInterrupt } from '../interrupts.js'
 import type { SomeFlagValues } from '../options/flags.js'
-import { type Listeners, openListeners } from '../progress/listeners.js'
 import { renderRotation } from '../views/rotation.js'
+import { type Listeners, openListeners } from './listeners.js'
 
 /** A command while it works. */
 export interface Run {

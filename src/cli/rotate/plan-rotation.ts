@@ -14,8 +14,8 @@ import { planRotation } from '../../rotation/start.js'
 import { namedClusters } from '../inputs/find-clusters.js'
 import type { FlagValues } from '../options/flags.js'
 import { requireFlags } from '../options/required.js'
-import type { Run } from './follow-run.js'
-import { awsFor, identitiesFor, invocationOf, type RunFlags, readingPorts, readRunOptions } from './run-ports.js'
+import type { Run } from '../progress/with-progress.js'
+import { awsFor, identitiesFor, invocationOf, type RunFlags, readingPorts, readRunOptions } from './engine-inputs.js'
 
 export type NewRotationFlags = RunFlags & FlagValues<'utility' | 'rollout'>
 

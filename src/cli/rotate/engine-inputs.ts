@@ -18,15 +18,15 @@ import { secretSource } from '../../secrets/secret-source.js'
 import { readAdmins, resolveAdmins } from '../inputs/admins.js'
 import { discoveryScope } from '../inputs/discovery-scope.js'
 import { lockChoice } from '../inputs/lock-choice.js'
+import { rotationState, systemClock } from '../inputs/locks.js'
 import { readApprovals } from '../inputs/signing.js'
 import type { START_OPTIONS } from '../options/commands.js'
 import type { FlagValues, SomeFlagValues } from '../options/flags.js'
 import { flagsIn, wordsOf } from '../options/typed-flags.js'
 import { parseTime } from '../options/values.js'
-import { formatTime } from '../progress/progress.js'
-import type { Run } from './follow-run.js'
+import { formatTime } from '../progress/notices.js'
+import type { Run } from '../progress/with-progress.js'
 import { hookCommands } from './hooks.js'
-import { rotationState, systemClock } from './rotation-state.js'
 
 /** The flags of `rotate plan`, `start`, `resume` or `rollback`. */
 export type RunFlags = SomeFlagValues<(typeof START_OPTIONS)[number]> & FlagValues<'lockout-limit'>

@@ -14,12 +14,11 @@ import { type Summary, summarize } from '../../rotation/summary.js'
 import { secretSource } from '../../secrets/secret-source.js'
 import type { Store } from '../../store/store.js'
 import { formatCommand } from '../advice/command-line.js'
+import { systemClock } from '../inputs/locks.js'
 import { readNewPasswords, resolveNewPasswords } from '../inputs/passwords.js'
 import type { ROLLBACK_OPTIONS } from '../options/commands.js'
 import type { FlagValues } from '../options/flags.js'
-import { ExistingRotationCommand } from './existing-rotation.js'
-import { followRun, type Run } from './follow-run.js'
-import { systemClock } from './rotation-state.js'
+import { followRun, type Run } from '../progress/with-progress.js'
 import {
   askToTakeOver,
   awsFor,
@@ -30,7 +29,8 @@ import {
   readPeople,
   readRunOptions,
   writingPorts,
-} from './run-ports.js'
+} from './engine-inputs.js'
+import { ExistingRotationCommand } from './existing-rotation-command.js'
 
 type Flags = FlagValues<(typeof ROLLBACK_OPTIONS)[number]> & RunFlags
 type Command = 'resume' | 'rollback'

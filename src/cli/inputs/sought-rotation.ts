@@ -1,0 +1,21 @@
+import { parseUserRef, userKey } from '../../common/hsm-user.js'
+import type { ClusterId } from '../../common/ids.js'
+import type { Sought } from '../../rotation/history.js'
+import { parseClusterRef, parseRotationId } from '../options/values.js'
+
+/** Flags, or the settings of a family. */
+type Values = Readonly<Record<string, unknown>>
+
+/** The clusters as they're written, the source first. */
+export const clusterTextsOf = ({ source, destination }: Values): readonly string[] =>
+  [source, destination].flat().filter((text) => typeof text === 'string')
+
+export const clustersOf = (values: Values): readonly ClusterId[] =>
+  clusterTextsOf(values).map((text) => parseClusterRef(text).clusterId)
+
+/** Two families may have the same clusters and different users. */
+export const soughtBy = (values: Values): Sought => ({
+  rotationId: typeof values['rotation'] === 'string' ? parseRotationId(values['rotation']) : null,
+  clusterIds: clustersOf(values),
+  users: [values['user'] ?? []].flat().map((text) => userKey(parseUserRef(String(text)))),
+})

@@ -1,0 +1,51 @@
+import { durationInWords } from '../../common/text.js'
+import { formatWhere, type Where } from '../../hsm/target.js'
+import type { RotationEvent } from '../../rotation/events.js'
+
+const WAITS = {
+  'unanswered-command': 'an earlier command may still reach an HSM',
+  'bake-time': 'bake time',
+  drain: 'an application is still logged in',
+}
+
+export const formatTime = (at: string): string => at.replace(/\.\d+/, '')
+
+export const waitingFor = (where: Where, giveUpAt: Date): string =>
+  `No answer yet from ${formatWhere(where)}. Giving up at ${formatTime(giveUpAt.toISOString())}`
+
+export const noticeOf = (at: string, event: RotationEvent): string | null => {
+  switch (event.type) {
+    case 'wait': {
+      const duration = durationInWords(Date.parse(event.until) - Date.parse(at))
+      return `Waiting ${duration}, until ${formatTime(event.until)}: ${WAITS[event.reason]}`
+    }
+    case 'hook':
+      return event.error === null ? `--${event.hook} succeeded` : `--${event.hook} failed`
+    case 'signing-requested':
+      if (event.folders.length === 0) return null
+      return [
+        `Signing request ${event.request}: ${describeRequest(event)}`,
+        ...event.folders.map((folder) => `  Folder  ${folder}`),
+        `  Code    ${event.code} (tell it to the signers yourself)`,
+      ].join('\n')
+    case 'signed':
+      return `${event.by} signed request ${event.request}`
+    case 'signature-rejected':
+      return `No valid signature from ${event.by} for request ${event.request}: ${event.detail}`
+    default:
+      return null
+  }
+}
+
+const OPERATIONS = {
+  login: 'the login of',
+  'set-password': 'changing',
+  'create-user': 'creating',
+  replicate: 'replicating',
+}
+
+export const describeRequest = (request: Extract<RotationEvent, { type: 'signing-requested' }>): string => {
+  const { needed, signers, operation, user, where, expiresAt } = request
+  const who = `${needed < signers.length ? `${needed} of ` : ''}${signers.join(', ')}`
+  return `${who} must approve ${OPERATIONS[operation]} ${user} on ${formatWhere(where)} by ${formatTime(expiresAt)}`
+}
