@@ -4,8 +4,8 @@ import { dirname, join } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
 import { expect, test } from '@jest/globals'
 import { projectPath } from './helpers/lockstep.js'
-import { onTerminal } from './helpers/lockstep-on-terminal.js'
 import { tempFolders } from './helpers/temp-folder.js'
+import { onTerminal } from './helpers/terminal.js'
 
 const newFolder = tempFolders()
 

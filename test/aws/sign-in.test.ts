@@ -5,9 +5,9 @@ import { afterAll, beforeEach, describe, expect, jest, test } from '@jest/global
 import nock from 'nock'
 import { credentialsFor, type Identity } from '../../src/aws/credentials.js'
 import { NoAccess } from '../../src/aws/no-access.js'
-import { asTerminal } from '../helpers/as-terminal.js'
 import { nocked } from '../helpers/nocked.js'
 import { tempFolders } from '../helpers/temp-folder.js'
+import { asTerminal } from '../helpers/terminal.js'
 
 nocked()
 

@@ -11,7 +11,7 @@ import type { ClusterId, RegionName } from '../../src/common/ids.js'
 import { LockTable } from '../../src/locks/dynamodb/lock-table.js'
 import { secretSource } from '../../src/secrets/secret-source.js'
 import { type AwsBehindProxy, startAwsBehindProxy } from '../helpers/aws-behind-proxy.js'
-import { startAwsServer } from '../helpers/aws-server.js'
+import { startAwsServer } from '../helpers/aws-fixtures.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 
 const PROGRAM = fileURLToPath(new URL('../../../bin/run.js', import.meta.url))

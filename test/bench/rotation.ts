@@ -2,7 +2,7 @@ import { deepStrictEqual, ok } from 'node:assert/strict'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { RunningFleet } from '../helpers/simulator.js'
-import { STORE_IDENTITY, STORE_RECIPIENT } from '../helpers/store-key.js'
+import { STORE_IDENTITY, STORE_RECIPIENT } from '../helpers/stores.js'
 import {
   ADMIN_PASSWORD,
   clusterFlags,

@@ -2,8 +2,7 @@ import { expect, test } from '@jest/globals'
 import { awsInventory } from '../../src/clusters/aws-inventory.js'
 import type { Cluster } from '../../src/clusters/cluster.js'
 import type { KnownCluster } from '../../src/clusters/inventory.js'
-import { clusterOf, discoveryOf, hsmOf, twoClones } from '../helpers/clusters.js'
-import { ACCOUNT, MemoryAws } from '../helpers/memory-aws.js'
+import { ACCOUNT, clusterOf, discoveryOf, hsmOf, MemoryAws, twoClones } from '../helpers/clusters.js'
 
 const { a, b } = twoClones()
 const known = ({ clusterId, region, profile }: Cluster): KnownCluster => ({

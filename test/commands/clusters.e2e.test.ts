@@ -4,8 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals'
-import { type AwsServer, startAwsServer } from '../helpers/aws-server.js'
-import { fixture } from '../helpers/fixture-api.js'
+import { type AwsServer, fixture, startAwsServer } from '../helpers/aws-fixtures.js'
 
 const program = join(fileURLToPath(import.meta.url), '../../../../bin/run.js')
 const KEYS = { AWS_ACCESS_KEY_ID: 'AKIATESTTESTTESTTEST', AWS_SECRET_ACCESS_KEY: 'TEST-SECRET-e2e' }

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
-import { keptLockstep } from '../helpers/kept-lockstep.js'
+import { keptLockstep } from '../helpers/lockstep.js'
 import { type RunningFleet, simulate } from '../helpers/simulator.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 

@@ -5,10 +5,10 @@ import { generate } from 'selfsigned'
 import type { NextStep } from '../../src/cli/error-report.js'
 import type { Checked, CheckId } from '../../src/doctor/run-checks.js'
 import { clusterCertificate } from '../../src/simulator/fleet/cluster-certificate.js'
+import { testFamily } from '../helpers/families.js'
 import { startLockTables } from '../helpers/lock-tables.js'
-import { lockstepOnTerminal } from '../helpers/lockstep-on-terminal.js'
-import { testFamily } from '../helpers/payments.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
+import { lockstepOnTerminal } from '../helpers/terminal.js'
 import type { Workplace } from '../helpers/workplace.js'
 
 const FAMILIES = { well: testFamily('well', { source: 2 }), late: testFamily('late') }

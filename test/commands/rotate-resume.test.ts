@@ -3,10 +3,10 @@ import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
 import type { ClusterId, RotationId } from '../../src/common/ids.js'
 import { machineLocks } from '../../src/locks/machine-locks.js'
+import { testFamily } from '../helpers/families.js'
 import type { Ended } from '../helpers/lockstep.js'
-import { testFamily } from '../helpers/payments.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
-import { STORE_RECIPIENT } from '../helpers/store-key.js'
+import { STORE_RECIPIENT } from '../helpers/stores.js'
 import { NEW_PASSWORD, type Workplace } from '../helpers/workplace.js'
 
 const NAMES = ['flags', 'family', 'typed', 'older', 'newer', 'status', 'watched', 'stale', 'damaged'] as const

@@ -1,9 +1,9 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
-import { lockstepOnTerminal } from '../helpers/lockstep-on-terminal.js'
-import { OLD_PASSWORD, testFamily } from '../helpers/payments.js'
+import { OLD_PASSWORD, testFamily } from '../helpers/families.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
+import { lockstepOnTerminal } from '../helpers/terminal.js'
 import { NEW_PASSWORD, type Workplace } from '../helpers/workplace.js'
 
 const families = {

@@ -5,9 +5,8 @@ import { Secret } from '../../src/common/secret.js'
 import { ageBox } from '../../src/store/age-box.js'
 import { fileStore } from '../../src/store/file-store.js'
 import { run } from '../helpers/run-command.js'
-import { STORE_IDENTITY, STORE_RECIPIENT } from '../helpers/store-key.js'
+import { APP, idOf, STORE_IDENTITY, STORE_RECIPIENT, versionOf } from '../helpers/stores.js'
 import { tempFolders } from '../helpers/temp-folder.js'
-import { APP, idOf, versionOf } from '../helpers/versions.js'
 
 const newFolder = tempFolders()
 const identity = new Secret(STORE_IDENTITY)

@@ -1,4 +1,4 @@
-import { OLD_BATCH_PASSWORD, OLD_PASSWORD } from '../helpers/payments.js'
+import { OLD_BATCH_PASSWORD, OLD_PASSWORD } from '../helpers/families.js'
 import { BATCH_USER, endOf, falseClaims } from '../helpers/site.js'
 import { NEW_PASSWORD } from '../helpers/workplace.js'
 import type { Machine, Stage } from './stage.js'

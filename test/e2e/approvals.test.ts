@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { describe, expect, test } from '@jest/globals'
-import { OLD_PASSWORD } from '../helpers/payments.js'
+import { OLD_PASSWORD } from '../helpers/families.js'
 import { keyFlags, openssl, peopleAt, QUORUM_AND_MFA, signingFlags } from '../helpers/signers.js'
 import { endOf, openSite, USER } from '../helpers/site.js'
 import { expectCompleted, expectRolledBack } from './expectations.js'

@@ -1,7 +1,7 @@
 import { execFile, spawnSync } from 'node:child_process'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
-import { fleetOf, testFamily } from '../helpers/payments.js'
+import { fleetOf, testFamily } from '../helpers/families.js'
 import { type RunningFleet, simulate } from '../helpers/simulator.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals'
-import { OLD_PASSWORD } from '../helpers/payments.js'
+import { OLD_PASSWORD } from '../helpers/families.js'
 import { EU, endOf, openSite, type Site, US_2 } from '../helpers/site.js'
 import { expectCompleted, expectRolledBack } from './expectations.js'
 

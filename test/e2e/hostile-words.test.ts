@@ -2,7 +2,6 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { expect, test } from '@jest/globals'
 import type { UtilityName } from '../../src/clusters/utility.js'
-import { lockstepOnTerminal } from '../helpers/lockstep-on-terminal.js'
 import {
   failedLogin,
   SCRIPTS,
@@ -12,6 +11,7 @@ import {
   untilPasswordPrompt,
 } from '../helpers/scripted-utility.js'
 import { openSite, type Site, USER } from '../helpers/site.js'
+import { lockstepOnTerminal } from '../helpers/terminal.js'
 
 /** Clears the screen, sets the title, starts a color, and reverses the reading direction. */
 const HOSTILE = 'x\u001b[2J\u001b]0;TITLE\u0007\u009b31m\u202ey'

@@ -1,8 +1,8 @@
 import { spawn } from 'node:child_process'
 import { describe, expect, test } from '@jest/globals'
 import { projectPath } from '../helpers/lockstep.js'
-import { lockstepOnTerminal } from '../helpers/lockstep-on-terminal.js'
 import { endOf, openSite } from '../helpers/site.js'
+import { lockstepOnTerminal } from '../helpers/terminal.js'
 import type { Workplace } from '../helpers/workplace.js'
 
 /** `rotate start` without `--yes`. */

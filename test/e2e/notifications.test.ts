@@ -1,8 +1,8 @@
 import { createHmac, timingSafeEqual } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { expect, test } from '@jest/globals'
+import { testFamily } from '../helpers/families.js'
 import { projectPath } from '../helpers/lockstep.js'
-import { testFamily } from '../helpers/payments.js'
 import { startReceiver } from '../helpers/receiver.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
 

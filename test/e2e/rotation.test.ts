@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals'
-import { ADMIN_PASSWORD, OLD_PASSWORD } from '../helpers/payments.js'
+import { ADMIN_PASSWORD, OLD_PASSWORD } from '../helpers/families.js'
 import { BATCH_USER, EU, EU_1, endOf, openSite, US, US_1, US_2, USER } from '../helpers/site.js'
 import { NEW_PASSWORD } from '../helpers/workplace.js'
 import { expectCompleted, expectRolledBack } from './expectations.js'

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals'
-import { testFamily } from '../helpers/payments.js'
-import { lockstepOnScreen } from '../helpers/screen.js'
+import { testFamily } from '../helpers/families.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
+import { lockstepOnScreen } from '../helpers/terminal.js'
 
 const fleet = sharedFleet({
   drawn: testFamily('drawn', { source: 2, destination: 2 }),

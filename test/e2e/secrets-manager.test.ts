@@ -1,6 +1,6 @@
 import { DescribeSecretCommand, GetSecretValueCommand, SecretsManagerClient } from '@aws-sdk/client-secrets-manager'
 import { expect, test } from '@jest/globals'
-import { OLD_PASSWORD } from '../helpers/payments.js'
+import { OLD_PASSWORD } from '../helpers/families.js'
 import { endOf, openSite, USER } from '../helpers/site.js'
 import { NEW_PASSWORD } from '../helpers/workplace.js'
 

@@ -1,8 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
-import { canaryWatch } from '../helpers/canary.js'
-import { lockstepOnTerminal } from '../helpers/lockstep-on-terminal.js'
 import { startReceiver } from '../helpers/receiver.js'
 import {
   failedLogin,
@@ -12,8 +10,9 @@ import {
   scriptedUtility,
   untilPasswordPrompt,
 } from '../helpers/scripted-utility.js'
-import { secretSearch } from '../helpers/secret-search.js'
+import { canaryWatch, secretSearch } from '../helpers/secret-search.js'
 import { EU_1, endOf, openSite, USER } from '../helpers/site.js'
+import { lockstepOnTerminal } from '../helpers/terminal.js'
 
 // Nothing else looks like any eight characters of these, and each needs escaping somewhere.
 const PASSWORDS = { NEW: 'nQ7+w/Vx3"Kd&9zR%new1', OLD: 'oT4=m?Jb8<Lc$2sY%old2', ADMIN: 'fH6~p;Gw5>Ue^1aX%adm3' }

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll } from '@jest/globals'
-import { fleetOf, type TestFamily } from './payments.js'
+import { fleetOf, type TestFamily } from './families.js'
 import { type RunningFleet, simulate } from './simulator.js'
 import { type Workplace, workplace } from './workplace.js'
 

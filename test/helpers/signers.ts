@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import type { SigningRequest } from '../../src/approvals/signing-request.js'
-import { ADMIN_PASSWORD } from './payments.js'
+import { ADMIN_PASSWORD } from './families.js'
 
 /** Admins who can approve what `admin` does. */
 export const APPROVERS = ['alice', 'bob', 'carol'] as const

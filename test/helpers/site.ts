@@ -1,6 +1,6 @@
 import { join } from 'node:path'
+import { type FamilyOptions, fleetOf, OLD_BATCH_PASSWORD, OLD_PASSWORD, testFamily } from './families.js'
 import { type Ended, type LockstepOptions, projectPath } from './lockstep.js'
-import { type FamilyOptions, fleetOf, OLD_BATCH_PASSWORD, OLD_PASSWORD, testFamily } from './payments.js'
 import { type RestorableFleet, simulate } from './simulator.js'
 import { NEW_PASSWORD, type Workplace, workplace } from './workplace.js'
 

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import type { UtilityName } from '../../src/clusters/utility.js'
 import { type Answer, HsmFailure } from '../../src/hsm/hsm-client.js'
 import type { startInTerminal } from '../../src/hsm/process/terminal.js'
-import { inTerminal } from '../helpers/played-utilities.js'
+import { inTerminal } from '../helpers/in-process-utilities.js'
 import { ADMIN, ADMIN_PASSWORD, APP, NEW, OLD, SEND, startFleet } from './fleet.js'
 import { recording, replaying, type Turn } from './recording.js'
 

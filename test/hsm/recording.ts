@@ -1,5 +1,5 @@
 import type { Terminal } from '../../src/hsm/process/terminal.js'
-import type { PlayedTerminal } from '../helpers/played-utilities.js'
+import type { PlayedTerminal } from '../helpers/in-process-utilities.js'
 
 /** What a utility printed, and the line that was typed next. */
 export interface Turn {

@@ -3,8 +3,8 @@ import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
 import { commandStore } from '../../src/store/command-store.js'
 import { operatorErrorOf, shownParts } from '../helpers/errors.js'
+import { APP, versionOf } from '../helpers/stores.js'
 import { tempFolders } from '../helpers/temp-folder.js'
-import { APP, versionOf } from '../helpers/versions.js'
 
 const newFolder = tempFolders()
 

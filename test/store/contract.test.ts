@@ -8,11 +8,9 @@ import { commandStore } from '../../src/store/command-store.js'
 import { fileStore } from '../../src/store/file-store.js'
 import { secretsManagerStore } from '../../src/store/secrets-manager/secrets-manager-store.js'
 import type { Store } from '../../src/store/store.js'
-import { MemoryStore } from '../helpers/memory-store.js'
 import { startSecretsServer } from '../helpers/secrets-server.js'
-import { STORE_IDENTITY, STORE_RECIPIENT } from '../helpers/store-key.js'
+import { APP, idOf, MemoryStore, passwordsOf, STORE_IDENTITY, STORE_RECIPIENT, versionOf } from '../helpers/stores.js'
 import { tempFolders } from '../helpers/temp-folder.js'
-import { APP, idOf, passwordsOf, versionOf } from '../helpers/versions.js'
 
 const newFolder = tempFolders()
 const server = await startSecretsServer()

@@ -8,9 +8,8 @@ import { ageBox } from '../../src/store/age-box.js'
 import { fileStore } from '../../src/store/file-store.js'
 import { operatorErrorOf, shownParts } from '../helpers/errors.js'
 import { hasProgram } from '../helpers/has-program.js'
-import { STORE_IDENTITY, STORE_RECIPIENT } from '../helpers/store-key.js'
+import { APP, idOf, passwordsOf, STORE_IDENTITY, STORE_RECIPIENT, versionOf } from '../helpers/stores.js'
 import { tempFolders } from '../helpers/temp-folder.js'
-import { APP, idOf, passwordsOf, versionOf } from '../helpers/versions.js'
 
 const newFolder = tempFolders()
 const box = await ageBox({ recipients: [STORE_RECIPIENT], identity: new Secret(`# comment\n${STORE_IDENTITY}\n`) })

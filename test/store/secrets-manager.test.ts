@@ -12,7 +12,7 @@ import { AwsSecret } from '../../src/store/secrets-manager/aws-secret.js'
 import { type SecretsOptions, secretsManagerStore } from '../../src/store/secrets-manager/secrets-manager-store.js'
 import { operatorErrorOf, shownParts } from '../helpers/errors.js'
 import { type Answer, startSecretsServer } from '../helpers/secrets-server.js'
-import { APP, idOf, passwordsOf, versionOf } from '../helpers/versions.js'
+import { APP, idOf, passwordsOf, versionOf } from '../helpers/stores.js'
 
 const server = await startSecretsServer()
 const aws = server.client()

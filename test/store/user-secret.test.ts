@@ -1,6 +1,5 @@
 import { expect, test } from '@jest/globals'
-import { MemoryStore } from '../helpers/memory-store.js'
-import { APP, idOf, versionOf } from '../helpers/versions.js'
+import { APP, idOf, MemoryStore, versionOf } from '../helpers/stores.js'
 
 test('after 60 rotations a document has four passwords and the last 50 endings', async () => {
   const store = new MemoryStore()

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals'
-import { cmuFamily, OLD_PASSWORD, testFamily } from '../helpers/payments.js'
+import { cmuFamily, OLD_PASSWORD, testFamily } from '../helpers/families.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
 import { APPROVERS, signingFlags } from '../helpers/signers.js'
 import type { Workplace } from '../helpers/workplace.js'

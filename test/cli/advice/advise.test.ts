@@ -17,7 +17,7 @@ import {
   stopped,
   US,
   unreachable,
-} from '../../helpers/scene.js'
+} from '../../helpers/events.js'
 
 const commandsAfter = (events: readonly RotationEvent[], line = lineOf('rotate start')) =>
   advise(play(events), line)?.next.map(({ command }) => command?.replace('lockstep rotate ', ''))

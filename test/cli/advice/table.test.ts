@@ -4,7 +4,7 @@ import { type Command, Parser } from '@oclif/core'
 import { ADVICE, advise, type CommandLine } from '../../../src/cli/advice/advise.js'
 import { EXIT } from '../../../src/common/errors.js'
 import type { Problem } from '../../../src/rotation/problem.js'
-import { APP, begun, change, EU, finished, hsmOf, OWNER, play, run, stopped, US } from '../../helpers/scene.js'
+import { APP, begun, change, EU, finished, hsmOf, OWNER, play, run, stopped, US } from '../../helpers/events.js'
 
 /** Every fact that any problem has. */
 const FACTS = {

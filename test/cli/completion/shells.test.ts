@@ -3,8 +3,8 @@ import { join } from 'node:path'
 import { describe, expect } from '@jest/globals'
 import { testWith } from '../../helpers/has-program.js'
 import { projectPath } from '../../helpers/lockstep.js'
-import { onTerminal } from '../../helpers/lockstep-on-terminal.js'
 import { tempFolders } from '../../helpers/temp-folder.js'
+import { onTerminal } from '../../helpers/terminal.js'
 
 const newFolder = tempFolders()
 

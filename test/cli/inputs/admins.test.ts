@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals'
 import { readAdmins, resolveAdmins } from '../../../src/cli/inputs/admins.js'
 import { Secret } from '../../../src/common/secret.js'
 import type { SecretSource } from '../../../src/secrets/secret-source.js'
-import { ref } from '../../helpers/discovery.js'
+import { ref } from '../../helpers/aws-fixtures.js'
 import { operatorErrorOf } from '../../helpers/errors.js'
 
 const [A, B, C] = ['us-east-1/cluster-aaaaaaaaaaa', 'eu-west-1/cluster-bbbbbbbbbbb', 'cluster-ccccccccccc']

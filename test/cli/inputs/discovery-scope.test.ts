@@ -6,7 +6,7 @@ import { regionCatalogue } from '../../../src/aws/regions.js'
 import { discoveryScope } from '../../../src/cli/inputs/discovery-scope.js'
 import { parseClusterRef } from '../../../src/cli/options/values.js'
 import { scopeForClusters } from '../../../src/clusters/discovery/scope.js'
-import { everywhere, ref, refusalOf } from '../../helpers/discovery.js'
+import { everywhere, ref, refusalOf } from '../../helpers/aws-fixtures.js'
 
 describe('discovery flags', () => {
   test('become a scope, each value once', async () => {

@@ -7,9 +7,8 @@ import { openStore, type StoreFlags, type StoreUse } from '../../../src/cli/inpu
 import { Secret } from '../../../src/common/secret.js'
 import { operatorErrorOf, shownParts } from '../../helpers/errors.js'
 import { startSecretsServer } from '../../helpers/secrets-server.js'
-import { STORE_IDENTITY, STORE_RECIPIENT } from '../../helpers/store-key.js'
+import { APP, passwordsOf, STORE_IDENTITY, STORE_RECIPIENT, versionOf } from '../../helpers/stores.js'
 import { tempFolders } from '../../helpers/temp-folder.js'
-import { APP, passwordsOf, versionOf } from '../../helpers/versions.js'
 
 const newFolder = tempFolders()
 const [RIGHT, WRONG] = ['TEST-SECRET-rïght', 'TEST-SECRET-wrong']

@@ -15,7 +15,7 @@ import {
   US,
   unreachable,
   write,
-} from '../../helpers/scene.js'
+} from '../../helpers/events.js'
 
 const linesOf = (...events: RotationEvent[]): string[] => {
   const lines: string[] = []

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
 import { documentOf } from '../../../src/cli/advice/advise.js'
 import { openListeners } from '../../../src/cli/progress/listeners.js'
-import { begun, lineOf, play, stopped } from '../../helpers/scene.js'
+import { begun, lineOf, play, stopped } from '../../helpers/events.js'
 import { tempFolders } from '../../helpers/temp-folder.js'
 
 const newFolder = tempFolders()

@@ -3,7 +3,7 @@ import { documentOf, exitCodeOf } from '../../../src/cli/advice/advise.js'
 import { Notifier } from '../../../src/cli/progress/notifier.js'
 import type { Notification } from '../../../src/notifications/target.js'
 import type { RotationEvent } from '../../../src/rotation/events.js'
-import { begun, finished, lineOf, play, run, SIGNING_REQUEST, stopped } from '../../helpers/scene.js'
+import { begun, finished, lineOf, play, run, SIGNING_REQUEST, stopped } from '../../helpers/events.js'
 
 const notificationsOf = (...events: RotationEvent[]): Notification[] => {
   const sent: Notification[] = []

@@ -3,7 +3,7 @@ import { renderPlan } from '../../../src/cli/views/plan.js'
 import type { EniIp } from '../../../src/common/ids.js'
 import type { Plan } from '../../../src/rotation/plan.js'
 import { groupsOf } from '../../../src/rotation/targets.js'
-import { APP, EU, US } from '../../helpers/scene.js'
+import { APP, EU, US } from '../../helpers/events.js'
 
 const targets = [US, EU].map((cluster) => ({
   ...cluster,

@@ -17,7 +17,7 @@ import {
   US,
   unreachable,
   write,
-} from '../../helpers/scene.js'
+} from '../../helpers/events.js'
 
 const screenOf = (...events: RotationEvent[]) => renderRotation(play(events), lineOf('rotate start')).split('\n')
 

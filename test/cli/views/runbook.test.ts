@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals'
 import { spawn } from '@lydell/node-pty'
-import { ADMIN_PASSWORD, cmuFamily, OLD_PASSWORD, testFamily } from '../../helpers/payments.js'
+import { ADMIN_PASSWORD, cmuFamily, OLD_PASSWORD, testFamily } from '../../helpers/families.js'
 import { sharedFleet } from '../../helpers/shared-fleet.js'
 import { NEW_PASSWORD, type Workplace } from '../../helpers/workplace.js'
 

@@ -7,7 +7,7 @@ import { AwsCloudHsmApi } from '../../../src/clusters/cloudhsm-api/aws-cloudhsm-
 import type { CallLimits } from '../../../src/clusters/cloudhsm-api/limits.js'
 import type { Place, PlaceApi } from '../../../src/clusters/discovery/ports.js'
 import type { RegionName } from '../../../src/common/ids.js'
-import { fixture } from '../../helpers/fixture-api.js'
+import { fixture } from '../../helpers/aws-fixtures.js'
 import { nocked } from '../../helpers/nocked.js'
 
 nocked()

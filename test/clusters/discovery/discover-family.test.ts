@@ -3,10 +3,8 @@ import { awsInventory } from '../../../src/clusters/aws-inventory.js'
 import type { Cluster } from '../../../src/clusters/cluster.js'
 import { discoverFamily } from '../../../src/clusters/discovery/discover-family.js'
 import type { Sha256 } from '../../../src/common/ids.js'
-import { clusterOf, hsmOf, twoClones } from '../../helpers/clusters.js'
-import { ref } from '../../helpers/discovery.js'
-import { MemoryCache } from '../../helpers/fixture-api.js'
-import { ACCOUNT, MemoryAws } from '../../helpers/memory-aws.js'
+import { MemoryCache, ref } from '../../helpers/aws-fixtures.js'
+import { ACCOUNT, clusterOf, hsmOf, MemoryAws, twoClones } from '../../helpers/clusters.js'
 
 const { a, b } = twoClones()
 const c = clusterOf('c', 'ap-south-1', [hsmOf('c', 2)])

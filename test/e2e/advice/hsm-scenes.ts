@@ -1,5 +1,5 @@
 import { chmod, rm } from 'node:fs/promises'
-import { ADMIN_PASSWORD, OLD_PASSWORD } from '../../helpers/payments.js'
+import { ADMIN_PASSWORD, OLD_PASSWORD } from '../../helpers/families.js'
 import { APPROVERS, keyOf, openssl, QUORUM_AND_MFA, signingFlags } from '../../helpers/signers.js'
 import { EU, EU_1, EU_2, US_1, USER } from '../../helpers/site.js'
 import {

@@ -5,8 +5,8 @@ import type { ClusterId } from '../../../src/common/ids.js'
 import { Secret } from '../../../src/common/secret.js'
 import { holdBeforeChange } from '../../helpers/hold.js'
 import { endedWith } from '../../helpers/lockstep.js'
-import { lockstepOnTerminal } from '../../helpers/lockstep-on-terminal.js'
 import { BATCH_USER, EU, US, USER } from '../../helpers/site.js'
+import { lockstepOnTerminal } from '../../helpers/terminal.js'
 import { COMPLETED, GENERATED, ROLLED_BACK, type Scene, SOURCE_ONLY, type Stage, UNCHANGED } from './scene.js'
 
 const PAUSE = ['--pause-before=canary']

@@ -1,6 +1,6 @@
 import { afterAll, expect, test } from '@jest/globals'
 import type { Target } from '../../../src/hsm/target.js'
-import { playUtilities } from '../../helpers/played-utilities.js'
+import { playUtilities } from '../../helpers/in-process-utilities.js'
 import { A, APP, DONE, failureOf, idsOf, lastHsm, NEW, OLD, SEND, startFleet } from '../fleet.js'
 
 afterAll(playUtilities())

@@ -5,7 +5,22 @@ import { Hsm, type Session } from '../../../src/simulator/hsm/hsm.js'
 import { type StoredPassword, storePassword } from '../../../src/simulator/hsm/password.js'
 import type { HsmReply } from '../../../src/simulator/hsm/status.js'
 import type { User, UserType } from '../../../src/simulator/hsm/user.js'
-import { DOCUMENTED } from '../../helpers/hsm-behaviour.js'
+
+/** As AWS describes it, where it does. */
+const DOCUMENTED: HsmBehaviour = {
+  syncUserExisting: 'overwrite',
+  syncUserMatches: 'id',
+  syncUserOntoLoggedIn: 'deny',
+  userReplicateExisting: 'overwrite',
+  quorumGatesOwnPassword: false,
+  quorumGatesReplicate: true,
+  changeDropsRegistrations: true,
+  tokenSeconds: 600,
+  loginResetsFailures: true,
+  syncResetsFailures: true,
+  loginWithoutSecondFactor: 'refuse',
+  lockoutLimit: 5,
+}
 
 const BEHAVIOUR: HsmBehaviour = { ...DOCUMENTED, syncResetsFailures: false }
 const FAMILY_KEY = randomBytes(32)

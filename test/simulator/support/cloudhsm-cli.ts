@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { playWithPipes } from '../../helpers/played-utilities.js'
+import { playWithPipes } from '../../helpers/in-process-utilities.js'
 import type { RunningFleet } from '../../helpers/simulator.js'
 import { TypedSession } from './typed-session.js'
 

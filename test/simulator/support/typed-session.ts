@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { inTerminal, type PlayedTerminal } from '../../helpers/played-utilities.js'
+import { inTerminal, type PlayedTerminal } from '../../helpers/in-process-utilities.js'
 import type { RunningFleet } from '../../helpers/simulator.js'
 
 const PATIENCE_MS = 20_000

@@ -1,6 +1,6 @@
 import { createRequire } from 'node:module'
+import { endPlayed, playUtilities } from './in-process-utilities.js'
 import { projectPath } from './lockstep.js'
-import { endPlayed, playUtilities } from './played-utilities.js'
 
 /**
  * A program of its own that runs one command of the product after another, each as if it had a process to itself, with the

@@ -1,7 +1,35 @@
 import type { UserKey } from '../../src/common/hsm-user.js'
+import type { ClusterId, RotationId } from '../../src/common/ids.js'
+import { Secret } from '../../src/common/secret.js'
 import { StoreDocument } from '../../src/store/document.js'
 import type { Labels, Store, Version } from '../../src/store/store.js'
 import { archive, type Change, discard, findVersion, labelsOf, promote, put } from '../../src/store/user-secret.js'
+
+/** An identity that opens nothing but the stores of tests: making one for each takes as long as many a test. */
+export const STORE_IDENTITY = 'AGE-SECRET-KEY-1GNLW54N7QNGDZ2H72XA6QMM8PU02E5N7ZM0RN7RMDEGT9S3TTL7SES6M42'
+export const STORE_RECIPIENT = 'age1mhqdq0dj9leltzdnlrsujhg9e39rayyd2ysz239mk29kgh9fc4rs9mw6nx'
+
+export const APP = 'CU:app' as UserKey
+
+export const idOf = (name: string): string => name.padEnd(32, '-')
+
+/** A version with the password `TEST-SECRET-name`. */
+export const versionOf = (name: string, fields: Partial<Version> = {}): Version => ({
+  versionId: idOf(name),
+  password: new Secret(`TEST-SECRET-${name}`),
+  rotationId: 'r-20260301-031500-aaaa' as RotationId,
+  clusters: ['cluster-aaaaaaaaaaa' as ClusterId],
+  createdAt: '2026-03-01T03:15:00.000Z',
+  ...fields,
+})
+
+/** The password under each label that has a version, without `TEST-SECRET-`. */
+export const passwordsOf = async (store: Store, user = APP): Promise<Record<string, string | undefined>> =>
+  Object.fromEntries(
+    Object.entries(await store.read(user)).flatMap(([label, version]) =>
+      version === null ? [] : [[label, version.password?.reveal().replace('TEST-SECRET-', '') ?? 'none']],
+    ),
+  )
 
 /** A store with the rules of the file store. Each call takes effect at once, without timers. */
 export class MemoryStore implements Store {

@@ -1,0 +1,163 @@
+import { readdirSync, readFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import type { Backup as AwsBackup, Cluster as AwsCluster } from '@aws-sdk/client-cloudhsm-v2'
+import { ApiFailure } from '../../src/aws/failure.js'
+import { toBackupRecord, toClusterBackup } from '../../src/clusters/cloudhsm-api/to-backup-record.js'
+import { toCluster } from '../../src/clusters/cloudhsm-api/to-cluster.js'
+import { type ClusterRef, readClusterRef } from '../../src/clusters/cluster.js'
+import { discoverClusters } from '../../src/clusters/discovery/discover-clusters.js'
+import type {
+  BackupRecordCache,
+  CloudHsmApi,
+  DiscoveryScope,
+  Place,
+  PlaceApi,
+} from '../../src/clusters/discovery/ports.js'
+import type { BackupRecord } from '../../src/clusters/lineage/backup.js'
+import type { Discovery, DiscoveryProblem } from '../../src/clusters/lineage/family.js'
+import { type Advice, OperatorError } from '../../src/common/errors.js'
+import type { RegionName } from '../../src/common/ids.js'
+
+type RawCluster = AwsCluster & { Mode?: string }
+type RawBackup = AwsBackup & { BackupArn?: string }
+
+/** What one Region answers. */
+export interface RegionAnswers {
+  Clusters: RawCluster[]
+  Backups: RawBackup[]
+}
+
+const root = join(fileURLToPath(import.meta.url), '../../../../fixtures/aws')
+
+/** The answers of a case of `fixtures/aws`, by Region; each call reads them again. */
+export const fixture = (name: string): Record<string, RegionAnswers> =>
+  Object.fromEntries(
+    readdirSync(join(root, name)).map((file) => [
+      file.replace('.json', ''),
+      JSON.parse(readFileSync(join(root, name, file), 'utf8')) as RegionAnswers,
+    ]),
+  )
+
+/** An API that answers from `answers`, and fails where `failures` says so. */
+export class FixtureApi implements CloudHsmApi {
+  readonly regions: readonly RegionName[]
+  readonly opened: Place[] = []
+  readonly askedBackups: string[] = []
+
+  constructor(
+    private readonly answers: Record<string, RegionAnswers>,
+    private readonly failures: Partial<Record<string, DiscoveryProblem['kind']>> = {},
+    private readonly backupFailures: Partial<Record<string, DiscoveryProblem['kind']>> = {},
+  ) {
+    this.regions = [...new Set([...Object.keys(answers), ...Object.keys(failures)])] as RegionName[]
+  }
+
+  async open(place: Place): Promise<PlaceApi> {
+    this.opened.push(place)
+    const fail = (kind: DiscoveryProblem['kind'] | undefined): void => {
+      if (kind !== undefined) throw new ApiFailure(kind, `made to fail: ${kind}`)
+    }
+    const { Clusters, Backups } = this.answers[place.region] ?? { Clusters: [], Backups: [] }
+    return {
+      describeClusters: async () => {
+        fail(this.failures[place.region])
+        return Clusters.map((cluster) => toCluster({ ...cluster }, place))
+      },
+      describeBackups: async (ids) => {
+        fail(this.backupFailures[place.region])
+        this.askedBackups.push(...ids.map((id) => `${place.region}/${id}`))
+        return Backups.filter(({ BackupId }) => ids.includes(BackupId ?? '')).map((backup) =>
+          toBackupRecord({ ...backup }, place.region),
+        )
+      },
+      everyBackup: async () => {
+        fail(this.backupFailures[place.region])
+        return Backups.map((backup) => toClusterBackup({ ...backup }, place))
+      },
+      close: () => undefined,
+    }
+  }
+}
+
+/** A cache in memory. */
+export class MemoryCache implements BackupRecordCache {
+  constructor(readonly records: BackupRecord[] = []) {}
+
+  async load(): Promise<readonly BackupRecord[]> {
+    return this.records.map((record) => ({ ...record, seen: 'cached' }))
+  }
+
+  async add(records: readonly BackupRecord[]): Promise<void> {
+    this.records.push(...records)
+  }
+}
+
+/** Every Region, default credentials. */
+export const everywhere: DiscoveryScope = { regions: [], profiles: [], targets: [] }
+
+/** What discovery makes of a case of `fixtures/aws`, after `change` has edited its answers. */
+export const discovered = (
+  name: string,
+  change: (answers: Record<string, RegionAnswers>) => void = () => undefined,
+): Promise<Discovery> => {
+  const answers = fixture(name)
+  change(answers)
+  return discoverClusters({ api: new FixtureApi(answers), cache: new MemoryCache() }, everywhere)
+}
+
+/** A reference that is known to be well formed. */
+export const ref = (text: string): ClusterRef => {
+  const read = readClusterRef(text)
+  if (read === null) throw new Error(`not a cluster reference: ${text}`)
+  return read
+}
+
+/** The refusal `act` ends with: code, exit code and message. */
+export const refusalOf = async (
+  act: () => unknown,
+): Promise<{ code: string; exitCode: number; message: string; next: readonly Advice[] }> => {
+  try {
+    await act()
+  } catch (error) {
+    if (!(error instanceof OperatorError)) throw error
+    const { code, exitCode, message, next } = error
+    return { code, exitCode, message, next }
+  }
+  throw new Error('nothing was refused')
+}
+
+/** An endpoint on loopback that answers for several Regions, told apart by the signature's scope. */
+export interface AwsServer extends AsyncDisposable {
+  readonly url: string
+}
+
+/** Regions without answers are denied. */
+export const startAwsServer = async (answers: Record<string, RegionAnswers>): Promise<AwsServer> => {
+  const server = createServer((request, response) => {
+    const chunks: Buffer[] = []
+    request.on('data', (chunk: Buffer) => chunks.push(chunk))
+    request.on('end', () => {
+      const region = /\/([a-z0-9-]+)\/cloudhsm\/aws4_request/.exec(request.headers.authorization ?? '')?.[1] ?? ''
+      const [answer, sent] = [answers[region], JSON.parse(Buffer.concat(chunks).toString() || '{}')]
+      if (answer === undefined) {
+        response.writeHead(400).end(JSON.stringify({ __type: 'AccessDeniedException', message: 'not here' }))
+      } else if (request.headers['x-amz-target'] === 'BaldrApiService.DescribeClusters') {
+        response.end(JSON.stringify({ Clusters: answer.Clusters }))
+      } else {
+        const Backups = answer.Backups.filter(({ BackupId }) => sent.Filters.backupIds.includes(BackupId))
+        response.end(JSON.stringify({ Backups: sent.Shared ? [] : Backups }))
+      }
+    })
+  })
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
+  return {
+    url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+    [Symbol.asyncDispose]: async () => {
+      server.closeAllConnections()
+      await new Promise((resolve) => server.close(resolve))
+    },
+  }
+}

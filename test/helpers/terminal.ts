@@ -1,0 +1,135 @@
+import { spawn } from '@lydell/node-pty'
+import headless from '@xterm/headless'
+import { projectPath } from './lockstep.js'
+
+/** How a run on a terminal ended: everything that reached the screen, byte for byte. */
+export interface EndedOnTerminal {
+  readonly exitCode: number
+  readonly screen: string
+}
+
+interface Place {
+  /** The whole environment beside `PATH` and `TERM`. */
+  readonly env: Readonly<Record<string, string>>
+  readonly cwd: string
+}
+
+/** What is typed, and Enter, once such words are on the screen; null closes the terminal. */
+type Answer = readonly [RegExp, string | null]
+
+/**
+ * Runs `bin/run.js` in a pseudo-terminal, as an operator does.
+ * @param answers in this order
+ */
+export const lockstepOnTerminal = (
+  args: readonly string[],
+  place: Place,
+  answers: readonly Answer[] = [],
+): Promise<EndedOnTerminal> => onTerminal(process.execPath, [projectPath('bin/run.js'), ...args], place, answers)
+
+/** Runs any program so. */
+export const onTerminal = (
+  program: string,
+  args: readonly string[],
+  { env, cwd }: Place,
+  answers: readonly Answer[] = [],
+): Promise<EndedOnTerminal> =>
+  new Promise((resolve) => {
+    const left = [...answers]
+    let screen = ''
+    let seen = 0
+    const pty = spawn(program, [...args], {
+      name: 'xterm-256color',
+      cols: 200,
+      rows: 50,
+      cwd,
+      env: { PATH: process.env['PATH'] ?? '', TERM: 'xterm-256color', ...env },
+    })
+    pty.onData((piece) => {
+      screen += piece
+      const [next] = left
+      if (next === undefined || !next[0].test(screen.slice(seen))) return
+      left.shift()
+      seen = screen.length
+      if (next[1] !== null) pty.write(`${next[1]}\r`)
+      // Its types do not know of it.
+      else (pty as unknown as { destroy(): void }).destroy()
+    })
+    pty.onExit(({ exitCode }) => resolve({ exitCode, screen }))
+  })
+
+/** A program on a terminal, as a person sees it. */
+export interface Screen {
+  /** What it shows. */
+  text(): string
+  /** Waits until it shows that. @returns all that it shows then */
+  until(shown: RegExp): Promise<string>
+  type(text: string): void
+  /** Resolves with the exit code, once everything is on the screen. */
+  readonly ended: Promise<number>
+}
+
+export interface ScreenOptions {
+  readonly env: Readonly<Record<string, string>>
+  readonly cwd: string
+  readonly columns: number
+  readonly rows?: number
+}
+
+/** Runs `bin/run.js` on a terminal of that size. */
+export const lockstepOnScreen = (
+  args: readonly string[],
+  { env, cwd, columns: cols, rows = 24 }: ScreenOptions,
+): Screen => {
+  const terminal = new headless.Terminal({ cols, rows, allowProposedApi: true })
+  const pty = spawn(process.execPath, [projectPath('bin/run.js'), ...args], {
+    name: 'xterm-256color',
+    cols,
+    rows,
+    cwd,
+    env: { PATH: process.env['PATH'] ?? '', TERM: 'xterm-256color', ...env },
+  })
+  const waiting = new Set<() => void>()
+  const text = () => {
+    const { active } = terminal.buffer
+    const lines = Array.from({ length: rows }, (_, row) =>
+      active.getLine(active.viewportY + row)?.translateToString(true),
+    )
+    return lines.join('\n').trimEnd()
+  }
+  pty.onData((piece) =>
+    terminal.write(piece, () => {
+      for (const look of waiting) look()
+    }),
+  )
+  return {
+    text,
+    until: (shown) =>
+      new Promise((resolve) => {
+        const look = () => {
+          if (!shown.test(text())) return
+          waiting.delete(look)
+          resolve(text())
+        }
+        waiting.add(look)
+        look()
+      }),
+    type: (typed) => pty.write(typed),
+    ended: new Promise((resolve) => {
+      pty.onExit(({ exitCode }) => terminal.write('', () => resolve(exitCode)))
+    }),
+  }
+}
+
+/** Does something while this process takes its streams for a terminal of that width. */
+export const asTerminal = async <T>(columns: number, work: () => Promise<T>): Promise<T> => {
+  const streams = [process.stdin, process.stdout, process.stderr]
+  const before = streams.map((stream) => ({ isTTY: stream.isTTY, columns: (stream as { columns?: number }).columns }))
+  for (const stream of streams) Object.assign(stream, { isTTY: true, columns })
+  process.stdin.setRawMode ??= () => process.stdin
+  try {
+    return await work()
+  } finally {
+    for (const [index, stream] of streams.entries()) Object.assign(stream, before[index])
+  }
+}
