@@ -5,7 +5,7 @@ import { sameName, type UserKey } from '../common/hsm-user.js'
 import type { Where } from '../hsm/target.js'
 import { type ApprovalEvent, NotApproved } from './approvals.js'
 import { checkSignatures } from './signature.js'
-import type { Approver, PostedRequest, ProgramSigner } from './signer.js'
+import type { Approver, PostedRequest, ProgramSigner } from './signers.js'
 import { codeOf, describeRequest, digestsOf, type SigningRequest } from './signing-request.js'
 
 const POLL_MS = 500

@@ -6,7 +6,7 @@ import type { ApprovalToken, HsmSession, UnsignedToken } from '../hsm/hsm-client
 import { whereOf } from '../hsm/target.js'
 import { type Approvals, NotApproved, type OpenApprovals, type Subject } from './approvals.js'
 import { collectSignatures, type Signatures } from './collect-signatures.js'
-import type { Approver } from './signer.js'
+import type { Approver } from './signers.js'
 
 /** Who signs what. */
 export interface Signers {

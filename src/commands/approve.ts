@@ -1,6 +1,5 @@
 import { Args } from '@oclif/core'
-import { readRequest } from '../approvals/read-request.js'
-import { signRequest } from '../approvals/sign-request.js'
+import { readRequest, signRequest } from '../approvals/approve.js'
 import { codeOf, formatFacts } from '../approvals/signing-request.js'
 import { BaseCommand } from '../cli/base-command.js'
 import { exitCodes } from '../cli/help/exit-codes.js'

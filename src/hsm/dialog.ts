@@ -1,12 +1,11 @@
 import { setMaxListeners } from 'node:events'
 import { Secret } from '../common/secret.js'
-import { findUnreachable, formatHsms, whereAmong } from './blame.js'
 import { retryBusyAnswer, retryBusyFailure } from './busy.js'
-import { type Answer, HsmFailure, type HsmFailureKind } from './hsm-client.js'
-import { NotUnderstood } from './process/not-understood.js'
+import { type Answer, HsmFailure, type HsmFailureKind, NotUnderstood } from './hsm-client.js'
 import type { Input, Reply } from './process/output.js'
 import type { SessionFolder } from './process/session-folder.js'
-import { TalkBroken, type TerminalTalk } from './process/terminal-talk.js'
+import { NoPrompt, type TerminalDriver } from './process/terminal-driver.js'
+import { findUnreachable, formatHsms, whereAmong } from './reachability.js'
 import { type Target, type Where, whereOf } from './target.js'
 
 export interface Timeouts {
@@ -64,7 +63,7 @@ export class Dialog<Name extends string> {
   #closing: Promise<void> | null = null
 
   constructor(
-    readonly talk: TerminalTalk<Name>,
+    readonly driver: TerminalDriver<Name>,
     readonly options: DialogOptions<Name>,
   ) {
     // All sessions listen to the same signal.
@@ -85,7 +84,7 @@ export class Dialog<Name extends string> {
   /** Runs a login or a write, and repeats it while it's refused as `busy`. The signal only ends the retries. */
   async attempt(targets: readonly Target[], work: () => Promise<Answer>): Promise<Answer> {
     const answer = await this.run(targets, () => retryBusyAnswer(work, this.options.signal))
-    return answer.kind === 'done' ? answer : { ...answer, text: this.talk.redact(answer.text) }
+    return answer.kind === 'done' ? answer : { ...answer, text: this.driver.redact(answer.text) }
   }
 
   /** Runs `work` after all earlier work. If it throws, the session is broken. */
@@ -115,7 +114,7 @@ export class Dialog<Name extends string> {
     const pauseMs = input.hidden ? this.#promptAt + ECHO_OFF_MS - performance.now() : 0
     if (pauseMs > 0) await new Promise((resolve) => setTimeout(resolve, pauseMs))
     this.#requireOpen()
-    this.talk.send(input)
+    this.driver.send(input)
     return this.#listen(prompts, this.options.responseMs, waitingFor)
   }
 
@@ -138,8 +137,8 @@ export class Dialog<Name extends string> {
   }
 
   failure(kind: HsmFailureKind, message: string, where = whereAmong(this.#targets)): HsmFailure {
-    const transcript = [this.talk.transcript(), ...(this.options.logLines?.() ?? [])].join('\n')
-    return new HsmFailure(kind, this.talk.redact(message), where, this.talk.redact(transcript))
+    const transcript = [this.driver.transcript(), ...(this.options.logLines?.() ?? [])].join('\n')
+    return new HsmFailure(kind, this.driver.redact(message), where, this.driver.redact(transcript))
   }
 
   unreachable(target: Target): HsmFailure {
@@ -158,22 +157,22 @@ export class Dialog<Name extends string> {
   }
 
   close(): Promise<void> {
-    this.#closing ??= this.#mustFinish && !this.talk.hasEnded ? this.#closeAfterWrite() : this.#end()
+    this.#closing ??= this.#mustFinish && !this.driver.hasEnded ? this.#closeAfterWrite() : this.#end()
     return this.#closing
   }
 
   async #closeAfterWrite(): Promise<void> {
-    void this.#queue.then(() => this.talk.idle()).then(() => this.#end())
+    void this.#queue.then(() => this.driver.idle()).then(() => this.#end())
   }
 
   async #end(): Promise<void> {
-    await this.talk.close(this.talk.prompt() === this.options.mainPrompt ? 'quit' : null, GOODBYE_MS)
+    await this.driver.close(this.driver.prompt() === this.options.mainPrompt ? 'quit' : null, GOODBYE_MS)
     this.options.folder.remove()
   }
 
   async #listen(prompts: readonly Name[], silenceMs: number, waitingFor?: WaitingFor): Promise<Reply<Name>> {
     const suspects = () => {
-      const known = waitingFor?.(this.talk.lastOutput()) ?? []
+      const known = waitingFor?.(this.driver.lastOutput()) ?? []
       return known.length > 0 ? known : this.#targets
     }
     let isWaiting = true
@@ -188,13 +187,13 @@ export class Dialog<Name extends string> {
     // Each target may take its time, and a program that prints while it retries gets as long again.
     const replyMs = silenceMs * (this.#targets.length + 1)
     try {
-      const reply = await this.talk.expect(prompts, { silenceMs, replyMs, notice }).finally(() => {
+      const reply = await this.driver.expect(prompts, { silenceMs, replyMs, notice }).finally(() => {
         isWaiting = false
       })
       this.#promptAt = performance.now()
       return reply
     } catch (error) {
-      if (!(error instanceof TalkBroken)) throw error
+      if (!(error instanceof NoPrompt)) throw error
       if (error.kind === 'silent') throw await this.diagnose('not-responding', error.message, suspects())
       if (error.kind === 'ended') throw await this.diagnose('disconnected', error.message, suspects())
       throw this.failure('not-understood', error.message)
@@ -203,12 +202,12 @@ export class Dialog<Name extends string> {
 
   #interrupt(failure: HsmFailure): void {
     this.#failure ??= failure
-    this.talk.interrupt(failure)
+    this.driver.interrupt(failure)
   }
 
   #requireOpen(): void {
     if (this.#failure !== null) throw this.#failure
     const isClosed = this.#closing !== null && !this.#mustFinish
-    if (isClosed || this.talk.hasEnded) throw this.failure('disconnected', 'the utility has ended')
+    if (isClosed || this.driver.hasEnded) throw this.failure('disconnected', 'the utility has ended')
   }
 }

@@ -20,10 +20,8 @@ export const logInAdmin = async (run: Run, session: HsmSession, target: Target):
   const user = findUser(users, admin)
   if (user === undefined) throw new ProblemError({ code: 'ADMIN_NOT_FOUND', where, admin: admin.name })
 
-  const signer = user.twoFactor
-    ? run.approvals.mfa({ operation: 'login', target, user, password: null, admin })
-    : undefined
-  if (user.twoFactor && !signer) throw new ProblemError({ code: 'ADMIN_NEEDS_MFA', where, admin: admin.name })
+  const signer = user.mfa ? run.approvals.mfa({ operation: 'login', target, user, password: null, admin }) : undefined
+  if (user.mfa && !signer) throw new ProblemError({ code: 'ADMIN_NEEDS_MFA', where, admin: admin.name })
   const mfa = signer && { ...signer, isQuorumKey: false }
 
   const refusedOn = (refuser: Target) =>

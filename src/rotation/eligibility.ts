@@ -62,7 +62,7 @@ export const staffProblem = (run: Run, user: UserKey, row: HsmUser | null, state
 }
 
 /** On any HSM of the target. */
-export const hasMfa = (row: HsmUser): boolean => row.twoFactor || row.inconsistent.includes('mfa')
+export const hasMfa = (row: HsmUser): boolean => row.mfa || row.inconsistent.includes('mfa')
 
 export const hasQuorumKey = (row: HsmUser): boolean => row.mofnPubKey || row.inconsistent.includes('quorum')
 

@@ -57,10 +57,10 @@ export const setPassword = async (run: OwningRun, job: Job): Promise<void> => {
   })
   if (answer.kind === 'done') {
     const loginFailureCount = row.loginFailureCount === null ? null : 0
-    progress.row = { ...row, locked: false, loginFailureCount, inconsistent: [], twoFactor: mfa !== undefined }
+    progress.row = { ...row, locked: false, loginFailureCount, inconsistent: [], mfa: mfa !== undefined }
     if (progress.sync === 'replicated') progress.sync = 'failed'
     // Whether MFA is registered now decides whether `syncUser` may read from here.
-    if (mfa !== undefined && !row.twoFactor) state.inspection = null
+    if (mfa !== undefined && !row.mfa) state.inspection = null
     await run.gate.clear(row, target)
     return
   }
@@ -100,7 +100,7 @@ const replicationSource = ({ fleet, ownership }: OwningRun, job: Job): Replicati
   const there = origin?.users.find(({ user }) => user === job.user)
   if (ownership.record.direction === 'back' || progress.sync !== 'untried') return null
   if (!origin?.inspection || !state.inspection || origin.error !== null || !there?.verified || !there.row) return null
-  if (progress.row?.twoFactor && !there.row.twoFactor) return null
+  if (progress.row?.mfa && !there.row.mfa) return null
 
   const { userId } = there.row
   const needed = Math.max(origin.inspection.quorum.replicate, state.inspection.quorum.replicate)

@@ -71,12 +71,12 @@ export const logIn = (
   run.sessions.use(job.state.target, async (sessions) => {
     const { target } = job.state
     const admin = run.ports.adminOf(target.clusterId).user
-    const signer = row.twoFactor
+    const signer = row.mfa
       ? run.approvals.mfa({ operation: 'login', target, user: row, password: null, admin })
       : undefined
     const where = whereOf(target)
     const { user } = job
-    if (row.twoFactor && !signer) throw new ProblemError({ code: 'USER_NEEDS_MFA', where, user })
+    if (row.mfa && !signer) throw new ProblemError({ code: 'USER_NEEDS_MFA', where, user })
 
     const session = await sessions.user()
     const login = {

@@ -1,7 +1,7 @@
 import { adminType, findUser, type HsmUser } from '../common/hsm-user.js'
 import type { Target } from '../hsm/target.js'
 import { isLocked } from '../rotation/login-gate.js'
-import type { UserList } from './visit-targets.js'
+import type { UserList } from './list.js'
 
 export type DriftField = 'role' | 'missing' | 'locked' | 'mfa' | 'quorumKey' | 'userId' | 'failedLogins'
 
@@ -46,7 +46,7 @@ export const findDrift = (lists: readonly UserList[], lockoutLimit: number): rea
         role: (row) => adminType(row.type) !== adminType(user.type) || row.inconsistent.includes('role'),
         missing: isPartial,
         locked: (row) => isLocked(row, lockoutLimit),
-        mfa: (row) => row.twoFactor !== user.twoFactor || row.inconsistent.includes('mfa'),
+        mfa: (row) => row.mfa !== user.mfa || row.inconsistent.includes('mfa'),
         quorumKey: (row) => row.mofnPubKey !== user.mofnPubKey || row.inconsistent.includes('quorum'),
         userId: (row) => row.userId !== user.userId,
         failedLogins: (row) => (row.loginFailureCount ?? 0) > 0 && !isLocked(row, lockoutLimit),

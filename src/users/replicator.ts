@@ -5,8 +5,8 @@ import { type Target, type TargetId, whereOf } from '../hsm/target.js'
 import type { LoginGate } from '../rotation/login-gate.js'
 import type { RotationPorts } from '../rotation/ports.js'
 import { ProblemError } from '../rotation/problem.js'
+import type { UserList } from './list.js'
 import type { SyncPlan } from './sync-plan.js'
-import type { UserList } from './visit-targets.js'
 
 export interface ReplicatorPorts extends Pick<RotationPorts, 'adminOf'> {
   readonly gate: LoginGate
@@ -70,8 +70,8 @@ export class Replicator {
     const facts = { where: whereOf(target), admin: admin.name }
     const user = findUser(users, admin)
     if (user === undefined) throw new ProblemError({ code: 'ADMIN_NOT_FOUND', ...facts })
-    const signer = user.twoFactor ? approvals.mfa(this.#subject(target)) : undefined
-    if (user.twoFactor && signer === undefined) throw new ProblemError({ code: 'ADMIN_NEEDS_MFA', ...facts })
+    const signer = user.mfa ? approvals.mfa(this.#subject(target)) : undefined
+    if (user.mfa && signer === undefined) throw new ProblemError({ code: 'ADMIN_NEEDS_MFA', ...facts })
 
     const mfa = signer && { ...signer, isQuorumKey: false }
     const answer = await approved(target, gate.login(this.session, { target, user, password, mfa, isAdmin: true }))

@@ -1,11 +1,12 @@
+import { readClusterRef } from '../clusters/cluster.js'
 import type { UtilityName } from '../clusters/utility.js'
-import { refusal } from '../common/errors.js'
+import { refusal, usageError } from '../common/errors.js'
 import { findUser, type HsmUser, type HsmUserRef, sameName, sameUser, userKey } from '../common/hsm-user.js'
 import { nearest } from '../common/text.js'
 import { type Target, whereOf } from '../hsm/target.js'
-import { ProblemError } from '../rotation/problem.js'
+import { ProblemError, type TargetProblem } from '../rotation/problem.js'
 import { distinctUsers, findName, isPartial } from './drift.js'
-import type { UserList } from './visit-targets.js'
+import type { UserList } from './list.js'
 
 /** Why a user can't be replicated to a target. */
 export type Obstacle =
@@ -77,5 +78,40 @@ const obstacleOn = (utility: UtilityName, user: HsmUser, users: readonly HsmUser
   if (utility === 'cloudhsm-cli') return there === undefined ? null : 'USER_EXISTS'
   if (users.some((other) => other.userId === user.userId && !sameUser(other, user))) return 'USER_ID_TAKEN'
   if (there !== undefined && there.userId !== user.userId) return 'USER_ID_DIFFERS'
-  return [user, there].some((row) => row?.twoFactor || row?.mofnPubKey) ? 'USER_HAS_KEYS' : null
+  return [user, there].some((row) => row?.mfa || row?.mofnPubKey) ? 'USER_HAS_KEYS' : null
+}
+
+/**
+ * The targets that `--from` and `--to` name. Without `--to`, all targets are destinations.
+ * @param problems what AWS's list says against other HSMs and clusters
+ * @throws {OperatorError} `BAD_TARGET` (exit 2); {ProblemError} if one of the problems concerns them
+ */
+export const chooseTargets = (
+  { from, to }: { from: string; to: readonly string[] | undefined },
+  { targets, problems }: { targets: readonly Target[]; problems: readonly TargetProblem[] },
+): Omit<SyncChoice, 'user'> => {
+  const find = (flag: string, value: string): [Target, ...Target[]] => {
+    const id = readClusterRef(value)?.clusterId ?? value
+    const problem = problems.find(({ where }) => [where.clusterId, ...where.hsmIds].some((known) => known === id))
+    if (problem !== undefined) throw new ProblemError(problem)
+    const [first, ...others] = targets.filter((target) => target.id === id || target.clusterId === id)
+    if (first !== undefined) return [first, ...others]
+
+    const cluster = targets.find(({ hsms }) => hsms.some(({ hsmId }) => hsmId === id))
+    throw usageError('BAD_TARGET', `${flag} can't be ${value}`, [
+      cluster === undefined
+        ? `Name one of these: ${targets.map((target) => target.id).join(', ')}.`
+        : `CloudHSM CLI replicates whole clusters. Use ${flag} ${cluster.id}.`,
+    ])
+  }
+
+  const origins = find('--from', from)
+  if (to === undefined && problems[0] !== undefined) throw new ProblemError(problems[0])
+  const destinations = to === undefined ? targets : [...new Set(to.flatMap((value) => find('--to', value)))]
+  if (new Set([...origins, ...destinations]).size < 2) {
+    throw usageError('BAD_TARGET', `there is nowhere to replicate to from ${from}`, [
+      'Name a clone with --destination, and leave the origin out of --to.',
+    ])
+  }
+  return { origins, destinations }
 }

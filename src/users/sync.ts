@@ -1,13 +1,19 @@
 import { OperatorError, refusal } from '../common/errors.js'
+import type { UserKey } from '../common/hsm-user.js'
 import type { ClusterId } from '../common/ids.js'
 import { HsmFailure, type HsmSession } from '../hsm/hsm-client.js'
 import type { Target, TargetId } from '../hsm/target.js'
+import { readRotations } from '../rotation/history.js'
+import type { Journals } from '../rotation/journal/journal.js'
+import type { PendingRecord } from '../rotation/pending-record.js'
 import type { RotationPorts } from '../rotation/ports.js'
 import { ProblemError } from '../rotation/problem.js'
+import { findRecords } from '../rotation/record-store.js'
 import { problemOfFailure } from '../rotation/sessions.js'
+import type { Store } from '../store/store.js'
+import type { UserList } from './list.js'
 import { Replicator, type ReplicatorPorts } from './replicator.js'
 import { planSync, type SyncChoice, type SyncPlan } from './sync-plan.js'
-import type { UserList } from './visit-targets.js'
 
 export interface SyncPorts extends ReplicatorPorts, Pick<RotationPorts, 'client' | 'clock' | 'locks' | 'signal'> {
   /** Throws if a rotation is open on one of the clusters. */
@@ -90,3 +96,28 @@ const listUsers = async (session: HsmSession, targets: readonly Target[]): Promi
   const lists = await session.listUsers()
   return targets.map((target) => ({ target, users: lists.get(target.id) ?? [] }))
 }
+
+interface Sources {
+  /** Without it, only this machine's journals are read. */
+  readonly store: Store | null
+  /** Whose secrets to read, besides those that the store lists. */
+  readonly users: readonly UserKey[]
+  readonly journals: Journals
+  readonly warn: (text: string) => void
+}
+
+/**
+ * A replicated user could bring back a password that an open rotation has already replaced.
+ * @throws {ProblemError} `ROTATION_IN_PROGRESS`
+ */
+export const refuseOpenRotation = async (clusterIds: readonly ClusterId[], sources: Sources): Promise<void> => {
+  const { store, users } = sources
+  const records =
+    store === null ? await openInJournals(sources) : await findRecords(store, [...users, ...(await store.users())])
+  const open = records.find(({ clusters }) => clusters.some(({ clusterId }) => clusterIds.includes(clusterId)))
+  if (open === undefined) return
+  throw new ProblemError({ code: 'ROTATION_IN_PROGRESS', rotationId: open.rotationId, user: open.users[0] as UserKey })
+}
+
+const openInJournals = async ({ journals, warn }: Sources): Promise<readonly PendingRecord[]> =>
+  (await readRotations(journals, warn)).filter(({ begun, finished }) => begun && !finished).map(({ record }) => record)

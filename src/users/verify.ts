@@ -5,7 +5,7 @@ import type { Target } from '../hsm/target.js'
 import type { LoginGate } from '../rotation/login-gate.js'
 import { ProblemError } from '../rotation/problem.js'
 import { isPartial } from './drift.js'
-import { type UserList, type Visited, visitTargets } from './visit-targets.js'
+import { type UserList, type Visited, visitTargets } from './list.js'
 
 /** What one target says to a password. With CloudHSM CLI, one HSM that refuses it makes the whole cluster refuse. */
 export interface Verdict {
@@ -24,7 +24,7 @@ export const verifyPassword = (
     const notChecked = (reason: string): Verdict => ({ target, result: 'not-checked', reason })
     const row = findUser(users, user)
     if (row === undefined || isPartial(row)) return { target, result: 'missing', reason: null }
-    if (row.twoFactor || row.inconsistent.includes('mfa')) return notChecked('the user has MFA')
+    if (row.mfa || row.inconsistent.includes('mfa')) return notChecked('the user has MFA')
     try {
       const answer = await ports.gate.login(session, { target, user: row, password })
       if (answer.kind === 'done') {

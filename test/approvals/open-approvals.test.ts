@@ -1,7 +1,7 @@
 import { expect, jest, test } from '@jest/globals'
 import { type ApprovalEvent, NotApproved, type Subject } from '../../src/approvals/approvals.js'
 import { openApprovals } from '../../src/approvals/open-approvals.js'
-import type { DirectorySigner, ProgramSigner, Signer } from '../../src/approvals/signer.js'
+import type { DirectorySigner, ProgramSigner, Signer } from '../../src/approvals/signers.js'
 import type { SigningRequest } from '../../src/approvals/signing-request.js'
 import { refusal } from '../../src/common/errors.js'
 import { sha256 } from '../../src/common/sha256.js'

@@ -88,7 +88,7 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
     expect(await admin.setPassword(a, alice, NEW, options)).toEqual(DONE)
     expect(await (await open([a])).login(a, alice, NEW, options)).toEqual(DONE)
     expect(calls).toEqual(['sign', 'send', 'sign', 'send'])
-    expect(findUser((await admin.listUsers()).get(a.id) ?? [], alice)).toMatchObject({ twoFactor: true })
+    expect(findUser((await admin.listUsers()).get(a.id) ?? [], alice)).toMatchObject({ mfa: true })
   })
 
   test('if beforeSend throws, nothing is written and the session has ended', async () => {

@@ -19,7 +19,7 @@ test.each<[Partial<HsmUser>, string | null]>([
   [{ loginFailureCount: 4 }, 'failedLogins'],
   [{ loginFailureCount: 5 }, 'locked'],
   [{ locked: true }, 'locked'],
-  [{ twoFactor: true }, 'mfa'],
+  [{ mfa: true }, 'mfa'],
   [{ inconsistent: ['mfa'] }, 'mfa'],
   [{ mofnPubKey: true }, 'quorumKey'],
   [{ inconsistent: ['quorum'] }, 'quorumKey'],

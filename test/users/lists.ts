@@ -1,6 +1,6 @@
 import type { HsmUser } from '../../src/common/hsm-user.js'
 import type { Target } from '../../src/hsm/target.js'
-import type { UserList } from '../../src/users/visit-targets.js'
+import type { UserList } from '../../src/users/list.js'
 
 /** `CU:app` with the ID 3, as CMU lists it. */
 export const app = (changes: Partial<HsmUser> = {}): HsmUser => ({
@@ -8,7 +8,7 @@ export const app = (changes: Partial<HsmUser> = {}): HsmUser => ({
   name: 'app',
   userId: 3,
   mofnPubKey: false,
-  twoFactor: false,
+  mfa: false,
   loginFailureCount: 0,
   locked: null,
   inconsistent: [],

@@ -3,8 +3,7 @@ import type { UtilityName } from '../../src/clusters/utility.js'
 import type { HsmUser } from '../../src/common/hsm-user.js'
 import type { Target } from '../../src/hsm/target.js'
 import type { TargetProblem } from '../../src/rotation/problem.js'
-import { chooseTargets } from '../../src/users/choose-targets.js'
-import { planSync } from '../../src/users/sync-plan.js'
+import { chooseTargets, planSync } from '../../src/users/sync-plan.js'
 import { app, listsOf } from './lists.js'
 
 const plan = (utility: UtilityName, here: HsmUser[], there: HsmUser[], user = here[0] ?? app()) => {
@@ -22,7 +21,7 @@ test.each<[UtilityName, Partial<HsmUser> | null, string | null]>([
   ['cmu', { name: 'other' }, 'USER_ID_TAKEN'],
   ['cmu', { type: 'CO' }, 'USER_ID_TAKEN'],
   ['cmu', { userId: 4 }, 'USER_ID_DIFFERS'],
-  ['cmu', { twoFactor: true }, 'USER_HAS_KEYS'],
+  ['cmu', { mfa: true }, 'USER_HAS_KEYS'],
 ])('with %s, a destination whose user is %j has the obstacle %s', (utility, there, obstacle) => {
   expect(plan(utility, [app()], there === null ? [] : [app(there)]).to).toMatchObject([{ obstacle }])
 })

@@ -268,7 +268,7 @@ const rowOf = (name: string, hsms: readonly Hsm[], isCmu: boolean): HsmUser => {
     userId: isCmu ? id : null,
     mofnPubKey: false,
     loginFailureCount: isCmu ? failures : null,
-    twoFactor: mfa,
+    mfa,
     locked: isCmu ? null : locked === accounts.length,
     inconsistent,
   }

@@ -1,5 +1,5 @@
 import type { UtilityName } from '../../clusters/utility.js'
-import { responseTimeoutMs } from '../../hsm/response-timeout.js'
+import { responseTimeoutMs } from '../../hsm/open-client.js'
 import { parseLockForm } from '../../locks/lock-form.js'
 import type { SomeFlagValues } from '../options/flags.js'
 import type { LockChoice } from './locks.js'

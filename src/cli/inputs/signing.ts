@@ -1,10 +1,7 @@
 import { resolve } from 'node:path'
 import type { OpenApprovals } from '../../approvals/approvals.js'
-import { commandSigner } from '../../approvals/command-signer.js'
-import { directorySigner } from '../../approvals/directory-signer.js'
 import { readPublicKey } from '../../approvals/key-file.js'
 import { openApprovals } from '../../approvals/open-approvals.js'
-import type { Approver, Signer } from '../../approvals/signer.js'
 import {
   parseAdminMfa,
   parseApprover,
@@ -12,6 +9,8 @@ import {
   parseUserMfa,
   type SignerForm,
 } from '../../approvals/signer-form.js'
+import type { Approver, Signer } from '../../approvals/signers.js'
+import { commandSigner, directorySigner } from '../../approvals/signers.js'
 import { type ClusterRef, showClusterRef } from '../../clusters/cluster.js'
 import { usageError } from '../../common/errors.js'
 import { type HsmUserRef, sameName, sameUser, userKey } from '../../common/hsm-user.js'

@@ -4,10 +4,10 @@ import { counted, cutShort } from '../../common/text.js'
 import { renderTable, type TableStyle, tableStyle } from '../../host/terminal/table.js'
 import type { Target } from '../../hsm/target.js'
 import { distinctUsers, findName } from '../../users/drift.js'
+import type { UserList } from '../../users/list.js'
 import type { SyncOutcome } from '../../users/sync.js'
 import type { SyncPlan } from '../../users/sync-plan.js'
 import type { Verdict } from '../../users/verify.js'
-import type { UserList } from '../../users/visit-targets.js'
 
 const BY_CLUSTER = 'CloudHSM CLI reports by cluster. A difference may affect only one of its HSMs.'
 
@@ -37,7 +37,7 @@ const describe = (row: HsmUser | undefined, user: HsmUser): string => {
     adminType(row.type) !== adminType(user.type) && `as ${row.type}`,
     row.loginFailureCount && counted(row.loginFailureCount, 'failed login'),
     row.locked && 'locked',
-    row.twoFactor && 'MFA',
+    row.mfa && 'MFA',
     row.mofnPubKey && 'quorum key',
     ...row.inconsistent.map((attribute) => `${attribute} inconsistent`),
   ]

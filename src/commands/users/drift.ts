@@ -10,7 +10,7 @@ import { userKey } from '../../common/hsm-user.js'
 import { counted } from '../../common/text.js'
 import { whereOf } from '../../hsm/target.js'
 import { distinctUsers, findDrift } from '../../users/drift.js'
-import { visitTargets } from '../../users/visit-targets.js'
+import { visitTargets } from '../../users/list.js'
 
 export default class UsersDrift extends BaseCommand {
   static override summary = 'Find users that differ between HSMs, and say how to fix them.'

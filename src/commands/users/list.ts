@@ -8,7 +8,7 @@ import { flagsOf } from '../../cli/options/flags.js'
 import { renderUsers } from '../../cli/views/users.js'
 import { EXIT } from '../../common/errors.js'
 import { whereOf } from '../../hsm/target.js'
-import { visitTargets } from '../../users/visit-targets.js'
+import { visitTargets } from '../../users/list.js'
 
 export default class UsersList extends BaseCommand {
   static override summary = 'Show the users of all clusters side by side.'

@@ -13,8 +13,8 @@ import { EXIT } from '../../common/errors.js'
 import { parseUserRef, userKey } from '../../common/hsm-user.js'
 import { noteWorkDone } from '../../host/terminal/output.js'
 import { whereOf } from '../../hsm/target.js'
-import { chooseTargets } from '../../users/choose-targets.js'
 import { syncUser } from '../../users/sync.js'
+import { chooseTargets } from '../../users/sync-plan.js'
 
 export default class UsersSync extends BaseCommand {
   static override summary = 'Replicate one user, with whatever password it has, to other HSMs.'

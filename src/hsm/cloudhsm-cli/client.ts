@@ -6,17 +6,16 @@ import type { HsmClient } from '../hsm-client.js'
 import { configPath, installedConfig } from '../installed-config.js'
 import { SessionFolder } from '../process/session-folder.js'
 import { startInTerminal } from '../process/terminal.js'
-import { TerminalTalk } from '../process/terminal-talk.js'
+import { TerminalDriver } from '../process/terminal-driver.js'
 import type { Target } from '../target.js'
 import type { CliDialog } from './commands.js'
+import { findPrompt } from './commands.js'
 import { requireFixedConfig } from './fixed-config.js'
 import { connectFailure, HsmCheck, SeenHsms } from './hsm-check.js'
 import { errorLine } from './json-answer.js'
-import { withoutLog } from './log-lines.js'
+import { loggedErrors, sessionLog, withoutLog } from './log.js'
 import { type CliProgram, inspectCli } from './program.js'
-import { findPrompt } from './prompts.js'
 import { CliSession } from './session.js'
-import { loggedErrors, sessionLog } from './session-log.js'
 
 /**
  * Runs `cloudhsm-cli`, one process for each session. A process outlives lockstep until its command has finished. Then it
@@ -34,7 +33,7 @@ export const cliClient = async (env: NodeJS.ProcessEnv, timeouts: Timeouts): Pro
     const config = folder.write('session.cfg', JSON.stringify(sessionConfig(installed, targets, folder), null, 2))
     const args = interactiveArguments(program, config, targets)
     const terminal = startInTerminal(program, { args, cwd: folder.path, ignoredSignals: ['HUP', 'INT', 'TERM'] })
-    const dialog: CliDialog = new Dialog(new TerminalTalk(terminal, { findPrompt, withoutLog }), {
+    const dialog: CliDialog = new Dialog(new TerminalDriver(terminal, { findPrompt, withoutLog }), {
       ...timeouts,
       folder,
       signal,
@@ -84,7 +83,7 @@ const interactiveArguments = ({ configOption }: CliProgram, config: string, [fir
 
 /** A program that exits before its first prompt says why. */
 const explainStart = async (dialog: CliDialog, targets: readonly Target[], error: unknown): Promise<never> => {
-  const text = dialog.talk.hasEnded ? errorLine(dialog.talk.lastOutput()) : ''
+  const text = dialog.driver.hasEnded ? errorLine(dialog.driver.lastOutput()) : ''
   throw text === '' ? error : await connectFailure(dialog, text, targets)
 }
 

@@ -1,10 +1,10 @@
-import { whereAmong } from '../blame.js'
+import * as z from 'zod'
 import { isBusy, retryBusyFailure } from '../busy.js'
-import type { HsmFailure } from '../hsm-client.js'
+import { type HsmFailure, NotUnderstood } from '../hsm-client.js'
+import { whereAmong } from '../reachability.js'
 import type { Target, TargetId } from '../target.js'
 import { type CliDialog, dataOf, isSuccess, runOn } from './commands.js'
 import { failureText } from './json-answer.js'
-import { parseHsmInfo } from './screens/hsm-info.js'
 
 const HSM_INFO = 'cluster hsm-info'
 
@@ -97,4 +97,19 @@ export const connectFailure = async (
   if (isBusy(text)) return dialog.failure('busy', message, whereAmong(targets))
   if (NOT_ABOUT_HSMS.test(text)) return dialog.failure('not-understood', message, whereAmong(targets))
   return dialog.diagnose('not-responding', message, targets)
+}
+
+const INFO = z.looseObject({
+  hsms: z.array(z.looseObject({ 'serial-number': z.string().regex(/^[^\p{Cc}\p{Cf}]{1,100}$/u) })),
+})
+
+/**
+ * The sorted serial numbers of the HSMs that the program is connected to. Nothing else tells them apart.
+ * Source: AWS CloudHSM User Guide, `cloudhsm_cli-cluster-hsm-info`.
+ * @throws {NotUnderstood}
+ */
+export const parseHsmInfo = (data: unknown): readonly string[] => {
+  const info = INFO.safeParse(data)
+  if (!info.success) throw new NotUnderstood('"cluster hsm-info" does not show a serial number for each HSM')
+  return info.data.hsms.map((hsm) => hsm['serial-number']).sort()
 }

@@ -1,5 +1,5 @@
 import * as z from 'zod'
-import { NotUnderstood } from '../process/not-understood.js'
+import { NotUnderstood } from '../hsm-client.js'
 
 /** What one command printed. */
 export type CliAnswer =

@@ -1,6 +1,6 @@
 import { type OperatorError, refusal } from '../../common/errors.js'
 import { askProgram, cannotRun, findProgram, type Program } from '../process/program.js'
-import { withoutLog } from './log-lines.js'
+import { withoutLog } from './log.js'
 
 export interface CliProgram extends Program {
   /** For example `5.17.1`. If the program doesn't say, it's null and every feature is tried. */

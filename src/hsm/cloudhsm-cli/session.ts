@@ -11,19 +11,24 @@ import type {
   Mfa,
   Quorum,
 } from '../hsm-client.js'
-import { NotUnderstood } from '../process/not-understood.js'
+import { NotUnderstood } from '../hsm-client.js'
 import type { SessionFolder } from '../process/session-folder.js'
 import type { Target, TargetId } from '../target.js'
+import type { CliPrompt } from './commands.js'
 import { type CliDialog, dataOf, requireConnection, runOn } from './commands.js'
 import type { HsmCheck } from './hsm-check.js'
 import { type CliAnswer, parseAnswer } from './json-answer.js'
 import { type CliProgram, tooOldFor } from './program.js'
-import type { CliPrompt } from './prompts.js'
-import { typedUser } from './roles.js'
-import { parseQuorumValues } from './screens/quorum-values.js'
-import { changeResult, loginResult, replicateResult } from './screens/results.js'
-import { parseUserList } from './screens/user-list.js'
-import { parseTokenList, readMfaToken, readQuorumToken, signedMfaToken, signedQuorumToken } from './token-formats.js'
+import { changeResult, loginResult, replicateResult } from './results.js'
+import {
+  parseQuorumValues,
+  parseTokenList,
+  readMfaToken,
+  readQuorumToken,
+  signedMfaToken,
+  signedQuorumToken,
+} from './tokens.js'
+import { parseUserList, typedUser } from './users.js'
 
 /** A quorum token's default lifetime. Source: AWS CloudHSM User Guide, `quorum-auth-chsm-cli`. */
 const TOKEN_SECONDS = 600

@@ -5,8 +5,8 @@ import { installedConfig } from '../installed-config.js'
 import { cannotRun, findProgram } from '../process/program.js'
 import { SessionFolder } from '../process/session-folder.js'
 import { startInTerminal } from '../process/terminal.js'
-import { TerminalTalk } from '../process/terminal-talk.js'
-import { findPrompt } from './prompts.js'
+import { TerminalDriver } from '../process/terminal-driver.js'
+import { findPrompt } from './screens.js'
 import { type CmuDialog, Servers } from './servers.js'
 import { CmuSession } from './session.js'
 
@@ -24,15 +24,21 @@ export const cmuClient = async (env: NodeJS.ProcessEnv, timeouts: Timeouts): Pro
       const config = folder.write('session.cfg', JSON.stringify(deriveSessionConfig(installed, hsms), null, 2))
       // SIGHUP has to end it when lockstep is killed, because it isn't known to exit at the end of its input.
       const terminal = startInTerminal(program, { args: [config], cwd: folder.path, ignoredSignals: ['INT', 'TERM'] })
-      const talk = new TerminalTalk(terminal, { findPrompt })
-      const dialog: CmuDialog = new Dialog(talk, { ...timeouts, folder, signal, port: CMU_PORT, mainPrompt: 'global' })
+      const driver = new TerminalDriver(terminal, { findPrompt })
+      const dialog: CmuDialog = new Dialog(driver, {
+        ...timeouts,
+        folder,
+        signal,
+        port: CMU_PORT,
+        mainPrompt: 'global',
+      })
       const servers = new Servers(dialog, targets)
       try {
         await servers.connect()
         return new CmuSession(dialog, servers)
       } catch (error) {
         await dialog.close()
-        throw cannotRun(program.path, { exitCode: await talk.ended, output: talk.transcript() }) ?? error
+        throw cannotRun(program.path, { exitCode: await driver.ended, output: driver.transcript() }) ?? error
       }
     },
   }

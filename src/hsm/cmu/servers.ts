@@ -1,12 +1,10 @@
-import { formatHsms } from '../blame.js'
 import type { Dialog, WaitingFor } from '../dialog.js'
-import { NotUnderstood } from '../process/not-understood.js'
+import { NotUnderstood } from '../hsm-client.js'
 import type { Reply } from '../process/output.js'
+import { formatHsms } from '../reachability.js'
 import { type Target, whereOf } from '../target.js'
-import { type CmuPrompt, serverOfPrompt } from './prompts.js'
-import { parseBanner } from './screens/banner.js'
-import { lostIn, refusalIn, type ServerName } from './screens/command-result.js'
-import { parseInfoServer } from './screens/info-server.js'
+import { lostIn, refusalIn, type ServerName } from './results.js'
+import { type CmuPrompt, parseBanner, parseInfoServer, serverOfPrompt } from './screens.js'
 
 export type CmuDialog = Dialog<CmuPrompt>
 

@@ -11,15 +11,22 @@ import type {
   Mfa,
   Quorum,
 } from '../hsm-client.js'
-import { NotUnderstood } from '../process/not-understood.js'
+import { NotUnderstood } from '../hsm-client.js'
 import type { SessionFolder } from '../process/session-folder.js'
 import type { Target, TargetId } from '../target.js'
-import type { CmuPrompt } from './prompts.js'
-import { parseResult, parseSyncUser } from './screens/command-result.js'
-import { UserListings } from './screens/list-users.js'
-import { parseMValue, SERVICE } from './screens/m-value.js'
+import { parseResult, parseSyncUser } from './results.js'
+import type { CmuPrompt } from './screens.js'
 import { addressOf, type CmuDialog, type Servers } from './servers.js'
-import { approvalFile, readMfaToken, readQuorumToken, signedMfaToken, validitiesOf } from './token-formats.js'
+import {
+  approvalFile,
+  parseMValue,
+  readMfaToken,
+  readQuorumToken,
+  SERVICE,
+  signedMfaToken,
+  validitiesOf,
+} from './tokens.js'
+import { UserListings } from './users.js'
 
 /** A quorum token's default lifetime. Source: AWS CloudHSM User Guide, quorum authentication. */
 const TOKEN_SECONDS = 600
@@ -119,7 +126,7 @@ export class CmuSession implements HsmSession {
 
   async close(): Promise<void> {
     // Only global mode understands `quit`.
-    if (this.dialog.talk.prompt() === 'server') {
+    if (this.dialog.driver.prompt() === 'server') {
       await this.dialog.run(this.servers.targets, () => this.servers.selectAll()).catch(() => undefined)
     }
     await this.dialog.close()

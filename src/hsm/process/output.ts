@@ -1,4 +1,4 @@
-import { plainText, withPlainLineEnds } from './plain-text.js'
+import { stripVTControlCharacters } from 'node:util'
 
 /** How a utility's output is read. */
 export interface Syntax<Name extends string> {
@@ -146,3 +146,13 @@ const withoutEcho = (text: string, typed: string | undefined): string => {
   const body = text.startsWith(' ') ? text.slice(1) : text
   return body.startsWith(`${typed}\n`) ? body.slice(typed.length + 1) : text
 }
+
+/** Removes terminal sequences and control characters, except tab and line feed. */
+export const plainText = (text: string): string => {
+  const plain = text.includes('\u001b') || text.includes('\u009b') ? stripVTControlCharacters(text) : text
+  // biome-ignore lint/suspicious/noControlCharactersInRegex: removing them is the point
+  return plain.replace(/[\u0000-\u0008\u000b-\u001f\u007f-\u009f]/g, '')
+}
+
+/** Removes only the carriage returns before line feeds. */
+export const withPlainLineEnds = (text: string): string => text.replace(/\r+\n/g, '\n')

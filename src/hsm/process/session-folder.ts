@@ -3,7 +3,7 @@ import { readdir, rm, stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { isRunning } from '../../host/process-identity.js'
-import { NotUnderstood } from './not-understood.js'
+import { NotUnderstood } from '../hsm-client.js'
 
 const PREFIX = 'lockstep-session-'
 /** By then no utility needs its files, however long it outlived lockstep. */

@@ -1,11 +1,11 @@
 import { expect, test } from '@jest/globals'
+import { findPrompt } from '../../../src/hsm/cloudhsm-cli/commands.js'
+import { parseHsmInfo } from '../../../src/hsm/cloudhsm-cli/hsm-check.js'
 import { failureText, parseAnswer } from '../../../src/hsm/cloudhsm-cli/json-answer.js'
-import { findPrompt } from '../../../src/hsm/cloudhsm-cli/prompts.js'
-import { parseHsmInfo } from '../../../src/hsm/cloudhsm-cli/screens/hsm-info.js'
-import { parseQuorumValues } from '../../../src/hsm/cloudhsm-cli/screens/quorum-values.js'
-import { changeResult, loginResult, replicateResult } from '../../../src/hsm/cloudhsm-cli/screens/results.js'
-import { parseUserList } from '../../../src/hsm/cloudhsm-cli/screens/user-list.js'
-import { NotUnderstood } from '../../../src/hsm/process/not-understood.js'
+import { changeResult, loginResult, replicateResult } from '../../../src/hsm/cloudhsm-cli/results.js'
+import { parseQuorumValues } from '../../../src/hsm/cloudhsm-cli/tokens.js'
+import { parseUserList } from '../../../src/hsm/cloudhsm-cli/users.js'
+import { NotUnderstood } from '../../../src/hsm/hsm-client.js'
 
 const json = (data: unknown, code = 0): string => JSON.stringify({ error_code: code, data }, null, 2)
 const failed = (data: unknown) => ({ kind: 'answered', errorCode: 1, data }) as const
@@ -52,13 +52,13 @@ test('the text of a failure is one line', () => {
 })
 
 test.each<[object, object[]]>([
-  [{ quorum: undefined }, [{ type: 'CU', name: 'app', mofnPubKey: false, twoFactor: false, locked: false }]],
+  [{ quorum: undefined }, [{ type: 'CU', name: 'app', mofnPubKey: false, mfa: false, locked: false }]],
   [{ role: 'admin', quorum: ENABLED }, [{ type: 'CO', mofnPubKey: true, inconsistent: [] }]],
-  [{ role: 'crypto_user', locked: 'true', mfa: ENABLED }, [{ type: 'CU', twoFactor: true, locked: true }]],
+  [{ role: 'crypto_user', locked: 'true', mfa: ENABLED }, [{ type: 'CU', mfa: true, locked: true }]],
   [{ role: 'unactivated-admin' }, [{ type: 'PRECO' }]],
   [{ role: 'internal(APPLIANCE_USER)' }, [{ type: 'AU' }]],
   [{ locked: 'inconsistent' }, [{ locked: true, inconsistent: ['locked'] }]],
-  [{ mfa: [{ status: 'inconsistent' }] }, [{ twoFactor: true, inconsistent: ['mfa'] }]],
+  [{ mfa: [{ status: 'inconsistent' }] }, [{ mfa: true, inconsistent: ['mfa'] }]],
   [{ quorum: [{ status: 'inconsistent' }] }, [{ inconsistent: ['quorum'] }]],
   [{ 'cluster-coverage': 'inconsistent' }, [{ inconsistent: ['cluster-coverage'] }]],
   [{ role: 'inconsistent' }, [{ type: 'CO', inconsistent: ['role'] }, { type: 'CU' }]],

@@ -1,11 +1,9 @@
 import { expect, test } from '@jest/globals'
-import { findPrompt, serverOfPrompt } from '../../../src/hsm/cmu/prompts.js'
-import { parseBanner } from '../../../src/hsm/cmu/screens/banner.js'
-import { parseResult, parseSyncUser, refusalIn } from '../../../src/hsm/cmu/screens/command-result.js'
-import { parseInfoServer } from '../../../src/hsm/cmu/screens/info-server.js'
-import { UserListings } from '../../../src/hsm/cmu/screens/list-users.js'
-import { parseMValue } from '../../../src/hsm/cmu/screens/m-value.js'
-import { NotUnderstood } from '../../../src/hsm/process/not-understood.js'
+import { parseResult, parseSyncUser, refusalIn } from '../../../src/hsm/cmu/results.js'
+import { findPrompt, parseBanner, parseInfoServer, serverOfPrompt } from '../../../src/hsm/cmu/screens.js'
+import { parseMValue } from '../../../src/hsm/cmu/tokens.js'
+import { UserListings } from '../../../src/hsm/cmu/users.js'
+import { NotUnderstood } from '../../../src/hsm/hsm-client.js'
 
 const SERVER = { serverId: 0, label: '10.0.2.9' }
 
@@ -23,7 +21,7 @@ test('the columns of listUsers are separated by blanks or tabs, and each server 
     '    User Id             User Type       User Name           MofnPubKey    LoginFailureCnt         2FA',
     '         4\t\tCU              app_crypto               YES               3              YES',
   ]
-  const user = { userId: 4, type: 'CU', name: 'app_crypto', mofnPubKey: true, loginFailureCount: 3, twoFactor: true }
+  const user = { userId: 4, type: 'CU', name: 'app_crypto', mofnPubKey: true, loginFailureCount: 3, mfa: true }
   const users = [{ ...user, locked: null, inconsistent: [] }]
   expect(read(listing(rows, 1) + listing(rows, 1, 1)).close()).toEqual([
     { ...SERVER, users },

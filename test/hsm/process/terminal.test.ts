@@ -1,7 +1,6 @@
 import { tmpdir } from 'node:os'
 import { expect, test } from '@jest/globals'
-import { EndMark } from '../../../src/hsm/process/end-mark.js'
-import { startInTerminal } from '../../../src/hsm/process/terminal.js'
+import { EndMark, startInTerminal } from '../../../src/hsm/process/terminal.js'
 
 const run = (command: string) =>
   new Promise<{ output: string; exitCode: number }>((resolve) => {

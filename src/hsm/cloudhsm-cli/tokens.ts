@@ -1,6 +1,5 @@
 import * as z from 'zod'
-import type { ApproverSignature, UnsignedToken } from '../hsm-client.js'
-import { NotUnderstood } from '../process/not-understood.js'
+import { type ApproverSignature, NotUnderstood, type UnsignedToken } from '../hsm-client.js'
 
 const digest = z.string().regex(/^[A-Za-z0-9+/]{43}=$/, 'expected a SHA-256 digest in base64')
 
@@ -74,4 +73,19 @@ export const parseTokenList = (data: unknown): readonly ListedToken[] => {
     service,
     seconds,
   }))
+}
+
+const count = z.union([z.int().nonnegative(), z.string().regex(/^\d+$/).transform(Number)])
+/** One page prints numbers, another objects around them. */
+const VALUES = z.looseObject({
+  user: z.union([count, z.looseObject({ value: count }).transform(({ value }) => value)]),
+})
+
+/**
+ * How many admins must approve a change to users. 0 if the answer doesn't say.
+ * Source: AWS CloudHSM User Guide, `cloudhsm_cli-qm-token-list-qm`.
+ */
+export const parseQuorumValues = (data: unknown): number => {
+  const values = VALUES.safeParse(data)
+  return values.success ? values.data.user : 0
 }

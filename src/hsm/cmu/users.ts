@@ -1,6 +1,6 @@
-import { type HsmUser, type HsmUserType, userKey } from '../../../common/hsm-user.js'
-import { NotUnderstood } from '../../process/not-understood.js'
-import { plainText } from '../../process/plain-text.js'
+import { type HsmUser, type HsmUserType, userKey } from '../../common/hsm-user.js'
+import { NotUnderstood } from '../hsm-client.js'
+import { plainText } from '../process/output.js'
 
 export interface ServerListing {
   readonly serverId: number
@@ -130,14 +130,14 @@ class OpenListing {
 
 const parseRow = (line: string): HsmUser => {
   // Not `\s`: it takes a no-break space and its like for the end of a name.
-  const [id = '', type = '', name = '', mofnPubKey, failures, twoFactor, ...rest] = line
+  const [id = '', type = '', name = '', mofnPubKey, failures, mfa, ...rest] = line
     .split(/[ \t]+/)
     .filter((column) => column !== '')
   const wellFormed =
     /^\d+$/.test(id) &&
     TYPES.includes(type) &&
     isYesNo(mofnPubKey) &&
-    isYesNo(twoFactor) &&
+    isYesNo(mfa) &&
     /^\d+$/.test(failures ?? '') &&
     rest.length === 0
   if (!wellFormed)
@@ -148,7 +148,7 @@ const parseRow = (line: string): HsmUser => {
     name,
     mofnPubKey: mofnPubKey === 'YES',
     loginFailureCount: Number(failures),
-    twoFactor: twoFactor === 'YES',
+    mfa: mfa === 'YES',
     locked: null,
     inconsistent: [],
   }

@@ -1,10 +1,9 @@
 import * as z from 'zod'
-import { isBusy } from '../../busy.js'
-import type { Answer, RefusalReason } from '../../hsm-client.js'
-import { NotUnderstood } from '../../process/not-understood.js'
-import { type CliAnswer, failureText } from '../json-answer.js'
-import { type CliRole, sameRole } from '../roles.js'
-import { inconsistentKeys, LISTED_USER } from './user-list.js'
+import { isBusy } from '../busy.js'
+import type { Answer, RefusalReason } from '../hsm-client.js'
+import { NotUnderstood } from '../hsm-client.js'
+import { type CliAnswer, failureText } from './json-answer.js'
+import { type CliRole, inconsistentKeys, LISTED_USER, sameRole } from './users.js'
 
 export interface TypedUser {
   readonly name: string

@@ -1,10 +1,9 @@
 import { type Input, MAX_TRANSCRIPT, Output, type Reply, type Syntax } from './output.js'
-import { Redactor } from './redactor.js'
 import type { Terminal } from './terminal.js'
 
 /** No expected prompt came. */
-export class TalkBroken extends Error {
-  override readonly name = 'TalkBroken'
+export class NoPrompt extends Error {
+  override readonly name = 'NoPrompt'
 
   constructor(
     readonly kind: 'silent' | 'ended' | 'unexpected-prompt' | 'endless',
@@ -34,7 +33,7 @@ const FROZEN_MS = 1_000
  * Waits for a prompt, types one line and waits for the next prompt. There is no type-ahead, because a utility reads
  * leftover input as the answer to its next question.
  */
-export class TerminalTalk<Name extends string> {
+export class TerminalDriver<Name extends string> {
   /** The exit code, once the program has ended. */
   readonly ended: Promise<number>
   readonly #redactor = new Redactor()
@@ -97,7 +96,7 @@ export class TerminalTalk<Name extends string> {
     if (!this.hasEnded) this.terminal.type(`${input.line}\r`)
   }
 
-  /** @throws {TalkBroken} or the error of `interrupt` */
+  /** @throws {NoPrompt} or the error of `interrupt` */
   async expect(prompts: readonly Name[], { silenceMs, replyMs, notice }: Limits): Promise<Reply<Name>> {
     let pendingNotice = notice
     let waitedMs = 0
@@ -105,8 +104,8 @@ export class TerminalTalk<Name extends string> {
     for (;;) {
       const reply = this.#replyAt(prompts)
       if (reply !== null) return reply
-      if (silentMs >= silenceMs) throw new TalkBroken('silent', `no response within ${silenceMs / 1000} s`)
-      if (waitedMs >= replyMs) throw new TalkBroken('endless', `the utility didn't finish within ${replyMs / 1000} s`)
+      if (silentMs >= silenceMs) throw new NoPrompt('silent', `no response within ${silenceMs / 1000} s`)
+      if (waitedMs >= replyMs) throw new NoPrompt('endless', `the utility didn't finish within ${replyMs / 1000} s`)
       if (pendingNotice !== undefined && silentMs >= pendingNotice.afterMs) {
         pendingNotice.call(silenceMs - silentMs)
         pendingNotice = undefined
@@ -146,11 +145,11 @@ export class TerminalTalk<Name extends string> {
 
   #replyAt(prompts: readonly Name[]): Reply<Name> | null {
     if (this.#interruption !== null) throw this.#interruption
-    if (this.#output.isTooLong) throw new TalkBroken('endless', 'the utility printed more than any answer takes')
+    if (this.#output.isTooLong) throw new NoPrompt('endless', 'the utility printed more than any answer takes')
     const reply = this.#output.reply()
-    if (reply === null && this.hasEnded) throw new TalkBroken('ended', `the utility ended (exit ${this.#exitCode})`)
+    if (reply === null && this.hasEnded) throw new NoPrompt('ended', `the utility ended (exit ${this.#exitCode})`)
     if (reply === null || prompts.includes(reply.prompt)) return reply
-    throw new TalkBroken('unexpected-prompt', `the utility asked for something unexpected (${reply.prompt})`)
+    throw new NoPrompt('unexpected-prompt', `the utility asked for something unexpected (${reply.prompt})`)
   }
 
   /** Waits for output, but at most `ms`. @returns the time that counts as waited */
@@ -164,5 +163,37 @@ export class TerminalTalk<Name extends string> {
     clearTimeout(timer)
     const elapsedMs = performance.now() - startedAt
     return elapsedMs < FROZEN_MS ? elapsedMs : 0
+  }
+}
+
+/** Parts of a secret of this length are removed too, because echoes get cut and lines get wrapped. */
+const PIECE = 8
+
+/** Removes typed secrets from what is shown later. */
+export class Redactor {
+  readonly #pieces = new Set<string>()
+
+  add(secret: string): void {
+    const length = Math.min(PIECE, secret.length)
+    if (length === 0) return
+    for (let at = 0; at + length <= secret.length; at += 1) this.#pieces.add(secret.slice(at, at + length))
+  }
+
+  redact(text: string): string {
+    const found: { from: number; to: number }[] = []
+    for (const piece of this.#pieces) {
+      for (let at = text.indexOf(piece); at >= 0; at = text.indexOf(piece, at + 1)) {
+        found.push({ from: at, to: at + piece.length })
+      }
+    }
+    if (found.length === 0) return text
+    let result = ''
+    let end = 0
+    // Pieces that overlap are one secret.
+    for (const { from, to } of found.sort((a, b) => a.from - b.from)) {
+      if (from >= end) result += `${text.slice(end, from)}[secret]`
+      end = Math.max(end, to)
+    }
+    return result + text.slice(end)
   }
 }

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, jest, test } from '@jest/globals'
-import { withoutLog } from '../../../src/hsm/cloudhsm-cli/log-lines.js'
-import { findPrompt } from '../../../src/hsm/cloudhsm-cli/prompts.js'
-import { TerminalTalk } from '../../../src/hsm/process/terminal-talk.js'
+import { findPrompt } from '../../../src/hsm/cloudhsm-cli/commands.js'
+import { withoutLog } from '../../../src/hsm/cloudhsm-cli/log.js'
+import { TerminalDriver } from '../../../src/hsm/process/terminal-driver.js'
 
 const PROMPT = 'aws-cloudhsm > '
 const LOG_LINE = '2026-11-29T02:31:02.150Z INFO  [793] ThreadId(5) [cloudhsm_provider::hsm1] Retrying > \r\n'
@@ -10,28 +10,28 @@ const LIMITS = { silenceMs: 6_000, replyMs: 12_000 }
 beforeEach(() => void jest.useFakeTimers())
 afterEach(() => void jest.useRealTimers())
 
-/** A talk with a program that prints what the test says. */
+/** A driver with a program that prints what the test says. */
 const startTalk = () => {
   const onOutput = jest.fn<(listener: (piece: string) => void) => void>()
   const terminal = { type: jest.fn(), kill: jest.fn(), onExit: jest.fn(), onOutput }
-  const talk = new TerminalTalk(terminal, { findPrompt, withoutLog })
-  return { talk, print: (piece: string) => onOutput.mock.calls[0]?.[0](piece) }
+  const driver = new TerminalDriver(terminal, { findPrompt, withoutLog })
+  return { driver, print: (piece: string) => onOutput.mock.calls[0]?.[0](piece) }
 }
 
 test.each([
   ['only logs', LOG_LINE, 'silent'],
   ['prints without end', 'retrying\r\n', 'endless'],
 ])('a program that %s is given up', async (_, line, kind) => {
-  const { talk, print } = startTalk()
+  const { driver, print } = startTalk()
   setInterval(() => print(line), 100)
-  const broken = talk.expect(['command'], LIMITS).catch((error: unknown) => error)
+  const broken = driver.expect(['command'], LIMITS).catch((error: unknown) => error)
   await jest.advanceTimersByTimeAsync(13_000)
   expect(await broken).toMatchObject({ kind })
 })
 
 test("time in which this process was frozen doesn't count as silence", async () => {
-  const { talk, print } = startTalk()
-  const reply = talk.expect(['command'], LIMITS)
+  const { driver, print } = startTalk()
+  const reply = driver.expect(['command'], LIMITS)
   const { now } = performance
   jest.spyOn(performance, 'now').mockImplementation(() => now() + 60_000)
   await jest.advanceTimersByTimeAsync(1_000)
@@ -40,31 +40,31 @@ test("time in which this process was frozen doesn't count as silence", async () 
 })
 
 test('a line without end is given up at once', async () => {
-  const { talk, print } = startTalk()
+  const { driver, print } = startTalk()
   print('x'.repeat(70_000))
-  await expect(talk.expect(['command'], LIMITS)).rejects.toMatchObject({ kind: 'endless' })
+  await expect(driver.expect(['command'], LIMITS)).rejects.toMatchObject({ kind: 'endless' })
 })
 
 test('a long answer is passed on as it arrives, and the transcript keeps its end', async () => {
-  const { talk, print } = startTalk()
+  const { driver, print } = startTalk()
   const rows = Array.from({ length: 10_000 }, (_, index) => `row ${index} ${'.'.repeat(20)}`)
   const taken: string[] = []
-  talk.send({ line: 'list', take: (lines) => taken.push(lines) })
+  driver.send({ line: 'list', take: (lines) => taken.push(lines) })
   for (const piece of `${rows.join('\r\n')}\r\n${PROMPT}`.match(/.{1,4095}/gs) ?? []) print(piece)
   expect(taken.join('')).toBe(`${rows.join('\n')}\n`)
-  expect((await talk.expect(['command'], LIMITS)).text).not.toContain('row 0 ')
-  expect(talk.transcript().split('\n').slice(-3, -1)).toEqual(rows.slice(-2))
+  expect((await driver.expect(['command'], LIMITS)).text).not.toContain('row 0 ')
+  expect(driver.transcript().split('\n').slice(-3, -1)).toEqual(rows.slice(-2))
 })
 
 test("a thread's panic after a prompt doesn't hide the prompt", async () => {
-  const { talk, print } = startTalk()
+  const { driver, print } = startTalk()
   const panic = "\r\nthread '<unnamed>' panicked at src/rolling.rs:499:53:\r\nfailed to create appender\r\n"
   for (const character of `${PROMPT}${panic}${LOG_LINE}`) print(character)
-  expect((await talk.expect(['command'], LIMITS)).text).toBe('')
+  expect((await driver.expect(['command'], LIMITS)).text).toBe('')
 })
 
 test("the main thread's panic stays in the transcript", () => {
-  const { talk, print } = startTalk()
+  const { driver, print } = startTalk()
   print("thread 'main' panicked at src/main.rs:1:2:\nno terminal\n")
-  expect(talk.transcript()).toContain('no terminal')
+  expect(driver.transcript()).toContain('no terminal')
 })

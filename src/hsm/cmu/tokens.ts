@@ -1,8 +1,7 @@
 import * as z from 'zod'
 import type { HsmId } from '../../common/ids.js'
 import { sha256 } from '../../common/sha256.js'
-import type { ApproverSignature, UnsignedToken } from '../hsm-client.js'
-import { NotUnderstood } from '../process/not-understood.js'
+import { type ApproverSignature, NotUnderstood, type UnsignedToken } from '../hsm-client.js'
 
 /** A quorum token holds a record for each HSM, and is signed as a whole. Source: AWS CloudHSM User Guide, quorum authentication. */
 export const readQuorumToken = (file: Uint8Array): UnsignedToken => ({
@@ -69,4 +68,23 @@ const LISTED = /^Service:(\d+)\n[\s\S]*?^User:(.*)\n[\s\S]*?^Token Validity: (\d
 export const validitiesOf = (text: string, admin: string, service: number): readonly number[] =>
   [...text.matchAll(LISTED)].flatMap(([, number, user, seconds]) =>
     Number(number) === service && user?.trim().toLowerCase() === admin.toLowerCase() ? [Number(seconds)] : [],
+  )
+
+/**
+ * Service 3 covers creating, deleting and changing users. AWS doesn't document service 2, but the vendor's published
+ * source calls it cloning, so it may apply to `syncUser`.
+ */
+export const SERVICE = { change: 3, replicate: 2 } as const
+
+const LINE = /^\s*MValue of service (\d+)\[\w*\] on server (\d+) : \[(\d+)\]\s*$/gm
+
+/**
+ * Reads the reply of `getMValue <service>`: approvals needed, by server ID. A server without a readable line is left out.
+ * Source: AWS CloudHSM User Guide, quorum authentication, `getMValue`.
+ */
+export const parseMValue = (text: string, service: number): ReadonlyMap<number, number> =>
+  new Map(
+    [...text.matchAll(LINE)]
+      .filter((match) => Number(match[1]) === service)
+      .map((match) => [Number(match[2]), Number(match[3])]),
   )

@@ -1,10 +1,85 @@
 import { access, constants, lstat, mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { usageError } from '../common/errors.js'
+import { refusal, usageError } from '../common/errors.js'
 import { fileTrouble, UnfitFile } from '../host/files/trouble.js'
 import { writeAtomically } from '../host/files/write-atomically.js'
-import type { DirectorySigner } from './signer.js'
-import { CLOSED, describeRequest, formatRequest, type SigningRequest } from './signing-request.js'
+import { childEnvironment } from '../host/shell/child-environment.js'
+import { runShell } from '../host/shell/run-shell.js'
+import type { NamedKey } from './signature.js'
+import { CLOSED, codeOf, describeRequest, formatRequest, type SigningRequest } from './signing-request.js'
+
+/** `command:CMD`. */
+export interface ProgramSigner {
+  /**
+   * @returns what the program printed for all digests, not yet checked
+   * @throws {OperatorError} `SIGNER_FAILED`, also soon after `signal` aborts
+   */
+  sign(request: SigningRequest, name: string, signal: AbortSignal): Promise<Uint8Array>
+}
+
+/** `dir:DIR`. Approvers who share a directory share this object. */
+export interface DirectorySigner {
+  /**
+   * @param token the file as the utility wrote it
+   * @throws {OperatorError} `REQUEST_UNWRITABLE`
+   */
+  post(request: SigningRequest, token: Uint8Array): Promise<PostedRequest>
+}
+
+/** A signing request that people can find. Its methods never throw. */
+export interface PostedRequest {
+  readonly folder: string
+  /** The content of each `NAME.sig` by NAME, not yet checked. */
+  answers(): Promise<ReadonlyMap<string, Uint8Array>>
+  /** Marks the request as one that needs no more signatures. */
+  close(reason: 'signed' | 'expired' | 'canceled'): Promise<void>
+}
+
+export type Signer = ProgramSigner | DirectorySigner
+
+/** An admin who approves, or the owner of an MFA key. */
+export interface Approver extends NamedKey {
+  readonly signer: Signer
+}
+
+/** For one signature. A person may have to touch a key. */
+const TIMEOUT_MS = 60_000
+const LARGEST_OUTPUT = 16 * 1024
+
+/** Runs `command` once for each digest, which it reads from stdin. It prints the signature. */
+export const commandSigner = (command: string): ProgramSigner => ({
+  sign: async (request, name, signal) => {
+    const outputs: Buffer[] = []
+    for (const { hsmId, sha256 } of request.digests) {
+      const env = {
+        ...childEnvironment(process.env),
+        LOCKSTEP_REQUEST_SENTENCE: describeRequest(request),
+        LOCKSTEP_REQUEST_CODE: codeOf(request),
+        LOCKSTEP_REQUEST_ROTATION: request.rotationId ?? '',
+        LOCKSTEP_REQUEST_KIND: request.kind,
+        LOCKSTEP_REQUEST_OPERATION: request.operation,
+        LOCKSTEP_REQUEST_USER: request.user,
+        LOCKSTEP_REQUEST_REGION: request.region,
+        LOCKSTEP_REQUEST_CLUSTER: request.clusterId,
+        LOCKSTEP_REQUEST_HSM: hsmId ?? '',
+        LOCKSTEP_REQUEST_REQUESTER: request.requester,
+        LOCKSTEP_REQUEST_APPROVER: name,
+        LOCKSTEP_REQUEST_EXPIRES: request.expiresAt,
+      }
+      const input = Buffer.from(sha256, 'hex')
+      const limits = { timeoutMs: TIMEOUT_MS, largest: LARGEST_OUTPUT, signal }
+      const { ending, stdout } = await runShell(command, { env, input, ...limits })
+      if (ending !== null) throw signerFailed(ending)
+      outputs.push(stdout)
+    }
+    return Buffer.concat(outputs)
+  },
+})
+
+export const signerFailed = (ending: string) =>
+  refusal('SIGNER_FAILED', `the signing command ${ending}`, [
+    'It must read 32 bytes from stdin and print their signature, without prompting.',
+  ])
 
 /** Each of at most 32 HSMs needs 345 bytes. */
 const LARGEST_ANSWER = 16 * 1024

@@ -1,3 +1,7 @@
+import { closeSync, fstatSync, openSync, readdirSync, readSync } from 'node:fs'
+import { join } from 'node:path'
+import { plainText } from '../process/output.js'
+
 const COLOR = String.raw`\u001b\[[\d;]*m`
 const TIME = String.raw`\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z`
 const LEVEL = '(?:ERROR|WARN|INFO|DEBUG|TRACE)'
@@ -23,3 +27,34 @@ const UNFINISHED = new RegExp(String.raw`${PANIC}[^\n]*:\r*\n$`)
  * @returns null if it ends between the two lines of a panic
  */
 export const withoutLog = (text: string): string | null => (UNFINISHED.test(text) ? null : text.replace(LOG, ''))
+
+const NAME = 'session.log'
+/** A program that keeps retrying may log without end, so only this many bytes are read. */
+const MOST = 16 * 1024
+const LINES = 2
+
+export const sessionLog = (folder: string): string => join(folder, NAME)
+
+/** The last errors in the program's log. They may name a certificate or a route that its answer doesn't. */
+export const loggedErrors = (folder: string): readonly string[] => {
+  try {
+    // The program may add a date to the name.
+    const logs = readdirSync(folder).filter((name) => name.startsWith(NAME))
+    const lines = logs.sort().flatMap((name) => endOf(join(folder, name)).split('\n'))
+    const errors = lines.flatMap((line) => /Z\s+ERROR\s+(.*\S)/.exec(line)?.[1] ?? [])
+    return [...new Set(errors)].slice(-LINES).map((error) => `its log: ${plainText(error)}`)
+  } catch {
+    return []
+  }
+}
+
+const endOf = (path: string): string => {
+  const file = openSync(path, 'r')
+  try {
+    const bytes = Buffer.alloc(MOST)
+    const read = readSync(file, bytes, 0, MOST, Math.max(0, fstatSync(file).size - MOST))
+    return bytes.toString('utf8', 0, read)
+  } finally {
+    closeSync(file)
+  }
+}
