@@ -1,11 +1,10 @@
 import { Command, Errors, type Interfaces, ux } from '@oclif/core'
 import { EXIT, type ExitCode, OperatorError } from '../common/errors.js'
 import { nearest } from '../common/text.js'
-import { inWidth } from '../host/terminal/in-width.js'
 import { jsonPieces } from '../host/terminal/json-pieces.js'
 import { writePieces } from '../host/terminal/output.js'
-import { painted } from '../host/terminal/painted.js'
 import { printableLines } from '../host/terminal/printable.js'
+import { formatFor } from '../host/terminal/wrap.js'
 import { isLiteralWebhook } from '../notifications/notify-form.js'
 import { ProblemError } from '../rotation/problem.js'
 import type { CommandLine } from './advice/advise.js'
@@ -25,6 +24,7 @@ export interface Given {
 export interface Output {
   readonly line: CommandLine
   readonly json: boolean
+  readonly verbose: boolean
   readonly log: (text: string) => void
   readonly note: (text: string) => void
   readonly logJson: (document: object) => void
@@ -50,6 +50,7 @@ export abstract class BaseCommand extends Command {
     return {
       line: this.line,
       json: this.jsonEnabled(),
+      verbose: this.typed['verbose'] === true,
       log: (text) => this.log(text),
       note: (text) => this.note(text),
       logJson: (document) => this.logJson(document),
@@ -96,9 +97,7 @@ export abstract class BaseCommand extends Command {
 
   /** The answer, on stdout. Control characters from AWS, an HSM or a file never reach the terminal. */
   override log(text = ''): void {
-    if (this.jsonEnabled()) return
-    const lines = inWidth(printableLines(text), process.stdout.columns)
-    ux.stdout(process.stdout.isTTY === true && !process.env['NO_COLOR'] ? painted(lines) : lines)
+    if (!this.jsonEnabled()) ux.stdout(formatFor(process.stdout, text))
   }
 
   /** As `log`, for a document whose lines must stay as they are. */
@@ -112,7 +111,7 @@ export abstract class BaseCommand extends Command {
 
   /** A line for people on stderr, with `--json` too. */
   protected note(text: string): void {
-    ux.stderr(inWidth(printableLines(text), process.stderr.columns))
+    ux.stderr(formatFor(process.stderr, text))
   }
 
   protected override async catch(error: Errors.CLIError): Promise<void> {

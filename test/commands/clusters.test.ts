@@ -255,12 +255,11 @@ describe('help', () => {
   })
 })
 
-test('a terminal gets lines around the cells, and nothing from AWS can steer it', async () => {
+test('the table of clusters escapes control characters from AWS', async () => {
   const discovery = await discovered('unrelated', (answers) => {
     for (const { Clusters } of Object.values(answers))
       for (const cluster of Clusters) cluster.State = 'AC\u001b[2JTIVE' as never
   })
-  expect(renderClusters(discovery, { decorated: true })).toContain('│')
-  expect(renderClusters(discovery, { decorated: false })).toContain('AC\\x1b[2JTIVE')
-  expect(renderClusters(discovery, { decorated: false })).not.toContain('\u001b')
+  expect(renderClusters(discovery)).toContain('AC\\x1b[2JTIVE')
+  expect(renderClusters(discovery)).not.toContain('\u001b')
 })

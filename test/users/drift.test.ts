@@ -57,7 +57,7 @@ test.each<[string, Settings, HsmUser[], string | null]>([
 
 test('the table of users names only the HSMs that differ', () => {
   const lists = listsOf([ADMIN], [ADMIN, app()], [ADMIN, app()], [ADMIN, app({ loginFailureCount: 2 })])
-  expect(renderUsers(lists, { decorated: false }).split('\n')).toEqual([
+  expect(renderUsers(lists).split('\n')).toEqual([
     'USER     cluster-a',
     'CO:boss  ID 1',
     'CU:app   ID 3; missing on hsm-1; ID 3, 2 failed logins on hsm-4',

@@ -1,5 +1,5 @@
 /** Where a rotation is found. */
-const FINDING = ['STORE', 'AWS', 'file', 'source', 'destination', 'user', 'lock'] as const
+const FINDING = ['STORE', 'AWS', 'file', 'source', 'destination', 'user', 'lock', 'verbose'] as const
 
 /** What every run takes. */
 const RUNNING = [
@@ -32,6 +32,7 @@ export const PLAN_OPTIONS = [
   'lockout-limit',
   'response-timeout',
   'out',
+  'verbose',
 ] as const
 export const STATUS_OPTIONS = [...FINDING, 'rotation'] as const
 export const ROLLBACK_OPTIONS = [...RUNNING, 'rotation'] as const

@@ -259,6 +259,7 @@ export const OPTIONS = {
       choices: REPORT_FORMATS,
     },
     events: { help: 'Write progress as JSON Lines; - is stdout', value: 'FILE|-' },
+    verbose: { help: 'Show all details' },
     watch: { help: 'Show progress while a process works on the rotation' },
     'print-policy': { help: 'Print the least IAM policy that these flags need, and stop' },
   },

@@ -1,8 +1,8 @@
 import { type Frame, LiveList } from '../../host/terminal/live-list.js'
+import { marks } from '../../host/terminal/look.js'
 import { printable } from '../../host/terminal/printable.js'
 import type { Entry, RotationStep } from '../../rotation/events.js'
 import type { RotationState } from '../../rotation/state.js'
-import { marks } from '../views/marks.js'
 import { formatTime } from './notices.js'
 import { Progress } from './progress.js'
 

@@ -5,11 +5,11 @@ import type { VerifiedClones } from '../../clusters/lineage/verify-clones.js'
 import { migrationWarnings } from '../../clusters/utility.js'
 import { groupBy } from '../../common/group-by.js'
 import { printable } from '../../host/terminal/printable.js'
-import { renderTable, type TableStyle } from '../../host/terminal/table.js'
+import { renderTable } from '../../host/terminal/table.js'
 import { nextSteps, renderNext } from '../error-report.js'
 
 /** What `clusters list` prints: one line per cluster, then why families are families. */
-export const renderClusters = (discovery: Discovery, style?: TableStyle): string => {
+export const renderClusters = (discovery: Discovery, width?: number): string => {
   if (discovery.clusters.length === 0) return 'No clusters found.'
   const several = discovery.clusters.some(({ profile, roleArn }) => profile !== null || roleArn !== undefined)
   const head = ['FAMILY', 'CLUSTER', 'REGION', ...(several ? ['THROUGH'] : []), 'STATE', 'TYPE', 'MODE', 'ACTIVE HSMS']
@@ -31,7 +31,7 @@ export const renderClusters = (discovery: Discovery, style?: TableStyle): string
     ),
   )
   const notes = [...evidence, ...migrationWarnings(discovery.clusters, new Date())]
-  const table = renderTable(head, rows, style, ['FAMILY'])
+  const table = renderTable(head, rows, width, ['FAMILY'])
   return [table, ...(notes.length > 0 ? ['', ...notes.map(printable)] : [])].join('\n')
 }
 

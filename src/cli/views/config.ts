@@ -1,5 +1,5 @@
 import type { Roster } from '../../client-config/merged-hsms.js'
-import { renderTable, tableStyle } from '../../host/terminal/table.js'
+import { renderTable } from '../../host/terminal/table.js'
 
 interface ConfigResult {
   readonly path: string
@@ -17,6 +17,6 @@ export const renderConfigResult = ({ path, utility, servers, diff, changed }: Co
   const columns = (row: string[]) => row.slice(utility === 'cmu' ? 0 : 1)
   const rows = servers.map((hsm) => columns([String(hsm.serverId), hsm.hsmId, hsm.eniIp, hsm.region, hsm.clusterId]))
   const head = columns(['SERVER', 'HSM', 'ENI IP', 'REGION', 'CLUSTER'])
-  const table = renderTable(head, rows, tableStyle(), ['REGION', 'CLUSTER'])
+  const table = renderTable(head, rows, undefined, ['REGION', 'CLUSTER'])
   return isNew ? `${table}\nWrote ${path} for ${utility}` : `${shown}\n${table}\nUpdated ${path}`
 }

@@ -1,7 +1,7 @@
 import { counted } from '../../common/text.js'
 import type { Checked, CheckId } from '../../doctor/run-checks.js'
-import { broken } from '../../host/terminal/in-width.js'
 import { printable } from '../../host/terminal/printable.js'
+import { wrapLine } from '../../host/terminal/wrap.js'
 import { nextSteps } from '../error-report.js'
 
 const SECTIONS: Readonly<Record<string, readonly CheckId[]>> = {
@@ -28,7 +28,7 @@ export const renderDoctor = (checks: readonly Checked[], width = Number.POSITIVE
 }
 
 const linesOf = ({ status, subject, message, next }: Checked, width: number): readonly string[] => {
-  const wrap = (text: string) => broken(printable(text), width - INDENT)
+  const wrap = (text: string) => wrapLine(printable(text), width - INDENT)
   const advice = nextSteps(next).flatMap(({ text, command }) =>
     command === null ? wrap(text) : [...wrap(`${text}:`), `  ${printable(command)}`],
   )

@@ -2,10 +2,10 @@ import { isSimulator } from '../../aws/simulator-endpoint.js'
 import { groupBy } from '../../common/group-by.js'
 import { formatUsers } from '../../common/hsm-user.js'
 import { counted, cutShort, durationInWords } from '../../common/text.js'
+import { columns } from '../../host/terminal/look.js'
 import { formatWhere } from '../../hsm/target.js'
 import type { Plan, RollbackVerdict } from '../../rotation/plan.js'
 import type { Store } from '../../store/store.js'
-import { columns } from './columns.js'
 
 export interface PlanContext {
   readonly store?: Pick<Store, 'description' | 'onThisMachine'> | undefined

@@ -4,6 +4,7 @@ import { groupBy } from '../../common/group-by.js'
 import { formatUsers } from '../../common/hsm-user.js'
 import type { HsmId } from '../../common/ids.js'
 import { counted, durationInWords } from '../../common/text.js'
+import { columns, marks } from '../../host/terminal/look.js'
 import type { PasswordState } from '../../rotation/state.js'
 import type { HsmUserRow, Summary } from '../../rotation/summary.js'
 import { advise, type CommandLine, type RotationDocument } from '../advice/advise.js'
@@ -11,8 +12,6 @@ import { formatCommand } from '../advice/command-line.js'
 import { Situation, step } from '../advice/situation.js'
 import type { NextStep } from '../error-report.js'
 import { renderNext } from '../error-report.js'
-import { columns } from './columns.js'
-import { marks } from './marks.js'
 
 const STATES: Readonly<Record<PasswordState, string>> = {
   new: 'new password',

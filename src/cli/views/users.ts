@@ -1,7 +1,7 @@
 import { groupBy } from '../../common/group-by.js'
 import { adminType, type HsmUser, userKey } from '../../common/hsm-user.js'
 import { counted, cutShort } from '../../common/text.js'
-import { renderTable, type TableStyle, tableStyle } from '../../host/terminal/table.js'
+import { renderTable } from '../../host/terminal/table.js'
 import type { Target } from '../../hsm/target.js'
 import { distinctUsers, findName } from '../../users/drift.js'
 import type { UserList } from '../../users/list.js'
@@ -12,7 +12,7 @@ import type { Verdict } from '../../users/verify.js'
 const BY_CLUSTER = 'CloudHSM CLI reports by cluster. A difference may affect only one of its HSMs.'
 
 /** A row for each user and a column for each cluster. A cell names the HSMs that differ from most of the others. */
-export const renderUsers = (lists: readonly UserList[], style: TableStyle = tableStyle()): string => {
+export const renderUsers = (lists: readonly UserList[]): string => {
   const clusters = groupBy(lists, ({ target }) => target.clusterId)
   const rows = distinctUsers(lists).map((user) => {
     const describeOn = ({ users }: UserList) => describe(findName(users, user.name), user)
@@ -27,7 +27,7 @@ export const renderUsers = (lists: readonly UserList[], style: TableStyle = tabl
     return [userKey(user), ...cells]
   })
   const isByCluster = lists.some(({ target }) => target.hsms.length > 1)
-  return [renderTable(['USER', ...clusters.keys()], rows, style), ...(isByCluster ? [BY_CLUSTER] : [])].join('\n')
+  return [renderTable(['USER', ...clusters.keys()], rows), ...(isByCluster ? [BY_CLUSTER] : [])].join('\n')
 }
 
 const describe = (row: HsmUser | undefined, user: HsmUser): string => {

@@ -1,6 +1,6 @@
 import { EXIT, OperatorError } from '../../common/errors.js'
-import { broken } from './in-width.js'
 import { printableLines } from './printable.js'
+import { wrapLine } from './wrap.js'
 
 /**
  * Asks yes or no. Without a terminal, the answer is no.
@@ -20,7 +20,7 @@ const BEHIND = 20
 export const forQuestion = (question: string): string =>
   printableLines(question)
     .split('\n')
-    .flatMap((line) => broken(line, (process.stderr.columns ?? Number.POSITIVE_INFINITY) - BEHIND))
+    .flatMap((line) => wrapLine(line, (process.stderr.columns ?? Number.POSITIVE_INFINITY) - BEHIND))
     .join('\n')
 
 /** What a question is asked with: on stderr, so that stdout stays free for the answer of the command. */

@@ -1,8 +1,6 @@
 import { describe, expect, test } from '@jest/globals'
 import fc from 'fast-check'
-import { painted } from '../../../src/host/terminal/painted.js'
 import { printable, printableJson, printableLines } from '../../../src/host/terminal/printable.js'
-import { renderTable } from '../../../src/host/terminal/table.js'
 
 /** What could steer a terminal, hide text or turn it round. */
 const STEERING = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Co}\p{Cs}]/u
@@ -42,14 +40,4 @@ describe('text from outside', () => {
       { numRuns: 500, seed: 1 },
     )
   })
-})
-
-test('a table is painted after everything in it was made printable', () => {
-  const table = renderTable(['USER'], [['a\u001b[31mb'], ['c\nd']], { decorated: true })
-  expect(table).not.toContain('\u001b')
-  const shown = painted(printableLines(table))
-  expect(shown).toContain('a\\x1b[31mb')
-  expect(shown).toContain('c\\nd')
-  expect(shown).toContain('\u001b[1m USER')
-  expect([1, 22, 90, 39].reduce((text, code) => text.replaceAll(`\u001b[${code}m`, ''), shown)).toBe(table)
 })
