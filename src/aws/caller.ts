@@ -1,11 +1,11 @@
 import { GetCallerIdentityCommand, STSClient } from '@aws-sdk/client-sts'
 import { parseKnownFiles } from '@smithy/core/config'
 import type { DiscoveryScope } from '../clusters/discovery/ports.js'
-import { within } from './call.js'
-import { credentialsFor, type Identity } from './credentials.js'
 import { toFailure } from './failure.js'
-import { AwsHttpHandler } from './http-handler.js'
+import { AwsHttpHandler } from './http/handler.js'
 import { profileName } from './profiles.js'
+import { credentialsFor, type Identity } from './sign-in/credentials.js'
+import { within } from './timeout.js'
 
 type Where = Pick<DiscoveryScope, 'regions' | 'endpointUrl'>
 

@@ -1,7 +1,7 @@
 import { HttpRequest } from '@smithy/core/protocols'
 import type { RegionName } from '../common/ids.js'
 import { toFailure } from './failure.js'
-import { AwsHttpHandler } from './http-handler.js'
+import { AwsHttpHandler } from './http/handler.js'
 
 const PATIENCE = { connectionTimeout: 5_000, requestTimeout: 5_000 }
 

@@ -1,5 +1,5 @@
 import { nearest } from '../common/text.js'
-import { NoAccess } from './no-access.js'
+import { NoAccess } from './failure.js'
 
 /** Profiles of the shared AWS configuration, by name, as the SDK reads them. */
 export type Profiles = Readonly<Record<string, Readonly<Record<string, string | undefined>>>>

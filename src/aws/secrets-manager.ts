@@ -1,6 +1,6 @@
 import { SecretsManagerClient } from '@aws-sdk/client-secrets-manager'
-import { credentialsFor } from './credentials.js'
-import { AwsHttpHandler } from './http-handler.js'
+import { AwsHttpHandler } from './http/handler.js'
+import { credentialsFor } from './sign-in/credentials.js'
 
 /** How to reach a secret. The environment decides what's missing. */
 export interface SecretAccess {

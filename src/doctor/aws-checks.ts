@@ -1,6 +1,6 @@
 import { callerOf, sessionOf } from '../aws/caller.js'
 import { clockAhead } from '../aws/clock.js'
-import type { Identity } from '../aws/credentials.js'
+import type { Identity } from '../aws/sign-in/credentials.js'
 import { problemAdvice } from '../clusters/discovery/problem-advice.js'
 import { placesOf } from '../clusters/discovery/scope.js'
 import { type DiscoveryProblem, isGap } from '../clusters/lineage/family.js'
@@ -82,7 +82,7 @@ const unanswered = (problems: readonly [DiscoveryProblem, ...DiscoveryProblem[]]
 export const checkLock: Check = async ({ lock, clusters }) => {
   if (lock === null) return [skipped('lock', "without --lock, other hosts don't see this host's locks")]
   const { LockTable } = await import('../locks/dynamodb/lock-table.js')
-  const { checkLockTable } = await import('../locks/dynamodb/check-table.js')
+  const { checkLockTable } = await import('../locks/dynamodb/lock-table.js')
   const clusterIds = clusters.map(({ clusterId }) => clusterId)
   await checkLockTable(new LockTable(lock.table, process.env), clusterIds)
   return [ok(`dynamodb:${lock.table}`, 'can be read and written')]

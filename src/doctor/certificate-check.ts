@@ -1,5 +1,5 @@
 import { X509Certificate } from 'node:crypto'
-import { isSimulator } from '../aws/simulator-endpoint.js'
+import { isSimulator } from '../aws/endpoint.js'
 import { CLI_DEFAULTS } from '../client-config/cloudhsm-cli.js'
 import type { UtilityConfig } from '../client-config/config-file.js'
 import { type Cluster, showCluster } from '../clusters/cluster.js'

@@ -1,3 +1,4 @@
+import { EXIT, OperatorError } from '../common/errors.js'
 import type { ClusterId, RotationId } from '../common/ids.js'
 
 export interface LockHolder {
@@ -44,3 +45,46 @@ export interface LockFinder {
   /** The locks of one rotation, or all. */
   find(rotationId?: RotationId): Promise<readonly FoundLock[]>
 }
+
+export const lockedBy = (clusterId: ClusterId, holder: LockHolder, advice: readonly string[] = []): OperatorError => {
+  const { rotationId, user, host, pid, since } = holder
+  return new OperatorError('LOCKED', `${clusterId} is in use by ${rotationId ?? 'lockstep users sync'}`, {
+    exitCode: EXIT.locked,
+    next: [`Wait for process ${pid} of ${user} on ${host} to end. It has held the lock since ${since}.`, ...advice],
+  })
+}
+
+export const lockLost = (message: string): OperatorError =>
+  new OperatorError('LOCK_LOST', message, {
+    exitCode: EXIT.locked,
+    next: ['Before you continue, check whether another host is working on these clusters.'],
+  })
+
+type Locks = ClusterLocks & LockFinder
+
+/** Two kinds of lock as one: both are taken, the near one first, and both have to be held. */
+export const locksTogether = (near: Locks, far: Locks): Locks => ({
+  async acquire(clusterIds, rotationId) {
+    const first = await near.acquire(clusterIds, rotationId)
+    let second: HeldLock
+    try {
+      second = await far.acquire(clusterIds, rotationId)
+    } catch (error) {
+      await first.release()
+      throw error
+    }
+    return {
+      async assertHeld() {
+        await first.assertHeld()
+        await second.assertHeld()
+      },
+      async release() {
+        await second.release()
+        await first.release()
+      },
+    }
+  },
+  async find(rotationId) {
+    return [...(await near.find(rotationId)), ...(await far.find(rotationId))]
+  },
+})

@@ -1,7 +1,7 @@
 import { GetTopicAttributesCommand, PublishCommand, SNSClient } from '@aws-sdk/client-sns'
-import { credentialsFor } from '../aws/credentials.js'
 import { toFailure } from '../aws/failure.js'
-import { AwsHttpHandler } from '../aws/http-handler.js'
+import { AwsHttpHandler } from '../aws/http/handler.js'
+import { credentialsFor } from '../aws/sign-in/credentials.js'
 import { type Target, Undelivered } from './target.js'
 
 /** A Subject has less than 100 characters. Source: Amazon SNS API, `Publish`. */

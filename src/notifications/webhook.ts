@@ -1,7 +1,7 @@
 import { createHmac } from 'node:crypto'
 import { HttpRequest, type HttpResponse } from '@smithy/core/protocols'
-import { AwsHttpHandler } from '../aws/http-handler.js'
-import { adviceOf } from '../aws/no-access.js'
+import { adviceOf } from '../aws/failure.js'
+import { AwsHttpHandler } from '../aws/http/handler.js'
 import { type Target, Undelivered } from './target.js'
 
 const PATIENCE = { connectionTimeout: 5_000, requestTimeout: 10_000 } as const

@@ -1,4 +1,5 @@
 import type { ApprovalEvent } from '../approvals/approvals.js'
+import type { AwsLocations } from '../aws/location.js'
 import type { KnownCluster } from '../clusters/inventory.js'
 import type { UserKey } from '../common/hsm-user.js'
 import type { Answer } from '../hsm/hsm-client.js'
@@ -25,6 +26,7 @@ export interface Invocation {
   readonly admins: readonly string[]
   /** ARNs of the AWS identities. */
   readonly identities: readonly string[]
+  readonly locations: AwsLocations
   readonly reason: string | null
   readonly ticket: string | null
 }

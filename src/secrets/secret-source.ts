@@ -106,7 +106,7 @@ export const dispensableSecrets = (longestMs = DISPENSABLE_MS): SecretSource => 
   const secrets = secretSource({ mayAsk: () => false, commandTimeoutMs: longestMs })
   return {
     resolve: async (form, use) => {
-      const { within } = await import('../aws/call.js')
+      const { within } = await import('../aws/timeout.js')
       const fetched = secrets.resolve(form, use)
       return within(longestMs, () => fetched).catch((error: Error) => {
         if (error instanceof OperatorError) throw error

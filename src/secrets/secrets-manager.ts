@@ -1,5 +1,5 @@
 import { GetSecretValueCommand } from '@aws-sdk/client-secrets-manager'
-import { NoAccess } from '../aws/no-access.js'
+import { NoAccess } from '../aws/failure.js'
 import { secretClient } from '../aws/secrets-manager.js'
 import { OperatorError, refusal } from '../common/errors.js'
 import type { Secret } from '../common/secret.js'

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals'
-import { callWithRetry } from '../../src/aws/call.js'
+import { callWithRetry } from '../../src/aws/timeout.js'
 
 const limits = { attempts: 2, pauseMs: 1, callMs: 30_000, placeMs: 30_000, credentialsMs: 30_000 }
 const deadline = () => performance.now() + limits.placeMs

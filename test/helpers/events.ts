@@ -1,3 +1,4 @@
+import { NO_LOCATIONS } from '../../src/aws/location.js'
 import type { CommandLine } from '../../src/cli/advice/advise.js'
 import type { KnownCluster } from '../../src/clusters/inventory.js'
 import type { UserKey } from '../../src/common/hsm-user.js'
@@ -65,6 +66,7 @@ export const run = (record: Partial<PendingRecord> = {}): RotationEvent => ({
     store: '',
     admins: [],
     identities: [],
+    locations: NO_LOCATIONS,
     reason: null,
     ticket: null,
   },

@@ -1,5 +1,5 @@
 import { failureKey } from '../../src/locks/failed-logins/failure-files.js'
-import { type FailedLogins, type Failures, NO_FAILURES } from '../../src/rotation/login-gate.js'
+import { type FailedLogins, type Failures, NO_FAILURES } from '../../src/locks/failed-logins/failures.js'
 
 /** The failed logins of one state folder. */
 export const memoryFailedLogins = (): FailedLogins => {

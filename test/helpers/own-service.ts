@@ -1,6 +1,6 @@
 import { randomInt } from 'node:crypto'
 import type { ClusterId, RotationId } from '../../src/common/ids.js'
-import { labels } from '../../src/locks/labels.js'
+import { labels } from '../../src/locks/machine-locks.js'
 
 /**
  * Endpoint of a simulator that is not there. Locks are one for the whole machine, and other files of tests lock clusters of the

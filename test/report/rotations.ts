@@ -1,3 +1,4 @@
+import { NO_LOCATIONS } from '../../src/aws/location.js'
 import { documentOf, headlineOf } from '../../src/cli/advice/advise.js'
 import type { KnownCluster } from '../../src/clusters/inventory.js'
 import type { UserKey } from '../../src/common/hsm-user.js'
@@ -44,7 +45,7 @@ export const begin = (
 ): RotationEvent[] => {
   const invocation: Invocation = {
     ...{ family: 'payments', flags: [], version: '1.0.0', store: 'file:passwords.age' },
-    ...{ admins: ['admin'], identities: [], reason: null, ticket: null, ...change },
+    ...{ admins: ['admin'], identities: [], locations: NO_LOCATIONS, reason: null, ticket: null, ...change },
   }
   return [
     { type: 'run', command, owner: record.owner, invocation, record: found },

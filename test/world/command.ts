@@ -1,3 +1,4 @@
+import { NO_LOCATIONS } from '../../src/aws/location.js'
 import type { UserKey } from '../../src/common/hsm-user.js'
 import type { RotationId } from '../../src/common/ids.js'
 import { concludeRotation } from '../../src/rotation/conclude.js'
@@ -75,6 +76,7 @@ export const runCommand = async (process: Process): Promise<Summary> => {
       store: world.store.description,
       admins: ['admin'],
       identities: [],
+      locations: NO_LOCATIONS,
       reason: flag('reason') ?? null,
       ticket: null,
     },

@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto'
 import { hostname } from 'node:os'
+import { NO_LOCATIONS } from '../../aws/location.js'
 import { type Aws, openAws, placesFor } from '../../clusters/aws.js'
 import { isSkipped } from '../../clusters/choose-clusters.js'
 import type { ClusterRef } from '../../clusters/cluster.js'
@@ -103,6 +104,7 @@ export const invocationOf = (
   facts: Pick<Invocation, 'version' | 'store' | 'admins' | 'identities'>,
 ): Invocation => ({
   ...facts,
+  locations: NO_LOCATIONS,
   family: line.family,
   flags: wordsOf(flagsIn(line.flags), process.cwd()),
   reason: flags.reason ?? null,

@@ -1,4 +1,4 @@
-import { isSimulator } from '../../aws/simulator-endpoint.js'
+import { isSimulator } from '../../aws/endpoint.js'
 import { groupBy } from '../../common/group-by.js'
 import { formatUsers } from '../../common/hsm-user.js'
 import { counted, cutShort, durationInWords } from '../../common/text.js'

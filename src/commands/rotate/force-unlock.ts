@@ -8,8 +8,8 @@ import { parseRotationId } from '../../cli/options/values.js'
 import { refusal } from '../../common/errors.js'
 import type { ClusterId, RotationId } from '../../common/ids.js'
 import { confirm } from '../../host/terminal/question.js'
+import { lockedBy } from '../../locks/cluster-lock.js'
 import { parseLockForm } from '../../locks/lock-form.js'
-import { lockedBy } from '../../locks/locked-by.js'
 
 export default class RotateForceUnlock extends BaseCommand {
   static override summary = 'Remove the locks that a killed rotation left in the lock table.'

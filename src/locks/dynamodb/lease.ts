@@ -1,8 +1,22 @@
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { ClusterId } from '../../common/ids.js'
-import type { HeldLock } from '../cluster-lock.js'
-import { lockLost } from '../locked-by.js'
-import type { LeaseClock } from './clock.js'
+import { type HeldLock, lockLost } from '../cluster-lock.js'
 import type { LockTable } from './lock-table.js'
+
+/** Two clocks, because each tells what the other hides. Milliseconds. */
+export interface LeaseClock {
+  /** Time of day: advances while the machine sleeps, and may be set back. */
+  wall(): number
+  /** Never goes back, and stops while the machine sleeps. */
+  steady(): number
+  sleep(ms: number): Promise<void>
+}
+
+export const systemClock: LeaseClock = {
+  wall: () => Date.now(),
+  steady: () => performance.now(),
+  sleep: (ms) => sleep(ms),
+}
 
 /** How long things take, in milliseconds. */
 export interface LeaseTimes {

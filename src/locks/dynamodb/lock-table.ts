@@ -5,9 +5,9 @@ import {
   paginateScan,
   UpdateItemCommand,
 } from '@aws-sdk/client-dynamodb'
-import { credentialsFor } from '../../aws/credentials.js'
-import { AwsHttpHandler } from '../../aws/http-handler.js'
-import { NoAccess } from '../../aws/no-access.js'
+import { NoAccess } from '../../aws/failure.js'
+import { AwsHttpHandler } from '../../aws/http/handler.js'
+import { credentialsFor } from '../../aws/sign-in/credentials.js'
 import { OperatorError, refusal } from '../../common/errors.js'
 import type { ClusterId } from '../../common/ids.js'
 import type { ProcessIdentity } from '../../host/process-identity.js'
@@ -215,3 +215,15 @@ const itemOf = (item: Record<string, AttributeValue>): LockItem => ({
   leaseUntil: Number(item['leaseUntil']?.N ?? 0),
   failedLogins: item['failedLogins']?.S ?? null,
 })
+
+/** Fencing tokens start at 1. */
+const UNUSED_FENCE = -1
+
+/**
+ * Makes every call that a lock needs. It changes nothing, because the lock that it releases can't exist.
+ * @throws {OperatorError} `LOCK_TABLE`, `LOCK_UNREACHABLE` (exit 3)
+ */
+export const checkLockTable = async (table: LockTable, clusterIds: readonly ClusterId[]): Promise<void> => {
+  const clusterId = clusterIds[0] ?? ('cluster-aaaaaaaaaaa' as ClusterId)
+  await Promise.all([table.get(clusterId), table.all(), table.free(clusterId, UNUSED_FENCE)])
+}

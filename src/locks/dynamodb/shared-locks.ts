@@ -4,9 +4,8 @@ import type { ClusterId } from '../../common/ids.js'
 import { isGone, ownIdentity } from '../../host/process-identity.js'
 import { systemUser } from '../../host/system-user.js'
 import type { ClusterLocks, LockFinder } from '../cluster-lock.js'
-import { lockedBy } from '../locked-by.js'
-import { type LeaseClock, systemClock } from './clock.js'
-import { Lease, type LeaseTimes } from './lease.js'
+import { lockedBy } from '../cluster-lock.js'
+import { Lease, type LeaseClock, type LeaseTimes, systemClock } from './lease.js'
 import type { LockItem, LockTable, SharedHolder } from './lock-table.js'
 
 /** What shared locks need. */

@@ -9,7 +9,7 @@ import { listenOn } from '../../host/abstract-socket.js'
 import { fileTrouble } from '../../host/files/trouble.js'
 import { writeAtomically } from '../../host/files/write-atomically.js'
 import type { Target } from '../../hsm/target.js'
-import { type FailedLogins, type Failures, NO_FAILURES } from '../../rotation/login-gate.js'
+import { type FailedLogins, type Failures, NO_FAILURES } from './failures.js'
 
 const LOCK_WAIT_MS = 2_000
 

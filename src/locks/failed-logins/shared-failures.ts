@@ -1,9 +1,9 @@
 import type { HsmUserRef } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
 import type { Target } from '../../hsm/target.js'
-import { type FailedLogins, type Failures, NO_FAILURES } from '../../rotation/login-gate.js'
 import type { LockTable } from '../dynamodb/lock-table.js'
 import { type FailureFiles, failureKey, isClear, sameFailures } from './failure-files.js'
+import { type FailedLogins, type Failures, NO_FAILURES } from './failures.js'
 
 type TargetRef = Pick<Target, 'id' | 'clusterId'>
 

@@ -6,7 +6,7 @@ import {
   type SecretsManagerClient,
   UpdateSecretVersionStageCommand,
 } from '@aws-sdk/client-secrets-manager'
-import { NoAccess } from '../../aws/no-access.js'
+import { NoAccess } from '../../aws/failure.js'
 import { type OperatorError, refusal } from '../../common/errors.js'
 import { shellWord } from '../../common/text.js'
 import type { Label } from '../store.js'

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals'
-import { proxyFor, shown } from '../../src/aws/proxy.js'
-import { wayTrouble } from '../../src/aws/way-trouble.js'
+import { wayTrouble } from '../../../src/aws/http/connection-error.js'
+import { proxyFor, shown } from '../../../src/aws/http/proxy.js'
 
 const HOST = 'cloudhsmv2.eu-west-1.amazonaws.com'
 const to = (url: string) => {

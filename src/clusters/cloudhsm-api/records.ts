@@ -1,10 +1,10 @@
 import { X509Certificate } from 'node:crypto'
 import { isIPv4, isIPv6 } from 'node:net'
 import { BadAnswer } from '../../aws/failure.js'
-import { type ClusterId, type EniIp, isClusterId, isHsmId, type Sha256 } from '../../common/ids.js'
-import type { Cluster, Hsm } from '../cluster.js'
-import { shortAddress } from '../cluster.js'
+import { type ClusterId, type EniIp, isClusterId, isHsmId, type RegionName, type Sha256 } from '../../common/ids.js'
+import { type Cluster, type Hsm, shortAddress } from '../cluster.js'
 import type { Place } from '../discovery/ports.js'
+import type { BackupRecord, ClusterBackup } from '../lineage/backup.js'
 import { quoted, type RawRecord, recordsIn, textIn, timeIn } from './raw-answers.js'
 
 /**
@@ -72,3 +72,35 @@ const certificateIn = (certificates: unknown): Pick<Cluster, 'certificate' | 'ce
     return { certificateFingerprint: null }
   }
 }
+
+/**
+ * The record as this program knows it.
+ * @throws {BadAnswer} no backup ID
+ */
+export const toBackupRecord = (from: RawRecord, region: RegionName): BackupRecord => {
+  const backupId = textIn(from['BackupId'])
+  if (backupId === null) throw new BadAnswer('a backup has no ID')
+  return {
+    backupId,
+    region,
+    // the only field that names an account
+    account: textIn(textIn(from['BackupArn'])?.split(':')[4]),
+    clusterId: textIn(from['ClusterId']),
+    sourceRegion: textIn(from['SourceRegion']),
+    sourceBackup: textIn(from['SourceBackup']),
+    sourceCluster: textIn(from['SourceCluster']),
+    seen: 'live',
+  }
+}
+
+/**
+ * The same with what becomes of it.
+ * @throws {BadAnswer} no backup ID
+ */
+export const toClusterBackup = (from: RawRecord, { region, profile, roleArn }: Place): ClusterBackup => ({
+  ...toBackupRecord(from, region),
+  profile,
+  roleArn: roleArn ?? null,
+  state: textIn(from['BackupState']) ?? 'UNKNOWN',
+  createdAt: timeIn(from['CreateTimestamp']),
+})

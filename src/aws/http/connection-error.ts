@@ -1,9 +1,8 @@
-import { nearest } from '../common/text.js'
-import { NoAccess } from './no-access.js'
-import { type Destination, type ForwardProxy, shown } from './proxy.js'
-import { regionCatalogue } from './regions.js'
-import type { Trust } from './trust.js'
-import { ProxyRefusal } from './tunnel.js'
+import { nearest } from '../../common/text.js'
+import { NoAccess } from '../failure.js'
+import { regionCatalogue } from '../regions.js'
+import type { Trust } from './ca-bundle.js'
+import { type Destination, type ForwardProxy, ProxyRefusal, shown } from './proxy.js'
 
 /** How a request went. */
 export interface Way {

@@ -2,11 +2,10 @@ import { Agent as HttpsAgent } from 'node:https'
 import { HttpRequest, type HttpResponse } from '@smithy/core/protocols'
 import { NodeHttpHandler } from '@smithy/node-http-handler'
 import type { HttpHandlerOptions } from '@smithy/types'
-import { NoAccess } from './no-access.js'
-import { type ForwardProxy, proxyFor } from './proxy.js'
-import { type Trust, trustOf } from './trust.js'
-import { ProxyRefusal, ProxyTunnel } from './tunnel.js'
-import { wayTrouble } from './way-trouble.js'
+import { NoAccess } from '../failure.js'
+import { type Trust, trustOf } from './ca-bundle.js'
+import { wayTrouble } from './connection-error.js'
+import { type ForwardProxy, ProxyRefusal, ProxyTunnel, proxyFor } from './proxy.js'
 
 /** How long a connection and an answer may take, in milliseconds. */
 export interface Patience {

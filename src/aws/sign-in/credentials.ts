@@ -1,10 +1,10 @@
 import { fromNodeProviderChain } from '@aws-sdk/credential-providers'
 import { parseKnownFiles } from '@smithy/core/config'
-import { within } from './call.js'
-import { AwsHttpHandler } from './http-handler.js'
-import { NoAccess } from './no-access.js'
-import { assumeRole, fromProfile, type SignIn } from './profile-credentials.js'
-import { profileName, unknownProfile } from './profiles.js'
+import { NoAccess } from '../failure.js'
+import { AwsHttpHandler } from '../http/handler.js'
+import { profileName, unknownProfile } from '../profiles.js'
+import { within } from '../timeout.js'
+import { assumeRole, fromProfile, type SignIn } from './profile.js'
 
 /** Keys as the SDK hands them over; never printed, never stored. */
 export interface Credentials {

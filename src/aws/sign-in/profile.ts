@@ -1,12 +1,12 @@
 import { fromIni, fromTemporaryCredentials } from '@aws-sdk/credential-providers'
-import { within } from './call.js'
+import { EXIT, OperatorError } from '../../common/errors.js'
+import { askOnTerminal, fromPrompt } from '../../host/terminal/prompt.js'
+import { NoAccess } from '../failure.js'
+import type { AwsHttpHandler } from '../http/handler.js'
+import { type Profiles, unknownProfile } from '../profiles.js'
+import { within } from '../timeout.js'
 import { fromCredentialProcess } from './credential-process.js'
 import type { Credentials } from './credentials.js'
-import type { AwsHttpHandler } from './http-handler.js'
-import { mfaCode } from './mfa-code.js'
-import { NoAccess } from './no-access.js'
-import { type Profiles, unknownProfile } from './profiles.js'
-import { signInTrouble } from './sign-in-trouble.js'
 
 /** What signing in needs. */
 export interface SignIn {
@@ -92,3 +92,61 @@ const inCircles = (names: readonly string[]): NoAccess =>
   new NoAccess(`profiles name each other as source_profile: ${names.join(' -> ')}`, [
     `have one of them name a profile with credentials of its own, in ${process.env['AWS_CONFIG_FILE'] || '~/.aws/config'}`,
   ])
+
+/** Why a profile gave no credentials though AWS was reached, with what mends just that. */
+export const signInTrouble = (error: Error, name: string, data: Profiles[string]): NoAccess => {
+  const has = (prefix: string) => Object.keys(data).some((key) => key.startsWith(prefix))
+  const as = (text: string, ...advice: string[]) => new NoAccess(text, advice, { cause: error })
+  const said = error.message.replace(/\s+/g, ' ').trim()
+  if (has('role_arn') || has('web_identity_token_file'))
+    return new NoAccess(said, [], { name: error.name, cause: error })
+  if (has('sso_')) {
+    if (/Forbidden|No access/i.test(said)) {
+      return as(
+        `the sign-in of profile "${name}" has no access to ${data['sso_role_name']} in account ${data['sso_account_id']}: ${said}`,
+        `correct sso_account_id and sso_role_name: aws configure sso --profile ${name}`,
+      )
+    }
+    if (/aws sso login|expired|Unauthorized|session token/i.test(said)) {
+      const why = /expired|cannot refresh/i.test(said) ? 'has expired' : 'was not begun yet, or is not valid any more'
+      return as(`the SSO session of profile "${name}" ${why}`, `aws sso login --profile ${name}`)
+    }
+    return as(said, `aws configure sso --profile ${name}`)
+  }
+  if (has('login_session')) {
+    if (/insufficient permissions/i.test(said)) return as(said, 'allow signin:CreateOAuth2Token to who signs in')
+    const why = /expired/i.test(said) ? 'has expired' : 'was not begun yet, or is not valid any more'
+    return as(`the login session of profile "${name}" ${why}`, `aws login --profile ${name}`)
+  }
+  return as(said, `aws configure --profile ${name}`)
+}
+
+const SIGN_IN_FIRST =
+  'eval "$(aws configure export-credentials --profile NAME --format env)"   then run without the profile'
+
+/** Two profiles may need a code at the same time, and a terminal takes one question at a time. */
+let asked: Promise<unknown> = Promise.resolve()
+
+/**
+ * Prompts for the code of an AWS MFA device.
+ * @param device the profile's `mfa_serial`
+ * @throws {NoAccess} there is no terminal, or the answer is not a code
+ * @throws {OperatorError} `INTERRUPTED` at the prompt
+ */
+export const mfaCode = (device: string): Promise<string> => {
+  const answer = asked.then(() => promptForCode(device))
+  asked = answer.catch(() => undefined)
+  return answer
+}
+
+const promptForCode = async (device: string): Promise<string> => {
+  const what = `MFA code of ${device}`
+  const answer = await fromPrompt({ flag: 'mfa_serial', what }, askOnTerminal).catch((error: unknown) => {
+    if (!(error instanceof OperatorError) || error.exitCode === EXIT.interrupted) throw error
+    throw new NoAccess(`can't read the ${what} from a terminal`, [SIGN_IN_FIRST])
+  })
+  const code = answer.reveal().trim()
+  // AWS repeats a malformed code in its error, and it may be a password typed at the wrong prompt.
+  if (!/^\d{6}$/.test(code)) throw new NoAccess(`the ${what} must have six digits`, [])
+  return code
+}

@@ -1,6 +1,6 @@
 import { exec } from 'node:child_process'
+import { NoAccess } from '../failure.js'
 import type { Credentials } from './credentials.js'
-import { NoAccess } from './no-access.js'
 
 const MOST_BYTES = 1024 * 1024
 const MOST_WORDS = 200

@@ -3,9 +3,9 @@ import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { createSecureContext, type SecureContext } from 'node:tls'
 import { parseKnownFiles } from '@smithy/core/config'
-import { fileTrouble } from '../host/files/trouble.js'
-import { NoAccess } from './no-access.js'
-import { profileName } from './profiles.js'
+import { fileTrouble } from '../../host/files/trouble.js'
+import { NoAccess } from '../failure.js'
+import { profileName } from '../profiles.js'
 
 /** The authorities that a certificate of AWS, or of a proxy that opens its answers, may come from. */
 export interface Trust {
