@@ -3,7 +3,7 @@ import type { Entry, RotationStep } from '../../rotation/events.js'
 import { hsmUserOf, type RotationState } from '../../rotation/state.js'
 import { headlineOf } from '../advice/advise.js'
 import { noticeOf } from './notices.js'
-import { StepWork } from './step-progress.js'
+import { StepProgress } from './step-progress.js'
 
 /** Something to tell the operator. */
 export type News = { readonly step: RotationStep; readonly text: string } & (
@@ -14,22 +14,22 @@ export type News = { readonly step: RotationStep; readonly text: string } & (
 /** Follows a run's entries, and says which of them are news. Both the terminal and plain lines show these. */
 export class Progress {
   /** Null between steps. */
-  work: StepWork | null = null
+  work: StepProgress | null = null
   state: RotationState | null = null
   #count: string | null = null
   #lastProblem: string | null = null
 
   onEvent({ at, event }: Entry, state: RotationState): readonly News[] {
     // `status --watch` joins in the middle of a step.
-    if (this.state === null && event.type !== 'stopped') this.work = new StepWork(state.step)
+    if (this.state === null && event.type !== 'stopped') this.work = new StepProgress(state.step)
     this.state = state
     this.#count = null
     switch (event.type) {
       case 'run':
-        this.work = new StepWork('preflight')
+        this.work = new StepProgress('preflight')
         return []
       case 'step':
-        return event.step === this.work?.step ? [] : this.#endStep(state, true, new StepWork(event.step))
+        return event.step === this.work?.step ? [] : this.#endStep(state, true, new StepProgress(event.step))
       case 'plan':
         return this.work?.step === 'preflight' ? this.#endStep(state, true) : []
       case 'stopped': {
@@ -55,7 +55,7 @@ export class Progress {
     return this.#count
   }
 
-  #endStep(state: RotationState, reachedEnd: boolean, next: StepWork | null = null): readonly News[] {
+  #endStep(state: RotationState, reachedEnd: boolean, next: StepProgress | null = null): readonly News[] {
     const { work } = this
     this.work = next
     if (work === null) return []

@@ -18,7 +18,7 @@ const nameOf = ({ region, clusterId, hsmIds }: Where): string =>
   `${region} ${hsmIds.length === 1 ? hsmIds[0] : clusterId}`
 
 /** What has happened in one step of one run. */
-export class StepWork {
+export class StepProgress {
   readonly #targets = new Map<string, TargetWork>()
   #adminLoggedIn = false
   hasProblems = false

@@ -29,7 +29,7 @@ export const showRotation = (output: Output, summary: Summary, line = output.lin
 }
 
 /** Runs `work` with progress, `--events`, `--notify` and signals, and shows how it ended. */
-export const followRun = async (
+export const withProgress = async (
   output: Output,
   flags: SomeFlagValues<'NOTIFICATIONS' | 'events' | 'dry-run'>,
   work: (run: Run) => Promise<Summary>,

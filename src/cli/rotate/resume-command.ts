@@ -18,7 +18,7 @@ import { systemClock } from '../inputs/locks.js'
 import { readNewPasswords, resolveNewPasswords } from '../inputs/passwords.js'
 import type { ROLLBACK_OPTIONS } from '../options/commands.js'
 import type { FlagValues } from '../options/flags.js'
-import { followRun, type Run } from '../progress/with-progress.js'
+import { withProgress, type Run } from '../progress/with-progress.js'
 import {
   askToTakeOver,
   awsFor,
@@ -36,9 +36,9 @@ type Flags = FlagValues<(typeof ROLLBACK_OPTIONS)[number]> & RunFlags
 type Command = 'resume' | 'rollback'
 
 /** `rotate resume` and `rotate rollback`. They decide from the store, so they work the same on every machine. */
-export abstract class ContinueCommand extends ExistingRotationCommand {
+export abstract class ResumeCommand extends ExistingRotationCommand {
   protected async continueRotation(command: Command, flags: Flags) {
-    const document = await followRun(this.output, flags, async (run) => {
+    const document = await withProgress(this.output, flags, async (run) => {
       readRunOptions(flags)
       this.#requireStore(flags)
       const store = await this.openStore(flags, true)

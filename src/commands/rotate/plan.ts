@@ -5,7 +5,7 @@ import { exitCodes } from '../../cli/help/exit-codes.js'
 import { PLAN_OPTIONS } from '../../cli/options/commands.js'
 import { flagsOf } from '../../cli/options/flags.js'
 import { parseClusterAdmin } from '../../cli/options/values.js'
-import { followRun } from '../../cli/progress/with-progress.js'
+import { withProgress } from '../../cli/progress/with-progress.js'
 import { planOnly } from '../../cli/rotate/plan-rotation.js'
 import { renderPlan } from '../../cli/views/plan.js'
 import { renderRunbook } from '../../cli/views/runbook.js'
@@ -39,7 +39,7 @@ ${exitCodes({ 0: 'planned', 2: 'a flag is wrong', 3: "the rotation couldn't star
     const format = flags.format ?? (flags.out && (flags.out.endsWith('.md') ? 'markdown' : 'json'))
     if (path !== undefined) await requireOut(path, format === 'markdown' ? 'runbook' : 'plan')
     let planned: Awaited<ReturnType<typeof planOnly>> | undefined
-    const document = await followRun(this.output, { 'dry-run': true }, async (run) => {
+    const document = await withProgress(this.output, { 'dry-run': true }, async (run) => {
       planned = await planOnly(flags, run, this.config.version)
       return summarize(planned.state)
     })

@@ -2,9 +2,9 @@ import { familyArg } from '../../cli/families/family-arg.js'
 import { exitCodes } from '../../cli/help/exit-codes.js'
 import { RESUME_OPTIONS } from '../../cli/options/commands.js'
 import { flagsOf } from '../../cli/options/flags.js'
-import { ContinueCommand } from '../../cli/rotate/resume-command.js'
+import { ResumeCommand } from '../../cli/rotate/resume-command.js'
 
-export default class RotateResume extends ContinueCommand {
+export default class RotateResume extends ResumeCommand {
   static override summary = 'Continue a rotation that has stopped, on any machine.'
   static override description = `Continues in the direction that the store has recorded.
 With --new-password, it replaces a pending password that was lost, leaked or refused.

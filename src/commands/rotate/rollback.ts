@@ -2,9 +2,9 @@ import { familyArg } from '../../cli/families/family-arg.js'
 import { exitCodes } from '../../cli/help/exit-codes.js'
 import { ROLLBACK_OPTIONS } from '../../cli/options/commands.js'
 import { flagsOf } from '../../cli/options/flags.js'
-import { ContinueCommand } from '../../cli/rotate/resume-command.js'
+import { ResumeCommand } from '../../cli/rotate/resume-command.js'
 
-export default class RotateRollback extends ContinueCommand {
+export default class RotateRollback extends ResumeCommand {
   static override summary = 'Restore the old password of a rotation that has stopped.'
   static override description = `Sets the old password wherever it may have changed, and verifies it by login.
 Once a new password is current, it's too late: lockstep then prints the rotation that restores the old one.

@@ -3,7 +3,7 @@ import { familyArg } from '../../cli/families/family-arg.js'
 import { exitCodes } from '../../cli/help/exit-codes.js'
 import { START_OPTIONS } from '../../cli/options/commands.js'
 import { flagsOf } from '../../cli/options/flags.js'
-import { followRun } from '../../cli/progress/with-progress.js'
+import { withProgress } from '../../cli/progress/with-progress.js'
 import { runStart } from '../../cli/rotate/start-rotation.js'
 import type { Plan } from '../../rotation/plan.js'
 import { summarize } from '../../rotation/summary.js'
@@ -33,7 +33,7 @@ ${exitCodes({
   async run() {
     const { flags } = await this.parse(RotateStart)
     let plan: Plan | null = null
-    const document = await followRun(this.output, flags, async (run) => {
+    const document = await withProgress(this.output, flags, async (run) => {
       const file =
         flags.plan === undefined
           ? null
