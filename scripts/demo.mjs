@@ -1,88 +1,103 @@
-// The main job on simulated clusters: discover, describe the family, look, rotate by one command, let the simulator judge, and tell
-// how it went on a page that stays in dist.
+// npm start: rotates a password across three simulated Regions, loses one halfway, and resumes.
 import { spawn, spawnSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
-import { copyFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { once } from 'node:events'
+import { copyFileSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join, relative } from 'node:path'
+import { delimiter, dirname, join } from 'node:path'
 import { createInterface } from 'node:readline'
+import { styleText } from 'node:util'
 
 const root = join(import.meta.dirname, '..')
-const [lockstep, simulator] = ['bin/run.js', 'bin/lockstep-sim.js'].map((file) => join(root, file))
-const fleet = join('fixtures', 'fleets', 'two-regions.yaml')
-const home = mkdtempSync(join(tmpdir(), 'lockstep-demo-'))
-const dir = join(home, 'simulator')
-const page = join(root, 'dist', 'report.html')
+const folder = mkdtempSync(join(tmpdir(), 'lockstep-demo-'))
 
-const families = `version: 1
+const FAMILIES = `version: 1
 families:
   payments:
     source: us-east-1/cluster-aaaaaaaaaaa
-    destination: [eu-west-1/cluster-bbbbbbbbbbb]
+    destination:
+      - eu-west-1/cluster-bbbbbbbbbbb
+      - ap-southeast-2/cluster-ddddddddddd
     user: [CU:app_crypto]
     admin: admin
     admin-password: env:ADMIN
     current-password: env:OLD
-    new-password: env:NEW
+    new-password: generate
     store: file:passwords.age
 `
 
-const say = (text) => process.stdout.write(`${text}\n`)
+const OUTAGE = 'lockstep-sim fault --dir sim unreachable --region ap-southeast-2'
 
-/** Runs one program as a person would, and stops the demonstration where it fails. */
-const run = (program, name, args, env) => {
-  say(`\n$ ${name} ${args.join(' ').replaceAll(`${home}/`, '')}`)
-  const { status } = spawnSync(process.execPath, [program, ...args], {
-    cwd: home,
-    env,
-    stdio: ['inherit', 'inherit', 'inherit'],
-  })
-  if (status === 0) return
-  throw new Error(`${name} ${args.slice(0, 2).join(' ')} ended with ${status}`)
-}
+const chapter = (title) => console.log(`\n${styleText('bold', `== ${title}`)}`)
 
-const demonstrate = async () => {
-  say(`$ lockstep-sim start --fleet ${fleet} --dir simulator`)
-  const child = spawn(process.execPath, [simulator, 'start', '--fleet', join(root, fleet), '--dir', dir], {
-    stdio: ['ignore', 'pipe', 'inherit'],
-  })
-  const ended = new Promise((resolve) => child.once('exit', resolve))
-  try {
-    const line = await Promise.race([
-      new Promise((resolve) => createInterface({ input: child.stdout }).once('line', resolve)),
-      ended.then(() => Promise.reject(new Error('the simulator did not start'))),
-    ])
-    const ready = JSON.parse(line)
-    say(`ready: AWS at ${ready.endpoint}`)
-    const env = {
-      ...process.env,
-      ...ready.env,
-      LOCKSTEP_STATE_DIR: join(home, 'state'),
-      ADMIN: 'TEST-officer-1',
-      OLD: 'TEST-old-1',
-      // No ":" and no leading "-" in base64url of this length with a letter in front.
-      NEW: `D${randomBytes(15).toString('base64url')}`,
-      LOCKSTEP_STORE_PASSPHRASE: randomBytes(18).toString('base64url'),
-    }
-    run(lockstep, 'lockstep', ['clusters', 'list', '--region', 'us-east-1', '--region', 'eu-west-1'], env)
-    say(`\n$ cat lockstep.yaml\n${families}`.trimEnd())
-    writeFileSync(join(home, 'lockstep.yaml'), families)
-    run(lockstep, 'lockstep', ['users', 'list', 'payments'], env)
-    run(lockstep, 'lockstep', ['rotate', 'start', 'payments', '--yes'], env)
-    const check = ['check', '--dir', dir, '--user', 'CU:app_crypto', '--password', 'env:NEW']
-    run(simulator, 'lockstep-sim', check, env)
-    run(lockstep, 'lockstep', ['report', 'payments', '--out', 'report.html'], env)
-    copyFileSync(join(home, 'report.html'), page)
-  } finally {
-    child.kill('SIGTERM')
-    await ended
-    rmSync(home, { recursive: true, force: true })
+const tellStory = (env) => {
+  const run = (command, exitCode = 0) => {
+    console.log(`\n$ ${command}`)
+    const { status } = spawnSync(command, { shell: true, cwd: folder, env, stdio: 'inherit' })
+    if (status !== exitCode) throw new Error(`${command} exited with ${status} instead of ${exitCode}`)
   }
-  say('\nDone: every simulated HSM was asked, and has the new password. Nothing keeps running.')
-  say(`How it went: open ${relative(process.cwd(), page)} in a browser. How to rotate for real: README.md, "Install".`)
+
+  chapter('1. Find the clusters and their clones')
+  run('lockstep clusters list')
+
+  chapter('2. Write the merged client config. lockstep.yaml calls the clones "payments"')
+  run('lockstep config generate payments --out cloudhsm-cli.cfg')
+
+  chapter('3. Change a password in the first two Regions')
+  run('lockstep rotate start payments --pause-before rollout --yes', 4)
+
+  chapter('4. The third Region fails')
+  run(OUTAGE)
+  run('lockstep rotate resume payments', 4)
+
+  chapter('5. The Region is back')
+  run(`${OUTAGE} --off`)
+  run('lockstep rotate resume payments')
+
+  chapter('6. Ask the simulator what every HSM really has')
+  run('lockstep store get payments --to file:new')
+  run('lockstep-sim check --dir sim --user CU:app_crypto --password file:new')
+  run('lockstep report payments --out report.html')
 }
 
-demonstrate().catch((error) => {
-  process.stderr.write(`${error.message}\n`)
-  process.exitCode = 1
+const prepareFolder = () => {
+  mkdirSync(join(folder, 'bin'))
+  symlinkSync(join(root, 'bin/run.js'), join(folder, 'bin/lockstep'))
+  symlinkSync(join(root, 'bin/lockstep-sim.js'), join(folder, 'bin/lockstep-sim'))
+  writeFileSync(join(folder, 'lockstep.yaml'), FAMILIES)
+}
+
+/** Your own AWS and lockstep settings could point the demo at real clusters or stores, so they're left out. */
+const environmentFor = (simulatorEnv) => ({
+  ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^(AWS|LOCKSTEP)_/.test(name))),
+  ...simulatorEnv,
+  PATH: [join(folder, 'bin'), dirname(process.execPath), process.env.PATH].join(delimiter),
+  LOCKSTEP_STATE_DIR: join(folder, 'state'),
+  LOCKSTEP_STORE_PASSPHRASE: randomBytes(18).toString('base64url'),
+  ADMIN: 'TEST-officer-1',
+  OLD: 'TEST-old-1',
 })
+
+const fleet = join(root, 'fixtures/fleets/three-regions.yaml')
+const start = [join(root, 'bin/lockstep-sim.js'), 'start', '--fleet', fleet, '--dir', 'sim', '--ends-with-stdin']
+const simulator = spawn(process.execPath, start, { cwd: folder, stdio: ['pipe', 'pipe', 'inherit'] })
+const stopped = once(simulator, 'exit')
+// Ctrl-C ends the command that runs, and then the demo cleans up.
+process.on('SIGINT', () => undefined)
+
+try {
+  prepareFolder()
+  const { value: ready } = await createInterface({ input: simulator.stdout })[Symbol.asyncIterator]().next()
+  if (ready === undefined) throw new Error("the simulator didn't start")
+  console.log('This demo runs against a simulator of AWS and six HSMs in three Regions.')
+  tellStory(environmentFor(JSON.parse(ready).env))
+  copyFileSync(join(folder, 'report.html'), join(root, 'dist/report.html'))
+  console.log('\nDone. Open dist/report.html to see the report. To try it yourself, see README.md.')
+} catch (error) {
+  console.error(`Error: ${error.message}`)
+  process.exitCode = 1
+} finally {
+  simulator.stdin.end()
+  await stopped
+  rmSync(folder, { recursive: true, force: true })
+}

@@ -1,12 +1,11 @@
-// Makes a checkout ready: installs and builds, each only where something is missing or has changed.
+// Installs and builds whatever is missing or out of date. With --programs, it leaves out what only tests and lint need.
 import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
-import { fileURLToPath } from 'node:url'
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 
-const root = join(dirname(fileURLToPath(import.meta.url)), '..')
-const npm = process.platform === 'win32' ? 'npm.cmd' : 'npm'
+const root = join(import.meta.dirname, '..')
+const scope = process.argv.includes('--programs') ? 'programs' : 'all'
 
 const filesBelow = (folder) =>
   readdirSync(join(root, folder), { withFileTypes: true, recursive: true })
@@ -14,38 +13,33 @@ const filesBelow = (folder) =>
     .map((entry) => join(entry.parentPath, entry.name))
     .sort()
 
-const digest = (files) => {
+const digestOf = (files) => {
   const hash = createHash('sha256')
   for (const file of files) hash.update(file).update('\0').update(readFileSync(file)).update('\0')
   return hash.digest('hex')
 }
 
-const step = (what, stamp, wanted, args) => {
-  if (existsSync(stamp) && readFileSync(stamp, 'utf8') === wanted) return
-  process.stderr.write(`${what} …\n`)
-  const { status } = spawnSync(npm, args, { cwd: root, stdio: ['ignore', 2, 2] })
+/** Runs npm unless `folder` was made from the same `inputs`. npm's output is shown only if it fails. */
+const make = (title, folder, inputs, args) => {
+  const stamp = join(root, folder, '.ready')
+  const digest = digestOf(inputs)
+  const made = existsSync(stamp) ? readFileSync(stamp, 'utf8') : null
+  if (made === `${scope} ${digest}` || made === `all ${digest}`) return
+  console.error(`${title}...`)
+  const { status, stdout, stderr, error } = spawnSync('npm', args, { cwd: root, encoding: 'utf8', maxBuffer: 2 ** 26 })
   if (status !== 0) {
-    process.stderr.write(`${what} failed: npm ${args.join(' ')}\n`)
-    process.exit(status ?? 1)
+    console.error(`${error?.message ?? stdout + stderr}\nError: npm ${args.join(' ')} failed`)
+    process.exit(1)
   }
-  mkdirSync(dirname(stamp), { recursive: true })
-  writeFileSync(stamp, wanted)
+  writeFileSync(stamp, `${scope} ${digest}`)
 }
 
-step('installing packages', join(root, 'node_modules/.ready'), digest([join(root, 'package-lock.json')]), [
-  'ci',
-  // What is needed to build, also where NODE_ENV says production.
-  '--include=dev',
-  '--no-audit',
-  '--no-fund',
-])
-step(
-  'building',
-  join(root, 'dist/.ready'),
-  digest([
-    ...['package.json', 'tsconfig.json', 'scripts/build.mjs'].map((file) => join(root, file)),
-    ...filesBelow('src'),
-    ...filesBelow('test'),
-  ]),
-  ['run', '--silent', 'build'],
+const [lock, ...settings] = ['package-lock.json', 'package.json', 'tsconfig.json', 'scripts/build.mjs'].map((file) =>
+  join(root, file),
 )
+// --include=dev overrides NODE_ENV=production.
+const install = ['ci', scope === 'all' ? '--include=dev' : '--omit=dev', '--prefer-offline', '--no-audit', '--no-fund']
+const build = ['run', '--silent', scope === 'all' ? 'build' : 'build:programs']
+
+make('Installing packages', 'node_modules', [lock], install)
+make('Building', 'dist', [lock, ...settings, ...filesBelow('src'), ...filesBelow('test')], build)

@@ -1,15 +1,19 @@
-import { readdirSync, readFileSync } from 'node:fs'
+import { execFileSync } from 'node:child_process'
+import { copyFileSync, readdirSync, readFileSync, symlinkSync } from 'node:fs'
+import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
+import { projectPath } from './helpers/lockstep.js'
+import { tempFolders } from './helpers/temp-folder.js'
 
-const root = new URL('../../', import.meta.url)
-const read = (path: string) => readFileSync(new URL(path, root), 'utf8')
+const newFolder = tempFolders()
+const read = (path: string) => readFileSync(projectPath(path), 'utf8')
 const bundled: string[] = JSON.parse(read('dist/bundled.json'))
 
-test('the dependencies in package.json are exactly the packages that src imports', () => {
-  const imported = readdirSync(new URL('src', root), { recursive: true, encoding: 'utf8' })
+test('the dependencies in package.json are the packages that src imports, and the bundler', () => {
+  const imported = readdirSync(projectPath('src'), { recursive: true, encoding: 'utf8' })
     .filter((file) => file.endsWith('.ts'))
     .flatMap((file) => read(`src/${file}`).match(/(?<=(?: from |import\()')(?:@[\w-]+\/)?[\w-]+(?=['/])/g) ?? [])
-  expect(new Set(imported)).toEqual(new Set(Object.keys(JSON.parse(read('package.json')).dependencies)))
+  expect(new Set([...imported, 'esbuild'])).toEqual(new Set(Object.keys(JSON.parse(read('package.json')).dependencies)))
 })
 
 test('the bundle has no package that a scanner would skip as a development dependency', () => {
@@ -20,4 +24,15 @@ test('the bundle has no package that a scanner would skip as a development depen
 test('the bundle has one copy of the AWS SDK and of the prompt library', () => {
   const names = bundled.flatMap((folder) => /(@aws-sdk\/[^/]+|@smithy\/[^/]+|@inquirer\/core)$/.exec(folder)?.[0] ?? [])
   expect(names).toEqual([...new Set(names)])
+})
+
+test('the build writes the same manifest as oclif manifest', async () => {
+  const folder = await newFolder()
+  copyFileSync(projectPath('package.json'), join(folder, 'package.json'))
+  symlinkSync(projectPath('dist'), join(folder, 'dist'))
+  const oclif = ['--require', projectPath('bin/built.js'), projectPath('node_modules/oclif/bin/run.js')]
+  const env = { HOME: folder, OCLIF_SKIP_NEW_VERSION_CHECK: 'true' }
+  execFileSync(process.execPath, [...oclif, 'manifest'], { cwd: folder, env })
+  const { commands } = JSON.parse(readFileSync(join(folder, 'oclif.manifest.json'), 'utf8'))
+  expect(JSON.parse(read('oclif.manifest.json')).commands).toEqual(commands)
 })

@@ -7,16 +7,17 @@ import { tempFolders } from '../helpers/temp-folder.js'
 
 const newFolder = tempFolders()
 
-test('a clone that is not built says what builds it in one line, and no stack', async () => {
+test('the programs of an unbuilt clone print the command that builds them', async () => {
   const folder = await newFolder()
   cpSync(projectPath('bin'), join(folder, 'bin'), { recursive: true })
   writeFileSync(join(folder, 'package.json'), '{"type":"module"}')
   mkdirSync(join(folder, 'src'))
-  const said = (program: string) => {
+  const run = (program: string) => {
     const { status, stdout, stderr } = spawnSync(process.execPath, [join(folder, 'bin', program), '--help'])
     return [status, `${stdout}`, `${stderr}`]
   }
-  expect(said('run.js')).toEqual([1, '', 'lockstep is not built yet: npm ci && npm run build\n'])
+  const advice = "lockstep isn't built yet. In its folder, run:\n  npm start\n"
+  expect(run('run.js')).toEqual([1, '', advice])
   mkdirSync(join(folder, 'node_modules'))
-  expect(said('lockstep-sim.js')).toEqual([1, '', 'lockstep is not built yet: npm run build\n'])
+  expect(run('lockstep-sim.js')).toEqual([1, '', advice])
 })
