@@ -1,4 +1,4 @@
-import { heardByMany } from '../common/heard-by-many.js'
+import { sharedAbortController } from '../common/shared-abort.js'
 
 /** Ctrl-C, a request to end, and a terminal that was closed. */
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
@@ -25,7 +25,7 @@ export const leaveOnInterrupt = (leave: () => void): void => listen(leave)
  * @param leave reports the state and exits
  */
 export const stopOnInterrupt = (onFirst: () => void, leave: () => void): AbortSignal => {
-  const stop = heardByMany()
+  const stop = sharedAbortController()
   let presses = 0
   listen((signal) => {
     if (signal === 'SIGINT' && ++presses > 1) return leave()

@@ -1,4 +1,4 @@
-/** Exit codes scripts rely on. `rollback` and `status` use the same numbers with the meanings of their outcome. */
+/** The exit codes, as `docs/scripts.md` describes them. */
 export const EXIT = {
   done: 0,
   unexpected: 1,
@@ -50,7 +50,6 @@ export class OperatorError extends Error {
   }
 }
 
-/** An error with other advice. */
 export const withAdvice = (error: OperatorError, next: readonly Advice[]): OperatorError => {
   const { code, message, exitCode } = error
   return new OperatorError(code, message, { next, exitCode, cause: error })

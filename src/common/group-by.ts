@@ -1,4 +1,4 @@
-/** Items that have the same key, groups and items in the order in which they came. */
+/** `Map.groupBy`, which Node 20 lacks. Groups and items keep their order. */
 export const groupBy = <Key, Item>(
   items: Iterable<Item>,
   keyOf: (item: Item) => Key,

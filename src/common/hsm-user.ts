@@ -5,7 +5,7 @@ import { counted } from './text.js'
 /** The utility's codes. Source: AWS CloudHSM User Guide, `manage-hsm-users-cmu`. */
 export type HsmUserType = 'CO' | 'CU' | 'AU' | 'PCO' | 'PRECO'
 
-/** A user as an operator names it. Users are the same across HSMs when type and lower-cased name agree. */
+/** Identifies a user across HSMs. Compare with `sameUser`. */
 export interface HsmUserRef {
   readonly type: HsmUserType
   readonly name: string
@@ -16,35 +16,32 @@ export type UserKey = Branded<string, 'UserKey'>
 
 /** One row of a user listing. */
 export interface HsmUser extends HsmUserRef {
-  /** Assigned per HSM; null where the utility does not show it. */
+  /** Assigned per HSM; null if the utility doesn't show it. */
   readonly userId: number | null
   readonly mofnPubKey: boolean
-  /** Failed logins in a row as this HSM counts them; null where the utility does not show it. */
+  /** Consecutive failed logins on this HSM; null if the utility doesn't show them. */
   readonly loginFailureCount: number | null
   readonly mfa: boolean
-  /** Whether the utility says that the user is locked; null where it shows a failure count instead. */
+  /** Null if the utility shows a failure count instead. */
   readonly locked: boolean | null
-  /** What the HSMs of a cluster disagree about, where the utility shows one merged row for all of them. */
+  /** The attributes that differ between a cluster's HSMs, if the utility shows one row for all of them. */
   readonly inconsistent: readonly string[]
 }
 
-/** `type:name`, the name as typed. */
 export const userKey = (user: HsmUserRef): UserKey => `${user.type}:${user.name}` as UserKey
 
-/** Names of users count the same however they are capitalised. */
-export const sameName = (one: string, other: string): boolean => one.toLowerCase() === other.toLowerCase()
+/** HSM user names aren't case-sensitive. */
+export const sameName = (a: string, b: string): boolean => a.toLowerCase() === b.toLowerCase()
 
-/** Whether two references name one user: names fold case, types do not, a PCO counts as CO. */
 export const sameUser = (a: HsmUserRef, b: HsmUserRef): boolean =>
   adminType(a.type) === adminType(b.type) && sameName(a.name, b.name)
 
-/** The first row of each name, of every listing in which one was looked for. */
+/** Each listing's index by name. Listings have up to 1,024 rows and are searched once for each user. */
 const firstRows = new WeakMap<readonly HsmUser[], ReadonlyMap<string, HsmUser>>()
 
-/** The row of `users` that is `ref`, if it is listed. However many there are, the next one is found at once. */
 export const findUser = (users: readonly HsmUser[], ref: HsmUserRef): HsmUser | undefined => {
   const first = (firstRows.get(users) ?? indexed(users)).get(ref.name.toLowerCase())
-  // One name may stand there under two types.
+  // A name can be listed with two types.
   return first === undefined || sameUser(first, ref) ? first : users.find((user) => sameUser(user, ref))
 }
 
@@ -58,14 +55,14 @@ const indexed = (users: readonly HsmUser[]): ReadonlyMap<string, HsmUser> => {
   return first
 }
 
-/** The type that counts: a PCO is a CO that has not changed its first password. */
+/** Treats a PCO as a CO. */
 export const adminType = (type: HsmUserType): HsmUserType => (type === 'PCO' ? 'CO' : type)
 
 /** One or two users by name, and more by their number. */
 export const formatUsers = (users: readonly string[]): string =>
   users.length > 2 ? counted(users.length, 'user') : users.join(' and ')
 
-/** The utility's codes and the words the CloudHSM CLI has for them. */
+/** CMU's types and CloudHSM CLI's roles. */
 const TYPES: Readonly<Record<string, HsmUserType>> = {
   CO: 'CO',
   CU: 'CU',
@@ -79,7 +76,6 @@ const TYPES: Readonly<Record<string, HsmUserType>> = {
 /** At most 31 characters, `_` the only special one. Source: AWS CloudHSM User Guide, `createUser`. */
 const NAME = /^\w{1,31}$/
 
-/** Whether `text` has the form of a user: a type, `:` and a name. */
 export const isUserText = (text: string): boolean => {
   const at = text.indexOf(':')
   return at > 0 && Object.hasOwn(TYPES, text.slice(0, at)) && NAME.test(text.slice(at + 1))
@@ -94,9 +90,10 @@ export const parseUserRef = (text: string): HsmUserRef => {
   const type = at < 0 ? undefined : TYPES[text.slice(0, at)]
   const name = text.slice(at + 1)
   if (type !== undefined && NAME.test(name)) return { type, name }
-  const why = at < 0 ? 'has no user type' : type === undefined ? 'has an unknown user type' : 'has no valid user name'
-  throw usageError('USER_MALFORMED', `the user "${text}" ${why}`, [
-    'write it as CU:name (crypto user) or CO:name (admin); a name has 1 to 31 letters, digits or "_"',
+  const reason = at < 0 ? 'has no type' : type === undefined ? 'has an unknown type' : 'has an invalid name'
+  throw usageError('USER_MALFORMED', `user "${text}" ${reason}`, [
+    'Write CU:NAME for a crypto user or CO:NAME for an admin.',
+    'A name has 1 to 31 letters, digits or underscores.',
   ])
 }
 
@@ -107,5 +104,7 @@ export const parseUserRef = (text: string): HsmUserRef => {
 export const parseAdmin = (text: string): HsmUserRef => {
   const user = text.includes(':') ? parseUserRef(text) : { type: 'CO' as const, name: text }
   if (NAME.test(user.name) && (user.type === 'CO' || user.type === 'PCO')) return user
-  throw usageError('ADMIN_MALFORMED', `"${text}" isn't the name of an admin`, ['--admin admin'])
+  throw usageError('ADMIN_MALFORMED', `"${text}" isn't the name of an admin`, [
+    'Write NAME or CO:NAME, for example: admin',
+  ])
 }

@@ -2,7 +2,7 @@ import { inspect } from 'node:util'
 
 const SHOWN = '[secret]'
 
-/** A password that will not print itself: text, JSON and `util.inspect` all show `[secret]`. */
+/** A password that can't be printed by accident: text, JSON and `util.inspect` all show `[secret]`. */
 export class Secret {
   readonly #value: string
 
@@ -10,7 +10,7 @@ export class Secret {
     this.#value = value
   }
 
-  /** The password itself. Call it only where it is written to a prompt, the environment of one child, or a store. */
+  /** Call this only to write the password to a prompt, one child's environment, or a store. */
   reveal(): string {
     return this.#value
   }

@@ -3,5 +3,5 @@ import type { Sha256 } from './ids.js'
 
 export const sha256 = (bytes: Uint8Array | string): Buffer => createHash('sha256').update(bytes).digest()
 
-/** The same in hexadecimal, as `sha256sum` prints it. */
+/** In hexadecimal, as `sha256sum` prints it. */
 export const sha256Of = (bytes: Uint8Array | string): Sha256 => sha256(bytes).toString('hex') as Sha256

@@ -4,11 +4,8 @@ import { distance } from 'fastest-levenshtein'
 export const counted = (count: number, what: string): string =>
   `${count.toLocaleString('en-US')} ${what}${count === 1 ? '' : 's'}`
 
-/** How many of a list are shown in a sentence, unless it says otherwise. */
-const SHOWN = 5
-
-/** The items of a list, the first of them and how many more there are where it is long. */
-export const cutShort = (items: readonly string[], between = ', ', shown = SHOWN): string =>
+/** `a, b, c, d, e and 7 more`. */
+export const cutShort = (items: readonly string[], between = ', ', shown = 5): string =>
   items.length <= shown + 1
     ? items.join(between)
     : `${items.slice(0, shown).join(between)} and ${items.length - shown} more`
@@ -20,8 +17,8 @@ const UNITS = [
   ['s', 1],
 ] as const
 
-/** A time in its two largest units: `45 s`, `2 min 14 s`, `1 h 5 min`. @param ms how long, in milliseconds */
-export const durationInWords = (ms: number): string => {
+/** Shows the two largest units: `45 s`, `2 min 14 s`, `1 h 5 min`. */
+export const formatDuration = (ms: number): string => {
   const seconds = Math.round(ms / 1000)
   const largest = UNITS.findIndex(([, size]) => seconds >= size)
   const shown = largest < 0 ? UNITS.slice(-1) : UNITS.slice(largest, largest + 2)
@@ -38,8 +35,7 @@ export const durationInWords = (ms: number): string => {
 }
 
 /**
- * Up to `count` of `known` that a typing mistake could have turned into `typed`, nearest first. At most a third of its
- * characters may be wrong (at least two), and case makes no difference.
+ * Candidates for "Did you mean", nearest first. Ignores case, and allows two wrong characters or a third of them.
  */
 export const nearest = (typed: string, known: readonly string[], count = 3): string[] => {
   const tolerance = Math.max(2, typed.length / 3)
@@ -51,6 +47,6 @@ export const nearest = (typed: string, known: readonly string[], count = 3): str
     .map(({ name }) => name)
 }
 
-/** `text` as one word of a shell, for a command that can be pasted. */
+/** Quotes `text` for a shell if it has to be quoted. */
 export const shellWord = (text: string): string =>
   /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`

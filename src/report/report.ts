@@ -1,6 +1,6 @@
 import { formatUsers } from '../common/hsm-user.js'
 import type { RotationId } from '../common/ids.js'
-import { counted, durationInWords } from '../common/text.js'
+import { counted, formatDuration } from '../common/text.js'
 import type { Entry } from '../rotation/events.js'
 import type { Checkpoint, Journals } from '../rotation/journal/journal.js'
 import type { PendingRecord } from '../rotation/pending-record.js'
@@ -100,7 +100,7 @@ const factsOf = (summary: Summary, runs: readonly Run[], { entries }: JournalCon
     ['Family', family ?? ''],
     ['Started', formatTime(startedAt)],
     ['Ended', endedAt === null ? '' : formatClock(endedAt, startedAt)],
-    ['Took', endedAt === null ? '' : durationInWords(millisecondsBetween(startedAt, endedAt))],
+    ['Took', endedAt === null ? '' : formatDuration(millisecondsBetween(startedAt, endedAt))],
     ['Users', users.length.toLocaleString('en-US')],
     ['HSMs', `${countHsms(summary)} in ${counted(clusters.length, 'cluster')}`],
     ['Failed logins', runs.length === 0 ? '' : String(failedLogins.length)],

@@ -1,5 +1,5 @@
-import { heardByMany } from '../common/heard-by-many.js'
 import { findUser, type HsmUser, parseUserRef } from '../common/hsm-user.js'
+import { sharedAbortController } from '../common/shared-abort.js'
 import { whereOf } from '../hsm/target.js'
 import { attemptWithRetries } from './attempt.js'
 import type { TargetState } from './fleet.js'
@@ -46,7 +46,7 @@ export const readUsers = async ({ sessions, recorder, options }: ReadingRun, sta
 /** Inspects all targets at once, and puts those last that don't answer about as fast as the first. */
 export const putAnsweringFirst = async (run: ReadingRun, record: PendingRecord): Promise<void> => {
   const { fleet, ports } = run
-  const over = heardByMany()
+  const over = sharedAbortController()
   const inspections = fleet.targets.map(async (state) => {
     await inspect(run, state)
     if (state.inspection !== null) void ports.clock.wait(GRACE_MS, over.signal).then(() => over.abort())

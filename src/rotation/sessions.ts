@@ -1,5 +1,5 @@
 import pLimit from 'p-limit'
-import { heardByMany } from '../common/heard-by-many.js'
+import { sharedAbortController } from '../common/shared-abort.js'
 import type { HsmClient, HsmFailure, HsmSession } from '../hsm/hsm-client.js'
 import type { Target } from '../hsm/target.js'
 import type { TargetProblem } from './problem.js'
@@ -30,7 +30,7 @@ export class SessionPool {
   /** The least recently used first. */
   readonly #slots = new Map<string, Slot>()
   readonly #limit = pLimit(MAX_TARGETS)
-  readonly #closing = heardByMany()
+  readonly #closing = sharedAbortController()
   readonly #abandoned: unknown[] = []
 
   /** @param signal ends what only connects or reads */

@@ -1,5 +1,6 @@
 import type { KnownCluster } from '../clusters/inventory.js'
 import type { UserKey } from '../common/hsm-user.js'
+import type { RotationId } from '../common/ids.js'
 import type { Secret } from '../common/secret.js'
 import type { Version } from '../store/store.js'
 import { usersWithMfa } from './eligibility.js'
@@ -10,7 +11,6 @@ import { noProgress, type PendingRecord } from './pending-record.js'
 import type { RotationPorts, RunOptions } from './ports.js'
 import { checkOldPasswords, checkStaff, checkTargets, makePlan, readInventory } from './preflight.js'
 import { ProblemError, stopAt } from './problem.js'
-import { rotationIdAt } from './rotation-id.js'
 import {
   newOwner,
   type PlanPorts,
@@ -140,4 +140,14 @@ const storeAndWork = async (run: Run, record: PendingRecord, passwords: readonly
   await work(run, { ownership, newPending, quietAt: 0, loggedInAdmins: true }, () =>
     recorder.emit({ type: 'store', user: first.user, action: 'stored' }),
   )
+}
+
+/**
+ * IDs sort by time, to the millisecond, and are unlikely to repeat across machines.
+ * @param random two characters of `[a-z0-9]`
+ */
+const rotationIdAt = (now: Date, random: string): RotationId => {
+  const stamp = now.toISOString().replaceAll(/[-:]/g, '')
+  const milliseconds = now.getUTCMilliseconds().toString(36).padStart(2, '0')
+  return `r-${stamp.slice(0, 8)}-${stamp.slice(9, 15)}-${milliseconds}${random}` as RotationId
 }

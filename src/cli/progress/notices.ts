@@ -1,4 +1,4 @@
-import { durationInWords } from '../../common/text.js'
+import { formatDuration } from '../../common/text.js'
 import { formatWhere, type Where } from '../../hsm/target.js'
 import type { RotationEvent } from '../../rotation/events.js'
 
@@ -16,7 +16,7 @@ export const waitingFor = (where: Where, giveUpAt: Date): string =>
 export const noticeOf = (at: string, event: RotationEvent): string | null => {
   switch (event.type) {
     case 'wait': {
-      const duration = durationInWords(Date.parse(event.until) - Date.parse(at))
+      const duration = formatDuration(Date.parse(event.until) - Date.parse(at))
       return `Waiting ${duration}, until ${formatTime(event.until)}: ${WAITS[event.reason]}`
     }
     case 'hook':

@@ -18,7 +18,7 @@ import { systemClock } from '../inputs/locks.js'
 import { readNewPasswords, resolveNewPasswords } from '../inputs/passwords.js'
 import type { ROLLBACK_OPTIONS } from '../options/commands.js'
 import type { FlagValues } from '../options/flags.js'
-import { withProgress, type Run } from '../progress/with-progress.js'
+import { type Run, withProgress } from '../progress/with-progress.js'
 import {
   askToTakeOver,
   awsFor,

@@ -1,7 +1,7 @@
 import { isSimulator } from '../../aws/endpoint.js'
 import { groupBy } from '../../common/group-by.js'
 import { formatUsers } from '../../common/hsm-user.js'
-import { counted, cutShort, durationInWords } from '../../common/text.js'
+import { counted, cutShort, formatDuration } from '../../common/text.js'
 import { columns } from '../../host/terminal/look.js'
 import { formatWhere } from '../../hsm/target.js'
 import type { Plan, RollbackVerdict } from '../../rotation/plan.js'
@@ -71,7 +71,7 @@ const factsOf = (plan: Plan, { store, bakeMs = 0, endpointUrl }: PlanContext): R
     Creates: missing.map(([user, some]) => `${user} on ${cutShort(some.map(({ where }) => formatWhere(where)))}`),
     Skipped: plan.skipped.map(({ clusterId, hsmId, reason }) => `${hsmId ?? clusterId}${reason ? ` (${reason})` : ''}`),
     Signatures: signatures.length > 0 ? [...signatures, 'A rollback needs the same signatures again.'] : [],
-    'Bake time': bakeMs > 0 ? [`${durationInWords(bakeMs)} between groups`] : [],
+    'Bake time': bakeMs > 0 ? [`${formatDuration(bakeMs)} between groups`] : [],
     Rollback: [ROLLBACK[plan.rollback.reason]],
     Account: isSimulator(endpointUrl) ? [`SIMULATOR (${endpointUrl})`] : [...new Set(accounts)],
     Passwords:

@@ -3,7 +3,7 @@ import type { FlagChanges } from '../../common/errors.js'
 import { groupBy } from '../../common/group-by.js'
 import { formatUsers } from '../../common/hsm-user.js'
 import type { HsmId } from '../../common/ids.js'
-import { counted, durationInWords } from '../../common/text.js'
+import { counted, formatDuration } from '../../common/text.js'
 import { columns, marks } from '../../host/terminal/look.js'
 import type { PasswordState } from '../../rotation/state.js'
 import type { HsmUserRow, Summary } from '../../rotation/summary.js'
@@ -52,7 +52,7 @@ export const renderRotation = (summary: Summary, line: CommandLine): string => {
 export const headlineOfRotation = (rotation: RotationDocument): string => {
   const { outcome, users, clusters, startedAt, endedAt, error } = rotation
   const problem = error?.message.split('\n')[0]
-  const took = endedAt === null ? '' : ` (${durationInWords(Date.parse(endedAt) - Date.parse(startedAt))})`
+  const took = endedAt === null ? '' : ` (${formatDuration(Date.parse(endedAt) - Date.parse(startedAt))})`
   const all = clusters.reduce((sum, { hsms }) => sum + hsms, 0)
   const changed = clusters.reduce((sum, cluster) => sum + cluster.new, 0)
   const password = rotation.repeat ? "store's current password" : 'new password'

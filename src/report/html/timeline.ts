@@ -1,5 +1,5 @@
 import { groupBy } from '../../common/group-by.js'
-import { counted, durationInWords } from '../../common/text.js'
+import { counted, formatDuration } from '../../common/text.js'
 import { eventsOf, formatClock, millisecondsBetween, type Run } from '../runs.js'
 import { type Content, type Markup, markup } from './markup.js'
 
@@ -20,7 +20,7 @@ export const timeline = (run: Run, startedAt: string): Markup => {
   }))
   const stepLanes = [...groupBy(steps, ({ step }) => step)].map(([step, spans]) => {
     const ms = spans.reduce((sum, { from, until }) => sum + millisecondsBetween(from, until), 0)
-    return lane(step, spans, run, ms < 10_000 ? `${(ms / 1000).toFixed(1)} s` : durationInWords(ms))
+    return lane(step, spans, run, ms < 10_000 ? `${(ms / 1000).toFixed(1)} s` : formatDuration(ms))
   })
 
   const byCluster = groupBy(eventsOf(run.entries, 'write', 'answer', 'login'), ({ where }) => where.clusterId)
