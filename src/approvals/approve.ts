@@ -5,7 +5,7 @@ import { refusal, usageError } from '../common/errors.js'
 import { sameName } from '../common/hsm-user.js'
 import type { Secret } from '../common/secret.js'
 import { shellWord } from '../common/text.js'
-import { fileTrouble } from '../host/files/trouble.js'
+import { formatFileError } from '../host/files/file-error.js'
 import { writeAtomically } from '../host/files/write-atomically.js'
 import * as cli from '../hsm/cloudhsm-cli/tokens.js'
 import * as cmu from '../hsm/cmu/tokens.js'
@@ -45,7 +45,7 @@ const LOOK_FOR_NEWER = 'If the operator is still waiting, there is a newer reque
 export const readRequest = async (folder: string, now: Date): Promise<SigningRequest> => {
   const read = (file: string) =>
     readFile(join(folder, file)).catch(async (error: unknown) => {
-      const message = `${folder} isn't a signing request: ${file} ${fileTrouble(error)}`
+      const message = `${folder} isn't a signing request: ${file} ${formatFileError(error)}`
       throw usageError('REQUEST_UNREADABLE', message, await suggestRequestsIn(folder))
     })
   const text = String(await read('REQUEST.txt'))
@@ -110,7 +110,7 @@ export const signRequest = async (folder: string, request: SigningRequest, signe
   const lines = (await sign(request, { ...signer, name })).map((signature) => `${signature.toString('base64')}\n`)
   const signature = join(folder, `${name}.sig`)
   await writeAtomically(signature, lines.join(''), { mode: 0o644 }).catch((error: unknown) => {
-    throw refusal('REQUEST_UNWRITABLE', `can't write the signature: ${signature} ${fileTrouble(error)}`)
+    throw refusal('REQUEST_UNWRITABLE', `can't write the signature: ${signature} ${formatFileError(error)}`)
   })
   return { name, signature }
 }

@@ -2,7 +2,7 @@ import { createPrivateKey, createPublicKey, type KeyObject } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { usageError } from '../common/errors.js'
 import type { Secret } from '../common/secret.js'
-import { fileTrouble } from '../host/files/trouble.js'
+import { formatFileError } from '../host/files/file-error.js'
 
 /** Source: AWS CloudHSM User Guide, `quorum-auth-chsm-cli-first-time`. */
 const RSA_BITS = 2048
@@ -41,7 +41,7 @@ export const readPrivateKey = async (path: string, askPassphrase: () => Promise<
 
 const readPem = (path: string): Promise<string> =>
   readFile(path, 'utf8').catch((error: unknown) => {
-    throw usageError('KEY_UNREADABLE', `can't read the key: ${path} ${fileTrouble(error)}`)
+    throw usageError('KEY_UNREADABLE', `can't read the key: ${path} ${formatFileError(error)}`)
   })
 
 const parseKey = (path: string, parse: () => KeyObject, failure: string): KeyObject => {

@@ -1,9 +1,8 @@
 import { access, constants, lstat, mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { refusal, usageError } from '../common/errors.js'
-import { fileTrouble, UnfitFile } from '../host/files/trouble.js'
+import { formatFileError, UnusableFile } from '../host/files/file-error.js'
 import { writeAtomically } from '../host/files/write-atomically.js'
-import { childEnvironment } from '../host/shell/child-environment.js'
 import { runShell } from '../host/shell/run-shell.js'
 import type { NamedKey } from './signature.js'
 import { CLOSED, codeOf, describeRequest, formatRequest, type SigningRequest } from './signing-request.js'
@@ -51,8 +50,7 @@ export const commandSigner = (command: string): ProgramSigner => ({
   sign: async (request, name, signal) => {
     const outputs: Buffer[] = []
     for (const { hsmId, sha256 } of request.digests) {
-      const env = {
-        ...childEnvironment(process.env),
+      const variables = {
         LOCKSTEP_REQUEST_SENTENCE: describeRequest(request),
         LOCKSTEP_REQUEST_CODE: codeOf(request),
         LOCKSTEP_REQUEST_ROTATION: request.rotationId ?? '',
@@ -67,9 +65,9 @@ export const commandSigner = (command: string): ProgramSigner => ({
         LOCKSTEP_REQUEST_EXPIRES: request.expiresAt,
       }
       const input = Buffer.from(sha256, 'hex')
-      const limits = { timeoutMs: TIMEOUT_MS, largest: LARGEST_OUTPUT, signal }
-      const { ending, stdout } = await runShell(command, { env, input, ...limits })
-      if (ending !== null) throw signerFailed(ending)
+      const limits = { timeoutMs: TIMEOUT_MS, maxBytes: LARGEST_OUTPUT, signal }
+      const { error, stdout } = await runShell(command, { variables, input, ...limits })
+      if (error !== null) throw signerFailed(error)
       outputs.push(stdout)
     }
     return Buffer.concat(outputs)
@@ -90,7 +88,7 @@ const LARGEST_ANSWER = 16 * 1024
  */
 export const directorySigner = async (directory: string): Promise<DirectorySigner> => {
   const unwritable = (error: unknown): never => {
-    throw usageError('REQUEST_UNWRITABLE', `can't write signing requests: ${directory} ${fileTrouble(error)}`, [
+    throw usageError('REQUEST_UNWRITABLE', `can't write signing requests: ${directory} ${formatFileError(error)}`, [
       'Create or mount the directory first.',
     ])
   }
@@ -113,8 +111,8 @@ export const directorySigner = async (directory: string): Promise<DirectorySigne
 /** The owner of a link could redirect requests. */
 const requireWritable = async (directory: string): Promise<void> => {
   const found = await lstat(directory)
-  if (found.isSymbolicLink()) throw new UnfitFile('is a link')
-  if (!found.isDirectory()) throw new UnfitFile("isn't a directory")
+  if (found.isSymbolicLink()) throw new UnusableFile('is a link')
+  if (!found.isDirectory()) throw new UnusableFile("isn't a directory")
   await access(directory, constants.W_OK)
 }
 

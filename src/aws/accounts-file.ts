@@ -5,7 +5,7 @@ import type { Advice } from '../common/errors.js'
 import { OperatorError, usageError } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
 import { readText } from '../host/files/decode-text.js'
-import { fileTrouble, UnfitFile } from '../host/files/trouble.js'
+import { formatFileError, UnusableFile } from '../host/files/file-error.js'
 
 const EXAMPLE = 'accounts: [{profile: prod, regions: [eu-west-1], roleArn: arn:aws:iam::111122223333:role/NAME}]'
 
@@ -49,8 +49,8 @@ export const readAccounts = async (
 
 const textOf = (file: string): Promise<string> =>
   readText(file).catch((error) => {
-    if (error instanceof UnfitFile) throw bad(file, `it ${error.message}`)
-    throw usageError('ACCOUNTS_UNREADABLE', `accounts file ${file} cannot be read: it ${fileTrouble(error)}`, [
+    if (error instanceof UnusableFile) throw bad(file, `it ${error.message}`)
+    throw usageError('ACCOUNTS_UNREADABLE', `accounts file ${file} cannot be read: it ${formatFileError(error)}`, [
       'check the path that --accounts names',
       `it should look like: ${EXAMPLE}`,
     ])

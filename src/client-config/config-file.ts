@@ -4,9 +4,9 @@ import { createPatch, FILE_HEADERS_ONLY } from 'diff'
 import type { UtilityName } from '../clusters/utility.js'
 import { usageError } from '../common/errors.js'
 import { readText } from '../host/files/decode-text.js'
+import { formatFileError } from '../host/files/file-error.js'
 import { requireOwnKind, writeOut } from '../host/files/out-file.js'
 import { parseDocument } from '../host/files/parse-document.js'
-import { fileTrouble } from '../host/files/trouble.js'
 import { type CliConfigDocument, mergedCliConfig } from './cloudhsm-cli.js'
 import { cliSchema } from './cloudhsm-cli-format.js'
 import { type ConfigDocument, mergedConfig } from './cmu.js'
@@ -66,7 +66,7 @@ export const openConfigFile = async (path: string): Promise<ConfigFile> => {
 
 const textOf = (path: string): Promise<string> =>
   readText(path).catch((error) => {
-    throw usageError('CONFIG_UNREADABLE', `the client config ${path} ${fileTrouble(error)}`, [
+    throw usageError('CONFIG_UNREADABLE', `the client config ${path} ${formatFileError(error)}`, [
       'check its path, permissions and encoding',
     ])
   })

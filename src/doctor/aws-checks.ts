@@ -91,8 +91,8 @@ export const checkLock: Check = async ({ lock, clusters }) => {
 /** Sends no notification. A rotation doesn't depend on them, so a problem is only a warning. */
 export const checkNotify: Check = async ({ notifying }) => {
   if (notifying.forms.length === 0) return []
-  const { reachTargets } = await import('../notifications/reach-targets.js')
-  const reached = await reachTargets(notifying)
+  const { checkReceivers } = await import('../notifications/open-receivers.js')
+  const reached = await checkReceivers(notifying)
   if (reached.length === 0) return [skipped('notify', "doctor doesn't run commands")]
   return reached.map(({ name, trouble, advice }) =>
     trouble === null ? ok(name, 'is reachable') : warning(name, `can't be notified: ${trouble}`, ...advice),

@@ -5,7 +5,7 @@ import type { UtilityConfig } from '../client-config/config-file.js'
 import { type Cluster, showCluster } from '../clusters/cluster.js'
 import { groupBy } from '../common/group-by.js'
 import { readText } from '../host/files/decode-text.js'
-import { fileTrouble } from '../host/files/trouble.js'
+import { formatFileError } from '../host/files/file-error.js'
 import { installedConfig } from '../hsm/installed-config.js'
 import { type Finding, failure, ok, skipped, warning } from './finding.js'
 import { type Check, orNull } from './job.js'
@@ -27,7 +27,7 @@ export const checkCertificates: Check = async ({ scope }, shared) => {
       if (path === CLI_DEFAULTS.hsmCaFile && isSimulator(scope.endpointUrl)) {
         return skipped(path, "the simulator doesn't need it")
       }
-      return failure(path, fileTrouble(error), REPLACE)
+      return failure(path, formatFileError(error), REPLACE)
     }
   })
   return Promise.all(findings)

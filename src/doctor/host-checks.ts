@@ -3,11 +3,10 @@ import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { regionCatalogue } from '../aws/regions.js'
 import { nearest, shellWord } from '../common/text.js'
-import { fileTrouble } from '../host/files/trouble.js'
+import { formatFileError } from '../host/files/file-error.js'
 import { probeFolderOf } from '../host/files/write-atomically.js'
-import { stateDirectory } from '../host/state-directory.js'
+import { absolutePath, stateDirectory } from '../host/folders.js'
 import { canAsk } from '../host/terminal/prompt.js'
-import { absolutePath } from '../store/store-form.js'
 import { type Finding, failure, ok, skipped, warning } from './finding.js'
 import type { Check } from './job.js'
 
@@ -76,7 +75,7 @@ const checkWritable = async (folder: string, variable: string): Promise<Finding>
   return probeFolderOf(join(existing, 'lockstep')).then(
     () => ok(folder, existing === folder ? 'is writable' : 'can be created'),
     (error: unknown) =>
-      failure(folder, `isn't writable: ${existing} ${fileTrouble(error)}`, `Set ${variable} to a writable folder.`),
+      failure(folder, `isn't writable: ${existing} ${formatFileError(error)}`, `Set ${variable} to a writable folder.`),
   )
 }
 

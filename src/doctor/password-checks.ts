@@ -1,3 +1,4 @@
+import { absolutePath } from '../host/folders.js'
 import { canAsk } from '../host/terminal/prompt.js'
 import { journalDirectory } from '../rotation/journal/journal-directory.js'
 import type { PendingRecord } from '../rotation/pending-record.js'
@@ -6,7 +7,6 @@ import { readState } from '../rotation/status.js'
 import { summarize } from '../rotation/summary.js'
 import { secretSource } from '../secrets/secret-source.js'
 import { checkStoreFile } from '../store/file-store.js'
-import { absolutePath } from '../store/store-form.js'
 import { type Finding, failedBy, failure, ok, skipped, warning } from './finding.js'
 import { type Check, type Job, orNull } from './job.js'
 

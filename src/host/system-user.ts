@@ -1,42 +1,36 @@
 import { readFileSync } from 'node:fs'
 import { userInfo } from 'node:os'
 
-/** Who runs this program, as the system knows them; a container may run it under an ID that has no name there. */
+/** The name of the account. A container may run under a user ID that has none. */
 export const systemUser = (): string => {
   try {
     return userInfo().username
-  } catch (error) {
-    // What libuv answers where the ID has no entry.
-    if ((error as { info?: { code?: unknown } }).info?.code !== 'ENOENT') throw error
+  } catch {
     return `uid ${process.getuid?.()}`
   }
 }
 
-/** The login UID of a process without a login, as in a container or a service. Source: `man 5 proc`, `/proc/pid/loginuid`. */
+/** The login UID in a container or a service. Source: `man 5 proc`, `/proc/pid/loginuid`. */
 const NO_LOGIN = '4294967295'
 
-/**
- * The account that the operator logged in with, if `sudo` or `su` switched to another; otherwise null. The kernel keeps
- * it from the login on, and what `sudo` says counts where the kernel keeps nothing.
- */
-export const userBehind = (env: NodeJS.ProcessEnv = process.env): string | null => {
-  const uid = read('/proc/self/loginuid')
-  const said = env['SUDO_USER'] || null
-  const name = uid === '' || uid === NO_LOGIN || uid === env['SUDO_UID'] ? said : nameOf(uid)
-  return name === systemUser() ? null : name
+/** `alice`, or `alice as root` after `sudo` or `su`. The kernel's login UID counts before what `sudo` says. */
+export const operatorName = (env: NodeJS.ProcessEnv = process.env): string => {
+  const uid = readSystemFile('/proc/self/loginuid')
+  const login = !uid || uid === NO_LOGIN || uid === env['SUDO_UID'] ? env['SUDO_USER'] : nameOf(uid)
+  const user = systemUser()
+  return login && login !== user ? `${login} as ${user}` : user
 }
 
 const nameOf = (uid: string): string => {
-  const entry = read('/etc/passwd')
-    .split('\n')
-    .find((line) => line.split(':')[2] === uid)
-  return entry?.split(':')[0] ?? `uid ${uid}`
+  const accounts = (readSystemFile('/etc/passwd') ?? '').split('\n').map((line) => line.split(':'))
+  return accounts.find((fields) => fields[2] === uid)?.[0] ?? `uid ${uid}`
 }
 
-const read = (path: string): string => {
+/** Null if this host doesn't have the file, or hides it. */
+export const readSystemFile = (path: string): string | null => {
   try {
     return readFileSync(path, 'utf8').trim()
   } catch {
-    return ''
+    return null
   }
 }

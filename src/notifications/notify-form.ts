@@ -101,3 +101,17 @@ export const refusePlainHttp = ({ protocol, origin, hostname }: URL): void => {
 }
 
 const malformed = (text: string, why: string) => usageError('NOTIFY_MALFORMED', `--notify "${text}" ${why}`, EXAMPLES)
+
+/** @throws {OperatorError} `NOTIFY_MALFORMED`, `NOTIFY_WITHOUT_TLS`, `LITERAL_SECRET` (exit 2) */
+export const readNotifying = (flags: {
+  readonly notify?: readonly string[] | undefined
+  readonly 'notify-secret'?: string | undefined
+}): Notifying => {
+  // An empty value turns off the family's notifications.
+  const forms = (flags.notify ?? []).filter((text) => text !== '').map(parseNotifyForm)
+  const secret = flags['notify-secret']
+  for (const form of forms) {
+    if (form.kind === 'webhook' && form.url instanceof URL) refusePlainHttp(form.url)
+  }
+  return { forms, key: secret === undefined ? null : parseSecretForm(secret, '--notify-secret') }
+}

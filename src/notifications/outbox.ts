@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type Notification, type Target, Undelivered } from './target.js'
+import { type Notification, type Receiver, Undelivered } from './receiver.js'
 
 /** The pause before a retry. */
 const BACKOFF_MS = { first: 500, most: 60_000 } as const
@@ -9,7 +9,7 @@ const LAST_MS = 5_000
 
 /** Delivers one target's messages in order, in the background. Each is retried until it's accepted or finally refused. */
 export class Outbox {
-  readonly #target: Target
+  readonly #target: Receiver
   readonly #say: (text: string) => void
   readonly #left: Notification[] = []
   readonly #lost: Notification[] = []
@@ -21,7 +21,7 @@ export class Outbox {
   #isClosing = false
   #trouble: string | null = null
 
-  constructor(target: Target, say: (text: string) => void) {
+  constructor(target: Receiver, say: (text: string) => void) {
     this.#target = target
     this.#say = say
   }

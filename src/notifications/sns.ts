@@ -2,7 +2,7 @@ import { GetTopicAttributesCommand, PublishCommand, SNSClient } from '@aws-sdk/c
 import { toFailure } from '../aws/failure.js'
 import { AwsHttpHandler } from '../aws/http/handler.js'
 import { credentialsFor } from '../aws/sign-in/credentials.js'
-import { type Target, Undelivered } from './target.js'
+import { type Receiver, Undelivered } from './receiver.js'
 
 /** A Subject has less than 100 characters. Source: Amazon SNS API, `Publish`. */
 const LONGEST_SUBJECT = 99
@@ -11,7 +11,7 @@ const LONGEST_SUBJECT = 99
  * A topic of Amazon SNS. Machines get the document, and people who read mail or text messages its `text`; subscriptions can
  * filter by the attributes `event`, `family` and `outcome`.
  */
-export const snsTopic = (arn: string, env: NodeJS.ProcessEnv): Target => {
+export const snsTopic = (arn: string, env: NodeJS.ProcessEnv): Receiver => {
   const client = new SNSClient(optionsFor(arn, env))
   return {
     name: `sns:${arn}`,

@@ -2,7 +2,7 @@ import { createHmac } from 'node:crypto'
 import { HttpRequest, type HttpResponse } from '@smithy/core/protocols'
 import { adviceOf } from '../aws/failure.js'
 import { AwsHttpHandler } from '../aws/http/handler.js'
-import { type Target, Undelivered } from './target.js'
+import { type Receiver, Undelivered } from './receiver.js'
 
 const PATIENCE = { connectionTimeout: 5_000, requestTimeout: 10_000 } as const
 
@@ -18,7 +18,7 @@ interface Webhook {
 }
 
 /** Posts each message as JSON, with the proxy and certificate authorities that AWS's clients use. */
-export const webhook = ({ name, url, key }: Webhook, env: NodeJS.ProcessEnv): Target => {
+export const webhook = ({ name, url, key }: Webhook, env: NodeJS.ProcessEnv): Receiver => {
   const handler = new AwsHttpHandler(null, env, PATIENCE)
   const ask = async (method: string, headers: Record<string, string>, body: string, abortSignal: AbortSignal) => {
     const request = new HttpRequest({

@@ -1,116 +1,96 @@
-import { OperatorError, refusal } from '../common/errors.js'
+import { statSync } from 'node:fs'
+import { OperatorError, refusal, usageError } from '../common/errors.js'
 import type { Secret } from '../common/secret.js'
-import { secretVariable } from '../host/shell/secret-variables.js'
-import { printable } from '../host/terminal/printable.js'
+import { absolutePath } from '../host/folders.js'
+import { printableLines } from '../host/terminal/printable.js'
 import { type Ask, askOnTerminal, canAsk, fromPrompt } from '../host/terminal/prompt.js'
-import { requireSecretItself } from './beside-the-secret.js'
-import { fromCommand } from './command.js'
-import { fromEnvironment } from './environment.js'
-import { fromFile } from './file.js'
-import type { SecretForm } from './secret-form.js'
+import { mistakeIn } from './mistaken-password.js'
+import { fromCommand, fromEnvironment, fromFile } from './read-secret.js'
+import type { SecretForm, SecretUse } from './secret-form.js'
 
-/** What a secret is wanted for; named in questions and errors. */
-export interface SecretUse {
-  /** The flag that asked for it, as it is typed. */
-  readonly flag: string
-  /** For the question at the prompt, e.g. `new password of CU:app_crypto`. */
-  readonly what: string
-  /** Whether it is asked twice at a prompt, because nothing else would notice a slip of the finger. */
-  readonly confirm?: boolean
-  /**
-   * Whether it is the password of an HSM user: then several lines are no password, which is for who asked to say. Below
-   * one on the first line there may be notes, as `pass` keeps them.
-   */
-  readonly ofUser?: boolean
-  /** Whether all lines count, as in an age identity file; otherwise the first line is the secret. */
-  readonly wholeText?: boolean
-}
-
-/** Fetches secrets from where the operator keeps them. */
 export interface SecretSource {
   /**
-   * Asked at most once per form and use: a prompt is shown, a command is run.
-   * @throws {OperatorError} `NO_TERMINAL`, `PASSWORDS_DIFFER`, `SECRET_VARIABLE`, `SECRET_FILE` (exit 2),
-   *   `SECRET_COMMAND`, `SECRETS_MANAGER` (exit 3), `INTERRUPTED` (exit 130); never with the secret in it
+   * Each call prompts again, or runs the command again. No error contains the secret.
+   * @throws {OperatorError} `NO_TERMINAL`, `PASSWORDS_DIFFER`, `PASSWORD_RULES`, `SECRET_VARIABLE`, `SECRET_FILE`,
+   *   `SECRET_COMMAND`, `SECRETS_MANAGER`, `INTERRUPTED`
    */
   resolve(form: SecretForm, use: SecretUse): Promise<Secret>
 }
 
-/** What fetching secrets needs from outside; each has the usual meaning where it is left out. */
-export interface SecretSourceParts {
+export interface SecretSourceOptions {
+  /** For the AWS client. */
   readonly env?: NodeJS.ProcessEnv
-  /** The words of the command line: they tell which variables hold passwords. */
-  readonly argv?: readonly string[]
   readonly ask?: Ask
-  /** Whether there is a terminal to prompt on. */
+  /** Whether a prompt may replace a missing variable or file. */
   readonly mayAsk?: () => boolean
-  /** Told about a secret that others can read. */
   readonly warn?: (text: string) => void
-  /** How long a command may take. */
   readonly commandTimeoutMs?: number
 }
 
-/** Whether a secret isn't where its flag says, so that a prompt can replace it. */
-const isMissing = (error: unknown): error is OperatorError =>
-  error instanceof OperatorError && (error.code === 'SECRET_VARIABLE' || error.code === 'SECRET_FILE')
-
 /** Fetches secrets from the terminal, the environment, files, commands and AWS Secrets Manager. */
-export const secretSource = (parts: SecretSourceParts = {}): SecretSource => {
-  const {
-    env = process.env,
-    argv = process.argv,
-    ask = askOnTerminal,
-    mayAsk = canAsk,
-    warn = (text) => void process.stderr.write(`${printable(text)}\n`),
-    commandTimeoutMs = 30_000,
-  } = parts
+export const secretSource = ({
+  env = process.env,
+  ask = askOnTerminal,
+  mayAsk = canAsk,
+  warn = (text) => void process.stderr.write(`${printableLines(text)}\n`),
+  commandTimeoutMs = 30_000,
+}: SecretSourceOptions = {}): SecretSource => {
   const fetch = async (form: SecretForm, use: SecretUse): Promise<Secret> => {
-    switch (form.kind) {
-      case 'prompt':
-        return fromPrompt(use, ask)
-      case 'env':
-        return fromEnvironment(form.name, use, parts.env ? env[form.name] : secretVariable(form.name))
-      case 'file':
-        return fromFile(form.path, use, warn)
-      case 'command':
-        return fromCommand(form.command, use, { env, argv, timeoutMs: commandTimeoutMs })
-      case 'secretsmanager': {
-        // The AWS SDK is slow to load.
-        const { fromSecretsManager } = await import('./secrets-manager.js')
-        return fromSecretsManager(form.id, form.key, use, env)
-      }
-    }
+    if (form.kind === 'prompt') return fromPrompt(use, ask)
+    if (form.kind === 'env') return fromEnvironment(form.name, use)
+    if (form.kind === 'file') return fromFile(form.path, use, warn)
+    if (form.kind === 'command') return fromCommand(form.command, use, commandTimeoutMs)
+    // The AWS SDK is slow to load.
+    const { fromSecretsManager } = await import('./secrets-manager.js')
+    return fromSecretsManager(form.id, form.key, use, env)
   }
   return {
     async resolve(form, use) {
-      const secret = await fetch(form, use).catch((error: unknown) => {
-        if (!isMissing(error) || !mayAsk()) throw error
-        warn(`${error.message}: asked for instead`)
+      const secret = await fetch(form, use).catch((error: Error) => {
+        if (!['env', 'file'].includes(form.kind) || !mayAsk()) throw error
+        warn(`Warning: ${error.message}`)
         return fromPrompt(use, ask)
       })
-      if (use.ofUser === true) requireSecretItself(secret, use, warn)
+      if (use.ofUser) checkPassword(secret.reveal(), use, warn)
       return secret
     },
   }
 }
 
-/** How long is waited for a secret that the work can do without, in milliseconds. */
-const DISPENSABLE_MS = 5_000
+/** Variables whose name ends in `_FILE` have the path of a password, and some env files keep their quotes. */
+const checkPassword = (text: string, use: SecretUse, warn: (text: string) => void): void => {
+  if (isPathOfFile(text)) {
+    throw usageError('PASSWORD_RULES', `the ${use.what} is the path of a file`, [
+      `To read the password from a file, give ${use.flag} the form file:PATH.`,
+    ])
+  }
+  if (/^(["'`]).+\1$/.test(text) && mistakeIn(text, '') === null) {
+    warn(`Warning: the ${use.what} is in quotes, which count as part of it`)
+  }
+}
+
+const isPathOfFile = (text: string): boolean => {
+  try {
+    // A plain word may be a password, and by chance the name of a file.
+    return /[/.]/.test(text) && statSync(absolutePath(text)).isFile()
+  } catch {
+    return false
+  }
+}
 
 /**
- * Fetches what the work can do without: it never prompts, and doesn't wait long for a lost Region. What does not come
- * in time is `SECRET_LATE` (exit 3).
- * @param longestMs how long one is waited for
+ * For secrets that a run can do without: it never prompts for a missing one, and doesn't wait long for a lost Region.
+ * Also throws `SECRET_LATE`.
  */
-export const dispensableSecrets = (longestMs = DISPENSABLE_MS): SecretSource => {
-  const secrets = secretSource({ mayAsk: () => false, commandTimeoutMs: longestMs })
+export const optionalSecrets = (timeoutMs = 5_000): SecretSource => {
+  const secrets = secretSource({ mayAsk: () => false, commandTimeoutMs: timeoutMs })
   return {
     resolve: async (form, use) => {
       const { within } = await import('../aws/timeout.js')
-      const fetched = secrets.resolve(form, use)
-      return within(longestMs, () => fetched).catch((error: Error) => {
-        if (error instanceof OperatorError) throw error
-        throw refusal('SECRET_LATE', `${use.flag}: the ${use.what} was not handed over: ${error.message}`)
+      return within(timeoutMs, () => secrets.resolve(form, use)).catch((error: Error) => {
+        throw error instanceof OperatorError
+          ? error
+          : refusal('SECRET_LATE', `can't read ${use.flag}: ${error.message}`)
       })
     },
   }

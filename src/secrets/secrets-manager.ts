@@ -3,8 +3,8 @@ import { NoAccess } from '../aws/failure.js'
 import { secretClient } from '../aws/secrets-manager.js'
 import { OperatorError, refusal } from '../common/errors.js'
 import type { Secret } from '../common/secret.js'
-import type { SecretUse } from './secret-source.js'
-import { secretIn } from './secret-text.js'
+import { secretIn } from './read-secret.js'
+import type { SecretUse } from './secret-form.js'
 
 /**
  * The current value of a secret, or one key of it where the value is a JSON object. An ARN names its own Region; for

@@ -1,6 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
 import { refusal } from '../common/errors.js'
-import { childEnvironment } from '../host/shell/child-environment.js'
 import { runShell } from '../host/shell/run-shell.js'
 import { formatDocument, parseDocument, parseJson, StoreDocument } from './document.js'
 import { DocumentStore } from './document-store.js'
@@ -10,20 +9,20 @@ const TIMEOUT_MS = 60_000
 const MAX_BYTES = 16 * 1024 * 1024
 
 /** A store behind a shell command; docs/stores.md has the protocol. It has no lock, so two writers can collide. */
-export const commandStore = (command: string, env: NodeJS.ProcessEnv = process.env): Store => {
+export const commandStore = (command: string): Store => {
   const description = `command:${command}`
 
   const run = async (action: 'read' | 'write', input = ''): Promise<string> => {
-    const { ending, stdout } = await runShell(command, {
-      env: { ...childEnvironment(env), LOCKSTEP_STORE_ACTION: action },
+    const { error, stdout } = await runShell(command, {
+      variables: { LOCKSTEP_STORE_ACTION: action },
       input,
       timeoutMs: TIMEOUT_MS,
-      largest: MAX_BYTES,
+      maxBytes: MAX_BYTES,
     })
-    if (ending === null) return stdout.toString().trim()
+    if (error === null) return stdout.toString().trim()
     throw refusal(
       action === 'read' ? 'STORE_UNREADABLE' : 'STORE_UNWRITABLE',
-      `can't ${action} the store: ${description} ${ending}`,
+      `can't ${action} the store: ${description} ${error}`,
       [`To see its error, run it yourself with LOCKSTEP_STORE_ACTION=${action}.`],
     )
   }

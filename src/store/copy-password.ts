@@ -1,11 +1,10 @@
 import { refusal, usageError } from '../common/errors.js'
 import type { Secret } from '../common/secret.js'
+import { formatFileError, UnusableFile } from '../host/files/file-error.js'
 import { requireReplaceable } from '../host/files/replaceable.js'
-import { fileTrouble, UnfitFile } from '../host/files/trouble.js'
 import { writeAtomically } from '../host/files/write-atomically.js'
-import { childEnvironment } from '../host/shell/child-environment.js'
+import { absolutePath } from '../host/folders.js'
 import { runShell } from '../host/shell/run-shell.js'
-import { absolutePath } from './store-form.js'
 
 /** The value of `--to`. It's never the screen, because scrollback and logs would keep the password. */
 export interface Destination {
@@ -31,14 +30,9 @@ export const copyPassword = (password: Secret, { kind, value }: Destination, for
   kind === 'file' ? toFile(password, absolutePath(value), force) : toCommand(password, value)
 
 const toCommand = async (password: Secret, command: string): Promise<void> => {
-  const { ending } = await runShell(command, {
-    env: childEnvironment(process.env),
-    input: password.reveal(),
-    timeoutMs: 60_000,
-    largest: 1024 * 1024,
-  })
-  if (ending === null) return
-  throw refusal('TO_COMMAND', `the command of --to ${ending}`, ['To see its error, run it yourself with other input.'])
+  const { error } = await runShell(command, { input: password.reveal(), timeoutMs: 60_000 })
+  if (error === null) return
+  throw refusal('TO_COMMAND', `the command of --to ${error}`, ['To see its error, run it yourself with other input.'])
 }
 
 const toFile = async (password: Secret, path: string, force: boolean): Promise<void> => {
@@ -50,7 +44,7 @@ const toFile = async (password: Secret, path: string, force: boolean): Promise<v
     if ((error as NodeJS.ErrnoException).code === 'EEXIST') {
       throw refusal('FILE_EXISTS', `${path} already exists`, ['To replace it, add --force.'])
     }
-    const subject = error instanceof UnfitFile ? 'it' : 'it, or its folder,'
-    throw refusal('TO_UNWRITABLE', `can't write ${path}: ${subject} ${fileTrouble(error)}`, ['Check --to.'])
+    const subject = error instanceof UnusableFile ? 'it' : 'it, or its folder,'
+    throw refusal('TO_UNWRITABLE', `can't write ${path}: ${subject} ${formatFileError(error)}`, ['Check --to.'])
   }
 }

@@ -1,8 +1,7 @@
 import { setImmediate } from 'node:timers/promises'
 import type { UserKey } from '../common/hsm-user.js'
-import { StoreDocument } from './document.js'
+import { archive, type Change, discard, findVersion, labelsOf, promote, put, StoreDocument } from './document.js'
 import type { Labels, Store, Version } from './store.js'
-import { archive, type Change, discard, findVersion, labelsOf, promote, put } from './user-secret.js'
 
 /** Where a document is kept. */
 export interface Medium extends Pick<Store, 'description' | 'onThisMachine' | 'checkWritable'> {

@@ -4,10 +4,10 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { EXIT, OperatorError, refusal } from '../common/errors.js'
 import { sha256Of } from '../common/sha256.js'
 import { listenOn } from '../host/abstract-socket.js'
+import { formatFileError, UnusableFile } from '../host/files/file-error.js'
 import { requireReplaceable } from '../host/files/replaceable.js'
-import { fileTrouble, UnfitFile } from '../host/files/trouble.js'
 import { probeFolderOf, writeAtomically } from '../host/files/write-atomically.js'
-import type { AgeBox } from './age-box.js'
+import type { AgeBox } from './age.js'
 import { formatDocument, parseDocument, StoreDocument } from './document.js'
 import { DocumentStore, type Medium } from './document-store.js'
 import type { Store } from './store.js'
@@ -86,7 +86,7 @@ class AgeFile implements Medium {
       return await readFile(this.path)
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null
-      throw refusal('STORE_UNREADABLE', `the store ${this.path} ${fileTrouble(error)}`, ['Check --store.'])
+      throw refusal('STORE_UNREADABLE', `the store ${this.path} ${formatFileError(error)}`, ['Check --store.'])
     }
   }
 }
@@ -104,8 +104,8 @@ const unwritable =
   (path: string) =>
   (error: NodeJS.ErrnoException): never => {
     if (error instanceof OperatorError) throw error
-    const subject = error instanceof UnfitFile ? 'it' : dirname(path)
-    throw refusal('STORE_UNWRITABLE', `can't write the store ${path}: ${subject} ${fileTrouble(error)}`, [
+    const subject = error instanceof UnusableFile ? 'it' : dirname(path)
+    throw refusal('STORE_UNWRITABLE', `can't write the store ${path}: ${subject} ${formatFileError(error)}`, [
       error.code === 'ENOENT' ? `mkdir -m 700 -p ${dirname(path)}   create the folder` : 'Fix that, or check --store.',
     ])
   }

@@ -1,5 +1,3 @@
-import { homedir } from 'node:os'
-import { join, resolve } from 'node:path'
 import { usageError } from '../common/errors.js'
 
 /** The value of `--store`. An `id` is a name or an ARN, and may contain `{user}` and `{family}`. */
@@ -25,7 +23,3 @@ export const parseStoreForm = (text: string): StoreForm => {
     `--store secretsmanager:${rest.split('#')[0]}`,
   ])
 }
-
-/** A shell doesn't expand `~/` after `file:`. */
-export const absolutePath = (path: string): string =>
-  path.startsWith('~/') ? join(homedir(), path.slice(2)) : resolve(path)

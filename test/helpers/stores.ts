@@ -1,9 +1,17 @@
 import type { UserKey } from '../../src/common/hsm-user.js'
 import type { ClusterId, RotationId } from '../../src/common/ids.js'
 import { Secret } from '../../src/common/secret.js'
-import { StoreDocument } from '../../src/store/document.js'
+import {
+  archive,
+  type Change,
+  discard,
+  findVersion,
+  labelsOf,
+  promote,
+  put,
+  StoreDocument,
+} from '../../src/store/document.js'
 import type { Labels, Store, Version } from '../../src/store/store.js'
-import { archive, type Change, discard, findVersion, labelsOf, promote, put } from '../../src/store/user-secret.js'
 
 /** An identity that opens nothing but the stores of tests: making one for each takes as long as many a test. */
 export const STORE_IDENTITY = 'AGE-SECRET-KEY-1GNLW54N7QNGDZ2H72XA6QMM8PU02E5N7ZM0RN7RMDEGT9S3TTL7SES6M42'

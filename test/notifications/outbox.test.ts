@@ -1,13 +1,13 @@
 import { expect, test } from '@jest/globals'
 import { Outbox } from '../../src/notifications/outbox.js'
-import { type Notification, type Target, Undelivered } from '../../src/notifications/target.js'
+import { type Notification, type Receiver, Undelivered } from '../../src/notifications/receiver.js'
 
 const message = (event: string) => ({ event }) as unknown as Notification
 
 /** @param take what the target does with a message */
 const outboxFor = (take: (event: string) => Promise<void>) => {
   const said: string[] = []
-  const target: Target = {
+  const target: Receiver = {
     name: 'hook',
     check: async () => {},
     send: ({ event }) => take(event),

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals'
-import type { Notification } from '../../src/notifications/target.js'
+import type { Notification } from '../../src/notifications/receiver.js'
 import { webhook } from '../../src/notifications/webhook.js'
 import { startAwsBehindProxy } from '../helpers/aws-behind-proxy.js'
 import { startReceiver } from '../helpers/receiver.js'

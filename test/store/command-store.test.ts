@@ -18,20 +18,13 @@ test('simultaneous reads run the command once, and a read that comes later runs 
   expect(await readFile(log, 'utf8')).toBe('read\nread\n')
 })
 
-test("the command gets the environment without the store's passphrase", async () => {
-  const log = join(await newFolder(), 'log')
-  const env = { VAULT_ADDR: 'vault', LOCKSTEP_STORE_PASSPHRASE: 'TEST-SECRET' }
-  await commandStore(`echo "$VAULT_ADDR$LOCKSTEP_STORE_PASSPHRASE" > ${log}`, env).read(APP)
-  expect(await readFile(log, 'utf8')).toBe('vault\n')
-})
-
 test.each([
-  ["can't read", 'echo $OUTPUT; exit 7', 'STORE_UNREADABLE'],
+  ["can't read", 'echo TEST-""SECRET; exit 7', 'STORE_UNREADABLE'],
   ["can't write", 'cat; [ $LOCKSTEP_STORE_ACTION = read ]', 'STORE_UNWRITABLE'],
   ['forgets what it gets', 'cat >/dev/null', 'STORE_NOT_READ_BACK'],
-  ['prints something else', 'echo $OUTPUT', 'STORE_MALFORMED'],
+  ['prints something else', 'echo TEST-""SECRET', 'STORE_MALFORMED'],
 ])("a command that %s causes an error that doesn't quote its output", async (_, command, code) => {
-  const store = commandStore(command, { PATH: process.env['PATH'], OUTPUT: 'TEST-SECRET' })
+  const store = commandStore(command)
   const error = await operatorErrorOf(() => store.put(APP, 'pending', versionOf('new'), null))
   expect(error.code).toBe(code)
   expect(shownParts(error)).not.toContain('TEST-SECRET')

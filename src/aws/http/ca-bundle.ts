@@ -3,7 +3,7 @@ import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { createSecureContext, type SecureContext } from 'node:tls'
 import { parseKnownFiles } from '@smithy/core/config'
-import { fileTrouble } from '../../host/files/trouble.js'
+import { formatFileError } from '../../host/files/file-error.js'
 import { NoAccess } from '../failure.js'
 import { profileName } from '../profiles.js'
 
@@ -41,7 +41,7 @@ const readContext = async (file: string, namedBy: string): Promise<SecureContext
     if (/-----BEGIN (TRUSTED |X509 )?CERTIFICATE-----/.test(ca)) return createSecureContext({ ca })
   } catch (error) {
     const isOfTls = String((error as NodeJS.ErrnoException).code).startsWith('ERR_')
-    why = isOfTls ? 'holds a certificate that cannot be read' : fileTrouble(error)
+    why = isOfTls ? 'holds a certificate that cannot be read' : formatFileError(error)
   }
   throw new NoAccess(`${namedBy} names ${file}, which ${why}`, [`correct ${namedBy}, or unset it`], {
     name: 'Error',

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { regionCatalogue } from '../../aws/regions.js'
 import { isRotationId } from '../../common/ids.js'
-import { stateDirectory } from '../../host/state-directory.js'
+import { stateDirectory } from '../../host/folders.js'
 import { type Choices, complete } from './complete.js'
 
 /**

@@ -2,7 +2,7 @@ import { dirname, resolve } from 'node:path'
 import type * as z from 'zod'
 import { type OperatorError, usageError } from '../../common/errors.js'
 import { readText } from '../../host/files/decode-text.js'
-import { fileTrouble } from '../../host/files/trouble.js'
+import { formatFileError } from '../../host/files/file-error.js'
 import { type Fault, type Place, readYamlDocument } from '../../host/files/yaml-document.js'
 
 /** A families file as it was read. */
@@ -37,7 +37,7 @@ export const readFamiliesFile = async <T extends z.ZodType>(
 const textOf = (path: string): Promise<string> =>
   readText(path).catch((error) => {
     const isMissing = (error as NodeJS.ErrnoException).code === 'ENOENT'
-    throw usageError(isMissing ? 'FAMILIES_MISSING' : 'FAMILIES_UNREADABLE', `${path} ${fileTrouble(error)}`, [
+    throw usageError(isMissing ? 'FAMILIES_MISSING' : 'FAMILIES_UNREADABLE', `${path} ${formatFileError(error)}`, [
       ...(isMissing ? ['lockstep families init   writes one from the clusters that AWS reports'] : []),
       '--file FILE or LOCKSTEP_FILE says where it is',
     ])

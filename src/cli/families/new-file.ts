@@ -2,7 +2,7 @@ import { lstat } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { stringify } from 'yaml'
 import { type OperatorError, usageError } from '../../common/errors.js'
-import { fileTrouble } from '../../host/files/trouble.js'
+import { formatFileError } from '../../host/files/file-error.js'
 import { probeFolderOf, writeAtomically } from '../../host/files/write-atomically.js'
 import type { FoundFamily } from './describe-found.js'
 import { jsonSchema } from './family-schema.js'
@@ -52,7 +52,7 @@ export const writeFamilies = async (path: string, families: readonly FoundFamily
 const unwritable = (path: string, error: unknown): OperatorError =>
   usageError(
     'OUT_UNWRITABLE',
-    `${basename(path)} cannot be written: the folder ${dirname(path)} ${fileTrouble(error)}`,
+    `${basename(path)} cannot be written: the folder ${dirname(path)} ${formatFileError(error)}`,
     ['--file FILE   in a folder that can be written'],
   )
 

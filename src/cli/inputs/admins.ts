@@ -6,11 +6,11 @@ import type { ClusterId } from '../../common/ids.js'
 import { canAsk } from '../../host/terminal/prompt.js'
 import type { RotationPorts } from '../../rotation/ports.js'
 import { requireTypable } from '../../secrets/password.js'
-import { parseClusterSecret, type SecretForm } from '../../secrets/secret-form.js'
+import type { SecretForm } from '../../secrets/secret-form.js'
 import type { SecretSource } from '../../secrets/secret-source.js'
 import type { SomeFlagValues } from '../options/flags.js'
 import { requireFlag } from '../options/required.js'
-import { parseClusterAdmin } from '../options/values.js'
+import { parseClusterAdmin, parseClusterSecret } from '../options/values.js'
 
 /** The admin of one cluster, and where the password comes from. */
 export interface ClusterAdmin {

@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Clock } from '../../common/clock.js'
-import { stateDirectory } from '../../host/state-directory.js'
+import { stateDirectory } from '../../host/folders.js'
 import type { ClusterLocks, LockFinder } from '../../locks/cluster-lock.js'
 import { locksTogether } from '../../locks/cluster-lock.js'
 import { leaseTimes, sharedLocks } from '../../locks/dynamodb/shared-locks.js'

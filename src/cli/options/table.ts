@@ -6,9 +6,9 @@ import { parseNotifyForm } from '../../notifications/notify-form.js'
 import { REPORT_FORMATS } from '../../report/formats.js'
 import { DEFAULT_LOCKOUT_LIMIT } from '../../rotation/login-gate.js'
 import { ROLLOUTS, STAGES } from '../../rotation/targets.js'
-import { parseClusterSecret, parseNewPassword, parseSecretForm, parseUserSecret } from '../../secrets/secret-form.js'
+import { parseNewPassword, parseSecretForm, parseUserSecret } from '../../secrets/secret-form.js'
 import { parseStoreForm } from '../../store/store-form.js'
-import { parseClusterAdmin, parseClusterRef, parseTime } from './values.js'
+import { parseClusterAdmin, parseClusterRef, parseClusterSecret, parseTime } from './values.js'
 
 /** One flag. With neither `value` nor `choices` it is a switch. */
 export interface Option {

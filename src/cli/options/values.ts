@@ -3,6 +3,7 @@ import { usageError } from '../../common/errors.js'
 import type { HsmUserRef } from '../../common/hsm-user.js'
 import { parseAdmin } from '../../common/hsm-user.js'
 import { isRotationId, type RotationId } from '../../common/ids.js'
+import { parseSecretForm, readSecretForm } from '../../secrets/secret-form.js'
 
 /** @throws {OperatorError} exit 2: `BAD_CLUSTER_REFERENCE` */
 export const parseClusterRef = (text: string): ClusterRef => {
@@ -29,6 +30,13 @@ export const parseClusterAdmin = (text: string): { cluster: ClusterRef | null; v
   const at = text.indexOf('=')
   if (at < 0) return { cluster: null, value: parseAdmin(text) }
   return { cluster: parseClusterRef(text.slice(0, at)), value: parseAdmin(text.slice(at + 1)) }
+}
+
+/** Parses `[CLUSTER=]SECRET`. Paths and commands may contain `=` too. */
+export const parseClusterSecret = (text: string, flag: string) => {
+  const [, name = '', rest = ''] = /^([^=]*)=(.*)$/s.exec(text) ?? []
+  const [cluster, value] = [readClusterRef(name), readSecretForm(rest)]
+  return cluster && value ? { cluster, value } : { cluster: null, value: parseSecretForm(text, flag) }
 }
 
 /** @throws {OperatorError} `ROTATION_MALFORMED` (exit 2) */

@@ -2,7 +2,7 @@ import { closeSync, constants, fstatSync, openSync, writeFileSync } from 'node:f
 import { Socket } from 'node:net'
 import { dirname } from 'node:path'
 import { usageError } from '../../common/errors.js'
-import { fileTrouble } from '../../host/files/trouble.js'
+import { formatFileError } from '../../host/files/file-error.js'
 
 /** How long the reader of a pipe has for the last lines. */
 const LAST_LINES_MS = 2_000
@@ -33,7 +33,7 @@ export const openEventLog = (path: string, onLost: (reason: string) => void): Ev
       try {
         if (!isLost) writeFileSync(fd, lineOf(value))
       } catch (error) {
-        lose(`it ${fileTrouble(error)}`)
+        lose(`it ${formatFileError(error)}`)
       }
     }
     return { write, close: async () => closeSync(fd) }
@@ -62,7 +62,7 @@ const open = (path: string): number => {
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException
     const subject = code === 'ENOENT' ? `the folder ${dirname(path)}` : 'it'
-    const reason = code === 'ENXIO' ? 'it has no reader' : `${subject} ${fileTrouble(error)}`
+    const reason = code === 'ENXIO' ? 'it has no reader' : `${subject} ${formatFileError(error)}`
     throw usageError('EVENTS_UNWRITABLE', `can't write --events ${path}: ${reason}`, [
       'Name a file that you can write, or - for stdout.',
     ])

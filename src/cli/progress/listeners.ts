@@ -1,10 +1,10 @@
 import { usageError } from '../../common/errors.js'
 import type { Where } from '../../hsm/target.js'
+import { readNotifying } from '../../notifications/notify-form.js'
 import type { Outbox } from '../../notifications/outbox.js'
 import type { Entry } from '../../rotation/events.js'
 import type { RotationState } from '../../rotation/state.js'
 import type { CommandLine } from '../advice/advise.js'
-import { readNotifying } from '../inputs/notifying.js'
 import type { SomeFlagValues } from '../options/flags.js'
 import { plainDisplay, terminalDisplay } from './displays.js'
 import type { EventLog } from './event-log.js'
@@ -101,10 +101,10 @@ const openEvents = async (path: string | undefined, say: (text: string) => void)
 const openOutboxes = async (flags: Options['flags'], say: (text: string) => void): Promise<readonly Outbox[]> => {
   const notifying = readNotifying(flags)
   if (notifying.forms.length === 0 || flags['dry-run']) return []
-  const [{ openTargets }, { Outbox }] = await Promise.all([
-    import('../../notifications/open-targets.js'),
+  const [{ openReceivers }, { Outbox }] = await Promise.all([
+    import('../../notifications/open-receivers.js'),
     import('../../notifications/outbox.js'),
   ])
-  const targets = await openTargets(notifying, (name, { message }) => say(`Can't notify ${name}: ${message}`))
+  const targets = await openReceivers(notifying, (name, { message }) => say(`Can't notify ${name}: ${message}`))
   return targets.map((target) => new Outbox(target, say))
 }

@@ -8,7 +8,7 @@ import type { KnownCluster } from '../../clusters/inventory.js'
 import type { UtilityName } from '../../clusters/utility.js'
 import { usageError } from '../../common/errors.js'
 import type { HsmUserRef } from '../../common/hsm-user.js'
-import { systemUser, userBehind } from '../../host/system-user.js'
+import { operatorName } from '../../host/system-user.js'
 import { canAsk } from '../../host/terminal/prompt.js'
 import { confirm } from '../../host/terminal/question.js'
 import { openClient } from '../../hsm/open-client.js'
@@ -72,7 +72,7 @@ export const readingPorts = async (flags: RunFlags, utility: UtilityName, { list
   }),
   clock: systemClock,
   process: {
-    user: userBehind() === null ? systemUser() : `${userBehind()} as ${systemUser()}`,
+    user: operatorName(),
     host: hostname(),
     pid: process.pid,
   },

@@ -3,8 +3,8 @@ import * as z from 'zod'
 import { refOf, showClusterRef } from '../../clusters/cluster.js'
 import { refusal, usageError } from '../../common/errors.js'
 import { decodeText } from '../../host/files/decode-text.js'
+import { formatFileError } from '../../host/files/file-error.js'
 import { parseDocument } from '../../host/files/parse-document.js'
-import { fileTrouble } from '../../host/files/trouble.js'
 import type { Plan } from '../../rotation/plan.js'
 import { ROLLOUTS } from '../../rotation/targets.js'
 import type { SomeFlagValues } from '../options/flags.js'
@@ -37,7 +37,7 @@ export const readPlan = async (path: string, typed: Typed) => {
   const text = await readFile(path)
     .then(decodeText)
     .catch((error) => {
-      throw usageError('PLAN_UNREADABLE', `the plan "${path}" ${fileTrouble(error)}`, [NEW_PLAN])
+      throw usageError('PLAN_UNREADABLE', `the plan "${path}" ${formatFileError(error)}`, [NEW_PLAN])
     })
   const parsed = parseDocument(text, PlanFile)
   if ('fault' in parsed) throw usageError('PLAN_MALFORMED', `the plan "${path}" ${parsed.fault}`, [NEW_PLAN])

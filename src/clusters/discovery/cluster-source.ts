@@ -1,5 +1,5 @@
 import { regionCatalogue } from '../../aws/regions.js'
-import { stateDirectory } from '../../host/state-directory.js'
+import { stateDirectory } from '../../host/folders.js'
 import type { ClusterSource } from './ports.js'
 
 /** It loads the AWS SDK only when it's asked, so that a wrong flag is reported fast. */

@@ -1,10 +1,10 @@
 import { readFile } from 'node:fs/promises'
-import { UnfitFile } from './trouble.js'
+import { UnusableFile } from './file-error.js'
 
 /**
  * The text people wrote, in whatever their editor or shell saved it: UTF-8, or UTF-16 as Windows has it. A byte order
  * mark is no part of it.
- * @throws {UnfitFile} it is in neither, as Latin-1 with umlauts or a binary file is
+ * @throws {UnusableFile} it is in neither, as Latin-1 with umlauts or a binary file is
  */
 export const decodeText = (bytes: Uint8Array): string => {
   try {
@@ -13,10 +13,10 @@ export const decodeText = (bytes: Uint8Array): string => {
   } catch {
     // What the decoder says names a byte of the file, which may be one of a password.
   }
-  throw new UnfitFile('holds no text in UTF-8 or UTF-16; save it as UTF-8')
+  throw new UnusableFile("isn't text in UTF-8 or UTF-16")
 }
 
-/** @throws {UnfitFile} as `decodeText`, and the system's own errors */
+/** @throws {UnusableFile} as `decodeText`, and the system's own errors */
 export const readText = async (path: string): Promise<string> => decodeText(await readFile(path))
 
 /** UTF-16 shows by its mark, or by the empty half of the first character; UTF-8 has no empty bytes. */

@@ -1,7 +1,7 @@
 import { dirname } from 'node:path'
 import { type OperatorError, usageError } from '../../common/errors.js'
+import { formatFileError } from './file-error.js'
 import { requireReplaceable, type Written } from './replaceable.js'
-import { fileTrouble } from './trouble.js'
 import { type AtomicWrite, type Content, probeFolderOf, writeAtomically } from './write-atomically.js'
 
 /**
@@ -11,7 +11,7 @@ import { type AtomicWrite, type Content, probeFolderOf, writeAtomically } from '
 export const requireOut = async (path: string, written: Written): Promise<void> => {
   await requireOwnKind(path, written)
   await probeFolderOf(path).catch((error) => {
-    throw outUnwritable(path, `the folder ${dirname(path)} ${fileTrouble(error)}`)
+    throw outUnwritable(path, `the folder ${dirname(path)} ${formatFileError(error)}`)
   })
 }
 
@@ -25,7 +25,7 @@ export const requireOwnKind = async (path: string, written: Written): Promise<vo
     throw outUnwritable(path, `it would be no ${foreign.toLowerCase()}; end its name in ${own}`)
   }
   await requireReplaceable(path, written).catch((error) => {
-    throw outUnwritable(path, `it ${fileTrouble(error)}`)
+    throw outUnwritable(path, `it ${formatFileError(error)}`)
   })
 }
 
@@ -46,7 +46,7 @@ export const writeOut = async (path: string, content: Content, how: AtomicWrite)
   try {
     await writeAtomically(path, content, how)
   } catch (error) {
-    throw outUnwritable(path, `it or its folder ${fileTrouble(error)}`)
+    throw outUnwritable(path, `it or its folder ${formatFileError(error)}`)
   }
 }
 

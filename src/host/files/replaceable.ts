@@ -1,6 +1,6 @@
 import type { Stats } from 'node:fs'
 import { lstat, open, stat } from 'node:fs/promises'
-import { UnfitFile } from './trouble.js'
+import { UnusableFile } from './file-error.js'
 
 /** What is known by its content, so that nothing else takes its place. */
 const KNOWN = {
@@ -29,12 +29,12 @@ const HEAD = 64 * 1024
  * Refuses to put a file in the place of something that is no file, or of another kind. A link counts as what it leads
  * to. What is absent or empty can be replaced by anything.
  * @param written where it is absent the content does not matter: the file is this program's own
- * @throws {UnfitFile} saying what is there, and the system's own errors
+ * @throws {UnusableFile} saying what is there, and the system's own errors
  */
 export const requireReplaceable = async (path: string, written?: Written): Promise<void> => {
   const found = await statsOf(path)
   if (found === null) return
-  if (!found.isFile()) throw new UnfitFile(`is ${kindOf(found)}`)
+  if (!found.isFile()) throw new UnusableFile(`is ${kindOf(found)}`)
   if (written === undefined) return
   const text = await headOf(path)
   if (text !== '') requireSameKind(text, written)
@@ -44,7 +44,7 @@ const requireSameKind = (text: string, written: Written): void => {
   const kind = Object.entries(KNOWN).find(([, { mark }]) => mark.test(text))
   if (kind?.[0] === written || (kind === undefined && written === 'secret')) return
   const wanted = written === 'secret' ? 'a password' : KNOWN[written].is
-  throw new UnfitFile(
+  throw new UnusableFile(
     kind === undefined
       ? `is there already and is not ${wanted}, so it is not replaced`
       : `is ${kind[1].is}, which ${wanted} does not replace`,
@@ -59,7 +59,7 @@ const statsOf = async (path: string): Promise<Stats | null> => {
   if (itself?.isSymbolicLink() !== true) return itself
   return stat(path).catch((error: NodeJS.ErrnoException) => {
     // Perhaps a disk that is not mounted: a new file in the place of the link would hide the one that counts.
-    if (error.code === 'ENOENT') throw new UnfitFile('is a link to something that does not exist')
+    if (error.code === 'ENOENT') throw new UnusableFile('is a link to something that does not exist')
     throw error
   })
 }

@@ -2,7 +2,6 @@ import { randomBytes } from 'node:crypto'
 import { link, open, realpath, rename, rm, writeFile } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { requireReplaceable, type Written } from './replaceable.js'
-import { syncFolder } from './sync-folder.js'
 
 /** Who may use a file. */
 interface Kept {
@@ -27,7 +26,7 @@ export interface AtomicWrite extends Kept {
 /**
  * Replaces a file as a whole: a reader sees the old content or the new one, and after a crash one of them is there.
  * A link is followed. On return both the content and the folder's entry are on the disk.
- * @throws {UnfitFile} the path isn't a file, or is one of another kind
+ * @throws {UnusableFile} the path isn't a file, or is one of another kind
  * @throws {NodeJS.ErrnoException} the system's own; nothing is left behind
  */
 export const writeAtomically = async (
@@ -86,4 +85,17 @@ export const probeFolderOf = async (path: string): Promise<void> => {
   const probe = join(dirname(target), `.${basename(target)}.${process.pid}.${randomBytes(4).toString('hex')}`)
   await (await open(probe, 'wx', 0o600)).close()
   await rm(probe, { force: true })
+}
+
+/** A new or renamed file survives a power failure only if its folder is on disk too. */
+export const syncFolder = async (folder: string): Promise<void> => {
+  const handle = await open(folder, 'r')
+  try {
+    await handle.sync()
+  } catch (error) {
+    // Some network shares can't sync a folder.
+    if ((error as NodeJS.ErrnoException).code !== 'EINVAL') throw error
+  } finally {
+    await handle.close()
+  }
 }

@@ -1,64 +1,115 @@
-import { spawn } from 'node:child_process'
+import { type ChildProcess, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import type { Readable } from 'node:stream'
+import { finished } from 'node:stream/promises'
+import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
+import { isatty } from 'node:tty'
 
-/** How a shell command is run. */
-export interface ShellRun {
-  /** All that the command gets. */
-  readonly env: NodeJS.ProcessEnv
-  /** For its standard input, which is empty otherwise. */
+export interface ShellOptions {
+  /** Added to lockstep's environment, which lacks the variables that secrets come from. */
+  readonly variables?: NodeJS.ProcessEnv
   readonly input?: string | Uint8Array
-  readonly timeoutMs: number
-  /** In bytes of output; more ends the command. */
-  readonly largest: number
-  /** Ends the command before that. */
+  /** Returns the output, and kills a command that prints more than this. */
+  readonly maxBytes?: number
+  /** Shows the output on stderr. Without this or `maxBytes`, it's discarded. */
+  readonly showOutput?: boolean
+  /** If lockstep has a terminal, the command can prompt on it and gets its Ctrl-C. */
+  readonly mayPrompt?: boolean
+  readonly timeoutMs?: number
+  /** Kills the command. */
   readonly signal?: AbortSignal
 }
 
-/** What became of a command. */
-export interface ShellEnd {
-  /** Null when it succeeded, otherwise what happened, as the end of a sentence; never its output. */
-  readonly ending: string | null
+export interface ShellResult {
+  /** Null after success. Otherwise it continues "the command …", and never has its output. */
+  readonly error: string | null
   readonly stdout: Buffer
+  /** Only the last part. Tools print secrets here if a debug switch is on. */
+  readonly stderr: string
 }
 
+/** How long output may still arrive after the command has exited. */
+const LAST_OUTPUT_MS = 100
+const STDERR_LENGTH = 4096
+
+const SHELL_EXITS: Readonly<Record<number, string>> = { 126: ' (not executable)', 127: ' (not found)' }
+
 /**
- * Runs `/bin/sh -c`. It has no terminal: a command that prompts would hang without an explanation.
- * What it prints on stderr is dropped, since tools print secrets there under a debug switch.
+ * Runs a command of the operator with `/bin/sh -c`, until the shell exits. An application that it starts in the
+ * background keeps running, also after lockstep has ended.
  */
-export const runShell = (
-  command: string,
-  { env, input, timeoutMs, largest, signal: ending }: ShellRun,
-): Promise<ShellEnd> =>
-  new Promise((resolve) => {
-    // A process group of its own, so that what the shell started ends with it.
-    const child = spawn('/bin/sh', ['-c', command], { env, stdio: ['pipe', 'pipe', 'ignore'], detached: true })
-    const chunks: Buffer[] = []
-    let size = 0
-    let cut: string | null = null
-    const end = (why: string) => {
-      cut ??= why
-      child.stdout.destroy()
-      try {
-        if (child.pid !== undefined) process.kill(-child.pid, 'SIGKILL')
-      } catch {
-        // It has ended by itself in this very moment.
-      }
-    }
-    const interrupt = () => end('was not waited for')
-    ending?.addEventListener('abort', interrupt)
-    const timer = setTimeout(() => end(`did not end within ${timeoutMs / 1000} s`), timeoutMs)
-    // A command that does not read all of its input is judged by how it ends.
-    child.stdin.on('error', () => undefined)
-    child.stdin.end(input ?? '')
-    child.stdout.on('data', (chunk: Buffer) => {
-      chunks.push(chunk)
-      size += chunk.length
-      if (size > largest) end(`printed more than ${largest / 1024} KiB`)
-    })
-    child.on('error', (error: NodeJS.ErrnoException) => end(`could not be started (${error.code ?? 'unknown reason'})`))
-    child.on('close', (status, signal) => {
-      clearTimeout(timer)
-      ending?.removeEventListener('abort', interrupt)
-      const failed = status === 0 ? null : signal === null ? `ended with status ${status}` : `was ended by ${signal}`
-      resolve({ ending: cut ?? failed, stdout: Buffer.concat(chunks) })
-    })
+export const runShell = async (command: string, options: ShellOptions): Promise<ShellResult> => {
+  const { input = '', maxBytes = 0, showOutput, timeoutMs, signal } = options
+  const child = start(command, options)
+  const chunks: Buffer[] = []
+  let bytes = 0
+  let stderr = ''
+  let killedFor: string | null = null
+  const kill = (reason: string) => {
+    if (child.exitCode !== null) return
+    killedFor ??= reason
+    killGroup(child)
+  }
+  const cancel = () => kill('was canceled')
+  signal?.addEventListener('abort', cancel)
+  const timer = timeoutMs && setTimeout(() => kill(`didn't end within ${timeoutMs / 1000} s`), timeoutMs)
+
+  // A command doesn't have to read its input.
+  child.stdin?.on('error', () => undefined).end(input)
+  child.stdout?.on('data', (chunk: Buffer) => {
+    if (showOutput) return void process.stderr.write(chunk)
+    bytes += chunk.length
+    if (bytes <= maxBytes) return void chunks.push(chunk)
+    killedFor ??= `printed more than ${maxBytes / 1024} KiB`
+    kill(killedFor)
   })
+  child.stderr?.on('data', (chunk: Buffer) => {
+    stderr = `${stderr}${chunk}`.slice(-STDERR_LENGTH)
+  })
+
+  const error = await once(child, 'exit').then(formatExit, ({ code }) => `couldn't be started (${code})`)
+  clearTimeout(timer)
+  signal?.removeEventListener('abort', cancel)
+  await Promise.all([child.stdout, child.stderr].map((pipe) => pipe && release(pipe)))
+  return { error: killedFor ?? error, stdout: Buffer.concat(chunks), stderr }
+}
+
+const start = (command: string, { variables, maxBytes, showOutput, mayPrompt }: ShellOptions): ChildProcess => {
+  const onTerminal = mayPrompt === true && isatty(2)
+  // An application that inherited lockstep's own pipe would keep its reader, such as cron or tee, waiting.
+  const shown = onTerminal ? 2 : 'pipe'
+  const captured = maxBytes === undefined ? 'ignore' : 'pipe'
+  // As with nohup: if lockstep leads the terminal's session, its exit sends SIGHUP to all that it started.
+  const script = `${onTerminal ? "trap '' HUP; " : ''}exec /bin/sh -c "$0"${showOutput ? ' 2>&1' : ''}`
+  return spawn('/bin/sh', ['-c', script, command], {
+    env: { ...process.env, ...variables },
+    stdio: ['pipe', showOutput ? shown : captured, captured],
+    detached: !onTerminal,
+  })
+}
+
+const killGroup = (child: ChildProcess): void => {
+  try {
+    process.kill(-Number(child.pid), 'SIGKILL')
+  } catch {
+    // On a terminal, it has no process group of its own.
+    child.kill('SIGKILL')
+  }
+}
+
+const formatExit = ([code, signal]: unknown[]): string | null => {
+  if (code === 0) return null
+  return code === null ? `was killed by ${signal}` : `exited with code ${code}${SHELL_EXITS[Number(code)] ?? ''}`
+}
+
+/** Reads the last output. If an application has inherited the pipe, `cat` takes over, or SIGPIPE would kill it. */
+const release = async (pipe: Readable): Promise<void> => {
+  const ended = finished(pipe, { writable: false }).catch(() => undefined)
+  // After the timer, the event loop polls the pipe once more, however busy the host is.
+  await Promise.race([ended, sleep(LAST_OUTPUT_MS).then(() => setImmediate())])
+  if (pipe.readableEnded || pipe.destroyed) return
+  spawn('/bin/cat', { stdio: [pipe, 'ignore', 'ignore'], detached: true, cwd: '/', env: {} })
+    .on('error', () => undefined)
+    .unref()
+  pipe.destroy()
+}

@@ -1,32 +1,25 @@
-/**
- * `env:NAME` as a word of its own, as the value of a flag, behind `webhook:`, or behind the user or the cluster it is for, whatever its ID
- * is like.
- */
-const NAMED =
+/** `env:NAME` alone, or after `--flag=`, `USER=`, `CLUSTER=` or `webhook:`. */
+const ENV_FORM =
   /^(?:--[a-z][a-z-]*=)?(?:(?:CU|CO|PCO|PRECO|AU|crypto-user|admin):\w+=|(?:(?:[^:/=]+:)?[^:/=]+\/)?[\w-]{11,}=|webhook:)?env:([A-Za-z_][A-Za-z0-9_]*)$/
 
-/**
- * Variables that hold passwords for this program and are none of a child's business: those an argument names as
- * `env:NAME`, and our own.
- */
-export const secretVariables = (argv: readonly string[]): readonly string[] => [
+/** The variables that secrets come from, according to these arguments. */
+export const secretVariables = (words: readonly string[]): readonly string[] => [
   'LOCKSTEP_STORE_PASSPHRASE',
-  ...argv.flatMap((word) => NAMED.exec(word)?.[1] ?? []),
+  ...words.flatMap((word) => ENV_FORM.exec(word)?.[1] ?? []),
 ]
 
 const taken = new Map<string, string>()
 
 /**
- * Takes these variables out of the environment of this process and keeps their values. Children that inherit it do not
- * get them, even if a library starts them (the AWS SDK runs the `credential_process` of a profile), and a diagnostic report of
- * Node does not list them.
+ * Removes those variables from the environment and keeps their values. So no child process inherits them, even if a
+ * library starts it, and Node's diagnostic reports don't list them.
  */
 export const takeSecretVariables = (argv: readonly string[], env: NodeJS.ProcessEnv = process.env): void => {
   taken.clear()
   takeMoreSecretVariables(argv, env)
 }
 
-/** The same for words that show later, as those of a families file do. */
+/** The same for values that are read later, from lockstep.yaml or a journal. */
 export const takeMoreSecretVariables = (words: readonly string[], env: NodeJS.ProcessEnv = process.env): void => {
   for (const name of secretVariables(words)) {
     const value = env[name]
@@ -36,5 +29,5 @@ export const takeMoreSecretVariables = (words: readonly string[], env: NodeJS.Pr
   }
 }
 
-/** The value of a variable, whether it was taken out of the environment or not. */
+/** The value of a variable, even if it was removed from the environment. */
 export const secretVariable = (name: string): string | undefined => taken.get(name) ?? process.env[name]

@@ -1,6 +1,6 @@
 import { usageError } from '../../common/errors.js'
 import { Secret } from '../../common/secret.js'
-import type { SecretUse } from '../../secrets/secret-source.js'
+import type { SecretUse } from '../../secrets/secret-form.js'
 import { isDrawing } from './live-list.js'
 import { printable } from './printable.js'
 import { forQuestion, unlessInterrupted } from './question.js'

@@ -6,7 +6,7 @@ import { refusal } from '../../common/errors.js'
 import type { HsmUserRef } from '../../common/hsm-user.js'
 import { sha256Of } from '../../common/sha256.js'
 import { listenOn } from '../../host/abstract-socket.js'
-import { fileTrouble } from '../../host/files/trouble.js'
+import { formatFileError } from '../../host/files/file-error.js'
 import { writeAtomically } from '../../host/files/write-atomically.js'
 import type { Target } from '../../hsm/target.js'
 import { type FailedLogins, type Failures, NO_FAILURES } from './failures.js'
@@ -66,7 +66,7 @@ export class FailureFiles implements FailedLogins {
       await mkdir(this.folder, { recursive: true, mode: 0o700 })
       await writeAtomically(path, `${JSON.stringify({ ...failures, sharedIn })}\n`, { mode: 0o600 })
     } catch (error) {
-      throw refusal('STATE_UNWRITABLE', `can't count failed logins: ${this.folder} ${fileTrouble(error)}`, [
+      throw refusal('STATE_UNWRITABLE', `can't count failed logins: ${this.folder} ${formatFileError(error)}`, [
         'Free some space, or make the folder writable for this user.',
       ])
     }
@@ -86,7 +86,7 @@ const readFailures = (path: string): { failures: Failures; sharedIn: string | nu
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException
     if (code === 'ENOENT') return { failures: NO_FAILURES, sharedIn: null }
-    const reason = code === undefined ? 'is damaged' : fileTrouble(error)
+    const reason = code === undefined ? 'is damaged' : formatFileError(error)
     throw refusal('FAILED_LOGINS_UNREADABLE', `can't read the count of failed logins: ${path} ${reason}`, [
       "Restore the file. If you know that the user isn't close to being locked, you can delete it.",
     ])

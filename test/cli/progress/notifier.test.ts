@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals'
 import { documentOf, exitCodeOf } from '../../../src/cli/advice/advise.js'
 import { Notifier } from '../../../src/cli/progress/notifier.js'
-import type { Notification } from '../../../src/notifications/target.js'
+import type { Notification } from '../../../src/notifications/receiver.js'
 import type { RotationEvent } from '../../../src/rotation/events.js'
 import { begun, finished, lineOf, play, run, SIGNING_REQUEST, stopped } from '../../helpers/events.js'
 

@@ -15,7 +15,7 @@ const record = {
 test('a hook gets the rotation and our environment, but no password variable', async () => {
   const out = join(await newFolder(), 'env')
   const environment = { KUBECONFIG: 'kube', LOCKSTEP_STORE_PASSPHRASE: 'secret' }
-  const hooks = hookCommands({ 'after-change': `/usr/bin/env > ${out}` }, environment)
+  const hooks = hookCommands({ 'after-change': `/usr/bin/env > ${out}` })
   expect(await hooks['after-change']?.(record, 'rolled-back')).toBeNull()
   expect((await readFile(out, 'utf8')).match(/^(KUBE|LOCKSTEP).*/gm)?.sort()).toEqual([
     'KUBECONFIG=kube',

@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, test } from '@jest/globals'
 import type { BackupRecord } from '../../../src/clusters/lineage/backup.js'
 import { BackupRecordFile } from '../../../src/clusters/lineage/backup-record-file.js'
 import type { RegionName } from '../../../src/common/ids.js'
-import { stateDirectory } from '../../../src/host/state-directory.js'
+import { stateDirectory } from '../../../src/host/folders.js'
 
 const record = (backupId: string): BackupRecord => ({
   backupId,

@@ -11,7 +11,7 @@ export interface Notification {
 }
 
 /** One value of `--notify`. */
-export interface Target {
+export interface Receiver {
   /** For messages; it has no secret. */
   readonly name: string
   /** How long the program waits for it before exiting, if a few seconds are too short. */

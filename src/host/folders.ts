@@ -1,0 +1,70 @@
+import { existsSync, mkdirSync, mkdtempSync } from 'node:fs'
+import { homedir, tmpdir } from 'node:os'
+import { dirname, isAbsolute, join, resolve } from 'node:path'
+import { type OperatorError, refusal } from '../common/errors.js'
+import { formatFileError } from './files/file-error.js'
+import { probeFolderOf } from './files/write-atomically.js'
+
+/** The home of accounts that have none, by Debian's convention. */
+const NO_HOME = '/nonexistent'
+
+/** A container may run under a user ID that has no account, and without HOME. */
+export const homeFolder = (): string => {
+  try {
+    return homedir() || NO_HOME
+  } catch {
+    return NO_HOME
+  }
+}
+
+/** A shell doesn't expand `~/` after `file:`. */
+export const absolutePath = (path: string): string =>
+  path.startsWith('~/') ? join(homeFolder(), path.slice(2)) : resolve(path)
+
+/** The folder for journals and failed logins. It isn't created here. XDG says to ignore a relative `XDG_STATE_HOME`. */
+export const stateDirectory = (env: NodeJS.ProcessEnv = process.env): string => {
+  const { LOCKSTEP_STATE_DIR: own, XDG_STATE_HOME: xdg } = env
+  if (own) return resolve(own)
+  return join(xdg && isAbsolute(xdg) ? xdg : join(homeFolder(), '.local', 'state'), 'lockstep')
+}
+
+/**
+ * Checks that the state folder can be written, or created.
+ * @throws {OperatorError} `STATE_UNWRITABLE`
+ */
+export const checkStateFolder = async (): Promise<void> => {
+  const folder = stateDirectory()
+  const next = ['Set LOCKSTEP_STATE_DIR to a writable folder. In a container, put it on a volume.']
+  if (folder.startsWith(`${NO_HOME}/`)) {
+    throw refusal('STATE_UNWRITABLE', "can't keep a journal, because this account has no home folder", next)
+  }
+  for (const path of [folder, join(folder, 'rotations'), join(folder, 'failed-logins')]) {
+    let existing = path
+    while (!existsSync(existing)) existing = dirname(existing)
+    await probeFolderOf(join(existing, 'probe')).catch((error: unknown) => {
+      throw refusal('STATE_UNWRITABLE', `can't keep a journal: ${existing} ${formatFileError(error)}`, next)
+    })
+  }
+}
+
+/**
+ * Creates a private folder in TMPDIR or, if that fails, in the state folder.
+ * @throws {OperatorError} `TEMP_UNWRITABLE`
+ */
+export const makeTempFolder = (prefix: string): string => {
+  try {
+    return mkdtempSync(join(tmpdir(), prefix))
+  } catch (error) {
+    try {
+      mkdirSync(stateDirectory(), { recursive: true, mode: 0o700 })
+      return mkdtempSync(join(stateDirectory(), prefix))
+    } catch {
+      throw tempUnwritable(error)
+    }
+  }
+}
+
+const tempUnwritable = (error: unknown): OperatorError =>
+  refusal('TEMP_UNWRITABLE', `can't write temporary files: ${tmpdir()} ${formatFileError(error)}`, [
+    'Set TMPDIR to a writable folder.',
+  ])
