@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import { copyFileSync, readdirSync, readFileSync, symlinkSync } from 'node:fs'
+import { cpSync, readdirSync, readFileSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
 import { projectPath } from './helpers/lockstep.js'
@@ -28,8 +28,9 @@ test('the bundle has one copy of the AWS SDK and of the prompt library', () => {
 
 test('the build writes the same manifest as oclif manifest', async () => {
   const folder = await newFolder()
-  copyFileSync(projectPath('package.json'), join(folder, 'package.json'))
-  symlinkSync(projectPath('dist'), join(folder, 'dist'))
+  cpSync(projectPath('package.json'), join(folder, 'package.json'))
+  cpSync(projectPath('dist/app'), join(folder, 'dist/app'), { recursive: true })
+  symlinkSync(projectPath('node_modules'), join(folder, 'node_modules'))
   const oclif = ['--require', projectPath('bin/built.js'), projectPath('node_modules/oclif/bin/run.js')]
   const env = { HOME: folder, OCLIF_SKIP_NEW_VERSION_CHECK: 'true' }
   execFileSync(process.execPath, [...oclif, 'manifest'], { cwd: folder, env })
