@@ -1,4 +1,4 @@
-import type { DiscoveryProblem } from '../clusters/lineage/family.js'
+import type { DiscoveryProblem } from '../clusters/discovery/region-problems.js'
 
 /**
  * AWS could not be asked, and the cause is known: no credentials, or something on the way. `message` is for people, and

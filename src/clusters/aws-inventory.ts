@@ -1,11 +1,11 @@
 import { ApiFailure } from '../aws/failure.js'
-import { mergedRoster } from '../client-config/merged-hsms.js'
+import type { Advice } from '../common/errors.js'
 import { type Aws, accountOf, placesFor } from './aws.js'
-import { type Cluster, isDeleted } from './cluster.js'
-import { unansweredIn } from './discovery/find-cluster.js'
+import { type Cluster, isDeleted, requireDistinctAddresses } from './cluster.js'
+import type { Discovery } from './discovery/discovery.js'
 import type { Place } from './discovery/ports.js'
+import { unansweredIn } from './discovery/region-problems.js'
 import type { Inventory, KnownCluster, Listing } from './inventory.js'
-import type { Discovery } from './lineage/family.js'
 
 const DELETED: Listing = { kind: 'listed', state: 'DELETED', hsms: [] }
 
@@ -22,9 +22,7 @@ export const awsInventory = (aws: Aws, discovery: Discovery | null = null): Inve
           found: (fresh && discovered(fresh, known)) ?? (await lookUp(aws, ask, known)),
         })),
       )
-      const [source, ...destinations] = answers.flatMap(({ found }) => ('kind' in found ? [] : [found]))
-      // It refuses equal addresses.
-      if (source !== undefined) mergedRoster({ source, destinations })
+      requireDistinctAddresses(answers.flatMap(({ found }) => ('kind' in found ? [] : [found])))
       return new Map(answers.map(({ known, found }) => [known.clusterId, 'kind' in found ? found : listingOf(found)]))
     },
   }
@@ -33,14 +31,17 @@ export const awsInventory = (aws: Aws, discovery: Discovery | null = null): Inve
 const listingOf = (cluster: Cluster): Listing =>
   isDeleted(cluster) ? DELETED : { kind: 'listed', state: cluster.state, hsms: cluster.hsms }
 
-const noAnswer = (error: string, advice: readonly string[] = []): Listing => ({
+const formatAdvice = (step: Advice): string =>
+  typeof step === 'string' ? step : [step.text, ...('command' in step ? [step.command] : [])].join(': ')
+
+const noAnswer = (error: string, advice: readonly Advice[] = []): Listing => ({
   kind: 'no-answer',
-  detail: [error, ...advice].join('; '),
+  detail: [error, ...advice.map(formatAdvice)].join('; '),
 })
 
 const discovered = (discovery: Discovery, { clusterId, region }: KnownCluster): Cluster | Listing | undefined => {
   const found = discovery.clusters.find((cluster) => cluster.clusterId === clusterId && cluster.region === region)
-  const problem = unansweredIn(discovery).find((unanswered) => unanswered.region === region)
+  const [problem] = unansweredIn(discovery, region)
   return found ?? (problem && noAnswer(problem.error, problem.advice))
 }
 

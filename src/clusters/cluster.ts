@@ -1,3 +1,5 @@
+import { refusal } from '../common/errors.js'
+import { groupBy } from '../common/group-by.js'
 import {
   type ClusterId,
   type EniIp,
@@ -7,6 +9,7 @@ import {
   type RegionName,
   type Sha256,
 } from '../common/ids.js'
+import { counted } from '../common/text.js'
 
 /**
  * An address in the one spelling in which addresses are compared: those of IPv6 have many.
@@ -139,3 +142,15 @@ export const activeHsms = (cluster: Cluster): readonly ActiveHsm[] =>
     const address = addressOf(hsm)
     return hsm.state === 'ACTIVE' && address !== null ? [{ ...hsm, address }] : []
   })
+
+/** @throws {OperatorError} exit 3: `DUPLICATE_ADDRESS`, which happens if the clusters' networks overlap */
+export const requireDistinctAddresses = (clusters: readonly Cluster[]): void => {
+  const hsms = clusters.flatMap((cluster) => activeHsms(cluster).map((hsm) => ({ ...hsm, cluster })))
+  for (const [address, sharing] of groupBy(hsms, (hsm) => hsm.address)) {
+    if (sharing.length === 1) continue
+    throw refusal('DUPLICATE_ADDRESS', `${counted(sharing.length, 'HSM')} have the same address, ${address}`, [
+      ...sharing.map(({ hsmId, cluster }) => `${hsmId} is in ${showCluster(cluster)}.`),
+      'This host can reach only one of them. Work on each cluster from a host in its own network.',
+    ])
+  }
+}

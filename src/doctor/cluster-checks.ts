@@ -1,7 +1,13 @@
 import { CLI_PORT } from '../client-config/cloudhsm-cli.js'
 import { CMU_PORT } from '../client-config/cmu.js'
-import { mergedRoster } from '../client-config/merged-hsms.js'
-import { activeHsms, type Cluster, secondAddress, showCluster, showClusterRef } from '../clusters/cluster.js'
+import {
+  activeHsms,
+  type Cluster,
+  requireDistinctAddresses,
+  secondAddress,
+  showCluster,
+  showClusterRef,
+} from '../clusters/cluster.js'
 import { findCluster } from '../clusters/discovery/find-cluster.js'
 import { outOfSupport } from '../clusters/utility.js'
 import { counted } from '../common/text.js'
@@ -38,9 +44,8 @@ export const checkClusters: Check = async (job, shared) => {
       return failedBy(showClusterRef(ref), error)
     }
   })
-  const [source, ...destinations] = await shared.clusters
   try {
-    if (source !== undefined) mergedRoster({ source, destinations })
+    requireDistinctAddresses(await shared.clusters)
   } catch (error) {
     findings.push(failedBy('addresses', error))
   }

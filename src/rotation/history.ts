@@ -5,6 +5,7 @@ import type { Journals } from './journal/journal.js'
 import type { PendingRecord } from './pending-record.js'
 import type { RotationState } from './state.js'
 import { readState } from './status.js'
+import { summarize } from './summary.js'
 
 /** This machine's rotations, oldest first, without those whose journal can't be read. */
 export const readRotations = async (journals: Journals, warn: (text: string) => void): Promise<RotationState[]> => {
@@ -50,3 +51,30 @@ export const madeNewPassword = (state: RotationState): boolean => isCompleted(st
 
 export const hasSkipped = ({ record }: RotationState, clusterId: ClusterId): boolean =>
   record.skipped.some((skipped) => skipped.clusterId === clusterId)
+
+/**
+ * When a completed rotation started, and when each of its clusters had the new password, in milliseconds since 1970.
+ * @param later the rotations after it, oldest first
+ */
+export const passwordChangeOf = (rotation: RotationState, later: readonly RotationState[]) => ({
+  // Not this journal's first write: another machine may have written earlier.
+  startedAt: Date.parse(rotation.record.startedAt),
+  periods: new Map(rotation.record.clusters.map(({ clusterId }) => [clusterId, newPeriod(clusterId, rotation, later)])),
+})
+
+const newPeriod = (clusterId: ClusterId, rotation: RotationState, later: readonly RotationState[]) => {
+  const { users } = rotation.record
+  const following = rotationsOf(later, { clusterIds: [clusterId], users })
+  // The next rotation may restore the old password.
+  const next = following.find(({ record, finished }) => !record.repeat && finished?.outcome !== 'rolled-back')
+  const catchUps = following.filter(({ record }) => record.repeat && users.every((user) => record.users.includes(user)))
+  const verifier = [rotation, ...catchUps].find((state) => isCompleted(state) && !hasSkipped(state, clusterId))
+  if (!verifier?.finished) return null
+  const rows = summarize(verifier).hsmUsers.filter((row) => row.clusterId === clusterId)
+  const { at: finishedAt } = verifier.finished
+  const times = rows.map(({ state, verifiedAt }) => (state === 'new' && verifiedAt) || finishedAt).sort()
+  return {
+    from: Date.parse(times.at(-1) ?? finishedAt),
+    until: next === undefined ? Number.POSITIVE_INFINITY : Date.parse(next.record.startedAt),
+  }
+}

@@ -2,7 +2,7 @@ import { describe, expect, test } from '@jest/globals'
 import { renderClusters } from '../../src/cli/views/clusters.js'
 import { discoverClusters } from '../../src/clusters/discovery/discover-clusters.js'
 import type { ClusterSource, DiscoveryScope } from '../../src/clusters/discovery/ports.js'
-import type { DiscoveryProblem } from '../../src/clusters/lineage/family.js'
+import type { DiscoveryProblem } from '../../src/clusters/discovery/region-problems.js'
 import { discovered, FixtureApi, fixture, MemoryCache } from '../helpers/aws-fixtures.js'
 import { run } from '../helpers/run-command.js'
 

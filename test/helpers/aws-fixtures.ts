@@ -8,6 +8,7 @@ import { ApiFailure } from '../../src/aws/failure.js'
 import { toBackupRecord, toCluster, toClusterBackup } from '../../src/clusters/cloudhsm-api/records.js'
 import { type ClusterRef, readClusterRef } from '../../src/clusters/cluster.js'
 import { discoverClusters } from '../../src/clusters/discovery/discover-clusters.js'
+import type { Discovery } from '../../src/clusters/discovery/discovery.js'
 import type {
   BackupRecordCache,
   CloudHsmApi,
@@ -15,8 +16,8 @@ import type {
   Place,
   PlaceApi,
 } from '../../src/clusters/discovery/ports.js'
+import type { DiscoveryProblem } from '../../src/clusters/discovery/region-problems.js'
 import type { BackupRecord } from '../../src/clusters/lineage/backup.js'
-import type { Discovery, DiscoveryProblem } from '../../src/clusters/lineage/family.js'
 import { type Advice, OperatorError } from '../../src/common/errors.js'
 import type { RegionName } from '../../src/common/ids.js'
 

@@ -1,9 +1,10 @@
 import { describe, expect, test } from '@jest/globals'
+import { listFamily } from '../../src/cli/families/due.js'
 import type { KnownCluster } from '../../src/clusters/inventory.js'
 import type { ClusterBackup } from '../../src/clusters/lineage/backup.js'
+import { listBackups } from '../../src/clusters/old-backups.js'
 import type { UserKey } from '../../src/common/hsm-user.js'
-import { listBackups } from '../../src/report/backups.js'
-import { listFamily } from '../../src/report/due-families.js'
+import { passwordChangeOf } from '../../src/rotation/history.js'
 import type { PendingRecord } from '../../src/rotation/pending-record.js'
 import type { RotationState } from '../../src/rotation/state.js'
 import { discoveryOf, twoClones } from '../helpers/clusters.js'
@@ -20,7 +21,7 @@ describe('a backup', () => {
     ...{ sourceRegion: null, sourceBackup: null, sourceCluster: null, profile: null, roleArn: null, ...change },
   })
   const listed = (everyBackup: ClusterBackup[], rotation: RotationState, ...later: RotationState[]) =>
-    listBackups({ ...discoveryOf(Object.values(twoClones())), everyBackup }, rotation, later)
+    listBackups({ ...discoveryOf(Object.values(twoClones())), everyBackup }, passwordChangeOf(rotation, later))
   const passwords = (...parameters: Parameters<typeof listed>) => listed(...parameters).map(({ password }) => password)
 
   test('has the old password before a rotation, the new one after it, and an unknown one close to it', () => {

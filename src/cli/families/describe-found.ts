@@ -1,5 +1,5 @@
 import { refOf, showClusterRef } from '../../clusters/cluster.js'
-import type { Discovery } from '../../clusters/lineage/family.js'
+import type { Discovery } from '../../clusters/discovery/discovery.js'
 
 /** A family as it is written into a new file. */
 export interface FoundFamily {

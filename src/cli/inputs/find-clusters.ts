@@ -1,6 +1,7 @@
-import { checkClones, otherClones } from '../../clusters/choose-clusters.js'
-import { type Cluster, type ClusterRef, showCluster, showClusterRef } from '../../clusters/cluster.js'
-import { findCluster, gapsIn } from '../../clusters/discovery/find-cluster.js'
+import { type Cluster, type ClusterRef, showCluster } from '../../clusters/cluster.js'
+import { findCluster } from '../../clusters/discovery/find-cluster.js'
+import { gapsIn } from '../../clusters/discovery/region-problems.js'
+import { checkClones, otherClones } from '../../clusters/lineage/verdict.js'
 import { chooseUtility } from '../../clusters/utility.js'
 import { usageError } from '../../common/errors.js'
 import type { FlagValues, SomeFlagValues } from '../options/flags.js'
@@ -8,16 +9,21 @@ import { requireFlag } from '../options/required.js'
 import { parseClusterRef } from '../options/values.js'
 import { discover } from './discovery-scope.js'
 
+/** @throws {OperatorError} exit 2: `BAD_CLUSTER_REFERENCE`, `DUPLICATE_CLUSTER` */
+export const parseClusterRefs = (texts: readonly string[]): readonly ClusterRef[] => {
+  const refs = texts.map(parseClusterRef)
+  const repeated = refs.find((ref, index) => refs.findIndex(({ clusterId }) => clusterId === ref.clusterId) < index)
+  if (repeated === undefined) return refs
+  throw usageError('DUPLICATE_CLUSTER', `${repeated.clusterId} is named twice`, ['Name each cluster once.'])
+}
+
 /**
  * The source, then the destinations.
- * @throws {OperatorError} exit 2: `FLAG_MISSING`, `BAD_CLUSTER_REFERENCE`, `DUPLICATE_CLUSTER`
+ * @throws {OperatorError} exit 2: `FLAG_MISSING`, and those of `parseClusterRefs`
  */
 export const namedClusters = (flags: SomeFlagValues<'source' | 'destination'>): readonly ClusterRef[] => {
   const source = requireFlag(flags.source, '--source', '--source us-east-1/cluster-aaaaaaaaaaa')
-  const named = [source, ...(flags.destination ?? [])].map(parseClusterRef)
-  const twice = named.find((ref, index) => named.findIndex(({ clusterId }) => clusterId === ref.clusterId) < index)
-  if (twice !== undefined) throw usageError('DUPLICATE_CLUSTER', `${showClusterRef(twice)} is named twice`)
-  return named
+  return parseClusterRefs([source, ...(flags.destination ?? [])])
 }
 
 /**

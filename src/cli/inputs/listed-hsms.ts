@@ -1,7 +1,7 @@
-import { mergedRoster } from '../../client-config/merged-hsms.js'
-import { checkClones, otherClones } from '../../clusters/choose-clusters.js'
-import { type Cluster, showCluster } from '../../clusters/cluster.js'
-import { findCluster, gapsIn } from '../../clusters/discovery/find-cluster.js'
+import { type Cluster, requireDistinctAddresses, showCluster } from '../../clusters/cluster.js'
+import { findCluster } from '../../clusters/discovery/find-cluster.js'
+import { gapsIn } from '../../clusters/discovery/region-problems.js'
+import { checkClones, otherClones } from '../../clusters/lineage/verdict.js'
 import { chooseUtility } from '../../clusters/utility.js'
 import type { HsmClient } from '../../hsm/hsm-client.js'
 import { openClient } from '../../hsm/open-client.js'
@@ -40,9 +40,7 @@ export const listedHsms = async (flags: ListedFlags, note: (text: string) => voi
     problems.push({ code: 'REGION_NOT_RESPONDING', where: { region, clusterId, hsmIds: [] }, detail: gap })
     return []
   })
-  const [source, ...destinations] = clusters
-  // It refuses equal addresses.
-  if (source !== undefined) mergedRoster({ source, destinations })
+  requireDistinctAddresses(clusters)
   for (const warning of checkClones(discovery, clusters, 'warn')) note(warning)
   for (const clone of otherClones(discovery, refs)) note(`${showCluster(clone)} is also a clone, and isn't included.`)
   const { utility } = chooseUtility(flags.utility, clusters)
@@ -70,5 +68,5 @@ export const listedHsms = async (flags: ListedFlags, note: (text: string) => voi
     ...(flags['response-timeout'] && { responseTimeoutMs: flags['response-timeout'] * 1000 }),
     onWaiting: (where, giveUpAt) => note(waitingFor(where, giveUpAt)),
   })
-  return { client, region: refs[0]?.region ?? source?.region, targets, problems }
+  return { client, region: refs[0]?.region ?? clusters[0]?.region, targets, problems }
 }

@@ -10,6 +10,7 @@ import { type HsmUserRef, parseUserRef, sameUser, userKey } from '../../common/h
 import { stateDirectory } from '../../host/folders.js'
 import { parseLockForm } from '../../locks/lock-form.js'
 import type { Plan } from '../../rotation/plan.js'
+import { ProblemError } from '../../rotation/problem.js'
 import { planRotation } from '../../rotation/start.js'
 import { namedClusters } from '../inputs/find-clusters.js'
 import type { FlagValues } from '../options/flags.js'
@@ -46,12 +47,15 @@ export const readNewRotation = async (flags: NewRotationFlags, run: Run, require
 export const prepare = async (flags: NewRotationFlags, { named, users, options, aws }: NewRotation, run: Run) => {
   const cache = new BackupRecordFile(stateDirectory())
   const wanted = named.filter((ref) => !isSkipped(ref, options.skip))
+  if (wanted.length === 0) throw new ProblemError({ code: 'EVERYTHING_SKIPPED' })
   // Asked early so that STS answers while the Regions do.
   identitiesFor(
     aws,
     wanted.flatMap(({ region, profile = null }) => (region ? [{ region, profile, account: null }] : [])),
   )
   const { clusters, listed, discovery, ...found } = await discoverFamily(aws, cache, named, options.skip)
+  const clones = found.forgotten.map(({ clusterId, region, hsmIds }) => ({ clusterId, region, hsmIds }))
+  if (clones.length > 0) throw new ProblemError({ code: 'CLONE_NOT_LISTED', clones })
   // Without a listed cluster the HSM type isn't known, and the preflight refuses anyway.
   const { utility } = chooseUtility(listed.length === 0 ? 'cloudhsm-cli' : flags.utility, listed)
   const [ports, identities] = await Promise.all([

@@ -1,84 +1,150 @@
-import { activeHsms, type Cluster } from '../../clusters/cluster.js'
-import { problemAdvice } from '../../clusters/discovery/problem-advice.js'
-import { type Discovery, type DiscoveryProblem, familyOf, isDenied, isGap } from '../../clusters/lineage/family.js'
-import type { VerifiedClones } from '../../clusters/lineage/verify-clones.js'
+import { activeHsms, addressOf, type Cluster, isDeleted, showCluster } from '../../clusters/cluster.js'
+import type { Discovery } from '../../clusters/discovery/discovery.js'
+import { formatProblems, isGap, problemAdvice } from '../../clusters/discovery/region-problems.js'
+import type { CloneEvidence } from '../../clusters/lineage/evidence.js'
+import { formatConflict } from '../../clusters/lineage/group.js'
+import type { CloneVerdict } from '../../clusters/lineage/verdict.js'
+import type { ListedBackup } from '../../clusters/old-backups.js'
 import { migrationWarnings } from '../../clusters/utility.js'
 import { groupBy } from '../../common/group-by.js'
-import { printable } from '../../host/terminal/printable.js'
+import { counted, cutShort } from '../../common/text.js'
+import { columns, marks, paint } from '../../host/terminal/look.js'
 import { renderTable } from '../../host/terminal/table.js'
 import { nextSteps, renderNext } from '../error-report.js'
 
-/** What `clusters list` prints: one line per cluster, then why families are families. */
-export const renderClusters = (discovery: Discovery, width?: number): string => {
-  if (discovery.clusters.length === 0) return 'No clusters found.'
-  const several = discovery.clusters.some(({ profile, roleArn }) => profile !== null || roleArn !== undefined)
-  const head = ['FAMILY', 'CLUSTER', 'REGION', ...(several ? ['THROUGH'] : []), 'STATE', 'TYPE', 'MODE', 'ACTIVE HSMS']
-  const rows = discovery.clusters
-    .map((cluster) => [
-      familyOf(discovery, cluster.clusterId)?.family ?? '',
-      cluster.clusterId,
-      cluster.region,
-      ...(several ? [identityOf(cluster)] : []),
-      cluster.state,
-      typesOf(cluster),
-      cluster.mode ?? '-',
-      `${activeHsms(cluster).length} of ${cluster.hsms.length}`,
-    ])
-    .sort((a, b) => (`${a[0]} ${a[2]}` < `${b[0]} ${b[2]}` ? -1 : 1))
-  const evidence = discovery.families.flatMap((family) =>
-    family.evidence.map(
-      (one) => `${family.family}: ${one.clusterIds.join(' = ')}: ${one.detail} (certainty ${one.certainty})`,
-    ),
-  )
-  const notes = [...evidence, ...migrationWarnings(discovery.clusters, new Date())]
-  const table = renderTable(head, rows, width, ['FAMILY'])
-  return [table, ...(notes.length > 0 ? ['', ...notes.map(printable)] : [])].join('\n')
-}
-
-/** `hsm2m.medium`; during a migration also `hsm2m.medium, 1 hsm1.medium`. */
-const typesOf = ({ hsmType, hsms }: Cluster): string => {
-  const others = hsms.flatMap((hsm) => (hsm.hsmType === null || hsm.hsmType === hsmType ? [] : [hsm.hsmType]))
-  const counted = [...new Set(others)].map((type) => `${others.filter((other) => other === type).length} ${type}`)
-  return [hsmType, ...counted].join(', ')
-}
-
-/** Lines for stderr: Regions that did not answer, one line per reason, and records that contradict one another. */
-export const renderProblems = (discovery: Discovery): string[] => [
-  ...[...groupBy(discovery.problems, reasonOf).values()].map((alike) => {
-    const [problem, regions] = [alike[0], alike.map(({ region }) => region)]
-    const through = [problem.profile && `profile ${problem.profile}`, problem.roleArn].filter(Boolean).join(', ')
-    const what = problem.operation === 'DescribeBackups' ? 'backup records not read' : problem.kind
-    return printable(`${listed(regions)}${through && ` (${through})`}: ${what}: ${problem.error}`)
-  }),
-  ...discovery.conflicts.map(({ clusterIds, says, against }) =>
-    printable(`${clusterIds.join(' and ')} are not taken for clones: ${says.detail}, yet ${against.detail}`),
-  ),
-]
-
-/** What brings the missing Regions back, where something else than a permission does; empty otherwise. */
-export const renderRemedies = ({ problems }: Discovery): string[] => {
-  const advice = problemAdvice(problems.filter((problem) => isGap(problem) && !isDenied(problem)))
-  return renderNext(nextSteps(advice)).map(printable)
-}
-
-/** What `clusters verify` prints. */
-export const renderVerdict = ({ verdict, certainty, clusterIds, evidence, missing }: VerifiedClones): string =>
-  [
-    `${clusterIds.join(', ')}: ${verdict} (certainty ${certainty} of 4)`,
-    ...evidence.map((one) => `  ${one.clusterIds.join(' and ')}: ${one.detail}`),
-    ...(missing === null ? [] : [`  missing: ${missing}`]),
+/** `clusters list`: each group of clones, then the clusters without clones. */
+export const renderClusters = (discovery: Discovery, verbose: boolean): string[] => {
+  if (discovery.clusters.length === 0) return ['No clusters found']
+  const groups = discovery.families.map(({ clusterIds, evidence }) => ({
+    members: discovery.clusters.filter(({ clusterId }) => clusterIds.includes(clusterId)).sort(originalFirst),
+    evidence,
+  }))
+  const section = (heading: string, members: readonly Cluster[], evidence: readonly CloneEvidence[] = []) => [
+    paint('heading', heading),
+    ...clusterRows(members, verbose),
+    ...(verbose ? formatEvidence(evidence, members.length).map((text) => `  Why: ${text}`) : []),
   ]
-    .map(printable)
-    .join('\n')
-
-/** `prod, audit`, or `prod as 111122223333:role/HsmReader`. */
-export const identityOf = ({ profile, otherProfiles = [], roleArn }: Cluster): string => {
-  const profiles = [profile, ...otherProfiles].map((name) => name ?? 'default').join(', ')
-  return roleArn === undefined ? profiles : `${profiles} as ${roleArn.split(':').slice(4).join(':')}`
+  const single = groups.flatMap(({ members }) => (members.length === 1 ? members : []))
+  return [
+    ...groups
+      .filter(({ members }) => members.length > 1)
+      .flatMap(({ members, evidence }) => section(`${members.length} clones of each other`, members, evidence)),
+    ...(single.length === 0 ? [] : section('No clone found', single)),
+    ...migrationWarnings(discovery.clusters, new Date()),
+  ]
 }
 
-const reasonOf = ({ profile, roleArn, kind, operation, error }: DiscoveryProblem): string =>
-  JSON.stringify([profile, roleArn, kind, operation, error])
+export const originalFirst = (a: Cluster, b: Cluster): number =>
+  Number(a.sourceBackupId !== null) - Number(b.sourceBackupId !== null)
 
-const listed = (regions: readonly string[]): string =>
-  regions.length <= 4 ? regions.join(', ') : `${regions.slice(0, 3).join(', ')} and ${regions.length - 3} more Regions`
+/** One line for each cluster. `verbose` adds one for each HSM. */
+export const clusterRows = (clusters: readonly Cluster[], verbose = false): readonly string[] => {
+  const rows = columns(
+    clusters.map((cluster) => {
+      const { region, clusterId, hsms, hsmType } = cluster
+      return [region, clusterId, counted(hsms.length, 'HSM'), hsmType, remarksOn(cluster, verbose).join(', ')]
+    }),
+  )
+  const hsmRows = (cluster: Cluster) =>
+    columns(cluster.hsms.map((hsm) => [`  ${hsm.hsmId}`, addressOf(hsm) ?? '', hsm.availabilityZone ?? '', hsm.state]))
+  return verbose ? clusters.flatMap((cluster, index) => [rows[index] ?? '', ...hsmRows(cluster)]) : rows
+}
+
+const remarksOn = (cluster: Cluster, verbose: boolean): string[] => {
+  const { state, hsms, hsmType, mode, profile, roleArn } = cluster
+  const inactive = hsms.length - activeHsms(cluster).length
+  const otherTypes = new Set(hsms.flatMap((hsm) => (hsm.hsmType && hsm.hsmType !== hsmType ? [hsm.hsmType] : [])))
+  return [
+    state !== 'ACTIVE' && paint(isDeleted(cluster) ? 'detail' : 'warning', state),
+    inactive > 0 && paint('warning', `${inactive} not ACTIVE`),
+    ...[...otherTypes].map((type) => `partly ${type}`),
+    verbose && mode,
+    profile && `profile ${profile}`,
+    roleArn && `account ${roleArn.split(':')[4]}`,
+  ].filter((remark) => typeof remark === 'string')
+}
+
+/** Each fact once. It names its clusters unless it applies to every pair. */
+const formatEvidence = (evidence: readonly CloneEvidence[], clusterCount: number): string[] =>
+  [...groupBy(evidence, ({ detail }) => detail)].map(([detail, pairs]) => {
+    const ids = [...new Set(pairs.flatMap(({ clusterIds }) => clusterIds))]
+    const isClear = ids.length === clusterCount || ids.every((clusterId) => detail.includes(clusterId))
+    return isClear ? detail : `${ids.join(', ')}: ${detail}`
+  })
+
+/** Which Regions were searched. A short list is the operator's choice, so it's spelled out. */
+export const renderSearched = ({ asked, problems }: Discovery): string[] => {
+  const failed = problems.filter(({ operation }) => operation === 'DescribeClusters')
+  const answered = asked.filter(
+    (place) => !failed.some(({ region, profile }) => region === place.region && profile === place.profile),
+  )
+  const unique = (places: readonly { region: string }[]) => [...new Set(places.map(({ region }) => region))].sort()
+  const regions = unique(answered.length > 0 ? answered : asked)
+  const notEnabled = unique(failed.filter((problem) => !isGap(problem)))
+  const searched = regions.length > 6 ? counted(regions.length, 'Region') : `only ${regions.join(', ')}`
+  return [`Searched ${searched}.${notEnabled.length > 0 ? ` Not enabled: ${cutShort(notEnabled)}.` : ''}`]
+}
+
+/** For stderr: what AWS didn't answer, and what to do about it. */
+export const renderProblems = ({ problems, conflicts }: Discovery): string[] => {
+  const gaps = problems.filter(isGap)
+  return [
+    ...conflicts.map((conflict) => `${paint('warning', 'Warning:')} ${formatConflict(conflict)}`),
+    ...formatProblems(gaps).map((text) => `${paint('warning', 'Incomplete:')} ${text}`),
+    ...nextSteps(problemAdvice(gaps)).map((step) => renderNext([step]).join('\n')),
+  ]
+}
+
+/** `clusters verify`. */
+export const renderVerdict = (clusters: readonly Cluster[], answer: CloneVerdict, others: readonly Cluster[]) => {
+  const { verdict, evidence, doubts } = answer
+  const { ok, failed } = marks()
+  const these = `${clusters.length} clusters`
+  const headings = {
+    clone: `${ok} These ${these} are clones`,
+    'probably-clone': `${ok} These ${these} are probably clones`,
+    unknown: `${failed} Can't verify that these ${these} are clones`,
+    'not-a-clone': `${failed} These ${these} aren't ${clusters.length > 2 ? 'all ' : ''}clones`,
+  }
+  const against = evidence.filter(({ kind }) => kind.startsWith('different'))
+  const reasons =
+    against.length > 0
+      ? against.flatMap((fact) => formatEvidence([fact], clusters.length))
+      : formatEvidence(verdict === 'not-a-clone' || verdict === 'unknown' ? [] : evidence, clusters.length)
+  return [
+    headings[verdict],
+    ...clusterRows(clusters),
+    paint('heading', 'Why'),
+    ...[...reasons, ...doubts].map((reason) => `  ${reason}`),
+    ...others.map((clone) => `${showCluster(clone)} is also a clone.`),
+  ]
+}
+
+/** `--json` has all of them. */
+const MAX_DELETE_COMMANDS = 10
+
+/** `clusters backups`: the backups that may have the old password, and what to do about them. */
+export const renderBackups = (rotationId: string, backups: readonly ListedBackup[]): string[] => {
+  const outdated = backups.filter(({ password }) => password !== 'new')
+  const all = counted(backups.length, 'backup')
+  if (outdated.length === 0) return [`Found no backup with the password from before ${rotationId} (${all} checked)`]
+
+  const rows = outdated.map(({ region, backupId, createdAt, state, password }) => [
+    region,
+    backupId,
+    createdAt?.slice(0, 16).replace('T', ' ') ?? 'unknown',
+    `${paint(password, password)}${state === 'READY' ? '' : `, ${state}`}`,
+  ])
+  const commands = outdated.flatMap(({ deleteCommand }) => deleteCommand ?? [])
+  const more = commands.length - MAX_DELETE_COMMANDS
+  return [
+    `${outdated.length} of ${all} may have a password from before ${rotationId}`,
+    renderTable(['REGION', 'BACKUP', 'CREATED (UTC)', 'PASSWORD'], rows),
+    'A restored backup brings back its passwords. If you restore one, rotate again.',
+    commands.length === 0
+      ? 'Keep them until their Region has a backup with the new password.'
+      : 'Delete those whose Region has a backup with the new password:',
+    ...commands.slice(0, MAX_DELETE_COMMANDS).map((command) => `  ${command}`),
+    ...(more > 0 ? [`Add --json for ${counted(more, 'more command')}.`] : []),
+  ]
+}

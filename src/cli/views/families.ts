@@ -1,6 +1,6 @@
 import { cutShort } from '../../common/text.js'
 import { renderTable } from '../../host/terminal/table.js'
-import type { ListedFamily } from '../../report/due-families.js'
+import type { ListedFamily } from '../families/due.js'
 
 const dayOf = (at: string | null | undefined): string => at?.slice(0, 10) ?? '-'
 

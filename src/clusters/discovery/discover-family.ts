@@ -1,10 +1,9 @@
-import { ProblemError } from '../../rotation/problem.js'
 import { type Aws, accountOf, placesFor } from '../aws.js'
 import { type ChosenClusters, chooseClusters, isSkipped } from '../choose-clusters.js'
 import type { ClusterRef } from '../cluster.js'
 import type { KnownCluster } from '../inventory.js'
-import type { Discovery } from '../lineage/family.js'
 import { discoverClusters } from './discover-clusters.js'
+import type { Discovery } from './discovery.js'
 import type { BackupRecordCache } from './ports.js'
 import { scopeForClusters } from './scope.js'
 
@@ -13,7 +12,7 @@ const GRACE_MS = 3_000
 
 /**
  * Asks AWS for the clusters of a new rotation. It doesn't ask a Region whose named clusters are all skipped.
- * @throws as `discoverClusters` and `chooseClusters` do; {ProblemError} `EVERYTHING_SKIPPED`
+ * @throws {OperatorError} those of `discoverClusters` and `chooseClusters`
  */
 export const discoverFamily = async (
   aws: Aws,
@@ -22,7 +21,6 @@ export const discoverFamily = async (
   skip: readonly string[],
 ): Promise<ChosenClusters & { readonly discovery: Discovery }> => {
   const wanted = named.filter((ref) => !isSkipped(ref, skip))
-  if (wanted.length === 0) throw new ProblemError({ code: 'EVERYTHING_SKIPPED' })
   const needed = wanted.flatMap(({ region }) => region ?? [])
   const without = named.flatMap(({ region }) => region ?? []).filter((region) => !needed.includes(region))
   const urgency = needed.length === wanted.length && { needed: { regions: needed, graceMs: GRACE_MS } }

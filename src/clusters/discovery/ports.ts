@@ -1,7 +1,7 @@
 import type { RegionName } from '../../common/ids.js'
 import type { Cluster } from '../cluster.js'
 import type { BackupRecord, ClusterBackup } from '../lineage/backup.js'
-import type { Discovery } from '../lineage/family.js'
+import type { Discovery } from './discovery.js'
 
 /** Where to look for clusters. */
 export interface DiscoveryScope {

@@ -1,45 +1,67 @@
 import type { RegionName } from '../../common/ids.js'
+import type { Cluster } from '../cluster.js'
 
-/** What `DescribeBackups` says about the origin of one backup. */
+/** What `DescribeBackups` reports about the origin of a backup. */
 export interface BackupRecord {
   readonly backupId: string
-  /** Region the record was read in. */
   readonly region: RegionName
-  /** Owning account, out of the backup's ARN; null where AWS does not send one. */
+  /** From the backup's ARN; null if AWS doesn't send one. */
   readonly account: string | null
-  /** The cluster that was backed up. */
   readonly clusterId: string | null
-  /** Set on a copy from another Region only, as are the next two. */
+  /** The three `source` fields are set only on a copy from another Region. */
   readonly sourceRegion: string | null
   readonly sourceBackup: string | null
   readonly sourceCluster: string | null
-  /** `cached`: AWS no longer shows it, an earlier run did. Backups expire, clusters made from them stay. */
+  /** `cached`: only an earlier run saw it. Backups expire, but the clusters created from them remain. */
   readonly seen: 'live' | 'cached'
 }
 
-/** The cluster that was backed up. A copy may name it in the one field or the other. */
-export const backedUpIn = ({ sourceCluster, clusterId }: BackupRecord): string | null => sourceCluster ?? clusterId
-
-/** Finds a record by the Region it lives in and its ID. */
-export type BackupLookup = (region: string, backupId: string) => BackupRecord | undefined
-
-/** Indexes `records`; where a backup is known twice the live record wins. */
-export const backupLookup = (records: readonly BackupRecord[]): BackupLookup => {
-  const byKey = new Map<string, BackupRecord>()
-  for (const record of records) {
-    const key = `${record.region}/${record.backupId}`
-    if (byKey.get(key)?.seen !== 'live') byKey.set(key, record)
-  }
-  return (region, backupId) => byKey.get(`${region}/${backupId}`)
-}
-
-/** A backup that AWS has now. Times are UTC, ISO 8601, by AWS's clock. */
+/** A backup that AWS lists now. */
 export interface ClusterBackup extends BackupRecord {
-  /** Profile and role that showed it; null for the default provider chain, and where no role was assumed. */
+  /** The profile and role that listed it. */
   readonly profile: string | null
   readonly roleArn: string | null
-  /** `READY`, `PENDING_DELETION` and others; open set. */
+  /** Such as `READY` or `PENDING_DELETION`. */
   readonly state: string
-  /** When its cluster was backed up; a copy has the time of what it is a copy of. Null where AWS does not say. */
+  /** UTC, ISO 8601, by AWS's clock. A copy has the time of its original. */
   readonly createdAt: string | null
+}
+
+/** The cluster that was backed up. A copy may name it in either field. */
+export const backedUpIn = ({ sourceCluster, clusterId }: BackupRecord): string | null => sourceCluster ?? clusterId
+
+export const backupKey = ({ region, backupId }: { region: string; backupId: string }): string => `${region}/${backupId}`
+
+type BackupLookup = (region: string, backupId: string) => BackupRecord | undefined
+
+export const backupLookup = (records: readonly BackupRecord[]): BackupLookup => {
+  const byKey = new Map(records.map((record) => [backupKey(record), record]))
+  return (region, backupId) => byKey.get(backupKey({ region, backupId }))
+}
+
+/** The backup that a cluster was created from. */
+export interface Origin {
+  /** The `backupKey` of the earliest known backup in its chain of copies. */
+  readonly original: string
+  /** The cluster that was backed up. */
+  readonly parentId: string | null
+  /** Whether a link comes from a cached record. */
+  readonly cached: boolean
+}
+
+/** Limits a circular chain in a malformed answer. */
+const MAX_CHAIN_LENGTH = 8
+
+/** Null if the cluster wasn't created from a backup, or if that backup isn't known. */
+export const originOf = ({ sourceBackupId, region }: Cluster, lookup: BackupLookup): Origin | null => {
+  let record = sourceBackupId === null ? undefined : lookup(region, sourceBackupId)
+  let origin = null as Origin | null
+  for (let length = 0; record !== undefined && length < MAX_CHAIN_LENGTH; length++) {
+    const { sourceRegion, sourceBackup, seen } = record
+    const source = sourceRegion && sourceBackup ? { region: sourceRegion, backupId: sourceBackup } : undefined
+    const cached = seen === 'cached' || origin?.cached === true
+    origin = { original: backupKey(source ?? record), parentId: backedUpIn(record), cached }
+    record = source && lookup(source.region, source.backupId)
+  }
+  return origin
 }

@@ -1,119 +1,94 @@
+import type { ClusterId } from '../../common/ids.js'
 import type { Cluster } from '../cluster.js'
-import { type BackupRecord, backupLookup } from './backup.js'
-import type { CloneEvidence } from './family.js'
-import { type ClusterOrigin, originOf } from './origin.js'
+import { type BackupRecord, backupLookup, type Origin, originOf } from './backup.js'
+
+/** 4: AWS shows it now. 3: it rests on a deleted cluster or an expired backup. 2: inferred. 0: unknown. */
+export type Certainty = 0 | 2 | 3 | 4
+
+/** Why two clusters are clones, or, if the kind starts with `different`, why they can't be. */
+export interface CloneEvidence {
+  /** Sorted. */
+  readonly clusterIds: readonly [ClusterId, ClusterId]
+  readonly certainty: Certainty
+  readonly kind:
+    | 'equal-cluster-certificate'
+    | 'same-source-backup'
+    | 'backup-lineage'
+    | 'different-cluster-certificates'
+    | 'different-modes'
+  readonly detail: string
+}
+
+type Fact = Omit<CloneEvidence, 'clusterIds'>
+
+export const pairsOf = <Item>(items: readonly Item[]): [Item, Item][] =>
+  items.flatMap((a, index) => items.slice(index + 1).map((b): [Item, Item] => [a, b]))
 
 /**
- * Everything that links two of `clusters` directly, strongest first. Source of the rules: AWS CloudHSM User Guide on
- * cloned clusters; KMS API, `CloudHsmClusterNotRelatedException` (equal cluster certificate = shared backup history).
+ * Everything that links two of the clusters directly, strongest first. Equal cluster certificates mean a shared backup
+ * history. Sources: AWS CloudHSM User Guide on cloned clusters; KMS API, `CloudHsmClusterNotRelatedException`.
  */
 export const cloneEvidence = (clusters: readonly Cluster[], records: readonly BackupRecord[]): CloneEvidence[] => {
   const lookup = backupLookup(records)
-  const origins = new Map(clusters.map((cluster) => [cluster, originOf(cluster, lookup)]))
-  return [...certificateEvidence(clusters), ...sourceBackupEvidence(clusters), ...lineageEvidence(origins)].sort(
-    byStrength,
-  )
-}
-
-/**
- * What rules out that two clusters share a backup history, or null. A certificate that is absent or unreadable says
- * nothing, nor does a mode that AWS does not report (records from before June 2024).
- */
-export const contradiction = (a: Cluster, b: Cluster): CloneEvidence | null => {
-  if (a.certificateFingerprint !== null && b.certificateFingerprint !== null) {
-    if (a.certificateFingerprint !== b.certificateFingerprint) {
-      const shown = `${short(a.certificateFingerprint)} and ${short(b.certificateFingerprint)}`
-      return evidence([a, b], 4, 'different-cluster-certificates', `the cluster certificates differ: ${shown}`)
-    }
-  }
-  if (a.mode !== null && b.mode !== null && a.mode !== b.mode) {
-    const detail = `${a.clusterId} is in mode ${a.mode}, ${b.clusterId} in ${b.mode}; a backup restores to its own mode only`
-    return evidence([a, b], 4, 'different-modes', detail)
-  }
-  return null
-}
-
-/** The start of a SHA-256, enough to compare by eye. */
-const short = (sha256: string): string => sha256.slice(0, 16)
-
-const certificateEvidence = (clusters: readonly Cluster[]): CloneEvidence[] =>
-  pairsSharing(clusters, (cluster) => cluster.certificateFingerprint).map(([a, b, fingerprint]) =>
-    evidence([a, b], 4, 'equal-cluster-certificate', `same cluster certificate, SHA-256 ${short(fingerprint)}…`),
-  )
-
-const sourceBackupEvidence = (clusters: readonly Cluster[]): CloneEvidence[] =>
-  pairsSharing(clusters, ({ region, sourceBackupId }) => sourceBackupId && `${region}/${sourceBackupId}`).map(
-    ([a, b, backup]) => evidence([a, b], 4, 'same-source-backup', `both were created from ${backup}`),
-  )
-
-type FromBackup = Extract<ClusterOrigin, { kind: 'backup' }>
-
-const lineageEvidence = (origins: ReadonlyMap<Cluster, ClusterOrigin>): CloneEvidence[] => {
-  const restored = [...origins].filter((entry): entry is [Cluster, FromBackup] => entry[1].kind === 'backup')
-  const originFor = new Map(restored)
-  const children = restored.map(([cluster]) => cluster)
-  const parents = new Map<string, Cluster>([...origins.keys()].map((cluster) => [cluster.clusterId, cluster]))
-
-  const fromParent = restored.flatMap(([child, origin]) => {
-    const parent = origin.parentId === null ? undefined : parents.get(origin.parentId)
-    if (parent === undefined || parent === child) return []
-    const detail = `${child.clusterId} was created from ${origin.backupId}, a backup of ${parent.clusterId}${fromCache(origin)}`
-    return [evidence([parent, child], origin.cached ? 3 : 4, 'backup-lineage', detail)]
-  })
-
-  const fromOneBackup = pairsSharing(children, (child) => originFor.get(child)?.original ?? null)
-    .filter(([a, b]) => a.region !== b.region || a.sourceBackupId !== b.sourceBackupId)
-    .map(([a, b, backup]) => {
-      const [one, two] = [originFor.get(a), originFor.get(b)] as [FromBackup, FromBackup]
-      const parentSeen = one.parentId !== null && parents.has(one.parentId)
-      const certainty = parentSeen && !one.cached && !two.cached ? 4 : 3
-      return evidence([a, b], certainty, 'backup-lineage', `both go back to ${backup}${fromCache(one, two)}`)
-    })
-
-  const fromOneParent = pairsSharing(children, (child) => originFor.get(child)?.parentId ?? null)
-    .filter(([a, b]) => originFor.get(a)?.original !== originFor.get(b)?.original)
-    .map(([a, b, parent]) =>
-      evidence(
-        [a, b],
-        2,
-        'backup-lineage',
-        `both were created from backups of ${parent}, though not from the same one`,
+  const traced = clusters.map((cluster) => ({ ...cluster, origin: originOf(cluster, lookup) }))
+  const isListed = (id: string | null) => clusters.some(({ clusterId }) => clusterId === id)
+  return pairsOf(traced)
+    .flatMap(([a, b]) =>
+      [sameCertificate(a, b), sameBackup(a, b, isListed), parentAndChild(a, b), parentAndChild(b, a)].flatMap((fact) =>
+        fact === null ? [] : [about(a, b, fact)],
       ),
     )
-  return [...fromParent, ...fromOneBackup, ...fromOneParent]
+    .sort((a, b) => b.certainty - a.certainty)
 }
 
-const fromCache = (...origins: readonly FromBackup[]): string =>
-  origins.some(({ cached }) => cached) ? ' (as an earlier run recorded)' : ''
-
-const evidence = (
-  pair: readonly [Cluster, Cluster],
-  certainty: CloneEvidence['certainty'],
-  kind: CloneEvidence['kind'],
-  detail: string,
-): CloneEvidence => {
-  const [a, b] = pair.map(({ clusterId }) => clusterId).sort() as [Cluster['clusterId'], Cluster['clusterId']]
-  return { clusterIds: [a, b], certainty, kind, detail }
-}
-
-/** Every pair of `clusters` with the same key; a null key matches nothing. */
-const pairsSharing = (
-  clusters: readonly Cluster[],
-  keyOf: (cluster: Cluster) => string | null,
-): [Cluster, Cluster, string][] => {
-  const groups = new Map<string, Cluster[]>()
-  for (const cluster of clusters) {
-    const key = keyOf(cluster)
-    if (key !== null) groups.set(key, [...(groups.get(key) ?? []), cluster])
+/** What rules out that two clusters are clones. A missing certificate or mode rules out nothing. */
+export const contradiction = (a: Cluster, b: Cluster): CloneEvidence | null => {
+  const [first, second] = [a.certificateFingerprint, b.certificateFingerprint]
+  if (first !== null && second !== null && first !== second) {
+    const detail = `different cluster certificates (${shorten(first)} and ${shorten(second)})`
+    return about(a, b, { certainty: 4, kind: 'different-cluster-certificates', detail })
   }
-  return [...groups].flatMap(([key, group]) =>
-    group.flatMap((a, index) => group.slice(index + 1).map((b): [Cluster, Cluster, string] => [a, b, key])),
-  )
+  if (a.mode === null || b.mode === null || a.mode === b.mode) return null
+  // A backup can only be restored in its own mode.
+  return about(a, b, { certainty: 4, kind: 'different-modes', detail: `different modes (${a.mode} and ${b.mode})` })
 }
 
-const KIND_ORDER = ['equal-cluster-certificate', 'same-source-backup', 'backup-lineage']
+const about = ({ clusterId: a }: Cluster, { clusterId: b }: Cluster, fact: Fact): CloneEvidence => ({
+  clusterIds: a < b ? [a, b] : [b, a],
+  ...fact,
+})
 
-const byStrength = (a: CloneEvidence, b: CloneEvidence): number =>
-  b.certainty - a.certainty ||
-  KIND_ORDER.indexOf(a.kind) - KIND_ORDER.indexOf(b.kind) ||
-  a.clusterIds.join().localeCompare(b.clusterIds.join(), 'en')
+/** Long enough to compare by eye. */
+const shorten = (sha256: string): string => sha256.slice(0, 12)
+
+type Traced = Cluster & { readonly origin: Origin | null }
+
+const sameCertificate = ({ certificateFingerprint: fingerprint }: Cluster, other: Cluster): Fact | null => {
+  if (fingerprint === null || fingerprint !== other.certificateFingerprint) return null
+  const detail = `same cluster certificate (SHA-256 ${shorten(fingerprint)})`
+  return { certainty: 4, kind: 'equal-cluster-certificate', detail }
+}
+
+const sameBackup = (a: Traced, b: Traced, isListed: (clusterId: string | null) => boolean): Fact | null => {
+  if (a.sourceBackupId !== null && a.sourceBackupId === b.sourceBackupId && a.region === b.region) {
+    return { certainty: 4, kind: 'same-source-backup', detail: `both were created from ${a.sourceBackupId}` }
+  }
+  if (a.origin === null || b.origin === null) return null
+  const { original, parentId } = a.origin
+  if (original === b.origin.original) {
+    const detail = `both were created from ${original} or a copy of it`
+    return lineage(detail, isListed(parentId) ? 4 : 3, a.origin.cached || b.origin.cached)
+  }
+  if (parentId === null || parentId !== b.origin.parentId) return null
+  return lineage(`they were created from different backups of ${parentId}`, 2, false)
+}
+
+const parentAndChild = (parent: Cluster, { clusterId, origin }: Traced): Fact | null =>
+  origin?.parentId === parent.clusterId
+    ? lineage(`${clusterId} was created from a backup of ${parent.clusterId}`, 4, origin.cached)
+    : null
+
+const lineage = (detail: string, certainty: Certainty, isCached: boolean): Fact =>
+  isCached
+    ? { certainty: 3, kind: 'backup-lineage', detail: `${detail} (seen by an earlier run)` }
+    : { certainty, kind: 'backup-lineage', detail }

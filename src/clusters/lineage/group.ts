@@ -1,79 +1,62 @@
 import type { ClusterId } from '../../common/ids.js'
-import { type Cluster, showCluster } from '../cluster.js'
+import type { Cluster } from '../cluster.js'
 import type { BackupRecord } from './backup.js'
-import { cloneEvidence, contradiction } from './evidence.js'
-import type { CloneConflict, CloneEvidence, CloneFamily, Discovery } from './family.js'
+import { type CloneEvidence, cloneEvidence, contradiction } from './evidence.js'
 
-/** Groups what AWS answered into clone families, in an order that does not depend on who answered first. */
-export const groupDiscovery = (found: Pick<Discovery, 'clusters' | 'backups' | 'problems' | 'asked'>): Discovery => {
-  const clusters = [...found.clusters].sort((a, b) => compare(showCluster(a), showCluster(b)))
-  const problems = [...found.problems].sort((a, b) => compare(problemKey(a), problemKey(b)))
-  const { backups, asked } = found
-  return { ...groupFamilies(clusters, backups), clusters, problems, asked, backups }
+/** Clusters that are clones of each other, or one cluster without clones. */
+export interface CloneFamily {
+  /** A key for scripts. It's made from the cluster certificate, so it stays the same if a clone is added. */
+  readonly family: string
+  readonly clusterIds: readonly ClusterId[]
+  readonly evidence: readonly CloneEvidence[]
 }
 
-/**
- * Joins clusters into families, the strongest evidence first. A link whose two sides hold a member each that
- * contradict one another is not taken: it is returned as a conflict, because one of the two readings must be wrong.
- */
-const groupFamilies = (
-  clusters: readonly Cluster[],
-  backups: readonly BackupRecord[],
-): { families: CloneFamily[]; conflicts: CloneConflict[] } => {
-  const groups = new Map<ClusterId, Cluster[]>(clusters.map((cluster) => [cluster.clusterId, [cluster]]))
-  const kept: CloneEvidence[] = []
+/** Evidence that links two clusters, although certificates or modes rule that out. */
+export interface CloneConflict {
+  readonly clusterIds: readonly [ClusterId, ClusterId]
+  readonly link: CloneEvidence
+  readonly against: CloneEvidence
+}
+
+export interface CloneGroups {
+  readonly families: readonly CloneFamily[]
+  readonly conflicts: readonly CloneConflict[]
+}
+
+export const familyOf = ({ families }: CloneGroups, clusterId: ClusterId): CloneFamily | undefined =>
+  families.find(({ clusterIds }) => clusterIds.includes(clusterId))
+
+/** Joins clusters by the strongest evidence first. A link that would join two contradicting clusters is a conflict. */
+export const groupClones = (clusters: readonly Cluster[], backups: readonly BackupRecord[]): CloneGroups => {
+  const groups = new Map(clusters.map((cluster) => [cluster.clusterId, [cluster]]))
+  const links: CloneEvidence[] = []
   const conflicts: CloneConflict[] = []
-  for (const says of cloneEvidence(clusters, backups)) {
-    const [a, b] = says.clusterIds.map((id) => groups.get(id) ?? []) as [Cluster[], Cluster[]]
-    const against = firstContradiction(a, b)
+  for (const link of cloneEvidence(clusters, backups)) {
+    const [left = [], right = []] = link.clusterIds.map((clusterId) => groups.get(clusterId))
+    const [against] = left === right ? [] : left.flatMap((a) => right.flatMap((b) => contradiction(a, b) ?? []))
     if (against !== undefined) {
-      conflicts.push({ clusterIds: says.clusterIds, says, against })
+      conflicts.push({ clusterIds: link.clusterIds, link, against })
       continue
     }
-    kept.push(says)
-    if (a === b) continue
-    a.push(...b)
-    for (const { clusterId } of b) groups.set(clusterId, a)
+    links.push(link)
+    const joined = left === right ? left : [...left, ...right]
+    for (const { clusterId } of joined) groups.set(clusterId, joined)
   }
-  const families = distinctNames([...new Set(groups.values())].map((members) => family(members, kept)))
-  return { families: families.sort((a, b) => compare(a.family, b.family)), conflicts }
-}
-
-const firstContradiction = (a: readonly Cluster[], b: readonly Cluster[]): CloneEvidence | undefined => {
-  for (const one of a) {
-    for (const two of b) {
-      const against = one === two ? null : contradiction(one, two)
-      if (against !== null) return against
-    }
-  }
-  return undefined
-}
-
-const family = (members: readonly Cluster[], evidence: readonly CloneEvidence[]): CloneFamily => {
-  const clusterIds = members.map(({ clusterId }) => clusterId).sort(compare)
-  return {
-    family: familyName(members),
-    clusterIds,
-    evidence: evidence.filter(({ clusterIds: [id] }) => clusterIds.includes(id)),
-  }
-}
-
-const familyName = (members: readonly Cluster[]): string => {
-  const fingerprint = members.find(({ certificateFingerprint }) => certificateFingerprint)?.certificateFingerprint
-  if (fingerprint) return `family-${fingerprint.slice(0, 12)}`
-  const fresh = members.filter(({ sourceBackupId }) => sourceBackupId === null)
-  const [oldest] = (fresh.length > 0 ? fresh : members).map(({ clusterId }) => clusterId).sort(compare)
-  return `family-${oldest?.replace('cluster-', '')}`
-}
-
-/** One certificate in two families means that something else told them apart: the ID of a member does as well. */
-const distinctNames = (families: readonly CloneFamily[]): CloneFamily[] =>
-  families.map((one) => {
-    const shared = families.some((other) => other !== one && other.family === one.family)
-    return shared ? { ...one, family: `${one.family}-${one.clusterIds[0]?.replace('cluster-', '')}` } : one
+  const families = [...new Set(groups.values())].map((members) => {
+    const clusterIds = members.map(({ clusterId }) => clusterId).sort()
+    const evidence = links.filter((link) => clusterIds.includes(link.clusterIds[0]))
+    return { family: `family-${keyOf(members, clusters)}`, clusterIds, evidence }
   })
+  return { families: families.sort((a, b) => a.family.localeCompare(b.family, 'en')), conflicts }
+}
 
-const problemKey = ({ region, profile, roleArn, operation }: Discovery['problems'][number]): string =>
-  [region, profile ?? '', roleArn ?? '', operation].join('\0')
+/** Falls back to a cluster ID if the members have no certificate, or share it with a cluster in another mode. */
+const keyOf = (members: readonly Cluster[], all: readonly Cluster[]): string | undefined => {
+  const [fingerprint] = members.flatMap(({ certificateFingerprint }) => certificateFingerprint ?? [])
+  const isShared = all.some((cluster) => cluster.certificateFingerprint === fingerprint && !members.includes(cluster))
+  if (fingerprint !== undefined && !isShared) return fingerprint.slice(0, 12)
+  return members.map(({ clusterId }) => clusterId.replace('cluster-', '')).sort()[0]
+}
 
-const compare = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0)
+export const formatConflict = ({ link, against }: CloneConflict): string =>
+  `AWS's records conflict: ${link.detail}, but ${against.clusterIds.join(' and ')} have ${against.detail}`

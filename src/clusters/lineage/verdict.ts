@@ -1,136 +1,97 @@
-import type { Cluster } from '../cluster.js'
-import { backupLookup } from './backup.js'
-import { contradiction } from './evidence.js'
-import {
-  type Certainty,
-  CLONE_CERTAINTY,
-  type CloneEvidence,
-  type CloneVerdict,
-  type Discovery,
-  familyOf,
-  isGap,
-} from './family.js'
-import { type ClusterOrigin, originOf } from './origin.js'
+import { refusal } from '../../common/errors.js'
+import type { ClusterId } from '../../common/ids.js'
+import { type Cluster, isDeleted, refOf, showCluster, showClusterRef } from '../cluster.js'
+import type { Discovery } from '../discovery/discovery.js'
+import { formatProblems, isGap } from '../discovery/region-problems.js'
+import { backupLookup, originOf } from './backup.js'
+import { type Certainty, type CloneEvidence, contradiction, pairsOf } from './evidence.js'
+import { familyOf, formatConflict } from './group.js'
 
-/** Verdict over all of `clusters` (two or more): that of the weakest pair, and the evidence of every pair. */
+/** From the worst to the best. */
+const VERDICTS = ['not-a-clone', 'unknown', 'probably-clone', 'clone'] as const
+
+export interface CloneVerdict {
+  readonly verdict: (typeof VERDICTS)[number]
+  readonly certainty: Certainty
+  readonly evidence: readonly CloneEvidence[]
+  /** Why the verdict isn't certain. */
+  readonly doubts: readonly string[]
+}
+
+/** The worst verdict of any pair of two or more clusters, with the evidence of all pairs. */
 export const judgeClones = (discovery: Discovery, clusters: readonly Cluster[]): CloneVerdict => {
-  const verdicts = clusters.flatMap((a, index) => clusters.slice(index + 1).map((b) => judgePair(discovery, a, b)))
-  const decisive = [...verdicts].sort((a, b) => rank(a) - rank(b))[0]
-  if (decisive === undefined) throw new Error('a verdict needs two clusters')
-  const evidence = verdicts.flatMap((verdict) => verdict.evidence)
-  return { ...decisive, evidence: evidence.filter((item, index) => evidence.indexOf(item) === index) }
+  const verdicts = pairsOf(clusters).map(([a, b]) => judgePair(discovery, a, b))
+  const rank = ({ verdict, certainty }: CloneVerdict) => VERDICTS.indexOf(verdict) * 10 + certainty
+  const worst = verdicts.reduce((first, second) => (rank(second) < rank(first) ? second : first))
+  return { ...worst, evidence: [...new Set(verdicts.flatMap(({ evidence }) => evidence))] }
 }
 
-/**
- * Verdict over two clusters. "Not a clone" is said only on certificates or modes that contradict one another, or
- * where both origins are known and differ and every Region asked has answered.
- */
+/** `not-a-clone` needs different certificates or modes, or two clusters that weren't created from a backup. */
 export const judgePair = (discovery: Discovery, a: Cluster, b: Cluster): CloneVerdict => {
+  const isPair = ({ clusterIds }: Pick<CloneEvidence, 'clusterIds'>) =>
+    clusterIds.includes(a.clusterId) && clusterIds.includes(b.clusterId)
+  const conflicts = discovery.conflicts.filter(isPair).map(formatConflict)
   const against = contradiction(a, b)
-  if (against !== null) {
-    const conflict = discovery.conflicts.find(({ clusterIds }) => isPair(clusterIds, a, b))
-    const missing = conflict === undefined ? null : `the backup records disagree: ${conflict.says.detail}`
-    const evidence = conflict === undefined ? [against] : [against, conflict.says]
-    return { verdict: 'not-a-clone', certainty: against.certainty, evidence, missing }
+  if (against !== null) return { verdict: 'not-a-clone', certainty: 4, evidence: [against], doubts: conflicts }
+
+  const noCertificate = [a, b]
+    .filter(({ certificateFingerprint }) => certificateFingerprint === null)
+    .map(({ clusterId }) => `${clusterId} has no readable cluster certificate`)
+  const family = familyOf(discovery, a.clusterId)
+  if (family?.clusterIds.includes(b.clusterId)) {
+    const direct = family.evidence.filter(isPair)
+    const certainty = direct[0]?.certainty ?? 2
+    if (certainty > 2) return { verdict: 'clone', certainty, evidence: direct, doubts: [] }
+    // Without direct evidence, other clones link the two.
+    const evidence = direct.length > 0 ? direct : family.evidence
+    return { verdict: 'probably-clone', certainty, evidence, doubts: noCertificate }
   }
-  const evidence = strongestPath(discovery, a, b)
-  const certainty = certaintyOf(evidence)
-  if (certainty >= CLONE_CERTAINTY) {
-    const verdict = certainty === CLONE_CERTAINTY ? 'probably-clone' : 'clone'
-    return { verdict, certainty, evidence, missing: verdict === 'clone' ? null : certificateGap([a, b]) }
+
+  const gaps = formatProblems(discovery.problems.filter(isGap))
+  const doubts = [...conflicts, ...noCertificate, ...[a, b].flatMap((cluster) => originDoubts(discovery, cluster))]
+  if (a.sourceBackupId === null && b.sourceBackupId === null && gaps.length === 0) {
+    const reason = 'neither cluster was created from a backup'
+    return { verdict: 'not-a-clone', certainty: 3, evidence: [], doubts: [reason, ...doubts] }
   }
-  return unproven(discovery, a, b)
+  return { verdict: 'unknown', certainty: 0, evidence: [], doubts: [...doubts, ...gaps] }
 }
 
-/** Whether certificates or modes rule the pair out, so that no flag may waive it. */
-export const isDisproved = (verdict: CloneVerdict): boolean =>
-  verdict.evidence.some(({ kind }) => kind === 'different-cluster-certificates' || kind === 'different-modes')
-
-const unproven = (discovery: Discovery, a: Cluster, b: Cluster): CloneVerdict => {
-  const conflict = discovery.conflicts.find(({ clusterIds }) => isPair(clusterIds, a, b))
-  if (conflict !== undefined) {
-    // some relative of one contradicts the other: one of the two readings is wrong, and it is not for us to choose
-    const missing = `the records contradict one another: ${conflict.says.detail}, yet ${conflict.against.detail}`
-    return { verdict: 'unknown', certainty: 0, evidence: [conflict.against, conflict.says], missing }
-  }
-  const lookup = backupLookup(discovery.backups)
-  const origins = [a, b].map((cluster) => [cluster, originOf(cluster, lookup)] as const)
-  const gaps = discovery.problems.filter(isGap)
-  const certificates = certificateGap([a, b])
-  if (gaps.length === 0 && origins.every(([, origin]) => origin.kind === 'root')) {
-    return {
-      verdict: 'not-a-clone',
-      certainty: 3,
-      evidence: [],
-      missing: `${certificates}; neither cluster was made from a backup`,
-    }
-  }
-  const missing = [
-    ...origins.flatMap(([cluster, origin]) => originGap(discovery, cluster, origin)),
-    certificates,
-    ...gaps.map(
-      ({ region, profile, kind }) =>
-        `${region}${profile === null ? '' : ` (profile ${profile})`} did not answer in full: ${kind}`,
-    ),
-  ]
-  return { verdict: 'unknown', certainty: 0, evidence: [], missing: missing.join('; ') }
-}
-
-const originGap = (discovery: Discovery, cluster: Cluster, origin: ClusterOrigin): string[] => {
-  if (origin.kind === 'unresolved') {
-    return [
-      `${cluster.clusterId} was made from ${origin.backupId}, whose record is gone or not visible to these credentials`,
-    ]
-  }
-  if (origin.kind === 'root') return []
-  const listed = discovery.clusters.some(({ clusterId }) => clusterId === origin.parentId)
-  if (listed) return []
-  return [`${cluster.clusterId} goes back to ${origin.parentId ?? origin.original}, which was not listed`]
-}
-
-const certificateGap = (clusters: readonly Cluster[]): string => {
-  const unread = clusters.filter(({ certificateFingerprint }) => certificateFingerprint === null)
-  return `no readable cluster certificate for ${unread.map(({ clusterId }) => clusterId).join(' and ')}`
+const originDoubts = ({ clusters, backups }: Discovery, cluster: Cluster): string[] => {
+  const { clusterId, sourceBackupId } = cluster
+  const origin = originOf(cluster, backupLookup(backups))
+  if (sourceBackupId === null || clusters.some((listed) => listed.clusterId === origin?.parentId)) return []
+  const source = origin?.parentId ? `a backup of ${origin.parentId}` : (origin?.original ?? sourceBackupId)
+  return [`${clusterId} was created from ${source}, which AWS didn't list`]
 }
 
 /**
- * The links from `a` to `b` inside their family: the direct one, or the chain whose weakest link is strongest.
- * Empty when there is none.
+ * Checks that the clusters are clones of the first one.
+ * @param unverified what to do if AWS shows neither that they are nor that they aren't
+ * @returns warnings
+ * @throws {OperatorError} exit 3: `NOT_A_CLONE`, `CLONE_NOT_VERIFIED`
  */
-const strongestPath = (discovery: Discovery, a: Cluster, b: Cluster): readonly CloneEvidence[] => {
-  const links = familyOf(discovery, a.clusterId)?.evidence ?? []
-  const direct = links.filter(({ clusterIds }) => isPair(clusterIds, a, b))
-  if (direct.length > 0) return direct
-  // links come strongest first, so the first time a cluster is reached it is by the strongest weakest link
-  const paths = new Map<string, readonly CloneEvidence[]>([[a.clusterId, []]])
-  for (const floor of [4, 3, 2]) {
-    const usable = links.filter(({ certainty }) => certainty >= floor)
-    for (let grown = true; grown; ) {
-      grown = false
-      for (const link of usable) {
-        for (const [from, to] of [link.clusterIds, [...link.clusterIds].reverse()]) {
-          const path = paths.get(from as string)
-          if (path === undefined || paths.has(to as string)) continue
-          paths.set(to as string, [...path, link])
-          grown = true
-        }
-      }
-    }
-  }
-  return paths.get(b.clusterId) ?? []
+export const checkClones = (
+  discovery: Discovery,
+  [source, ...others]: readonly Cluster[],
+  unverified: 'refuse' | 'warn',
+): readonly string[] =>
+  others.flatMap((other) => {
+    if (source === undefined) return []
+    const { verdict, certainty, doubts } = judgePair(discovery, source, other)
+    if (verdict === 'clone' || verdict === 'probably-clone') return []
+    const pair = `${source.clusterId} and ${other.clusterId}`
+    const refs = [source, other].map(refOf).map(showClusterRef)
+    const next = [{ text: 'See why', command: `lockstep clusters verify ${refs.join(' ')}` }]
+    if (certainty === 4) throw refusal('NOT_A_CLONE', `${pair} aren't clones`, next)
+    if (unverified === 'refuse') throw refusal('CLONE_NOT_VERIFIED', `can't verify that ${pair} are clones`, next)
+    return [`Can't verify that ${showCluster(source)} and ${showCluster(other)} are clones: ${doubts.join('; ')}`]
+  })
+
+/** The clones of these clusters that aren't among them. */
+export const otherClones = (discovery: Discovery, named: readonly { clusterId: ClusterId }[]): readonly Cluster[] => {
+  const namedIds = named.map(({ clusterId }) => clusterId)
+  const cloneIds = namedIds.flatMap((clusterId) => familyOf(discovery, clusterId)?.clusterIds ?? [])
+  return discovery.clusters
+    .filter(({ clusterId }) => cloneIds.includes(clusterId) && !namedIds.includes(clusterId))
+    .filter((cluster) => !isDeleted(cluster))
 }
-
-/** Direct evidence counts for what it is; a chain is inferred at best. */
-const certaintyOf = (evidence: readonly CloneEvidence[]): Certainty => {
-  const [first] = evidence
-  if (first === undefined) return 0
-  const direct = evidence.every(({ clusterIds }) => clusterIds.join() === first.clusterIds.join())
-  return direct ? first.certainty : (Math.min(2, ...evidence.map(({ certainty }) => certainty)) as Certainty)
-}
-
-const isPair = (ids: readonly string[], a: Cluster, b: Cluster): boolean =>
-  ids.includes(a.clusterId) && ids.includes(b.clusterId)
-
-const VERDICTS = ['not-a-clone', 'unknown', 'probably-clone', 'clone']
-
-const rank = ({ verdict, certainty }: CloneVerdict): number => VERDICTS.indexOf(verdict) * 10 + certainty

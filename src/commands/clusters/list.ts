@@ -1,53 +1,42 @@
+import { existsSync } from 'node:fs'
+import { formatCommand } from '../../cli/advice/command-line.js'
 import { BaseCommand } from '../../cli/base-command.js'
-import { exitCodes, paragraph } from '../../cli/help/exit-codes.js'
+import { FAMILIES_FILE } from '../../cli/families/family-arg.js'
+import { exitCodes } from '../../cli/help/exit-codes.js'
 import { discover } from '../../cli/inputs/discovery-scope.js'
 import { flagsOf } from '../../cli/options/flags.js'
-import { type Discovery, familyOf, isGap } from '../../clusters/lineage/family.js'
+import { renderClusters, renderProblems, renderSearched } from '../../cli/views/clusters.js'
+import { isGap } from '../../clusters/discovery/region-problems.js'
+import { familyOf } from '../../clusters/lineage/group.js'
 import { EXIT } from '../../common/errors.js'
 
 export default class ClustersList extends BaseCommand {
-  static override summary = 'List the clusters of every Region, grouped into clone families.'
-  static override description = `${paragraph(
-    'Asks every Region (or those named) through every profile at once. A Region that does not answer is named on',
-    'stderr and under "problems" in the JSON document. Credentials come from the AWS SDK\'s own provider chain.',
-  )}
+  static override summary = 'Find your clusters and their clones.'
+  static override description = `Searches all Regions, and names those that don't answer.
 
-${exitCodes({
-  0: 'every Region answered; a Region that is not enabled counts only where it was named',
-  2: 'a flag or the accounts file is wrong',
-  3: 'no credentials, or not one Region answered',
-  6: 'the list is partial: some Region did not answer, or records contradict one another',
-})}`
-  static override examples = [
-    '<%= config.bin %> <%= command.id %>',
-    '<%= config.bin %> <%= command.id %> --region us-east-1 --region eu-west-1 --json',
-    '<%= config.bin %> <%= command.id %> --profile prod --profile standby',
-    '<%= config.bin %> <%= command.id %> --role-arn arn:aws:iam::111122223333:role/HsmReader',
-  ]
+${exitCodes({ 0: 'complete', 3: 'no Region answered', 6: 'incomplete or conflicting' })}`
+  static override examples = ['lockstep clusters list', 'lockstep clusters list --profile prod --profile standby']
   static override flags = flagsOf('AWS')
 
-  async run(): Promise<unknown> {
+  async run() {
     const { flags } = await this.parse(ClustersList)
     const discovery = await discover(flags)
-    const { renderClusters, renderProblems, renderRemedies } = await import('../../cli/views/clusters.js')
-    if (!this.jsonEnabled()) this.log(renderClusters(discovery))
-    for (const line of renderProblems(discovery)) this.note(line)
-    if (discovery.problems.some(isGap)) this.note('The list is partial: not every Region answered in full.')
-    for (const line of renderRemedies(discovery)) this.note(line)
-    if (discovery.problems.some(isGap) || discovery.conflicts.length > 0) process.exitCode = EXIT.differences
-    return toDocument(discovery)
+    const { clusters, families, backups, problems, conflicts, asked } = discovery
+    this.log([...renderClusters(discovery, this.output.verbose), ...renderSearched(discovery)].join('\n'))
+    for (const text of renderProblems(discovery)) this.note(text)
+    this.log(this.#nextStep(clusters.length))
+    if (problems.some(isGap) || conflicts.length > 0) process.exitCode = EXIT.differences
+    const listed = clusters.map(({ certificate: _, ...cluster }) => ({
+      ...cluster,
+      family: familyOf(discovery, cluster.clusterId)?.family,
+    }))
+    return { clusters: listed, families, backups, problems, conflicts, regions: asked }
+  }
+
+  #nextStep(clusterCount: number): string {
+    if (clusterCount === 0) return 'If they are in another account, add --profile NAME or --role-arn ARN.'
+    return existsSync(process.env['LOCKSTEP_FILE'] || FAMILIES_FILE)
+      ? 'See the families that you have set up:\n  lockstep families list'
+      : `Write them to ${FAMILIES_FILE}:\n  ${formatCommand(this.line, 'families init')}`
   }
 }
-
-const toDocument = ({ clusters, families, backups, problems, conflicts, asked }: Discovery): unknown => ({
-  // The fingerprint tells whatever the certificate would.
-  clusters: clusters.map(({ certificate: _, ...cluster }) => ({
-    ...cluster,
-    family: familyOf({ families }, cluster.clusterId)?.family ?? null,
-  })),
-  families,
-  backups: [...backups].sort((a, b) => (`${a.region}/${a.backupId}` < `${b.region}/${b.backupId}` ? -1 : 1)),
-  problems,
-  conflicts,
-  regions: asked,
-})

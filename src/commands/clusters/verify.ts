@@ -1,16 +1,18 @@
 import { Args } from '@oclif/core'
+import { formatCommand } from '../../cli/advice/command-line.js'
 import { BaseCommand, type Given } from '../../cli/base-command.js'
-import { exitCodes, paragraph } from '../../cli/help/exit-codes.js'
+import { exitCodes } from '../../cli/help/exit-codes.js'
 import { discover } from '../../cli/inputs/discovery-scope.js'
+import { parseClusterRefs } from '../../cli/inputs/find-clusters.js'
 import { clusterTextsOf } from '../../cli/inputs/sought-rotation.js'
 import { flagsOf } from '../../cli/options/flags.js'
 import type { Settings } from '../../cli/options/settings.js'
-import { parseClusterRef } from '../../cli/options/values.js'
-import type { CloneVerdict } from '../../clusters/lineage/family.js'
-import { checkVerifyRefs, type VerifiedClones, verifyClones } from '../../clusters/lineage/verify-clones.js'
-import { EXIT } from '../../common/errors.js'
+import { renderProblems, renderVerdict } from '../../cli/views/clusters.js'
+import { findCluster } from '../../clusters/discovery/find-cluster.js'
+import { judgeClones, otherClones } from '../../clusters/lineage/verdict.js'
+import { EXIT, usageError } from '../../common/errors.js'
 
-const EXIT_OF: Record<CloneVerdict['verdict'], number> = {
+const EXIT_CODES = {
   clone: EXIT.done,
   'probably-clone': EXIT.done,
   unknown: EXIT.refused,
@@ -18,53 +20,44 @@ const EXIT_OF: Record<CloneVerdict['verdict'], number> = {
 }
 
 export default class ClustersVerify extends BaseCommand {
-  static override summary = 'Say whether clusters are clones of one another, and why.'
-  static override description = `${paragraph(
-    'Compares the cluster certificates and follows the backups the clusters were made from. The verdict comes with',
-    'its certainty (4 proven, 3 recorded, 2 inferred, 0 unknown), the evidence, and the fact that is missing.',
-  )}
+  static override summary = 'Check that clusters are clones, and show why.'
+  static override description = `Compares their cluster certificates and the backups they were created from.
 
-A CLUSTER is cluster-id, region/cluster-id or profile:region/cluster-id.
-
-${exitCodes({
-  0: 'clones, with certainty 2 or higher',
-  2: 'a flag or a cluster reference is wrong',
-  3: 'unknown; or a cluster was not found, or AWS could not be asked',
-  6: 'not clones',
-})}`
+${exitCodes({ 0: 'clones', 3: "can't verify", 6: 'not clones' })}`
   static override examples = [
-    '<%= config.bin %> <%= command.id %> cluster-aaaaaaaaaaa cluster-bbbbbbbbbbb',
-    '<%= config.bin %> <%= command.id %> prod:us-east-1/cluster-aaaaaaaaaaa standby:eu-west-1/cluster-bbbbbbbbbbb',
+    'lockstep clusters verify payments',
+    'lockstep clusters verify cluster-aaaaaaaaaaa cluster-bbbbbbbbbbb',
   ]
-  // further clusters arrive in argv: oclif knows no argument that repeats
+  // oclif has no repeatable argument, so further clusters arrive in `argv`.
   static override strict = false
   static override args = {
-    cluster: Args.string({
-      description: 'First cluster; name one or more others after it. Or a family of the families file.',
-      required: true,
-    }),
+    cluster: Args.string({ description: 'Two or more clusters, or a family', required: true, ignoreStdin: true }),
   }
   static override flags = flagsOf('AWS', 'file')
 
-  /** A word that names no cluster names a family. */
   protected override familyFor({ args: { cluster }, flags }: Given): Promise<Settings | null> {
-    const isFamily = !/cluster-|\//.test(String(cluster))
+    const isFamily = !/^cluster-|\//.test(String(cluster))
     return super.familyFor({ args: isFamily ? { family: cluster } : {}, flags })
   }
 
-  async run(): Promise<VerifiedClones> {
+  async run() {
     const { argv, flags } = await this.parse(ClustersVerify)
     const words = argv.map(String)
-    const refs = (this.family === null ? words : [...clusterTextsOf(this.family), ...words.slice(1)]).map(
-      parseClusterRef,
-    )
-    checkVerifyRefs(refs)
+    const refs = parseClusterRefs(this.family === null ? words : [...clusterTextsOf(this.family), ...words.slice(1)])
+    const list = formatCommand({ ...this.line, family: null }, 'clusters list')
+    if (refs.length < 2) {
+      const next = [{ text: 'Name a second cluster. To find its clones', command: list }]
+      throw usageError('TOO_FEW_CLUSTERS', `no cluster to compare ${refs[0]?.clusterId} with`, next)
+    }
     const discovery = await discover(flags, refs)
-    const answer = verifyClones(discovery, refs)
-    const { renderProblems, renderRemedies, renderVerdict } = await import('../../cli/views/clusters.js')
-    if (!this.jsonEnabled()) this.log(renderVerdict(answer))
-    for (const line of [...renderProblems(discovery), ...renderRemedies(discovery)]) this.note(line)
-    process.exitCode = EXIT_OF[answer.verdict]
-    return answer
+    const clusters = refs.map((ref) => findCluster(discovery, ref))
+    const answer = judgeClones(discovery, clusters)
+    process.exitCode = EXIT_CODES[answer.verdict]
+    const areClones = process.exitCode === EXIT.done
+    this.log(renderVerdict(clusters, answer, areClones ? otherClones(discovery, clusters) : []).join('\n'))
+    for (const text of renderProblems(discovery)) this.note(text)
+    if (!areClones) this.log(`See which clusters are clones:\n  ${list}`)
+    else if (this.family !== null) this.log(`Check this host and every HSM:\n  ${formatCommand(this.line, 'doctor')}`)
+    return { ...answer, clusterIds: clusters.map(({ clusterId }) => clusterId), problems: discovery.problems }
   }
 }

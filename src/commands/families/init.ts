@@ -4,7 +4,7 @@ import { FAMILIES_FILE } from '../../cli/families/family-arg.js'
 import { exitCodes, paragraph } from '../../cli/help/exit-codes.js'
 import { discover } from '../../cli/inputs/discovery-scope.js'
 import { flagsOf, singleFlagsOf } from '../../cli/options/flags.js'
-import { isGap } from '../../clusters/lineage/family.js'
+import { isGap } from '../../clusters/discovery/region-problems.js'
 import { refusal } from '../../common/errors.js'
 import { noteWorkDone } from '../../host/terminal/output.js'
 

@@ -1,10 +1,10 @@
 import { BaseCommand } from '../../cli/base-command.js'
+import { listFamily } from '../../cli/families/due.js'
 import { exitCodes, paragraph } from '../../cli/help/exit-codes.js'
 import { soughtBy } from '../../cli/inputs/sought-rotation.js'
 import { flagsOf } from '../../cli/options/flags.js'
 import { renderFamilies } from '../../cli/views/families.js'
 import { EXIT } from '../../common/errors.js'
-import { listFamily } from '../../report/due-families.js'
 import { readRotations } from '../../rotation/history.js'
 import { journalDirectory } from '../../rotation/journal/journal-directory.js'
 

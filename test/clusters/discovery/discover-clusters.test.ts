@@ -31,9 +31,9 @@ describe('clone families', () => {
     const [a, b] = pair(discovery.clusters, A, B)
     expect(discovery.families.map(({ clusterIds }) => clusterIds)).toEqual([[A], [B]])
     expect(discovery.families.flatMap(({ evidence }) => evidence)).toEqual([])
-    const { missing, ...verdict } = judgePair(discovery, a, b)
+    const { doubts, ...verdict } = judgePair(discovery, a, b)
     expect(verdict).toEqual({ verdict: 'unknown', certainty: 0, evidence: [] })
-    expect(missing).toContain('cluster-bbbbbbbbbbb was made from backup-bbbbbbbbbb2, whose record is gone')
+    expect(doubts).toContain(`${B} was created from backup-bbbbbbbbbb2, which AWS didn't list`)
   })
 
   test('different certificates are no clones', async () => {
@@ -41,7 +41,7 @@ describe('clone families', () => {
     const [a, b] = pair(discovery.clusters, A, B)
     expect(discovery.families).toHaveLength(2)
     const verdict = judgePair(discovery, a, b)
-    expect(verdict).toMatchObject({ verdict: 'not-a-clone', certainty: 4, missing: null })
+    expect(verdict).toMatchObject({ verdict: 'not-a-clone', certainty: 4, doubts: [] })
     expect(verdict.evidence.map(({ kind }) => kind)).toEqual(['different-cluster-certificates'])
   })
 
@@ -51,7 +51,7 @@ describe('clone families', () => {
     expect(discovery.families).toHaveLength(2)
     expect(discovery.conflicts).toHaveLength(1)
     expect(judgePair(discovery, a, b)).toMatchObject({ verdict: 'not-a-clone', certainty: 4 })
-    expect(judgePair(discovery, a, b).missing).toContain('backup records disagree')
+    expect(judgePair(discovery, a, b).doubts[0]).toContain('records conflict')
   })
 
   test('a conflict with a relative keeps a cluster out of the family as well', async () => {

@@ -1,6 +1,6 @@
-import type { RotationId } from '../common/ids.js'
-import { hasSkipped, isCompleted, isOpen, madeNewPassword, rotationsOf, type Sought } from '../rotation/history.js'
-import type { RotationState } from '../rotation/state.js'
+import type { RotationId } from '../../common/ids.js'
+import { hasSkipped, isCompleted, isOpen, madeNewPassword, rotationsOf, type Sought } from '../../rotation/history.js'
+import type { RotationState } from '../../rotation/state.js'
 
 export interface Family extends Omit<Sought, 'rotationId'> {
   readonly name: string

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals'
-import { problemAdvice } from '../../../src/clusters/discovery/problem-advice.js'
-import type { DiscoveryProblem } from '../../../src/clusters/lineage/family.js'
+import type { DiscoveryProblem } from '../../../src/clusters/discovery/region-problems.js'
+import { problemAdvice } from '../../../src/clusters/discovery/region-problems.js'
 
 const silent = (region: string, more: Partial<DiscoveryProblem>): DiscoveryProblem => ({
   ...{
