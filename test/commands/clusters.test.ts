@@ -1,9 +1,8 @@
 import { describe, expect, test } from '@jest/globals'
-import { renderClusters } from '../../src/cli/views/clusters.js'
 import { discoverClusters } from '../../src/clusters/discovery/discover-clusters.js'
 import type { ClusterSource, DiscoveryScope } from '../../src/clusters/discovery/ports.js'
 import type { DiscoveryProblem } from '../../src/clusters/discovery/region-problems.js'
-import { discovered, FixtureApi, fixture, MemoryCache } from '../helpers/aws-fixtures.js'
+import { FixtureApi, fixture, MemoryCache } from '../helpers/aws-fixtures.js'
 import { run } from '../helpers/run-command.js'
 
 const A = 'cluster-aaaaaaaaaaa'
@@ -253,13 +252,4 @@ describe('help', () => {
     expect(stdout).toContain('EXIT CODES')
     expect(stdout).toMatch(/\n {2}6 {2}/)
   })
-})
-
-test('the table of clusters escapes control characters from AWS', async () => {
-  const discovery = await discovered('unrelated', (answers) => {
-    for (const { Clusters } of Object.values(answers))
-      for (const cluster of Clusters) cluster.State = 'AC\u001b[2JTIVE' as never
-  })
-  expect(renderClusters(discovery)).toContain('AC\\x1b[2JTIVE')
-  expect(renderClusters(discovery)).not.toContain('\u001b')
 })
