@@ -1,5 +1,5 @@
-// The picture of a report for the docs, from the page that npm start leaves in dist. Needs a Chromium, which is not fetched.
-// pngquant --strip --force --output docs/report.png 48 docs/report.png   leaves a third of it.
+// Writes docs/report.png from the report that `npm start` leaves in dist. Needs an installed Chromium.
+// To shrink the file to a third: pngquant --strip --force --output docs/report.png 48 docs/report.png
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { chromium } from 'playwright-core'
@@ -7,7 +7,7 @@ import { chromium } from 'playwright-core'
 const root = join(import.meta.dirname, '..')
 const { browserPath } = await import(pathToFileURL(join(root, 'dist/test/helpers/browser.js')).href)
 const executablePath = browserPath()
-if (executablePath === null) throw new Error('no Chromium is on the PATH, and LOCKSTEP_TEST_BROWSER names none')
+if (executablePath === null) throw new Error("can't find Chromium: install it, or set LOCKSTEP_TEST_BROWSER")
 const browser = await chromium.launch({ executablePath, args: process.getuid?.() === 0 ? ['--no-sandbox'] : [] })
 try {
   const page = await browser.newPage({ viewport: { width: 1080, height: 900 }, deviceScaleFactor: 1.5 })

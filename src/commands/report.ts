@@ -1,6 +1,7 @@
+import { isSimulator } from '../aws/endpoint.js'
 import { documentOf, headlineOf } from '../cli/advice/advise.js'
 import { familyArg } from '../cli/families/family-arg.js'
-import { exitCodes, paragraph } from '../cli/help/exit-codes.js'
+import { exitCodes } from '../cli/help/exit-codes.js'
 import { STATUS_OPTIONS } from '../cli/options/commands.js'
 import { flagsOf } from '../cli/options/flags.js'
 import { ExistingRotationCommand } from '../cli/rotate/existing-rotation-command.js'
@@ -13,22 +14,12 @@ import { readJournal, reportOf } from '../report/report.js'
 import { journalDirectory } from '../rotation/journal/journal-directory.js'
 
 export default class Report extends ExistingRotationCommand {
-  static override summary = 'Write the report of a rotation, for auditors, a ticket or a program.'
-  static override description = `${paragraph(
-    "Reads this host's journal, and compares it with the checkpoint in the store if it can open the store.",
-    'A bundle is a tar file with journal, plan, report and SHA256SUMS. Finds the rotation as "rotate status" does.',
-  )}
+  static override summary = 'Write the report of a rotation, for an auditor or a ticket.'
+  static override description = `Prints Markdown. With --out, the file's extension sets the format:
+.html, .md, .json, or .tar for an evidence bundle with the journal.
 
-${exitCodes({
-  0: 'written, whatever the outcome of the rotation',
-  2: "a flag is wrong, or FILE can't be written",
-  3: "no such rotation, or its journal can't be read",
-})}`
-  static override examples = [
-    '<%= config.bin %> <%= command.id %> payments --out report.html',
-    '<%= config.bin %> <%= command.id %> payments --format markdown',
-    '<%= config.bin %> <%= command.id %> --rotation r-20260301-031500-k7q2 --format bundle --out evidence.tar',
-  ]
+${exitCodes({ 0: 'written', 3: 'no such rotation' })}`
+  static override examples = ['lockstep report payments --out report.html', 'lockstep report payments --out evidence.tar']
   static override args = familyArg
   static override flags = flagsOf(...STATUS_OPTIONS, 'format', 'out')
 
@@ -37,12 +28,13 @@ ${exitCodes({
     const out = flags.out === '-' ? undefined : flags.out
     const format = formatOf(flags.format, out)
     if (format === 'bundle' && out === undefined) {
-      throw usageError('FLAG_MISSING', 'a bundle needs a file', ['Name it, for example with --out evidence.tar'])
+      throw usageError('FLAG_MISSING', '--format bundle needs --out', [{ text: 'Write it to a file', flags: { out: 'evidence.tar' } }])
     }
     const { line, ...status } = await this.status(flags)
-    const document = { ...documentOf(status.summary, line), journalCheck: status.journalCheck }
+    const locations = status.state.runs.at(-1)?.invocation.locations ?? null
+    const document = { ...documentOf(status.summary, line), journalCheck: status.journalCheck, locations }
     const journal = await readJournal(journalDirectory(), status.summary.rotationId)
-    const report = reportOf(status, journal, { describe: headlineOf, next: document.error?.next ?? [] })
+    const report = reportOf(status, journal, { describe: headlineOf, next: document.error?.next ?? [], isSimulator: isSimulator(flags['endpoint-url']) })
     const content = await renderReport(report, document, format)
     if (out !== undefined) {
       const written = format === 'bundle' ? 'bundle' : 'report'
@@ -50,7 +42,7 @@ ${exitCodes({
       // Nothing in it is secret, so the umask decides who may read it.
       await writeOut(out, content, { mode: 0o666, written })
       noteWorkDone()
-      this.log(`${report.verdict}\nWrote ${out}`)
+      this.log(`${report.headline}\nWrote ${out}`)
     } else if (!this.jsonEnabled()) writePieces([content.toString()])
     return document
   }

@@ -1,6 +1,5 @@
 import { extname } from 'node:path'
 import { usageError } from '../common/errors.js'
-import { shellWord } from '../common/text.js'
 
 export const REPORT_FORMATS = ['html', 'markdown', 'json', 'bundle'] as const
 export type ReportFormat = (typeof REPORT_FORMATS)[number]
@@ -23,9 +22,9 @@ export const formatOf = (format: ReportFormat | undefined, out: string | undefin
   if (out === undefined) return 'markdown'
   const implied = EXTENSIONS[extname(out).toLowerCase()]
   if (implied !== undefined) return implied
-  const renamed = (extension: string) => shellWord(out.slice(0, out.length - extname(out).length) + extension)
+  const page = `${out.slice(0, out.length - extname(out).length)}.html`
   throw usageError('FORMAT_MISSING', `can't tell the format from the name "${out}"`, [
-    `For a page that a browser can print as PDF, use --out ${renamed('.html')}`,
-    'The other extensions are .md, .json and .tar.',
+    'Use the extension .html, .md, .json or .tar.',
+    { text: 'For a PDF, write the HTML report and print it from a browser', flags: { out: page } },
   ])
 }

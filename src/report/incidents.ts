@@ -7,11 +7,11 @@ import type { Entry } from '../rotation/events.js'
 import type { Problem } from '../rotation/problem.js'
 import { type EventOf, eventsOf, type Run } from './runs.js'
 
-/** Something that a smooth rotation doesn't have. Times are UTC, ISO 8601. */
+/** A pause, an error, or a change that lockstep didn't make. Times are UTC, ISO 8601. */
 export interface Incident {
   readonly at: string
   readonly text: string
-  /** The later login that settled it. */
+  /** The later login that resolved it. */
   resolution?: { readonly at: string; readonly text: string }
 }
 
@@ -54,13 +54,13 @@ const isAccepted = (event: PasswordEvent): event is PasswordEvent & { type: 'log
 const describeEvent = (event: PasswordEvent, before: readonly PasswordEvent[], next?: PasswordEvent): string | null => {
   const where = formatWhere(event.where)
   if (event.type === 'write') {
-    return next?.type === 'answer' ? null : `The journal has no answer to a write of ${event.user} on ${where}.`
+    return next?.type === 'answer' ? null : `The journal has no result for a password change of ${event.user} on ${where}.`
   }
   if (event.type === 'answer') {
     const { answer } = event
     if (answer.kind === 'done') return null
     const result = { refused: 'was refused', failed: 'failed', unknown: 'got no clear answer' }[answer.kind]
-    return `A write of ${event.user} on ${where} ${result}: ${answer.text}`
+    return `A password change of ${event.user} on ${where} ${result}: ${answer.text}`
   }
   if (event.result === 'accepted') return null
   const login = `A login of ${event.user} to ${where}${event.password === 'admin' ? '' : ` with the ${event.password} password`}`
@@ -68,7 +68,7 @@ const describeEvent = (event: PasswordEvent, before: readonly PasswordEvent[], n
   const last = before.at(-1)
   const hadWorked = last !== undefined && isAccepted(last) && last.password === event.password
   return hadWorked && event.password !== 'admin'
-    ? `${login} failed, after one had succeeded. The password may have been changed by others.`
+    ? `${login} failed, after one had succeeded. The password may have been changed outside this rotation.`
     : `${login} failed.`
 }
 
@@ -105,24 +105,28 @@ const runIncidents = (run: Run, runs: readonly Run[], describe: DescribeProblem)
   // By text, because a run lists a problem again when it stops, and lists the users of a target more than once.
   const incidents = new Map<string, Incident>()
   const add = (at: string, text: string) => incidents.has(text) || incidents.set(text, { at, text })
+  const formatProblem = (problem: Problem) =>
+    problem.code === 'PAUSE_REQUESTED' ? 'The operator paused the rotation with --pause-before.' : `Problem: ${describe(problem)}`
   const locked = (user: UserKey, where: Where) => `${user} was locked on ${formatWhere(where)}.`
 
-  const { user, host, runId } = run.record.owner
-  if (!runs.some(({ owner }) => owner.runId === runId)) {
-    add(run.from, `${user} on ${host} had worked on this rotation. That run isn't in this journal.`)
+  const previous = run.record.owner
+  if (!runs.some(({ owner }) => owner.runId === previous.runId)) {
+    add(run.from, `${previous.user} on ${previous.host} ran this rotation before. That run isn't in this journal.`)
   }
   for (const { at, event } of run.entries) {
-    if (event.type === 'problem') add(at, describe(event.problem))
-    if (event.type === 'stopped') for (const problem of event.problems) add(at, describe(problem))
+    if (event.type === 'problem') add(at, formatProblem(event.problem))
+    for (const problem of event.type === 'stopped' ? event.problems : []) add(at, formatProblem(problem))
     if (event.type === 'listed') for (const name of event.locked) add(at, locked(name, event.where))
     if (event.type === 'signature-rejected') add(at, `The signature of ${event.by} was rejected: ${event.detail}`)
-    if (event.type === 'store' && event.action === 'replaced')
+    if (event.type === 'store' && event.action === 'replaced') {
       add(at, `The new password of ${event.user} was replaced.`)
+    }
   }
   if (run !== runs.at(-1) && run.entries.at(-1)?.event.type !== 'stopped') {
+    const { pid, host } = run.owner
     add(
       run.until,
-      `The run of process ${run.owner.pid} on ${run.owner.host} has no last entry. It may have been killed.`,
+      `Process ${pid} on ${host} didn't record its end. It may have been killed.`,
     )
   }
   return [...incidents.values()]

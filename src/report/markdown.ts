@@ -1,14 +1,14 @@
 import { formatUsers } from '../common/hsm-user.js'
 import { counted, cutShort } from '../common/text.js'
 import { code, codeBlock, table, text } from './markdown-text.js'
-import type { Report } from './report.js'
+import { type Report, SIMULATOR_NOTICE } from './report.js'
 import { formatClock } from './runs.js'
-import { formatState } from './user-groups.js'
+import { conditionsOf, formatState } from './user-groups.js'
 
 /** The length of a list that still fits in a ticket. */
 const MAX_ITEMS = 20
 
-const SIGNS = { good: '✅', issues: '⚠️', open: '⏸️' } as const
+const SIGNS = { good: '✅', 'rolled-back': '↩️', issues: '⚠️', open: '⏸️' } as const
 
 /** For a ticket or a chat, in GitHub's Markdown. */
 export const renderMarkdown = (report: Report): string => {
@@ -19,7 +19,7 @@ export const renderMarkdown = (report: Report): string => {
       formatUsers(group.users),
       `${row.region} ${row.clusterId}`,
       cutShort(row.hsmIds),
-      formatState(row),
+      [formatState(row.state, summary.repeat), ...conditionsOf(row)].join(', '),
       row.verifiedAt === null ? '' : clock(row.verifiedAt),
     ]),
   )
@@ -27,19 +27,20 @@ export const renderMarkdown = (report: Report): string => {
     return `${clock(at)} ${what}${resolution === undefined ? '' : ` → ${clock(resolution.at)} ${resolution.text}`}`
   })
   const paragraphs = [
-    `**${SIGNS[report.status]} ${text(report.verdict)}**`,
-    `Rotation ${code(summary.rotationId)}. All times are UTC.`,
+    report.isSimulator ? `**${SIMULATOR_NOTICE}**` : '',
+    `**${SIGNS[report.status]} ${text(report.headline)}**`,
     list(report.remarks),
-    table(['Users', 'Cluster', 'HSMs', 'Password', 'Verified'], rows.slice(0, MAX_ITEMS)),
+    table(['Users', 'Cluster', 'HSMs', 'State', 'Verified (UTC)'], rows.slice(0, MAX_ITEMS)),
     omitted(rows),
     ...report.next.flatMap((step) =>
       step.command === null ? text(step.text) : [`${text(step.text)}:`, codeBlock([step.command], 'sh')],
     ),
-    list(report.facts.map(([name, value]) => `${name}: ${value}`)),
-    incidents.length === 0 ? '' : `What happened on the way:\n\n${list(incidents)}`,
+    `Rotation ${code(summary.rotationId)}:`,
+    list([...report.facts, ...report.locations].map(([name, value]) => `${name}: ${value}`)),
+    incidents.length === 0 ? '' : `Pauses and errors (UTC):\n\n${list(incidents)}`,
     checkpoint === null
-      ? 'This machine has no journal of the rotation.'
-      : `Journal: ${counted(checkpoint.entries, 'line')}, checkpoint ${code(checkpoint.sha256)}. ${report.journalCheck}`,
+      ? 'This host has no journal of the rotation.'
+      : `Journal: ${counted(checkpoint.entries, 'line')}, last hash ${code(checkpoint.sha256)}. ${report.journalCheck}`,
   ]
   return `${paragraphs.filter((paragraph) => paragraph !== '').join('\n\n')}\n`
 }

@@ -30,8 +30,8 @@ const renderBundle = async (report: Report, document: object): Promise<Buffer> =
   const { rotationId } = report.summary
   const lastRun = runs.at(-1)
   if (lastRun === undefined || checkpoint === null) {
-    throw refusal('NO_JOURNAL', `this machine has no journal of ${rotationId}`, [
-      'Write the bundle on a machine that ran the rotation.',
+    throw refusal('NO_JOURNAL', `this host has no journal of ${rotationId}`, [
+      'Write the bundle on a host that ran the rotation.',
     ])
   }
   // Only the run that started the rotation has a plan.
@@ -55,7 +55,7 @@ const firstLines = (file: Buffer, count: number): Buffer => {
 const BLOCK = 512
 
 /**
- * A tar archive of one folder, with these files and their `SHA256SUMS`. The same files always make the same bytes.
+ * A tar archive of one folder, with these files and their `SHA256SUMS`. The same files always give the same bytes.
  * @param folder with a slash and a file name, at most 100 bytes
  * @param modifiedAt UTC, ISO 8601
  */

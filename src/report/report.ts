@@ -1,14 +1,15 @@
+import { type AwsLocation, formatAccount } from '../aws/location.js'
 import { formatUsers } from '../common/hsm-user.js'
 import type { RotationId } from '../common/ids.js'
 import { counted, formatDuration } from '../common/text.js'
-import type { Entry } from '../rotation/events.js'
+import type { Entry, Invocation } from '../rotation/events.js'
 import type { Checkpoint, Journals } from '../rotation/journal/journal.js'
 import type { PendingRecord } from '../rotation/pending-record.js'
-import type { PasswordState, RotationState } from '../rotation/state.js'
+import { hasRun, type PasswordState, type RotationState } from '../rotation/state.js'
 import type { Status } from '../rotation/status.js'
 import type { Summary } from '../rotation/summary.js'
 import { type DescribeProblem, type Incident, incidentsOf } from './incidents.js'
-import { eventsOf, formatClock, formatTime, millisecondsBetween, type Run, runsOf } from './runs.js'
+import { eventsOf, formatTime, millisecondsBetween, type Run, runsOf } from './runs.js'
 import { type UserGroup, userGroupsOf } from './user-groups.js'
 
 export type Fact = readonly [name: string, value: string]
@@ -16,15 +17,20 @@ export type Fact = readonly [name: string, value: string]
 /** What the HTML and Markdown reports show. All of it is plain text. */
 export interface Report {
   readonly summary: Summary
-  readonly status: 'good' | 'issues' | 'open'
-  readonly verdict: string
+  readonly status: 'good' | 'rolled-back' | 'issues' | 'open'
+  readonly isSimulator: boolean
+  /** The outcome in one sentence. */
+  readonly headline: string
+  /** What the logins showed, and what stopped or was skipped. */
   readonly remarks: readonly string[]
   readonly next: readonly { readonly text: string; readonly command: string | null }[]
   readonly facts: readonly Fact[]
+  /** Where the clusters, the store and the lock table are. */
+  readonly locations: readonly Fact[]
   readonly userGroups: readonly UserGroup[]
   readonly runs: readonly Run[]
   readonly incidents: readonly Incident[]
-  /** Null if this machine has no journal of the rotation. */
+  /** Null if this host has no journal of the rotation. */
   readonly checkpoint: Checkpoint | null
   readonly journalCheck: string
 }
@@ -34,10 +40,14 @@ export interface JournalContent {
   readonly checkpoint: Checkpoint | null
 }
 
-/** The words of the advice table. */
-export interface Advice {
+export const SIMULATOR_NOTICE = 'SIMULATOR: no real HSM took part in this rotation.'
+
+/** What the report needs from the command line's layer. */
+export interface ReportContext {
   readonly describe: DescribeProblem
   readonly next: Report['next']
+  /** Whether this command is pointed at a simulator. It counts only if there is no journal. */
+  readonly isSimulator: boolean
 }
 
 const JOURNAL_CHECKS = {
@@ -56,66 +66,44 @@ export const readJournal = async (journals: Journals, rotationId: RotationId): P
   return { entries, checkpoint }
 }
 
-export const reportOf = (status: Status, journal: JournalContent, { describe, next }: Advice): Report => {
+export const reportOf = (status: Status, journal: JournalContent, context: ReportContext): Report => {
   const { state, summary, journalCheck } = status
   const runs = runsOf(journal.entries)
-  const hasEnded = summary.outcome === 'completed' || summary.outcome === 'rolled-back'
-  // Skipped HSMs have remarks of their own, with the reasons.
-  const problems = summary.problems.filter(({ code }) => code !== 'HSMS_SKIPPED')
   const isModified = journalCheck === 'modified'
+  const [headline, evidence] = isModified
+    ? ['The journal of this rotation was modified.', "Don't rely on this report."]
+    : verdictOf(summary, state.record)
+  // Skipped HSMs have their own remarks, with the reasons.
+  const problem = summary.problems.find(({ code }) => code !== 'HSMS_SKIPPED')
+  const problems = problem === undefined ? [] : [`Problem: ${context.describe(problem)}`]
+  const clusters = runs.flatMap(({ invocation }) => invocation.locations.clusters)
   return {
     summary,
-    status: !hasEnded || isModified ? 'open' : summary.problems.length > 0 ? 'issues' : 'good',
-    verdict: isModified
-      ? "The journal of this rotation was modified. Don't rely on this report."
-      : verdictOf(summary, state.record),
-    remarks: [...problems.slice(0, 1).map(describe), ...skipsOf(summary), ...otherMachineOf(state)],
-    next,
+    status: isModified ? 'open' : statusOf(summary),
+    isSimulator: clusters.length === 0 ? context.isSimulator : clusters.some(({ isSimulator }) => isSimulator),
+    headline,
+    remarks: [evidence, ...problems, ...skipsOf(summary), ...otherHostOf(state)],
+    next: context.next,
     facts: factsOf(summary, runs, journal),
-    userGroups: userGroupsOf(summary.hsmUsers),
+    locations: locationsOf(state),
+    userGroups: userGroupsOf(summary),
     runs,
-    incidents: incidentsOf(runs, describe),
+    incidents: incidentsOf(runs, context.describe),
     checkpoint: journal.checkpoint,
     journalCheck: JOURNAL_CHECKS[journalCheck],
   }
 }
 
-const skipsOf = ({ skipped }: Summary): readonly string[] =>
-  skipped.map(({ clusterId, hsmId, reason }) => {
-    const name = hsmId === null ? clusterId : `${hsmId} of ${clusterId}`
-    return `Skipped: ${name}${reason === null ? '' : `. Reason: ${reason}`}`
-  })
-
-const otherMachineOf = ({ runs, record: { owner } }: RotationState): readonly string[] =>
-  runs.some((run) => run.owner.runId === owner.runId)
-    ? []
-    : [`The last run was by ${owner.user} on ${owner.host}. It isn't in this journal, so write a report there too.`]
-
-const factsOf = (summary: Summary, runs: readonly Run[], { entries }: JournalContent): readonly Fact[] => {
-  const { family, startedAt, endedAt, users, clusters } = summary
-  const distinct = (pick: (run: Run) => string | readonly string[] | null) =>
-    [...new Set(runs.flatMap((run) => pick(run) ?? []))].join(', ')
-  const failedLogins = eventsOf(entries, 'login').filter(({ result }) => result === 'refused')
-  const facts: readonly Fact[] = [
-    ['Family', family ?? ''],
-    ['Started', formatTime(startedAt)],
-    ['Ended', endedAt === null ? '' : formatClock(endedAt, startedAt)],
-    ['Took', endedAt === null ? '' : formatDuration(millisecondsBetween(startedAt, endedAt))],
-    ['Users', users.length.toLocaleString('en-US')],
-    ['HSMs', `${countHsms(summary)} in ${counted(clusters.length, 'cluster')}`],
-    ['Failed logins', runs.length === 0 ? '' : String(failedLogins.length)],
-    ['Run by', distinct(({ owner }) => `${owner.user} on ${owner.host}`)],
-    ['Approved by', distinct((run) => eventsOf(run.entries, 'signed').map(({ by }) => by))],
-    ['Ticket', distinct(({ invocation }) => invocation.ticket)],
-    ['Reason', distinct(({ invocation }) => invocation.reason)],
-  ]
-  return facts.filter(([, value]) => value !== '')
+const statusOf = ({ outcome, problems }: Summary): Report['status'] => {
+  if (outcome !== 'completed' && outcome !== 'rolled-back') return 'open'
+  if (problems.length > 0) return 'issues'
+  return outcome === 'completed' ? 'good' : outcome
 }
 
-export const countHsms = ({ clusters }: Summary): number => clusters.reduce((sum, { hsms }) => sum + hsms, 0)
+const countHsms = ({ clusters }: Summary): number => clusters.reduce((sum, { hsms }) => sum + hsms, 0)
 
-/** How the rotation went. It counts an HSM only if the journal shows the same for every user on it. */
-export const verdictOf = (summary: Summary, { utility, repeat }: PendingRecord): string => {
+/** The outcome and its evidence. An HSM counts only if the journal shows the same for every user on it. */
+const verdictOf = (summary: Summary, { utility, repeat }: PendingRecord): readonly [string, string] => {
   const { outcome, direction, skipped, hsmUsers } = summary
   const users = formatUsers(summary.users)
   const total = countHsms(summary)
@@ -124,22 +112,75 @@ export const verdictOf = (summary: Summary, { utility, repeat }: PendingRecord):
   // A cluster has no HSMs in the journal if its Region never answered.
   const hsms = counted(total, summary.clusters.some((cluster) => cluster.hsms === 0) ? 'known HSM' : 'HSM')
 
-  if (outcome === 'refused' || outcome === 'planned') return `The rotation of ${users} didn't start. It changed no HSM.`
+  if (outcome === 'refused' || outcome === 'planned') {
+    return [`The rotation of ${users} didn't start.`, 'It changed no HSM.']
+  }
+  const password = repeat ? "store's current password" : 'new password'
   if (outcome === 'completed' && count('new') === total && skipped.length === 0) {
     const everywhere = total === 1 ? 'the only HSM' : `all ${hsms}`
-    const login = `A login to each ${utility === 'cmu' ? 'HSM' : 'cluster'} succeeded.`
-    return repeat
-      ? `The store's current password of ${users} is on ${everywhere}. ${login}`
-      : `The password of ${users} was changed on ${everywhere}. ${login}`
+    return [
+      `The ${repeat ? `${password} of ${users} is` : `password of ${users} was changed`} on ${everywhere}.`,
+      `A login with the ${password} succeeded on each ${utility === 'cmu' ? 'HSM' : 'cluster'}.`,
+    ]
   }
 
-  const progress =
-    direction === 'forward'
-      ? `The new password is verified on ${count('new')} of ${hsms}.`
-      : `The old password is verified or unchanged on ${count('old', 'unchanged')} of ${hsms}.`
-  if (outcome === 'rolled-back') return `The rotation of ${users} was rolled back. ${progress}`
-  if (outcome === 'completed') {
-    return `The rotation of ${users} completed${skipped.length > 0 ? ' with skipped HSMs' : ''}. ${progress}`
-  }
-  return `The ${direction === 'forward' ? 'rotation' : 'rollback'} of ${users} is ${outcome}. ${progress}`
+  const isOpen = outcome === 'running' || outcome === 'paused'
+  const subject = isOpen && direction === 'back' ? 'rollback' : 'rotation'
+  const completed = skipped.length > 0 ? 'completed with skipped HSMs' : 'completed'
+  const result = isOpen ? `is ${outcome}` : { completed, 'rolled-back': 'was rolled back' }[outcome]
+  const headline = `The ${subject} of ${users} ${result}.`
+  if (direction === 'forward') return [headline, `The ${password} is verified on ${count('new')} of ${hsms}.`]
+  const restored = count('old', 'unchanged')
+  const check = restored === count('old') ? 'verified' : 'verified or was never changed'
+  return [headline, `The old password is ${check} on ${restored} of ${hsms}.`]
+}
+
+const skipsOf = ({ skipped }: Summary): readonly string[] =>
+  skipped.map(({ clusterId, hsmId, reason }) => {
+    const name = hsmId === null ? clusterId : `${hsmId} of ${clusterId}`
+    return `Skipped: ${name}${reason === null ? '' : `. Reason: ${reason}`}`
+  })
+
+const otherHostOf = (state: RotationState): readonly string[] => {
+  const { owner } = state.record
+  if (hasRun(state, owner)) return []
+  return [`${owner.user} on ${owner.host} ran the rotation last. For that part, write a report on that host.`]
+}
+
+const distinct = (values: readonly (string | null)[]): string =>
+  [...new Set(values)].filter((value) => value !== null).join(', ')
+
+/** Leaves out the facts that have no value. */
+export const knownFacts = (facts: Readonly<Record<string, string>>): readonly Fact[] =>
+  Object.entries(facts).filter(([, value]) => value !== '')
+
+const factsOf = (summary: Summary, runs: readonly Run[], { entries }: JournalContent): readonly Fact[] => {
+  const { family, startedAt, endedAt, clusters } = summary
+  const failedLogins = eventsOf(entries, 'login').filter(({ result }) => result === 'refused')
+  return knownFacts({
+    Family: family ?? '',
+    Started: `${formatTime(startedAt)} UTC`,
+    Duration: endedAt === null ? '' : formatDuration(millisecondsBetween(startedAt, endedAt)),
+    HSMs: `${countHsms(summary)} in ${counted(clusters.length, 'cluster')}`,
+    'Failed logins': runs.length === 0 ? '' : String(failedLogins.length),
+    'Run by': distinct(runs.map(({ owner }) => `${owner.user} on ${owner.host}`)),
+    'Approved by': distinct(eventsOf(entries, 'signed').map(({ by }) => by)),
+    Ticket: distinct(runs.map(({ invocation }) => invocation.ticket)),
+    Reason: distinct(runs.map(({ invocation }) => invocation.reason)),
+  })
+}
+
+/** Lists what any run used. Without a journal, only the record's accounts are known. */
+const locationsOf = ({ runs, record }: RotationState): readonly Fact[] => {
+  const invocations = runs.map(({ invocation }) => invocation)
+  const used = invocations.flatMap(({ locations }) => locations.clusters)
+  const clusters = used.length > 0 ? used : record.clusters.map((known) => ({ ...known, roleArn: null, isSimulator: false }))
+  const withAccount = (name: string, location: AwsLocation) => `${name}, account ${formatAccount(location)}`
+  const storeOf = ({ store: name, locations: { store } }: Invocation) =>
+    store === null ? name : withAccount(`${name} in ${store.region}`, store)
+  return knownFacts({
+    'AWS account of the clusters': distinct(clusters.map(formatAccount)),
+    'Password store': distinct(invocations.map(storeOf)),
+    'Lock table': distinct(invocations.map(({ locations: { lock } }) => (lock ? withAccount(lock.table, lock) : 'none'))),
+  })
 }

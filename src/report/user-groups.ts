@@ -1,42 +1,59 @@
 import { groupBy } from '../common/group-by.js'
 import type { UserKey } from '../common/hsm-user.js'
 import type { PasswordState } from '../rotation/state.js'
-import type { HsmUserRow } from '../rotation/summary.js'
+import type { HsmUserRow, Summary } from '../rotation/summary.js'
+
+/** The HSMs of one cluster that have the same state. `verifiedAt` is the time of the last login. */
+export interface Row extends Omit<HsmUserRow, 'user'> {
+  readonly skipped: boolean
+}
 
 /** Users that have the same state on every HSM. */
 export interface UserGroup {
   readonly users: readonly UserKey[]
-  /** `verifiedAt` is the time of the last of the logins. */
-  readonly rows: readonly Omit<HsmUserRow, 'user'>[]
+  readonly rows: readonly Row[]
 }
 
 /** Merges the users, and the HSMs of a cluster, that differ only in the time of their verification. */
-export const userGroupsOf = (hsmUsers: readonly HsmUserRow[]): readonly UserGroup[] => {
-  const byUser = [...groupBy(hsmUsers, ({ user }) => user)].map(([user, rows]) => ({ user, rows: merge(rows) }))
-  const alike = groupBy(byUser, ({ rows }) => rows.map((row) => `${factsOf(row)} ${row.hsmIds}`).join())
+export const userGroupsOf = (summary: Summary): readonly UserGroup[] => {
+  const byUser = [...groupBy(summary.hsmUsers, ({ user }) => user)].map(([user, rows]) => {
+    return { user, rows: merge(rows.flatMap((row) => splitSkipped(row, summary))) }
+  })
+  const alike = groupBy(byUser, ({ rows }) => rows.map((row) => `${keyOf(row)} ${row.hsmIds}`).join())
   return [...alike.values()].map((members) => ({
     users: members.map(({ user }) => user),
     rows: merge(members.flatMap(({ rows }) => rows)),
   }))
 }
 
-const factsOf = ({ clusterId, state, answers, locked }: HsmUserRow): string =>
-  [clusterId, state, answers === false, locked === true].join()
+const splitSkipped = (row: HsmUserRow, { skipped }: Summary): readonly Row[] => {
+  const inCluster = skipped.filter(({ clusterId }) => clusterId === row.clusterId).map(({ hsmId }) => hsmId)
+  const parts = groupBy(row.hsmIds, (hsmId) => inCluster.includes(null) || inCluster.includes(hsmId))
+  return [...parts].map(([isSkipped, hsmIds]) => ({ ...row, hsmIds, skipped: isSkipped }))
+}
 
-const merge = (rows: readonly HsmUserRow[]): readonly HsmUserRow[] =>
-  [...groupBy(rows, factsOf).values()].map((same) => {
+const keyOf = (row: Row): string => [row.clusterId, row.state, ...conditionsOf(row)].join()
+
+const merge = (rows: readonly Row[]): readonly Row[] =>
+  [...groupBy(rows, keyOf).values()].map((same) => {
     const times = same.flatMap(({ verifiedAt }) => verifiedAt ?? []).sort()
     const hsmIds = [...new Set(same.flatMap((row) => row.hsmIds))].sort()
     return { ...same[0], hsmIds, verifiedAt: times.at(-1) ?? null }
   })
 
-export const formatState = ({ state, answers, locked }: UserGroup['rows'][number]): string =>
-  [state, locked === true && 'locked', answers === false && 'not responding'].filter(Boolean).join(', ')
-
-export const STATE_MEANINGS: Readonly<Record<PasswordState, string>> = {
-  new: 'A login with the new password succeeded after the last write.',
-  old: 'A login with the old password succeeded, and nothing was changed after it.',
-  unchanged: "This rotation didn't change the password, and didn't verify it.",
-  missing: "The user doesn't exist there.",
-  unknown: 'The password may have been changed, and this journal shows no successful login after that.',
+const STATES: Readonly<Record<PasswordState, string>> = {
+  new: 'new password',
+  old: 'old password',
+  unchanged: 'unchanged',
+  missing: 'user missing',
+  unknown: 'password not known',
 }
+
+/** @param repeat whether the rotation sets the store's current password, which is then both the new and the old one */
+export const formatState = (state: PasswordState, repeat: boolean): string =>
+  repeat && (state === 'new' || state === 'old') ? "store's password" : STATES[state]
+
+export const conditionsOf = ({ locked, answers, skipped }: Row): readonly string[] =>
+  [locked === true && 'locked', answers === false && "doesn't answer", skipped && 'skipped'].filter(
+    (condition) => condition !== false,
+  )

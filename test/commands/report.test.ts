@@ -23,7 +23,7 @@ const read = (name: string) => readFile(join(place.folder, name), 'utf8')
 
 test('report prints Markdown, with the ticket and the comparison of journal and store', async () => {
   const { stdout } = await report()
-  expect(stdout).toMatch(/^\*\*✅ The password of CU:app_crypto was changed on all 2 HSMs/)
+  expect(stdout).toMatch(/\*\*✅ The password of CU:app_crypto was changed on all 2 HSMs/)
   expect(stdout).toContain('- Ticket: CHG0042')
   expect(stdout).toContain('The journal matches the checkpoint in the store.')
 })
@@ -37,7 +37,8 @@ test('tar and sha256sum accept a bundle, which has the journal, the plan and the
   })
   expect(String(checked)).toBe('journal.jsonl: OK\nplan.json: OK\nreport.html: OK\nreport.json: OK\n')
   expect(await read(`${rotationId}/journal.jsonl`)).toBe(await readFile(journal, 'utf8'))
-  expect(JSON.parse(await read(`${rotationId}/report.json`))).toEqual((await place.status(place.storeFlags)).json)
+  const { json } = await place.status(place.storeFlags)
+  expect(JSON.parse(await read(`${rotationId}/report.json`))).toEqual({ ...json, locations: expect.any(Object) })
 })
 
 test.each(['again.html', 'again.md', 'again.json', 'again.tar'])('report replaces its own %s', async (name) => {

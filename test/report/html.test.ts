@@ -32,10 +32,10 @@ const html = renderHtml(
   ]),
 )
 
-withBrowser('the HTML report of a troubled rotation', () => {
+withBrowser('the HTML report of a rotation with errors', () => {
   let browser: Browser
   let page: Page
-  const complaints: string[] = []
+  const requestsAndErrors: string[] = []
 
   beforeAll(async () => {
     const { chromium } = await import('playwright-core')
@@ -43,14 +43,14 @@ withBrowser('the HTML report of a troubled rotation', () => {
     const args = process.getuid?.() === 0 ? ['--no-sandbox'] : []
     browser = await chromium.launch({ executablePath: executablePath ?? '', args })
     page = await browser.newPage()
-    page.on('request', (request) => complaints.push(request.url()))
-    page.on('console', (message) => complaints.push(message.text()))
+    page.on('request', (request) => requestsAndErrors.push(request.url()))
+    page.on('console', (message) => requestsAndErrors.push(message.text()))
     await page.setContent(html)
   })
   afterAll(() => browser?.close())
 
-  test('loads nothing, names the approver, and shows markup in names as text', async () => {
-    expect(complaints).toEqual([])
+  test('the HTML report loads nothing, names the approver, and shows markup in names as text', async () => {
+    expect(requestsAndErrors).toEqual([])
     const text = await page.locator('main').innerText()
     expect(text).toContain('carol (2 needed)')
     expect(text).toContain(HOSTILE)
@@ -60,7 +60,7 @@ withBrowser('the HTML report of a troubled rotation', () => {
   test.each([
     ['a phone', 'screen', 390],
     ['a sheet of paper', 'print', 794],
-  ] as const)('fits %s', async (_, media, width) => {
+  ] as const)('the HTML report fits %s', async (_, media, width) => {
     await page.emulateMedia({ media })
     await page.setViewportSize({ width, height: 900 })
     const tooWide = `[...document.querySelectorAll('main *')]
@@ -68,7 +68,7 @@ withBrowser('the HTML report of a troubled rotation', () => {
     expect(await page.evaluate(tooWide)).toEqual([])
   })
 
-  test.each(['light', 'dark'] as const)('passes the accessibility checks of axe in %s colors', async (colorScheme) => {
+  test.each(['light', 'dark'] as const)('the HTML report passes the accessibility checks of axe in %s colors', async (colorScheme) => {
     await page.emulateMedia({ media: 'screen', colorScheme })
     await page.evaluate(readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8'))
     const violations = 'axe.run().then(({ violations }) => violations.map(({ id, nodes }) => [id, nodes[0].html]))'

@@ -9,7 +9,7 @@ import { A, APP, B, begin, change, completed, finish, login, recordOf, reportAft
 const BATCH = 'CU:batch' as UserKey
 const PAUSED = stop({ code: 'USER_LOGGED_IN', where: B, user: APP })
 const SECOND_RUN = recordOf({ owner: { ...recordOf().owner, runId: 'run-2' }, written: [A.clusterId] })
-const OTHER_MACHINE = { ...SECOND_RUN, owner: { ...SECOND_RUN.owner, runId: 'run-3', user: 'bob', host: 'standby' } }
+const OTHER_HOST = { ...SECOND_RUN, owner: { ...SECOND_RUN.owner, runId: 'run-3', user: 'bob', host: 'standby' } }
 
 describe('the verdict', () => {
   test.each<[string, RotationEvent[], string, string]>([
@@ -17,13 +17,13 @@ describe('the verdict', () => {
       'completed',
       completed(),
       'good',
-      'The password of CU:app was changed on all 5 HSMs. A login to each cluster succeeded.',
+      'The password of CU:app was changed on all 5 HSMs. A login with the new password succeeded on each cluster.',
     ],
     [
       'repeated',
       completed(recordOf({ repeat: true, utility: 'cmu' })),
       'good',
-      "The store's current password of CU:app is on all 5 HSMs. A login to each HSM succeeded.",
+      "The store's current password of CU:app is on all 5 HSMs. A login with the store's current password succeeded on each HSM.",
     ],
     [
       'completed without a Region that never answered',
@@ -46,8 +46,8 @@ describe('the verdict', () => {
     [
       'rolled-back',
       [...begin('rollback', recordOf({ direction: 'back' })), ...change(A, 'old'), ...finish('rolled-back')],
-      'good',
-      'The rotation of CU:app was rolled back. The old password is verified or unchanged on 5 of 5 HSMs.',
+      'rolled-back',
+      'The rotation of CU:app was rolled back. The old password is verified or was never changed on 5 of 5 HSMs.',
     ],
     [
       'refused',
@@ -55,52 +55,79 @@ describe('the verdict', () => {
       'open',
       "The rotation of CU:app didn't start. It changed no HSM.",
     ],
-  ])('of a %s rotation claims only what the journal shows', (_, events, status, verdict) => {
-    expect(reportAfter(events)).toMatchObject({ status, verdict })
+  ])('the verdict of a %s rotation claims only what the journal shows', (_, events, status, verdict) => {
+    const report = reportAfter(events)
+    expect([report.status, `${report.headline} ${report.remarks[0]}`]).toEqual([status, verdict])
   })
 
-  test("of a modified journal doesn't repeat what the journal claims", () => {
+  test("the verdict of a modified journal doesn't repeat what the journal claims", () => {
     expect(reportAfter(completed(), 'modified')).toMatchObject({
       status: 'open',
-      verdict: expect.stringMatching('modified'),
+      headline: expect.stringMatching('modified'),
     })
   })
 })
 
-test('the remarks of a completed rotation name each skipped HSM once, with the reason', () => {
-  const skipped = [{ clusterId: B.clusterId, hsmId: 'hsm-away' as HsmId, reason: 'power is out' }]
-  expect(reportAfter(completed(recordOf({ skipped }))).remarks).toEqual([
-    'Skipped: hsm-away of cluster-bbbbbbbbbbb. Reason: power is out',
-  ])
+test('a skipped HSM has one remark with the reason, and its own row', () => {
+  const hsmId = B.hsmIds[0] as HsmId
+  const report = reportAfter(completed(recordOf({ skipped: [{ ...B, hsmId, reason: 'power is out' }] })))
+  expect(report.remarks.slice(1)).toEqual([`Skipped: ${hsmId} of cluster-bbbbbbbbbbb. Reason: power is out`])
+  expect(renderMarkdown(report)).toContain(`| ${hsmId} | unchanged, skipped |`)
+})
+
+describe.each([
+  ['HTML', renderHtml],
+  ['Markdown', renderMarkdown],
+])('locations in %s', (format, render) => {
+  const prod = { account: '111122223333', profile: 'prod', roleArn: null, region: 'us-east-1', isSimulator: false }
+
+  test(`the ${format} report names the accounts of the clusters, the store and the lock table`, () => {
+    const locations = {
+      clusters: [{ ...prod, clusterId: A.clusterId }],
+      store: { ...prod, account: '444455556666', profile: 'vault' },
+      lock: { ...prod, account: '777788889999', profile: null, table: 'eu-west-1/locks' },
+    }
+    const text = render(reportAfter(begin('start', recordOf(), { store: 'secretsmanager:hsm', locations })))
+    expect(text).toMatch(/clusters\W.*111122223333 \(profile prod\)/)
+    expect(text).toContain('secretsmanager:hsm in us-east-1, account 444455556666 (profile vault)')
+    expect(text).toContain('eu-west-1/locks, account 777788889999')
+    expect(text).not.toContain('SIMULATOR')
+  })
+
+  test(`the ${format} report of a simulated rotation says so before its verdict`, () => {
+    const locations = { clusters: [{ ...prod, clusterId: A.clusterId, isSimulator: true }], store: null, lock: null }
+    const text = render(reportAfter(begin('start', recordOf(), { locations })))
+    expect(text).toMatch(/SIMULATOR: no real HSM.*The rotation of/s)
+  })
 })
 
 describe('the incidents', () => {
   const incidentsAfter = (events: readonly RotationEvent[]) =>
     reportAfter(events).incidents.map(({ text, resolution }) => [text, resolution?.text].filter(Boolean).join(' → '))
 
-  test('of a smooth rotation are none', () => {
+  test('a rotation without errors has no incidents', () => {
     expect(incidentsAfter(completed())).toEqual([])
   })
 
-  test('name a killed run, its unanswered write, and the work of another machine', () => {
-    const resumed = [...begin('resume', SECOND_RUN, { found: OTHER_MACHINE }), ...change(A), PAUSED]
+  test('the incidents name a killed run, its unanswered change, and the work of another host', () => {
+    const resumed = [...begin('resume', SECOND_RUN, { found: OTHER_HOST }), ...change(A), PAUSED]
     expect(incidentsAfter([...begin('start'), write(A), ...resumed])).toEqual([
-      'The journal has no answer to a write of CU:app on cluster-aaaaaaaaaaa (us-east-1). → The new password was set, and a login succeeded.',
-      expect.stringMatching(/process 4711 on bastion .* killed/),
+      'The journal has no result for a password change of CU:app on cluster-aaaaaaaaaaa (us-east-1). → The new password was set, and a login succeeded.',
+      expect.stringMatching(/Process 4711 on bastion .* killed/),
       expect.stringMatching(/^bob on standby/),
-      expect.stringMatching(/^CU:app is logged in/),
+      expect.stringMatching(/^Problem: CU:app is logged in/),
     ])
   })
 
-  test('name a password that stopped working, which only a login to the same HSM settles', () => {
+  test('a password that stopped working is an incident until a login to the same HSM succeeds', () => {
     const first = { ...A, hsmIds: A.hsmIds.slice(0, 1) }
     const second = { ...A, hsmIds: A.hsmIds.slice(1, 2) }
     const events = [...begin('start'), ...change(first), login(first, 'refused'), ...change(second)]
-    expect(incidentsAfter(events)).toEqual([expect.stringMatching(/hsm-aaaaaaaaaa2 .* changed by others\.$/)])
+    expect(incidentsAfter(events)).toEqual([expect.stringMatching(/hsm-aaaaaaaaaa2 .* changed outside this rotation\.$/)])
     expect(incidentsAfter([...events, ...change(first)])).toEqual([expect.stringMatching(/→ The new password was set/)])
   })
 
-  test("name added and deleted HSMs, but not those of a Region that didn't answer", () => {
+  test("the incidents name added and deleted HSMs, but not those of a Region that didn't answer", () => {
     const replaced = { ...A, hsmIds: [...A.hsmIds.slice(1), 'hsm-added' as HsmId] }
     const listed: RotationEvent = { type: 'targets', clusters: [replaced, { ...B, hsmIds: [] }], groups: [] }
     expect(incidentsAfter([...begin('start'), listed])).toEqual([
@@ -126,7 +153,7 @@ test('the HTML report of 1,024 users on 112 HSMs names them all, groups those th
   expect(html.length).toBeLessThan(50_000)
 })
 
-test('the Markdown report has the next command, and shows the words of others as plain text', () => {
+test('the Markdown report has the next command, and escapes user names and reasons', () => {
   const record = recordOf({ users: ['CU:a|b' as UserKey] })
   const markdown = renderMarkdown(reportAfter([...begin('start', record, { reason: 'ask @ops, *now* <b>' }), PAUSED]))
   expect(markdown).toContain('| CU:a\\|b | us-east-1 cluster-aaaaaaaaaaa |')

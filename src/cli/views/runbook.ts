@@ -1,3 +1,4 @@
+import { type AwsLocations, formatAccount } from '../../aws/location.js'
 import { refOf, showClusterRef } from '../../clusters/cluster.js'
 import { parseUserRef } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
@@ -14,14 +15,15 @@ type PlannedUser = Plan['users'][number]
 
 const CONFIG = 'merged.cfg'
 
-/** The plan as Markdown, with every command that a person needs to carry it out by hand. */
-export const renderRunbook = (plan: Plan, { admins }: { admins: Admins }): string => {
+/** The plan as Markdown, with every command that you need to carry it out by hand. */
+export const renderRunbook = (plan: Plan, { admins, locations }: { admins: Admins; locations: AwsLocations }): string => {
   const isCmu = plan.utility === 'cmu'
   const hsms = targetsIn(plan).flatMap((target) => target.hsms)
   const skipped = plan.skipped.map(({ clusterId, hsmId }) => hsmId ?? clusterId)
   const users = plan.users.map(({ user }) => user).join(', ')
   const paragraphs = [
     `# Change the password of ${text(users)} on ${counted(hsms.length, 'HSM')}`,
+    `AWS account: ${text([...new Set(locations.clusters.map(formatAccount))].join(', '))}`,
     '## Prepare',
     [
       '- Save the new password in your secret store first, and keep the old one.',
@@ -38,14 +40,14 @@ export const renderRunbook = (plan: Plan, { admins }: { admins: Admins }): strin
     ...(plan.quorums.length > 0 ? approvalSteps(isCmu) : []),
     ...(isCmu ? cmuStart(plan) : []),
     ...plan.groups.flatMap(({ stage, targets }, index) => [
-      `## Step ${index + 1}: ${stage}`,
+      `## Step ${index + 1}: ${stage} (${[...new Set(targets.map(({ region }) => region))].join(', ')})`,
       ...(isCmu ? cmuSteps(plan, targets, admins) : targets.flatMap((target) => cliSteps(plan, target, admins))),
     ]),
     '## Finish',
     ...(isCmu ? [codeBlock(['quit'], 'text')] : []),
-    'If AWS has added an HSM meanwhile, change the password there too. Then start the applications with the new password.',
+    'If AWS added an HSM since this plan, change the password there too. Then start the applications with the new password.',
     '## To roll back',
-    'Repeat the steps that you began, and enter the old password instead of the new one. If a step created a user, change its password instead.',
+    'Repeat each step that you began, with the old password. If a step created a user, this time change its password.',
   ]
   return `${paragraphs.join('\n\n')}\n`
 }
@@ -65,7 +67,7 @@ const configCommand = (plan: Plan): string => {
 
 const approvalSteps = (isCmu: boolean): readonly string[] => [
   '## Get approvals',
-  'A token serves for one change, and is valid for about ten minutes while you stay logged in. Each approver signs it:',
+  'Each change needs its own token. A token expires after about ten minutes, or when you log out. Each approver signs it:',
   ...(isCmu
     ? [
         codeBlock(['openssl dgst -sha256 -sign NAME.key -out NAME.sig token'], 'sh'),

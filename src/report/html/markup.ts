@@ -21,8 +21,8 @@ const escaped = (content: Content): string => {
 export const section = (id: string, title: string, content: Content): Markup =>
   markup`<section aria-labelledby="${id}"><h2 id="${id}">${title}</h2>\n${content}</section>\n`
 
-export const factList = (facts: readonly (readonly [string, string])[]): Markup =>
-  markup`<dl class="facts">${facts.map(([name, value]) => markup`<div><dt>${name}</dt><dd>${value}</dd></div>`)}</dl>`
+export const factList = (facts: readonly (readonly [string, string])[], style = 'facts'): Markup =>
+  markup`<dl class="${style}">${facts.map(([name, value]) => markup`<div><dt>${name}</dt><dd>${value}</dd></div>`)}</dl>`
 
 export const table = (head: readonly string[], rows: readonly (readonly Content[])[]): Markup =>
   markup`<table><thead><tr>${head.map((name) => markup`<th scope="col">${name}</th>`)}</tr></thead>

@@ -4,9 +4,9 @@ import { counted } from '../../common/text.js'
 import { formatWhere } from '../../hsm/target.js'
 import type { PasswordState } from '../../rotation/state.js'
 import type { Incident } from '../incidents.js'
-import type { Fact, Report } from '../report.js'
+import { type Fact, knownFacts, type Report, SIMULATOR_NOTICE } from '../report.js'
 import { formatClock, formatTime, type Run, signingRequestsOf } from '../runs.js'
-import { formatState, STATE_MEANINGS, type UserGroup } from '../user-groups.js'
+import { conditionsOf, formatState, type UserGroup } from '../user-groups.js'
 import { factList, limited, Markup, markup, section, table } from './markup.js'
 import { STYLE } from './style.js'
 import { timeline } from './timeline.js'
@@ -15,6 +15,7 @@ const POLICY = `default-src 'none'; style-src 'sha256-${sha256(STYLE).toString('
 
 const SIGNS = {
   good: markup`<circle cx="16" cy="16" r="15" class="fill"/><path d="M9 16.6l4.8 4.8L23.4 11" class="cut"/>`,
+  'rolled-back': markup`<circle cx="16" cy="16" r="15" class="fill"/><path d="M24 16H9m6-6l-6 6 6 6" class="cut"/>`,
   issues: markup`<path d="M16 2L31 29H1z" class="fill"/><path d="M16 11v9m0 3.6v.4" class="cut"/>`,
   open: markup`<rect x="1" y="1" width="30" height="30" rx="5" class="fill"/><path d="M11.5 9.5v13m9-13v13" class="cut"/>`,
 } as const
@@ -27,27 +28,29 @@ export const renderHtml = (report: Report): string =>
 <meta charset="utf-8">
 <meta http-equiv="Content-Security-Policy" content="${POLICY}">
 <meta name="viewport" content="width=device-width, initial-scale=1">
-<title>${report.summary.rotationId}: ${report.summary.outcome}</title>
+<title>${report.isSimulator && 'SIMULATOR '}${report.summary.rotationId}: ${report.summary.outcome}</title>
 <style>${new Markup(STYLE)}</style>
 </head>
 <body>
 <main>
 ${header(report)}
-${report.next.length > 0 && nextSection(report)}
 ${passwordsSection(report)}
-${report.runs.length > 0 && [runsSection(report), incidentsSection(report)]}
+${report.next.length > 0 && nextSection(report)}
+${report.runs.length > 0 && [incidentsSection(report), runsSection(report)]}
 ${journalSection(report)}
 </main>
 </body>
 </html>
 `.text
 
-const header = ({ summary, status, verdict, remarks, facts }: Report): Markup =>
+const header = ({ summary, status, isSimulator, headline, remarks, facts, locations }: Report): Markup =>
   markup`<header class="${status}">
-<p class="over">Rotation of HSM passwords <code>${summary.rotationId}</code> all times are UTC</p>
-<h1><svg class="sign" viewBox="0 0 32 32" aria-hidden="true">${SIGNS[status]}</svg><span>${verdict}</span></h1>
-${remarks.length > 0 && markup`<ul class="remarks">${remarks.map((remark) => markup`<li>${remark}</li>`)}</ul>`}
+${isSimulator && markup`<p class="simulator">${SIMULATOR_NOTICE}</p>`}
+<p class="over">AWS CloudHSM password rotation <code>${summary.rotationId}</code></p>
+<h1><svg class="sign" viewBox="0 0 32 32" aria-hidden="true">${SIGNS[status]}</svg><span>${headline}</span></h1>
+<ul class="remarks">${remarks.map((remark) => markup`<li>${remark}</li>`)}</ul>
 ${factList(facts)}
+${factList(locations)}
 </header>`
 
 const nextSection = ({ next }: Report): Markup =>
@@ -60,28 +63,30 @@ const nextSection = ({ next }: Report): Markup =>
     ),
   )
 
+const RUN_VERBS = { start: 'started the rotation', resume: 'resumed it', rollback: 'started the rollback' } as const
+
 const runsSection = ({ runs, summary }: Report): Markup =>
   section('runs', 'Who did what, and when', [
     runs.map(
-      (run) => markup`<div class="run">
-<h3>${run.command} <small>by</small> ${run.owner.user} <small>on</small> ${run.owner.host} <small>${formatTime(run.from)}</small></h3>
-${factList(factsOf(run))}
+      (run, index) => markup`<div class="run">
+<h3>${run.owner.user} on ${run.owner.host} ${RUN_VERBS[run.command]} <small>${formatTime(run.from)} UTC</small></h3>
+${factList(changedFacts(run, runs[index - 1]))}
 ${timeline(run, summary.startedAt)}
 ${signatures(run, summary.startedAt)}</div>`,
     ),
-    markup`<p class="note">In the lane of a cluster, a thick bar includes writes, and a thin one only logins.</p>`,
+    markup`<p class="note">Gray bars are steps. On a cluster, a thick bar changes a password, and a thin one only logs in.</p>`,
   ])
 
-const factsOf = ({ invocation, record }: Run): readonly Fact[] => {
-  const facts: readonly Fact[] = [
-    ['Admin', invocation.admins.join(', ')],
-    ['AWS identity', invocation.identities.join(', ')],
-    ['Store', invocation.store],
-    ['Programs', `lockstep ${invocation.version}, ${record.utility}`],
-    ['Ticket', invocation.ticket ?? ''],
-    ['Reason', invocation.reason ?? ''],
-  ]
-  return facts.filter(([, value]) => value !== '')
+const factsOf = ({ invocation, record }: Run): readonly Fact[] =>
+  knownFacts({
+    'HSM admin': invocation.admins.join(', '),
+    'AWS identity': invocation.identities.join(', '),
+    Programs: `lockstep ${invocation.version}, ${record.utility}`,
+  })
+
+const changedFacts = (run: Run, previous: Run | undefined): readonly Fact[] => {
+  const known = new Map(previous && factsOf(previous))
+  return factsOf(run).filter(([name, value]) => known.get(name) !== value)
 }
 
 const signatures = (run: Run, startedAt: string): Markup =>
@@ -91,7 +96,7 @@ const signatures = (run: Run, startedAt: string): Markup =>
       `${kind === 'mfa' ? 'MFA' : 'Quorum'}: ${operation} ${user} on ${formatWhere(where)}`,
       `${signedBy.join(', ') || 'no one'} (${needed} needed)`,
     ])
-    return rows.length > 0 && table(['Time', 'Signing request', 'Signed by'], rows)
+    return rows.length > 0 && table(['Time (UTC)', 'Signing request', 'Signed by'], rows)
   })
 
 const incidentsSection = ({ incidents, summary }: Report): Markup => {
@@ -101,9 +106,9 @@ const incidentsSection = ({ incidents, summary }: Report): Markup => {
 ${resolution !== undefined && markup`<p class="resolution">${time(resolution.at)} ${resolution.text}</p>`}</div></li>\n`
   return section(
     'incidents',
-    'What happened on the way',
+    'Pauses and errors',
     incidents.length === 0
-      ? markup`<p>The journal shows no pause, no failed login and no failed write.</p>`
+      ? markup`<p>The journal shows no pause, no failed login and no failed password change.</p>`
       : limited(incidents, 'the journal', (shown) => markup`<ol class="incidents">${shown.map(item)}</ol>`),
   )
 }
@@ -113,9 +118,9 @@ const journalSection = ({ checkpoint, journalCheck }: Report): Markup =>
     'journal',
     'Journal',
     checkpoint === null
-      ? markup`<p>This machine has no journal of the rotation. The report shows only what the store says.</p>`
+      ? markup`<p>This host has no journal of the rotation. The report shows only what the store says.</p>`
       : markup`<p>The journal has ${counted(checkpoint.entries, 'line')}, each with the hash of the one before it. ${journalCheck}</p>
-<dl class="facts"><div><dt>Checkpoint (SHA-256 of the last line)</dt><dd><code>${checkpoint.sha256}</code></dd></div></dl>`,
+<dl class="facts"><div><dt>SHA-256 of the last line</dt><dd><code>${checkpoint.sha256}</code></dd></div></dl>`,
   )
 
 /** Each state has its own shape, so that color isn't needed to tell them apart. */
@@ -127,23 +132,33 @@ const SHAPES: Readonly<Record<PasswordState, Markup>> = {
   unknown: markup`<path d="M5 5.6a3 3 0 113.9 2.9c-.6.2-.9.6-.9 1.2v.6M8 13v.6" class="line"/>`,
 }
 
-export const passwordsSection = ({ userGroups, summary }: Report): Markup => {
-  const states = [...new Set(summary.hsmUsers.map(({ state }) => state))]
-  const legend = states.map((state) => markup`<div><dt>${state}</dt><dd>${STATE_MEANINGS[state]}</dd></div>`)
+const MEANINGS: Readonly<Record<PasswordState, string>> = {
+  new: 'A login with this password succeeded after the last change.',
+  old: 'A login with this password succeeded, and lockstep changed nothing after it.',
+  unchanged: "This rotation didn't change the password, and didn't verify it.",
+  missing: "The user doesn't exist on these HSMs.",
+  unknown: 'The password may have changed. This journal shows no successful login since then.',
+}
+
+const passwordsSection = ({ userGroups, summary }: Report): Markup => {
+  const legend = new Map(summary.hsmUsers.map(({ state }) => [formatState(state, summary.repeat), MEANINGS[state]]))
   return section('passwords', 'Which HSM has which password', [
-    limited(userGroups, 'the JSON report', (shown) => shown.map((group) => groupTable(group, summary.startedAt))),
-    markup`<dl class="legend">${legend}</dl>`,
+    limited(userGroups, 'the JSON report', (shown) => shown.map((group) => groupTable(group, summary))),
+    factList([...legend], 'legend'),
   ])
 }
 
-const groupTable = ({ users, rows }: UserGroup, startedAt: string): Markup => {
+const groupTable = ({ users, rows }: UserGroup, { repeat, startedAt }: Report['summary']): Markup => {
   const cells = rows.map((row) => [
     markup`<b>${row.region}</b> <code>${row.clusterId}</code>`,
     row.hsmIds.map((hsmId) => markup`<code>${hsmId}</code> `),
-    markup`<svg class="shape ${row.state}" viewBox="0 0 16 16" aria-hidden="true">${SHAPES[row.state]}</svg><b>${formatState(row)}</b>`,
-    row.verifiedAt !== null && formatClock(row.verifiedAt, startedAt),
+    [
+      markup`<b class="${row.state}"><svg class="shape" viewBox="0 0 16 16" aria-hidden="true">${SHAPES[row.state]}</svg>${formatState(row.state, repeat)}</b>`,
+      conditionsOf(row).map((condition) => markup`<b class="condition">${condition}</b>`),
+    ],
+    row.verifiedAt !== null && markup`<small>verified</small> ${formatClock(row.verifiedAt, startedAt)}`,
   ])
   return markup`<div class="passwords"><h3>${formatUsers(users)}</h3>
-${table(['Cluster', 'HSMs', 'Password', 'Verified'], cells)}
+${table(['Cluster', 'HSMs', 'State', 'Last login (UTC)'], cells)}
 ${users.length > 2 && markup`<p class="note">${users.join(', ')}</p>`}</div>`
 }

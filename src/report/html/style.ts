@@ -1,14 +1,14 @@
-/** The page's security policy has its hash, and allows no other style. */
+/** The page's security policy has its hash, and allows no other style. States have the colors of the terminal. */
 export const STYLE = `
 :root {
   color-scheme: light dark;
   --paper: #fff; --ink: #1a1f25; --soft: #586271; --line: #d9dee4; --faint: #f4f6f8;
-  --good: #0b6b4e; --issues: #8f5400; --bad: #b3261e; --work: #2563a8; --idle: #8d99a6;
+  --good: #0b6b4e; --issues: #8f5400; --bad: #b3261e; --unknown: #9a2b9e; --work: #2563a8; --idle: #8d99a6;
 }
-@media (prefers-color-scheme: dark) {
+@media screen and (prefers-color-scheme: dark) {
   :root {
     --paper: #14181d; --ink: #e7eaee; --soft: #a2adb9; --line: #323a44; --faint: #1c2229;
-    --good: #5fcaa2; --issues: #e8b15c; --bad: #ff9d92; --work: #78b0ee; --idle: #77828f;
+    --good: #5fcaa2; --issues: #e8b15c; --bad: #ff9d92; --unknown: #e5a1ea; --work: #78b0ee; --idle: #77828f;
   }
 }
 * { box-sizing: border-box; }
@@ -24,20 +24,20 @@ small { font-size: .8667rem; color: var(--soft); font-weight: 400; }
 p, ul, ol, dl, dd { margin: 0; padding: 0; }
 ul, ol { list-style: none; }
 
+.simulator { margin-bottom: 1.25rem; padding: .5rem .8rem; border: 2px solid; color: var(--work); font-weight: 600; }
 .over { color: var(--soft); font-size: .8667rem; }
-.over code { margin: 0 .6em; color: var(--ink); }
+.over code { margin-left: .6em; white-space: nowrap; color: var(--ink); }
 h1 { display: flex; gap: 1rem; margin: .9rem 0 0; font-size: 1.72rem; line-height: 1.27; font-weight: 600; letter-spacing: -.014em; text-wrap: pretty; }
 .sign { flex: none; width: 2.15rem; height: 2.15rem; margin-top: .02rem; color: var(--good); }
-.issues .sign { color: var(--issues); }
+.issues .sign, .rolled-back .sign { color: var(--issues); }
 .open .sign { color: var(--bad); }
-.remarks { margin: .9rem 0 0 3.15rem; max-width: 46rem; }
-.remarks li { margin-top: .3rem; padding-left: .85rem; border-left: 3px solid var(--line); }
+.remarks { margin: .5rem 0 1.5rem 3.15rem; font-size: 1.07rem; }
 .facts { display: flex; flex-wrap: wrap; gap: .9rem 2.25rem; }
 p + .facts { margin-top: .6rem; }
-header .facts { margin-top: 1.75rem; padding: 1rem 0; border: solid var(--line); border-width: 1px 0; }
+header .facts { padding: .8rem 0; border-top: 1px solid var(--line); }
 dt { color: var(--soft); font-size: .8rem; }
 
-section { margin-top: 3rem; }
+section { margin-top: 2.5rem; }
 h2 { margin: 0 0 .9rem; font-size: 1.16rem; line-height: 1.3; font-weight: 600; letter-spacing: -.005em; }
 h3 { margin: 1.6rem 0 .5rem; font-size: 1rem; font-weight: 600; }
 .note { margin-top: .5rem; }
@@ -52,15 +52,18 @@ pre { margin: .3rem 0 .9rem; padding: .5rem .8rem; background: var(--faint); whi
 .passwords { margin-bottom: 1.25rem; }
 .passwords table { table-layout: fixed; }
 .passwords th:nth-child(1) { width: 21%; }
-.passwords th:nth-child(2) { width: 47%; }
+.passwords th:nth-child(2) { width: 45%; }
 .passwords th:nth-child(3) { width: 19%; }
 .passwords td code { display: inline-block; margin-right: .6em; }
 b { font-weight: 600; }
 
 svg { overflow: visible; }
-.shape { width: 1rem; height: 1rem; margin: 0 .5rem -.16rem 0; color: var(--bad); }
-.shape.new { color: var(--good); }
-.shape.old, .shape.unchanged { color: var(--idle); }
+.shape { width: 1rem; height: 1rem; margin: 0 .5rem -.16rem 0; }
+.new { color: var(--good); }
+.old, .unchanged { color: var(--issues); }
+.unknown { color: var(--unknown); }
+.missing, .condition { color: var(--bad); }
+.condition { display: block; margin-left: 1.5rem; }
 .fill { fill: currentColor; }
 .line, .cut { fill: none; stroke: currentColor; stroke-width: 1.9; stroke-linecap: round; stroke-linejoin: round; }
 .cut { stroke: var(--paper); }
@@ -72,7 +75,7 @@ svg { overflow: visible; }
 .run { padding-bottom: 1.1rem; border-top: 1px solid var(--line); }
 .run h3 { margin-top: .8rem; }
 .timeline { margin: 1rem 0 .5rem; }
-.lane { display: grid; grid-template-columns: 11.5rem 1fr 12rem; gap: 1.25rem; align-items: center; padding: .15rem 0; font-size: .8667rem; line-height: 1.25; }
+.lane { display: grid; grid-template-columns: 11.5rem 1fr 9.5rem; gap: 1.25rem; align-items: center; padding: .15rem 0; font-size: .8667rem; line-height: 1.25; }
 .lane > svg { width: 100%; height: 16px; }
 .lane:not(:has(code)) + .lane:has(code) { margin-top: .6rem; }
 .axis { display: flex; justify-content: space-between; }
@@ -83,7 +86,7 @@ rect.writes, rect.logins { fill: var(--work); }
 .incidents time { color: var(--soft); }
 .resolution::before { content: "\\2192"; margin-right: .5em; color: var(--good); }
 
-@media (max-width: 44rem) {
+@media screen and (max-width: 44rem) {
   main { padding: 1.5rem 1rem 3rem; }
   h1 { font-size: 1.32rem; gap: .75rem; }
   .sign { width: 1.65rem; height: 1.65rem; }
@@ -102,14 +105,12 @@ rect.writes, rect.logins { fill: var(--work); }
 
 @media print {
   @page { margin: 16mm 14mm 18mm; @bottom-right { content: counter(page) " / " counter(pages); font: 8pt sans-serif; color: #586271; } }
-  :root {
-    color-scheme: light;
-    --paper: #fff; --ink: #000; --soft: #444c56; --line: #c3c9d0; --faint: #fff;
-    --good: #0b6b4e; --issues: #8f5400; --bad: #b3261e; --work: #2563a8; --idle: #77828f;
-  }
+  :root { color-scheme: light; }
   body { font-size: 9.5pt; }
   main { max-width: none; padding: 0; }
   h1 { font-size: 16pt; }
+  .passwords th:nth-child(1) { width: 24%; }
+  .passwords th:nth-child(2) { width: 38%; }
   section { margin-top: 1.9rem; }
   h2, h3, thead { break-after: avoid; }
   tr, li, .timeline, dl div { break-inside: avoid; }

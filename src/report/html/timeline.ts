@@ -1,5 +1,6 @@
 import { groupBy } from '../../common/group-by.js'
 import { counted, formatDuration } from '../../common/text.js'
+import type { RotationStep } from '../../rotation/events.js'
 import { eventsOf, formatClock, millisecondsBetween, type Run } from '../runs.js'
 import { type Content, type Markup, markup } from './markup.js'
 
@@ -10,7 +11,17 @@ interface Span {
   readonly until: string
 }
 
-/** One run, with a lane for each step and each cluster. Each run has its own scale, since days can lie between runs. */
+const STEPS: Readonly<Record<RotationStep, string>> = {
+  preflight: 'Checks',
+  store: 'Store the password',
+  source: 'Source (first cluster)',
+  canary: 'Canary (first clone)',
+  rollout: 'Rollout (the rest)',
+  finalize: 'Finish',
+  rollback: 'Rollback',
+}
+
+/** One run, with a lane for each step and each cluster. Each run has its own scale, because runs can be days apart. */
 export const timeline = (run: Run, startedAt: string): Markup => {
   const steps = eventsOf(run.entries, 'step').map(({ step, at }, index, all) => ({
     step,
@@ -20,7 +31,7 @@ export const timeline = (run: Run, startedAt: string): Markup => {
   }))
   const stepLanes = [...groupBy(steps, ({ step }) => step)].map(([step, spans]) => {
     const ms = spans.reduce((sum, { from, until }) => sum + millisecondsBetween(from, until), 0)
-    return lane(step, spans, run, ms < 10_000 ? `${(ms / 1000).toFixed(1)} s` : formatDuration(ms))
+    return lane(STEPS[step], spans, run, ms < 10_000 ? `${(ms / 1000).toFixed(1)} s` : formatDuration(ms))
   })
 
   const byCluster = groupBy(eventsOf(run.entries, 'write', 'answer', 'login'), ({ where }) => where.clusterId)
@@ -33,8 +44,9 @@ export const timeline = (run: Run, startedAt: string): Markup => {
         until: (inStep.at(-1) ?? inStep[0]).at,
       }),
     )
-    const count = (type: string) => counted(events.filter((event) => event.type === type).length, type)
-    return lane(markup`<code>${clusterId}</code>`, spans, run, `${count('write')}, ${count('login')}`)
+    const count = (type: string) => events.filter((event) => event.type === type).length
+    const work = `${counted(count('write'), 'change')}, ${counted(count('login'), 'login')}`
+    return lane(markup`<code>${clusterId}</code>`, spans, run, work)
   })
 
   const axis = [run.from, run.until].map((at) => markup`<small>${formatClock(at, startedAt)}</small>`)
