@@ -19,7 +19,10 @@ export default class Report extends ExistingRotationCommand {
 .html, .md, .json, or .tar for an evidence bundle with the journal.
 
 ${exitCodes({ 0: 'written', 3: 'no such rotation' })}`
-  static override examples = ['lockstep report payments --out report.html', 'lockstep report payments --out evidence.tar']
+  static override examples = [
+    'lockstep report payments --out report.html',
+    'lockstep report payments --out evidence.tar',
+  ]
   static override args = familyArg
   static override flags = flagsOf(...STATUS_OPTIONS, 'format', 'out')
 
@@ -28,13 +31,19 @@ ${exitCodes({ 0: 'written', 3: 'no such rotation' })}`
     const out = flags.out === '-' ? undefined : flags.out
     const format = formatOf(flags.format, out)
     if (format === 'bundle' && out === undefined) {
-      throw usageError('FLAG_MISSING', '--format bundle needs --out', [{ text: 'Write it to a file', flags: { out: 'evidence.tar' } }])
+      throw usageError('FLAG_MISSING', '--format bundle needs --out', [
+        { text: 'Write it to a file', flags: { out: 'evidence.tar' } },
+      ])
     }
     const { line, ...status } = await this.status(flags)
     const locations = status.state.runs.at(-1)?.invocation.locations ?? null
     const document = { ...documentOf(status.summary, line), journalCheck: status.journalCheck, locations }
     const journal = await readJournal(journalDirectory(), status.summary.rotationId)
-    const report = reportOf(status, journal, { describe: headlineOf, next: document.error?.next ?? [], isSimulator: isSimulator(flags['endpoint-url']) })
+    const report = reportOf(status, journal, {
+      describe: headlineOf,
+      next: document.error?.next ?? [],
+      isSimulator: isSimulator(flags['endpoint-url']),
+    })
     const content = await renderReport(report, document, format)
     if (out !== undefined) {
       const written = format === 'bundle' ? 'bundle' : 'report'

@@ -54,7 +54,9 @@ const isAccepted = (event: PasswordEvent): event is PasswordEvent & { type: 'log
 const describeEvent = (event: PasswordEvent, before: readonly PasswordEvent[], next?: PasswordEvent): string | null => {
   const where = formatWhere(event.where)
   if (event.type === 'write') {
-    return next?.type === 'answer' ? null : `The journal has no result for a password change of ${event.user} on ${where}.`
+    return next?.type === 'answer'
+      ? null
+      : `The journal has no result for a password change of ${event.user} on ${where}.`
   }
   if (event.type === 'answer') {
     const { answer } = event
@@ -106,7 +108,9 @@ const runIncidents = (run: Run, runs: readonly Run[], describe: DescribeProblem)
   const incidents = new Map<string, Incident>()
   const add = (at: string, text: string) => incidents.has(text) || incidents.set(text, { at, text })
   const formatProblem = (problem: Problem) =>
-    problem.code === 'PAUSE_REQUESTED' ? 'The operator paused the rotation with --pause-before.' : `Problem: ${describe(problem)}`
+    problem.code === 'PAUSE_REQUESTED'
+      ? 'The operator paused the rotation with --pause-before.'
+      : `Problem: ${describe(problem)}`
   const locked = (user: UserKey, where: Where) => `${user} was locked on ${formatWhere(where)}.`
 
   const previous = run.record.owner
@@ -124,10 +128,7 @@ const runIncidents = (run: Run, runs: readonly Run[], describe: DescribeProblem)
   }
   if (run !== runs.at(-1) && run.entries.at(-1)?.event.type !== 'stopped') {
     const { pid, host } = run.owner
-    add(
-      run.until,
-      `Process ${pid} on ${host} didn't record its end. It may have been killed.`,
-    )
+    add(run.until, `Process ${pid} on ${host} didn't record its end. It may have been killed.`)
   }
   return [...incidents.values()]
 }

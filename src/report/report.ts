@@ -174,13 +174,16 @@ const factsOf = (summary: Summary, runs: readonly Run[], { entries }: JournalCon
 const locationsOf = ({ runs, record }: RotationState): readonly Fact[] => {
   const invocations = runs.map(({ invocation }) => invocation)
   const used = invocations.flatMap(({ locations }) => locations.clusters)
-  const clusters = used.length > 0 ? used : record.clusters.map((known) => ({ ...known, roleArn: null, isSimulator: false }))
+  const clusters =
+    used.length > 0 ? used : record.clusters.map((known) => ({ ...known, roleArn: null, isSimulator: false }))
   const withAccount = (name: string, location: AwsLocation) => `${name}, account ${formatAccount(location)}`
   const storeOf = ({ store: name, locations: { store } }: Invocation) =>
     store === null ? name : withAccount(`${name} in ${store.region}`, store)
   return knownFacts({
     'AWS account of the clusters': distinct(clusters.map(formatAccount)),
     'Password store': distinct(invocations.map(storeOf)),
-    'Lock table': distinct(invocations.map(({ locations: { lock } }) => (lock ? withAccount(lock.table, lock) : 'none'))),
+    'Lock table': distinct(
+      invocations.map(({ locations: { lock } }) => (lock ? withAccount(lock.table, lock) : 'none')),
+    ),
   })
 }

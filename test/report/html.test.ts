@@ -68,7 +68,10 @@ withBrowser('the HTML report of a rotation with errors', () => {
     expect(await page.evaluate(tooWide)).toEqual([])
   })
 
-  test.each(['light', 'dark'] as const)('the HTML report passes the accessibility checks of axe in %s colors', async (colorScheme) => {
+  test.each([
+    'light',
+    'dark',
+  ] as const)('the HTML report passes the accessibility checks of axe in %s colors', async (colorScheme) => {
     await page.emulateMedia({ media: 'screen', colorScheme })
     await page.evaluate(readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8'))
     const violations = 'axe.run().then(({ violations }) => violations.map(({ id, nodes }) => [id, nodes[0].html]))'

@@ -123,7 +123,9 @@ describe('the incidents', () => {
     const first = { ...A, hsmIds: A.hsmIds.slice(0, 1) }
     const second = { ...A, hsmIds: A.hsmIds.slice(1, 2) }
     const events = [...begin('start'), ...change(first), login(first, 'refused'), ...change(second)]
-    expect(incidentsAfter(events)).toEqual([expect.stringMatching(/hsm-aaaaaaaaaa2 .* changed outside this rotation\.$/)])
+    expect(incidentsAfter(events)).toEqual([
+      expect.stringMatching(/hsm-aaaaaaaaaa2 .* changed outside this rotation\.$/),
+    ])
     expect(incidentsAfter([...events, ...change(first)])).toEqual([expect.stringMatching(/→ The new password was set/)])
   })
 

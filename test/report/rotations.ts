@@ -99,5 +99,9 @@ export const reportAfter = (events: readonly RotationEvent[], journalCheck: Stat
   const summary = summarize(state)
   const journal = { entries: entriesOf(events), checkpoint: { entries: events.length, sha256: 'c'.repeat(64) } }
   const { error } = documentOf(summary, { command: 'report', family: 'payments', flags: [] })
-  return reportOf({ state, summary, journalCheck }, journal, { describe: headlineOf, next: error?.next ?? [], isSimulator: false })
+  return reportOf({ state, summary, journalCheck }, journal, {
+    describe: headlineOf,
+    next: error?.next ?? [],
+    isSimulator: false,
+  })
 }

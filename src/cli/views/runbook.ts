@@ -16,7 +16,10 @@ type PlannedUser = Plan['users'][number]
 const CONFIG = 'merged.cfg'
 
 /** The plan as Markdown, with every command that you need to carry it out by hand. */
-export const renderRunbook = (plan: Plan, { admins, locations }: { admins: Admins; locations: AwsLocations }): string => {
+export const renderRunbook = (
+  plan: Plan,
+  { admins, locations }: { admins: Admins; locations: AwsLocations },
+): string => {
   const isCmu = plan.utility === 'cmu'
   const hsms = targetsIn(plan).flatMap((target) => target.hsms)
   const skipped = plan.skipped.map(({ clusterId, hsmId }) => hsmId ?? clusterId)
@@ -36,7 +39,7 @@ export const renderRunbook = (plan: Plan, { admins, locations }: { admins: Admin
         : []),
     ].join('\n'),
     'Write the client config:',
-    codeBlock([configCommand(plan)], 'sh'),
+    codeBlock([configCommand(plan, locations)], 'sh'),
     ...(plan.quorums.length > 0 ? approvalSteps(isCmu) : []),
     ...(isCmu ? cmuStart(plan) : []),
     ...plan.groups.flatMap(({ stage, targets }, index) => [
@@ -54,13 +57,15 @@ export const renderRunbook = (plan: Plan, { admins, locations }: { admins: Admin
 
 const targetsIn = ({ groups }: Plan): readonly PlannedTarget[] => groups.flatMap(({ targets }) => targets)
 
-const configCommand = (plan: Plan): string => {
+const configCommand = (plan: Plan, locations: AwsLocations): string => {
   const used = new Set(targetsIn(plan).map(({ clusterId }) => clusterId))
   const flags = plan.clusters
     .filter(({ clusterId }) => used.has(clusterId))
     .map(
       (cluster, index) => `${index === 0 ? '--source' : '--destination'} ${shellWord(showClusterRef(refOf(cluster)))}`,
     )
+  const [role, ...otherRoles] = new Set(locations.clusters.map(({ roleArn }) => roleArn))
+  if (role && otherRoles.length === 0) flags.push(`--role-arn ${shellWord(role)}`)
   if (plan.skipped.some(({ hsmId }) => hsmId !== null)) flags.push('--skip-inactive')
   return `lockstep config generate ${flags.join(' ')} --utility ${plan.utility} --out ${CONFIG}`
 }

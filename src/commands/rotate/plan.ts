@@ -1,4 +1,5 @@
 import { Flags } from '@oclif/core'
+import { NO_LOCATIONS } from '../../aws/location.js'
 import { BaseCommand } from '../../cli/base-command.js'
 import { familyArg } from '../../cli/families/family-arg.js'
 import { exitCodes } from '../../cli/help/exit-codes.js'
@@ -49,7 +50,10 @@ ${exitCodes({ 0: 'planned', 2: 'a flag is wrong', 3: "the rotation couldn't star
     const result = { ...document, plan }
     const text =
       format === 'markdown'
-        ? renderRunbook(plan, { admins: adminNames(flags.admin, plan) })
+        ? renderRunbook(plan, {
+            admins: adminNames(flags.admin, plan),
+            locations: planned?.state.runs[0]?.invocation.locations ?? NO_LOCATIONS,
+          })
         : JSON.stringify(result, null, 2)
     if (path !== undefined) await writeOut(path, `${text.trimEnd()}\n`, { mode: 0o644 })
     if (format && path === undefined) this.logRaw(text)
