@@ -64,7 +64,7 @@ export const makeTempFolder = (prefix: string): string => {
   }
 }
 
-const tempUnwritable = (error: unknown): OperatorError =>
+export const tempUnwritable = (error: unknown): OperatorError =>
   refusal('TEMP_UNWRITABLE', `can't write temporary files: ${tmpdir()} ${formatFileError(error)}`, [
     'Set TMPDIR to a writable folder.',
   ])

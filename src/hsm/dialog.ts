@@ -43,11 +43,11 @@ export interface Question<Name extends string> {
   readonly answer: Secret | string | (() => Promise<string>)
 }
 
-/** The targets that the utility is waiting for, by its output so far. Empty if that doesn't tell. */
+/** The targets that the utility is waiting for, by its output so far. Empty if that isn't known. */
 export type WaitingFor = (output: string) => readonly Target[]
 
 const NOTICE_MS = 10_000
-const GOODBYE_MS = 5_000
+const QUIT_MS = 5_000
 /** A program may print its prompt first, and then discard pending input as it switches the echo off. */
 const ECHO_OFF_MS = 2
 
@@ -110,7 +110,7 @@ export class Dialog<Name extends string> {
     return this.#listen([this.options.mainPrompt], this.options.connectMs, waitingFor)
   }
 
-  async ask(input: Input, prompts: readonly Name[], waitingFor?: WaitingFor): Promise<Reply<Name>> {
+  async enter(input: Input, prompts: readonly Name[], waitingFor?: WaitingFor): Promise<Reply<Name>> {
     const pauseMs = input.hidden ? this.#promptAt + ECHO_OFF_MS - performance.now() : 0
     if (pauseMs > 0) await new Promise((resolve) => setTimeout(resolve, pauseMs))
     this.#requireOpen()
@@ -123,7 +123,7 @@ export class Dialog<Name extends string> {
     const { questions, ends } = command
     let input: Input = { line: command.line }
     for (const [answered, { prompts, answer }] of questions.entries()) {
-      const reply = await this.ask(input, [...prompts, ...ends])
+      const reply = await this.enter(input, [...prompts, ...ends])
       if (ends.includes(reply.prompt)) return { reply, answered }
       if (answer instanceof Secret) input = { line: answer.reveal(), hidden: true }
       else input = { line: typeof answer === 'string' ? answer : await answer() }
@@ -131,7 +131,7 @@ export class Dialog<Name extends string> {
     this.#requireOpen()
     await command.beforeSend()
     this.#mustFinish = command.mustFinish ?? false
-    const reply = await this.ask(input, ends)
+    const reply = await this.enter(input, ends)
     this.#mustFinish = false
     return { reply, answered: questions.length }
   }
@@ -166,7 +166,7 @@ export class Dialog<Name extends string> {
   }
 
   async #end(): Promise<void> {
-    await this.driver.close(this.driver.prompt() === this.options.mainPrompt ? 'quit' : null, GOODBYE_MS)
+    await this.driver.close(this.driver.prompt() === this.options.mainPrompt ? 'quit' : null, QUIT_MS)
     this.options.folder.remove()
   }
 

@@ -10,15 +10,15 @@ export interface HsmClient {
   /** How long the client waits for the answer to a command. No command is assumed to take effect later than that. */
   readonly responseTimeoutMs: number
   /**
-   * For example `5.17.1`; null if the program doesn't say.
-   * @throws {OperatorError} if the program is missing, or CloudHSM CLI is too old or can't run
+   * For example `5.17.1`; null if the program doesn't print one.
+   * @throws {OperatorError} if the program is missing, or CloudHSM CLI is too old, can't run or doesn't answer
    */
   version(): Promise<string | null>
   /**
    * Connects to these targets and checks that their HSMs are the ones that AWS lists.
    * @param signal ends connecting, and later any command that only reads, with a `disconnected` failure
    * @throws {HsmFailure}
-   * @throws {OperatorError} if the program is missing, too old or can't run
+   * @throws {OperatorError} if the program is missing, is too old, can't run or doesn't answer
    */
   open(targets: readonly Target[], signal: AbortSignal): Promise<HsmSession>
 }

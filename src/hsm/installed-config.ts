@@ -34,6 +34,6 @@ export const installedConfig = async <Utility extends UtilityName>(utility: Util
   const config = await readConfig(path)
   if (config.utility === utility) return config as Extract<UtilityConfig, { utility: Utility }>
   throw usageError('CONFIG_OF_OTHER_UTILITY', `${path} is a client config of ${config.utility}, not of ${utility}`, [
-    `set ${LOCATIONS[utility].configVariable} to the client config of ${utility}`,
+    `Set ${LOCATIONS[utility].configVariable} to the client config of ${utility}.`,
   ])
 }

@@ -163,7 +163,7 @@ test('an open rotation is found in the journal or the store, with a command that
 test.each([
   ['cloudhsm-cli', 'echo "error while loading shared libraries: libssl.so.3"; exit 127', 'failure UTILITY_CANNOT_RUN'],
   ['cloudhsm-cli', 'echo 5.11.0', 'failure CLI_TOO_OLD'],
-  ['cloudhsm-cli', 'echo 5.14.0', 'warning cloudhsm-cli'],
+  ['cloudhsm-cli', 'echo 5.14.0 --config', 'warning cloudhsm-cli'],
   ['cmu', 'exit 1', 'warning cloudhsm_mgmt_util'],
 ])('a %s that does `%s` is a %s', async (utility, script, finding) => {
   expect((await doctor([`--utility=${utility}`], await program(script))).brief('utility')).toEqual([finding])
@@ -177,7 +177,7 @@ test('a missing utility and a missing client config are failures', async () => {
 
 test("a utility that can read only its own client config fails if that doesn't list the HSMs", async () => {
   const { brief } = await doctor(place.clusterFlags, {
-    ...(await program('echo 5.99.0')),
+    ...(await program("echo 'Usage: cloudhsm-cli interactive'")),
     ...(await trusting('ca.crt')),
   })
   expect(brief('reach')).toEqual(['failure CLI_CONFIG_DIFFERS', 'failure CLI_CONFIG_DIFFERS'])

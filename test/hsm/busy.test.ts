@@ -18,11 +18,11 @@ const attemptTimes = async (signal?: AbortSignal): Promise<number[]> => {
   return times
 }
 
-test('a busy HSM is asked again after longer and longer waits, for 30 s', async () => {
+test('a command to a busy HSM is retried with growing waits for 30 s', async () => {
   expect(await attemptTimes()).toEqual([0, 500, 1_500, 3_500, 7_500, 15_500, 30_000])
 })
 
-test('the signal ends the retries', async () => {
+test('an interrupt ends the retries of a busy HSM', async () => {
   const stop = new AbortController()
   setTimeout(() => stop.abort(), 1_000)
   expect(await attemptTimes(stop.signal)).toEqual([0, 500])

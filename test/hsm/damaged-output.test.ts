@@ -1,6 +1,7 @@
 import { describe, expect, jest, test } from '@jest/globals'
 import fc from 'fast-check'
 import type { UtilityName } from '../../src/clusters/utility.js'
+import { OperatorError } from '../../src/common/errors.js'
 import { type Answer, HsmFailure } from '../../src/hsm/hsm-client.js'
 import type { startInTerminal } from '../../src/hsm/process/terminal.js'
 import { inTerminal } from '../helpers/in-process-utilities.js'
@@ -15,10 +16,12 @@ const LOG_LINE = '2026-11-29T02:31:02.150Z INFO  [793] ThreadId(5) [cloudhsm_pro
 
 /** Records a failed login, a login, a refused change and a change. */
 const record = async (utility: UtilityName) => {
+  start.mockImplementation(({ path, env }, { args }) => recording(inTerminal(path, args, env), []))
   const { b, client } = await startFleet(utility)
+  await client.version()
   const run = async () => {
     const answers: Answer[] = []
-    let failure: HsmFailure | null = null
+    let failure: Error | null = null
     try {
       const session = await client.open([b], new AbortController().signal)
       try {
@@ -30,7 +33,7 @@ const record = async (utility: UtilityName) => {
         await session.close()
       }
     } catch (error) {
-      if (!(error instanceof HsmFailure)) throw error
+      if (!(error instanceof HsmFailure || error instanceof OperatorError)) throw error
       failure = error
     }
     return { answers, kinds: answers.map(({ kind }) => kind), failure }
@@ -52,17 +55,18 @@ const endingWith = (turns: readonly Turn[], index: number, printed: string): Tur
 ]
 
 describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
-  test('output that arrives one character at a time gives the same answers', async () => {
+  test('output that arrives one character at a time yields the same answers', async () => {
     const { turns, replay } = await record(utility)
     expect((await replay(turns, (text) => [...text])).kinds).toEqual(ANSWERS)
   })
 
-  test('a utility that dies in any output gives only the answers that were complete', async () => {
+  test('a utility that dies in any output yields only the answers that were complete', async () => {
     const { turns, replay } = await record(utility)
     for (const [index, { printed }] of turns.slice(0, -1).entries()) {
       for (const length of [0, Math.floor(printed.length / 2), printed.trimEnd().length - 1]) {
         const { kinds, failure } = await replay(endingWith(turns, index, printed.slice(0, length)))
-        expect(failure).not.toBeNull()
+        // Before its first prompt, the program may be blamed in place of an HSM.
+        expect(failure).toBeInstanceOf(index === 0 ? Error : HsmFailure)
         expect(kinds).toEqual(ANSWERS.slice(0, kinds.length))
       }
     }
@@ -94,8 +98,9 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
     expect(inAnswer.answers[0]).toMatchObject({ text: expect.stringContaining('failed for [secret]') })
     for (const printed of [password.slice(0, 5), `\r\nError: ${password.slice(1)}\r\n`]) {
       const { failure } = await replay(endingWith(turns, index, printed))
-      expect(failure?.transcript).toMatch(/\[not shown\]|\[secret\]/)
-      expect(`${failure?.message}${failure?.transcript}`).not.toMatch(/EST-/)
+      const { message, transcript } = failure as HsmFailure
+      expect(transcript).toMatch(/\[not shown\]|\[secret\]/)
+      expect(`${message}${transcript}`).not.toMatch(/EST-/)
     }
   })
 

@@ -1,10 +1,11 @@
 import { existsSync } from 'node:fs'
 import { readFile, writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
+import { join, relative } from 'node:path'
 import { describe, expect, test } from '@jest/globals'
 import { clusterElement } from '../../src/client-config/cloudhsm-cli.js'
 import type { UtilityName } from '../../src/clusters/utility.js'
 import type { EniIp, HsmId, RegionName } from '../../src/common/ids.js'
+import { LOCATIONS } from '../../src/hsm/installed-config.js'
 import { openClient } from '../../src/hsm/open-client.js'
 import { type Target, targetsOf } from '../../src/hsm/target.js'
 import { operatorErrorOf } from '../helpers/errors.js'
@@ -21,15 +22,15 @@ const CLUSTER: Omit<Target, 'id'> = {
   ignored: [],
 }
 
-const openWith = async (utility: UtilityName, path: string, env: NodeJS.ProcessEnv = {}) => {
-  const programs = { LOCKSTEP_CMU: path, LOCKSTEP_CLOUDHSM_CLI: path }
-  const client = await openClient({
+const clientWith = (utility: UtilityName, path: string, env: NodeJS.ProcessEnv = {}, timeoutMs = RESPONSE_MS) =>
+  openClient({
     utility,
-    responseTimeoutMs: RESPONSE_MS,
-    env: { PATH: process.env['PATH'], ...programs, ...env },
+    responseTimeoutMs: timeoutMs,
+    env: { PATH: process.env['PATH'], LOCKSTEP_CMU: path, LOCKSTEP_CLOUDHSM_CLI: path, ...env },
   })
-  return client.open(targetsOf(utility, CLUSTER), new AbortController().signal)
-}
+
+const openWith = async (utility: UtilityName, path: string, env: NodeJS.ProcessEnv = {}) =>
+  (await clientWith(utility, path, env)).open(targetsOf(utility, CLUSTER), new AbortController().signal)
 
 const script = async (lines: string, mode = 0o755): Promise<string> => {
   const path = join(await newFolder(), 'utility')
@@ -41,18 +42,41 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
   test.each([
     ['lacks a library', "echo 'error while loading shared libraries: libssl.so.1.1' >&2; exit 127", 'libssl.so.1.1'],
     ['needs a newer system', "echo 'version `GLIBC_2.34'\\'' not found' >&2; exit 1", 'GLIBC_2.34'],
-    ['crashes', 'kill -SEGV $$', 'it crashed'],
+    ['crashes', 'kill -SEGV $$', 'crashed'],
   ])('a program that %s is blamed, not an HSM', async (_, lines, reason) => {
     const error = await operatorErrorOf(async () => openWith(utility, await script(lines)))
     expect(error).toMatchObject({ code: 'UTILITY_CANNOT_RUN', message: expect.stringContaining(reason) })
   })
 
-  test('a silent program is given up early if its HSM refuses connections, and its folder is removed', async () => {
+  test('a silent program times out early if its HSM refuses connections, and its folder is removed', async () => {
     const path = await script('case "$*" in *session.cfg) pwd > "$0.cwd"; read -r _ ;; *) echo --config ;; esac')
     const startedAt = performance.now()
     expect(await failureOf(openWith(utility, path))).toMatchObject({ kind: 'unreachable' })
     expect(performance.now() - startedAt).toBeLessThan(RESPONSE_MS)
     expect(existsSync((await readFile(`${path}.cwd`, 'utf8')).trim())).toBe(false)
+  })
+
+  test.each([
+    ['is denied by sudo', "echo 'Sorry, user ops is not allowed to execute it'; exit 1", 'Sorry, user ops'],
+    ["can't reach its host", "echo 'ssh: connect to host b: Connection refused'; exit 255", 'ssh: connect'],
+    ['refuses with exit code 0', "echo 'Closed for maintenance'", 'Closed for maintenance'],
+    ['asks for a password', "printf '[sudo] password for ops: '; read -r _", '[sudo] password for ops:'],
+    ['asks about a host key', "printf 'Continue connecting (yes/no/[fingerprint])? '; read -r _", 'Continue'],
+  ])('a wrapper that %s is quoted, and neither an HSM nor a client config is blamed', async (_, lines, words) => {
+    const error = await operatorErrorOf(async () => openWith(utility, await script(lines)))
+    expect(error).toMatchObject({ code: 'UTILITY_NO_ANSWER', message: expect.stringContaining(`  | ${words}`) })
+  })
+
+  test('a wrapper that needs a terminal and prints a banner works', async () => {
+    const { sim, a } = await startFleet(utility)
+    const path = await script(`[ -t 0 ] && [ -t 1 ] || exit 1
+      echo 'Welcome to Ubuntu 22.04.3 (cloudhsm wrapper 1.2.3)'
+      '${sim.env[LOCATIONS[utility].programVariable]}' "$@"
+      echo 'Connection to 5.1.1.1 closed.'`)
+    const client = await clientWith(utility, relative('.', path))
+    const session = await client.open([a], new AbortController().signal)
+    expect((await session.listUsers().finally(() => session.close())).get(a.id)).not.toHaveLength(0)
+    expect(await client.version()).toEqual(utility === 'cmu' ? null : expect.stringMatching(/^5\.\d\d\./))
   })
 
   test("a program that is missing, a folder or isn't executable is refused", async () => {
@@ -90,16 +114,42 @@ describe('cloudhsm-cli', () => {
       kind: 'not-understood',
       message: "cloudhsm-cli can't connect: Could not read certificate",
       where: { hsmIds: [] },
-      transcript: expect.stringContaining('its log: unknown issuer'),
+      transcript: expect.stringContaining('log: unknown issuer'),
     })
   })
 
-  test('a version without --cluster-id is refused', async () => {
+  const HELP = "echo 'Usage: cloudhsm-cli interactive'"
+
+  test.each([
+    ['hangs on --version', `[ "$1" = --version ] && { echo Pulling; read -r _; }; echo --config`, '"--version"'],
+    ['hangs on --help', `[ "$1" = --help ] && { echo Pulling; read -r _; }; ${HELP}`, '"--help"'],
+    ['refuses one help text', `[ "$1" = interactive ] && { echo Pulling; exit 1; }; ${HELP}`, '"interactive --help"'],
+    ["prints docker's usage", "echo 'Usage: docker --config string'; echo Pulling; exit 125", '"--help"'],
+  ])("a program that %s didn't answer, and isn't said to lack --config", async (_, lines, question) => {
+    const error = await operatorErrorOf(async () =>
+      (await clientWith('cloudhsm-cli', await script(lines), {}, 1_000)).version(),
+    )
+    expect(error.code).toBe('UTILITY_NO_ANSWER')
+    expect(error.message).toMatch(new RegExp(`^utility didn't answer ${question}\n.*  \\| Pulling$`, 's'))
+  })
+
+  test('a program that rejects --version but shows its help has an unknown version', async () => {
+    const path = await script('[ "$1" = --version ] && { echo 5.1.1 rejects that; exit 2; }; echo --config')
+    expect(await (await clientWith('cloudhsm-cli', path)).version()).toBeNull()
+  })
+
+  test('a wrapper that shows the help but refuses the session is quoted, and no HSM is blamed', async () => {
+    const path = await script('case "$*" in *.cfg) echo Not allowed; exit 1 ;; *) echo --config ;; esac')
+    const error = await operatorErrorOf(() => openWith('cloudhsm-cli', path))
+    expect(error).toMatchObject({ code: 'UTILITY_NO_ANSWER', message: expect.stringContaining('  | Not allowed') })
+  })
+
+  test('a CloudHSM CLI too old for --cluster-id is refused', async () => {
     const error = await operatorErrorOf(async () => openWith('cloudhsm-cli', await script('echo cloudhsm-cli 5.9.0')))
     expect(error.code).toBe('CLI_TOO_OLD')
   })
 
-  test('a version without "user replicate" is refused only for that, and so is a name with a blank', async () => {
+  test('CloudHSM CLI 5.14 lists users but refuses "user replicate", and a name with a blank', async () => {
     const { a, b, open } = await startFleet('cloudhsm-cli', { behaviour: { cliVersion: '5.14.0' } })
     const session = await open([a, b])
     const [user] = (await session.listUsers()).get(a.id) ?? []

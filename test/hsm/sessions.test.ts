@@ -15,7 +15,7 @@ const mfa: Mfa = {
   sign: async ({ digests }) => digests.map(({ digest }) => signDigest(key, digest)),
 }
 
-/** Other readings of what AWS documents. */
+/** Other interpretations of what AWS documents. */
 const VARIANTS = {
   cmu: [{}, { promptStyle: 'wide', successLines: false, syncUserWording: 'sibling', createUserWording: 'sentence' }],
   'cloudhsm-cli': [{}, { cliPromptStream: 'stderr', cliLogNoise: 3, cliDiscovery: false, cliVersion: '5.15.0' }],
@@ -51,7 +51,7 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
     expect(counted.map(({ hsmId }) => hsmId)).toEqual(idsOf(b))
   })
 
-  test('a write that the HSMs fail in unknown words has failed, and can be repeated', async () => {
+  test('a write that fails with an unknown message counts as failed, and can be repeated', async () => {
     const { sim, a, openAsAdmin } = await startFleet(utility)
     const session = await openAsAdmin(a)
     await sim.fault('refuse', '--hsm', lastHsm(a), '--operation', 'change', '--nth', '1')
@@ -100,7 +100,7 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
     expect(await changed()).toEqual([])
   })
 
-  test('a busy HSM is asked again, with beforeSend before each attempt', async () => {
+  test('a write to a busy HSM is retried, with beforeSend before each attempt', async () => {
     const { sim, a, open } = await startFleet(utility)
     const session = await open([a])
     await sim.fault('busy', '--cluster', A, '--times', '1')
@@ -111,7 +111,7 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
     expect((await session.listUsers()).get(a.id)).not.toHaveLength(0)
   })
 
-  test('the signal ends a read, but not a write', async () => {
+  test('an interrupt ends a read, but not a write', async () => {
     const { sim, a, open } = await startFleet(utility)
     const stop = new AbortController()
     const [writer, reader] = [await open([a], stop.signal), await open([a], stop.signal)]
@@ -139,7 +139,7 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
     expect(await failureOf(session.setPassword(a, APP, NEW, SEND))).toMatchObject({ kind: 'disconnected' })
   })
 
-  test('a silent target is announced once for all sessions, and then given up', async () => {
+  test('a silent target is announced once for all sessions, and then times out', async () => {
     const onWaiting = jest.fn()
     const { sim, a, b, open } = await startFleet(utility, { responseTimeoutMs: 900, onWaiting })
     await sim.fault('silent', '--hsm', lastHsm(b))
@@ -158,7 +158,7 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
 })
 
 describe('cmu', () => {
-  test('limited commands mode is refused although a prompt follows', async () => {
+  test('CMU in limited commands mode is refused although a prompt follows', async () => {
     const { sim, a, open } = await startFleet('cmu')
     await sim.fault('limited', '--hsm', a.id)
     expect(await failureOf(open([a]))).toMatchObject({
@@ -167,7 +167,7 @@ describe('cmu', () => {
     })
   })
 
-  test('a listing of many HSMs names the one that it waits for', async () => {
+  test('a listUsers of many HSMs names the HSM that it waits for', async () => {
     const { sim, targetsIn, open } = await startFleet('cmu', { responseTimeoutMs: 900 })
     const targets = await targetsIn(A)
     const session = await open(targets)

@@ -1,9 +1,9 @@
 import { CLI_PORT, type CliConfigDocument, clusterElement } from '../../client-config/cloudhsm-cli.js'
-import { OperatorError, withAdvice } from '../../common/errors.js'
 import { retryBusyFailure } from '../busy.js'
 import { Dialog, type Timeouts } from '../dialog.js'
-import type { HsmClient } from '../hsm-client.js'
+import type { HsmClient, HsmFailure } from '../hsm-client.js'
 import { configPath, installedConfig } from '../installed-config.js'
+import { noSession, runOf } from '../process/program.js'
 import { SessionFolder } from '../process/session-folder.js'
 import { startInTerminal } from '../process/terminal.js'
 import { TerminalDriver } from '../process/terminal-driver.js'
@@ -17,12 +17,15 @@ import { loggedErrors, sessionLog, withoutLog } from './log.js'
 import { type CliProgram, inspectCli } from './program.js'
 import { CliSession } from './session.js'
 
+/** How the program itself reports that it can't start. */
+const OWN_OUTPUT = /^\s*error:|"error_code"|panicked at/im
+
 /**
  * Runs `cloudhsm-cli`, one process for each session. A process outlives lockstep until its command has finished. Then it
  * reads the end of its input and exits.
  */
 export const cliClient = async (env: NodeJS.ProcessEnv, timeouts: Timeouts): Promise<HsmClient> => {
-  const inspected = inspectCli(env)
+  const inspected = inspectCli(env, timeouts.connectMs)
   // The first session reports a missing program.
   inspected.catch(() => undefined)
   const installed = (await installedConfig('cloudhsm-cli', env))?.document
@@ -43,7 +46,13 @@ export const cliClient = async (env: NodeJS.ProcessEnv, timeouts: Timeouts): Pro
     })
     const check = new HsmCheck(dialog, seen)
     try {
-      await dialog.read(targets, () => dialog.begin()).catch((error) => explainStart(dialog, targets, error))
+      await dialog
+        .read(targets, () => dialog.begin())
+        .catch(async (error) => {
+          throw (
+            noSession(runOf(program, args, dialog.driver), OWN_OUTPUT) ?? (await startFailure(dialog, targets)) ?? error
+          )
+        })
       for (const target of targets) await dialog.read([target], () => check.connect(target))
       return new CliSession(dialog, check, program, targets)
     } catch (error) {
@@ -58,7 +67,7 @@ export const cliClient = async (env: NodeJS.ProcessEnv, timeouts: Timeouts): Pro
     version: async () => (await inspected).version,
     async open(targets, signal) {
       const program = await inspected
-      if (program.configOption === null) await checkFixedConfig(program, configPath('cloudhsm-cli', env), targets)
+      if (program.configOption === null) await requireFixedConfig(configPath('cloudhsm-cli', env), targets)
       return retryBusyFailure(() => connect(program, targets, signal), signal)
     },
   }
@@ -81,16 +90,8 @@ const interactiveArguments = ({ configOption }: CliProgram, config: string, [fir
   ...(configOption === 'after-interactive' ? ['--config', config] : []),
 ]
 
-/** A program that exits before its first prompt says why. */
-const explainStart = async (dialog: CliDialog, targets: readonly Target[], error: unknown): Promise<never> => {
+/** The failure in the program's own words, if it exited before its first prompt. */
+const startFailure = async (dialog: CliDialog, targets: readonly Target[]): Promise<HsmFailure | null> => {
   const text = dialog.driver.hasEnded ? errorLine(dialog.driver.lastOutput()) : ''
-  throw text === '' ? error : await connectFailure(dialog, text, targets)
+  return text === '' ? null : connectFailure(dialog, text, targets)
 }
-
-const checkFixedConfig = ({ path, version }: CliProgram, config: string, targets: readonly Target[]): Promise<void> =>
-  requireFixedConfig(config, targets).catch((error: unknown) => {
-    if (version !== null || !(error instanceof OperatorError)) throw error
-    // Without a version and without --config, it's probably another program.
-    const check = `check LOCKSTEP_CLOUDHSM_CLI: ${path} prints no version and may not be CloudHSM CLI`
-    throw withAdvice(error, [check, ...error.next])
-  })

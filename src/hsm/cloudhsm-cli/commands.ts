@@ -32,7 +32,7 @@ const LOST = /disconnect|connection|communication|lost/i
 
 /** Runs a command that asks no questions. */
 export const runOn = async (dialog: CliDialog, { clusterId }: Target, command: string): Promise<CliAnswer> => {
-  const { text, verbatim } = await dialog.ask({ line: `${command} --cluster-id ${clusterId}` }, ['command'])
+  const { text, verbatim } = await dialog.enter({ line: `${command} --cluster-id ${clusterId}` }, ['command'])
   return parseAnswer(text, verbatim)
 }
 

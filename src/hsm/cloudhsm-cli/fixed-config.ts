@@ -1,7 +1,8 @@
 import { readFile } from 'node:fs/promises'
 import * as z from 'zod'
 import { clusterFlags, shortAddress } from '../../clusters/cluster.js'
-import { type OperatorError, refusal } from '../../common/errors.js'
+import { type Advice, type OperatorError, refusal } from '../../common/errors.js'
+import { shellWord } from '../../common/text.js'
 import type { HsmEndpoint, Target } from '../target.js'
 
 const FIXED = z.looseObject({
@@ -70,14 +71,21 @@ const differs = (path: string, problems: readonly Problem[], targets: readonly T
   const clusters = clusterFlags(targets.map(({ clusterId, region }) => ({ clusterId, region, profile: null })))
   const remedies = new Set(problems.map(({ remedy }) => remedy))
   if (remedies.has('replace')) remedies.delete('update')
-  const advice = {
-    enable: `write "enable": true for them in ${path}`,
-    replace: `lockstep config generate --utility cloudhsm-cli ${clusters} --out FILE   then copy FILE to ${path}`,
-    update: `lockstep config generate ${clusters} --out ${path}   lists the HSMs that AWS reports`,
+  const generate = `lockstep config generate ${clusters}`
+  const advice: Record<Problem['remedy'], Advice> = {
+    enable: `In that file, set "enable": true for each disabled HSM.`,
+    replace: {
+      text: `Generate a new client config, then copy it to ${path}`,
+      command: `${generate} --utility cloudhsm-cli --out cloudhsm-cli.cfg`,
+    },
+    update: { text: "Update it with AWS's list of HSMs", command: `${generate} --out ${shellWord(path)}` },
   }
-  const text = problems.map((problem) => problem.text).join('; ')
-  return refusal('CLI_CONFIG_DIFFERS', `this cloudhsm-cli only reads ${path}, which ${text}`, [
+  const message = [
+    "the client config of CloudHSM CLI doesn't match these clusters",
+    `The program's help lists no --config, so it only reads ${path}, which ${problems.map(({ text }) => text).join('; ')}.`,
+  ]
+  return refusal('CLI_CONFIG_DIFFERS', message.join('\n'), [
     ...[...remedies].map((remedy) => advice[remedy]),
-    'or set LOCKSTEP_CLOUDHSM_CLI_CONFIG, if the program reads another file',
+    'If the program reads another file, set LOCKSTEP_CLOUDHSM_CLI_CONFIG to its path.',
   ])
 }

@@ -104,12 +104,12 @@ const INFO = z.looseObject({
 })
 
 /**
- * The sorted serial numbers of the HSMs that the program is connected to. Nothing else tells them apart.
+ * The sorted serial numbers of the HSMs that the program is connected to. It shows no other identifier.
  * Source: AWS CloudHSM User Guide, `cloudhsm_cli-cluster-hsm-info`.
  * @throws {NotUnderstood}
  */
 export const parseHsmInfo = (data: unknown): readonly string[] => {
   const info = INFO.safeParse(data)
-  if (!info.success) throw new NotUnderstood('"cluster hsm-info" does not show a serial number for each HSM')
+  if (!info.success) throw new NotUnderstood(`"${HSM_INFO}" doesn't show a serial number for each HSM`)
   return info.data.hsms.map((hsm) => hsm['serial-number']).sort()
 }

@@ -5,7 +5,7 @@ import { NotUnderstood } from '../hsm-client.js'
 export type CliAnswer =
   /** One JSON document, `{"error_code": …, "data": …}`; only the codes 0 and 1 are known. */
   | { readonly kind: 'answered'; readonly errorCode: number; readonly data: unknown }
-  /** No JSON: `Error: "…"`, a usage text, or nothing. `text` is its most telling line. */
+  /** No JSON: `Error: "…"`, a usage text, or nothing. `text` is its error line, or all of it. */
   | { readonly kind: 'plain'; readonly text: string }
 
 const ANSWER = z.looseObject({ error_code: z.int(), data: z.unknown() })
@@ -79,6 +79,6 @@ const keysWritten = (text: string): number =>
 
 const keysIn = (value: unknown): number => {
   if (typeof value !== 'object' || value === null) return 0
-  const inside = Object.values(value).reduce((sum: number, one) => sum + keysIn(one), 0)
+  const inside = Object.values(value).reduce((sum: number, inner) => sum + keysIn(inner), 0)
   return inside + (Array.isArray(value) ? 0 : Object.keys(value).length)
 }

@@ -30,7 +30,7 @@ export const withoutLog = (text: string): string | null => (UNFINISHED.test(text
 
 const NAME = 'session.log'
 /** A program that keeps retrying may log without end, so only this many bytes are read. */
-const MOST = 16 * 1024
+const MAX_BYTES = 16 * 1024
 const LINES = 2
 
 export const sessionLog = (folder: string): string => join(folder, NAME)
@@ -42,7 +42,7 @@ export const loggedErrors = (folder: string): readonly string[] => {
     const logs = readdirSync(folder).filter((name) => name.startsWith(NAME))
     const lines = logs.sort().flatMap((name) => endOf(join(folder, name)).split('\n'))
     const errors = lines.flatMap((line) => /Z\s+ERROR\s+(.*\S)/.exec(line)?.[1] ?? [])
-    return [...new Set(errors)].slice(-LINES).map((error) => `its log: ${plainText(error)}`)
+    return [...new Set(errors)].slice(-LINES).map((error) => `log: ${plainText(error)}`)
   } catch {
     return []
   }
@@ -51,8 +51,8 @@ export const loggedErrors = (folder: string): readonly string[] => {
 const endOf = (path: string): string => {
   const file = openSync(path, 'r')
   try {
-    const bytes = Buffer.alloc(MOST)
-    const read = readSync(file, bytes, 0, MOST, Math.max(0, fstatSync(file).size - MOST))
+    const bytes = Buffer.alloc(MAX_BYTES)
+    const read = readSync(file, bytes, 0, MAX_BYTES, Math.max(0, fstatSync(file).size - MAX_BYTES))
     return bytes.toString('utf8', 0, read)
   } finally {
     closeSync(file)

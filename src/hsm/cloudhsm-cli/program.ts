@@ -1,9 +1,10 @@
 import { type OperatorError, refusal } from '../../common/errors.js'
-import { askProgram, cannotRun, findProgram, type Program } from '../process/program.js'
+import { cannotRun, findProgram, noAnswer, type ProgramRun, probe } from '../process/program.js'
+import type { Program } from '../process/terminal.js'
 import { withoutLog } from './log.js'
 
 export interface CliProgram extends Program {
-  /** For example `5.17.1`. If the program doesn't say, it's null and every feature is tried. */
+  /** For example `5.17.1`. Null if the program doesn't print one; then every feature is tried. */
   readonly version: string | null
   /** Where it takes `--config FILE`. Null if its help doesn't list that, so that it reads a fixed file. */
   readonly configOption: 'after-interactive' | 'before-interactive' | null
@@ -17,29 +18,47 @@ const SINCE = {
   'quorum token-sign list': '5.16.2',
 } as const
 
+/** A wrapper's banner may have other versions. CloudHSM CLI is part of Client SDK 5, so it has no lower one. */
+const VERSION = /^(?:.*cloudhsm[^\d\n]*)?([5-9]\.\d{1,4}\.\d{1,4})(?![\d.])/gim
+
+type Probe = (...args: string[]) => Promise<ProgramRun>
+
 /**
- * Asks the program for its version and its options. It connects nowhere for that.
- * @throws {OperatorError} `UTILITY_NOT_FOUND`, `UTILITY_NOT_EXECUTABLE`, `UTILITY_CANNOT_RUN`, `CLI_TOO_OLD`
+ * Reads the program's version and options. It connects to no HSM for that.
+ * @throws {OperatorError} those of `findProgram` and `probe`; `UTILITY_CANNOT_RUN`, `UTILITY_NO_ANSWER`, `CLI_TOO_OLD`
  */
-export const inspectCli = async (env: NodeJS.ProcessEnv): Promise<CliProgram> => {
+export const inspectCli = async (env: NodeJS.ProcessEnv, timeoutMs: number): Promise<CliProgram> => {
   const program = await findProgram('cloudhsm-cli', env)
-  const [exit, configOption] = await Promise.all([askProgram(program, ['--version']), configOptionOf(program)])
-  // The source paths in a panic message have versions too.
-  const output = withoutLog(exit.output) ?? exit.output
-  const error = cannotRun(program.path, { ...exit, output })
-  if (error !== null) throw error
-  const version = /(?<![\d.])\d{1,4}\.\d{1,4}\.\d{1,4}(?![\d.])/.exec(output)?.[0] ?? null
+  const run: Probe = (...args) => probe(program, args, { timeoutMs, withoutLog })
+  const [versionRun, modeHelp] = await Promise.all([run('--version'), run('interactive', '--help')])
+  const version = versionOf(versionRun)
   const tooOld = tooOldFor({ ...program, version }, '--cluster-id')
   if (tooOld !== null) throw tooOld
-  return { ...program, version, configOption }
+  return { ...program, version, configOption: await configOptionOf(modeHelp, run) }
 }
 
-const configOptionOf = async (program: Program): Promise<CliProgram['configOption']> => {
-  const listsIt = async (...args: string[]) =>
-    /(?:^|[\s[])--config(?![\w-])/.test((await askProgram(program, args)).output)
-  if (await listsIt('interactive', '--help')) return 'after-interactive'
-  return (await listsIt('--help')) ? 'before-interactive' : null
+/** AWS doesn't document `--version`, so a program that rejects it may still work. */
+const versionOf = (run: ProgramRun): string | null => {
+  if (run.exitCode === null || cannotRun(run) !== null) throw noAnswer(run)
+  return run.exitCode === 0 ? ([...run.output.matchAll(VERSION)].at(-1)?.[1] ?? null) : null
 }
+
+/** The option counts as missing only if both help texts were seen without it. */
+const configOptionOf = async (modeHelp: ProgramRun, run: Probe): Promise<CliProgram['configOption']> => {
+  if (listsConfig(modeHelp)) return 'after-interactive'
+  if (modeHelp.exitCode === null) throw noAnswer(modeHelp)
+  const mainHelp = await run('--help')
+  if (listsConfig(mainHelp)) return 'before-interactive'
+  const unanswered = [mainHelp, modeHelp].find((help) => !isHelp(help))
+  if (unanswered !== undefined) throw noAnswer(unanswered)
+  return null
+}
+
+const listsConfig = ({ exitCode, output }: ProgramRun): boolean =>
+  exitCode === 0 && /(?:^|[\s[])--config(?![\w-])/.test(output)
+
+const isHelp = ({ exitCode, output }: ProgramRun): boolean =>
+  exitCode === 0 && /\busage:/i.test(output) && /\sinteractive\b/.test(output)
 
 /** `CLI_TOO_OLD` if the program is known to lack a feature, otherwise null. */
 export const tooOldFor = (
@@ -48,8 +67,8 @@ export const tooOldFor = (
 ): OperatorError | null => {
   const since = SINCE[feature]
   if (version === null || !isBefore(version, since)) return null
-  return refusal('CLI_TOO_OLD', `${path} is version ${version}, and "${feature}" needs ${since}`, [
-    'install a newer cloudhsm-cli package from AWS, or set LOCKSTEP_CLOUDHSM_CLI to one that is installed elsewhere',
+  return refusal('CLI_TOO_OLD', `CloudHSM CLI is version ${version}, but "${feature}" needs ${since}`, [
+    `Upgrade ${path} with AWS's package, or set LOCKSTEP_CLOUDHSM_CLI to a newer program.`,
   ])
 }
 

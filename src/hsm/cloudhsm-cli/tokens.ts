@@ -23,7 +23,7 @@ const textOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base6
 /** @throws {NotUnderstood} */
 export const readQuorumToken = (file: Uint8Array): UnsignedToken => {
   const document = documentOf(file, QUORUM)
-  if (document === null) throw new NotUnderstood('the quorum token does not have the known form')
+  if (document === null) throw new NotUnderstood('the quorum token has an unknown form')
   return { file, digests: [{ hsmId: null, digest: bytesOf(document.token) }] }
 }
 
@@ -39,7 +39,7 @@ export const signedQuorumToken = (file: Uint8Array, signatures: readonly Approve
 /** @throws {NotUnderstood} */
 export const readMfaToken = (file: Uint8Array): UnsignedToken => {
   const document = documentOf(file, MFA)
-  if (document === null) throw new NotUnderstood('the MFA tokens do not have the known form')
+  if (document === null) throw new NotUnderstood('the MFA tokens have an unknown form')
   return { file, digests: document.tokens.map(({ unsigned }) => ({ hsmId: null, digest: bytesOf(unsigned) })) }
 }
 
@@ -49,9 +49,9 @@ export const signedMfaToken = (file: Uint8Array, signatures: readonly Uint8Array
   return JSON.stringify({ ...document, tokens }, null, 2)
 }
 
-const number = z.union([z.number(), z.looseObject({ value: z.number() }).transform(({ value }) => value)])
+const wrappedNumber = z.union([z.number(), z.looseObject({ value: z.number() }).transform(({ value }) => value)])
 const LIST = z.looseObject({
-  tokens: z.array(z.looseObject({ username: z.string(), service: z.string(), 'token-timeout-seconds': number })),
+  tokens: z.array(z.looseObject({ username: z.string(), service: z.string(), 'token-timeout-seconds': wrappedNumber })),
 })
 
 export interface ListedToken {
@@ -67,7 +67,7 @@ export interface ListedToken {
  */
 export const parseTokenList = (data: unknown): readonly ListedToken[] => {
   const list = LIST.safeParse(data)
-  if (!list.success) throw new NotUnderstood('"quorum token-sign list" does not have the known form')
+  if (!list.success) throw new NotUnderstood('"quorum token-sign list" has an unknown form')
   return list.data.tokens.map(({ username, service, 'token-timeout-seconds': seconds }) => ({
     username,
     service,
@@ -82,7 +82,7 @@ const VALUES = z.looseObject({
 })
 
 /**
- * How many admins must approve a change to users. 0 if the answer doesn't say.
+ * How many admins must approve a change to users. 0 if the answer has no number.
  * Source: AWS CloudHSM User Guide, `cloudhsm_cli-qm-token-list-qm`.
  */
 export const parseQuorumValues = (data: unknown): number => {

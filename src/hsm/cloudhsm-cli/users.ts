@@ -28,18 +28,15 @@ export const sameRole = (printed: string, typed: CliRole): boolean => folded(pri
 export const typedUser = (user: HsmUserRef): { readonly name: string; readonly role: CliRole } => {
   const role = user.type === 'CU' ? 'crypto-user' : user.type === 'CO' || user.type === 'PCO' ? 'admin' : null
   if (role === null || !/^\w[\w.-]{0,30}$/.test(user.name)) {
-    throw refusal('USER_NOT_TYPEABLE', `cloudhsm-cli doesn't accept the user ${userKey(user)}`, [
-      'it knows admins (CO) and crypto users (CU), with names of up to 31 letters, digits and "_"',
+    throw refusal('USER_NOT_TYPEABLE', `CloudHSM CLI doesn't accept the user ${userKey(user)}`, [
+      'Name an admin (CO) or a crypto user (CU). A name has up to 31 letters, digits and "_".',
     ])
   }
   return { name: user.name, role }
 }
 
 /** Every page shows strings, which may become booleans. */
-const truth = z.union([
-  z.enum(['true', 'false', 'inconsistent']),
-  z.boolean().transform((value) => `${value}` as const),
-])
+const flag = z.union([z.enum(['true', 'false', 'inconsistent']), z.boolean().transform((value) => `${value}` as const)])
 const strategies = z.array(z.looseObject({ status: z.enum(['enabled', 'inconsistent']) })).default([])
 
 /** `quorum` is missing before 5.8. */
@@ -47,7 +44,7 @@ export const LISTED_USER = z.looseObject({
   // No control characters and no invisible ones.
   username: z.string().regex(/^[^\p{Cc}\p{Cf}]{1,255}$/u),
   role: z.string(),
-  locked: truth,
+  locked: flag,
   mfa: strategies,
   quorum: strategies,
   'cluster-coverage': z.enum(['full', 'inconsistent']),
@@ -69,7 +66,7 @@ export const parseUserList = (data: unknown): readonly HsmUser[] => {
   const listing = LISTING.safeParse(data)
   if (listing.success) return listing.data.users.flatMap(usersOf)
   const [issue] = listing.error.issues
-  throw new NotUnderstood(`"user list" does not have the known form: data.${issue?.path.join('.')}: ${issue?.message}`)
+  throw new NotUnderstood(`"user list" has an unknown form: data.${issue?.path.join('.')}: ${issue?.message}`)
 }
 
 /** The keys of a row whose value differs between the HSMs of the cluster, as the program names them. */

@@ -2,13 +2,16 @@ import { AWS_DEFAULTS, CMU_PORT, deriveSessionConfig } from '../../client-config
 import { Dialog, type Timeouts } from '../dialog.js'
 import type { HsmClient } from '../hsm-client.js'
 import { installedConfig } from '../installed-config.js'
-import { cannotRun, findProgram } from '../process/program.js'
+import { cannotRun, findProgram, noSession, runOf } from '../process/program.js'
 import { SessionFolder } from '../process/session-folder.js'
 import { startInTerminal } from '../process/terminal.js'
 import { TerminalDriver } from '../process/terminal-driver.js'
 import { findPrompt } from './screens.js'
 import { type CmuDialog, Servers } from './servers.js'
 import { CmuSession } from './session.js'
+
+/** The beginning of its banner, and its prompt. */
+const OWN_OUTPUT = /Connect(?:ing|ed|ion) to (?:the )?server|aws-cloudhsm ?>/
 
 /** Runs `cloudhsm_mgmt_util`, one process for each session. */
 export const cmuClient = async (env: NodeJS.ProcessEnv, timeouts: Timeouts): Promise<HsmClient> => {
@@ -37,8 +40,9 @@ export const cmuClient = async (env: NodeJS.ProcessEnv, timeouts: Timeouts): Pro
         await servers.connect()
         return new CmuSession(dialog, servers)
       } catch (error) {
+        const run = { ...runOf(program, [config], driver), output: driver.transcript() }
         await dialog.close()
-        throw cannotRun(program.path, { exitCode: await driver.ended, output: driver.transcript() }) ?? error
+        throw cannotRun(run) ?? noSession(run, OWN_OUTPUT) ?? error
       }
     },
   }

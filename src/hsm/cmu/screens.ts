@@ -71,6 +71,6 @@ const ROW = /^\s*\d+\s+(\S+)\s+(\S+)\s+\d+\s+(\S+)\s+(hsm-[0-9a-zA-Z]+)\b/m
  */
 export const parseInfoServer = (text: string): ServerInfo => {
   const row = ROW.exec(text)
-  if (row === null) throw new NotUnderstood('"info server" did not show which HSM answers')
+  if (row === null) throw new NotUnderstood(`"info server" didn't show which HSM answers`)
   return { hostname: row[2] ?? '', state: row[3] ?? '', hsmId: (row[4] ?? '') as HsmId }
 }

@@ -49,7 +49,7 @@ export class Servers {
     const { serverId } = this.nameOf(target)
     if (this.#current === serverId) return 'server'
     await this.selectAll()
-    const reply = await this.dialog.ask({ line: `server ${serverId}` }, ['server', 'global'])
+    const reply = await this.dialog.enter({ line: `server ${serverId}` }, ['server', 'global'])
     if (serverOfPrompt(reply.promptLine) !== serverId || !/Server is in '.*' mode/.test(reply.text)) {
       throw await this.dialog.diagnose('disconnected', `"server ${serverId}" didn't select that server`, [target])
     }
@@ -59,7 +59,7 @@ export class Servers {
 
   async selectAll(): Promise<void> {
     if (this.#current === null) return
-    await this.dialog.ask({ line: 'exit' }, ['global'])
+    await this.dialog.enter({ line: 'exit' }, ['global'])
     this.#current = null
   }
 
@@ -76,7 +76,7 @@ export class Servers {
   async query(line: string, target?: Target): Promise<string> {
     if (target === undefined) await this.selectAll()
     const prompt = target === undefined ? 'global' : await this.select(target)
-    const text = this.textOf(await this.dialog.ask({ line }, [prompt]))
+    const text = this.textOf(await this.dialog.enter({ line }, [prompt]))
     await this.requireAnswers(text)
     return text
   }

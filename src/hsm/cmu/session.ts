@@ -50,7 +50,7 @@ export class CmuSession implements HsmSession {
       await this.servers.selectAll()
       const printed = new UserListings()
       const waitingFor = () => targets.slice(printed.waitingFor, printed.waitingFor + 1)
-      await this.dialog.ask({ line: 'listUsers', take: (lines) => printed.read(lines) }, ['global'], waitingFor)
+      await this.dialog.enter({ line: 'listUsers', take: (lines) => printed.read(lines) }, ['global'], waitingFor)
       await this.servers.requireAnswers(printed.otherLines)
       const listings = printed.close()
       if (listings.length > targets.length) throw new NotUnderstood('listUsers shows more servers than the session has')
@@ -163,7 +163,7 @@ export class CmuSession implements HsmSession {
       const mode = await this.servers.select(on)
       const { reply, answered } = await this.dialog.send({ ...command, ends: [mode, 'retryIgnoreAbort'] })
       // The menu follows a failure. With one server, aborting changes nothing more.
-      const aborted = reply.prompt === mode ? null : await this.dialog.ask({ line: 'A' }, [mode])
+      const aborted = reply.prompt === mode ? null : await this.dialog.enter({ line: 'A' }, [mode])
       const text = `${aborted ? `${reply.text}\n` : ''}${this.servers.textOf(aborted ?? reply)}`
       await this.servers.requireConnection(text)
       const wasSent = answered === command.questions.length

@@ -35,7 +35,7 @@ const documentOf = (file: Uint8Array): z.infer<typeof MFA> => {
   try {
     return MFA.parse(JSON.parse(Buffer.from(file).toString('utf8')))
   } catch {
-    throw new NotUnderstood('the MFA data does not have the known form')
+    throw new NotUnderstood('the MFA data has an unknown form')
   }
 }
 

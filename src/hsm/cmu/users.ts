@@ -51,8 +51,8 @@ export class UserListings {
 
   /**
    * What each server listed.
-   * @throws {NotUnderstood} when a row is malformed, fewer or more rows are listed than announced, or a server, a user ID
-   * or a user comes twice
+   * @throws {NotUnderstood} if a row is malformed, fewer or more rows are listed than announced, or a server, a user ID
+   * or a user is listed twice
    */
   close(): ServerListing[] {
     if (this.#error !== null) throw this.#error
@@ -129,7 +129,7 @@ class OpenListing {
 }
 
 const parseRow = (line: string): HsmUser => {
-  // Not `\s`: it takes a no-break space and its like for the end of a name.
+  // Not `\s`: it takes a no-break space for the end of a name.
   const [id = '', type = '', name = '', mofnPubKey, failures, mfa, ...rest] = line
     .split(/[ \t]+/)
     .filter((column) => column !== '')
@@ -141,7 +141,7 @@ const parseRow = (line: string): HsmUser => {
     /^\d+$/.test(failures ?? '') &&
     rest.length === 0
   if (!wellFormed)
-    throw new NotUnderstood(`a row of listUsers does not have the six known columns: "${line.trim().slice(0, 200)}"`)
+    throw new NotUnderstood(`a row of listUsers doesn't have the six known columns: "${line.trim().slice(0, 200)}"`)
   return {
     userId: Number(id),
     type: type as HsmUserType,

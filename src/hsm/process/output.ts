@@ -65,6 +65,11 @@ export class Output<Name extends string> {
     return this.length > MAX_REPLY || this.#longestLine > MAX_LINE
   }
 
+  /** The unfinished line, as far as it can be a prompt. */
+  get lastLine(): string {
+    return plainText((this.#line + this.#rest).slice(-MAX_PROMPT))
+  }
+
   add(piece: string): void {
     const end = piece.lastIndexOf('\n') + 1
     const first = end > 0 ? piece.indexOf('\n') : piece.length

@@ -1,31 +1,36 @@
-import { spawn } from 'node:child_process'
 import { access, constants as modes, stat } from 'node:fs/promises'
 import { constants } from 'node:os'
+import { basename, resolve } from 'node:path'
 import type { UtilityName } from '../../clusters/utility.js'
-import { type OperatorError, refusal } from '../../common/errors.js'
+import { type Advice, type OperatorError, refusal } from '../../common/errors.js'
+import { shellWord } from '../../common/text.js'
 import { LOCATIONS } from '../installed-config.js'
+import type { Syntax } from './output.js'
+import { SessionFolder } from './session-folder.js'
+import { type Program, startInTerminal } from './terminal.js'
+import { TerminalDriver } from './terminal-driver.js'
 
-/** An executable file, and the whole environment that it gets. */
-export interface Program {
+/** What a program did after it was started. */
+export interface ProgramRun {
   readonly path: string
-  readonly env: Readonly<Record<string, string>>
-}
-
-export interface Exit {
-  /** 128 plus its number for a signal. */
-  readonly exitCode: number
+  readonly args: readonly string[]
+  /** Null while it runs. */
+  readonly exitCode: number | null
   readonly output: string
+  /** It waits for the answer to a wrapper's question. */
+  readonly isAsking: boolean
 }
 
 /** Enough to run, and nothing that could hold a password. */
 const PASSED_ON = ['PATH', 'HOME', 'USER', 'LOGNAME', 'LANG', 'LC_ALL', 'LC_CTYPE', 'TZ', 'LD_LIBRARY_PATH', 'TMPDIR']
 
-const HELP_MS = 30_000
-const MAX_HELP_LENGTH = 1024 * 1024
+/** Printing a version or a help text needs no HSM. */
+const PROBE_SILENCE_MS = 15_000
+const SHOWN_LINES = 6
 
 /** The exit codes of a shell and a loader that can't start a program. */
 const NOT_STARTED = [126, 127]
-const { SIGILL, SIGABRT, SIGBUS, SIGFPE, SIGSEGV } = constants.signals
+const { SIGILL, SIGABRT, SIGBUS, SIGFPE, SIGSEGV, SIGSYS } = constants.signals
 const CRASHED = [SIGILL, SIGABRT, SIGBUS, SIGFPE, SIGSEGV].map((signal) => 128 + signal)
 /** A shell reads a file that isn't a program as a script, and reports a syntax error. */
 const SYSTEM_ERRORS =
@@ -34,62 +39,99 @@ const SYSTEM_ERRORS =
 /** @throws {OperatorError} `UTILITY_NOT_FOUND`, `UTILITY_NOT_EXECUTABLE` */
 export const findProgram = async (utility: UtilityName, ownEnv: NodeJS.ProcessEnv): Promise<Program> => {
   const { program, programVariable } = LOCATIONS[utility]
-  const path = ownEnv[programVariable] || program
-  const hint = `set ${programVariable} to the program, which AWS installs as ${program}`
-  const stats = await stat(path).catch(() => null)
-  if (stats === null) throw refusal('UTILITY_NOT_FOUND', `can't find ${path}`, [hint])
-  if (!stats.isFile()) throw refusal('UTILITY_NOT_EXECUTABLE', `${path} isn't a file`, [hint])
+  // Sessions run in another folder.
+  const path = resolve(ownEnv[programVariable] || program)
+  const setVariable = `Set ${programVariable} to the path of ${basename(program)}.`
+  const stats = await stat(path).catch(({ code }: NodeJS.ErrnoException) => {
+    if (code === 'EACCES') throw refusal('UTILITY_NOT_EXECUTABLE', `no permission to open ${path}`, [setVariable])
+    throw refusal('UTILITY_NOT_FOUND', `can't find ${path}`, [`Install it from AWS's package. ${setVariable}`])
+  })
+  if (!stats.isFile()) throw refusal('UTILITY_NOT_EXECUTABLE', `${path} isn't a file`, [setVariable])
   await access(path, modes.X_OK).catch(() => {
-    throw refusal('UTILITY_NOT_EXECUTABLE', `${path} isn't executable`, [`chmod +x ${path}`, hint])
+    const chmod = { text: 'Make it executable', command: `chmod +x ${shellWord(path)}` }
+    const hasMode = stats.mode & 0o111
+    throw refusal('UTILITY_NOT_EXECUTABLE', `${path} isn't executable`, [
+      hasMode ? 'Check that your account may run it, and that its file system has no noexec option.' : chmod,
+    ])
   })
   const env: Record<string, string> = { TERM: 'dumb' }
   for (const name of PASSED_ON) if (ownEnv[name] !== undefined) env[name] = ownEnv[name]
   return { path, env }
 }
 
-/** Runs a program without input, for its version or its help. */
-export const askProgram = ({ path, env }: Program, args: readonly string[]): Promise<Exit> =>
-  new Promise((resolve) => {
-    // Detached, because Ctrl-C would cut off its help, which would then seem to lack an option.
-    const child = spawn(path, args, { env, stdio: ['ignore', 'pipe', 'pipe'], detached: true })
-    const printed = { stdout: '', stderr: '' }
-    for (const stream of ['stdout', 'stderr'] as const) {
-      child[stream].setEncoding('utf8').on('data', (piece: string) => {
-        if (printed[stream].length < MAX_HELP_LENGTH) printed[stream] += piece
-      })
-    }
-    const end = (exitCode: number) => {
-      clearTimeout(timer)
-      resolve({ exitCode, output: `${printed.stdout}\n${printed.stderr}\n` })
-    }
-    const timer = setTimeout(() => {
-      if (child.pid !== undefined) killGroup(child.pid)
-      end(0)
-    }, HELP_MS)
-    child.on('error', () => end(126))
-    child.on('close', (code, signal) => end(code ?? 128 + constants.signals[signal ?? 'SIGKILL']))
-  })
+export const runOf = <Name extends string>(
+  { path }: Program,
+  args: readonly string[],
+  driver: TerminalDriver<Name>,
+): ProgramRun => ({ path, args, exitCode: driver.exitCode, output: driver.lastOutput(), isAsking: driver.isAsking })
 
-/** Kills a process with its group, or alone if it doesn't lead one yet. */
-export const killGroup = (pid: number): void => {
-  for (const target of [-pid, pid]) {
-    try {
-      process.kill(target, 'SIGKILL')
-      return
-    } catch {
-      // There is no such group or process.
-    }
-  }
+/**
+ * Runs a program for its version or its help, and kills it if it doesn't end. It gets a terminal and a folder as in a
+ * session, because wrappers such as `docker run -it` and `sudo` behave differently without them.
+ * @throws {OperatorError} `TEMP_UNWRITABLE`
+ */
+export const probe = async (
+  program: Program,
+  args: readonly string[],
+  { timeoutMs, withoutLog }: { timeoutMs: number } & Required<Pick<Syntax<never>, 'withoutLog'>>,
+): Promise<ProgramRun> => {
+  const folder = new SessionFolder()
+  const terminal = startInTerminal(program, { args, cwd: folder.path, ignoredSignals: [] })
+  const driver = new TerminalDriver<never>(terminal, { findPrompt: () => null, withoutLog })
+  const limits = { silenceMs: Math.min(PROBE_SILENCE_MS, timeoutMs), replyMs: timeoutMs }
+  // There is no prompt to expect, so this fails when the program ends or a limit is reached.
+  await driver.expect([], limits).catch(() => undefined)
+  const run = runOf(program, args, driver)
+  await driver.close(null, 0)
+  folder.remove()
+  return run
 }
 
 /** The error for a program that this host can't run, so that no HSM is blamed. Null if it ended for another reason. */
-export const cannotRun = (path: string, { exitCode, output }: Exit): OperatorError | null => {
-  const isCrash = CRASHED.includes(exitCode)
-  if (!NOT_STARTED.includes(exitCode) && !isCrash && !SYSTEM_ERRORS.test(output)) return null
-  const lines = output.split('\n').flatMap((line) => line.trim() || [])
-  const reason = [...lines.slice(-3), isCrash ? 'it crashed' : `exit ${exitCode}`].join(' | ')
-  return refusal('UTILITY_CANNOT_RUN', `${path} can't run on this host: ${reason}`, [
-    `ldd ${path}   shows which libraries it lacks`,
-    'install the package that AWS offers for this system and processor',
+export const cannotRun = (run: ProgramRun): OperatorError | null => {
+  const { path, exitCode, output } = run
+  if (exitCode === null || exitCode === 0) return null
+  if (![...NOT_STARTED, ...CRASHED].includes(exitCode) && !SYSTEM_ERRORS.test(output)) return null
+  const next: Advice[] = ["Check that AWS's package for this system and processor is installed."]
+  if (/shared libraries/.test(output)) {
+    const [, binary = path] = /^(\/.+?): error while loading/m.exec(output) ?? []
+    next.push({ text: 'See which libraries are missing', command: `ldd ${shellWord(binary)}` })
+  }
+  return refusal('UTILITY_CANNOT_RUN', `${basename(path)} can't run on this host\n${formatRun(run)}`, next)
+}
+
+/** The error for a program that didn't print its version or its help. That says nothing about what it supports. */
+export const noAnswer = (run: ProgramRun): OperatorError =>
+  cannotRun(run) ??
+  refusal('UTILITY_NO_ANSWER', `${basename(run.path)} didn't answer "${run.args.join(' ')}"\n${formatRun(run)}`, [
+    WRAPPER_ADVICE,
+    { text: 'Try it yourself', command: [run.path, ...run.args].map(shellWord).join(' ') },
   ])
+
+/**
+ * The error for a session that never reached AWS's utility, so that no HSM is blamed. Null if it may have.
+ * @param ownOutput what only the utility itself prints
+ */
+export const noSession = (run: ProgramRun, ownOutput: RegExp): OperatorError | null => {
+  const { path, exitCode, output, isAsking } = run
+  const wasKilled = exitCode !== null && exitCode > 128 && exitCode <= 128 + SIGSYS
+  if (ownOutput.test(output) || wasKilled || (exitCode === null && !isAsking)) return null
+  return (
+    cannotRun(run) ??
+    refusal('UTILITY_NO_ANSWER', `${basename(path)} didn't start a session\n${formatRun(run)}`, [WRAPPER_ADVICE])
+  )
+}
+
+const WRAPPER_ADVICE =
+  "If it's a wrapper, it must start AWS's utility without asking questions. " +
+  'It gets only a few environment variables, such as PATH and HOME.'
+
+/** How the program ended, and its own last words. */
+const formatRun = ({ path, exitCode, output, isAsking }: ProgramRun): string => {
+  const unfinished = isAsking ? 'asked a question' : "didn't finish in time"
+  const ended = CRASHED.includes(exitCode ?? 0) ? 'crashed' : `ended with exit code ${exitCode}`
+  const what = `${path} ${exitCode === null ? unfinished : ended}`
+  const lines = output.split('\n').flatMap((line) => line.trim().slice(0, 200) || [])
+  if (lines.length === 0) return `${what}, and printed nothing.`
+  return [`${what}. It printed:`, ...lines.slice(-SHOWN_LINES).map((line) => `  | ${line}`)].join('\n')
 }

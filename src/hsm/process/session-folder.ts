@@ -1,20 +1,27 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { readdir, rm, stat } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { hostname } from 'node:os'
+import { dirname, join } from 'node:path'
+import { sha256Of } from '../../common/sha256.js'
+import { makeTempFolder, tempUnwritable } from '../../host/folders.js'
 import { isRunning } from '../../host/process-identity.js'
 import { NotUnderstood } from '../hsm-client.js'
 
 const PREFIX = 'lockstep-session-'
-/** By then no utility needs its files, however long it outlived lockstep. */
+/** Hosts and containers can share a temporary folder, and a process ID means something only in its own namespace. */
+const NAMESPACE = sha256Of(`${hostname()} ${statSync('/proc/self/ns/pid', { throwIfNoEntry: false })?.ino}`).slice(0, 8)
+/** When a folder of another namespace counts as abandoned. */
 const ABANDONED_AFTER_MS = 24 * 3_600_000
 
 const openFolders = new Set<SessionFolder>()
 let isFirst = true
 
-/** The folder that a utility runs in, with its client config, log and tokens. It's removed at exit at the latest. */
+/**
+ * The folder that a utility runs in, with its client config, log and tokens. It's removed at exit at the latest, or
+ * after `kill -9` by the next run. The constructor and `write` throw `TEMP_UNWRITABLE`.
+ */
 export class SessionFolder {
-  readonly path = mkdtempSync(join(tmpdir(), `${PREFIX}${process.pid}-`))
+  readonly path = makeTempFolder(`${PREFIX}${process.pid}-${NAMESPACE}-`)
   #tokens = 0
 
   constructor() {
@@ -24,7 +31,7 @@ export class SessionFolder {
     process.once('exit', () => {
       for (const folder of openFolders) folder.remove()
     })
-    removeAbandoned(tmpdir()).catch(() => undefined)
+    removeAbandoned(dirname(this.path)).catch(() => undefined)
   }
 
   newTokenName(): string {
@@ -44,7 +51,11 @@ export class SessionFolder {
   /** @returns the file's path */
   write(name: string, content: string | Uint8Array): string {
     const path = join(this.path, name)
-    writeFileSync(path, content, { mode: 0o600 })
+    try {
+      writeFileSync(path, content, { mode: 0o600 })
+    } catch (error) {
+      throw tempUnwritable(error)
+    }
     return path
   }
 
@@ -58,16 +69,17 @@ export class SessionFolder {
   }
 }
 
-/** Removes the old folders of processes that were killed. */
+/** Removes the folders of processes that were killed. */
 export const removeAbandoned = async (parent: string): Promise<void> => {
   for (const name of await readdir(parent)) {
-    const pid = name.startsWith(PREFIX) ? Number.parseInt(name.slice(PREFIX.length), 10) : Number.NaN
-    if (Number.isNaN(pid) || isRunning(pid)) continue
-    await removeIfOld(join(parent, name)).catch(() => undefined)
+    const [pid, namespace] = name.startsWith(PREFIX) ? name.slice(PREFIX.length).split('-') : []
+    if (!/^\d+$/.test(pid ?? '') || isRunning(Number(pid))) continue
+    const path = join(parent, name)
+    try {
+      const isAbandoned = namespace === NAMESPACE || Date.now() - (await stat(path)).mtimeMs > ABANDONED_AFTER_MS
+      if (isAbandoned) await rm(path, { recursive: true, force: true })
+    } catch {
+      // It belongs to another account, or another run has removed it.
+    }
   }
-}
-
-const removeIfOld = async (path: string): Promise<void> => {
-  const { mtimeMs } = await stat(path)
-  if (Date.now() - mtimeMs > ABANDONED_AFTER_MS) await rm(path, { recursive: true, force: true })
 }

@@ -28,6 +28,8 @@ const TRANSCRIPT_COLUMNS = 200
 const TICK_MS = 250
 /** If a tick takes this long, this process was frozen (SIGSTOP, `docker pause`), and that time isn't the HSM's. */
 const FROZEN_MS = 1_000
+/** What `sudo`, `su` and `ssh` ask before they start a program. lockstep has no answer to any of it. */
+const WRAPPER_QUESTION = /(?:\bpass(?:word|phrase)(?: for .*)?:|\(yes\/no.*\)\?) ?$/i
 
 /**
  * Waits for a prompt, types one line and waits for the next prompt. There is no type-ahead, because a utility reads
@@ -38,6 +40,7 @@ export class TerminalDriver<Name extends string> {
   readonly ended: Promise<number>
   readonly #redactor = new Redactor()
   #earlier = ''
+  #hasInput = false
   #output: Output<Name>
   #exitCode: number | null = null
   #interruption: Error | null = null
@@ -65,6 +68,16 @@ export class TerminalDriver<Name extends string> {
     return this.#exitCode !== null
   }
 
+  /** Null while the program runs. */
+  get exitCode(): number | null {
+    return this.#exitCode
+  }
+
+  /** Whether a wrapper waits for an answer before it starts the program. */
+  get isAsking(): boolean {
+    return !this.#hasInput && WRAPPER_QUESTION.test(this.#output.lastLine)
+  }
+
   /** The prompt that the program waits at. Null while it works. */
   prompt(): Name | null {
     return this.#output.reply()?.prompt ?? null
@@ -89,6 +102,7 @@ export class TerminalDriver<Name extends string> {
   }
 
   send(input: Input): void {
+    this.#hasInput = true
     if (input.hidden) this.#redactor.add(input.line)
     this.#earlier = `${this.#earlier}${this.lastOutput()}`.slice(-MAX_TRANSCRIPT)
     this.#output = new Output(this.syntax, input)
@@ -123,12 +137,12 @@ export class TerminalDriver<Name extends string> {
     this.#wake?.()
   }
 
-  /** Types `goodbye` and waits for the program to end. Kills it after `patienceMs`, or at once without a goodbye. */
-  async close(goodbye: string | null, patienceMs: number): Promise<void> {
+  /** Types `quit` and waits for the program to end. Kills it after `timeoutMs`, or at once if `quit` is null. */
+  async close(quit: string | null, timeoutMs: number): Promise<void> {
     if (this.hasEnded) return
-    if (goodbye === null) this.terminal.kill()
-    else this.send({ line: goodbye })
-    const timer = setTimeout(() => this.terminal.kill(), patienceMs)
+    if (quit === null) this.terminal.kill()
+    else this.send({ line: quit })
+    const timer = setTimeout(() => this.terminal.kill(), timeoutMs)
     await this.ended
     clearTimeout(timer)
   }
@@ -145,9 +159,10 @@ export class TerminalDriver<Name extends string> {
 
   #replyAt(prompts: readonly Name[]): Reply<Name> | null {
     if (this.#interruption !== null) throw this.#interruption
-    if (this.#output.isTooLong) throw new NoPrompt('endless', 'the utility printed more than any answer takes')
+    if (this.#output.isTooLong) throw new NoPrompt('endless', 'the utility printed too much output')
     const reply = this.#output.reply()
     if (reply === null && this.hasEnded) throw new NoPrompt('ended', `the utility ended (exit ${this.#exitCode})`)
+    if (this.isAsking) throw new NoPrompt('unexpected-prompt', 'the utility asked a question before it started')
     if (reply === null || prompts.includes(reply.prompt)) return reply
     throw new NoPrompt('unexpected-prompt', `the utility asked for something unexpected (${reply.prompt})`)
   }

@@ -1,6 +1,11 @@
 import { randomBytes } from 'node:crypto'
 import { spawn } from '@lydell/node-pty'
-import { killGroup, type Program } from './program.js'
+
+/** An executable file, and the whole environment that it gets. */
+export interface Program {
+  readonly path: string
+  readonly env: Readonly<Record<string, string>>
+}
 
 /** A program in a pseudo-terminal. Its output arrives in arbitrary pieces. */
 export interface Terminal {
@@ -52,10 +57,22 @@ export const startInTerminal = ({ path, env }: Program, { args, cwd, ignoredSign
   }
 }
 
+/** Kills a process with its group, or alone if it doesn't lead one yet. */
+const killGroup = (pid: number): void => {
+  for (const target of [-pid, pid]) {
+    try {
+      process.kill(target, 'SIGKILL')
+      return
+    } catch {
+      // There is no such group or process.
+    }
+  }
+}
+
 /** Begins and ends a mark. No utility prints it. */
 const EDGE = '\x1e'
 
-/** Carries a program's exit code in its terminal's output. A random number tells it from what the program prints. */
+/** Carries a program's exit code in its terminal's output. A random number keeps the program from printing one. */
 export class EndMark {
   /** The shell command that prints the mark. */
   readonly command: string

@@ -1,6 +1,7 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
+import { nextSteps } from '../../../src/cli/error-report.js'
 import { requireFixedConfig } from '../../../src/hsm/cloudhsm-cli/fixed-config.js'
 import type { Target } from '../../../src/hsm/target.js'
 import { operatorErrorOf } from '../../helpers/errors.js'
@@ -26,9 +27,9 @@ test('a fixed client config may list either address of an HSM, and a skipped HSM
 test.each([
   [[], `lacks 10.1.0.2 of ${A}`, `lockstep config generate --source us-east-1/${A} --out `],
   [[OWN, OTHER], `has more addresses in ${A} than AWS lists (10.1.0.9)`, 'lockstep config generate'],
-  [[{ ...OWN, enable: false }], 'disables 10.1.0.2', 'write "enable": true'],
+  [[{ ...OWN, enable: false }], 'disables 10.1.0.2', '"enable": true'],
 ])('a fixed client config with %j is refused: it %s', async (servers, problem, advice) => {
   const error = await operatorErrorOf(() => check(servers))
   expect(error.message).toContain(`which ${problem}`)
-  expect(error.next[0]).toContain(advice)
+  expect(nextSteps(error.next).map(({ text, command }) => command ?? text)[0]).toContain(advice)
 })

@@ -5,7 +5,7 @@ import { A, APP, DONE, failureOf, idsOf, lastHsm, NEW, OLD, SEND, startFleet } f
 
 afterAll(playUtilities())
 
-/** The simulated program gives up on a silent HSM after this time, and continues without it. */
+/** The simulated program stops waiting for a silent HSM after this time, and continues without it. */
 const IMPATIENT = { behaviour: { cliTimeoutMs: 500 } }
 
 const skippingLast = (target: Target): Target => ({

@@ -10,7 +10,7 @@ const LIMITS = { silenceMs: 6_000, replyMs: 12_000 }
 beforeEach(() => void jest.useFakeTimers())
 afterEach(() => void jest.useRealTimers())
 
-/** A driver with a program that prints what the test says. */
+/** A driver with a program that the test controls. */
 const startTalk = () => {
   const onOutput = jest.fn<(listener: (piece: string) => void) => void>()
   const terminal = { type: jest.fn(), kill: jest.fn(), onExit: jest.fn(), onOutput }
@@ -21,7 +21,7 @@ const startTalk = () => {
 test.each([
   ['only logs', LOG_LINE, 'silent'],
   ['prints without end', 'retrying\r\n', 'endless'],
-])('a program that %s is given up', async (_, line, kind) => {
+])('a program that %s times out', async (_, line, kind) => {
   const { driver, print } = startTalk()
   setInterval(() => print(line), 100)
   const broken = driver.expect(['command'], LIMITS).catch((error: unknown) => error)
@@ -39,7 +39,7 @@ test("time in which this process was frozen doesn't count as silence", async () 
   expect((await reply).prompt).toBe('command')
 })
 
-test('a line without end is given up at once', async () => {
+test('a line without end ends the wait at once', async () => {
   const { driver, print } = startTalk()
   print('x'.repeat(70_000))
   await expect(driver.expect(['command'], LIMITS)).rejects.toMatchObject({ kind: 'endless' })
