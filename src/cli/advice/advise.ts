@@ -1,11 +1,12 @@
 import { EXIT, type ExitCode } from '../../common/errors.js'
+import { groupBy } from '../../common/group-by.js'
+import type { Where } from '../../hsm/target.js'
 import type { Problem } from '../../rotation/problem.js'
 import type { Summary } from '../../rotation/summary.js'
-import type { ErrorReport } from '../error-report.js'
+import type { ErrorReport, NextStep } from '../error-report.js'
 import type { CommandLine } from './command-line.js'
 import { RUN_ROWS } from './run-rows.js'
 import { type Row, type Rows, Situation, step } from './situation.js'
-import { skipStep } from './skip.js'
 import { TARGET_ROWS } from './target-rows.js'
 import { ADMIN_ROWS, USER_ROWS } from './user-rows.js'
 
@@ -24,16 +25,16 @@ export interface RotationDocument extends Omit<Summary, 'problems'> {
   readonly error: ErrorReport | null
 }
 
-/** How many further targets a message names. */
-const MORE_TARGETS = 5
-
 const rowOf = (problem: Problem) => ADVICE[problem.code] as Row<Problem>
 
-/** What to say about a rotation's first problem, and what to do next. Null if it has none. */
-export const advise = (summary: Summary, line: CommandLine): Advice | null => {
+/**
+ * The message and the next commands for a rotation's first problem. Null if it has none.
+ * @param verbose false omits the details, and what the lines of the clusters show
+ */
+export const advise = (summary: Summary, line: CommandLine, verbose = true): Advice | null => {
   const [problem] = summary.problems
   if (problem === undefined) return null
-  return { ...explain(problem, new Situation(summary, line)), exitCode: exitCodeOf(summary) }
+  return { ...explain(problem, new Situation(summary, line), verbose), exitCode: exitCodeOf(summary) }
 }
 
 /** The same for a `ProblemError` outside a rotation. */
@@ -64,23 +65,25 @@ const exitCodeOfProblem = (problem: Problem, isOpen: boolean): ExitCode => {
 export const headlineOf = (problem: Problem): string =>
   rowOf(problem).message(problem, new Situation(null, { command: '', family: null, flags: [] }))[0]
 
-const explain = (problem: Problem, situation: Situation): ErrorReport => {
+const explain = (problem: Problem, situation: Situation, verbose = true): ErrorReport => {
   const { summary } = situation
   const row = rowOf(problem)
   const obstacles = (row.skip ? (summary?.problems ?? []) : [])
     .filter((other) => 'where' in other)
     .filter(({ code }) => code === problem.code || code in TARGET_ROWS)
   const [headline, ...sentences] = row.message(problem, situation)
-  const others = [...new Set(obstacles.map(headlineOf))].filter((other) => other !== headline)
-  const also = others.slice(0, MORE_TARGETS).map((other) => `Also: ${other}`)
-  if (others.length > MORE_TARGETS) also.push(`And ${others.length - MORE_TARGETS} more.`)
+  const details = verbose ? (row.details?.(problem) ?? []) : []
+  const unshown = obstacles.filter((other) => verbose || !situation.hasBegun || !isShownAsSilent(other))
+  const others = [...new Set(unshown.map(headlineOf))].filter((other) => other !== headline)
 
   const offersRollback = row.rollback !== false && situation.offersRollback
   const restoresNothing = summary?.repeat || summary?.rollback.reason === 'nothing-written'
   const rollbackText = restoresNothing ? 'Or cancel the rotation' : 'Or restore the old password everywhere'
   return {
     code: problem.code === 'EXTERNAL' ? problem.cause.code : problem.code,
-    message: [headline, ...sentences, ...also].filter((line) => line !== '').join('\n'),
+    message: [headline, ...sentences, ...details, ...formatOthers(others, verbose ? 5 : 1)]
+      .filter((line) => line !== '')
+      .join('\n'),
     next: [
       situation.lacksAdmin && step('Add --admin and --admin-password to these commands.'),
       ...row.next(problem, situation),
@@ -88,4 +91,52 @@ const explain = (problem: Problem, situation: Situation): ErrorReport => {
       offersRollback && step(rollbackText, situation.onRotation('rotate rollback')),
     ].filter((next) => next !== false),
   }
+}
+
+const isShownAsSilent = ({ code, where }: Obstacle): boolean =>
+  (code === 'HSM_UNREACHABLE' || code === 'HSM_NOT_RESPONDING') && where.hsmIds.length > 0
+
+const formatOthers = (headlines: readonly string[], shown: number): readonly string[] => [
+  ...headlines.slice(0, shown).map((headline) => `Also: ${headline}`),
+  headlines.length > shown ? `And ${headlines.length - shown} more.` : '',
+]
+
+interface Obstacle {
+  readonly code: string
+  readonly where: Where
+}
+
+/** One command that continues without all of these targets. False if no HSM would be left to change. */
+const skipStep = (obstacles: readonly Obstacle[], situation: Situation): NextStep | false => {
+  const { summary, retryCommand } = situation
+  if (summary === null) return false
+  const byCluster = groupBy(obstacles, ({ where }) => where.clusterId)
+  const isUnusable = ({ clusterId }: Pick<Where, 'clusterId'>) =>
+    hasNoHsmLeft(summary, clusterId, byCluster.get(clusterId) ?? [])
+  // Without a rollback, skipping everything is the only way to end an open rotation.
+  const mustKeepOne = !situation.hasBegun || (retryCommand !== 'rotate rollback' && summary.rollback.possible !== false)
+  if (mustKeepOne && summary.clusters.every(isUnusable)) return false
+
+  const values = new Set(
+    obstacles.flatMap(({ where }): readonly string[] => {
+      const isSilent = obstacles.some((other) => {
+        return other.code === 'REGION_NOT_RESPONDING' && other.where.region === where.region
+      })
+      if (isSilent && summary.clusters.filter(({ region }) => region === where.region).every(isUnusable)) {
+        return [where.region]
+      }
+      return isUnusable(where) ? [where.clusterId] : where.hsmIds
+    }),
+  )
+  const skip = [...new Set([...situation.typed('skip'), ...values])]
+  return step(`Or continue without ${values.size === 1 ? 'it' : 'them'}`, situation.retry({ skip }))
+}
+
+/** Whether every HSM of a cluster has a problem or is already skipped. */
+const hasNoHsmLeft = (summary: Summary, clusterId: Where['clusterId'], obstacles: readonly Obstacle[]): boolean => {
+  const skipped = summary.skipped.filter((skip) => skip.clusterId === clusterId).map(({ hsmId }) => hsmId)
+  if (skipped.includes(null) || obstacles.some(({ where }) => where.hsmIds.length === 0)) return true
+  const unusable = new Set([...skipped, ...obstacles.flatMap(({ where }) => where.hsmIds)])
+  const hsmIds = summary.hsmUsers.flatMap((row) => (row.clusterId === clusterId ? row.hsmIds : []))
+  return hsmIds.length > 0 && hsmIds.every((hsmId) => unusable.has(hsmId))
 }

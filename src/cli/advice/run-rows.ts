@@ -6,6 +6,7 @@ import type { Owner } from '../../rotation/owner.js'
 import type { RunProblem } from '../../rotation/problem.js'
 import type { Summary } from '../../rotation/summary.js'
 import { nextSteps } from '../error-report.js'
+import { formatTime } from '../progress/notices.js'
 import { formatCommand } from './command-line.js'
 import { type Rows, type Situation, step } from './situation.js'
 
@@ -18,8 +19,8 @@ const chooseNewPassword = (situation: Situation) => [
   step('Or enter one', situation.retry({ 'new-password': 'prompt' })),
 ]
 
-/** After a rollback, only those skipped HSMs are behind that the rotation may have changed. */
-const isAnyBehind = ({ outcome, hsmUsers }: Summary): boolean =>
+/** After a rollback, a skipped HSM must catch up only if the rotation may have changed it. */
+const mustCatchUp = ({ outcome, hsmUsers }: Summary): boolean =>
   outcome === 'completed' || hsmUsers.some(({ state }) => state === 'new' || state === 'unknown')
 
 /** The run as a whole can't begin or continue, or has ended with issues. */
@@ -70,18 +71,23 @@ export const RUN_ROWS: Rows<RunProblem> = {
   },
   DECLINED: {
     meaning: 'You answered no',
-    message: () => ['you declined'],
-    next: (_, situation) => [step('To be asked again', situation.retryReplacing())],
+    message: () => ['you answered no'],
+    next: (_, situation) => [step('Try again', situation.retryReplacing())],
   },
   INTERRUPTED: {
     meaning: 'Ctrl-C, SIGTERM or SIGHUP stopped the run; the exit code is 130 if nothing changed',
-    message: () => ['interrupted'],
+    message: () => ['interrupted by Ctrl-C or a signal'],
     next: (_, situation) => [step(situation.hasBegun ? 'Continue' : 'Start again', situation.retryReplacing())],
   },
   NO_ROTATION: {
     meaning: 'Neither the journal directory nor the store has the rotation',
-    message: () => ['no rotation found', 'If it ran on another host, add the name of its family, or its --store.'],
-    next: () => [step("See this host's rotations", 'lockstep rotate list')],
+    message: () => ['no rotation found'],
+    next: (_, situation) => [
+      situation.line.family === null && situation.typed('store').length === 0
+        ? step('If it ran on another host, add the name of its family, or its --store.')
+        : situation.typed('rotation').length === 0 && step('If another host rolled it back, add --rotation ID.'),
+      step("List this host's rotations", 'lockstep rotate list'),
+    ],
   },
   OLD_PASSWORD_UNKNOWN: {
     meaning: "The store doesn't have the old password, and neither `--current-password` nor `--no-rollback` is given",
@@ -149,7 +155,7 @@ export const RUN_ROWS: Rows<RunProblem> = {
     rollback: false,
     message: ({ owner }) => [
       `${formatOwner(owner)} may still be running`,
-      `It has had the rotation since ${owner.since}.`,
+      `It has had the rotation since ${formatTime(owner.since)}.`,
     ],
     next: (_, situation) => [
       step('If it has stopped, take over', situation.retryReplacing({ yes: true })),
@@ -182,15 +188,15 @@ export const RUN_ROWS: Rows<RunProblem> = {
     meaning: '`--before-change` or `--after-change` failed',
     message: ({ hook, detail, isMissing }) =>
       isMissing
-        ? ['the --after-change command failed earlier, and this run has none', detail]
-        : [`the --${hook} command failed`, detail],
+        ? ["the --after-change command failed earlier, and this run doesn't have it"]
+        : [`the --${hook} command failed (${detail})`],
     next: ({ hook, isMissing }, situation) =>
       isMissing
         ? [
-            step('Add the same --after-change again.'),
+            step('Resume with the same --after-change as before.'),
             step('Or, if you have done its work by hand', situation.retry({ 'after-change': 'true' })),
           ]
-        : [step(`Fix it, then run${hook === 'after-change' ? ' only that command again' : ''}`, situation.retry())],
+        : [step(hook === 'after-change' ? 'Fix it, then run it again' : 'Fix it, then continue', situation.retry())],
   },
   CANNOT_ROLL_BACK: {
     meaning: "HSMs may have changed, and the old password isn't known",
@@ -199,12 +205,12 @@ export const RUN_ROWS: Rows<RunProblem> = {
     next: retry('Finish the rotation'),
   },
   ROLLBACK_TOO_LATE: {
-    meaning: 'The new password had already become current',
-    message: () => ["too late to roll back: the new password is already the store's current one"],
+    meaning: 'A rollback came after the new password had become current',
+    message: () => ["can't roll back, because the new password is current"],
     next: ({ versions }, situation) => {
       if (situation.summary?.outcome === 'paused') return [step('Finish the rotation first', situation.retry())]
       const users = Object.keys(versions) as UserKey[]
-      // What was skipped may still be down, and still has the old password.
+      // Skipped HSMs may still be down, and they have the old password.
       const skip = (situation.summary?.skipped ?? []).map(({ clusterId, hsmId }) => hsmId ?? clusterId)
       if (users.length === 0) {
         return [step('Enter the old password for a new rotation', situation.startAgain('prompt', { skip }))]
@@ -219,15 +225,12 @@ export const RUN_ROWS: Rows<RunProblem> = {
     meaning: 'The rotation has ended without some HSMs',
     message: (_, { summary }) => {
       const skipped = (summary?.skipped ?? []).map(({ clusterId, hsmId }) => hsmId ?? clusterId)
-      return [
-        `skipped ${cutShort(skipped, ', ', 2)}`,
-        summary !== null && isAnyBehind(summary) ? 'Skipped HSMs may have another password.' : '',
-      ]
+      return [`skipped ${cutShort(skipped, ', ', 1)}`]
     },
     next: (_, situation) => [
       situation.summary !== null &&
-        isAnyBehind(situation.summary) &&
-        step('Catch up when they are back', situation.startAgain('current')),
+        mustCatchUp(situation.summary) &&
+        step('When the skipped HSMs are back, catch up', situation.startAgain('current')),
     ],
   },
   RECORD_MISSING: {
@@ -246,7 +249,7 @@ export const RUN_ROWS: Rows<RunProblem> = {
     meaning: "The journal doesn't match the checkpoint in the store",
     message: () => [
       "the journal doesn't match the checkpoint in the store",
-      "It was modified or damaged, so don't rely on what it says. Resume and rollback don't read it.",
+      "It was modified or damaged, so don't rely on what it says. Resume and rollback don't need it.",
     ],
     next: (_, situation) => [situation.summary?.outcome === 'paused' && step('Continue', situation.retry())],
   },

@@ -18,6 +18,8 @@ export interface Row<P> {
   readonly rollback?: false
   /** A fragment of at most 80 characters, then whole sentences. Empty lines are dropped. */
   message(problem: P, situation: Situation): readonly [headline: string, ...sentences: string[]]
+  /** More lines for `--verbose` and JSON. */
+  details?(problem: P): readonly string[]
   next(problem: P, situation: Situation): readonly (NextStep | false)[]
 }
 
@@ -25,6 +27,9 @@ export interface Row<P> {
 export type Rows<P extends Problem> = { readonly [Code in P['code']]: Row<P & { readonly code: Code }> }
 
 export const step = (text: string, command: string | null = null): NextStep => ({ text, command })
+
+/** A line with the words of AWS, a utility or a signer. */
+export const reason = (detail: string): string => detail && `Reason: ${detail}`
 
 const ONE_RUN = { 'new-password': false, 'dry-run': false, 'retry-admin': false }
 
@@ -41,7 +46,7 @@ export class Situation {
     return this.summary !== null && this.summary.outcome !== 'refused' && this.summary.outcome !== 'planned'
   }
 
-  /** The command that continues. A rollback that stopped before it turned the record is still a rollback. */
+  /** The command that continues. A rollback that stopped before it changed the record's direction is still a rollback. */
   get retryCommand(): string {
     const { summary, line } = this
     if (summary === null) return line.command
@@ -50,7 +55,7 @@ export class Situation {
     return goesBack && summary.rollback.possible !== false ? 'rotate rollback' : 'rotate resume'
   }
 
-  /** Whether a rollback is another way out. */
+  /** Whether to advise a rollback as an alternative. */
   get offersRollback(): boolean {
     const { summary } = this
     const isOpen = summary?.outcome === 'paused' || summary?.outcome === 'running'

@@ -2,7 +2,7 @@ import { cutShort } from '../../common/text.js'
 import type { Where } from '../../hsm/target.js'
 import { formatWhere } from '../../hsm/target.js'
 import type { TargetProblem } from '../../rotation/problem.js'
-import { type Rows, type Situation, step } from './situation.js'
+import { type Rows, reason, type Situation, step } from './situation.js'
 
 const formatHsms = ({ region, clusterId, hsmIds }: Where): string =>
   `${hsmIds.length === 0 ? `an HSM of ${clusterId}` : cutShort(hsmIds, ', ', 1)} (${region})`
@@ -16,7 +16,7 @@ export const TARGET_ROWS: Rows<TargetProblem> = {
   REGION_NOT_RESPONDING: {
     meaning: "AWS didn't list the clusters of a Region",
     skip: true,
-    message: ({ where, detail }) => [`can't get the list of HSMs from AWS in ${where.region}`, detail],
+    message: ({ where, detail }) => [`can't get the list of HSMs from AWS in ${where.region}`, reason(detail)],
     next: retryWhen('when the Region is back'),
   },
   CLUSTER_NOT_FOUND: {
@@ -43,7 +43,7 @@ export const TARGET_ROWS: Rows<TargetProblem> = {
   HSM_UNREACHABLE: {
     meaning: "The utility can't connect to an HSM",
     skip: true,
-    // The detail says the same with addresses, which fit into the line for one HSM only.
+    // The detail adds the addresses, which fit in the line only for one HSM.
     message: ({ where, detail }) => [
       where.hsmIds.length === 1 && detail !== '' ? detail : `can't reach ${formatHsms(where)}`,
     ],
@@ -52,29 +52,28 @@ export const TARGET_ROWS: Rows<TargetProblem> = {
   HSM_NOT_RESPONDING: {
     meaning: "An HSM didn't answer within `--response-timeout`",
     skip: true,
-    message: ({ where, detail }) => [`no answer from ${formatHsms(where)}`, detail],
+    message: ({ where, detail }) => [`no answer from ${formatHsms(where)}`, reason(detail)],
     next: retryWhen('when the HSM is back'),
   },
   HSM_BUSY: {
     meaning: 'An HSM stayed busy through all retries',
     skip: true,
-    message: ({ where, detail }) => [`${formatWhere(where)} is too busy`, detail],
+    message: ({ where }) => [`${formatWhere(where)} is too busy`],
+    details: ({ detail }) => [reason(detail)],
     next: retryWhen('when it has less load'),
   },
   HSMS_CHANGED: {
     meaning: "The HSMs that answer aren't those that AWS lists",
     skip: true,
-    message: ({ where, detail }) => [`the HSMs of ${where.clusterId} (${where.region}) don't match AWS's list`, detail],
+    message: ({ where }) => [`the HSMs of ${where.clusterId} (${where.region}) don't match AWS's list`],
+    details: ({ detail }) => [reason(detail)],
     next: retryWhen('when AWS has finished changing the cluster'),
   },
   UTILITY_FAILED: {
     meaning: "AWS's utility printed something unexpected",
     skip: true,
-    message: ({ where, detail, transcript }) => [
-      `AWS's utility failed on ${formatWhere(where)}`,
-      detail,
-      ...transcript.split('\n').map((line) => line && `  | ${line}`),
-    ],
-    next: retryWhen('when the cause is fixed'),
+    message: ({ where, detail }) => [`AWS's utility failed on ${formatWhere(where)}`, reason(detail)],
+    details: ({ transcript }) => transcript.split('\n').map((line) => line && `  | ${line}`),
+    next: retryWhen("when that is fixed (--verbose shows the utility's output)"),
   },
 }

@@ -2,7 +2,8 @@ import { counted } from '../../common/text.js'
 import { formatWhere } from '../../hsm/target.js'
 import type { AdminProblem, UserProblem } from '../../rotation/problem.js'
 import type { NextStep } from '../error-report.js'
-import { type Rows, type Situation, step } from './situation.js'
+import { formatTime } from '../progress/notices.js'
+import { type Rows, reason, type Situation, step } from './situation.js'
 
 const NOT_ROTATABLE = {
   admin: 'It is the admin who makes the change. Use another --admin.',
@@ -11,7 +12,7 @@ const NOT_ROTATABLE = {
   'quorum-key': 'It has a quorum key, which a password change would remove.',
 }
 
-/** Ways past an old password that preflight can't verify. Setting a password also unlocks the user. */
+/** The advice if the old password can't be verified. Setting a password also unlocks the user. */
 const withoutOldPassword = (
   situation: Situation,
   isTyped = situation.typed('current-password').length > 0,
@@ -28,9 +29,9 @@ const withoutOldPassword = (
   ]
 }
 
-const thenRetry = (text: string, situation: Situation) => [
-  step(text),
-  step('Then run this, with that change', situation.retry()),
+/** For flags whose values only the operator knows. */
+const addFlags = (flags: string, situation: Situation) => [
+  step(`Add ${flags} to lockstep.yaml or to this command`, situation.retry()),
 ]
 
 /** The admin can't log in, or lacks approvals. */
@@ -39,13 +40,12 @@ export const ADMIN_ROWS: Rows<AdminProblem> = {
     meaning: '`--admin` names no admin of the cluster',
     skip: true,
     message: ({ admin, where }) => [`${formatWhere(where)} has no admin "${admin}"`],
-    next: ({ where }, situation) => thenRetry(`Name its admin with --admin ${where.clusterId}=NAME.`, situation),
+    next: ({ where }, situation) => addFlags(`--admin ${where.clusterId}=NAME`, situation),
   },
   ADMIN_NEEDS_MFA: {
     meaning: 'The admin has MFA, and `--admin-mfa` is missing',
     message: ({ admin, where }) => [`admin "${admin}" needs MFA on ${formatWhere(where)}`],
-    next: (_, situation) =>
-      thenRetry('Name a signer with --admin-mfa dir:DIR and --approver-key NAME=FILE.', situation),
+    next: (_, situation) => addFlags('--admin-mfa dir:DIR and --approver-key NAME=FILE', situation),
   },
   ADMIN_LOGIN_FAILED: {
     meaning: "The admin's password was rejected, now or in an earlier run",
@@ -53,7 +53,7 @@ export const ADMIN_ROWS: Rows<AdminProblem> = {
       at === null
         ? `${formatWhere(where)} rejected the login of admin "${admin}"`
         : `the last login of admin "${admin}" to ${formatWhere(where)} failed`,
-      at === null ? '' : `That was at ${at}.`,
+      at === null ? '' : `It failed at ${formatTime(at)}.`,
       "lockstep won't retry by itself, because failed logins lock the admin.",
     ],
     next: (_, situation) => [step('Check the password, then run', situation.retry({ 'retry-admin': true }))],
@@ -82,12 +82,11 @@ export const ADMIN_ROWS: Rows<AdminProblem> = {
       `${formatWhere(where)} needs the approval of ${needed} admins`,
       approvers.length === 0 ? 'No approver is available.' : `Available approvers: ${approvers.join(', ')}.`,
     ],
-    next: (_, situation) =>
-      thenRetry('Name each with --approver NAME=dir:DIR and --approver-key NAME=FILE.', situation),
+    next: (_, situation) => addFlags('--approver NAME=dir:DIR and --approver-key NAME=FILE for each', situation),
   },
   NOT_APPROVED: {
     meaning: "Signatures didn't arrive in time, or the HSMs rejected them",
-    message: ({ where, detail }) => [`signatures are missing for ${formatWhere(where)}`, detail],
+    message: ({ where, detail }) => [`signatures are missing for ${formatWhere(where)}`, reason(detail)],
     next: (_, situation) => [step('Request them again', situation.retry())],
   },
 }
@@ -100,12 +99,12 @@ export const USER_ROWS: Rows<UserProblem> = {
       `no HSM has the user ${user}`,
       similar.length === 0 ? '' : `Did you mean ${similar.join(' or ')}?`,
     ],
-    next: (_, situation) => [step('See which users there are', situation.onClusters('users list'))],
+    next: (_, situation) => [step('List the users', situation.onClusters('users list'))],
   },
   USER_NOT_ROTATABLE: {
     meaning: 'The user is the working admin, belongs to AWS, or has a quorum key',
-    message: ({ user, reason }) => [`lockstep can't rotate ${user}`, NOT_ROTATABLE[reason]],
-    next: ({ user }, situation) => thenRetry(`Remove ${user} from --user or lockstep.yaml.`, situation),
+    message: (problem) => [`lockstep can't rotate ${problem.user}`, NOT_ROTATABLE[problem.reason]],
+    next: ({ user }, situation) => [step(`Remove ${user} from lockstep.yaml or from this command`, situation.retry())],
   },
   USER_MISSING: {
     meaning: "Some HSMs don't have the user",
@@ -120,7 +119,7 @@ export const USER_ROWS: Rows<UserProblem> = {
   USER_NEEDS_MFA: {
     meaning: 'The user has MFA, and `--user-mfa` is missing',
     message: ({ user, where }) => [`${user} needs MFA on ${formatWhere(where)}`],
-    next: ({ user }, situation) => thenRetry(`Name a signer with --user-mfa ${user}=SIGNER.`, situation),
+    next: ({ user }, situation) => addFlags(`--user-mfa ${user}=SIGNER`, situation),
   },
   USER_LOGGED_IN: {
     meaning: 'An application is logged in as the user',
@@ -171,9 +170,9 @@ export const USER_ROWS: Rows<UserProblem> = {
   CHANGE_FAILED: {
     meaning: 'An HSM refused or failed the change',
     skip: true,
-    message: ({ user, where, detail }) => [`can't change ${user} on ${formatWhere(where)}`, detail],
+    message: ({ user, where, detail }) => [`can't change ${user} on ${formatWhere(where)}`, reason(detail)],
     next: ({ user }, situation) => [
-      step('Stop any application that is logged in as this user, then try again', situation.retry()),
+      step('Stop any application that is logged in as this user, then run', situation.retry()),
       situation.retryCommand === 'rotate resume' &&
         situation.summary?.direction === 'forward' &&
         step(

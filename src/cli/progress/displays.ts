@@ -1,3 +1,4 @@
+import { counted } from '../../common/text.js'
 import { type Frame, LiveList } from '../../host/terminal/live-list.js'
 import { marks } from '../../host/terminal/look.js'
 import { printable } from '../../host/terminal/printable.js'
@@ -12,13 +13,13 @@ export interface Display {
   say(text: string): void
   /** Frees the terminal until the next entry. */
   pause(): Promise<void>
-  /** The same at once, for a program that is about to exit. */
+  /** Like `pause`, but at once, for a program that is about to exit. */
   release(): void
 }
 
 const TITLES: Readonly<Record<RotationStep, string>> = {
   preflight: 'Checks',
-  store: 'New password',
+  store: 'Store',
   source: 'Source',
   canary: 'Canary',
   rollout: 'Rollout',
@@ -33,16 +34,17 @@ const CHANGING: readonly RotationStep[] = ['source', 'canary', 'rollout', 'rollb
 export const plainDisplay = (write: (text: string) => void, now = () => new Date()): Display => {
   const progress = new Progress()
   const print = (at: string, step: string, text: string) => {
-    for (const line of text.split('\n')) write(`${formatTime(at)} ${step.padEnd(10)} ${line}`)
+    for (const line of text.split('\n'))
+      write(`${formatTime(at)} ${step.padEnd(10)} ${line.replace(/(?<=\S) {2,}/g, ' ')}`)
   }
   return {
     onEvent: (entry, state) => {
-      for (const news of progress.onEvent(entry, state)) {
-        const isRepeated = news.kind === 'step' && news.succeeded && CHANGING.includes(news.step)
-        if (!isRepeated) print(entry.at, news.step, news.text)
+      for (const line of progress.onEvent(entry, state)) {
+        const isRepeated = line.kind === 'step' && line.succeeded && CHANGING.includes(line.step)
+        if (!isRepeated) print(entry.at, line.step, line.text)
       }
     },
-    say: (text) => (progress.work === null ? write(text) : print(now().toISOString(), progress.work.step, text)),
+    say: (text) => (progress.current === null ? write(text) : print(now().toISOString(), progress.current.step, text)),
     pause: async () => {},
     release: () => {},
   }
@@ -57,14 +59,14 @@ export const terminalDisplay = (write: (text: string) => void): Display => {
   return {
     onEvent: (entry, state) => {
       if (entry.event.type === 'run') startedAt = Date.parse(entry.at)
-      const before = isPaused ? null : progress.work
+      const before = isPaused ? null : progress.current
       isPaused = false
-      for (const news of progress.onEvent(entry, state)) {
-        if (news.kind === 'notice') list.print(news.text.replace(/^/gm, '  '))
-        if (news.kind === 'step')
-          list.print(`${marks()[news.succeeded ? 'ok' : 'failed']} ${line(news.step, news.text)}`)
+      for (const line of progress.onEvent(entry, state)) {
+        if (line.kind === 'notice') list.print(line.text.replace(/^/gm, '  '))
+        if (line.kind === 'step')
+          list.print(`${marks()[line.succeeded ? 'ok' : 'failed']} ${titled(line.step, line.text)}`)
       }
-      if (progress.work !== before) void list.redraw()
+      if (progress.current !== before) void list.redraw()
     },
     say: (text) => list.print(text),
     pause: () => {
@@ -75,16 +77,23 @@ export const terminalDisplay = (write: (text: string) => void): Display => {
   }
 }
 
-const line = (step: RotationStep, text: string): string => `${TITLES[step].padEnd(14)}${text}`.trimEnd()
+const titled = (step: RotationStep, text: string): string => `${TITLES[step].padEnd(10)}${text}`.trimEnd()
 
-const frameOf = ({ work, state, count }: Progress, elapsedMs: number): Frame | null => {
-  if (work === null || state === null) return null
+const frameOf = ({ current, state, count }: Progress, elapsedMs: number): Frame | null => {
+  if (current === null || state === null) return null
   const steps = [...new Set<RotationStep>(['store', ...state.groups.map(({ stage }) => stage), 'finalize'])]
+  const later = steps.includes(current.step) ? steps.slice(steps.indexOf(current.step) + 1) : []
   const seconds = Math.max(0, Math.floor(elapsedMs / 1000))
   const elapsed = `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, '0')}`
   return {
-    running: printable(line(work.step, work.activity(state))),
-    waiting: steps.includes(work.step) ? steps.slice(steps.indexOf(work.step) + 1).map((step) => TITLES[step]) : [],
-    footer: work.step === 'preflight' ? elapsed : `${count}, ${elapsed}`,
+    running: printable(titled(current.step, current.activity(state))),
+    waiting: later.map((step) => titled(step, placesOf(state, step))),
+    footer: current.step === 'preflight' ? elapsed : `${count}, ${elapsed}`,
   }
+}
+
+const placesOf = ({ groups }: RotationState, step: RotationStep): string => {
+  const targets = groups.flatMap(({ stage, targets }) => (stage === step ? targets : []))
+  const regions = [...new Set(targets.map(({ region }) => region))]
+  return regions.length > 2 ? counted(regions.length, 'Region') : regions.join(', ')
 }

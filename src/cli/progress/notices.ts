@@ -8,16 +8,18 @@ const WAITS = {
   drain: 'an application is still logged in',
 }
 
+/** Without milliseconds. */
 export const formatTime = (at: string): string => at.replace(/\.\d+/, '')
 
 export const waitingFor = (where: Where, giveUpAt: Date): string =>
   `No answer yet from ${formatWhere(where)}. Giving up at ${formatTime(giveUpAt.toISOString())}`
 
+/** The line for a wait, a hook or a signature; null for other events. */
 export const noticeOf = (at: string, event: RotationEvent): string | null => {
   switch (event.type) {
     case 'wait': {
       const duration = formatDuration(Date.parse(event.until) - Date.parse(at))
-      return `Waiting ${duration}, until ${formatTime(event.until)}: ${WAITS[event.reason]}`
+      return `Waiting ${duration} (until ${formatTime(event.until)}): ${WAITS[event.reason]}`
     }
     case 'hook':
       return event.error === null ? `--${event.hook} succeeded` : `--${event.hook} failed`
@@ -26,7 +28,7 @@ export const noticeOf = (at: string, event: RotationEvent): string | null => {
       return [
         `Signing request ${event.request}: ${describeRequest(event)}`,
         ...event.folders.map((folder) => `  Folder  ${folder}`),
-        `  Code    ${event.code} (tell it to the signers yourself)`,
+        `  Code    ${event.code} (send it to the signers separately)`,
       ].join('\n')
     case 'signed':
       return `${event.by} signed request ${event.request}`

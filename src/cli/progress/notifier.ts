@@ -20,7 +20,7 @@ const BEGINNINGS = {
   rollback: ['rollback-started', 'Started the rollback'],
 } as const
 
-/** Decides what of a run is worth a message to people who don't watch it. */
+/** Turns the start, the signing requests and the end of a run into notifications. */
 export class Notifier {
   #ownsRecord = false
 
@@ -37,7 +37,7 @@ export class Notifier {
       this.#notify(beginning, `${what} of ${formatUsers(state.record.users)}`, document())
     }
     if (event.type === 'signing-requested' && event.folders.length > 0) {
-      // The code must reach the signers another way, or it would prove nothing about the request.
+      // The code must reach the signers another way, or they can't use it to verify the request.
       const { type: _type, code: _code, ...signingRequest } = event
       this.#notify('approval-needed', describeRequest(event), document(), { signingRequest })
     }

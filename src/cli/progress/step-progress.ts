@@ -4,7 +4,7 @@ import { type Where, whereOf } from '../../hsm/target.js'
 import type { RotationEvent, RotationStep } from '../../rotation/events.js'
 import type { RotationState } from '../../rotation/state.js'
 
-interface TargetWork {
+interface TargetProgress {
   readonly where: Where
   readonly verified: Set<UserKey>
   /** A write succeeded. */
@@ -15,11 +15,11 @@ interface TargetWork {
 }
 
 const nameOf = ({ region, clusterId, hsmIds }: Where): string =>
-  `${region} ${hsmIds.length === 1 ? hsmIds[0] : clusterId}`
+  `${region}  ${hsmIds.length === 1 ? hsmIds[0] : clusterId}`
 
 /** What has happened in one step of one run. */
 export class StepProgress {
-  readonly #targets = new Map<string, TargetWork>()
+  readonly #targets = new Map<string, TargetProgress>()
   #adminLoggedIn = false
   hasProblems = false
 
@@ -46,7 +46,7 @@ export class StepProgress {
       if (event.answer.kind === 'done' || event.answer.kind === 'refused') target.unclear.delete(event.user)
     } else if (event.result === 'accepted' && !target.isDone) {
       target.isDone = target.verified.add(event.user).size === state.record.users.length
-      if (target.isDone) return `${nameOf(target.where)} ${target.changed ? 'changed, ' : ''}login succeeded`
+      if (target.isDone) return `${nameOf(target.where)}  ${target.changed ? 'changed, ' : ''}login succeeded`
     }
     return null
   }
@@ -63,28 +63,27 @@ export class StepProgress {
       .filter(({ isDone, changed, unclear }) => !isDone && (changed || unclear.size > 0))
       .map(({ where, unclear }) =>
         unclear.size > 0
-          ? `${nameOf(where)} may have changed: no clear answer`
-          : `${nameOf(where)} changed, not verified`,
+          ? `${nameOf(where)}  may have changed: no clear answer`
+          : `${nameOf(where)}  changed, not verified`,
       )
   }
 
-  /** What the step is doing now. */
   activity(state: RotationState): string {
-    if (this.step === 'preflight') return `${counted(reachable(state), 'HSM')} reachable so far`
+    if (this.step === 'preflight') return `connecting, ${counted(reachable(state), 'HSM')} reachable so far`
     const [first, ...others] = [...this.#targets.values()].filter(({ isDone }) => !isDone)
     if (first === undefined) return ''
     const { length } = state.record.users
     const users = length > 1 ? ` user ${first.verified.size + 1} of ${length}` : ''
-    return `${nameOf(first.where)} changing${users}${others.length > 0 ? `, and ${others.length} more` : ''}`
+    return `${nameOf(first.where)}  changing${users}${others.length > 0 ? `, and ${others.length} more` : ''}`
   }
 
-  /** What came of the step; null if there is nothing to say. */
+  /** Null if there is nothing to report. */
   result(state: RotationState, succeeded: boolean): string | null {
     if (this.step === 'preflight') {
       if (reachable(state) === 0) return null
       const isResume = state.runs.at(-1)?.command !== 'start'
-      const goesFirst = isResume && this.hasProblems && state.stopped === null ? '; those go first' : ''
-      return `${counted(reachable(state), 'HSM')} reachable${this.#adminLoggedIn ? ', admin logged in' : goesFirst}`
+      const continues = isResume && this.hasProblems && state.stopped === null ? ', continuing with those' : ''
+      return `${counted(reachable(state), 'HSM')} reachable${this.#adminLoggedIn ? ', admin logged in' : continues}`
     }
     const done = [...this.#targets.values()].filter(({ isDone }) => isDone).map(({ where }) => where)
     const hsms = counted(new Set(done.flatMap(({ hsmIds }) => hsmIds)).size, 'HSM')
@@ -93,10 +92,10 @@ export class StepProgress {
     if (this.step === 'finalize') return state.promoted ? 'new password is current' : 'done'
     const [first, second] = done
     if (first === undefined) return 'done'
-    return `${second === undefined ? nameOf(first) : hsms}, login succeeded`
+    return `${second === undefined ? nameOf(first) : hsms}  login succeeded`
   }
 
-  #targetAt(where: Where): TargetWork {
+  #targetAt(where: Where): TargetProgress {
     const key = where.hsmIds.join()
     const known = this.#targets.get(key)
     const target = known ?? { where, verified: new Set(), changed: false, unclear: new Set(), isDone: false }

@@ -4,13 +4,16 @@ import type { RotationPorts } from '../../rotation/ports.js'
 import type { RotationState } from '../../rotation/state.js'
 import { type Summary, summarize } from '../../rotation/summary.js'
 import { type CommandLine, documentOf, exitCodeOf } from '../advice/advise.js'
+import type { StoreSettings } from '../advice/applications.js'
 import type { Output } from '../base-command.js'
 import { leaveOnInterrupt, stopOnInterrupt } from '../interrupts.js'
 import type { SomeFlagValues } from '../options/flags.js'
-import { renderRotation } from '../views/rotation.js'
+import { showRotation } from '../rotate/show-rotation.js'
 import { type Listeners, openListeners } from './listeners.js'
 
-/** A command while it works. */
+const STOPPING = `Stopping after the current command.${process.stdin.isTTY ? ' To exit now, press Ctrl-C again.' : ''}`
+
+/** What a command that runs a rotation uses to report its progress. */
 export interface Run {
   readonly line: CommandLine
   readonly listeners: Listeners
@@ -18,30 +21,20 @@ export interface Run {
   begin(): Pick<RotationPorts, 'signal' | 'onEvent'>
 }
 
-/** Prints a rotation, and sets the exit code. @returns its JSON */
-export const showRotation = (output: Output, summary: Summary, line = output.line) => {
-  process.exitCode = exitCodeOf(summary)
-  if (!output.json && summary.outcome !== 'planned') {
-    const show = summary.outcome === 'refused' ? output.note : output.log
-    show(renderRotation(summary, line))
-  }
-  return documentOf(summary, line)
-}
-
 /** Runs `work` with progress, `--events`, `--notify` and signals, and shows how it ended. */
 export const withProgress = async (
   output: Output,
-  flags: SomeFlagValues<'NOTIFICATIONS' | 'events' | 'dry-run'>,
+  flags: SomeFlagValues<'NOTIFICATIONS' | 'events' | 'dry-run'> & StoreSettings,
   work: (run: Run) => Promise<Summary>,
 ) => {
   const { line, json, note } = output
   const screen = flags.events === '-' ? { ...output, log: note } : output
   const listeners = await openListeners({ flags, line, json, note })
   let state: RotationState | null = null
-  const leave = () => leaveNow(screen, listeners, state)
+  const leave = () => exitNow(screen, flags, listeners, state)
   leaveOnInterrupt(leave)
   const begin: Run['begin'] = () => ({
-    signal: stopOnInterrupt(() => listeners.say('Stopping. To leave at once, press Ctrl-C again.'), leave),
+    signal: stopOnInterrupt(() => listeners.say(STOPPING), leave),
     onEvent: (entry, latest) => {
       state = latest
       listeners.onEvent(entry, latest)
@@ -58,10 +51,10 @@ export const withProgress = async (
   }
   if (!flags['dry-run']) noteWorkDone()
   await listeners.end(documentOf(summary, line), exitCodeOf(summary))
-  return showRotation(screen, summary)
+  return showRotation(screen, summary, flags)
 }
 
-const leaveNow = (output: Output, listeners: Listeners, state: RotationState | null): never => {
+const exitNow = (output: Output, settings: StoreSettings, listeners: Listeners, state: RotationState | null): never => {
   if (state === null) {
     const error = { code: 'INTERRUPTED', message: NOTHING_CHANGED, next: [] }
     listeners.endNow({ error }, EXIT.interrupted)
@@ -75,7 +68,7 @@ const leaveNow = (output: Output, listeners: Listeners, state: RotationState | n
     stopped: state.stopped ?? { problems: [{ code: 'INTERRUPTED' }], at: new Date().toISOString() },
   })
   listeners.endNow(documentOf(summary, output.line), exitCodeOf(summary))
-  const document = showRotation(output, summary)
+  const document = showRotation(output, summary, settings)
   if (output.json) output.logJson(document)
   return process.exit()
 }

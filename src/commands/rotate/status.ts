@@ -2,8 +2,8 @@ import { familyArg } from '../../cli/families/family-arg.js'
 import { exitCodes } from '../../cli/help/exit-codes.js'
 import { STATUS_OPTIONS } from '../../cli/options/commands.js'
 import { flagsOf } from '../../cli/options/flags.js'
-import { showRotation } from '../../cli/progress/with-progress.js'
 import { ExistingRotationCommand } from '../../cli/rotate/existing-rotation-command.js'
+import { showRotation } from '../../cli/rotate/show-rotation.js'
 
 export default class RotateStatus extends ExistingRotationCommand {
   static override summary = 'Show which HSM has which password. It changes nothing.'
@@ -32,7 +32,7 @@ ${exitCodes({
       await watch(this.journal.record.rotationId, await this.runningCheck(flags), this.output)
     }
     const { summary, journalCheck, line, storeCompared } = await this.status(flags)
-    const document = showRotation(this.output, summary, line)
+    const document = showRotation({ ...this.output, line }, summary, flags)
     if (!storeCompared && summary.outcome !== 'running') {
       this.note("The store wasn't compared, so another machine may have worked since. To check, add --store.")
     }

@@ -62,9 +62,9 @@ test('a write without a clear answer is logged as one that may have worked', () 
 test('a wait shows its end, and a signing request its folder and code', () => {
   const wait: RotationEvent = { type: 'wait', reason: 'bake-time', until: '2026-12-23T08:05:04.000Z' }
   expect(withoutTime(linesOf(...begun(), SOURCE, wait, SIGNING_REQUEST)).slice(1)).toEqual([
-    'source     Waiting 5 min, until 2026-12-23T08:05:04Z: bake time',
+    'source     Waiting 5 min (until 2026-12-23T08:05:04Z): bake time',
     expect.stringContaining('2 of alice, bob, carol must approve changing CU:app on cluster-a (us-east-1)'),
-    'source       Folder  /stick/1',
-    expect.stringContaining('Code    K7Q2-9XPM'),
+    'source       Folder /stick/1',
+    expect.stringContaining('Code K7Q2-9XPM'),
   ])
 })

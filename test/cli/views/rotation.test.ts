@@ -3,6 +3,7 @@ import { renderRotation } from '../../../src/cli/views/rotation.js'
 import type { UserKey } from '../../../src/common/hsm-user.js'
 import { marks } from '../../../src/host/terminal/look.js'
 import type { RotationEvent } from '../../../src/rotation/events.js'
+import type { Problem } from '../../../src/rotation/problem.js'
 import {
   APP,
   begun,
@@ -19,35 +20,29 @@ import {
   write,
 } from '../../helpers/events.js'
 
-const screenOf = (...events: RotationEvent[]) => renderRotation(play(events), lineOf('rotate start')).split('\n')
+const CONTEXT = { line: lineOf('rotate start'), user: [APP] }
+const screenOf = (...events: RotationEvent[]) => renderRotation(play(events), CONTEXT).split('\n')
+const pausedBy = (...problems: Problem[]): RotationEvent[] => [
+  ...problems.map((problem): RotationEvent => ({ type: 'problem', problem })),
+  stopped(...problems),
+]
 
 test('a completed rotation shows each cluster, and how to get the password', () => {
   expect(screenOf(...begun(), ...change(US), ...change(EU), finished('completed'), stopped())).toEqual([
     `${marks().ok} CU:app has the new password on all 4 HSMs (9 s)`,
-    '  us-east-1  cluster-a  2 HSMs  new password',
-    '  eu-west-1  cluster-b  2 HSMs  new password',
-    'Copy it to your application:',
-    '  lockstep store get payments --user CU:app --to file:app-password',
+    '  us-east-1  cluster-a  2 HSMs  login succeeded',
+    '  eu-west-1  cluster-b  2 HSMs  login succeeded',
+    'Applications need the new password:',
+    '  lockstep store get payments --to file:app-password',
     'Rotation r-1',
   ])
 })
 
-test("without a family, store get is printed with the source's Region and only flags that it has", () => {
-  const flags = ['--source', 'us-east-1/cluster-aaaaaaaaaaa', '--store', 'secretsmanager:hsm', '--accounts', 'a.yaml']
-  const summary = play([...begun(), ...change(US), ...change(EU), finished('completed'), stopped()])
-  expect(renderRotation(summary, { command: 'rotate start', family: null, flags }).split('\n')).toContain(
-    '  lockstep store get --store secretsmanager:hsm --region us-east-1 --user CU:app --to file:app-password',
-  )
-})
-
-test('a paused rotation lists HSMs only if they differ, and every way out', () => {
-  const problem = unreachable(hsmOf(EU, 1))
-  expect(screenOf(...begun(), ...change(US), { type: 'problem', problem }, stopped(problem))).toEqual([
+test('a pause shows what stopped, one line for each cluster, and the next commands in 14 lines', () => {
+  expect(screenOf(...begun(), ...change(US), ...pausedBy(unreachable(hsmOf(EU, 1))))).toEqual([
     "Paused: can't reach hsm-b2 (eu-west-1)",
     '  us-east-1  cluster-a  2 HSMs  new password',
-    '  eu-west-1  cluster-b  2 HSMs',
-    '    hsm-b1  unchanged',
-    "    hsm-b2  unchanged, doesn't answer",
+    "  eu-west-1  cluster-b  2 HSMs  unchanged, 1 doesn't answer",
     '',
     'Continue when the HSM is back:',
     '  lockstep rotate resume payments',
@@ -55,8 +50,40 @@ test('a paused rotation lists HSMs only if they differ, and every way out', () =
     '  lockstep rotate resume payments --skip hsm-b2',
     'Or restore the old password everywhere:',
     '  lockstep rotate rollback payments',
+    'Applications in eu-west-1 keep the old password.',
+    'Applications in us-east-1 need the new password:',
+    '  lockstep store get payments --label pending --to file:new-password',
     'Rotation r-1, code HSM_UNREACHABLE',
   ])
+})
+
+test("a pause doesn't repeat the unreachable HSMs that the cluster's line shows", () => {
+  const screen = screenOf(...begun(), ...pausedBy(unreachable(hsmOf(EU, 0)), unreachable(hsmOf(EU, 1))))
+  expect(screen.slice(0, 3)).toEqual([
+    "Paused: can't reach hsm-b1 (eu-west-1)",
+    '  us-east-1  cluster-a  2 HSMs  unchanged',
+    "  eu-west-1  cluster-b  2 HSMs  unchanged, doesn't answer",
+  ])
+})
+
+test("a cluster's HSMs are listed if their passwords differ", () => {
+  const screen = screenOf(...begun({ utility: 'cmu' }), ...change(hsmOf(US, 0)), stopped({ code: 'INTERRUPTED' }))
+  expect(screen.slice(1, 4)).toEqual([
+    '  us-east-1  cluster-a  2 HSMs',
+    '    hsm-a1  new password',
+    '    hsm-a2  password not known',
+  ])
+})
+
+test("only --verbose shows the utility's output, every HSM, times and the journal", () => {
+  const problem: Problem = { code: 'UTILITY_FAILED', where: EU, detail: 'no JSON', transcript: 'garbage' }
+  const summary = play([...begun(), ...change(US), stopped(problem)])
+  const details = ['  | garbage', '    hsm-a2  new password  2026-12-23T08:00:05Z', 'Journal  /state/r-1.jsonl']
+  const shown = (verbose: boolean) =>
+    renderRotation(summary, { ...CONTEXT, verbose, journal: '/state/r-1.jsonl' })
+      .split('\n')
+      .filter((line) => details.includes(line))
+  expect([shown(false), shown(true)]).toEqual([[], details])
 })
 
 test('after a kill, a write without an answer is not known, and users that differ are named', () => {
@@ -74,18 +101,17 @@ test('after a kill, a write without an answer is not known, and users that diffe
   ])
 })
 
-test('a rotation that skipped a cluster claims only the others', () => {
+test('a rotation that skipped a cluster begins with that, and claims only the others', () => {
   const skipped = [{ clusterId: EU.clusterId, hsmId: null, reason: null }]
-  expect(screenOf(...begun({ skipped }), ...change(US), finished('completed'), stopped()).slice(0, 5)).toEqual([
+  expect(screenOf(...begun({ skipped }), ...change(US), finished('completed'), stopped()).slice(0, 4)).toEqual([
+    'Completed with issues: skipped cluster-b',
     'CU:app has the new password on 2 of 4 HSMs (6 s)',
     '  us-east-1  cluster-a  2 HSMs  new password',
     '  eu-west-1  cluster-b  2 HSMs  unchanged, skipped',
-    '',
-    'With issues: skipped cluster-b',
   ])
 })
 
-test('a refusal says that nothing changed', () => {
+test('a start that a check refused says that nothing changed', () => {
   expect(screenOf(run(), stopped({ code: 'ADMIN_LOGIN_FAILED', where: US, admin: 'admin', at: null }))).toEqual([
     'Error: cluster-a (us-east-1) rejected the login of admin "admin"',
     "lockstep won't retry by itself, because failed logins lock the admin.",
@@ -96,6 +122,7 @@ test('a refusal says that nothing changed', () => {
   ])
 })
 
-test('marks are words if the locale is not UTF-8', () => {
-  expect([marks({ LANG: 'en_US.UTF-8' }).ok, marks({ LANG: 'en_US.UTF-8', LC_ALL: 'C' }).ok]).toEqual(['✔', 'ok'])
+test('a start that failed while it wrote to the store claims only that no HSM was changed', () => {
+  const cause = { code: 'STORE_UNWRITABLE', message: 'no answer', next: [], exitCode: 3 } as const
+  expect(screenOf(...begun().slice(0, 2), stopped({ code: 'EXTERNAL', cause }))[1]).toBe('No HSM was changed.')
 })

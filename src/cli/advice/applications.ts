@@ -1,0 +1,97 @@
+import type { FlagChanges } from '../../common/errors.js'
+import { groupBy } from '../../common/group-by.js'
+import { cutShort } from '../../common/text.js'
+import type { PasswordState } from '../../rotation/state.js'
+import type { Summary } from '../../rotation/summary.js'
+import type { NextStep } from '../error-report.js'
+import { type CommandLine, formatCommand, typedValues } from './command-line.js'
+import { step } from './situation.js'
+
+/** The flags after the family's settings were applied. */
+export interface StoreSettings {
+  readonly store?: string | undefined
+  readonly user?: readonly string[] | undefined
+}
+
+type Cluster = Summary['clusters'][number]
+
+/** The password that the applications of a cluster need. */
+type Need = 'old' | 'new' | 'unknown'
+
+/** After these, the store may no longer have the passwords that this rotation knew. */
+const STORE_HAS_MOVED_ON = ['TAKEN_OVER', 'RECORD_MISSING', 'JOURNAL_MODIFIED']
+
+/** Which applications need which password, and the command that copies it. */
+export const adviseApplications = (summary: Summary, line: CommandLine, settings: StoreSettings): NextStep[] => {
+  const { outcome, repeat, problems } = summary
+  if (outcome === 'running' || problems.some(({ code }) => STORE_HAS_MOVED_ON.includes(code))) return []
+  // Later rotations may have replaced the passwords of one that is named by its ID.
+  if (outcome !== 'paused' && line.command === 'rotate status' && typedValues(line, 'rotation').length > 0) return []
+  const byNeed = groupBy(summary.clusters, (cluster) => needOf(summary, cluster))
+  const placesOf = (need: Need) => cutShort(namesOf(summary, byNeed.get(need) ?? []), ', ', 3)
+  const applications = (need: Need) => (byNeed.size === 1 ? 'Applications' : `Applications in ${placesOf(need)}`)
+  const password = repeat ? "the store's current password" : 'the new password'
+  const needs = byNeed.has('new')
+    ? `${applications('new')} need ${password}${byNeed.has('unknown') ? `; those in ${placesOf('unknown')} may` : ''}`
+    : `${applications('unknown')} may need ${password}`
+  const keeps = byNeed.has('old') ? [step(`${applications('old')} keep ${repeat ? 'their' : 'the old'} password.`)] : []
+  const copy = (text: string, flags: FlagChanges) => step(text, storeGet(summary, line, settings, flags))
+
+  if (outcome === 'rolled-back') {
+    if (repeat) return []
+    // The store has discarded the new password.
+    const skipped = byNeed.size > 1 || !byNeed.has('old') ? [step(`${needs} until you catch up.`)] : []
+    const isStored = summary.hsmUsers.some(({ state }) => state === 'old')
+    const text = `${applications('old')} need the old password. If you replaced it, copy it back`
+    return [...skipped, ...(isStored && byNeed.has('old') ? [copy(text, { to: 'file:old-password' })] : keeps)]
+  }
+  if (!byNeed.has('new') && !byNeed.has('unknown')) return keeps
+
+  const isSecret = !repeat && settings.store?.startsWith('secretsmanager:')
+  const forEach = summary.users.length > 1 ? '. For each user, run' : ''
+  if (outcome === 'paused' && !repeat) {
+    const isPending = summary.rollback.reason !== 'too-late' && summary.rollback.reason !== 'not-checked'
+    const label = isSecret && isPending ? ' (AWSPENDING, not AWSCURRENT)' : ''
+    return [...keeps, copy(`${needs}${label}${forEach}`, { label: 'pending', to: 'file:new-password' })]
+  }
+  if (!isSecret) return [...keeps, copy(`${needs}${forEach}`, { to: 'file:app-password' })]
+  return [
+    ...(byNeed.has('old')
+      ? [step(`${applications('old')} keep the old password: they must not read AWSCURRENT.`)]
+      : []),
+    step(`${needs}. AWSCURRENT has it now.`),
+    copy(`For those that don't read Secrets Manager${forEach && ', run for each user'}`, { to: 'file:app-password' }),
+  ]
+}
+
+/** A skipped HSM doesn't count, because applications use the other HSMs of its cluster. */
+const needOf = (summary: Summary, { clusterId }: Cluster): Need => {
+  const skipped = summary.skipped.filter((skip) => skip.clusterId === clusterId).map(({ hsmId }) => hsmId)
+  const rows = summary.hsmUsers.filter((row) => row.clusterId === clusterId && row.state !== 'missing')
+  const included = skipped.includes(null) ? [] : rows.filter((row) => row.hsmIds.some((id) => !skipped.includes(id)))
+  if (included.length > 0 && summary.outcome === 'completed') return 'new'
+  if (included.length > 0 && summary.outcome === 'rolled-back') return 'old'
+
+  const states = (included.length > 0 ? included : rows).map(({ state }) => state)
+  const old: PasswordState[] = summary.repeat ? ['unchanged'] : ['unchanged', 'old']
+  if (states.every((state) => old.includes(state))) return 'old'
+  return states.every((state) => state !== 'unknown' && !old.includes(state)) ? 'new' : 'unknown'
+}
+
+/** A Region's name, unless it has other clusters too. */
+const namesOf = ({ clusters: all }: Summary, clusters: readonly Cluster[]): string[] => {
+  const isWhole = (region: string) => all.every((other) => other.region !== region || clusters.includes(other))
+  return [...new Set(clusters.map(({ region, clusterId }) => (isWhole(region) ? region : clusterId)))]
+}
+
+const storeGet = ({ users, clusters }: Summary, line: CommandLine, settings: StoreSettings, flags: FlagChanges) => {
+  const isFamilysUser =
+    line.family !== null && typedValues(line, 'user').length === 0 && settings.user?.join() === users[0]
+  // `store get` has no `--source`, so without a family it needs the Region of a secret that has no ARN.
+  const needsRegion = line.family === null && /^secretsmanager:(?!arn:)/.test(settings.store ?? '')
+  return formatCommand(line, 'store get', {
+    ...(needsRegion && { region: clusters.slice(0, 1).map(({ region }) => region) }),
+    user: isFamilysUser ? false : users.slice(0, 1),
+    ...flags,
+  })
+}

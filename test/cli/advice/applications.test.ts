@@ -1,0 +1,91 @@
+import { expect, test } from '@jest/globals'
+import { adviseApplications } from '../../../src/cli/advice/applications.js'
+import type { UserKey } from '../../../src/common/hsm-user.js'
+import type { RotationEvent } from '../../../src/rotation/events.js'
+import { APP, begun, change, EU, finished, hsmOf, lineOf, play, stopped, US, write } from '../../helpers/events.js'
+
+const adviceAfter = (events: readonly RotationEvent[], store = 'file:passwords.age', line = lineOf('rotate start')) =>
+  adviseApplications(play(events), line, { store, user: [APP] }).map(({ text, command }) =>
+    command === null ? text : `${text}: ${command.replace('lockstep store get ', '')}`,
+  )
+
+const PAUSED = stopped({ code: 'INTERRUPTED' })
+const COMPLETED = [finished('completed'), stopped()]
+const ROLLED_BACK = [finished('rolled-back'), stopped()]
+const UNANSWERED = { kind: 'unknown', text: '' } as const
+const skipping = (hsmId: (typeof EU.hsmIds)[number] | null = null) =>
+  begun({ skipped: [{ clusterId: EU.clusterId, hsmId, reason: null }] })
+
+test.each<[string, RotationEvent[], string[]]>([
+  ['a pause before the first write', [...begun(), PAUSED], ['Applications keep the old password.']],
+  [
+    'a write without an answer',
+    [...begun(), ...change(US), ...write(EU, UNANSWERED), PAUSED],
+    [
+      'Applications in us-east-1 need the new password; those in eu-west-1 may: payments --label pending --to file:new-password',
+    ],
+  ],
+  [
+    'a skipped cluster',
+    [...skipping(), ...change(US), ...COMPLETED],
+    [
+      'Applications in eu-west-1 keep the old password.',
+      'Applications in us-east-1 need the new password: payments --to file:app-password',
+    ],
+  ],
+  [
+    'a skipped HSM',
+    [...skipping(EU.hsmIds[1]), ...change(US), ...change(hsmOf(EU, 0)), ...COMPLETED],
+    ['Applications need the new password: payments --to file:app-password'],
+  ],
+  [
+    "a paused rotation to the store's password",
+    [...begun({ repeat: true }), ...change(US), PAUSED],
+    [
+      'Applications in eu-west-1 keep their password.',
+      "Applications in us-east-1 need the store's current password: payments --to file:app-password",
+    ],
+  ],
+  [
+    'a rollback that skipped a changed cluster',
+    [...skipping(), ...change(EU), ...change(US, APP, 'old'), ...ROLLED_BACK],
+    [
+      'Applications in eu-west-1 need the new password until you catch up.',
+      'Applications in us-east-1 need the old password. If you replaced it, copy it back: payments --to file:old-password',
+    ],
+  ],
+  [
+    "a rollback whose old password isn't in the store",
+    [...begun({ knowsOld: false }), ...ROLLED_BACK],
+    ['Applications keep the old password.'],
+  ],
+  ['a takeover', [...begun(), ...change(US), stopped({ code: 'TAKEN_OVER', owner: null })], []],
+])('after %s, applications are advised only what is known', (_, events, expected) => {
+  expect(adviceAfter(events)).toEqual(expected)
+})
+
+test('with Secrets Manager, the advice says what AWSCURRENT has', () => {
+  const store = 'secretsmanager:hsm'
+  expect(adviceAfter([...begun(), ...change(US), PAUSED], store)[1]).toContain('(AWSPENDING, not AWSCURRENT)')
+  expect(adviceAfter([...skipping(), ...change(US), ...COMPLETED], store).slice(0, 2)).toEqual([
+    'Applications in eu-west-1 keep the old password: they must not read AWSCURRENT.',
+    'Applications in us-east-1 need the new password. AWSCURRENT has it now.',
+  ])
+})
+
+test('the status of a past rotation advises no password', () => {
+  const events = [...begun(), ...change(US), ...change(EU), ...COMPLETED]
+  expect(adviceAfter(events, 'secretsmanager:hsm', lineOf('rotate status', '--rotation r-1'))).toEqual([])
+})
+
+test("store get names the user unless it's the family's only one", () => {
+  const events = [...begun({ users: ['CU:batch' as UserKey] }), ...COMPLETED]
+  expect(adviceAfter(events)[0]).toContain('payments --user CU:batch --to')
+})
+
+test("without a family, store get has the source's Region and only flags that it accepts", () => {
+  const line = lineOf('rotate start', '--source us-east-1/cluster-a --store secretsmanager:hsm --bake-time 1m', null)
+  expect(adviceAfter([...begun(), ...COMPLETED], 'secretsmanager:hsm', line)[1]).toContain(
+    ': --store secretsmanager:hsm --region us-east-1 --user CU:app --to file:app-password',
+  )
+})
