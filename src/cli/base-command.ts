@@ -75,7 +75,7 @@ export abstract class BaseCommand extends Command {
     if (given.raw.length > 0) {
       const { parsedWords } = await import('./options/parsed-words.js')
       const line = { ...this.line, family: (given.args['family'] as string | undefined) ?? null }
-      this.line = { ...this.line, flags: parsedWords(given.raw, this.ctor.flags ?? {}, line) }
+      this.line = { ...this.line, flags: await parsedWords(given.raw, this.ctor.flags ?? {}, line) }
     }
     if (given.raw.some(({ input }) => isLiteralWebhook(input))) {
       this.note("A --notify URL may be a secret, so printed commands won't repeat it. Use webhook:env:NAME instead.")
@@ -90,7 +90,7 @@ export abstract class BaseCommand extends Command {
     if (typeof family !== 'string') return null
     if (!/^[\w-]+$/.test(family)) throw new Errors.CLIError(`Unexpected argument: ${family}`, { exit: EXIT.usage })
     const { familyNamed } = await import('./families/families.js')
-    const { settings } = await familyNamed(family, flags['file'] as string | undefined)
+    const { settings } = await familyNamed(family, flags['file'] as string | undefined, this.line.command)
     this.line = { ...this.line, family }
     return settings
   }

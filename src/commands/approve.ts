@@ -21,7 +21,7 @@ ${exitCodes({
   static override usage = ['DIR --as NAME --key FILE|command:CMD']
   static override examples = ['<%= config.bin %> <%= command.id %> . --as alice --key alice.key']
   static override args = { dir: Args.string({ description: 'Folder that contains REQUEST.txt', required: true }) }
-  static override flags = flagsOf('SIGNER', 'yes')
+  static override flags = flagsOf('approve')
 
   async run(): Promise<{ path: string; name: string; signature: string }> {
     const { args, flags } = await this.parse(Approve)

@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { Args } from '@oclif/core'
 import { BaseCommand } from '../cli/base-command.js'
 import { exitCodes } from '../cli/help/exit-codes.js'
+import { flagsOf } from '../cli/options/flags.js'
 
 const SHELLS = ['bash', 'zsh', 'fish']
 
@@ -22,6 +23,7 @@ ${exitCodes({ 0: 'printed', 2: 'no such shell' })}`
   static override args = {
     shell: Args.string({ description: 'bash, zsh or fish.', options: SHELLS, required: true }),
   }
+  static override flags = flagsOf('completion')
 
   async run(): Promise<{ readonly script: string }> {
     const { args } = await this.parse(Completion)

@@ -25,19 +25,7 @@ ${exitCodes({ 0: 'no check failed', 2: 'a flag is wrong', 6: 'a check failed' })
     '<%= config.bin %> <%= command.id %> payments --print-policy',
   ]
   static override args = familyArg
-  static override flags = flagsOf(
-    'CLUSTERS',
-    'ADMIN',
-    'STORE',
-    'NOTIFICATIONS',
-    'AWS',
-    'file',
-    'user',
-    'new-password',
-    'current-password',
-    'lock',
-    'print-policy',
-  )
+  static override flags = flagsOf('doctor')
 
   async run(): Promise<object> {
     const { flags } = await this.parse(Doctor)

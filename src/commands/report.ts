@@ -2,7 +2,6 @@ import { isSimulator } from '../aws/endpoint.js'
 import { documentOf, headlineOf } from '../cli/advice/advise.js'
 import { familyArg } from '../cli/families/family-arg.js'
 import { exitCodes } from '../cli/help/exit-codes.js'
-import { STATUS_OPTIONS } from '../cli/options/commands.js'
 import { flagsOf } from '../cli/options/flags.js'
 import { ExistingRotationCommand } from '../cli/rotate/existing-rotation-command.js'
 import { usageError } from '../common/errors.js'
@@ -24,7 +23,7 @@ ${exitCodes({ 0: 'written', 3: 'no such rotation' })}`
     'lockstep report payments --out evidence.tar',
   ]
   static override args = familyArg
-  static override flags = flagsOf(...STATUS_OPTIONS, 'format', 'out')
+  static override flags = flagsOf('report')
 
   async run() {
     const { flags } = await this.parse(Report)

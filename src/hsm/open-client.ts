@@ -5,8 +5,8 @@ import type { Where } from './target.js'
 /** CloudHSM CLI retries by itself. A published measurement shows an error only after 87 s. */
 const DEFAULT_SECONDS: Readonly<Record<UtilityName, number>> = { 'cloudhsm-cli': 180, cmu: 30 }
 
-/** How long to wait for the answer to a command. @param seconds the value of `--response-timeout` */
-export const responseTimeoutMs = (utility: UtilityName, seconds = DEFAULT_SECONDS[utility]): number => seconds * 1000
+/** The default of `--response-timeout`. */
+export const responseTimeoutMs = (utility: UtilityName): number => DEFAULT_SECONDS[utility] * 1000
 
 export interface ClientOptions {
   readonly utility: UtilityName

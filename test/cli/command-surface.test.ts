@@ -9,7 +9,7 @@ const { commands } = JSON.parse(readFileSync(projectPath('oclif.manifest.json'),
 
 test('every flag is defined once in the table of options, and every option is used by a command', () => {
   const used = new Set(Object.values(commands).flatMap(({ flags }) => Object.keys(flags)))
-  expect([...used].sort()).toEqual(['json', ...ALL_OPTIONS.map(({ name }) => name)].sort())
+  expect([...used].sort()).toEqual(ALL_OPTIONS.map(({ name }) => name).sort())
 })
 
 test('rotate start has at most 50 flags', () => {

@@ -1,7 +1,6 @@
 import type { FlagChanges } from '../../common/errors.js'
 import { shellWord } from '../../common/text.js'
-import { RESUME_OPTIONS, ROLLBACK_OPTIONS, START_OPTIONS, STATUS_OPTIONS } from '../options/commands.js'
-import { ALL_OPTIONS } from '../options/table.js'
+import { optionNamed, optionsOf } from '../options/table.js'
 import { flagsIn, type TypedFlag, wordsOf } from '../options/typed-flags.js'
 
 /** How lockstep was called. For `status` and reports, `flags` are those of the rotation's last run. */
@@ -13,25 +12,11 @@ export interface CommandLine {
   readonly flags: readonly string[]
 }
 
-const READING = ['CLUSTERS', 'AWS', 'file', 'response-timeout']
-
-/** The flags and groups of flags that carry over to each command that is advised. */
-const ACCEPTED: Readonly<Record<string, readonly string[]>> = {
-  'rotate start': START_OPTIONS,
-  'rotate resume': RESUME_OPTIONS,
-  'rotate rollback': ROLLBACK_OPTIONS,
-  'rotate status': STATUS_OPTIONS,
-  'users list': READING,
-  'users verify': [...READING, 'lockout-limit', 'lock'],
-  'users sync': [...READING, 'lockout-limit', 'lock'],
-  'store get': ['STORE', 'file', 'region', 'profile', 'role-arn', 'endpoint-url'],
-}
-
 /** It isn't known whether a person or a script runs the next command. */
 const NEVER_REPEATED = ['json', 'events']
 
-/** They don't carry over to another command: `--yes` answered a different question. */
-const ONE_COMMAND = ['yes', 'dry-run']
+/** They don't carry over to another command, where `--yes` would answer a different question. */
+const ONE_COMMAND = ['yes', 'dry-run', 'to', 'out', 'format']
 
 /** The values that were typed for a flag. */
 export const typedValues = (line: CommandLine, flag: string): readonly string[] =>
@@ -39,8 +24,9 @@ export const typedValues = (line: CommandLine, flag: string): readonly string[] 
 
 /** A command that can be pasted, with the family and those typed flags that it accepts. */
 export const formatCommand = (line: CommandLine, command: string, changes: FlagChanges = {}): string => {
-  const accepted = ALL_OPTIONS.filter(({ name, group }) => [name, group].some((id) => ACCEPTED[command]?.includes(id)))
-  const isAccepted = (name: string) => accepted.some((option) => option.name === name)
+  // A flag with a variant means something else there.
+  const isAccepted = (name: string) =>
+    optionsOf(command).some((option) => option.name === name && option.help === optionNamed(name)?.help)
   const repeated = flagsIn(line.flags)
     .filter(({ name }) => !(name in changes) && !NEVER_REPEATED.includes(name))
     .filter(({ name }) => command === line.command || (isAccepted(name) && !ONE_COMMAND.includes(name)))

@@ -8,7 +8,7 @@ import { ALL_OPTIONS } from '../options/table.js'
 import { parseTime } from '../options/values.js'
 import { readFamiliesFile } from './families-file.js'
 import { FAMILIES_FILE } from './family-arg.js'
-import { FamiliesFile } from './family-schema.js'
+import { familiesSchema } from './family-schema.js'
 
 /** One family of the file. */
 export interface Family {
@@ -32,10 +32,10 @@ export interface Families {
  * @param file as `--file` or `LOCKSTEP_FILE` names it
  * @throws {OperatorError} exit 2: `FAMILIES_MISSING`, `FAMILIES_UNREADABLE`, `BAD_FAMILIES`
  */
-export const readFamilies = async (file: string | undefined): Promise<Families> => {
+export const readFamilies = async (file: string | undefined, command?: string): Promise<Families> => {
   const path = file ?? FAMILIES_FILE
   const keys = [...ALL_OPTIONS.filter(({ key }) => key).map(({ name }) => name), 'every']
-  const { value, folder, whereIs } = await readFamiliesFile(path, FamiliesFile, (unknown) =>
+  const { value, folder, whereIs } = await readFamiliesFile(path, await familiesSchema(command), (unknown) =>
     nearest(unknown.name, unknown.path.length === 0 ? ['version', 'defaults', 'families'] : keys, 1),
   )
   // Also those of other families: whatever this file takes a password from is no child's business.
@@ -78,8 +78,8 @@ export const refuseSharedClusters = ({ families }: Families): void => {
 }
 
 /** @throws {OperatorError} `UNKNOWN_FAMILY` (exit 2), and those of `readFamilies` */
-export const familyNamed = async (name: string, file: string | undefined): Promise<Family> => {
-  const { path, families } = await readFamilies(file)
+export const familyNamed = async (name: string, file: string | undefined, command?: string): Promise<Family> => {
+  const { path, families } = await readFamilies(file, command)
   const family = families.find((one) => one.name === name)
   if (family !== undefined) return family
   throw unknownFamily(name, path, families)

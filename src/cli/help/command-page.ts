@@ -36,7 +36,7 @@ export const commandPage = (command: Described): CommandPage => {
   const ways = 'family' in args ? ['FAMILY', ...byFlags] : byFlags
   // oclif adds --json itself, before all others.
   const shown = [...Object.keys(flags).filter((flag) => flag !== 'json'), 'json']
-  const groups = groupBy(shown, (flag) => (flag === 'json' ? 'OUTPUT' : String(flags[flag]?.helpGroup)))
+  const groups = groupBy(shown, (flag) => (flag === 'json' ? 'OUTPUT' : 'FLAGS'))
   const argumentRows = Object.entries(args).map(
     ([arg, { description = '' }]): Explained => [arg.toUpperCase(), description],
   )

@@ -9,6 +9,7 @@ import type { Target } from '../../hsm/target.js'
 import { ProblemError, type TargetProblem } from '../../rotation/problem.js'
 import { readListing } from '../../rotation/targets.js'
 import type { FlagValues } from '../options/flags.js'
+import { parseResponseTimeout } from '../options/values.js'
 import { waitingFor } from '../progress/notices.js'
 import { discover } from './discovery-scope.js'
 import { namedClusters } from './find-clusters.js'
@@ -65,7 +66,7 @@ export const listedHsms = async (flags: ListedFlags, note: (text: string) => voi
 
   const client = await openClient({
     utility,
-    ...(flags['response-timeout'] && { responseTimeoutMs: flags['response-timeout'] * 1000 }),
+    responseTimeoutMs: parseResponseTimeout(flags['response-timeout']),
     onWaiting: (where, giveUpAt) => note(waitingFor(where, giveUpAt)),
   })
   return { client, region: refs[0]?.region ?? clusters[0]?.region, targets, problems }

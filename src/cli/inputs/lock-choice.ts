@@ -2,6 +2,7 @@ import type { UtilityName } from '../../clusters/utility.js'
 import { responseTimeoutMs } from '../../hsm/open-client.js'
 import { parseLockForm } from '../../locks/lock-form.js'
 import type { SomeFlagValues } from '../options/flags.js'
+import { parseResponseTimeout } from '../options/values.js'
 import type { LockChoice } from './locks.js'
 
 /**
@@ -15,6 +16,10 @@ export const lockChoice = (
 ): LockChoice => ({
   endpointUrl: flags['endpoint-url'] || undefined,
   shared: flags.lock
-    ? { form: parseLockForm(flags.lock), commandMs: responseTimeoutMs(utility, flags['response-timeout']), notice }
+    ? {
+        form: parseLockForm(flags.lock),
+        commandMs: parseResponseTimeout(flags['response-timeout']) ?? responseTimeoutMs(utility),
+        notice,
+      }
     : undefined,
 })

@@ -20,12 +20,6 @@ import { rotationState } from './locks.js'
 import { openStore } from './open-store.js'
 import { readApprovals } from './signing.js'
 
-export const SYNC_OPTIONS = [
-  ...(['CLUSTERS', 'AWS', 'ADMIN', 'STORE', 'file', 'from', 'dry-run', 'yes'] as const),
-  ...(['retry-admin', 'lockout-limit', 'response-timeout', 'lock'] as const),
-  ...(['approver', 'approver-key', 'admin-mfa', 'wait-for-approval', 'allow-self-approval'] as const),
-] as const
-
 interface Scope {
   readonly client: HsmClient
   /** The origins and destinations. */
@@ -38,7 +32,7 @@ interface Scope {
 
 /** Fetches the secrets of `users sync`, then listens for Ctrl-C. */
 export const openSyncPorts = async (
-  flags: FlagValues<(typeof SYNC_OPTIONS)[number]>,
+  flags: FlagValues<'users sync'>,
   { client, targets, region, users }: Scope,
   output: Output,
 ): Promise<SyncPorts> => {

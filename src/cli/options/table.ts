@@ -1,273 +1,348 @@
-import { parseAdminMfa, parseApprover, parseApproverKey, parseUserMfa } from '../../approvals/signer-form.js'
-import { UTILITY_CHOICES } from '../../clusters/utility.js'
-import { parseUserRef } from '../../common/hsm-user.js'
-import { parseLockForm } from '../../locks/lock-form.js'
-import { parseNotifyForm } from '../../notifications/notify-form.js'
-import { REPORT_FORMATS } from '../../report/formats.js'
-import { DEFAULT_LOCKOUT_LIMIT } from '../../rotation/login-gate.js'
-import { ROLLOUTS, STAGES } from '../../rotation/targets.js'
-import { parseNewPassword, parseSecretForm, parseUserSecret } from '../../secrets/secret-form.js'
-import { parseStoreForm } from '../../store/store-form.js'
-import { parseClusterAdmin, parseClusterRef, parseClusterSecret, parseTime } from './values.js'
+import { type NamedOption, type Option, parsersIn, section } from './option.js'
 
-/** One flag. With neither `value` nor `choices` it is a switch. */
-export interface Option {
-  readonly help: string
-  /** How help shows the value. Completion reads it too, and a trailing `FILE` marks a path. */
-  readonly value?: string
-  readonly choices?: readonly string[]
-  /** Makes the value an integer. */
-  readonly range?: readonly [min: number, max: number]
-  readonly default?: string | number
-  readonly multiple?: true
-  /** A value with `CLUSTER=` or `USER=` before it overrides the family's value for that one only. */
-  readonly per?: 'CLUSTER' | 'USER'
-  readonly char?: 'y'
-  readonly env?: string
-  readonly exclusive?: string[]
-  readonly dependsOn?: string[]
-  /** Makes it a key of `lockstep.yaml`; a function also validates the value there. Consent for one run is never a key. */
-  readonly key?: true | ((text: string, flag: string) => unknown)
-}
+const values = parsersIn(() => import('./values.js'))
+const users = parsersIn(() => import('../../common/hsm-user.js'))
+const secrets = parsersIn(() => import('../../secrets/secret-form.js'))
+const stores = parsersIn(() => import('../../store/store-form.js'))
+const locks = parsersIn(() => import('../../locks/lock-form.js'))
+const signers = parsersIn(() => import('../../approvals/signer-form.js'))
+const notifications = parsersIn(() => import('../../notifications/notify-form.js'))
 
-/** Every flag of every command, by help group and in the order of `--help`. */
+// Sets of commands.
+const START = ['rotate start'] as const
+const FORWARD = [...START, 'rotate resume'] as const
+const RUNS = [...FORWARD, 'rotate rollback'] as const
+const WRITES = [...RUNS, 'users sync'] as const
+const PLANS = [...START, 'rotate plan'] as const
+const EXISTING = ['rotate resume', 'rotate rollback', 'rotate status', 'report'] as const
+const USERS = ['users list', 'users drift', 'users verify', 'users sync'] as const
+const ON_HSMS = [...RUNS, 'rotate plan', ...USERS] as const
+const ON_CLUSTERS = [...ON_HSMS, ...EXISTING, 'config generate', 'doctor'] as const
+const ON_FAMILIES = [...ON_CLUSTERS, 'clusters verify', 'clusters backups', 'families init', 'store get'] as const
+const ON_AWS = [...ON_FAMILIES, 'clusters list'] as const
+const ON_STORE = [...WRITES, ...EXISTING, 'doctor', 'store get'] as const
+const ALL = [...ON_AWS, 'rotate list', 'rotate force-unlock', 'families list', 'approve', 'completion'] as const
+
+export type CommandName = (typeof ALL)[number]
+
+const ONE = { multiple: false } as const
+const CLUSTER = { value: 'CLUSTER', key: true, parser: values('parseClusterRef') } as const
+const SECRET = { value: 'SECRET', parser: secrets('parseSecretForm') } as const
+const TIME = { value: 'TIME', key: true, parser: values('parseTime') } as const
+
+/** Every flag of every command, in the order of `--help`. */
 export const OPTIONS = {
-  CLUSTERS: {
-    source: { help: 'Cluster to change first', value: 'CLUSTER', key: parseClusterRef },
-    destination: { help: 'Clone to change next', value: 'CLUSTER', multiple: true, key: parseClusterRef },
-    utility: {
-      help: "AWS's program to use; auto picks cmu only if all HSMs are hsm1.medium",
-      choices: UTILITY_CHOICES,
-      default: 'auto',
-      key: true,
+  CLUSTERS: section(
+    { commands: ON_CLUSTERS, group: 'main' },
+    {
+      source: { ...CLUSTER, help: 'First cluster, as REGION/CLUSTER-ID' },
+      destination: { ...CLUSTER, help: 'Clone of that cluster', multiple: true },
+      utility: {
+        commands: [...PLANS, ...USERS, 'config generate', 'doctor'],
+        group: 'client',
+        help: "AWS's program; auto picks cmu if all HSMs are hsm1.medium",
+        choices: ['auto', 'cmu', 'cloudhsm-cli'],
+        default: 'auto',
+        key: true,
+      },
     },
-  },
-  WHAT: {
-    user: { help: 'HSM user, e.g. CU:app_crypto', value: 'CU:NAME', multiple: true, key: parseUserRef },
-    file: { help: 'Families file, instead of lockstep.yaml', value: 'FILE', env: 'LOCKSTEP_FILE' },
-    plan: {
-      help: 'Plan to carry out, if the clusters still match it',
-      value: 'FILE',
-      exclusive: ['source', 'destination', 'user', 'rollout'],
+  ),
+  USER: section(
+    {
+      commands: [...PLANS, ...EXISTING, 'users verify', 'users sync', 'doctor', 'families init', 'store get'],
+      group: 'main',
     },
-    rotation: { help: 'Rotation, as rotate list shows it', value: 'ID' },
-    'create-missing': { help: "Create the user on HSMs that don't have it", key: true },
-    from: { help: 'Where to replicate users from', value: 'HSM|CLUSTER' },
-    label: { help: 'Which password to copy', choices: ['pending', 'current', 'previous'], default: 'current' },
-    due: { help: 'List only the families that are due' },
-    'skip-inactive': { help: "Skip HSMs that aren't ACTIVE" },
-  },
-  ADMIN: {
-    admin: {
-      help: 'HSM admin who makes the change',
-      value: 'NAME',
-      per: 'CLUSTER',
-      multiple: true,
-      key: parseClusterAdmin,
+    {
+      user: {
+        help: 'User whose password changes',
+        value: 'CU:NAME',
+        multiple: true,
+        key: true,
+        parser: users('parseUserRef'),
+        variants: {
+          'users verify': { ...ONE, help: 'User to log in as' },
+          'users sync': { ...ONE, help: 'User to replicate' },
+          'store get': { ...ONE, help: 'User whose password you need' },
+        },
+      },
     },
-    'admin-password': {
-      help: "That admin's password",
-      value: 'SECRET',
-      per: 'CLUSTER',
-      multiple: true,
-      key: parseClusterSecret,
+  ),
+  ADMIN: section(
+    { commands: [...WRITES, 'doctor'], group: 'main' },
+    {
+      admin: {
+        commands: [...WRITES, 'doctor', 'rotate plan', 'families init'],
+        help: 'HSM admin who makes the change',
+        value: 'NAME',
+        per: 'CLUSTER',
+        multiple: true,
+        key: true,
+        parser: values('parseClusterAdmin'),
+        variants: { 'families init': ONE },
+      },
+      'admin-password': {
+        help: "That admin's password",
+        value: 'SECRET',
+        per: 'CLUSTER',
+        multiple: true,
+        key: true,
+        parser: values('parseClusterSecret'),
+      },
     },
-  },
-  PASSWORDS: {
-    'new-password': {
-      help: 'New password; current and store:VERSION take it from the store',
-      value: 'SECRET|generate|current|store:VERSION',
-      per: 'USER',
-      multiple: true,
-      key: parseNewPassword,
+  ),
+  PASSWORDS: section(
+    { commands: [...START, 'doctor'], group: 'main' },
+    {
+      'new-password': {
+        commands: [...FORWARD, 'doctor'],
+        help: 'New password, or "generate"',
+        value: 'SECRET|generate|current|store:VERSION',
+        per: 'USER',
+        multiple: true,
+        key: true,
+        parser: secrets('parseNewPassword'),
+      },
+      'current-password': {
+        help: 'Old password; makes a rollback possible',
+        value: 'SECRET',
+        per: 'USER',
+        multiple: true,
+        key: true,
+        parser: secrets('parseUserSecret'),
+      },
     },
-    'current-password': {
-      help: 'Old password; makes a rollback possible',
-      value: 'SECRET',
-      per: 'USER',
-      multiple: true,
-      key: parseUserSecret,
+  ),
+  STORE: section(
+    { commands: ON_STORE, group: 'client' },
+    {
+      store: {
+        commands: [...ON_STORE, 'families init'],
+        group: 'main',
+        help: 'Where to keep passwords: secretsmanager:ID, file:PATH or command:CMD',
+        value: 'STORE',
+        key: true,
+        parser: stores('parseStoreForm'),
+      },
+      'store-passphrase': { ...SECRET, help: 'Passphrase of a file store', key: true },
+      'store-recipient': { help: 'age recipient of a file store', value: 'KEY', multiple: true, key: true },
+      'store-identity': { ...SECRET, help: 'age identity that decrypts a file store', key: true },
     },
-    password: { help: 'Password to verify by login', value: 'SECRET', per: 'USER', multiple: true },
-  },
-  STORE: {
-    store: {
-      help: 'Where to keep passwords: file:PATH, secretsmanager:ID or command:CMD',
-      value: 'STORE',
-      key: parseStoreForm,
+  ),
+  TASK: section(
+    { commands: [], group: 'main' },
+    {
+      rotation: {
+        commands: [...EXISTING, 'rotate force-unlock', 'clusters backups'],
+        help: 'Rotation, as "rotate list" shows it',
+        value: 'ID',
+      },
+      password: { ...SECRET, commands: ['users verify'], help: 'Password to verify by login' },
+      from: { commands: ['users sync'], help: 'Where the user is right', value: 'HSM|CLUSTER' },
+      to: {
+        commands: ['store get', 'users sync'],
+        help: 'Where to copy the password',
+        value: 'file:PATH|command:CMD',
+        variants: { 'users sync': { help: 'Only replicate to here', value: 'HSM|CLUSTER', multiple: true } },
+      },
+      label: {
+        commands: ['store get'],
+        help: 'Which password to copy',
+        choices: ['pending', 'current', 'previous'],
+        default: 'current',
+      },
+      force: { commands: ['store get'], help: 'Replace an existing file' },
+      out: {
+        commands: ['rotate plan', 'config generate', 'report'],
+        help: 'File to write, or - for stdout',
+        value: 'FILE',
+      },
+      format: {
+        commands: ['report', 'rotate plan'],
+        help: 'Format, if the extension of --out is missing',
+        choices: ['html', 'markdown', 'json', 'bundle'],
+        variants: { 'rotate plan': { choices: ['json', 'markdown'] } },
+      },
+      check: { commands: ['config generate'], help: 'Only compare the file with what AWS reports' },
+      'skip-inactive': { commands: ['config generate'], help: "Skip HSMs that aren't ACTIVE" },
+      due: { commands: ['families list'], help: 'List only the families that are due' },
+      watch: { commands: ['rotate status'], help: 'Show progress while the rotation runs' },
+      'print-policy': { commands: ['doctor'], help: 'Print the least IAM policy needed, and stop' },
+      'dry-run': { commands: WRITES, help: 'Show the plan and stop' },
+      yes: { commands: [...WRITES, 'rotate force-unlock', 'approve'], help: "Don't ask for confirmation", char: 'y' },
     },
-    'store-passphrase': {
-      help: 'Passphrase of a file store',
-      value: 'SECRET',
-      key: parseSecretForm,
+  ),
+  SIGNER: section(
+    { commands: ['approve'], group: 'main' },
+    {
+      as: { help: 'Your name, as the operator knows it', value: 'NAME' },
+      key: { help: 'Your private key in PEM, or a command that signs a 32-byte digest', value: 'FILE|command:CMD' },
+      'key-passphrase': { ...SECRET, help: 'Passphrase of the key file', default: 'prompt' },
     },
-    'store-recipient': {
-      help: 'age recipient to encrypt a file store to',
-      value: 'KEY',
-      multiple: true,
-      key: true,
+  ),
+  PACE: section(
+    { commands: FORWARD, group: 'pace' },
+    {
+      plan: {
+        commands: START,
+        help: 'Plan to carry out, if the clusters still match it',
+        value: 'FILE',
+        exclusive: ['source', 'destination', 'user', 'rollout'],
+      },
+      rollout: {
+        commands: PLANS,
+        help: 'How to change the Regions after the canary',
+        choices: ['one-region-at-a-time', 'all-at-once'],
+        default: 'one-region-at-a-time',
+        key: true,
+      },
+      'bake-time': { ...TIME, help: 'How long to wait between Regions' },
+      'pause-before': { help: 'Pause before this step', choices: ['source', 'canary', 'rollout', 'finalize'] },
+      'wait-for-drain': { ...TIME, commands: RUNS, help: 'How long to wait for the user to log out', default: '0s' },
     },
-    'store-identity': {
-      help: 'age identity that decrypts a file store',
-      value: 'SECRET',
-      key: parseSecretForm,
+  ),
+  FAILURES: section(
+    { commands: [...RUNS, 'rotate plan'], group: 'failures' },
+    {
+      skip: {
+        help: 'Continue without it',
+        value: 'HSM|CLUSTER|REGION',
+        multiple: true,
+        variants: { 'rotate resume': { group: 'main' }, 'rotate rollback': { group: 'main' } },
+      },
+      reason: { help: 'Why you rotate, or why you skip', value: 'TEXT' },
+      'create-missing': {
+        commands: [...FORWARD, 'rotate plan'],
+        help: "Create the user on HSMs that don't have it",
+        key: true,
+      },
+      'no-rollback': { commands: START, help: "Continue even if you won't be able to roll back" },
+      'retry-admin': { commands: WRITES, help: "Try the admin's password again after a failed login" },
+      'lockout-limit': {
+        commands: [...WRITES, 'rotate plan', 'users drift', 'users verify'],
+        help: 'Failed logins that lock a user',
+        value: 'N',
+        range: [3, 50],
+        default: 5,
+        key: true,
+      },
     },
-  },
-  SIGNER: {
-    as: { help: 'Your name, as the operator knows it', value: 'NAME' },
-    key: { help: 'Your private key in PEM, or a command that signs a 32-byte digest', value: 'FILE|command:CMD' },
-    'key-passphrase': { help: 'Passphrase of an encrypted key file', value: 'SECRET', default: 'prompt' },
-  },
-  PACE: {
-    'dry-run': { help: 'Show what would change and stop' },
-    yes: { help: "Don't ask for confirmation", char: 'y' },
-    rollout: {
-      help: 'How the Regions after the canary are changed',
-      choices: ROLLOUTS,
-      default: 'one-region-at-a-time',
-      key: true,
+  ),
+  APPROVALS: section(
+    { commands: WRITES, group: 'approvals' },
+    {
+      approver: {
+        help: 'Admin who can approve for a quorum',
+        value: '[CLUSTER=]NAME=SIGNER',
+        multiple: true,
+        key: true,
+        parser: signers('parseApprover'),
+      },
+      'approver-key': {
+        help: "A signer's public key, as registered on the HSMs",
+        value: 'NAME=FILE',
+        multiple: true,
+        key: true,
+        parser: signers('parseApproverKey'),
+      },
+      'admin-mfa': {
+        help: "Who signs the admin's MFA token",
+        value: 'SIGNER',
+        per: 'CLUSTER',
+        multiple: true,
+        key: true,
+        parser: signers('parseAdminMfa'),
+      },
+      'user-mfa': {
+        commands: RUNS,
+        help: "Who signs a rotated user's MFA token",
+        value: 'USER=SIGNER',
+        per: 'USER',
+        multiple: true,
+        key: true,
+        parser: signers('parseUserMfa'),
+      },
+      'wait-for-approval': { ...TIME, help: 'How long to wait for each signature', default: '30m' },
+      'allow-self-approval': { help: 'Let the admin who makes the change approve it too', key: true },
     },
-    'bake-time': {
-      help: 'How long to wait between Regions, e.g. 5m',
-      value: 'TIME',
-      key: parseTime,
+  ),
+  HOOKS: section(
+    { commands: RUNS, group: 'hooks' },
+    {
+      'before-change': { help: "Run before each run's first change; a failure pauses", value: 'CMD', key: true },
+      'after-change': { help: 'Run when the rotation is complete or rolled back', value: 'CMD', key: true },
     },
-    'pause-before': { help: 'Pause before this step', choices: STAGES },
-    'wait-for-drain': {
-      help: 'How long to wait for a logged-in user to log out',
-      value: 'TIME',
-      default: '0s',
-      key: parseTime,
+  ),
+  NOTIFICATIONS: section(
+    { commands: [...RUNS, 'doctor'], group: 'hooks' },
+    {
+      notify: {
+        help: 'Where to report start, pause, signing requests and end',
+        value: 'webhook:URL|sns:ARN|command:CMD',
+        multiple: true,
+        key: true,
+        parser: notifications('parseNotifyForm'),
+      },
+      'notify-secret': { ...SECRET, help: 'Key that signs webhook requests', key: true },
     },
-  },
-  FAILURES: {
-    skip: { help: 'Continue without this HSM, cluster or Region', value: 'HSM|CLUSTER|REGION', multiple: true },
-    'retry-admin': { help: "Try the admin's password again after a failed login" },
-    'no-rollback': { help: "Continue even if you won't be able to roll back" },
-    'lockout-limit': {
-      help: 'Number of failed logins that locks a user',
-      value: 'N',
-      range: [3, 50],
-      default: DEFAULT_LOCKOUT_LIMIT,
-      key: true,
+  ),
+  AWS: section(
+    { commands: ON_AWS, group: 'client' },
+    {
+      region: { help: 'Region to search, instead of all', value: 'REGION', multiple: true, key: true },
+      profile: { help: 'AWS profile', value: 'NAME', multiple: true, key: true },
+      'role-arn': { help: 'Role to assume', value: 'ARN', key: true },
+      accounts: { help: 'YAML file with several accounts and roles', value: 'FILE', key: true },
+      'endpoint-url': { help: "Endpoint instead of AWS's", value: 'URL', env: 'AWS_ENDPOINT_URL', key: true },
     },
-    'response-timeout': {
-      help: 'How long to wait for an HSM; by default 180, with cmu 30 (120 to connect)',
-      value: 'SECONDS',
-      range: [1, 3600],
-      key: true,
+  ),
+  HOST: section(
+    { commands: ON_HSMS, group: 'client' },
+    {
+      'response-timeout': {
+        ...TIME,
+        help: 'How long to wait for an HSM (default: 3m, with cmu 30s)',
+        parser: values('parseResponseTimeout'),
+      },
+      lock: {
+        commands: [...WRITES, ...EXISTING, 'users verify', 'doctor', 'rotate force-unlock'],
+        help: 'Table that shares locks and failed logins with other hosts',
+        value: 'dynamodb:REGION/TABLE',
+        env: 'LOCKSTEP_LOCK',
+        key: true,
+        parser: locks('parseLockForm'),
+        variants: { 'rotate force-unlock': { group: 'main' } },
+      },
+      file: {
+        commands: [...ON_FAMILIES, 'families list'],
+        help: 'File to use instead of lockstep.yaml',
+        value: 'FILE',
+        env: 'LOCKSTEP_FILE',
+      },
     },
-    lock: {
-      help: 'Table that shares locks and failed logins with other hosts',
-      value: 'dynamodb:TABLE',
-      env: 'LOCKSTEP_LOCK',
-      key: parseLockForm,
+  ),
+  OUTPUT: section(
+    { commands: RUNS, group: 'output' },
+    {
+      ticket: { help: 'Change or incident number, e.g. CHG0042', value: 'TEXT' },
+      events: { help: 'Write progress as JSON Lines; - is stdout', value: 'FILE|-' },
+      verbose: {
+        commands: [...ON_HSMS, 'rotate status', 'doctor', 'clusters list', 'clusters verify', 'config generate'],
+        help: 'Show all details',
+      },
+      json: { commands: ALL, help: 'Print JSON' },
     },
-  },
-  APPROVALS: {
-    approver: {
-      help: 'Admin who can approve for a quorum; SIGNER is dir:DIR or command:CMD',
-      value: '[CLUSTER=]NAME=SIGNER',
-      multiple: true,
-      key: parseApprover,
-    },
-    'approver-key': {
-      help: "A signer's public key, as registered on the HSMs",
-      value: 'NAME=FILE',
-      multiple: true,
-      key: parseApproverKey,
-    },
-    'admin-mfa': {
-      help: "Who signs the admin's MFA token",
-      value: 'SIGNER',
-      per: 'CLUSTER',
-      multiple: true,
-      key: parseAdminMfa,
-    },
-    'user-mfa': {
-      help: "Who signs a rotated user's MFA token",
-      value: 'USER=SIGNER',
-      per: 'USER',
-      multiple: true,
-      key: parseUserMfa,
-    },
-    'wait-for-approval': {
-      help: 'How long to wait for each signing request',
-      value: 'TIME',
-      default: '30m',
-      key: parseTime,
-    },
-    'allow-self-approval': { help: 'Let the admin who makes the change approve it too', key: true },
-  },
-  HOOKS: {
-    'before-change': {
-      help: 'Command to run before the first change of each run; a failure pauses',
-      value: 'CMD',
-      key: true,
-    },
-    'after-change': {
-      help: 'Command to run after the rotation has completed or was rolled back',
-      value: 'CMD',
-      key: true,
-    },
-  },
-  NOTIFICATIONS: {
-    notify: {
-      help: 'Where to report start, pause, signing requests and end',
-      value: 'webhook:URL|sns:ARN|command:CMD',
-      multiple: true,
-      key: parseNotifyForm,
-    },
-    'notify-secret': {
-      help: 'Key that signs webhook requests',
-      value: 'SECRET',
-      key: parseSecretForm,
-    },
-  },
-  RECORD: {
-    reason: { help: 'Why you rotate, or why you skip an HSM or cluster', value: 'TEXT' },
-    ticket: { help: 'Change or incident number, e.g. CHG0042', value: 'TEXT' },
-  },
-  AWS: {
-    region: {
-      help: 'Region to search, instead of all or LOCKSTEP_REGIONS',
-      value: 'REGION',
-      multiple: true,
-      key: true,
-    },
-    profile: { help: 'AWS profile', value: 'NAME', multiple: true, key: true },
-    'role-arn': { help: 'Role to assume', value: 'ARN', key: true },
-    accounts: {
-      help: 'YAML file with accounts: [{profile, regions, roleArn, externalId}]',
-      value: 'FILE',
-      key: true,
-    },
-    'endpoint-url': {
-      help: "Endpoint to use instead of AWS's",
-      value: 'URL',
-      env: 'AWS_ENDPOINT_URL',
-      key: true,
-    },
-  },
-  OUTPUT: {
-    out: { help: 'File to write; - is stdout', value: 'FILE' },
-    check: { help: 'Only compare the file with what AWS reports' },
-    to: { help: 'Where to copy the password', value: 'file:PATH|command:CMD' },
-    force: { help: 'Replace an existing file' },
-    format: {
-      help: 'Format; by default the extension of --out decides, else markdown',
-      choices: REPORT_FORMATS,
-    },
-    events: { help: 'Write progress as JSON Lines; - is stdout', value: 'FILE|-' },
-    verbose: { help: 'Show all details' },
-    watch: { help: 'Show progress while a process works on the rotation' },
-    'print-policy': { help: 'Print the least IAM policy that these flags need, and stop' },
-  },
-} as const satisfies Record<string, Record<string, Option>>
+  ),
+} satisfies Record<string, Record<string, Option & { readonly commands: readonly CommandName[] }>>
 
-/** The table as a list. */
-export const ALL_OPTIONS = Object.entries(OPTIONS).flatMap(([group, options]) =>
-  Object.entries<Option>(options).map(([name, option]) => ({ ...option, name, group })),
+export const ALL_OPTIONS: readonly NamedOption[] = Object.values(OPTIONS).flatMap((options) =>
+  Object.entries<Option>(options).map(([name, option]) => ({ ...option, name })),
 )
 
 export const optionNamed = (name: string): Option | undefined => ALL_OPTIONS.find((option) => option.name === name)
+
+/** @param command for example `rotate start` */
+export const optionsOf = (command: string): readonly NamedOption[] =>
+  ALL_OPTIONS.filter(({ commands }) => commands.includes(command)).map((option) => ({
+    ...option,
+    ...option.variants?.[command],
+  }))

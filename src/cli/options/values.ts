@@ -45,14 +45,25 @@ export const parseRotationId = (text: string): RotationId => {
   throw usageError('ROTATION_MALFORMED', `"${text}" is not the ID of a rotation`, ['lockstep rotate list'])
 }
 
-const UNITS: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 }
+const UNIT_MS: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 }
 
 /**
- * A time such as `90s`, `10m`, `1h` or `90d`, in milliseconds.
+ * A time such as `90s`, `10m`, `1h` or `90d`, in milliseconds. A bare number is seconds.
  * @throws {OperatorError} `BAD_TIME` (exit 2)
  */
 export const parseTime = (text: string, flag: string): number => {
-  const match = /^(\d{1,6})([smhd])$/.exec(text)
-  if (match !== null) return Number(match[1]) * (UNITS[match[2] ?? 's'] ?? 0)
-  throw usageError('BAD_TIME', `${flag} "${text}" is not a time`, [`${flag} 90s`, `${flag} 10m`, `${flag} 1h`])
+  const [, count, unit = 's'] = /^(\d{1,6})([smhd])?$/.exec(text) ?? []
+  if (count !== undefined) return Number(count) * (UNIT_MS[unit] ?? 0)
+  throw usageError('BAD_TIME', `${flag} "${text}" isn't a time`, ['Use a whole number and s, m, h or d, e.g. 90s.'])
+}
+
+/**
+ * In milliseconds; undefined if the flag isn't set.
+ * @throws {OperatorError} `BAD_TIME` (exit 2)
+ */
+export const parseResponseTimeout = (text: string | undefined): number | undefined => {
+  if (text === undefined) return undefined
+  const ms = parseTime(text, '--response-timeout')
+  if (ms > 0 && ms <= 3_600_000) return ms
+  throw usageError('BAD_TIME', `--response-timeout "${text}" isn't between 1s and 1h`)
 }

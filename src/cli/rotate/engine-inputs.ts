@@ -21,16 +21,15 @@ import { discoveryScope } from '../inputs/discovery-scope.js'
 import { lockChoice } from '../inputs/lock-choice.js'
 import { rotationState, systemClock } from '../inputs/locks.js'
 import { readApprovals } from '../inputs/signing.js'
-import type { START_OPTIONS } from '../options/commands.js'
 import type { FlagValues, SomeFlagValues } from '../options/flags.js'
 import { flagsIn, wordsOf } from '../options/typed-flags.js'
-import { parseTime } from '../options/values.js'
+import { parseResponseTimeout, parseTime } from '../options/values.js'
 import { formatTime } from '../progress/notices.js'
 import type { Run } from '../progress/with-progress.js'
 import { hookCommands } from './hooks.js'
 
 /** The flags of `rotate plan`, `start`, `resume` or `rollback`. */
-export type RunFlags = SomeFlagValues<(typeof START_OPTIONS)[number]> & FlagValues<'lockout-limit'>
+export type RunFlags = SomeFlagValues<'rotate start'> & FlagValues<'lockout-limit'>
 
 /** @throws {OperatorError} exit 2: `BAD_TIME`, `PLACEHOLDER` */
 export const readRunOptions = (flags: RunFlags): Omit<RunOptions, 'invocation'> => {
@@ -67,7 +66,7 @@ export const readPeople = async (
 export const readingPorts = async (flags: RunFlags, utility: UtilityName, { listeners }: Run) => ({
   client: await openClient({
     utility,
-    responseTimeoutMs: flags['response-timeout'] && flags['response-timeout'] * 1000,
+    responseTimeoutMs: parseResponseTimeout(flags['response-timeout']),
     onWaiting: (where, giveUpAt) => listeners.onWaiting(where, giveUpAt),
   }),
   clock: systemClock,

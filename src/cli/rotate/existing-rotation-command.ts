@@ -15,14 +15,13 @@ import { BaseCommand, type Given } from '../base-command.js'
 import { lockChoice } from '../inputs/lock-choice.js'
 import { rotationLocks } from '../inputs/locks.js'
 import { soughtBy } from '../inputs/sought-rotation.js'
-import type { STATUS_OPTIONS } from '../options/commands.js'
 import type { FlagValues } from '../options/flags.js'
 import type { Settings } from '../options/settings.js'
 import { flagsIn, wordsOf } from '../options/typed-flags.js'
 import { parseClusterRef } from '../options/values.js'
 import { findJournal, severalRotations } from './find-journal.js'
 
-type Flags = FlagValues<(typeof STATUS_OPTIONS)[number]>
+type Flags = FlagValues<'STORE' | 'AWS' | 'source' | 'destination' | 'user' | 'file' | 'lock' | 'rotation'>
 
 /** A command that takes FAMILY or `--rotation ID`, or neither if this machine's journals leave no doubt. */
 export abstract class ExistingRotationCommand extends BaseCommand {

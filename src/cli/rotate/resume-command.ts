@@ -16,7 +16,6 @@ import type { Store } from '../../store/store.js'
 import { formatCommand } from '../advice/command-line.js'
 import { systemClock } from '../inputs/locks.js'
 import { readNewPasswords, resolveNewPasswords } from '../inputs/passwords.js'
-import type { ROLLBACK_OPTIONS } from '../options/commands.js'
 import type { FlagValues } from '../options/flags.js'
 import { type Run, withProgress } from '../progress/with-progress.js'
 import {
@@ -32,7 +31,7 @@ import {
 } from './engine-inputs.js'
 import { ExistingRotationCommand } from './existing-rotation-command.js'
 
-type Flags = FlagValues<(typeof ROLLBACK_OPTIONS)[number]> & RunFlags
+type Flags = FlagValues<'rotate rollback'> & RunFlags
 type Command = 'resume' | 'rollback'
 
 /** `rotate resume` and `rotate rollback`. They decide from the store, so they work the same on every machine. */

@@ -10,7 +10,6 @@ import type { RotationState } from '../../rotation/state.js'
 import { secretSource } from '../../secrets/secret-source.js'
 import { openStore } from '../inputs/open-store.js'
 import { readNewPasswords, readPasswords, resolveNewPasswords, resolvePasswords } from '../inputs/passwords.js'
-import type { START_OPTIONS } from '../options/commands.js'
 import type { FlagValues } from '../options/flags.js'
 import { requireFlag } from '../options/required.js'
 import type { Run } from '../progress/with-progress.js'
@@ -18,7 +17,7 @@ import { renderPlan } from '../views/plan.js'
 import { ask, askToTakeOver, invocationOf, readPeople, writingPorts } from './engine-inputs.js'
 import { type NewRotation, planOnly, prepare, readNewRotation } from './plan-rotation.js'
 
-type StartFlags = FlagValues<(typeof START_OPTIONS)[number]>
+type StartFlags = FlagValues<'rotate start'>
 
 interface Start {
   readonly flags: StartFlags

@@ -21,7 +21,7 @@ export default class ClustersBackups extends BaseCommand {
 ${exitCodes({ 0: 'none found', 3: "can't check", 6: 'some found, or incomplete' })}`
   static override examples = ['lockstep clusters backups payments']
   static override args = familyArg
-  static override flags = flagsOf('AWS', 'file', 'rotation')
+  static override flags = flagsOf('clusters backups')
 
   async run() {
     const { flags } = await this.parse(ClustersBackups)

@@ -16,7 +16,7 @@ export default class ClustersList extends BaseCommand {
 
 ${exitCodes({ 0: 'complete', 3: 'no Region answered', 6: 'incomplete or conflicting' })}`
   static override examples = ['lockstep clusters list', 'lockstep clusters list --profile prod --profile standby']
-  static override flags = flagsOf('AWS')
+  static override flags = flagsOf('clusters list')
 
   async run() {
     const { flags } = await this.parse(ClustersList)

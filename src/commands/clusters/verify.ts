@@ -33,7 +33,7 @@ ${exitCodes({ 0: 'clones', 3: "can't verify", 6: 'not clones' })}`
   static override args = {
     cluster: Args.string({ description: 'Two or more clusters, or a family', required: true, ignoreStdin: true }),
   }
-  static override flags = flagsOf('AWS', 'file')
+  static override flags = flagsOf('clusters verify')
 
   protected override familyFor({ args: { cluster }, flags }: Given): Promise<Settings | null> {
     const isFamily = !/^cluster-|\//.test(String(cluster))

@@ -29,7 +29,7 @@ ${exitCodes({
     '<%= config.bin %> <%= command.id %> payments --out /opt/cloudhsm/etc/cloudhsm-cli.cfg --check',
   ]
   static override args = familyArg
-  static override flags = flagsOf('CLUSTERS', 'file', 'out', 'check', 'skip-inactive', 'AWS')
+  static override flags = flagsOf('config generate')
 
   async run() {
     const { args, flags } = await this.parse(ConfigGenerate)

@@ -3,7 +3,7 @@ import { describeFound, type FoundFamily } from '../../cli/families/describe-fou
 import { FAMILIES_FILE } from '../../cli/families/family-arg.js'
 import { exitCodes, paragraph } from '../../cli/help/exit-codes.js'
 import { discover } from '../../cli/inputs/discovery-scope.js'
-import { flagsOf, singleFlagsOf } from '../../cli/options/flags.js'
+import { flagsOf } from '../../cli/options/flags.js'
 import { isGap } from '../../clusters/discovery/region-problems.js'
 import { refusal } from '../../common/errors.js'
 import { noteWorkDone } from '../../host/terminal/output.js'
@@ -31,7 +31,7 @@ ${exitCodes({
     '<%= config.bin %> <%= command.id %>',
     '<%= config.bin %> <%= command.id %> --user CU:app_crypto --admin admin --store file:credentials.age',
   ]
-  static override flags = { ...singleFlagsOf('admin'), ...flagsOf('AWS', 'file', 'user', 'store') }
+  static override flags = flagsOf('families init')
 
   async run(): Promise<InitDocument> {
     const { flags } = await this.parse(FamiliesInit)

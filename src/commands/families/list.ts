@@ -17,7 +17,7 @@ export default class FamiliesList extends BaseCommand {
 
 ${exitCodes({ 0: 'nothing is due', 2: 'lockstep.yaml is missing or wrong', 6: 'something is due' })}`
   static override examples = ['<%= config.bin %> <%= command.id %>', '<%= config.bin %> <%= command.id %> --due --json']
-  static override flags = flagsOf('file', 'due')
+  static override flags = flagsOf('families list')
 
   async run() {
     const { flags } = await this.parse(FamiliesList)

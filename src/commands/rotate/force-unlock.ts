@@ -21,7 +21,7 @@ ${exitCodes({ 0: 'removed, or there were none', 2: 'usage', 3: 'declined', 5: 't
   static override examples = [
     '<%= config.bin %> <%= command.id %> --rotation r-20260301-031500-k7q2 --lock dynamodb:hsm-rotations',
   ]
-  static override flags = flagsOf('rotation', 'lock', 'yes')
+  static override flags = flagsOf('rotate force-unlock')
 
   async run(): Promise<{ rotationId: RotationId; removed: readonly ClusterId[] }> {
     const { flags } = await this.parse(RotateForceUnlock)

@@ -2,6 +2,7 @@ import { BaseCommand } from '../../cli/base-command.js'
 import { reportOf } from '../../cli/error-report.js'
 import { exitCodes } from '../../cli/help/exit-codes.js'
 import { rotationLocks } from '../../cli/inputs/locks.js'
+import { flagsOf } from '../../cli/options/flags.js'
 import { EXIT, OperatorError } from '../../common/errors.js'
 import { journalDirectory } from '../../rotation/journal/journal-directory.js'
 import { readState } from '../../rotation/status.js'
@@ -13,6 +14,7 @@ export default class RotateList extends BaseCommand {
 
 ${exitCodes({ 0: 'listed, or there are none', 6: "a journal can't be read; the other rotations are listed" })}`
   static override examples = ['<%= config.bin %> <%= command.id %>', '<%= config.bin %> <%= command.id %> --json']
+  static override flags = flagsOf('rotate list')
 
   async run() {
     await this.parse(RotateList)

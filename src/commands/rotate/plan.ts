@@ -1,9 +1,7 @@
-import { Flags } from '@oclif/core'
 import { NO_LOCATIONS } from '../../aws/location.js'
 import { BaseCommand } from '../../cli/base-command.js'
 import { familyArg } from '../../cli/families/family-arg.js'
 import { exitCodes } from '../../cli/help/exit-codes.js'
-import { PLAN_OPTIONS } from '../../cli/options/commands.js'
 import { flagsOf } from '../../cli/options/flags.js'
 import { parseClusterAdmin } from '../../cli/options/values.js'
 import { withProgress } from '../../cli/progress/with-progress.js'
@@ -25,14 +23,7 @@ ${exitCodes({ 0: 'planned', 2: 'a flag is wrong', 3: "the rotation couldn't star
     '<%= config.bin %> <%= command.id %> payments --format markdown',
   ]
   static override args = familyArg
-  static override flags = {
-    ...flagsOf(...PLAN_OPTIONS),
-    format: Flags.string({
-      description: 'Format; by default the extension of --out decides',
-      options: ['json', 'markdown'],
-      helpGroup: 'OUTPUT',
-    }),
-  }
+  static override flags = flagsOf('rotate plan')
 
   async run() {
     const { flags } = await this.parse(RotatePlan)

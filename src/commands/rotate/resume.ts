@@ -1,6 +1,5 @@
 import { familyArg } from '../../cli/families/family-arg.js'
 import { exitCodes } from '../../cli/help/exit-codes.js'
-import { RESUME_OPTIONS } from '../../cli/options/commands.js'
 import { flagsOf } from '../../cli/options/flags.js'
 import { ResumeCommand } from '../../cli/rotate/resume-command.js'
 
@@ -21,7 +20,7 @@ ${exitCodes({
     '<%= config.bin %> <%= command.id %> payments --skip eu-west-1',
   ]
   static override args = familyArg
-  static override flags = flagsOf(...RESUME_OPTIONS)
+  static override flags = flagsOf('rotate resume')
 
   async run() {
     return this.continueRotation('resume', (await this.parse(RotateResume)).flags)

@@ -1,7 +1,6 @@
 import { BaseCommand } from '../../cli/base-command.js'
 import { familyArg } from '../../cli/families/family-arg.js'
 import { exitCodes } from '../../cli/help/exit-codes.js'
-import { START_OPTIONS } from '../../cli/options/commands.js'
 import { flagsOf } from '../../cli/options/flags.js'
 import { withProgress } from '../../cli/progress/with-progress.js'
 import { runStart } from '../../cli/rotate/start-rotation.js'
@@ -28,7 +27,7 @@ ${exitCodes({
     '<%= config.bin %> <%= command.id %> --source us-east-1/cluster-aaaaaaaaaaa --destination eu-west-1/cluster-bbbbbbbbbbb --user CU:app_crypto --admin admin --current-password prompt --new-password generate --store file:passwords.age',
   ]
   static override args = familyArg
-  static override flags = flagsOf(...START_OPTIONS)
+  static override flags = flagsOf('rotate start')
 
   async run() {
     const { flags } = await this.parse(RotateStart)

@@ -1,6 +1,5 @@
 import { familyArg } from '../../cli/families/family-arg.js'
 import { exitCodes } from '../../cli/help/exit-codes.js'
-import { STATUS_OPTIONS } from '../../cli/options/commands.js'
 import { flagsOf } from '../../cli/options/flags.js'
 import { ExistingRotationCommand } from '../../cli/rotate/existing-rotation-command.js'
 import { showRotation } from '../../cli/rotate/show-rotation.js'
@@ -23,7 +22,7 @@ ${exitCodes({
     '<%= config.bin %> <%= command.id %> --rotation r-20260301-031500-k7q2 --json',
   ]
   static override args = familyArg
-  static override flags = flagsOf(...STATUS_OPTIONS, 'watch')
+  static override flags = flagsOf('rotate status')
 
   async run() {
     const { flags } = await this.parse(RotateStatus)

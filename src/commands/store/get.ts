@@ -2,7 +2,7 @@ import { BaseCommand } from '../../cli/base-command.js'
 import { familyArg } from '../../cli/families/family-arg.js'
 import { exitCodes } from '../../cli/help/exit-codes.js'
 import { openStore } from '../../cli/inputs/open-store.js'
-import { flagsOf, singleFlagsOf } from '../../cli/options/flags.js'
+import { flagsOf } from '../../cli/options/flags.js'
 import { requireFlag } from '../../cli/options/required.js'
 import { parseClusterRef } from '../../cli/options/values.js'
 import { refusal } from '../../common/errors.js'
@@ -22,10 +22,7 @@ ${exitCodes({ 0: 'copied', 2: 'a flag is wrong', 3: "the store doesn't have the 
     "<%= config.bin %> <%= command.id %> --store secretsmanager:hsm/payments --label pending --to 'command:vault kv put secret/hsm password=-'",
   ]
   static override args = familyArg
-  static override flags = {
-    ...singleFlagsOf('user'),
-    ...flagsOf('STORE', 'file', 'label', 'to', 'force', 'region', 'profile', 'role-arn', 'endpoint-url'),
-  }
+  static override flags = flagsOf('store get')
 
   async run(): Promise<object> {
     const { args, flags } = await this.parse(StoreGet)

@@ -22,7 +22,7 @@ ${exitCodes({ 0: 'no differences', 2: 'usage', 3: "some HSMs didn't answer", 6: 
   static override usage = ['--source CLUSTER --destination CLUSTER...']
   static override examples = ['<%= config.bin %> <%= command.id %> payments']
   static override args = familyArg
-  static override flags = flagsOf('CLUSTERS', 'AWS', 'file', 'lockout-limit', 'response-timeout')
+  static override flags = flagsOf('users drift')
 
   async run() {
     const { flags } = await this.parse(UsersDrift)

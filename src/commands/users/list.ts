@@ -18,7 +18,7 @@ ${exitCodes({ 0: 'every HSM answered', 2: 'usage', 3: "some HSMs didn't answer" 
   static override usage = ['--source CLUSTER --destination CLUSTER...']
   static override examples = ['<%= config.bin %> <%= command.id %> payments']
   static override args = familyArg
-  static override flags = flagsOf('CLUSTERS', 'AWS', 'file', 'response-timeout')
+  static override flags = flagsOf('users list')
 
   async run() {
     const { flags } = await this.parse(UsersList)

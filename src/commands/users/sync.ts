@@ -1,12 +1,11 @@
-import { Flags } from '@oclif/core'
 import { explainObstacles, verifyCommand } from '../../cli/advice/users.js'
 import { BaseCommand } from '../../cli/base-command.js'
 import { renderError } from '../../cli/error-report.js'
 import { familyArg } from '../../cli/families/family-arg.js'
 import { exitCodes } from '../../cli/help/exit-codes.js'
 import { listedHsms } from '../../cli/inputs/listed-hsms.js'
-import { openSyncPorts, SYNC_OPTIONS } from '../../cli/inputs/sync-ports.js'
-import { flagsOf, singleFlagsOf } from '../../cli/options/flags.js'
+import { openSyncPorts } from '../../cli/inputs/sync-ports.js'
+import { flagsOf } from '../../cli/options/flags.js'
 import { requireFlag } from '../../cli/options/required.js'
 import { renderSyncOutcome, renderSyncPlan } from '../../cli/views/users.js'
 import { EXIT } from '../../common/errors.js'
@@ -26,17 +25,7 @@ ${exitCodes({ 0: 'done', 2: 'usage', 3: 'nothing changed', 4: 'a rotation is ope
   static override usage = ['--source CLUSTER --destination CLUSTER... --user CU:NAME --from HSM|CLUSTER --admin NAME']
   static override examples = ['<%= config.bin %> <%= command.id %> payments --user CU:app --from cluster-aaaaaaaaaaa']
   static override args = familyArg
-  static override flags = {
-    ...singleFlagsOf('user'),
-    to: Flags.string({
-      description: 'Where to replicate the user to, instead of everywhere',
-      helpGroup: 'WHAT',
-      helpValue: 'HSM|CLUSTER',
-      multiple: true,
-      multipleNonGreedy: true,
-    }),
-    ...flagsOf(...SYNC_OPTIONS),
-  }
+  static override flags = flagsOf('users sync')
 
   async run() {
     const { flags } = await this.parse(UsersSync)

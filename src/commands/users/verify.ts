@@ -6,7 +6,7 @@ import { exitCodes } from '../../cli/help/exit-codes.js'
 import { listedHsms } from '../../cli/inputs/listed-hsms.js'
 import { lockChoice } from '../../cli/inputs/lock-choice.js'
 import { rotationState } from '../../cli/inputs/locks.js'
-import { flagsOf, singleFlagsOf } from '../../cli/options/flags.js'
+import { flagsOf } from '../../cli/options/flags.js'
 import { requireFlag } from '../../cli/options/required.js'
 import { renderVerdicts } from '../../cli/views/users.js'
 import { EXIT } from '../../common/errors.js'
@@ -27,10 +27,7 @@ ${exitCodes({ 0: 'every HSM accepts it', 2: 'usage', 3: "some HSMs didn't answer
   static override usage = ['--source CLUSTER --destination CLUSTER... --user CU:NAME --password SECRET']
   static override examples = ['<%= config.bin %> <%= command.id %> payments --user CU:app_crypto --password prompt']
   static override args = familyArg
-  static override flags = {
-    ...singleFlagsOf('user', 'password'),
-    ...flagsOf('CLUSTERS', 'AWS', 'file', 'lockout-limit', 'response-timeout', 'lock'),
-  }
+  static override flags = flagsOf('users verify')
 
   async run() {
     const { flags } = await this.parse(UsersVerify)

@@ -10,7 +10,7 @@ const FAMILY = {
   'current-password': ['env:OLD', 'CU:batch=env:BATCH'],
   'new-password': 'generate',
 }
-const FLAGS = flagsOf('ADMIN', 'PASSWORDS', 'user')
+const FLAGS = flagsOf('rotate start')
 
 test.each<[string, Record<string, string[]>, string, string[] | undefined]>([
   ['a flag replaces the list', { 'admin-password': ['prompt'] }, 'admin-password', ['prompt']],

@@ -1,0 +1,62 @@
+/** Throws an `OperatorError` if the text is no value of the flag. */
+export type Parser = (text: string, flag: string) => unknown
+
+/** The groups of `--help GROUP`. `main` is what `--help` shows first. */
+export const HELP_GROUPS = {
+  main: 'The flags that matter most',
+  pace: 'Plan file, order, bake time, pauses, draining',
+  failures: 'HSMs to skip, missing users, lockout limit',
+  approvals: 'Quorum and MFA',
+  hooks: 'Your commands, notifications',
+  client: 'AWS accounts and Regions, utility, timeout, lock, store keys',
+  output: 'JSON, events, details, ticket',
+} as const
+
+export type HelpGroup = keyof typeof HELP_GROUPS
+
+/** One flag in the table. With neither `value` nor `choices` it's a switch. */
+export interface Option {
+  readonly commands: readonly string[]
+  readonly group: HelpGroup
+  readonly help: string
+  /** How help shows the value. Completion reads it too, and a trailing `FILE` marks a path. */
+  readonly value?: string
+  readonly choices?: readonly string[]
+  /** Makes the value an integer. */
+  readonly range?: readonly [min: number, max: number]
+  readonly default?: string | number
+  readonly multiple?: boolean
+  /** A value with `CLUSTER=` or `USER=` before it overrides the family's value for that one only. */
+  readonly per?: 'CLUSTER' | 'USER'
+  readonly char?: 'y'
+  readonly env?: string
+  /** Flags that can't be used with this one. */
+  readonly exclusive?: readonly string[]
+  /** Makes it a key of `lockstep.yaml`. Consent for one run is never a key. */
+  readonly key?: boolean
+  /** Loads what validates the value in `lockstep.yaml`. */
+  readonly parser?: () => Promise<Parser>
+  /** What differs in some commands. */
+  readonly variants?: Readonly<Record<string, Partial<Option>>>
+}
+
+export type NamedOption = Option & { readonly name: string }
+
+/** Flags that share their commands and group, unless a flag has its own. */
+export const section = <
+  const Shared extends Pick<Option, 'commands' | 'group'>,
+  const Flags extends Record<string, Partial<Option> & Pick<Option, 'help'>>,
+>(
+  shared: Shared,
+  flags: Flags,
+) =>
+  Object.fromEntries(Object.entries(flags).map(([name, flag]) => [name, { ...shared, ...flag }])) as unknown as {
+    readonly [Name in keyof Flags]: Omit<Shared, keyof Flags[Name]> & Flags[Name]
+  }
+
+/** Names parsers without loading their module, so that a command loads only the code of its own flags. */
+export const parsersIn =
+  <Module>(load: () => Promise<Module>) =>
+  (name: keyof Module) =>
+  async () =>
+    (await load())[name] as Parser
