@@ -52,7 +52,9 @@ export const adviseApplications = (summary: Summary, line: CommandLine, settings
   if (outcome === 'paused' && !repeat) {
     const isPending = summary.rollback.reason !== 'too-late' && summary.rollback.reason !== 'not-checked'
     const label = isSecret && isPending ? ' (AWSPENDING, not AWSCURRENT)' : ''
-    return [...keeps, copy(`${needs}${label}${forEach}`, { label: 'pending', to: 'file:new-password' })]
+    const flags = { label: 'pending', to: 'file:new-password' }
+    if (byNeed.has('unknown') || label !== '') return [...keeps, copy(`${needs}${label}${forEach}`, flags)]
+    return [copy(`${needs}${byNeed.has('old') ? ', others the old one' : ''}${forEach}`, flags)]
   }
   if (!isSecret) return [...keeps, copy(`${needs}${forEach}`, { to: 'file:app-password' })]
   return [

@@ -1,3 +1,4 @@
+import stringWidth from 'fast-string-width'
 import { groupBy } from '../../common/group-by.js'
 import { formatUsers } from '../../common/hsm-user.js'
 import type { HsmId } from '../../common/ids.js'
@@ -18,8 +19,11 @@ const STATES: Readonly<Record<PasswordState, readonly [words: string, style: Sty
 }
 
 /** One line for each cluster. Its HSMs follow if their passwords differ, or with `--verbose`. */
-export const clusterPasswords = (summary: Summary, verbose: boolean): readonly string[] =>
-  columns(summary.clusters.flatMap((cluster) => rowsOfCluster(summary, cluster, verbose)))
+export const clusterPasswords = (summary: Summary, verbose: boolean, width: number): readonly string[] =>
+  columns(summary.clusters.flatMap((cluster) => rowsOfCluster(summary, cluster, verbose))).map((line) =>
+    // The last column moves down in one piece.
+    stringWidth(line) > width ? line.replace(/^(.*\S) {2,}/, '$1\n      ') : line,
+  )
 
 const rowsOfCluster = (summary: Summary, { region, clusterId, hsms }: Cluster, verbose: boolean) => {
   const rows = summary.hsmUsers.filter((row) => row.clusterId === clusterId)

@@ -1,6 +1,6 @@
 import { formatUsers } from '../../common/hsm-user.js'
 import { counted, formatDuration } from '../../common/text.js'
-import { marks, paint } from '../../host/terminal/look.js'
+import { marks, paint, widthOf } from '../../host/terminal/look.js'
 import type { Summary } from '../../rotation/summary.js'
 import { advise, type RotationDocument } from '../advice/advise.js'
 import { adviseApplications, type StoreSettings } from '../advice/applications.js'
@@ -27,7 +27,7 @@ export const renderRotation = (summary: Summary, context: RotationContext): stri
   const applications = renderNext(adviseApplications(summary, line, context))
   return [
     ...headingOf(summary, advice),
-    ...clusterPasswords(summary, verbose),
+    ...clusterPasswords(summary, verbose, widthOf(process.stdout)),
     ...(next.length > 0 ? ['', ...next] : []),
     ...applications,
     paint('detail', `Rotation ${summary.rotationId}${advice === null ? '' : `, code ${advice.code}`}`),
@@ -95,7 +95,6 @@ const detailsOf = (summary: Summary, { journal }: RotationContext): readonly str
   const { users, startedAt, endedAt } = summary
   const details = {
     Users: users.join(', '),
-    Step: summary.step,
     Started: formatTime(startedAt),
     Ended: endedAt && formatTime(endedAt),
     Journal: journal ?? 'none on this host',

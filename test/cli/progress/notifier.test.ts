@@ -27,7 +27,7 @@ test('a pause is sent as the document without hsmUsers, with the next command in
   const [, paused] = notificationsOf(...begun(), stopped({ code: 'INTERRUPTED' }))
   expect(paused).toMatchObject({ event: 'paused', rotationId: 'r-1', exitCode: 4, error: { code: 'INTERRUPTED' } })
   expect(paused).not.toHaveProperty('hsmUsers')
-  expect(paused?.text).toMatch(/: Paused: interrupted\. Continue: lockstep rotate resume payments$/)
+  expect(paused?.text).toMatch(/: Paused: interrupted .*\. Continue: lockstep rotate resume payments$/)
 })
 
 test('a signing request is sent with its folder, but without its code', () => {

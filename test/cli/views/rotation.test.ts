@@ -38,7 +38,7 @@ test('a completed rotation shows each cluster, and how to get the password', () 
   ])
 })
 
-test('a pause shows what stopped, one line for each cluster, and the next commands in 14 lines', () => {
+test('a pause shows what stopped, one line for each cluster, and the next commands', () => {
   expect(screenOf(...begun(), ...change(US), ...pausedBy(unreachable(hsmOf(EU, 1))))).toEqual([
     "Paused: can't reach hsm-b2 (eu-west-1)",
     '  us-east-1  cluster-a  2 HSMs  new password',
@@ -50,8 +50,7 @@ test('a pause shows what stopped, one line for each cluster, and the next comman
     '  lockstep rotate resume payments --skip hsm-b2',
     'Or restore the old password everywhere:',
     '  lockstep rotate rollback payments',
-    'Applications in eu-west-1 keep the old password.',
-    'Applications in us-east-1 need the new password:',
+    'Applications in us-east-1 need the new password, others the old one:',
     '  lockstep store get payments --label pending --to file:new-password',
     'Rotation r-1, code HSM_UNREACHABLE',
   ])
