@@ -29,10 +29,10 @@ test('a CMU rollback restores the old password on every HSM', async () => {
 
 test('a CMU rotation skips an unreachable HSM, which catches up later', async () => {
   await using site = await openSite(FOUR_HSMS)
-  const mend = await site.fault(`unreachable --hsm ${US_2}`)
+  const repair = await site.fault(`unreachable --hsm ${US_2}`)
   expect(endOf(await site.start([`--skip=${US_2}`]))).toBe('6 completed HSMS_SKIPPED')
   expect(await site.passwords()).toBe('new old new new')
-  await mend()
+  await repair()
   await expectCompleted(site, await site.startWithoutOld(['--new-password=current']))
 })
 

@@ -27,17 +27,17 @@ const startWrite = async (site: Site, fault: string, flags: readonly string[] = 
   const hold = holdBeforeChange(site)
   const ended = site.start([hold.flag, ...flags], { ownProcess: true, env })
   const pid = await hold.reached()
-  const mend = await site.fault(`${fault} --hsm ${US_2}`)
+  const repair = await site.fault(`${fault} --hsm ${US_2}`)
   await hold.release()
   await until(async () => (await site.passwordsByHsm()).get(US_1) === 'new')
-  return { pid, ended, mend }
+  return { pid, ended, repair }
 }
 
 test.concurrent('SIGTERM to every process, as from systemctl stop, lets a write finish', async () => {
   await using site = await openSite({ source: 2 })
-  const { pid, ended, mend } = await startWrite(site, 'slow --ms 2000', ['--pause-before=canary'])
+  const { pid, ended, repair } = await startWrite(site, 'slow --ms 2000', ['--pause-before=canary'])
   signalTree(pid, 'TERM')
-  await mend()
+  await repair()
 
   const paused = await ended
   expect(endOf(paused)).toMatch(/^4 paused (INTERRUPTED|PAUSE_REQUESTED)$/)
@@ -48,9 +48,9 @@ test.concurrent('SIGTERM to every process, as from systemctl stop, lets a write 
 
 test.concurrent("a process that was frozen for longer than --response-timeout doesn't blame an HSM", async () => {
   await using site = await openSite({ source: 2 })
-  const { pid, ended, mend } = await startWrite(site, 'slow --ms 2000', [`--response-timeout=${TIMEOUT_SECONDS}`])
+  const { pid, ended, repair } = await startWrite(site, 'slow --ms 2000', [`--response-timeout=${TIMEOUT_SECONDS}`])
   process.kill(pid, 'SIGSTOP')
-  await mend()
+  await repair()
   await sleep((TIMEOUT_SECONDS + 1) * 1000)
   process.kill(pid, 'SIGCONT')
   await expectCompleted(site, await ended)
@@ -60,10 +60,10 @@ test.concurrent('a rollback after a kill waits for the write that is still on it
   await using site = await openSite({ source: 2 })
   const flags = [`--response-timeout=${TIMEOUT_SECONDS}`]
   // A killed program can't remove its temporary files.
-  const { pid, ended, mend } = await startWrite(site, 'late --nth 1 --ms 4000', flags, { TMPDIR: site.folder })
+  const { pid, ended, repair } = await startWrite(site, 'late --nth 1 --ms 4000', flags, { TMPDIR: site.folder })
   signalTree(pid, 'KILL')
   await ended
-  await mend()
+  await repair()
 
   const rollingBack = site.rollback()
   await until(async () => (await site.passwordsByHsm()).get(US_2) === 'new')

@@ -39,22 +39,22 @@ test("Ctrl-C in preflight doesn't wait for a silent HSM, and leaves nothing", as
   await using site = await openSite()
   await site.fault(`silent --hsm ${US_1}`)
   const hasConnected = async () => (await site.truth({ counters: true })).some(({ operations }) => operations?.list)
-  const tellPid = '--admin-password=command:echo $PPID > pid; echo TEST-officer-1'
-  const started = site.start([tellPid], { ownProcess: true })
+  const writePid = '--admin-password=command:echo $PPID > pid; echo TEST-officer-1'
+  const started = site.start([writePid], { ownProcess: true })
   await until(hasConnected)
   pressCtrlC(Number(await readFile(join(site.folder, 'pid'), 'utf8')))
   expect(endOf(await started)).toBe('130 refused INTERRUPTED')
   expect(await site.kept()).toEqual(NOTHING)
 })
 
-test('a second Ctrl-C leaves at once with the JSON of the rotation, and resume completes it', async () => {
+test('a second Ctrl-C exits at once with the JSON of the rotation, and resume completes it', async () => {
   await using site = await openSite()
   const hold = holdBeforeChange(site)
   let stderr = ''
   const started = site.start([hold.flag], { onStderr: (text) => (stderr = text) })
   const pid = await hold.reached()
   pressCtrlC(pid)
-  await until(async () => stderr.includes('Ctrl-C again'))
+  await until(async () => stderr.includes('Stopping'))
   pressCtrlC(pid)
   expect(endOf(await started)).toBe('4 paused INTERRUPTED')
   await hold.release()

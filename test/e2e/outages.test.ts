@@ -6,18 +6,18 @@ import { expectCompleted, expectRolledBack } from './expectations.js'
 /** The Region's API and its HSMs stop answering. @returns what brings them back */
 const loseRegion = async (site: Site, region: string) => {
   const faults = [await site.fault(`silent --region ${region}`), await site.fault(`aws-error --region ${region}`)]
-  return () => Promise.all(faults.map((mend) => mend()))
+  return () => Promise.all(faults.map((repair) => repair()))
 }
 
 test("a rotation skips the source's lost Region, which catches up while applications stay logged in", async () => {
   await using site = await openSite({ third: 1 })
-  const mend = await loseRegion(site, 'us-east-1')
+  const repair = await loseRegion(site, 'us-east-1')
   const started = await site.start(['--skip=us-east-1', '--reason=outage'])
   expect(endOf(started)).toBe('6 completed HSMS_SKIPPED')
   expect(started.json.skipped).toEqual([{ clusterId: US, hsmId: null, reason: 'outage' }])
   expect(await site.passwords()).toBe('old new new')
 
-  await mend()
+  await repair()
   await site.fault(`logged-in --user ${USER} --region eu-west-1`)
   await expectCompleted(site, await site.startWithoutOld(['--new-password=current']))
 })
@@ -67,20 +67,20 @@ test('a rotation continues after its HSMs got new addresses', async () => {
 
 test("admin logins that got no answer don't keep the admin out", async () => {
   await using site = await openSite()
-  const mend = await site.fault(`drop --operation login --user CO:admin --hsm ${EU_1}`)
+  const repair = await site.fault(`drop --operation login --user CO:admin --hsm ${EU_1}`)
   for (const _run of [1, 2]) expect(endOf(await site.start())).toMatch(/^3 refused HSM_/)
-  await mend()
+  await repair()
   await expectCompleted(site, await site.start())
 })
 
 test('a rollback in an outage restores the HSMs that answer, and names the one that is down', async () => {
   await using site = await openSite({ destination: 2 })
   await site.start(['--pause-before=finalize'])
-  const mend = await site.fault(`unreachable --hsm ${EU_2}`)
+  const repair = await site.fault(`unreachable --hsm ${EU_2}`)
   const paused = await site.rollback()
   expect(endOf(paused)).toBe('4 paused HSM_UNREACHABLE')
   expect(paused.json.error.next.at(-1).command).toMatch(new RegExp(`rotate rollback .*--skip ${EU_2}`))
   expect(await site.passwords()).toBe('old new new')
-  await mend()
+  await repair()
   await expectRolledBack(site, await site.resume())
 })

@@ -43,11 +43,11 @@ test.each([
     '--before-change=env > hook.env; kill -USR2 $PPID; until ls report.*.json; do sleep 0.05; done',
   ]
 
-  const mend = await site.fault(`refuse --operation change --hsm ${EU_1}`)
+  const repair = await site.fault(`refuse --operation change --hsm ${EU_1}`)
   await site.fault(`sync-refuse --hsm ${EU_1}`)
   const reporting = { ...env, NODE_OPTIONS: '--report-on-signal' }
   const paused = await search.during((watch) => site.start(flags, { env: reporting, ...watch }))
-  await mend()
+  await repair()
   const resumed = await search.during((watch) => site.resume(listeners, { env, ...watch }))
   expect([endOf(paused), endOf(resumed)]).toEqual(['4 paused CHANGE_FAILED', '0 completed'])
   expect(await site.holds(USER, NEW)).toEqual([true, true])

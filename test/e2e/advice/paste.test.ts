@@ -13,7 +13,7 @@ const SCENES = [...HSM_SCENES, ...RUN_SCENES]
 
 /** The codes that have no scene, and why. */
 const NOT_STAGED = {
-  USER_INCONSISTENT: 'it takes a role that differs between HSMs, and no command of the simulator can mend that',
+  USER_INCONSISTENT: 'it takes a role that differs between HSMs, and no command of the simulator can repair that',
 }
 
 /** Runs a printed command as a shell splits it, on a terminal if it will ask. */
@@ -33,20 +33,20 @@ const paste = async (site: Site, command: string) => {
 /** Stages the scene on a site of its own, and pastes one of the commands that are printed. */
 const play = async (scene: Scene, index: number): Promise<void> => {
   await using site = await openSite(scene.site)
-  const mends: (() => Promise<unknown>)[] = []
+  const repairs: (() => Promise<unknown>)[] = []
   const fault: Stage['fault'] = async (words) => {
-    const mend = await site.fault(words)
-    mends.push(mend)
-    return mend
+    const repair = await site.fault(words)
+    repairs.push(repair)
+    return repair
   }
-  const { error } = (await scene.stage({ ...site, fault, beforePasting: (mend) => mends.push(mend) })).json
+  const { error } = (await scene.stage({ ...site, fault, beforePasting: (repair) => repairs.push(repair) })).json
   expect(error).toMatchObject({ code: scene.shown ?? scene.code })
   const commands: string[] = error.next.flatMap(({ command }: { command: string | null }) => command ?? [])
   expect(commands).toHaveLength(scene.results.length)
 
   const command = commands[index] ?? ''
   // --skip has to work while the fault lasts.
-  if (!command.includes('--skip')) for (const mend of mends) await mend()
+  if (!command.includes('--skip')) for (const repair of repairs) await repair()
   const { exitCode, screen } = await paste(site, command)
   const result = `${exitCode} ${await site.passwords()}`
   if (result !== scene.results[index]) throw new Error(`${command}\nled to "${result}":\n${screen}`)

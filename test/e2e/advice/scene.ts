@@ -5,7 +5,7 @@ import { type Site, type SiteOptions, USER } from '../../helpers/site.js'
 /** A site that remembers what is wrong with it. */
 export interface Stage extends Site {
   /** What the operator does before pasting a command. Faults that `fault` began end by themselves. */
-  beforePasting(mend: () => Promise<unknown>): void
+  beforePasting(repair: () => Promise<unknown>): void
 }
 
 /** A way to make lockstep print one code. */

@@ -11,9 +11,9 @@ const startArguments = ({ clusterFlags, againFlags }: Workplace): readonly strin
   '--current-password=env:OLD',
 ]
 
-/** The same with `--yes`, as a shell line that ends with `behind`. */
-const startIn = (site: Workplace, behind: string): string =>
-  [process.execPath, projectPath('bin/run.js'), ...startArguments(site), '--yes', behind].join(' ')
+/** The same with `--yes`, as a shell line that ends with `suffix`. */
+const startIn = (site: Workplace, suffix: string): string =>
+  [process.execPath, projectPath('bin/run.js'), ...startArguments(site), '--yes', suffix].join(' ')
 
 const environmentOf = ({ env }: Workplace): Record<string, string> => ({ PATH: process.env['PATH'] ?? '', ...env })
 
@@ -24,11 +24,11 @@ const environmentOf = ({ env }: Workplace): Record<string, string> => ({ PATH: p
 const bash = (lines: string, env: Readonly<Record<string, string>>): Promise<string> =>
   new Promise((resolve) => {
     const child = spawn('bash', ['-c', lines], { env, stdio: ['ignore', 'pipe', 'inherit'], detached: true })
-    let said = ''
+    let output = ''
     child.stdout.setEncoding('utf8').on('data', (piece: string) => {
-      said += piece
+      output += piece
     })
-    child.on('close', () => resolve(said.trim()))
+    child.on('close', () => resolve(output.trim()))
   })
 
 describe('unwritable output', () => {
@@ -43,7 +43,7 @@ describe('unwritable output', () => {
     const lockstep = `${process.execPath} ${projectPath('bin/run.js')}`
     const simulator = `${process.execPath} ${projectPath('bin/lockstep-sim.js')}`
     const ended = 'echo $PIPESTATUS'
-    const said = await bash(
+    const output = await bash(
       [
         'exec 2>&1',
         ...[`${lockstep} rotate start --help`, `${lockstep} rotate list --json`, `${simulator} --help`].map(
@@ -56,7 +56,7 @@ describe('unwritable output', () => {
       { PATH: process.env['PATH'] ?? '', LOCKSTEP_STATE_DIR: '/nowhere' },
     )
     const failed = ['Code: OUTPUT_UNWRITABLE', '1']
-    expect(said.split('\n').filter((line) => !line.startsWith('Error: '))).toEqual([
+    expect(output.split('\n').filter((line) => !line.startsWith('Error: '))).toEqual([
       '0',
       '0',
       '0',
@@ -89,7 +89,7 @@ test('Ctrl-C for a whole pipeline ends its reader, reaches no utility, and pause
   // bash survives, as an interactive one does.
   const interrupt = `'--before-change=trap "" INT; kill -INT 0'`
   const line = `trap : INT; ${startIn(site, `${interrupt} 2>&1 | tee; echo $PIPESTATUS`)}`
-  const said = await bash(line, environmentOf(site))
-  expect(said.split('\n').at(-1)).toBe('4')
+  const output = await bash(line, environmentOf(site))
+  expect(output.split('\n').at(-1)).toBe('4')
   expect(endOf(await site.status())).toBe('4 paused INTERRUPTED')
 })
