@@ -1,15 +1,13 @@
 import { readFile } from 'node:fs/promises'
 import { createServer, type Server } from 'node:net'
 
-/**
- * Sockets of Linux that have a name and no file: the one kind of lock on this machine. Every account sees the name, only one
- * process can listen on it, and the kernel frees it when that process ends. A network namespace has names of its own.
- */
+// An abstract socket of Linux has a name and no file, which makes it a lock: every account sees the name, only one
+// process can listen on it, and the kernel frees it when that process ends. Each network namespace has its own names.
 
-/** The longest path, with the zero that marks a name without a file. */
+/** Of a socket's address, including the leading zero byte. */
 const LENGTH = 108
 
-/** How Node is given a name. Some versions fill a short one up with zeros and others don't, so it has the full length. */
+/** Only some versions of Node pad a name with zeros, so it's always given at full length. */
 export const socketPath = (name: string): string => `\0${name}`.padEnd(LENGTH, '\0')
 
 /**
@@ -26,10 +24,10 @@ export const listenOn = (name: string): Promise<Server | null> =>
     server.listen(socketPath(name), () => resolve(server.unref()))
   })
 
-/** A socket that a process listens on, as the kernel lists it. Other sockets have the names of those they came from. */
+/** A listening socket in /proc/net/unix. Accepted connections have the same name, but other flags. */
 const LISTENING = /^\S+ \S+ \S+ 00010000 0001 01 +\d+ @(.+?)@*$/
 
-/** Every name that a process listens on; none if the system has no such sockets. */
+/** The names that processes listen on. Empty if the system has no such sockets. */
 export const namesListenedOn = async (): Promise<readonly string[]> => {
   const table = await readFile('/proc/net/unix', 'utf8').catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return ''

@@ -1,7 +1,7 @@
-import { existsSync, mkdirSync, mkdtempSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, rmdirSync } from 'node:fs'
 import { homedir, tmpdir } from 'node:os'
 import { dirname, isAbsolute, join, resolve } from 'node:path'
-import { type OperatorError, refusal } from '../common/errors.js'
+import { refusal } from '../common/errors.js'
 import { formatFileError } from './files/file-error.js'
 import { probeFolderOf } from './files/write-atomically.js'
 
@@ -59,7 +59,9 @@ export const makeTempFolder = (prefix: string): string => {
       mkdirSync(stateDirectory(), { recursive: true, mode: 0o700 })
       return mkdtempSync(join(stateDirectory(), prefix))
     } catch {
-      throw tempUnwritable(error)
+      throw refusal('TEMP_UNWRITABLE', `can't write temporary files: ${tmpdir()} ${formatFileError(error)}`, [
+        'Set TMPDIR to a writable folder.',
+      ])
     }
   }
 }

@@ -1,17 +1,18 @@
-import { Decrypter, Encrypter } from 'age-encryption'
+import { armor, Decrypter, Encrypter } from 'age-encryption'
 import { refusal, usageError } from '../common/errors.js'
 import type { Secret } from '../common/secret.js'
 
-/** Recipients are public keys, `age1…`. The identity is the text of an age identity file. */
+/** Recipients are public keys. The identity is the text of an age identity file. */
 export type StoreKeys =
   | { readonly passphrase: Secret }
   | { readonly recipients: readonly string[]; readonly identity: Secret }
 
 /** Encrypts and decrypts in the age format (age-encryption.org/v1). */
-export interface AgeBox {
-  seal(text: string): Promise<Uint8Array>
+export interface AgeCipher {
+  /** @param previous the file that the result replaces; if that is armored, so is the result */
+  encrypt(text: string, previous?: Buffer): Promise<Buffer>
   /** @throws {OperatorError} `STORE_LOCKED`, `STORE_MALFORMED` */
-  open(bytes: Uint8Array, description: string): Promise<string>
+  decrypt(bytes: Buffer, description: string): Promise<string>
 }
 
 /**
@@ -20,10 +21,10 @@ export interface AgeBox {
  */
 const WORK_FACTOR = 15
 
-const HEADER = 'age-encryption.org/v1\n'
+const isArmored = (bytes: Buffer): boolean => /^\s*-----BEGIN AGE ENCRYPTED FILE-----/.test(bytes.toString('latin1'))
 
 /** @throws {OperatorError} `STORE_KEYS` */
-export const ageBox = async (keys: StoreKeys): Promise<AgeBox> => {
+export const ageCipher = async (keys: StoreKeys): Promise<AgeCipher> => {
   const encrypter = new Encrypter()
   const decrypter = new Decrypter()
   if ('passphrase' in keys) {
@@ -31,51 +32,79 @@ export const ageBox = async (keys: StoreKeys): Promise<AgeBox> => {
     encrypter.setScryptWorkFactor(WORK_FACTOR)
     decrypter.addPassphrase(keys.passphrase.reveal())
   } else {
-    for (const recipient of keys.recipients) addRecipient(encrypter, recipient)
+    // sops separates recipients with commas.
+    for (const recipient of keys.recipients.flatMap((text) => text.split(','))) addRecipient(encrypter, recipient.trim())
     addIdentities(decrypter, keys.identity)
     // Otherwise lockstep could write a store that it can't open again.
     await decrypter.decrypt(await encrypter.encrypt('test')).catch(() => {
-      throw usageError('STORE_KEYS', "--store-identity doesn't belong to any --store-recipient", [RECIPIENT_HINT])
+      throw usageError('STORE_KEYS', "--store-identity doesn't belong to any --store-recipient", [USE_RECIPIENT])
     })
   }
-  const key = 'passphrase' in keys ? 'passphrase' : 'identity'
   return {
-    seal: (text) => encrypter.encrypt(text),
-    async open(bytes, description) {
-      if (Buffer.from(bytes.subarray(0, HEADER.length)).toString() !== HEADER) {
-        throw refusal('STORE_MALFORMED', `${description} isn't an age file`, [
-          bytes.length === 0 ? "It's empty. Restore it from a backup, or delete it to start over." : 'Check --store.',
-        ])
+    async encrypt(text, previous) {
+      const bytes = await encrypter.encrypt(text)
+      return Buffer.from(previous && isArmored(previous) ? armor.encode(bytes) : bytes)
+    },
+    async decrypt(bytes, description) {
+      try {
+        return await decrypter.decrypt(isArmored(bytes) ? armor.decode(bytes.toString()) : bytes, 'text')
+      } catch (error) {
+        throw decryptionError(error as Error, bytes, description, 'passphrase' in keys ? 'passphrase' : 'identity')
       }
-      // The library's error is dropped because it may quote its input.
-      return decrypter.decrypt(bytes, 'text').catch((error: Error) => {
-        throw error.message.startsWith('no identity matched')
-          ? refusal('STORE_LOCKED', `this ${key} doesn't open ${description}`, [`Check --store-${key}.`])
-          : refusal('STORE_MALFORMED', `${description} is damaged`, ['Restore it from a backup.'])
-      })
     },
   }
 }
 
-const RECIPIENT_HINT = 'age-keygen -y prints the recipient of an identity file. It starts with "age1".'
+/** The library's message isn't shown, because it may quote its input. */
+const decryptionError = ({ message }: Error, bytes: Buffer, store: string, key: string) => {
+  const malformed = (reason: string, advice: string) => refusal('STORE_MALFORMED', `${store} ${reason}`, [advice])
+  if (bytes.length === 0) return malformed('is empty', 'Restore it from a backup, or delete it to start over.')
+  if (!isArmored(bytes) && !bytes.toString('latin1').startsWith('age-encryption.org/')) {
+    return malformed("isn't an age file", 'Check --store.')
+  }
+  if (message.startsWith('no identity matched')) {
+    return refusal('STORE_LOCKED', `this ${key} doesn't open ${store}`, [`Check --store-${key}.`])
+  }
+  if (message.includes('work factor is too high')) {
+    return malformed('has a work factor that is not supported by lockstep', 'Encrypt it again with age.')
+  }
+  return malformed('is damaged', 'Restore it from a backup.')
+}
+
+const USE_RECIPIENT = 'Use the recipient that age-keygen -y prints for your identity file.'
+
+const unsupported = (flag: string, what: string, advice = 'Create a key with age-keygen, or use a passphrase.') =>
+  usageError('STORE_KEYS', `${flag} is ${what}, which is not supported by lockstep`, [advice])
+
+/** A plugin's name comes between two ones, and the rest of a Bech32 string has none. */
+const PLUGIN_RECIPIENT = /^age1(?!(?:pq|tag|tagpq)1)[a-z][\w.+-]{1,30}1/
 
 const addRecipient = (encrypter: Encrypter, recipient: string): void => {
+  const flag = '--store-recipient'
   try {
     encrypter.addRecipient(recipient)
   } catch {
+    if (PLUGIN_RECIPIENT.test(recipient)) throw unsupported(flag, 'a plugin recipient')
+    if (/^(ssh-|ecdsa-|sk-|github:)/.test(recipient)) throw unsupported(flag, 'an SSH key')
+    if (/[/.\n]|^file:/.test(recipient)) throw unsupported(flag, 'a recipients file', `Repeat ${flag} for each line.`)
     // Anything else may be an identity in the wrong flag.
     const shown = recipient.startsWith('age1') ? ` "${recipient}"` : ''
-    throw usageError('STORE_KEYS', `--store-recipient${shown} isn't an age recipient`, [RECIPIENT_HINT])
+    throw usageError('STORE_KEYS', `${flag}${shown} isn't a valid age recipient`, [USE_RECIPIENT])
   }
 }
 
+/** An identity file may also have comments, and identities of plugins. */
 const addIdentities = (decrypter: Decrypter, identity: Secret): void => {
-  const lines = identity.reveal().split('\n')
+  const flag = '--store-identity'
+  const text = identity.reveal()
+  const keys = text.match(/(?<=^\s*)AGE-SECRET-KEY-\S+/gm) ?? []
+  if (keys.length === 0 && text.includes('AGE-PLUGIN-')) throw unsupported(flag, 'a plugin identity')
+  if (keys.length === 0 && text.includes('PRIVATE KEY-----')) throw unsupported(flag, 'an SSH key')
   try {
-    for (const line of lines) if (!/^\s*(#|$)/.test(line)) decrypter.addIdentity(line.trim())
+    for (const key of keys.length > 0 ? keys : [text]) decrypter.addIdentity(key)
   } catch {
-    throw usageError('STORE_KEYS', "--store-identity isn't an age identity", [
-      'age-keygen creates one. Its secret line starts with "AGE-SECRET-KEY-1".',
+    throw usageError('STORE_KEYS', `${flag} isn't a valid age identity`, [
+      'Use a file that age-keygen has written. Its secret line starts with "AGE-SECRET-KEY-".',
     ])
   }
 }

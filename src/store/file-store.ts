@@ -1,22 +1,25 @@
+import { randomUUID } from 'node:crypto'
 import { readFile, realpath } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { EXIT, OperatorError, refusal } from '../common/errors.js'
 import { sha256Of } from '../common/sha256.js'
+import { shellWord } from '../common/text.js'
 import { listenOn } from '../host/abstract-socket.js'
-import { formatFileError, UnusableFile } from '../host/files/file-error.js'
+import { formatFileError, formatWriteError } from '../host/files/file-error.js'
 import { requireReplaceable } from '../host/files/replaceable.js'
 import { probeFolderOf, writeAtomically } from '../host/files/write-atomically.js'
-import type { AgeBox } from './age.js'
+import { announce, announcedIn } from '../host/socket-file.js'
+import type { AgeCipher } from './age.js'
 import { formatDocument, parseDocument, StoreDocument } from './document.js'
 import { DocumentStore, type Medium } from './document-store.js'
 import type { Store } from './store.js'
 
 const LOCK_TIMEOUT_MS = 10_000
-const LOCK_POLL_MS = 20
+const LOCK_POLL_MS = 40
 
 /** @param path absolute */
-export const fileStore = (path: string, box: AgeBox): Store => new DocumentStore(new AgeFile(path, box))
+export const fileStore = (path: string, cipher: AgeCipher): Store => new DocumentStore(new AgeFile(path, cipher))
 
 class AgeFile implements Medium {
   readonly onThisMachine = true
@@ -26,7 +29,7 @@ class AgeFile implements Medium {
 
   constructor(
     private readonly path: string,
-    private readonly box: AgeBox,
+    private readonly cipher: AgeCipher,
   ) {
     this.description = `file:${path}`
   }
@@ -42,22 +45,23 @@ class AgeFile implements Medium {
       return new StoreDocument()
     }
     if (!this.#known?.bytes.equals(bytes)) {
-      this.#known = { bytes, document: parseDocument(await this.box.open(bytes, this.description), this.description) }
+      const text = await this.cipher.decrypt(bytes, this.description)
+      this.#known = { bytes, document: parseDocument(text, this.description) }
     }
     return this.#known.document
   }
 
   async save(document: StoreDocument): Promise<void> {
-    const bytes = Buffer.from(await this.box.seal(formatDocument(document)))
+    const bytes = await this.cipher.encrypt(formatDocument(document), this.#known?.bytes)
     const verify = async (draft: string) => {
       if (!bytes.equals(await readFile(draft))) {
         throw refusal('STORE_NOT_READ_BACK', `${this.description} didn't return what was written`, ['Check the disk.'])
       }
-      // The lock doesn't reach other hosts and containers.
+      // The lock doesn't reach other hosts.
       const now = await this.#readBytes()
       if (now !== null && !this.#known?.bytes.equals(now)) {
         throw refusal('STORE_CHANGED', `another program changed ${this.description} during a write`, [
-          'Write to this file from only one host or container at a time.',
+          'Write to this file from only one host at a time.',
         ])
       }
     }
@@ -69,9 +73,11 @@ class AgeFile implements Medium {
     const real = await realpath(this.path)
       .catch(async () => join(await realpath(dirname(this.path)), basename(this.path)))
       .catch(unwritable(this.path))
-    for (const start = performance.now(); performance.now() - start < LOCK_TIMEOUT_MS; await sleep(LOCK_POLL_MS)) {
-      const lock = await listenOn(`lockstep-store/${sha256Of(real)}`)
-      if (lock !== null) return work().finally(() => lock.close())
+    for (const start = performance.now(); performance.now() - start < LOCK_TIMEOUT_MS; ) {
+      const release = await tryLock(real)
+      if (release !== null) return work().finally(release)
+      // Random, because two containers that try at the same moment both fail.
+      await sleep(Math.random() * LOCK_POLL_MS)
     }
     throw new OperatorError('STORE_BUSY', `another process is writing to ${this.description}`, {
       next: ['Try again when that process has ended.'],
@@ -91,6 +97,23 @@ class AgeFile implements Medium {
   }
 }
 
+/** Locks a file against this host's other processes and containers. Returns how to release it, or null if it's in use. */
+const tryLock = async (path: string): Promise<(() => void) | null> => {
+  const lock = await listenOn(`lockstep-store/${sha256Of(path)}`)
+  if (lock === null) return null
+  // Containers may mount the folder at different paths.
+  const file = sha256Of(basename(path))
+  const own = `${file}-${randomUUID()}`
+  const shown = await announce(dirname(path), own)
+  const release = () => {
+    shown.close()
+    lock.close()
+  }
+  if (!(await announcedIn(dirname(path))).some((name) => name !== own && name.startsWith(file))) return release
+  release()
+  return null
+}
+
 /**
  * Checks that a store can be written at this absolute path. It needs no keys.
  * @throws {OperatorError} `STORE_UNWRITABLE`
@@ -104,8 +127,9 @@ const unwritable =
   (path: string) =>
   (error: NodeJS.ErrnoException): never => {
     if (error instanceof OperatorError) throw error
-    const subject = error instanceof UnusableFile ? 'it' : dirname(path)
-    throw refusal('STORE_UNWRITABLE', `can't write the store ${path}: ${subject} ${formatFileError(error)}`, [
-      error.code === 'ENOENT' ? `mkdir -m 700 -p ${dirname(path)}   create the folder` : 'Fix that, or check --store.',
+    throw refusal('STORE_UNWRITABLE', formatWriteError(path, error), [
+      error.code === 'ENOENT'
+        ? { text: 'Create the folder', command: `mkdir -m 700 -p ${shellWord(dirname(path))}` }
+        : 'Fix that, or choose another place for --store.',
     ])
   }

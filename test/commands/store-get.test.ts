@@ -2,7 +2,7 @@ import { readdir, readFile, stat, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { beforeEach, expect, test } from '@jest/globals'
 import { Secret } from '../../src/common/secret.js'
-import { ageBox } from '../../src/store/age.js'
+import { ageCipher } from '../../src/store/age.js'
 import { fileStore } from '../../src/store/file-store.js'
 import { run } from '../helpers/run-command.js'
 import { APP, idOf, STORE_IDENTITY, STORE_RECIPIENT, versionOf } from '../helpers/stores.js'
@@ -17,7 +17,7 @@ let out: string
 beforeEach(async () => {
   folder = await newFolder()
   out = join(folder, 'password')
-  const store = fileStore(join(folder, 'store.age'), await ageBox({ recipients: [STORE_RECIPIENT], identity }))
+  const store = fileStore(join(folder, 'store.age'), await ageCipher({ recipients: [STORE_RECIPIENT], identity }))
   await store.put(APP, 'current', versionOf('old'), null)
   await store.put(APP, 'pending', versionOf('new'), null)
 })

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import type { UserKey } from '../../src/common/hsm-user.js'
 import { Secret } from '../../src/common/secret.js'
 import type { Truth } from '../../src/simulator/server/truth.js'
-import { ageBox } from '../../src/store/age.js'
+import { ageCipher } from '../../src/store/age.js'
 import { fileStore } from '../../src/store/file-store.js'
 import type { Label, Store, Version } from '../../src/store/store.js'
 import { ADMIN_PASSWORD, OLD_BATCH_PASSWORD, OLD_PASSWORD, type TestFamily } from './families.js'
@@ -103,7 +103,7 @@ export const workplace = async (fleet: RunningFleet, family: TestFamily): Promis
     )
   const truth = async (options = {}) => ofFamily((await fleet.state(options)).hsms)
   const store = async () =>
-    fileStore(storePath, await ageBox({ recipients: [STORE_RECIPIENT], identity: new Secret(STORE_IDENTITY) }))
+    fileStore(storePath, await ageCipher({ recipients: [STORE_RECIPIENT], identity: new Secret(STORE_IDENTITY) }))
   const startWithoutOld: Workplace['start'] = (args = [], options) =>
     run(
       [

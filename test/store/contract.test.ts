@@ -3,7 +3,7 @@ import { CreateSecretCommand } from '@aws-sdk/client-secrets-manager'
 import { afterAll, describe, expect, test } from '@jest/globals'
 import type { UserKey } from '../../src/common/hsm-user.js'
 import { Secret } from '../../src/common/secret.js'
-import { ageBox } from '../../src/store/age.js'
+import { ageCipher } from '../../src/store/age.js'
 import { commandStore } from '../../src/store/command-store.js'
 import { fileStore } from '../../src/store/file-store.js'
 import { secretsManagerStore } from '../../src/store/secrets-manager/secrets-manager-store.js'
@@ -24,7 +24,7 @@ let families = 0
 const KINDS: Record<string, () => Promise<() => Store>> = {
   file: async () => {
     const path = join(await newFolder(), 'store.age')
-    const box = await ageBox({ recipients: [STORE_RECIPIENT], identity: new Secret(STORE_IDENTITY) })
+    const box = await ageCipher({ recipients: [STORE_RECIPIENT], identity: new Secret(STORE_IDENTITY) })
     return () => fileStore(path, box)
   },
   command: async () => {

@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path'
 import { expect, test } from '@jest/globals'
 import type { UserKey } from '../../src/common/hsm-user.js'
 import { Secret } from '../../src/common/secret.js'
-import { ageBox } from '../../src/store/age.js'
+import { ageCipher } from '../../src/store/age.js'
 import { fileStore } from '../../src/store/file-store.js'
 import { operatorErrorOf, shownParts } from '../helpers/errors.js'
 import { hasProgram } from '../helpers/has-program.js'
@@ -12,18 +12,18 @@ import { APP, idOf, passwordsOf, STORE_IDENTITY, STORE_RECIPIENT, versionOf } fr
 import { tempFolders } from '../helpers/temp-folder.js'
 
 const newFolder = tempFolders()
-const box = await ageBox({ recipients: [STORE_RECIPIENT], identity: new Secret(`# comment\n${STORE_IDENTITY}\n`) })
+const cipher = await ageCipher({ recipients: [STORE_RECIPIENT], identity: new Secret(`# comment\n${STORE_IDENTITY}\n`) })
 
 /** The path of a store in which the password "old" is current. */
 const filledStore = async () => {
   const path = join(await newFolder(), 'store.age')
-  await fileStore(path, box).put(APP, 'current', versionOf('old'), null)
+  await fileStore(path, cipher).put(APP, 'current', versionOf('old'), null)
   return path
 }
 
 test('a store file is encrypted, private, and leaves no other files', async () => {
   const path = await filledStore()
-  await fileStore(path, box).checkWritable([APP])
+  await fileStore(path, cipher).checkWritable([APP])
   expect(await readFile(path, 'latin1')).not.toContain('TEST-SECRET')
   expect((await stat(path)).mode & 0o777).toBe(0o600)
   expect(await readdir(dirname(path))).toEqual(['store.age'])
@@ -32,35 +32,35 @@ test('a store file is encrypted, private, and leaves no other files', async () =
 test('a write through a link changes the file and keeps the link', async () => {
   const path = await filledStore()
   await symlink(path, `${path}.link`)
-  await fileStore(`${path}.link`, box).put(APP, 'pending', versionOf('new'), null)
+  await fileStore(`${path}.link`, cipher).put(APP, 'pending', versionOf('new'), null)
   expect((await lstat(`${path}.link`)).isSymbolicLink()).toBe(true)
-  expect(await passwordsOf(fileStore(path, box))).toEqual({ pending: 'new', current: 'old' })
+  expect(await passwordsOf(fileStore(path, cipher))).toEqual({ pending: 'new', current: 'old' })
 })
 
 test('changes to 1,024 users share one write, and the file is decrypted only after another process wrote', async () => {
   const path = join(await newFolder(), 'store.age')
   const calls: string[] = []
   const store = fileStore(path, {
-    seal: (text) => box.seal(text).finally(() => calls.push('seal')),
-    open: (bytes, name) => box.open(bytes, name).finally(() => calls.push('open')),
+    encrypt: (text) => cipher.encrypt(text).finally(() => calls.push('encrypt')),
+    decrypt: (bytes, name) => cipher.decrypt(bytes, name).finally(() => calls.push('decrypt')),
   })
   const users = Array.from({ length: 1024 }, (_, index) => `CU:app${index}` as UserKey)
   await Promise.all(users.map((user) => store.put(user, 'pending', versionOf('new'), null)))
-  expect([await store.users(), calls]).toEqual([users, ['seal']])
-  await fileStore(path, box).put(APP, 'current', versionOf('theirs'), null)
-  expect([await passwordsOf(store), calls]).toEqual([{ current: 'theirs' }, ['seal', 'open']])
+  expect([await store.users(), calls]).toEqual([users, ['encrypt']])
+  await fileStore(path, cipher).put(APP, 'current', versionOf('theirs'), null)
+  expect([await passwordsOf(store), calls]).toEqual([{ current: 'theirs' }, ['encrypt', 'decrypt']])
 })
 
 test("a file that another host changes during a write isn't overwritten", async () => {
   const path = await filledStore()
   const theirs = await readFile(await filledStore())
-  const store = fileStore(path, { ...box, seal: (text) => writeFile(path, theirs).then(() => box.seal(text)) })
+  const store = fileStore(path, { ...cipher, encrypt: (text) => writeFile(path, theirs).then(() => cipher.encrypt(text)) })
   await expect(store.put(APP, 'pending', versionOf('new'), null)).rejects.toMatchObject({ code: 'STORE_CHANGED' })
   expect(await readFile(path)).toEqual(theirs)
 })
 
 test("a change that couldn't be saved isn't returned by the next read", async () => {
-  const store = fileStore(await filledStore(), { ...box, seal: () => Promise.reject(new Error('no memory')) })
+  const store = fileStore(await filledStore(), { ...cipher, encrypt: () => Promise.reject(new Error('no memory')) })
   await expect(store.put(APP, 'pending', versionOf('new'), null)).rejects.toThrow('no memory')
   expect(await passwordsOf(store)).toEqual({ current: 'old' })
 })
@@ -69,12 +69,12 @@ test.each([
   ['plain text', async () => 'TEST-SECRET', "isn't an age file"],
   ['nothing', async () => '', "isn't an age file"],
   ['a truncated store', async () => (await readFile(await filledStore())).subarray(0, -5), 'is damaged'],
-  ['other encrypted text', () => box.seal('TEST-SECRET'), "doesn't contain a lockstep store"],
+  ['other encrypted text', () => cipher.encrypt('TEST-SECRET'), "doesn't contain a lockstep store"],
 ])('a file with %s is refused and left alone', async (_, content, reason) => {
   const path = join(await newFolder(), 'store.age')
   const bytes = Buffer.from(await content())
   await writeFile(path, bytes)
-  const error = await operatorErrorOf(() => fileStore(path, box).discard(APP, idOf('a')))
+  const error = await operatorErrorOf(() => fileStore(path, cipher).discard(APP, idOf('a')))
   expect([error.code, error.message]).toEqual(['STORE_MALFORMED', `file:${path} ${reason}`])
   expect(shownParts(error)).not.toContain('TEST-SECRET')
   expect(await readFile(path)).toEqual(bytes)
@@ -83,17 +83,17 @@ test.each([
 test('a pipe in the place of a store is refused instead of read', async () => {
   const path = join(await newFolder(), 'pipe')
   execFileSync('mkfifo', [path])
-  await expect(fileStore(path, box).read(APP)).rejects.toThrow(`${path} is a pipe`)
+  await expect(fileStore(path, cipher).read(APP)).rejects.toThrow(`${path} is a pipe`)
 })
 
 test('a missing or read-only folder is found before the first write', async () => {
   const folder = join(await newFolder(), 'missing')
-  await expect(fileStore(join(folder, 'store.age'), box).checkWritable([APP])).rejects.toMatchObject({
+  await expect(fileStore(join(folder, 'store.age'), cipher).checkWritable([APP])).rejects.toMatchObject({
     code: 'STORE_UNWRITABLE',
     next: [expect.stringContaining(`mkdir -m 700 -p ${folder}`)],
   })
   // Not even root can create a file in /proc.
-  await expect(fileStore('/proc/store.age', box).checkWritable([APP])).rejects.toThrow("can't write the store")
+  await expect(fileStore('/proc/store.age', cipher).checkWritable([APP])).rejects.toThrow("can't write the store")
 })
 
 const testWithAge = hasProgram('age') ? test : test.skip

@@ -72,13 +72,13 @@ const openFile = async (path: string, flags: StoreFlags, use: StoreUse): Promise
   )
   if (isNew && !use.mayCreate) throw refusal('STORE_MISSING', `the store ${path} doesn't exist`, ['Check --store.'])
   const source = keySourceOf(flags, use.mayPrompt ?? true)
-  const [{ ageBox }, { fileStore }] = await Promise.all([
+  const [{ ageCipher }, { fileStore }] = await Promise.all([
     import('../../store/age.js'),
     import('../../store/file-store.js'),
   ])
   for (let attempt = 1; ; attempt += 1) {
     try {
-      const store = fileStore(path, await ageBox(await fetchKeys(source, use.secrets ?? secretSource(), isNew)))
+      const store = fileStore(path, await ageCipher(await fetchKeys(source, use.secrets ?? secretSource(), isNew)))
       await store.users()
       const key = source.recipients === undefined ? 'passphrase' : 'identity'
       if (isNew) use.note(`${path} is a new store. Without its ${key}, the passwords in it are lost.`)

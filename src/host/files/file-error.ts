@@ -23,3 +23,9 @@ export const formatFileError = (error: unknown): string => {
   const { code = 'an unknown error', syscall = 'access' } = error as NodeJS.ErrnoException
   return REASONS[code] ?? `fails on ${syscall} with ${code}`
 }
+
+/** Files are replaced by renaming a draft, so the system's errors are about the folder. */
+export const formatWriteError = (path: string, error: unknown): string => {
+  const isAboutFile = error instanceof UnusableFile || (error as NodeJS.ErrnoException).path === path
+  return `can't write ${path}: ${isAboutFile ? 'it' : 'its folder'} ${formatFileError(error)}`
+}

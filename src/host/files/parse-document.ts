@@ -1,14 +1,9 @@
 import type * as z from 'zod'
 
-/** How many faults of a file are named at once. */
-const SHOWN = 5
-/** The longest wrong value shown, in characters. */
-const VALUE_LENGTH = 60
+const MAX_ERRORS = 5
+const MAX_VALUE_LENGTH = 60
 
-/**
- * A JSON text checked against a schema.
- * @returns the value, or what is wrong: the place in the file, what is expected there and what was found
- */
+/** Parses JSON and checks it against a schema. `fault` continues the file's path: where, what was expected and found. */
 export const parseDocument = <T extends z.ZodType>(
   text: string,
   schema: T,
@@ -17,23 +12,23 @@ export const parseDocument = <T extends z.ZodType>(
   try {
     document = JSON.parse(text)
   } catch (error) {
-    return { fault: `is no JSON${placeOf(error as Error, text)}` }
+    return { fault: `isn't JSON${formatLine(error as Error, text)}` }
   }
   const result = schema.safeParse(document)
-  // The document itself: a parsed copy would have its keys in another order.
+  // The schema's copy would have its keys in another order.
   if (result.success) return { value: document as z.infer<T> }
   const { issues } = result.error
-  const more = issues.length > SHOWN ? `; and ${issues.length - SHOWN} more` : ''
-  const faults = issues.slice(0, SHOWN).map(({ path, message, code }) => {
-    const words = code === 'too_small' || code === 'too_big' ? message.replace(/^Too (small|big): /, '') : message
-    return `${showPath(path)}: ${words}, found ${showValue(valueAt(document, path))}`
+  const more = issues.length > MAX_ERRORS ? `; and ${issues.length - MAX_ERRORS} more` : ''
+  const errors = issues.slice(0, MAX_ERRORS).map(({ path, message, code }) => {
+    const expected = code === 'too_small' || code === 'too_big' ? message.replace(/^Too (small|big): /, '') : message
+    return `${formatPath(path)}: ${expected}, found ${formatValue(valueAt(document, path))}`
   })
-  return { fault: `is malformed: ${faults.join('; ')}${more}` }
+  return { fault: `is malformed: ${errors.join('; ')}${more}` }
 }
 
-const showPath = (path: readonly PropertyKey[]): string =>
+const formatPath = (path: readonly PropertyKey[]): string =>
   path.length === 0
-    ? 'the file as a whole'
+    ? 'the top level'
     : path
         .map((step, at) => (typeof step === 'number' ? `[${step}]` : `${at === 0 ? '' : '.'}${String(step)}`))
         .join('')
@@ -41,14 +36,14 @@ const showPath = (path: readonly PropertyKey[]): string =>
 const valueAt = (document: unknown, path: readonly PropertyKey[]): unknown =>
   path.reduce<unknown>((value, step) => (value as Record<PropertyKey, unknown> | undefined)?.[step], document)
 
-const showValue = (value: unknown): string => {
+const formatValue = (value: unknown): string => {
   if (value === undefined) return 'nothing'
   const text = JSON.stringify(value)
-  return text.length > VALUE_LENGTH ? `${text.slice(0, VALUE_LENGTH)}…` : text
+  return text.length > MAX_VALUE_LENGTH ? `${text.slice(0, MAX_VALUE_LENGTH)}…` : text
 }
 
-/** Node 20 counts characters, later ones name line and column as well; people want the line. */
-const placeOf = ({ message }: Error, text: string): string => {
+/** Node 20 reports only the offset. */
+const formatLine = ({ message }: Error, text: string): string => {
   const position = /at position (\d+)/.exec(message)?.[1]
   return position === undefined ? '' : ` (line ${text.slice(0, Number(position)).split('\n').length})`
 }

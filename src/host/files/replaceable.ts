@@ -2,83 +2,62 @@ import type { Stats } from 'node:fs'
 import { lstat, open, stat } from 'node:fs/promises'
 import { UnusableFile } from './file-error.js'
 
-/** What is known by its content, so that nothing else takes its place. */
-const KNOWN = {
-  // First, because it contains the marks of other kinds.
-  bundle: { is: 'an evidence bundle', mark: /^r-\d{8}-\d{6}-[a-z0-9]{4}\/SHA256SUMS/ },
-  store: { is: 'a password store', mark: /^(age-encryption\.org\/|-----BEGIN AGE ENCRYPTED FILE)/ },
-  key: { is: 'a private key', mark: /^(AGE-SECRET-KEY-1|-----BEGIN [A-Z ]*PRIVATE KEY)/m },
-  plan: { is: 'a plan', mark: /^\{\s*"schemaVersion".*"outcome": "planned"/s },
-  runbook: { is: 'a runbook', mark: /^# Change the password of / },
-  // Also one that was damaged by hand. Lists that this program prints name HSM IDs.
-  configuration: { is: 'a configuration', mark: /^(?!.*"hsmId").*"servers"\s*:/s },
-  // In any of its formats. A journal, too, names its rotation, and begins otherwise.
-  report: { is: 'a report', mark: /^(<|\*\*|\{\n).*\br-\d{8}-\d{6}-[a-z0-9]{4}\b/s },
+/** The kinds of files that lockstep recognizes by their content, so that it never replaces one with another. */
+const KINDS = {
+  // First, because it contains files of other kinds.
+  bundle: { name: 'an evidence bundle', pattern: /^r-\d{8}-\d{6}-[a-z0-9]{4}\/SHA256SUMS/ },
+  store: { name: 'a password store', pattern: /^(age-encryption\.org\/|\s*-----BEGIN AGE ENCRYPTED FILE)/ },
+  key: { name: 'a private key', pattern: /^(AGE-SECRET-KEY-|AGE-PLUGIN-|-----BEGIN [A-Z ]*PRIVATE KEY)/m },
+  plan: { name: 'a plan', pattern: /^\{\s*"schemaVersion".*"outcome": "planned"/s },
+  runbook: { name: 'a runbook', pattern: /^# Change the password of / },
+  // Even if its JSON is damaged. lockstep's own lists of servers have HSM IDs.
+  configuration: { name: 'a client config', pattern: /^(?!.*"hsmId").*"servers"\s*:/s },
+  // HTML, Markdown or JSON. A journal also names its rotation, but begins differently.
+  report: { name: 'a report', pattern: /^(<|\*\*|\{\n).*\br-\d{8}-\d{6}-[a-z0-9]{4}\b/s },
 } as const
 
-/**
- * What is written where an operator says. All but a secret replaces its own kind alone; a secret replaces what none of
- * the others is.
- */
-export type Written = Exclude<keyof typeof KNOWN, 'key'> | 'secret'
+/** What lockstep writes to a path of the operator. Each replaces only its own kind; a secret, only unknown content. */
+export type Written = Exclude<keyof typeof KINDS, 'key'> | 'secret'
 
-/** In bytes: the mark of each kind is at its beginning. */
-const HEAD = 64 * 1024
+const HEAD_BYTES = 64 * 1024
 
 /**
- * Refuses to put a file in the place of something that is no file, or of another kind. A link counts as what it leads
- * to. What is absent or empty can be replaced by anything.
- * @param written where it is absent the content does not matter: the file is this program's own
- * @throws {UnusableFile} saying what is there, and the system's own errors
+ * Checks that the path is missing, an empty file, or a file of this kind. It follows links.
+ * @param written if omitted, any content is accepted
+ * @throws {UnusableFile} and the system's own errors
  */
 export const requireReplaceable = async (path: string, written?: Written): Promise<void> => {
-  const found = await statsOf(path)
-  if (found === null) return
-  if (!found.isFile()) throw new UnusableFile(`is ${kindOf(found)}`)
-  if (written === undefined) return
-  const text = await headOf(path)
-  if (text !== '') requireSameKind(text, written)
-}
-
-const requireSameKind = (text: string, written: Written): void => {
-  const kind = Object.entries(KNOWN).find(([, { mark }]) => mark.test(text))
-  if (kind?.[0] === written || (kind === undefined && written === 'secret')) return
-  const wanted = written === 'secret' ? 'a password' : KNOWN[written].is
-  throw new UnusableFile(
-    kind === undefined
-      ? `is there already and is not ${wanted}, so it is not replaced`
-      : `is ${kind[1].is}, which ${wanted} does not replace`,
-  )
+  const stats = await statsOf(path)
+  if (stats === null) return
+  if (!stats.isFile()) throw new UnusableFile(`is ${typeOf(stats)}`)
+  const head = written === undefined ? '' : await headOf(path)
+  if (written === undefined || head === '') return
+  const [kind = 'secret', found] = Object.entries(KINDS).find(([, { pattern }]) => pattern.test(head)) ?? []
+  if (kind === written) return
+  const wanted = written === 'secret' ? 'a password' : KINDS[written].name
+  throw new UnusableFile(found ? `is ${found.name}, not ${wanted}` : `exists and isn't ${wanted}`)
 }
 
 const statsOf = async (path: string): Promise<Stats | null> => {
-  const itself = await lstat(path).catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT') return null
-    throw error
-  })
-  if (itself?.isSymbolicLink() !== true) return itself
-  return stat(path).catch((error: NodeJS.ErrnoException) => {
-    // Perhaps a disk that is not mounted: a new file in the place of the link would hide the one that counts.
-    if (error.code === 'ENOENT') throw new UnusableFile('is a link to something that does not exist')
-    throw error
-  })
+  try {
+    return await stat(path)
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
+    // The link may lead to a disk that isn't mounted. A new file in its place would hide the real one.
+    if (await lstat(path).catch(() => null)) throw new UnusableFile('is a broken link')
+    return null
+  }
 }
 
-const kindOf = (stats: Stats): string => {
+const typeOf = (stats: Stats): string => {
   if (stats.isDirectory()) return 'a folder'
   if (stats.isFIFO()) return 'a pipe'
   return stats.isSocket() ? 'a socket' : 'a device'
 }
 
-/**
- * The beginning of a file as one reads it. In UTF-16 each second byte is empty, and after a power failure all may be.
- */
+/** Without zero bytes: UTF-16 has them between letters, and a power failure can leave a file full of them. */
 const headOf = async (path: string): Promise<string> => {
   const file = await open(path, 'r')
-  try {
-    const { buffer, bytesRead } = await file.read(Buffer.alloc(HEAD), 0, HEAD, 0)
-    return buffer.toString('latin1', 0, bytesRead).replaceAll('\0', '')
-  } finally {
-    await file.close()
-  }
+  const { buffer, bytesRead } = await file.read(Buffer.alloc(HEAD_BYTES), 0, HEAD_BYTES, 0).finally(() => file.close())
+  return buffer.toString('latin1', 0, bytesRead).replaceAll('\0', '')
 }

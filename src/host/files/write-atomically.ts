@@ -1,101 +1,94 @@
 import { randomBytes } from 'node:crypto'
 import { link, open, realpath, rename, rm, writeFile } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
+import { UnusableFile } from './file-error.js'
 import { requireReplaceable, type Written } from './replaceable.js'
-
-/** Who may use a file. */
-interface Kept {
-  /** Permission bits of the new file, whatever those of the old one were. */
-  readonly mode: number
-  /** Whose it becomes, where that is not who writes it; only root can give a file away. */
-  readonly owner?: { readonly uid: number; readonly gid: number }
-}
 
 export type Content = string | Uint8Array
 
-/** How a file is written. */
-export interface AtomicWrite extends Kept {
-  /** What is written, where an operator named the file: it replaces its own kind alone. See `requireReplaceable`. */
+export interface AtomicWrite {
+  readonly mode: number
+  /** Only root can give a file to another account. */
+  readonly owner?: { readonly uid: number; readonly gid: number }
+  /** If the operator chose the path: the kind of file that may be replaced. */
   readonly written?: Written
-  /** Fails with EEXIST where the file is there already. */
+  /** Fails with EEXIST if the file exists. */
   readonly exclusive?: boolean
-  /** Reads the finished file before it takes the place of the old one; throwing keeps the old one. */
-  readonly verify?: (path: string) => Promise<void>
+  /** Gets the finished draft. If it throws, the old file stays. */
+  readonly verify?: (draft: string) => Promise<void>
+}
+
+/** These mean that data may be lost. Shares that lack an operation answer with EINVAL, ENOTSUP, EPERM and others. */
+const DISK_ERRORS = ['EIO', 'ENOSPC', 'EDQUOT']
+
+const ignoreUnsupported = (error: NodeJS.ErrnoException): void => {
+  if (DISK_ERRORS.includes(error.code ?? '')) throw error
 }
 
 /**
- * Replaces a file as a whole: a reader sees the old content or the new one, and after a crash one of them is there.
- * A link is followed. On return both the content and the folder's entry are on the disk.
- * @throws {UnusableFile} the path isn't a file, or is one of another kind
- * @throws {NodeJS.ErrnoException} the system's own; nothing is left behind
+ * Replaces a file, or the target of a link. Readers see the old content or the new, even after a crash.
+ * @throws {UnusableFile} and the system's own errors; no draft is left behind
  */
-export const writeAtomically = async (
-  path: string,
-  data: Content,
-  { written, verify, exclusive = false, ...kept }: AtomicWrite,
-): Promise<void> => {
-  if (!exclusive) await requireReplaceable(path, written)
+export const writeAtomically = async (path: string, content: Content, options: AtomicWrite): Promise<void> => {
+  if (!options.exclusive) await requireReplaceable(path, options.written)
   const target = await realpath(path).catch(() => path)
-  const folder = dirname(target)
-  const draft = join(folder, `.${basename(target)}.${process.pid}.${randomBytes(4).toString('hex')}`)
+  const draft = draftOf(target)
   try {
-    await writeNew(draft, data, kept)
-    await verify?.(draft)
-    if (exclusive) {
-      await link(draft, target)
-      await rm(draft)
-    } else {
-      await rename(draft, target)
-    }
-  } catch (error) {
+    await writeDraft(draft, content, options)
+    await options.verify?.(draft)
+    await (options.exclusive ? moveIfMissing(draft, target) : rename(draft, target))
+  } finally {
     await rm(draft, { force: true }).catch(() => undefined)
-    throw error
   }
-  await syncFolder(folder)
+  await syncFolder(dirname(target)).catch(({ code }: NodeJS.ErrnoException) => {
+    throw new UnusableFile(`was written, but flushing its folder failed with ${code}`)
+  })
 }
 
 /**
- * Makes a file, which is on the disk on return.
- * @throws {NodeJS.ErrnoException} the system's own, EEXIST where it is there already; nothing is left behind
+ * Does beside `path` what `writeAtomically` does. Permission bits wouldn't reveal a full or read-only file system.
+ * @throws {NodeJS.ErrnoException}
  */
-const writeNew = async (path: string, data: Content, { mode, owner }: Kept): Promise<void> => {
+export const probeFolderOf = async (path: string): Promise<void> => {
+  const target = await realpath(path).catch(() => path)
+  const [draft, renamed] = [draftOf(target), draftOf(target)]
+  try {
+    await writeDraft(draft, '\n', { mode: 0o600 })
+    await rename(draft, renamed)
+  } finally {
+    for (const file of [draft, renamed]) await rm(file, { force: true }).catch(() => undefined)
+  }
+}
+
+/** A new or renamed file survives a power failure only if its folder is on disk too. */
+export const syncFolder = (folder: string): Promise<void> =>
+  open(folder, 'r')
+    .then((handle) => handle.sync().finally(() => handle.close()))
+    .catch(ignoreUnsupported)
+
+/** Random, because processes in different containers can have the same ID. */
+const draftOf = (path: string): string => join(dirname(path), `.${basename(path)}.${randomBytes(6).toString('hex')}`)
+
+const writeDraft = async (path: string, content: Content, { mode, owner }: AtomicWrite): Promise<void> => {
   const file = await open(path, 'wx', mode)
   try {
-    await writeFile(file, data)
+    await writeFile(file, content)
     if (owner !== undefined) {
-      await file.chown(owner.uid, owner.gid)
-      // After the owner, whose change clears some of them; and the umask has taken others away.
-      await file.chmod(mode)
+      // A share without owners and modes refuses to change them, but gives every file the same ones.
+      const { uid, gid } = await file.stat()
+      if (uid !== owner.uid || gid !== owner.gid) await file.chown(owner.uid, owner.gid)
+      // chown and the umask clear some bits.
+      if (((await file.stat()).mode & 0o7777) !== mode) await file.chmod(mode).catch(ignoreUnsupported)
     }
     await file.sync()
-  } catch (error) {
-    await rm(path, { force: true })
-    throw error
   } finally {
     await file.close()
   }
 }
 
-/**
- * Whether a file can be made beside `path`; asking for permission bits would not notice a read-only file system.
- * @throws {NodeJS.ErrnoException} the system's own
- */
-export const probeFolderOf = async (path: string): Promise<void> => {
-  const target = await realpath(path).catch(() => path)
-  const probe = join(dirname(target), `.${basename(target)}.${process.pid}.${randomBytes(4).toString('hex')}`)
-  await (await open(probe, 'wx', 0o600)).close()
-  await rm(probe, { force: true })
-}
-
-/** A new or renamed file survives a power failure only if its folder is on disk too. */
-export const syncFolder = async (folder: string): Promise<void> => {
-  const handle = await open(folder, 'r')
-  try {
-    await handle.sync()
-  } catch (error) {
-    // Some network shares can't sync a folder.
-    if ((error as NodeJS.ErrnoException).code !== 'EINVAL') throw error
-  } finally {
-    await handle.close()
-  }
-}
+const moveIfMissing = (draft: string, target: string): Promise<void> =>
+  link(draft, target).catch(async () => {
+    // Some shares have no hard links. This fails too if the file exists.
+    await (await open(target, 'wx', 0o600)).close()
+    await rename(draft, target)
+  })

@@ -52,11 +52,11 @@ export class JournalFile implements Journal {
     const fail = (error: unknown): never => {
       throw unwritable(this.path, error)
     }
-    // Containers can share a state folder without seeing each other's locks.
+    // Hosts can share a state folder without seeing each other's locks.
     const { size } = await this.file.stat().catch(fail)
     if (size !== this.#bytes) {
       throw refusal('JOURNAL_UNWRITABLE', `another process has written to the journal ${this.path}`, [
-        'To see whether it is running this rotation: lockstep rotate list',
+        { text: 'See whether it is running this rotation', command: 'lockstep rotate list' },
       ])
     }
     await this.file.appendFile(data).catch(fail)
