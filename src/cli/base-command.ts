@@ -5,12 +5,12 @@ import { jsonPieces } from '../host/terminal/json-pieces.js'
 import { writePieces } from '../host/terminal/output.js'
 import { printableLines } from '../host/terminal/printable.js'
 import { formatFor } from '../host/terminal/wrap.js'
-import { isLiteralWebhook } from '../notifications/notify-form.js'
 import { ProblemError } from '../rotation/problem.js'
 import type { CommandLine } from './advice/advise.js'
 import { refuseDiagnostics } from './diagnostics.js'
 import { type ErrorReport, exitCodeOf, nextSteps, renderError, reportOf } from './error-report.js'
 import type { Settings } from './options/settings.js'
+import { isLiteralWebhook } from './options/typed-flags.js'
 
 type Values = Record<string, unknown>
 

@@ -22,6 +22,7 @@ export const start = async (root: string): Promise<void> => {
   process.env['OCLIF_DISABLE_ENGINE_WARNING'] ??= '1'
   // Without it the framework asks the system for it, which fails where the user has no name there, as in a container.
   process.env['SHELL'] ??= '/bin/sh'
+  process.env['HOME'] ||= (await import('../host/folders.js')).homeFolder()
   // Which Node the AWS SDK will want some day is no news for an operator in the middle of a rotation.
   process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true'
   const { default: oclif } = await import('@oclif/core')

@@ -93,7 +93,7 @@ export const checkNotify: Check = async ({ notifying }) => {
   const { checkReceivers } = await import('../notifications/open-receivers.js')
   const reached = await checkReceivers(notifying)
   if (reached.length === 0) return [skipped('notify', "doctor doesn't run commands")]
-  return reached.map(({ name, trouble, advice }) =>
-    trouble === null ? ok(name, 'is reachable') : warning(name, `can't be notified: ${trouble}`, ...advice),
+  return reached.map(({ name, error }) =>
+    error === null ? ok(name, 'is reachable') : warning(name, error.message, ...error.next),
   )
 }

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, mkdtempSync, rmdirSync } from 'node:fs'
 import { homedir, tmpdir } from 'node:os'
 import { dirname, isAbsolute, join, resolve } from 'node:path'
-import { refusal } from '../common/errors.js'
+import { type OperatorError, refusal } from '../common/errors.js'
 import { formatFileError } from './files/file-error.js'
 import { probeFolderOf } from './files/write-atomically.js'
 
@@ -59,9 +59,7 @@ export const makeTempFolder = (prefix: string): string => {
       mkdirSync(stateDirectory(), { recursive: true, mode: 0o700 })
       return mkdtempSync(join(stateDirectory(), prefix))
     } catch {
-      throw refusal('TEMP_UNWRITABLE', `can't write temporary files: ${tmpdir()} ${formatFileError(error)}`, [
-        'Set TMPDIR to a writable folder.',
-      ])
+      throw tempUnwritable(error)
     }
   }
 }
@@ -70,3 +68,13 @@ export const tempUnwritable = (error: unknown): OperatorError =>
   refusal('TEMP_UNWRITABLE', `can't write temporary files: ${tmpdir()} ${formatFileError(error)}`, [
     'Set TMPDIR to a writable folder.',
   ])
+
+/**
+ * @returns the folder that gets temporary files
+ * @throws {OperatorError} `TEMP_UNWRITABLE`
+ */
+export const checkTempFolder = (): string => {
+  const folder = makeTempFolder('lockstep-probe-')
+  rmdirSync(folder)
+  return dirname(folder)
+}

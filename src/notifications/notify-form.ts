@@ -1,117 +1,69 @@
 import { usageError } from '../common/errors.js'
-import { parseSecretForm, type SecretForm } from '../secrets/secret-form.js'
+import { parseSecretForm, readSecretForm, type SecretForm } from '../secrets/secret-form.js'
 
-/** Who is told of a run, as `--notify` names it. */
+/** One value of `--notify`. */
 export type NotifyForm =
   | { readonly kind: 'sns'; readonly arn: string }
-  /** An address that is a secret itself is named by a SECRET that holds it; `name` is what messages call it. */
+  /** The URL may be a secret, so messages use `name`. */
   | { readonly kind: 'webhook'; readonly name: string; readonly url: URL | SecretForm }
-  /** For `/bin/sh -c`. */
   | { readonly kind: 'command'; readonly command: string }
 
-/** Who is to be told, and how. */
 export interface Notifying {
   readonly forms: readonly NotifyForm[]
   /** Signs what webhooks get. */
   readonly key: SecretForm | null
 }
 
-const EXAMPLES = [
-  '--notify sns:arn:aws:sns:eu-west-1:111122223333:hsm-rotations',
-  '--notify webhook:https://example.com/hook',
-  '--notify webhook:env:HOOK_URL   where the address is a secret itself',
-  "--notify 'command:/path/to/program'",
-]
-
 /** Source: Amazon SNS API, `CreateTopic`. */
 const TOPIC = /^arn:aws[\w-]*:sns:[a-z\d-]+:\d{12}:[\w-]{1,256}(\.fifo)?$/
-
-/**
- * Reads `sns:ARN`, `webhook:URL` or `command:CMD`.
- * @throws {OperatorError} `NOTIFY_MALFORMED` (exit 2)
- */
-export const parseNotifyForm = (text: string): NotifyForm => {
-  const at = text.indexOf(':')
-  const rest = text.slice(at + 1)
-  switch (text.slice(0, Math.max(at, 0))) {
-    case 'sns':
-      if (TOPIC.test(rest)) return { kind: 'sns', arn: rest }
-      throw malformed(text, 'does not name the ARN of a topic')
-    case 'webhook':
-      return webhookForm(rest)
-    case 'command':
-      if (rest.trim() !== '') return { kind: 'command', command: rest }
-      throw malformed(text, 'names no command')
-    case 'http':
-    case 'https':
-      throw usageError('NOTIFY_MALFORMED', '--notify wants webhook: before an address', EXAMPLES.slice(1, 3))
-    default:
-      // A slip in front of an address that may hold a secret.
-      throw malformed(at < 0 ? text : `${text.slice(0, at)}:…`, "isn't sns:ARN, webhook:URL or command:CMD")
-  }
-}
-
-/** What is neither may be an address without its beginning, or a secret: it is not repeated. */
-const webhookForm = (text: string): NotifyForm => {
-  if (/^https?:/i.test(text)) {
-    const url = parseHookUrl(text)
-    return { kind: 'webhook', name: `webhook:${url.origin}`, url }
-  }
-  try {
-    return { kind: 'webhook', name: `webhook:${text}`, url: parseSecretForm(text, '--notify') }
-  } catch {
-    throw usageError(
-      'NOTIFY_MALFORMED',
-      '--notify webhook: wants an address that begins with https://, or a SECRET that holds it',
-      EXAMPLES.slice(1, 3),
-    )
-  }
-}
-
-/**
- * The address of a webhook. It is not repeated in the error: it may hold a secret.
- * @throws {OperatorError} `NOTIFY_MALFORMED` (exit 2)
- */
-export const parseHookUrl = (text: string): URL => {
-  const url = URL.canParse(text.trim()) ? new URL(text.trim()) : null
-  if (url === null || !/^https?:$/.test(url.protocol)) {
-    throw usageError('NOTIFY_MALFORMED', 'the address of a --notify webhook: is no URL', EXAMPLES.slice(1, 3))
-  }
-  if (url.username === '' && url.password === '') return url
-  throw usageError('NOTIFY_MALFORMED', `--notify webhook:${url.origin} has a user name or a password in it`, [
-    '--notify-secret SECRET   signs each message instead',
-    '--notify webhook:env:HOOK_URL   keeps a token that is part of the address out of the command line',
-  ])
-}
-
-/** Whether a value of `--notify` has a URL in it. Any URL may be a secret, as those of chat services are. */
-export const isLiteralWebhook = (text: string): boolean => /^webhook:https?:/i.test(text)
-
 const LOOPBACK = /^(localhost|127(\.\d+){3}|\[::1\])$/
 
-/**
- * Others can read and change what goes to another machine without TLS.
- * @throws {OperatorError} `NOTIFY_WITHOUT_TLS` (exit 2)
- */
-export const refusePlainHttp = ({ protocol, origin, hostname }: URL): void => {
-  if (protocol === 'https:' || LOOPBACK.test(hostname)) return
-  throw usageError('NOTIFY_WITHOUT_TLS', `--notify webhook:${origin} goes to another machine without TLS`, [
-    'give its address with https://',
-  ])
-}
+const USE_URL = 'Use webhook:https://HOST/PATH. If the URL is a secret, use webhook:env:NAME.'
 
-const malformed = (text: string, why: string) => usageError('NOTIFY_MALFORMED', `--notify "${text}" ${why}`, EXAMPLES)
+const malformed = (message: string, advice: string) => usageError('NOTIFY_MALFORMED', message, [advice])
 
-/** @throws {OperatorError} `NOTIFY_MALFORMED`, `NOTIFY_WITHOUT_TLS`, `LITERAL_SECRET` (exit 2) */
+/** @throws {OperatorError} `NOTIFY_MALFORMED`, `NOTIFY_WITHOUT_TLS`, `LITERAL_SECRET` */
 export const readNotifying = (flags: {
   readonly notify?: readonly string[] | undefined
   readonly 'notify-secret'?: string | undefined
 }): Notifying => {
+  const { notify = [], 'notify-secret': secret } = flags
   // An empty value turns off the family's notifications.
-  const forms = (flags.notify ?? []).filter((text) => text !== '').map(parseNotifyForm)
-  const secret = flags['notify-secret']
-  for (const form of forms) {
-    if (form.kind === 'webhook' && form.url instanceof URL) refusePlainHttp(form.url)
-  }
+  const forms = notify.filter((text) => text !== '').map(parseNotifyForm)
   return { forms, key: secret === undefined ? null : parseSecretForm(secret, '--notify-secret') }
+}
+
+/** @throws {OperatorError} `NOTIFY_MALFORMED`, `NOTIFY_WITHOUT_TLS` */
+export const parseNotifyForm = (text: string): NotifyForm => {
+  const [, kind = text, rest = ''] = /^([^:]*):(.*)$/s.exec(text) ?? []
+  if (kind === 'webhook') return webhookForm(rest)
+  if (kind === 'command' && rest.trim() !== '') return { kind, command: rest }
+  if (kind === 'sns' && TOPIC.test(rest)) return { kind, arn: rest }
+  if (kind === 'sns') {
+    const example = 'sns:arn:aws:sns:eu-west-1:111122223333:hsm-rotations'
+    throw malformed(`--notify "${text}" doesn't name a topic's ARN`, `Use the form ${example}.`)
+  }
+  if (/^https?$/.test(kind)) throw malformed('--notify needs "webhook:" before a URL', USE_URL)
+  // The rest may be a secret URL after a typo.
+  const shown = rest === '' ? text : `${kind}:…`
+  throw malformed(`--notify "${shown}" isn't a receiver`, 'Use sns:ARN, webhook:URL or command:CMD.')
+}
+
+const webhookForm = (text: string): NotifyForm => {
+  const form = readSecretForm(text)
+  if (form !== null) return { kind: 'webhook', name: `webhook:${text}`, url: form }
+  const url = parseWebhookUrl(text)
+  return { kind: 'webhook', name: `webhook:${url.origin}`, url }
+}
+
+/** @throws {OperatorError} `NOTIFY_MALFORMED`, `NOTIFY_WITHOUT_TLS`; they show only the URL's origin */
+export const parseWebhookUrl = (text: string): URL => {
+  if (!/^https?:/i.test(text) || !URL.canParse(text)) throw malformed("a webhook of --notify isn't a URL", USE_URL)
+  const url = new URL(text)
+  if (url.username !== '' || url.password !== '') {
+    const advice = 'Remove it. To authenticate messages, use --notify-secret.'
+    throw malformed(`the webhook ${url.origin} has a user name or password in its URL`, advice)
+  }
+  if (url.protocol === 'https:' || LOOPBACK.test(url.hostname)) return url
+  throw usageError('NOTIFY_WITHOUT_TLS', `the webhook ${url.origin} doesn't use TLS`, ['Use its https:// URL.'])
 }

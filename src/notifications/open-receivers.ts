@@ -1,94 +1,73 @@
+import { type OperatorError, refusal } from '../common/errors.js'
 import { runShell } from '../host/shell/run-shell.js'
+import type { SecretForm } from '../secrets/secret-form.js'
 import { optionalSecrets } from '../secrets/secret-source.js'
-import { type NotifyForm, type Notifying, parseHookUrl, refusePlainHttp } from './notify-form.js'
+import { type NotifyForm, type Notifying, parseWebhookUrl } from './notify-form.js'
 import { type Receiver, Undelivered } from './receiver.js'
 
-/**
- * Opens what `--notify` names. A webhook whose secrets can't be read is left out, so that it neither blocks a rollback nor
- * gets unsigned messages.
- */
+const COMMAND_TIMEOUT_MS = 30_000
+
+/** Skips a webhook whose secrets can't be read, so that it neither blocks a rollback nor gets unsigned messages. */
 export const openReceivers = async (
-  notifying: Notifying,
-  leaveOut: (name: string, why: Error) => void,
+  { forms, key }: Notifying,
+  onSkipped: (name: string, error: Error) => void,
 ): Promise<readonly Receiver[]> => {
-  const found = notifying.forms.map(async (form): Promise<readonly Receiver[]> => {
-    try {
-      if (form.kind === 'command') return [commandReceiver(form.command)]
-      if (form.kind === 'webhook') return [await openWebhook(form, notifying)]
-      const { snsTopic } = await import('./sns.js')
-      return [snsTopic(form.arn, process.env)]
-    } catch (error) {
-      leaveOut(form.kind === 'webhook' ? form.name : form.kind, error as Error)
-      return []
-    }
-  })
-  return (await Promise.all(found)).flat()
+  const opened = forms.map((form) => openReceiver(form, key).catch((error: Error) => onSkipped(nameOf(form), error)))
+  return (await Promise.all(opened)).flatMap((receiver) => receiver ?? [])
 }
 
-const openWebhook = async (
-  { name, url: said }: Extract<NotifyForm, { kind: 'webhook' }>,
-  { key: form }: Notifying,
-): Promise<Receiver> => {
+/** Checks receivers without sending a message. Skips those that need a command or a prompt. */
+export const checkReceivers = ({ forms }: Notifying): Promise<{ name: string; error: OperatorError | null }[]> => {
+  const check = async (form: NotifyForm) => {
+    const receiver = await openReceiver(form, null)
+    return receiver.check(new AbortController().signal).finally(() => receiver.close())
+  }
+  const results = forms.filter(isCheckable).map(async (form) => ({
+    name: nameOf(form),
+    error: await check(form).then(
+      () => null,
+      ({ message, next }: OperatorError) => refusal('NOTIFY_FAILED', `can't notify ${nameOf(form)}: ${message}`, next),
+    ),
+  }))
+  return Promise.all(results)
+}
+
+const isCheckable = (form: NotifyForm): boolean => {
+  const source = form.kind === 'webhook' && !(form.url instanceof URL) ? form.url : form
+  return source.kind !== 'command' && source.kind !== 'prompt'
+}
+
+const nameOf = (form: NotifyForm): string => {
+  if (form.kind === 'webhook') return form.name
+  return form.kind === 'sns' ? `sns:${form.arn}` : `command:${form.command}`
+}
+
+const openReceiver = async (form: NotifyForm, keyForm: Notifying['key']): Promise<Receiver> => {
+  if (form.kind === 'command') return commandReceiver(form.command)
+  if (form.kind === 'sns') {
+    const { snsTopic } = await import('./sns.js')
+    return snsTopic(form.arn, process.env)
+  }
   // An operator who resumes a colleague's rotation may not have these secrets.
-  const secrets = optionalSecrets()
-  const address = { flag: '--notify', what: 'address of a webhook' }
-  const url = said instanceof URL ? said : parseHookUrl((await secrets.resolve(said, address)).reveal())
-  refusePlainHttp(url)
-  const use = { flag: '--notify-secret', what: 'key that signs notifications' }
-  const key = form === null ? null : (await secrets.resolve(form, use)).reveal()
+  const fetch = async (source: SecretForm, flag: string, what: string) =>
+    (await optionalSecrets().resolve(source, { flag, what })).reveal()
+  const url =
+    form.url instanceof URL ? form.url : parseWebhookUrl((await fetch(form.url, '--notify', 'URL of a webhook')).trim())
+  const key = keyForm && (await fetch(keyForm, '--notify-secret', 'key that signs notifications'))
   const { webhook } = await import('./webhook.js')
-  return webhook({ name, url, key }, process.env)
+  return webhook({ name: form.name, url, key }, process.env)
 }
 
-/** How long a command may take, in milliseconds. */
-const LONGEST_MS = 30_000
-
-/** A command of the operator, which gets each message as JSON on its standard input. */
-export const commandReceiver = (command: string): Receiver => ({
+/** The command gets each message as JSON on stdin. */
+const commandReceiver = (command: string): Receiver => ({
   name: `command:${command}`,
   // Enough for the notification in progress and the last one.
-  waitAtExitMs: 2 * LONGEST_MS,
+  waitAtExitMs: 2 * COMMAND_TIMEOUT_MS,
   check: async () => {},
   send: async (notification) => {
-    const { error } = await runShell(command, {
-      input: `${JSON.stringify(notification)}\n`,
-      timeoutMs: LONGEST_MS,
-    })
+    const input = `${JSON.stringify(notification)}\n`
+    const { error } = await runShell(command, { input, timeoutMs: COMMAND_TIMEOUT_MS })
     if (error !== null) throw new Undelivered(`the command ${error}`)
   },
   close: () => {},
 })
-
-interface Reached {
-  readonly name: string
-  /** Why notifications wouldn't arrive; null if they would. */
-  readonly trouble: string | null
-  readonly advice: readonly string[]
-}
-
-/** Whether checking it would run a command or show a prompt. */
-const needsMore = (form: NotifyForm): boolean =>
-  form.kind === 'command' ||
-  (form.kind === 'webhook' && !(form.url instanceof URL) && ['command', 'prompt'].includes(form.url.kind))
-
-/** Checks the targets for `doctor`, without sending a message. */
-export const checkReceivers = async (notifying: Notifying): Promise<readonly Reached[]> => {
-  const forms = notifying.forms.filter((form) => !needsMore(form))
-  const lost: Reached[] = []
-  const targets = await openReceivers({ ...notifying, forms }, (name, { message }) =>
-    lost.push({ name, trouble: message, advice: [] }),
-  )
-  const reached = targets.map(async (target): Promise<Reached> => {
-    const { name } = target
-    try {
-      await target.check(new AbortController().signal)
-      return { name, trouble: null, advice: [] }
-    } catch (error) {
-      const advice = error instanceof Undelivered ? error.advice : []
-      return { name, trouble: (error as Error).message, advice }
-    } finally {
-      target.close()
-    }
-  })
-  return [...(await Promise.all(reached)), ...lost]
-}

@@ -1,3 +1,5 @@
+import type { Advice } from '../common/errors.js'
+
 /** One message, without secrets. It also has the keys of the rotation's document; see `docs/scripts.md`. */
 export interface Notification {
   /** The same in every retry. */
@@ -33,13 +35,12 @@ export class Undelivered extends Error {
   readonly isAnswered: boolean
   /** The same message would be refused again. */
   readonly isFinal: boolean
-  /** Commands to paste, or plain instructions. */
-  readonly advice: readonly string[]
+  readonly next: readonly Advice[]
 
-  constructor(message: string, { isFinal = false, isAnswered = false, advice = [] as readonly string[] } = {}) {
+  constructor(message: string, { isFinal = false, isAnswered = false, next = [] as readonly Advice[] } = {}) {
     super(message)
     this.isFinal = isFinal
     this.isAnswered = isAnswered
-    this.advice = advice
+    this.next = next
   }
 }

@@ -4,24 +4,21 @@ import { AwsHttpHandler } from '../aws/http/handler.js'
 import { credentialsFor } from '../aws/sign-in/credentials.js'
 import { type Receiver, Undelivered } from './receiver.js'
 
-/** A Subject has less than 100 characters. Source: Amazon SNS API, `Publish`. */
-const LONGEST_SUBJECT = 99
+/** A Subject has fewer than 100 characters. Source: Amazon SNS API, `Publish`. */
+const MAX_SUBJECT_LENGTH = 99
 
-/**
- * A topic of Amazon SNS. Machines get the document, and people who read mail or text messages its `text`; subscriptions can
- * filter by the attributes `event`, `family` and `outcome`.
- */
+/** Email and SMS subscribers get the `text`, all others the whole document. */
 export const snsTopic = (arn: string, env: NodeJS.ProcessEnv): Receiver => {
   const client = new SNSClient(optionsFor(arn, env))
   return {
     name: `sns:${arn}`,
-    check: (abortSignal) => isThere(client.send(new GetTopicAttributesCommand({ TopicArn: arn }), { abortSignal })),
+    check: (abortSignal) => checkTopic(client.send(new GetTopicAttributesCommand({ TopicArn: arn }), { abortSignal })),
     send: async (notification, abortSignal) => {
       const { id, event, family, outcome, rotationId, text } = notification
       const Message = JSON.stringify({ default: JSON.stringify(notification), email: text, sms: text })
       const input = {
         TopicArn: arn,
-        Subject: `lockstep: ${family ?? rotationId ?? 'rotation'} ${event}`.slice(0, LONGEST_SUBJECT),
+        Subject: `lockstep: ${family ?? rotationId ?? 'rotation'} ${event}`.slice(0, MAX_SUBJECT_LENGTH),
         Message,
         MessageStructure: 'json',
         MessageAttributes: Object.fromEntries(
@@ -51,9 +48,9 @@ const optionsFor = (arn: string, env: NodeJS.ProcessEnv) => {
 }
 
 /** A role that may publish may still be denied `GetTopicAttributes`. */
-const isThere = async (answer: Promise<unknown>): Promise<void> => {
+const checkTopic = async (answer: Promise<unknown>): Promise<void> => {
   await answer.catch((error: Error) => {
-    if (error.name === 'NotFoundException') throw new Undelivered('AWS knows none of that name', { isFinal: true })
+    if (error.name === 'NotFoundException') throw new Undelivered('the topic does not exist', { isFinal: true })
     if (toFailure(error).kind !== 'denied' && !/^Authorization/.test(error.name)) fail(error)
   })
 }
@@ -61,5 +58,5 @@ const isThere = async (answer: Promise<unknown>): Promise<void> => {
 const fail = (error: unknown): never => {
   const { message, advice, kind } = toFailure(error)
   const isFinal = kind === 'denied' || /^(Authorization|NotFound|InvalidParameter)/.test((error as Error).name)
-  throw new Undelivered(message, { isFinal, advice })
+  throw new Undelivered(message, { isFinal, next: advice })
 }

@@ -1,26 +1,26 @@
 import { createHmac } from 'node:crypto'
-import { HttpRequest, type HttpResponse } from '@smithy/core/protocols'
+import { HttpRequest } from '@smithy/core/protocols'
 import { adviceOf } from '../aws/failure.js'
 import { AwsHttpHandler } from '../aws/http/handler.js'
 import { type Receiver, Undelivered } from './receiver.js'
 
-const PATIENCE = { connectionTimeout: 5_000, requestTimeout: 10_000 } as const
+const TIMEOUTS = { connectionTimeout: 5_000, requestTimeout: 10_000 } as const
 
-/** Answers that may be other ones a moment later. */
-const PASSING: readonly number[] = [408, 425, 429]
+/** Client errors that a retry may fix. */
+const RETRYABLE: readonly number[] = [408, 425, 429]
 
 interface Webhook {
-  /** As messages have it: the address itself may hold a secret. */
+  /** For messages, because the URL may be a secret. */
   readonly name: string
   readonly url: URL
-  /** Signs each message by HMAC-SHA256. */
+  /** Signs each message with HMAC-SHA256. */
   readonly key: string | null
 }
 
 /** Posts each message as JSON, with the proxy and certificate authorities that AWS's clients use. */
 export const webhook = ({ name, url, key }: Webhook, env: NodeJS.ProcessEnv): Receiver => {
-  const handler = new AwsHttpHandler(null, env, PATIENCE)
-  const ask = async (method: string, headers: Record<string, string>, body: string, abortSignal: AbortSignal) => {
+  const handler = new AwsHttpHandler(null, env, TIMEOUTS)
+  const call = async (method: string, headers: Record<string, string>, body: string, abortSignal: AbortSignal) => {
     const request = new HttpRequest({
       method,
       protocol: url.protocol,
@@ -31,14 +31,15 @@ export const webhook = ({ name, url, key }: Webhook, env: NodeJS.ProcessEnv): Re
       ...(body !== '' && { body }),
     })
     const { response } = await handler.handle(request, { abortSignal }).catch((error: Error) => {
-      throw new Undelivered(error.message, { advice: adviceOf(error) })
+      throw new Undelivered(error.message, { next: adviceOf(error) })
     })
-    return statusOf(response)
+    response.body?.resume?.()
+    return response.statusCode
   }
   return {
     name,
     // Any HTTP status shows that it's reachable.
-    check: async (signal) => void (await ask('HEAD', {}, '', signal)),
+    check: async (signal) => void (await call('HEAD', {}, '', signal)),
     send: async (notification, signal) => {
       const body = JSON.stringify(notification)
       const timestamp = String(Math.floor(Date.now() / 1000))
@@ -49,10 +50,10 @@ export const webhook = ({ name, url, key }: Webhook, env: NodeJS.ProcessEnv): Re
         'x-lockstep-timestamp': timestamp,
         ...(key !== null && { 'x-lockstep-signature': signatureOf(key, timestamp, body) }),
       }
-      const status = await ask('POST', headers, body, signal)
+      const status = await call('POST', headers, body, signal)
       if (status >= 200 && status < 300) return
-      const isFinal = status < 500 && !PASSING.includes(status)
-      throw new Undelivered(`it answers HTTP ${status}`, { isAnswered: true, isFinal })
+      const isFinal = status < 500 && !RETRYABLE.includes(status)
+      throw new Undelivered(`it answered HTTP ${status}`, { isAnswered: true, isFinal })
     },
     close: () => handler.destroy(),
   }
@@ -60,9 +61,3 @@ export const webhook = ({ name, url, key }: Webhook, env: NodeJS.ProcessEnv): Re
 
 const signatureOf = (key: string, timestamp: string, body: string): string =>
   `sha256=${createHmac('sha256', key).update(`${timestamp}.${body}`).digest('hex')}`
-
-/** The status of an answer of which nothing else is read. */
-const statusOf = ({ statusCode, body }: HttpResponse): number => {
-  body?.resume?.()
-  return statusCode
-}

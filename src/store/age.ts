@@ -33,7 +33,8 @@ export const ageCipher = async (keys: StoreKeys): Promise<AgeCipher> => {
     decrypter.addPassphrase(keys.passphrase.reveal())
   } else {
     // sops separates recipients with commas.
-    for (const recipient of keys.recipients.flatMap((text) => text.split(','))) addRecipient(encrypter, recipient.trim())
+    for (const recipient of keys.recipients.flatMap((text) => text.split(',')))
+      addRecipient(encrypter, recipient.trim())
     addIdentities(decrypter, keys.identity)
     // Otherwise lockstep could write a store that it can't open again.
     await decrypter.decrypt(await encrypter.encrypt('test')).catch(() => {

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { refusal } from '../common/errors.js'
+import { shellWord } from '../common/text.js'
 import { runShell } from '../host/shell/run-shell.js'
 import { formatDocument, parseDocument, parseJson, StoreDocument } from './document.js'
 import { DocumentStore } from './document-store.js'
@@ -11,6 +12,7 @@ const MAX_BYTES = 16 * 1024 * 1024
 /** A store behind a shell command; docs/stores.md has the protocol. It has no lock, so two writers can collide. */
 export const commandStore = (command: string): Store => {
   const description = `command:${command}`
+  const readCommand = `LOCKSTEP_STORE_ACTION=read sh -c ${shellWord(command)} >/dev/null`
 
   const run = async (action: 'read' | 'write', input = ''): Promise<string> => {
     const { error, stdout } = await runShell(command, {
@@ -22,8 +24,8 @@ export const commandStore = (command: string): Store => {
     if (error === null) return stdout.toString().trim()
     throw refusal(
       action === 'read' ? 'STORE_UNREADABLE' : 'STORE_UNWRITABLE',
-      `can't ${action} the store: ${description} ${error}`,
-      [`To see its error, run it yourself with LOCKSTEP_STORE_ACTION=${action}.`],
+      `can't ${action} the store: its command ${error}`,
+      [action === 'read' ? { text: 'To see its errors', command: readCommand } : `The store is ${description}.`],
     )
   }
 

@@ -1,10 +1,18 @@
+import { stat } from 'node:fs/promises'
 import { refusal, usageError } from '../common/errors.js'
+import type { UserKey } from '../common/hsm-user.js'
+import type { ClusterId } from '../common/ids.js'
 import type { Secret } from '../common/secret.js'
-import { formatFileError, UnusableFile } from '../host/files/file-error.js'
+import { cutShort } from '../common/text.js'
+import { formatWriteError } from '../host/files/file-error.js'
 import { requireReplaceable } from '../host/files/replaceable.js'
 import { writeAtomically } from '../host/files/write-atomically.js'
 import { absolutePath } from '../host/folders.js'
 import { runShell } from '../host/shell/run-shell.js'
+import type { Label, Store } from './store.js'
+
+const COMMAND_TIMEOUT_MS = 60_000
+const READABLE_BY_OTHERS = 0o044
 
 /** The value of `--to`. It's never the screen, because scrollback and logs would keep the password. */
 export interface Destination {
@@ -16,35 +24,81 @@ export interface Destination {
 export const parseDestination = (text: string): Destination => {
   const [, kind, value = ''] = /^(\w+):(.*\S.*)$/s.exec(text) ?? []
   if (kind === 'command' || (kind === 'file' && value !== '-')) return { kind, value }
-  throw usageError('TO_MALFORMED', `--to "${text}" isn't a file or a command; lockstep never prints a password`, [
-    '--to file:/run/secrets/hsm-password',
-    "--to 'command:systemd-creds encrypt - /etc/credstore/hsm'",
+  throw usageError('TO_MALFORMED', `--to "${text}" isn't file:PATH or command:CMD`, [
+    { text: 'lockstep never prints a password. Copy it to a file', flags: { to: 'file:app-password' } },
+  ])
+}
+
+/** @throws {OperatorError} `FLAG_MISSING` unless there is exactly one */
+export const onlyUser = (users: readonly UserKey[]): UserKey => {
+  const [user] = users
+  if (user !== undefined && users.length === 1) return user
+  throw usageError('FLAG_MISSING', '--user is missing', [
+    user === undefined
+      ? 'Name the user, for example with --user CU:app_crypto.'
+      : { text: `Choose one of ${cutShort(users)}`, flags: { user } },
   ])
 }
 
 /**
- * Writes the password without a newline, to a file that only its owner can read or to the stdin of a command.
- * @throws {OperatorError} `FILE_EXISTS`, `TO_UNWRITABLE`, `TO_COMMAND`
+ * @param clusters those of the family, if one is named
+ * @throws {OperatorError} `NOT_IN_STORE`
  */
-export const copyPassword = (password: Secret, { kind, value }: Destination, force: boolean): Promise<void> =>
-  kind === 'file' ? toFile(password, absolutePath(value), force) : toCommand(password, value)
-
-const toCommand = async (password: Secret, command: string): Promise<void> => {
-  const { error } = await runShell(command, { input: password.reveal(), timeoutMs: 60_000 })
-  if (error === null) return
-  throw refusal('TO_COMMAND', `the command of --to ${error}`, ['To see its error, run it yourself with other input.'])
+export const findPassword = async (
+  store: Store,
+  user: UserKey,
+  label: Label,
+  clusters: readonly { readonly clusterId: ClusterId }[],
+) => {
+  const labels = await store.read(user)
+  const version = labels[label]
+  if (!version?.password) {
+    const others = (['pending', 'current'] as const).filter((other) => labels[other]?.password)
+    throw refusal('NOT_IN_STORE', `the store has no ${label} password of ${user}`, [
+      `The store is ${store.description}.`,
+      ...others.map((other) => ({ text: `To copy the ${other} password`, flags: { label: other } })),
+    ])
+  }
+  const isOfFamily = clusters.some(({ clusterId }) => version.clusters.includes(clusterId))
+  if (clusters.length > 0 && version.clusters.length > 0 && !isOfFamily) {
+    throw refusal('NOT_IN_STORE', `the store's password of ${user} is for other clusters`, [
+      `In ${store.description}, it's for ${cutShort(version.clusters)}. Check --store.`,
+    ])
+  }
+  const { password, versionId, rotationId } = version
+  return { password, versionId, rotationId, isBeingReplaced: labels.pending?.password?.equals(password) === false }
 }
 
-const toFile = async (password: Secret, path: string, force: boolean): Promise<void> => {
+/**
+ * Writes the password without a newline, to a file that only its owner can read or to the stdin of a command.
+ * @returns a warning, or null
+ * @throws {OperatorError} `FILE_EXISTS`, `TO_UNWRITABLE`, `TO_COMMAND`
+ */
+export const copyPassword = (password: Secret, { kind, value }: Destination, force: boolean): Promise<string | null> =>
+  kind === 'file' ? toFile(password, value, force) : toCommand(password, value)
+
+const toCommand = async (password: Secret, command: string): Promise<null> => {
+  const { error } = await runShell(command, { input: password.reveal(), timeoutMs: COMMAND_TIMEOUT_MS })
+  if (error === null) return null
+  throw refusal('TO_COMMAND', `the command of --to ${error}`, [
+    'Its output is hidden, because it may contain the password. To see it, run the command yourself with other input.',
+  ])
+}
+
+const toFile = async (password: Secret, name: string, force: boolean): Promise<string | null> => {
+  const path = absolutePath(name)
   try {
     // First, so that --force isn't advised for a file that it won't replace.
     await requireReplaceable(path, 'secret')
     await writeAtomically(path, password.reveal(), { mode: 0o600, exclusive: !force })
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'EEXIST') {
-      throw refusal('FILE_EXISTS', `${path} already exists`, ['To replace it, add --force.'])
+      throw refusal('FILE_EXISTS', `${name} already exists`, [{ text: 'To replace it', flags: { force: true } }])
     }
-    const subject = error instanceof UnusableFile ? 'it' : 'it, or its folder,'
-    throw refusal('TO_UNWRITABLE', `can't write ${path}: ${subject} ${formatFileError(error)}`, ['Check --to.'])
+    throw refusal('TO_UNWRITABLE', formatWriteError(path, error), ['Choose another file for --to.'])
   }
+  const { mode = 0 } = (await stat(path).catch(() => null)) ?? {}
+  return mode & READABLE_BY_OTHERS
+    ? `Warning: other accounts can read ${name}, because its file system ignores modes`
+    : null
 }

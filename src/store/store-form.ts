@@ -13,13 +13,11 @@ export const parseStoreForm = (text: string): StoreForm => {
   if (kind === 'command') return { kind, command: rest }
   if (kind !== 'secretsmanager') {
     throw usageError('STORE_MALFORMED_NAME', `--store "${text}" isn't a store`, [
-      '--store file:/path/to/passwords.age',
-      '--store secretsmanager:NAME',
-      "--store 'command:/path/to/program'",
+      'Use secretsmanager:ID, file:PATH or command:CMD.',
     ])
   }
   if (!rest.includes('#')) return { kind, id: rest }
-  throw usageError('STORE_MALFORMED_NAME', `--store "${text}" names a key, but a store is a whole secret`, [
-    `--store secretsmanager:${rest.split('#')[0]}`,
+  throw usageError('STORE_MALFORMED_NAME', `--store "${text}" names a key of a secret`, [
+    { text: 'Use the whole secret', flags: { store: text.replace(/#.*/s, '') } },
   ])
 }

@@ -1,10 +1,10 @@
 import { expect, test } from '@jest/globals'
-import { parseNotifyForm, refusePlainHttp } from '../../src/notifications/notify-form.js'
+import { parseNotifyForm } from '../../src/notifications/notify-form.js'
 import { operatorErrorOf } from '../helpers/errors.js'
 
 const TOPIC = 'arn:aws:sns:eu-west-1:111122223333:hsm'
 
-test('a topic, a webhook and a command can be told', () => {
+test('--notify accepts a topic, a webhook and a command', () => {
   expect(parseNotifyForm(`sns:${TOPIC}`)).toEqual({ kind: 'sns', arn: TOPIC })
   expect(parseNotifyForm('command:mail -s hsm ops')).toEqual({ kind: 'command', command: 'mail -s hsm ops' })
   expect(parseNotifyForm('webhook:https://example.com/TEST-SECRET')).toMatchObject({
@@ -25,16 +25,16 @@ test.each([
   'https://example.com/TEST-SECRET',
   'webook:https://example.com/TEST-SECRET',
   'webhook:https://ops:TEST-SECRET@example.com',
-])('%j is refused, and no secret in it is repeated', async (text) => {
+])('--notify %j is refused without repeating a secret', async (text) => {
   const error = await operatorErrorOf(() => parseNotifyForm(text))
   expect([error.code, error.exitCode]).toEqual(['NOTIFY_MALFORMED', 2])
   expect(`${error.message} ${error.next}`).not.toContain('TEST-SECRET')
 })
 
-test('another machine is not told without TLS, and this one is', async () => {
+test('a webhook without TLS is accepted only on this host', async () => {
   for (const url of ['https://example.com', 'http://localhost:8080', 'http://127.0.0.2', 'http://[::1]:80']) {
-    refusePlainHttp(new URL(url))
+    parseNotifyForm(`webhook:${url}`)
   }
-  const error = await operatorErrorOf(() => refusePlainHttp(new URL('http://127.0.0.1.example.com/')))
+  const error = await operatorErrorOf(() => parseNotifyForm('webhook:http://127.0.0.1.example.com/'))
   expect(error).toMatchObject({ code: 'NOTIFY_WITHOUT_TLS', exitCode: 2 })
 })

@@ -4,44 +4,44 @@ import { type Notification, type Receiver, Undelivered } from '../../src/notific
 
 const message = (event: string) => ({ event }) as unknown as Notification
 
-/** @param take what the target does with a message */
-const outboxFor = (take: (event: string) => Promise<void>) => {
-  const said: string[] = []
-  const target: Receiver = {
+/** @param receive what the receiver does with a message */
+const outboxFor = (receive: (event: string) => Promise<void>) => {
+  const notes: string[] = []
+  const receiver: Receiver = {
     name: 'hook',
     check: async () => {},
-    send: ({ event }) => take(event),
+    send: ({ event }) => receive(event),
     close: () => {},
   }
-  return { outbox: new Outbox(target, (text) => said.push(text)), said }
+  return { outbox: new Outbox(receiver, (text) => notes.push(text)), notes }
 }
 
-test('messages arrive one after the other, also where the first one takes its time', async () => {
-  const taken: string[] = []
-  const { outbox, said } = outboxFor(async (event) => {
+test('notifications arrive in order even if the first one is slow', async () => {
+  const received: string[] = []
+  const { outbox, notes } = outboxFor(async (event) => {
     if (event === 'started') await new Promise((resolve) => setImmediate(resolve))
-    taken.push(event)
+    received.push(event)
   })
   for (const event of ['started', 'paused', 'resumed']) outbox.add(message(event))
   await outbox.end()
-  expect([taken, said]).toEqual([['started', 'paused', 'resumed'], []])
+  expect([received, notes]).toEqual([['started', 'paused', 'resumed'], []])
 })
 
-test('one that is refused for good keeps none behind it, and is named at the end', async () => {
-  const taken: string[] = []
-  const { outbox, said } = outboxFor(async (event) => {
+test('a refused notification does not block later ones, and is named at the end', async () => {
+  const received: string[] = []
+  const { outbox, notes } = outboxFor(async (event) => {
     if (event === 'started') throw new Undelivered('it answers HTTP 400', { isFinal: true })
-    taken.push(event)
+    received.push(event)
   })
   for (const event of ['started', 'completed']) outbox.add(message(event))
   await outbox.end()
-  expect(taken).toEqual(['completed'])
-  expect(said).toEqual(['--notify hook did not confirm: started (it answers HTTP 400)'])
+  expect(received).toEqual(['completed'])
+  expect(notes).toEqual(["hook didn't confirm these notifications: started (it answers HTTP 400)"])
 })
 
 test('closing an outbox names the notification that is still being sent', () => {
-  const { outbox, said } = outboxFor(() => new Promise(() => {}))
+  const { outbox, notes } = outboxFor(() => new Promise(() => {}))
   outbox.add(message('paused'))
   outbox.close()
-  expect(said).toEqual([expect.stringContaining('did not confirm: paused')])
+  expect(notes).toEqual([expect.stringContaining('confirm these notifications: paused')])
 })

@@ -9,13 +9,13 @@ const newFolder = tempFolders()
 const message = { id: 'one', event: 'paused' } as Notification
 const { signal } = new AbortController()
 
-test('a webhook behind a proxy, with a certificate of its own authority, is told like AWS', async () => {
+test('a webhook uses HTTPS_PROXY and AWS_CA_BUNDLE', async () => {
   const bodies: string[] = []
   const take = (body: string) => {
     bodies.push(body)
     return { body: '' }
   }
-  // Any host will do that has a certificate there.
+  // The proxy has a certificate for this host.
   await using aws = await startAwsBehindProxy(await newFolder(), { services: { dynamodb: take } })
   const env = { HTTPS_PROXY: `http://127.0.0.1:${aws.port}`, AWS_CA_BUNDLE: aws.caFile }
   const hook = webhook({ name: 'hook', url: new URL('https://dynamodb.eu-west-1.amazonaws.com/hook'), key: null }, env)
@@ -29,9 +29,9 @@ test.each([
   [302, true],
   [429, false],
   [503, false],
-])('a message that is answered by HTTP %i has not arrived; whether it never will: %j', async (status, isFinal) => {
+])('a webhook that answers HTTP %i fails, and isFinal is %j', async (status, isFinal) => {
   await using receiver = await startReceiver(() => status)
   const hook = webhook({ name: 'hook', url: new URL(receiver.url), key: null }, {})
-  await expect(hook.send(message, signal)).rejects.toMatchObject({ message: `it answers HTTP ${status}`, isFinal })
+  await expect(hook.send(message, signal)).rejects.toMatchObject({ message: `it answered HTTP ${status}`, isFinal })
   hook.close()
 })

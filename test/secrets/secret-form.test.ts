@@ -14,7 +14,7 @@ describe('where a secret comes from', () => {
       'secretsmanager:arn:aws:secretsmanager:eu-west-1:111122223333:secret:hsm-AbCdEf#k#2',
       { kind: 'secretsmanager', id: 'arn:aws:secretsmanager:eu-west-1:111122223333:secret:hsm-AbCdEf', key: 'k#2' },
     ],
-  ])('%s is understood', (text, form) => {
+  ])('the SECRET %s is parsed', (text, form) => {
     expect(parseSecretForm(text, '--admin-password')).toEqual(form)
   })
 
@@ -32,33 +32,33 @@ describe('where a secret comes from', () => {
     'PROMPT',
     'TEST-SECRET:colon',
     'generate',
-  ])('%j is taken for a password and refused without being shown', async (text) => {
+  ])('the literal secret %j is refused without being shown', async (text) => {
     const error = await operatorErrorOf(() => parseSecretForm(text, '--admin-password'))
     expect(error.code).toBe('LITERAL_SECRET')
     expect(error.exitCode).toBe(2)
     expect(error.message).toContain('--admin-password')
-    expect(error.next[0]).toContain('prompt, env:NAME, file:PATH, command:CMD, secretsmanager:ID[#KEY]')
+    expect(error.next).toContainEqual({ text: expect.any(String), flags: { 'admin-password': 'prompt' } })
     expect(shownParts(error)).not.toContain('TEST-SECRET')
   })
 })
 
 describe('a secret for one user or for all', () => {
-  test('without a user it is for all', () => {
+  test('a SECRET without a user is for all users', () => {
     expect(parseUserSecret('env:X', '--new-password')).toEqual({ user: null, form: { kind: 'env', name: 'X' } })
   })
 
-  test.each(['CU:app_crypto', 'crypto-user:app_crypto'])('%s= names one', (user) => {
+  test.each(['CU:app_crypto', 'crypto-user:app_crypto'])('%s=SECRET is for that user', (user) => {
     expect(parseUserSecret(`${user}=file:/a=b`, '--new-password')).toEqual({
       user: { type: 'CU', name: 'app_crypto' },
       form: { kind: 'file', path: '/a=b' },
     })
   })
 
-  test('an equals sign in a command names nobody', () => {
+  test('an equals sign in a command does not name a user', () => {
     expect(parseUserSecret('command:A=b CU:x=prompt', '--new-password').user).toBeNull()
   })
 
-  test('generate is understood where a password may be made, and only there', async () => {
+  test('generate is accepted only for a new password', async () => {
     expect(parseNewPassword('generate', '--new-password').form).toEqual({ kind: 'generate' })
     expect(parseNewPassword('CU:a=generate', '--new-password')).toEqual({
       user: { type: 'CU', name: 'a' },
@@ -75,7 +75,7 @@ describe('a secret for one user or for all', () => {
     'ZZ:app=env:X',
     'CU:a b=env:X',
     '=env:X',
-  ])('%j is refused without being shown', async (text) => {
+  ])('--new-password %j is refused without being shown', async (text) => {
     const error = await operatorErrorOf(() => parseNewPassword(text, '--new-password'))
     expect(error.code).toBe('LITERAL_SECRET')
     expect(shownParts(error)).not.toContain('TEST-SECRET')

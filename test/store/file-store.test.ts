@@ -12,7 +12,10 @@ import { APP, idOf, passwordsOf, STORE_IDENTITY, STORE_RECIPIENT, versionOf } fr
 import { tempFolders } from '../helpers/temp-folder.js'
 
 const newFolder = tempFolders()
-const cipher = await ageCipher({ recipients: [STORE_RECIPIENT], identity: new Secret(`# comment\n${STORE_IDENTITY}\n`) })
+const cipher = await ageCipher({
+  recipients: [STORE_RECIPIENT],
+  identity: new Secret(`# comment\n${STORE_IDENTITY}\n`),
+})
 
 /** The path of a store in which the password "old" is current. */
 const filledStore = async () => {
@@ -54,7 +57,10 @@ test('changes to 1,024 users share one write, and the file is decrypted only aft
 test("a file that another host changes during a write isn't overwritten", async () => {
   const path = await filledStore()
   const theirs = await readFile(await filledStore())
-  const store = fileStore(path, { ...cipher, encrypt: (text) => writeFile(path, theirs).then(() => cipher.encrypt(text)) })
+  const store = fileStore(path, {
+    ...cipher,
+    encrypt: (text) => writeFile(path, theirs).then(() => cipher.encrypt(text)),
+  })
   await expect(store.put(APP, 'pending', versionOf('new'), null)).rejects.toMatchObject({ code: 'STORE_CHANGED' })
   expect(await readFile(path)).toEqual(theirs)
 })

@@ -1,5 +1,6 @@
 import { lstat } from 'node:fs/promises'
-import { OperatorError, refusal, usageError } from '../../common/errors.js'
+import { basename } from 'node:path'
+import { type Advice, OperatorError, refusal, usageError } from '../../common/errors.js'
 import type { UserKey } from '../../common/hsm-user.js'
 import type { Secret } from '../../common/secret.js'
 import { absolutePath } from '../../host/folders.js'
@@ -81,7 +82,7 @@ const openFile = async (path: string, flags: StoreFlags, use: StoreUse): Promise
       const store = fileStore(path, await ageCipher(await fetchKeys(source, use.secrets ?? secretSource(), isNew)))
       await store.users()
       const key = source.recipients === undefined ? 'passphrase' : 'identity'
-      if (isNew) use.note(`${path} is a new store. Without its ${key}, the passwords in it are lost.`)
+      if (isNew) use.note(`Creating ${basename(path)}. Without its ${key}, the passwords in it are lost.`)
       return store
     } catch (error) {
       const isWrongKey = error instanceof OperatorError && ['STORE_LOCKED', 'STORE_KEYS'].includes(error.code)
@@ -92,7 +93,7 @@ const openFile = async (path: string, flags: StoreFlags, use: StoreUse): Promise
 }
 
 /** Where the key of a file store comes from: an identity if there are recipients, otherwise a passphrase. */
-export interface KeySource {
+interface KeySource {
   readonly form: SecretForm
   readonly recipients: readonly string[] | undefined
 }
@@ -106,7 +107,7 @@ const keysError = (message: string) =>
   ])
 
 /** @throws {OperatorError} `STORE_KEYS`, `LITERAL_SECRET` */
-export const keySourceOf = (flags: SomeFlagValues<'STORE'>, mayPrompt: boolean): KeySource => {
+const keySourceOf = (flags: SomeFlagValues<'STORE'>, mayPrompt: boolean): KeySource => {
   const { 'store-passphrase': passphrase, 'store-identity': identity, 'store-recipient': recipients } = flags
   if ((identity === undefined) !== (recipients === undefined)) {
     throw keysError('--store-recipient and --store-identity need each other')
@@ -121,7 +122,7 @@ export const keySourceOf = (flags: SomeFlagValues<'STORE'>, mayPrompt: boolean):
 }
 
 /** A wrong passphrase for a new store would lock away the only copy of a password, so it's fetched twice. */
-export const fetchKeys = async (source: KeySource, secrets: SecretSource, isNew: boolean): Promise<StoreKeys> => {
+const fetchKeys = async (source: KeySource, secrets: SecretSource, isNew: boolean): Promise<StoreKeys> => {
   const { form, recipients } = source
   if (recipients !== undefined) {
     const use = { flag: '--store-identity', what: 'age identity of the store', wholeText: true }
@@ -140,14 +141,17 @@ export const fetchKeys = async (source: KeySource, secrets: SecretSource, isNew:
 }
 
 const checkNewPassphrase = (passphrase: Secret): void => {
-  const unfit = (reason: string, advice: string) =>
+  const unusable = (reason: string, advice: Advice) =>
     usageError('STORE_KEYS', `the passphrase of the new store ${reason}`, [advice])
   const text = passphrase.reveal()
   const mistake = mistakeIn(text, '')
-  if (mistake !== null) throw unfit(mistake.looks, mistake.instead)
+  if (mistake !== null) throw unusable(mistake.reason, mistake.advice)
   const invisible = invisibleIn(text)
-  if (invisible !== null) throw unfit(`has ${invisible}`, 'Type it instead of pasting it.')
+  if (invisible !== null) throw unusable(`has ${invisible}`, 'Type it instead of pasting it.')
   if ([...text].length < MIN_PASSPHRASE_LENGTH) {
-    throw unfit(`has fewer than ${MIN_PASSPHRASE_LENGTH} characters`, 'openssl rand -base64 24   generate one')
+    throw unusable(`has fewer than ${MIN_PASSPHRASE_LENGTH} characters`, {
+      text: 'To generate one',
+      command: 'openssl rand -base64 24',
+    })
   }
 }

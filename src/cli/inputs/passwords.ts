@@ -53,7 +53,7 @@ export const resolvePasswords = async (
 }
 
 /**
- * As `resolvePasswords`. `generate` makes another password for each user.
+ * As `resolvePasswords`. `generate` makes a different password for each user.
  * @throws {OperatorError} `PASSWORD_RULES` (exit 2), and those of the source
  */
 export const resolveNewPasswords = async (

@@ -1,4 +1,3 @@
-import { isLiteralWebhook } from '../../notifications/notify-form.js'
 import { absoluteValue } from './absolute-paths.js'
 import { optionNamed } from './table.js'
 
@@ -29,3 +28,6 @@ export const flagsIn = (words: readonly string[]): TypedFlag[] => {
   }
   return flags
 }
+
+/** Any URL of a webhook may be a secret, as those of chat services are. */
+export const isLiteralWebhook = (value: string): boolean => /^webhook:https?:/i.test(value)

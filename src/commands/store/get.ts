@@ -5,21 +5,18 @@ import { openStore } from '../../cli/inputs/open-store.js'
 import { flagsOf } from '../../cli/options/flags.js'
 import { requireFlag } from '../../cli/options/required.js'
 import { parseClusterRef } from '../../cli/options/values.js'
-import { refusal } from '../../common/errors.js'
 import { parseUserRef, userKey } from '../../common/hsm-user.js'
 import { noteWorkDone } from '../../host/terminal/output.js'
-import { copyPassword, parseDestination } from '../../store/copy-password.js'
+import { copyPassword, findPassword, onlyUser, parseDestination } from '../../store/copy-password.js'
 
 export default class StoreGet extends BaseCommand {
   static override summary = 'Copy a password from the store to a file or a command.'
-  static override description =
-    `The password is never printed. A file gets mode 0600 and no newline; a command gets the password on stdin.
+  static override description = `It's never printed. A file gets mode 0600 and no newline; a command gets it on stdin.
 
-${exitCodes({ 0: 'copied', 2: 'a flag is wrong', 3: "the store doesn't have the password, or copying failed" })}`
-  static override usage = ['--store STORE [--user CU:NAME] [--label LABEL] --to file:PATH|command:CMD']
+${exitCodes({ 0: 'copied', 3: 'not copied' })}`
   static override examples = [
-    '<%= config.bin %> <%= command.id %> payments --to file:app-password',
-    "<%= config.bin %> <%= command.id %> --store secretsmanager:hsm/payments --label pending --to 'command:vault kv put secret/hsm password=-'",
+    'lockstep store get payments --to file:app-password',
+    'lockstep store get payments --label pending --to command:./start-app',
   ]
   static override args = familyArg
   static override flags = flagsOf('store get')
@@ -29,38 +26,28 @@ ${exitCodes({ 0: 'copied', 2: 'a flag is wrong', 3: "the store doesn't have the 
     const { label } = flags
     const to = requireFlag(flags.to, '--to', '--to file:PATH')
     const destination = parseDestination(to)
-    const named = flags.user === undefined ? [] : [userKey(parseUserRef(flags.user))]
-    const clusters = [this.family?.['source'] ?? [], this.family?.['destination'] ?? []]
-      .flat()
-      .map((text) => parseClusterRef(String(text)))
+    const clusters = this.#setting('source', 'destination').map(parseClusterRef)
+    const users = (flags.user ? [flags.user] : this.#setting('user')).map((text) => userKey(parseUserRef(text)))
     const store = await openStore(flags, {
       family: args.family ?? null,
-      users: named,
+      users: users.length > 0 ? [onlyUser(users)] : [],
       region: clusters[0]?.region ?? undefined,
       mayCreate: false,
       note: (text) => this.note(text),
     })
-    const users = named.length > 0 || this.family !== null ? named : await store.users()
-    const user = requireFlag(users.length === 1 ? users[0] : undefined, '--user', `--user ${users[0] ?? 'CU:NAME'}`)
+    const user = users[0] ?? onlyUser(await store.users())
+    const { password, versionId, rotationId, isBeingReplaced } = await findPassword(store, user, label, clusters)
 
-    const { [label]: version, pending } = await store.read(user)
-    if (!version?.password) {
-      throw refusal('NOT_IN_STORE', `${store.description} has no ${label} password of ${user}`, [
-        'Check --store, --user and --label.',
-      ])
-    }
-    const isOfFamily = clusters.some(({ clusterId }) => version.clusters.includes(clusterId))
-    if (clusters.length > 0 && version.clusters.length > 0 && !isOfFamily) {
-      throw refusal('NOT_IN_STORE', `the password of ${user} in ${store.description} is for other clusters`, [
-        `It's for ${version.clusters.join(', ')}. Check --store.`,
-      ])
-    }
-    await copyPassword(version.password, destination, flags.force)
+    const warning = await copyPassword(password, destination, flags.force)
     noteWorkDone()
     if (!this.jsonEnabled()) this.note(`Copied the ${label} password of ${user} to ${to}`)
-    if (pending?.password && !pending.password.equals(version.password)) {
+    if (warning !== null) this.note(warning)
+    if (isBeingReplaced)
       this.note('A rotation is in progress. HSMs that it has changed accept only the pending password.')
-    }
-    return { user, label, versionId: version.versionId, rotationId: version.rotationId, to }
+    return { user, label, versionId, rotationId, to }
+  }
+
+  #setting(...keys: readonly string[]): string[] {
+    return keys.flatMap((key) => this.family?.[key] ?? []).map(String)
   }
 }

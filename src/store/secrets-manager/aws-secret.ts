@@ -7,18 +7,18 @@ import {
   UpdateSecretVersionStageCommand,
 } from '@aws-sdk/client-secrets-manager'
 import { NoAccess } from '../../aws/failure.js'
-import { type OperatorError, refusal } from '../../common/errors.js'
+import { type Advice, type OperatorError, refusal } from '../../common/errors.js'
 import { shellWord } from '../../common/text.js'
 import type { Label } from '../store.js'
 import type { StoredValue } from './secret-value.js'
 
-const STAGES = { pending: 'AWSPENDING', current: 'AWSCURRENT', previous: 'AWSPREVIOUS' } as const
+const AWS_LABELS = { pending: 'AWSPENDING', current: 'AWSCURRENT', previous: 'AWSPREVIOUS' } as const
 
 /**
  * A new version needs a label, and `PutSecretValue` takes it from whichever version has it. So one label serves all
  * runs, and those that are killed can't use up the 20 labels of a secret.
  */
-const TEMPORARY_STAGE = 'LOCKSTEP_NEW'
+const TEMPORARY_LABEL = 'LOCKSTEP_NEW'
 
 /** The pauses before further attempts if AWS throttles, or doesn't show a write yet. */
 const RETRY_MS = [50, 200, 800, 2000]
@@ -48,10 +48,10 @@ export class AwsSecret {
   ) {}
 
   /** Advice to run a command of the AWS CLI on this secret. */
-  advice(text: string, action: string, flag = '--secret-id'): string {
+  advice(text: string, action: string, flag = '--secret-id'): Advice {
     const region = this.aws.region === undefined ? '' : ` --region ${this.aws.region}`
     const profile = this.aws.profile === undefined ? '' : ` --profile ${shellWord(this.aws.profile)}`
-    return `aws secretsmanager ${action} ${flag} ${this.id}${region}${profile}   ${text}`
+    return { text, command: `aws secretsmanager ${action} ${flag} ${this.id}${region}${profile}` }
   }
 
   async holders(): Promise<Holders> {
@@ -95,12 +95,12 @@ export class AwsSecret {
       SecretId,
       ClientRequestToken: versionId,
       SecretString: text,
-      VersionStages: [TEMPORARY_STAGE],
+      VersionStages: [TEMPORARY_LABEL],
     })
     await this.#send((client) => client.send(put)).catch((error) => Promise.reject(this.#failure(error, 'write')))
     if ((await this.value(versionId))?.text !== text) throw this.#notReadBack()
     const result = await then()
-    const remove = { SecretId, VersionStage: TEMPORARY_STAGE, RemoveFromVersionId: versionId }
+    const remove = { SecretId, VersionStage: TEMPORARY_LABEL, RemoveFromVersionId: versionId }
     // If this fails, the next version takes the label.
     await this.#send((client) => client.send(new UpdateSecretVersionStageCommand(remove))).catch(() => undefined)
     return result
@@ -110,7 +110,7 @@ export class AwsSecret {
   async move(label: Label, from: string | null, to: string | null): Promise<boolean> {
     const command = new UpdateSecretVersionStageCommand({
       SecretId: this.id,
-      VersionStage: STAGES[label],
+      VersionStage: AWS_LABELS[label],
       RemoveFromVersionId: from ?? undefined,
       MoveToVersionId: to ?? undefined,
     })
@@ -132,11 +132,11 @@ export class AwsSecret {
     })
     if (this.details.DeletedDate !== undefined) {
       throw refusal('STORE_MISSING', `the secret ${this.id} is scheduled for deletion`, [
-        this.advice('restore it', 'restore-secret'),
+        this.advice('Restore it', 'restore-secret'),
       ])
     }
     const versions = Object.entries(this.details.VersionIdsToStages ?? {})
-    const holder = (label: Label) => versions.find(([, stages]) => stages.includes(STAGES[label]))?.[0] ?? null
+    const holder = (label: Label) => versions.find(([, stages]) => stages.includes(AWS_LABELS[label]))?.[0] ?? null
     return { pending: holder('pending'), current: holder('current'), previous: holder('previous') }
   }
 
@@ -165,7 +165,7 @@ export class AwsSecret {
 
   #notReadBack(): OperatorError {
     return refusal('STORE_NOT_READ_BACK', `the secret ${this.id} didn't return what was written`, [
-      this.advice('see its versions', 'describe-secret'),
+      this.advice('See its versions', 'describe-secret'),
     ])
   }
 
@@ -173,11 +173,11 @@ export class AwsSecret {
     const { name, message } = error as Error
     const secret = `the secret ${this.id}${this.aws.region === undefined ? '' : ` (${this.aws.region})`}`
     const code = action === 'read' ? 'STORE_UNREADABLE' : 'STORE_UNWRITABLE'
-    const failure = (reason: string, ...advice: string[]) =>
+    const failure = (reason: string, ...advice: Advice[]) =>
       refusal(code, `can't ${action} ${secret}: ${reason}`, advice)
     if (error instanceof NoAccess) return failure(message, ...error.advice)
     if (name === 'ResourceNotFoundException' && action === 'read') {
-      const advice = this.id.startsWith('arn:') ? 'Check the ARN.' : this.advice('create it', 'create-secret', '--name')
+      const advice = this.id.startsWith('arn:') ? 'Check the ARN.' : this.advice('Create it', 'create-secret', '--name')
       return refusal('STORE_MISSING', `${secret} doesn't exist`, [advice])
     }
     if (name === 'AccessDeniedException') {

@@ -37,7 +37,7 @@ export const secretsManagerStore = (id: string, options: SecretsOptions): Store 
   }
   if (users.length > 1 && !id.includes('{user}')) {
     throw usageError('STORE_MALFORMED_NAME', 'each user needs its own secret, so --store needs {user}', [
-      `--store 'secretsmanager:${id}/{user}'`,
+      { text: 'For example', flags: { store: `secretsmanager:${id}/{user}` } },
     ])
   }
   const connection = { ...secretClient(id, process.env, options), profile: options.profile, wait }
@@ -69,12 +69,12 @@ class SecretsManagerStore implements Store {
       if (PrimaryRegion !== undefined && PrimaryRegion !== ARN.split(':')[3]) {
         throw refusal('STORE_UNWRITABLE', `the secret ${secret.id} is a read-only replica`, [
           `Use the ARN of the secret in ${PrimaryRegion}.`,
-          secret.advice('if that Region is lost, promote the replica', 'stop-replication-to-replica'),
+          secret.advice('If that Region is lost, promote the replica', 'stop-replication-to-replica'),
         ])
       }
       if (RotationEnabled) {
         throw refusal('STORE_UNWRITABLE', `AWS's automatic rotation is on for the secret ${secret.id}`, [
-          secret.advice('turn it off', 'cancel-rotate-secret'),
+          secret.advice('Turn it off', 'cancel-rotate-secret'),
         ])
       }
       refuseOtherRotation(secret, snapshot)
@@ -204,7 +204,7 @@ const refuseOtherRotation = (secret: AwsSecret, { isPendingElsewhere, holders }:
   if (!isPendingElsewhere) return
   const remove = `--version-stage AWSPENDING --remove-from-version-id ${holders.pending}`
   throw refusal('FOREIGN_PENDING', `another tool has a pending version in the secret ${secret.id}`, [
-    secret.advice('if that tool no longer needs it, remove its label', `update-secret-version-stage ${remove}`),
+    secret.advice('If that tool no longer needs it, remove its label', `update-secret-version-stage ${remove}`),
   ])
 }
 
