@@ -14,11 +14,11 @@ const families = Object.fromEntries(NAMES.map((name) => [name, testFamily(name)]
 const fleet = sharedFleet(families)
 
 const PAUSE = ['--pause-before=canary']
-const onOtherMachine = (place: Workplace) => ({ env: { LOCKSTEP_STATE_DIR: join(place.folder, 'other') } })
+const onOtherHost = (place: Workplace) => ({ env: { LOCKSTEP_STATE_DIR: join(place.folder, 'other') } })
 const nextCommand = ({ json }: Ended): string[] => [...json.error.next[0].command.split(' ').slice(1), '--json']
 const COMPLETED = { exitCode: 0, json: { outcome: 'completed' } }
 
-test('a start with flags only is resumed by the printed command, also on another machine', async () => {
+test('a start with flags only is resumed by the printed command, also on another host', async () => {
   const place = await fleet.at('flags')
   const paused = await place.start(PAUSE)
   const bare = await place.run(['rotate', 'resume', '--json'])
@@ -28,7 +28,7 @@ test('a start with flags only is resumed by the printed command, also on another
     json: { outcome: 'paused' },
   })
 
-  expect(await place.run(nextCommand(paused), onOtherMachine(place))).toMatchObject(COMPLETED)
+  expect(await place.run(nextCommand(paused), onOtherHost(place))).toMatchObject(COMPLETED)
   expect((await place.status()).json.outcome).toBe('paused')
   expect(await place.resume()).toMatchObject(COMPLETED)
   expect(await place.status()).toMatchObject(COMPLETED)
@@ -48,7 +48,7 @@ test("without FAMILY the journal names the family, whose new-password doesn't re
 
   const status = ['rotate', 'status', 'payments', '--file=ours.yaml', '--json']
   expect((await place.run(status)).json.journalCheck).toBe('intact')
-  expect(await place.run(status, onOtherMachine(place))).toMatchObject(COMPLETED)
+  expect(await place.run(status, onOtherHost(place))).toMatchObject(COMPLETED)
 })
 
 test('a typed --new-password replaces the pending one', async () => {
@@ -78,10 +78,10 @@ test('without a name a command takes the only open rotation, and list shows all 
   })
 })
 
-test("a rotation that another machine has ended doesn't count as open once a newer one has begun", async () => {
+test("a rotation that another host has ended doesn't count as open once a newer one has begun", async () => {
   const place = await fleet.at('stale')
   await place.start(PAUSE)
-  await place.rollback([], onOtherMachine(place))
+  await place.rollback([], onOtherHost(place))
   const { rotationId } = (await place.start(PAUSE)).json
   expect((await place.status()).json.rotationId).toBe(rotationId)
 })
@@ -93,7 +93,7 @@ test("status answers from the journal if the store fails, and says that it wasn'
   await rm(place.storePath)
   expect(await place.status(place.storeFlags)).toMatchObject({
     exitCode: 4,
-    stderr: expect.stringMatching(/doesn't exist.*wasn't compared/s),
+    stderr: expect.stringMatching(/doesn't exist.*what this host knows/s),
     json: { journalCheck: 'not-checked', clusters: [{ new: 1 }, { new: 0 }] },
   })
 })

@@ -14,8 +14,14 @@ const families = {
 }
 const fleet = sharedFleet(families)
 
-const what = (place: Workplace) => [...place.clusterFlags, '--user=CU:app_crypto']
-const start = (place: Workplace) => ['rotate', 'start', ...what(place), ...place.againFlags, '--new-password=env:NEW']
+const subject = (place: Workplace) => [...place.clusterFlags, '--user=CU:app_crypto']
+const start = (place: Workplace) => [
+  'rotate',
+  'start',
+  ...subject(place),
+  ...place.againFlags,
+  '--new-password=env:NEW',
+]
 const expectUnchanged = async (place: Workplace) => {
   expect(await place.holds('CU:app_crypto', OLD_PASSWORD)).toEqual([true, true])
   expect(await place.kept()).toEqual({ rotations: [], store: false, locks: [] })
@@ -23,7 +29,7 @@ const expectUnchanged = async (place: Workplace) => {
 
 test('rotate plan prints text, JSON and a runbook, and changes nothing', async () => {
   const place = await fleet.at('still')
-  const plan = async (...flags: string[]) => place.run(['rotate', 'plan', ...what(place), ...flags])
+  const plan = async (...flags: string[]) => place.run(['rotate', 'plan', ...subject(place), ...flags])
   expect((await plan()).stdout).toMatch(/CU:app_crypto gets a new password on 2 HSMs.*SIMULATOR/s)
   expect((await plan('--json')).json).toMatchObject({ outcome: 'planned', plan: { rollback: { possible: null } } })
   for (const admin of ['first_admin', 'second_admin']) await plan('--out=runbook.md', `--admin=${admin}`)
@@ -35,7 +41,7 @@ test('a dry run checks the old password if it has an admin and a store, and othe
   const place = await fleet.at('still')
   const [checked, planned] = [
     await place.start(['--dry-run']),
-    await place.run(['rotate', 'start', ...what(place), '--dry-run', '--json']),
+    await place.run(['rotate', 'start', ...subject(place), '--dry-run', '--json']),
   ]
   expect(checked).toMatchObject({ exitCode: 0, json: { outcome: 'planned', rollback: { possible: true } } })
   expect(planned).toMatchObject({ exitCode: 0, json: { outcome: 'planned', rollback: { reason: 'not-checked' } } })
@@ -59,7 +65,7 @@ test('on a terminal, the question warns of a missing rollback, and only a yes st
   const answering = (answer: string) =>
     lockstepOnTerminal(start(place), { env: place.env, cwd: place.folder }, [[/able to roll back. Continue\?/, answer]])
   const declined = await answering('n')
-  expect(declined).toMatchObject({ exitCode: 3, screen: expect.stringMatching(/on this host only.*add --lock/s) })
+  expect(declined).toMatchObject({ exitCode: 3, screen: expect.stringMatching(/only on this host.*add\s+--lock/s) })
   await expectUnchanged(place)
   expect((await answering('y')).exitCode).toBe(0)
   expect(await place.holds('CU:app_crypto', NEW_PASSWORD)).toEqual([true, true])
@@ -67,7 +73,7 @@ test('on a terminal, the question warns of a missing rollback, and only a yes st
 
 test("--plan takes the clusters, the users and the skips from the plan's file", async () => {
   const place = await fleet.at('planned')
-  await place.run(['rotate', 'plan', ...what(place), '--skip=eu-west-1', '--reason=outage', '--out=plan.json'])
+  await place.run(['rotate', 'plan', ...subject(place), '--skip=eu-west-1', '--reason=outage', '--out=plan.json'])
   expect(await place.start(['--plan=plan.json'])).toMatchObject({
     exitCode: 6,
     json: { outcome: 'completed', skipped: [{ hsmId: null, reason: 'outage' }] },
@@ -77,7 +83,7 @@ test("--plan takes the clusters, the users and the skips from the plan's file", 
 
 test('--plan is refused if an HSM was added since', async () => {
   const place = await fleet.at('grown')
-  await place.run(['rotate', 'plan', ...what(place), '--out=plan.json'])
+  await place.run(['rotate', 'plan', ...subject(place), '--out=plan.json'])
   await fleet.fault('added', '--cluster', families.grown.source.split('/')[1] ?? '')
   expect(await place.start(['--plan=plan.json'])).toMatchObject({
     exitCode: 3,

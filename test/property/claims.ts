@@ -1,4 +1,4 @@
-import { exitCodeOf } from '../../src/cli/advice/advise.js'
+import { exitCodeOfRotation } from '../../src/cli/advice/advise.js'
 import { ProblemError } from '../../src/rotation/problem.js'
 import type { HsmUserRow, Summary } from '../../src/rotation/summary.js'
 import type { Hsm } from '../world/fleet.js'
@@ -98,7 +98,7 @@ export class Claims {
       const truth = directionOf(rotation) === 'back' ? 'rolled-back' : 'completed'
       if (!hasEnded || outcome !== truth) witness.report(`${by} says ${outcome}, which is false`)
       const isClean = world.record === null && rotation.record.skipped.length === 0
-      if (exitCodeOf(summary) === 0 && !isClean) witness.report(`${by} exits with 0, and there are issues`)
+      if (exitCodeOfRotation(summary) === 0 && !isClean) witness.report(`${by} exits with 0, and there are issues`)
     }
     for (const row of summary.hsmUsers) {
       const wrong = row.hsmIds.find((hsmId) => !this.#isTrue(row, world.hsm(hsmId), rotation))

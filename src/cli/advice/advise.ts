@@ -34,7 +34,7 @@ const rowOf = (problem: Problem) => ADVICE[problem.code] as Row<Problem>
 export const advise = (summary: Summary, line: CommandLine, verbose = true): Advice | null => {
   const [problem] = summary.problems
   if (problem === undefined) return null
-  return { ...explain(problem, new Situation(summary, line), verbose), exitCode: exitCodeOf(summary) }
+  return { ...explain(problem, new Situation(summary, line), verbose), exitCode: exitCodeOfRotation(summary) }
 }
 
 /** The same for a `ProblemError` outside a rotation. */
@@ -48,7 +48,11 @@ export const documentOf = (summary: Summary, line: CommandLine): RotationDocumen
   return { ...facts, error: problems[0] === undefined ? null : explain(problems[0], new Situation(summary, line)) }
 }
 
-export const exitCodeOf = ({ outcome, problems: [problem] }: Pick<Summary, 'outcome' | 'problems'>): ExitCode => {
+/** 0 if done, 3 if refused, 4 if paused, 6 if it ended with issues, unless the problem has an exit code of its own. */
+export const exitCodeOfRotation = ({
+  outcome,
+  problems: [problem],
+}: Pick<Summary, 'outcome' | 'problems'>): ExitCode => {
   const isOpen = outcome === 'running' || outcome === 'paused'
   if (problem === undefined) return isOpen ? EXIT.paused : EXIT.done
   if (outcome === 'completed' || outcome === 'rolled-back') return EXIT.differences

@@ -13,7 +13,7 @@ export interface CommandLine {
 }
 
 /** It isn't known whether a person or a script runs the next command. */
-const NEVER_REPEATED = ['json', 'events']
+const NEVER_REPEATED = ['json', 'events', 'verbose']
 
 /** They don't carry over to another command, where `--yes` would answer a different question. */
 const ONE_COMMAND = ['yes', 'dry-run', 'to', 'out', 'format']

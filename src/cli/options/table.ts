@@ -116,7 +116,7 @@ export const OPTIONS = {
     { commands: ON_STORE, group: 'client' },
     {
       store: {
-        commands: [...ON_STORE, 'families init'],
+        commands: [...ON_STORE, 'rotate plan', 'families init'],
         group: 'main',
         help: 'Where to keep passwords: secretsmanager:ID, file:PATH or command:CMD',
         value: 'STORE',
@@ -304,7 +304,7 @@ export const OPTIONS = {
         parser: values('parseResponseTimeout'),
       },
       lock: {
-        commands: [...WRITES, ...EXISTING, 'users verify', 'doctor', 'rotate force-unlock'],
+        commands: [...WRITES, ...EXISTING, 'rotate plan', 'users verify', 'doctor', 'rotate force-unlock'],
         help: 'Table that shares locks and failed logins with other hosts',
         value: 'dynamodb:REGION/TABLE',
         env: 'LOCKSTEP_LOCK',

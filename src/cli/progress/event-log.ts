@@ -39,7 +39,7 @@ export const openEventLog = (path: string, onLost: (reason: string) => void): Ev
     return { write, close: async () => closeSync(fd) }
   }
 
-  const pipe = new Socket({ fd, readable: false }).on('error', () => lose('its reader has gone'))
+  const pipe = new Socket({ fd, readable: false }).on('error', () => lose('its reader has closed it'))
   const closed = new Promise((resolve) => pipe.once('close', resolve))
   return {
     write: (value) => void pipe.write(lineOf(value)),

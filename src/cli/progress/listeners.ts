@@ -37,7 +37,7 @@ interface Options {
 export const openListeners = async ({ flags, line, json, note }: Options): Promise<Listeners> => {
   if (flags.events === '-' && json) {
     throw usageError('EVENTS_AND_JSON', '--events - and --json both write to stdout', [
-      'Leave out --json: the last event contains its document.',
+      { text: 'The last event contains the JSON document, so run', flags: { events: '-' } },
     ])
   }
   const isTerminal = process.stdout.isTTY && process.stderr.isTTY && process.env['TERM'] !== 'dumb'
@@ -51,16 +51,16 @@ export const openListeners = async ({ flags, line, json, note }: Options): Promi
           for (const outbox of outboxes) outbox.add(notification)
         })
 
-  const saidOnce = new Set<string>()
-  const sayOnce = (text: string) => {
-    if (!saidOnce.has(text)) display.say(text)
-    saidOnce.add(text)
+  const printed = new Set<string>()
+  const printOnce = (text: string) => {
+    if (!printed.has(text)) display.say(text)
+    printed.add(text)
   }
   const safely = (what: string, work: () => void) => {
     try {
       work()
     } catch (error) {
-      sayOnce(`A bug in ${what} didn't stop the rotation: ${(error as Error).message}`)
+      printOnce(`A bug in ${what} didn't stop the rotation: ${(error as Error).message}`)
     }
   }
   const endEvents = (document: FinalDocument, exitCode: number) => {
@@ -75,7 +75,7 @@ export const openListeners = async ({ flags, line, json, note }: Options): Promi
       safely('the progress display', () => display.onEvent(entry, state))
       safely('--notify', () => notifier?.onEvent(entry, state))
     },
-    onWaiting: (where, giveUpAt) => sayOnce(waitingFor(where, giveUpAt)),
+    onWaiting: (where, giveUpAt) => printOnce(waitingFor(where, giveUpAt)),
     say: display.say,
     beforeQuestion: display.pause,
     end: async (document, exitCode) => {

@@ -3,7 +3,7 @@ import { noteWorkDone } from '../../host/terminal/output.js'
 import type { RotationPorts } from '../../rotation/ports.js'
 import type { RotationState } from '../../rotation/state.js'
 import { type Summary, summarize } from '../../rotation/summary.js'
-import { type CommandLine, documentOf, exitCodeOf } from '../advice/advise.js'
+import { type CommandLine, documentOf, exitCodeOfRotation } from '../advice/advise.js'
 import type { StoreSettings } from '../advice/applications.js'
 import type { Output } from '../base-command.js'
 import { leaveOnInterrupt, stopOnInterrupt } from '../interrupts.js'
@@ -50,7 +50,7 @@ export const withProgress = async (
     throw error
   }
   if (!flags['dry-run']) noteWorkDone()
-  await listeners.end(documentOf(summary, line), exitCodeOf(summary))
+  await listeners.end(documentOf(summary, line), exitCodeOfRotation(summary))
   return showRotation(screen, summary, flags)
 }
 
@@ -67,7 +67,7 @@ const exitNow = (output: Output, settings: StoreSettings, listeners: Listeners, 
     begun: state.begun || state.step !== 'preflight' || state.runs.at(-1)?.command !== 'start',
     stopped: state.stopped ?? { problems: [{ code: 'INTERRUPTED' }], at: new Date().toISOString() },
   })
-  listeners.endNow(documentOf(summary, output.line), exitCodeOf(summary))
+  listeners.endNow(documentOf(summary, output.line), exitCodeOfRotation(summary))
   const document = showRotation(output, summary, settings)
   if (output.json) output.logJson(document)
   return process.exit()

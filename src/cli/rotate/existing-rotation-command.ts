@@ -23,9 +23,9 @@ import { findJournal, severalRotations } from './find-journal.js'
 
 type Flags = FlagValues<'STORE' | 'AWS' | 'source' | 'destination' | 'user' | 'file' | 'lock' | 'rotation'>
 
-/** A command that takes FAMILY or `--rotation ID`, or neither if this machine's journals leave no doubt. */
+/** A command that takes FAMILY or `--rotation ID`, or neither if this host's journals have only one candidate. */
 export abstract class ExistingRotationCommand extends BaseCommand {
-  /** This machine's journal of the rotation, as it was when the flags were parsed. */
+  /** This host's journal of the rotation, as it was when the flags were parsed. */
   protected journal: RotationState | null = null
   #journalErrors: readonly OperatorError[] = []
 
@@ -41,9 +41,9 @@ export abstract class ExistingRotationCommand extends BaseCommand {
     if (state === null) return named
     takeMoreSecretVariables(state.runs.flatMap(({ invocation }) => invocation.flags))
     const name = state.record.family
-    // With a typed store, the command may be meant for a newer rotation that began on another machine.
-    const isDoubtful = 'store' in given.flags && sought.rotationId === null && !isOpen(state)
-    if (named !== null || name === null || isDoubtful) return named
+    // With a typed store, the command may be meant for a newer rotation that began on another host.
+    const mayMeanAnother = 'store' in given.flags && sought.rotationId === null && !isOpen(state)
+    if (named !== null || name === null || mayMeanAnother) return named
     const file = given.flags['file'] ?? typedValues(this.earlierLine(), 'file')[0]
     return super.familyFor({ args: { family: name }, flags: { file } }).catch((error) => {
       if (!(error instanceof OperatorError)) throw error
@@ -52,7 +52,7 @@ export abstract class ExistingRotationCommand extends BaseCommand {
     })
   }
 
-  /** How this machine's last run was called, less what only a script wants. Without a journal, this command's line. */
+  /** How this host's last run was called, without the flags for scripts. Without a journal, this command's line. */
   protected earlierLine(): CommandLine {
     const earlier = this.journal?.runs.at(-1)?.invocation
     if (earlier === undefined) return this.line
@@ -95,7 +95,7 @@ export abstract class ExistingRotationCommand extends BaseCommand {
     return { record, rotationId, users: record?.users ?? users }
   }
 
-  /** What the journal, the locks and, if it opens without a prompt, the store say. */
+  /** Reads the journal and the locks, and the store if it opens without a prompt. */
   protected async status(flags: Flags) {
     const isRunning = await this.runningCheck(flags)
     const read = async (store: Store | null) => {
@@ -109,14 +109,14 @@ export abstract class ExistingRotationCommand extends BaseCommand {
     } catch (error) {
       if (!(error instanceof OperatorError) || error.code === 'INTERRUPTED' || this.journal === null) throw error
       if (error.code === 'STORE_KEYS') return read(null)
-      // An ended rotation says nothing about whether another machine has begun a newer one.
+      // An ended rotation says nothing about whether another host has begun a newer one.
       if (!isOpen(this.journal) && flags.rotation === undefined) throw error
       this.note(`Warning: ${error.message}`)
       return read(null)
     }
   }
 
-  /** Tells whether a process has the locks of a rotation. If the lock table fails, this machine's locks answer. */
+  /** Checks whether a process has a rotation's locks. If the lock table fails, only this host's locks count. */
   protected async runningCheck(flags: Flags): Promise<(rotationId: RotationId) => Promise<boolean>> {
     const choice = lockChoice(flags, 'cloudhsm-cli', (text) => this.note(text))
     const [all, local] = await Promise.all([rotationLocks(choice), rotationLocks({ ...choice, shared: undefined })])
@@ -137,7 +137,7 @@ export abstract class ExistingRotationCommand extends BaseCommand {
     const { journal } = this
     const own = journal?.record.rotationId
     const isOpenHere = journal !== null && isOpen(journal)
-    // If a run was killed before it wrote its record, or after it removed it, another machine may have rotated since.
+    // If a run was killed before it wrote its record, or after it removed it, another host may have rotated since.
     if (store === null || (isOpenHere && journal.begun && journal.finished === null)) return own
     const labels = await Promise.all(users.map((user) => store.read(user)))
     const isOfStore = journal?.runs.some(({ invocation }) => invocation.store === store.description)

@@ -25,7 +25,7 @@ export const findJournal = async (journals: Journals, sought: Sought, line: Comm
     if (isNarrow && states.at(-1)?.begun) break
   }
   const begun = states.filter((state) => state.begun)
-  // If a newer rotation of its users has begun, another machine has ended it.
+  // If a newer rotation of its users has begun, another host has ended it.
   const isSuperseded = ({ record }: RotationState, index: number) =>
     begun.slice(0, index).some((newer) => isSought(subjectOf(record), newer.record))
   const open = begun.filter((state, index) => isOpen(state) && !isSuperseded(state, index))
@@ -48,7 +48,8 @@ export const severalRotations = (records: readonly PendingRecord[], line: Comman
   usageError(
     'SEVERAL_ROTATIONS',
     `${records.length} rotations are open`,
-    records.map(({ rotationId, family, users }) => {
-      return `${formatCommand(line, line.command, { rotation: rotationId })}   for ${family ?? users.join(', ')}`
-    }),
+    records.map(({ rotationId, family, users }) => ({
+      text: `For ${family ?? users.join(', ')}`,
+      command: formatCommand(line, line.command, { rotation: rotationId }),
+    })),
   )

@@ -1,12 +1,14 @@
 import { readFile } from 'node:fs/promises'
 import * as z from 'zod'
 import { refOf, showClusterRef } from '../../clusters/cluster.js'
-import { refusal, usageError } from '../../common/errors.js'
+import { type FlagChanges, refusal, usageError } from '../../common/errors.js'
+import { cutShort } from '../../common/text.js'
 import { decodeText } from '../../host/files/decode-text.js'
 import { formatFileError } from '../../host/files/file-error.js'
 import { parseDocument } from '../../host/files/parse-document.js'
 import type { Plan } from '../../rotation/plan.js'
 import { ROLLOUTS } from '../../rotation/targets.js'
+import { type CommandLine, formatCommand } from '../advice/command-line.js'
 import type { SomeFlagValues } from '../options/flags.js'
 
 const Cluster = z.object({
@@ -28,21 +30,32 @@ const PlanFile = z.object({
   }),
 })
 
-const NEW_PLAN = 'Write a new plan with: lockstep rotate plan --out FILE'
-
-type Typed = SomeFlagValues<'skip' | 'reason'>
+type Typed = SomeFlagValues<'plan' | 'skip' | 'reason'>
 
 /** @throws {OperatorError} exit 2: `PLAN_UNREADABLE`, `PLAN_MALFORMED` */
-export const readPlan = async (path: string, typed: Typed) => {
+export const readPlan = async (typed: Typed, line: CommandLine) => {
+  const { plan: path = '' } = typed
+  const writePlan = (flags: FlagChanges = {}) => [
+    { text: 'Write a new plan', command: formatCommand(line, 'rotate plan', { ...flags, out: path }) },
+  ]
   const text = await readFile(path)
     .then(decodeText)
     .catch((error) => {
-      throw usageError('PLAN_UNREADABLE', `the plan "${path}" ${formatFileError(error)}`, [NEW_PLAN])
+      throw usageError('PLAN_UNREADABLE', `the plan "${path}" ${formatFileError(error)}`, writePlan())
     })
   const parsed = parseDocument(text, PlanFile)
-  if ('fault' in parsed) throw usageError('PLAN_MALFORMED', `the plan "${path}" ${parsed.fault}`, [NEW_PLAN])
+  if ('fault' in parsed) throw usageError('PLAN_MALFORMED', `the plan "${path}" ${parsed.fault}`, writePlan())
   const plan = parsed.value.plan as unknown as Plan
-  return { flags: flagsOfPlan(plan, typed), requireSameHsms: (now: Plan) => requireSameHsms(plan, now) }
+  const flags = flagsOfPlan(plan, typed)
+  /** @throws {OperatorError} `PLAN_OUTDATED` (exit 3) */
+  const requireSameHsms = (now: Plan): void => {
+    const changes = changedHsms(plan, now)
+    if (changes.length === 0) return
+    const { source = [], destination, user, skip } = flags
+    const advice = writePlan({ source, destination, user, skip })
+    throw refusal('PLAN_OUTDATED', `the plan is out of date: ${cutShort(changes, ', ', 1)}`, advice)
+  }
+  return { flags, requireSameHsms }
 }
 
 /** The flags that a plan replaces. */
@@ -60,15 +73,14 @@ const flagsOfPlan = (plan: Plan, typed: Typed) => {
   }
 }
 
-/** @throws {OperatorError} `PLAN_OUTDATED` (exit 3) if HSMs were added or removed. Skipped clusters don't count. */
-const requireSameHsms = (planned: Plan, now: Plan): void => {
+/** Skipped clusters don't count. */
+const changedHsms = (planned: Plan, now: Plan): readonly string[] => {
   const skipped = now.skipped.filter(({ hsmId }) => hsmId === null).map(({ clusterId }) => clusterId)
   const hsmsOf = ({ clusters }: Plan) =>
     clusters.filter(({ clusterId }) => !skipped.includes(clusterId)).flatMap(({ hsmIds }) => hsmIds)
   const [before, after] = [hsmsOf(planned), hsmsOf(now)]
-  const changes = [
+  return [
     ...after.filter((hsmId) => !before.includes(hsmId)).map((hsmId) => `${hsmId} was added`),
     ...before.filter((hsmId) => !after.includes(hsmId)).map((hsmId) => `${hsmId} was removed`),
   ]
-  if (changes.length > 0) throw refusal('PLAN_OUTDATED', `the plan is out of date: ${changes.join(', ')}`, [NEW_PLAN])
 }

@@ -29,7 +29,7 @@ export interface NewRotation {
 }
 
 /**
- * Checks the flags, and asks nothing yet.
+ * Checks the flags. It calls neither AWS nor an HSM.
  * @param required more flags that must be set, each with an example
  * @throws {OperatorError} exit 2
  */
@@ -43,12 +43,16 @@ export const readNewRotation = async (flags: NewRotationFlags, run: Run, require
   return { named, users, options: readRunOptions(flags), aws: await awsFor(flags, named, run) }
 }
 
-/** Asks AWS for the clusters, and makes what a plan and a start both need. */
-export const prepare = async (flags: NewRotationFlags, { named, users, options, aws }: NewRotation, run: Run) => {
+/** Finds the clusters in AWS, and returns what a plan and a start both need. */
+export const discoverRotation = async (
+  flags: NewRotationFlags,
+  { named, users, options, aws }: NewRotation,
+  run: Run,
+) => {
   const cache = new BackupRecordFile(stateDirectory())
   const wanted = named.filter((ref) => !isSkipped(ref, options.skip))
   if (wanted.length === 0) throw new ProblemError({ code: 'EVERYTHING_SKIPPED' })
-  // Asked early so that STS answers while the Regions do.
+  // Started early, so that it runs in parallel with the discovery.
   identitiesFor(
     aws,
     wanted.flatMap(({ region, profile = null }) => (region ? [{ region, profile, account: null }] : [])),
@@ -87,8 +91,12 @@ export const prepare = async (flags: NewRotationFlags, { named, users, options, 
 
 /** Plans without a login, a store or a lock. */
 export const planOnly = async (flags: NewRotationFlags, run: Run, version: string) => {
-  const { request, ports, identities, warningsFor } = await prepare(flags, await readNewRotation(flags, run), run)
-  const invocation = invocationOf(flags, run, { version, identities, store: '', admins: [] })
+  const { request, ports, identities, warningsFor } = await discoverRotation(
+    flags,
+    await readNewRotation(flags, run),
+    run,
+  )
+  const invocation = invocationOf(flags, run, { version, identities, store: flags.store ?? '', admins: [] })
   const state = await planRotation({ ...request, invocation }, { ...ports, ...run.begin() })
-  return { state, warnings: state.plan === null ? [] : warningsFor(state.plan) }
+  return { state, invocation, warnings: state.plan === null ? [] : warningsFor(state.plan) }
 }

@@ -18,23 +18,14 @@ import { systemClock } from '../inputs/locks.js'
 import { readNewPasswords, resolveNewPasswords } from '../inputs/passwords.js'
 import type { FlagValues } from '../options/flags.js'
 import { type Run, withProgress } from '../progress/with-progress.js'
-import {
-  askToTakeOver,
-  awsFor,
-  identitiesFor,
-  invocationOf,
-  type RunFlags,
-  readingPorts,
-  readPeople,
-  readRunOptions,
-  writingPorts,
-} from './engine-inputs.js'
+import { askToTakeOver, readAdminsAndApprovers, writingPorts } from './change-inputs.js'
+import { awsFor, identitiesFor, invocationOf, type RunFlags, readingPorts, readRunOptions } from './engine-inputs.js'
 import { ExistingRotationCommand } from './existing-rotation-command.js'
 
 type Flags = FlagValues<'rotate rollback'> & RunFlags
 type Command = 'resume' | 'rollback'
 
-/** `rotate resume` and `rotate rollback`. They decide from the store, so they work the same on every machine. */
+/** `rotate resume` and `rotate rollback`. They decide from the store, so they work the same on every host. */
 export abstract class ResumeCommand extends ExistingRotationCommand {
   protected async continueRotation(command: Command, flags: Flags) {
     const document = await withProgress(this.output, flags, async (run) => {
@@ -67,14 +58,14 @@ export abstract class ResumeCommand extends ExistingRotationCommand {
     const { record, store } = found
     const options = readRunOptions(flags)
     const skip = [...options.skip, ...record.skipped.flatMap(({ clusterId, hsmId }) => (hsmId ? [] : clusterId))]
-    const about = { clusters: record.clusters.map(refOf), skip, users: record.users.map(parseUserRef) }
+    const scope = { clusters: record.clusters.map(refOf), skip, users: record.users.map(parseUserRef) }
     for (const hook of ['before-change', 'after-change'] as const) {
       const wasTyped = this.journal?.runs.some(({ invocation }) => invocation.flags.includes(`--${hook}`))
       if (wasTyped && flags[hook] === undefined)
         this.note(`Warning: an earlier run had --${hook}, and this one doesn't.`)
     }
-    const aws = await awsFor(flags, about.clusters, run)
-    const people = await readPeople(flags, about)
+    const aws = await awsFor(flags, scope.clusters, run)
+    const admins = await readAdminsAndApprovers(flags, scope)
     const passwords = await this.#passwords(flags, record)
     const [identities, reading, writing] = await Promise.all([
       identitiesFor(
@@ -84,14 +75,14 @@ export abstract class ResumeCommand extends ExistingRotationCommand {
       readingPorts(flags, record.utility, run),
       writingPorts(flags, record.utility, run),
     ])
-    const facts = { version: this.config.version, identities, store: store.description, admins: people.names }
+    const facts = { version: this.config.version, identities, store: store.description, admins: admins.names }
     const invocation = invocationOf(flags, run, facts)
     const state = await resumeRotation(
       { ...options, ...passwords, command, record, invocation, leased: Boolean(flags.lock) },
       {
         ...reading,
         ...writing,
-        ...people.ports,
+        ...admins.ports,
         store,
         inventory: awsInventory(aws),
         confirm: async (question) => (question.about === 'takeover' ? askToTakeOver(flags, question.owner, run) : true),
@@ -118,13 +109,14 @@ export abstract class ResumeCommand extends ExistingRotationCommand {
     return { replacements, newPasswordOf }
   }
 
-  /** Journals keep no settings, but they know the command that has them. */
+  /** A journal has no settings, but it has the flags of the last run. */
   #requireStore(flags: Flags): void {
     if (flags.store !== undefined) return
     const earlier = { ...this.earlierLine(), command: 'rotate start' }
+    const command = formatCommand(earlier, this.line.command, { rotation: this.journal?.record.rotationId ?? false })
     throw usageError('FLAG_MISSING', '--store is missing', [
       earlier.flags.includes('--store')
-        ? `${formatCommand(earlier, this.line.command, { rotation: this.journal?.record.rotationId ?? false })}   repeat the flags of the last run`
+        ? { text: 'Repeat the flags of the last run', command }
         : 'Name the family, or add the --store and --admin of the start.',
     ])
   }

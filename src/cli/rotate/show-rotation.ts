@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { journalPath } from '../../rotation/journal/journal-directory.js'
 import type { Summary } from '../../rotation/summary.js'
-import { documentOf, exitCodeOf, type RotationDocument } from '../advice/advise.js'
+import { documentOf, exitCodeOfRotation, type RotationDocument } from '../advice/advise.js'
 import type { StoreSettings } from '../advice/applications.js'
 import type { Output } from '../base-command.js'
 import { renderRotation } from '../views/rotation.js'
@@ -9,7 +9,7 @@ import { renderRotation } from '../views/rotation.js'
 /** Prints a rotation for people, sets the exit code, and returns the JSON. */
 export const showRotation = (output: Output, summary: Summary, { store, user }: StoreSettings): RotationDocument => {
   const { line, verbose } = output
-  process.exitCode = exitCodeOf(summary)
+  process.exitCode = exitCodeOfRotation(summary)
   if (!output.json && summary.outcome !== 'planned') {
     const path = journalPath(summary.rotationId)
     const show = summary.outcome === 'refused' ? output.note : output.log

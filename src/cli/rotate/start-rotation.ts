@@ -3,78 +3,74 @@ import { usageError } from '../../common/errors.js'
 import { userKey } from '../../common/hsm-user.js'
 import { Secret } from '../../common/secret.js'
 import { canAsk } from '../../host/terminal/prompt.js'
+import type { Invocation } from '../../rotation/events.js'
 import type { Plan } from '../../rotation/plan.js'
 import type { Question } from '../../rotation/ports.js'
 import { startRotation } from '../../rotation/start.js'
 import type { RotationState } from '../../rotation/state.js'
 import { secretSource } from '../../secrets/secret-source.js'
+import type { Output } from '../base-command.js'
 import { openStore } from '../inputs/open-store.js'
 import { readNewPasswords, readPasswords, resolveNewPasswords, resolvePasswords } from '../inputs/passwords.js'
 import type { FlagValues } from '../options/flags.js'
 import { requireFlag } from '../options/required.js'
 import type { Run } from '../progress/with-progress.js'
 import { renderPlan } from '../views/plan.js'
-import { ask, askToTakeOver, invocationOf, readPeople, writingPorts } from './engine-inputs.js'
-import { type NewRotation, planOnly, prepare, readNewRotation } from './plan-rotation.js'
+import { ask, askToTakeOver, readAdminsAndApprovers, writingPorts } from './change-inputs.js'
+import { invocationOf, readRunOptions } from './engine-inputs.js'
+import { discoverRotation, type NewRotation, planOnly, readNewRotation } from './plan-rotation.js'
 
 type StartFlags = FlagValues<'rotate start'>
-
-interface Start {
-  readonly flags: StartFlags
-  readonly run: Run
-  readonly version: string
-  /** Throws if the plan may not be carried out. */
-  readonly checkPlan: (plan: Plan) => void
-  /** Shows the plan and its warnings. */
-  readonly show: (text: string) => void
-}
 
 const REQUIRED = { admin: 'admin', 'new-password': 'generate', store: 'file:passwords.age' }
 
 /** `rotate start`, from its flags to the engine. A dry run without an admin or a store only plans. */
-export const runStart = async (start: Start): Promise<RotationState> => {
-  const { flags, run, version, checkPlan } = start
-  const endpointUrl = flags['endpoint-url']
-  const present = async (plan: Plan, text: string, warnings: readonly string[]) => {
-    checkPlan(plan)
+export const runStart = async (
+  typed: StartFlags,
+  run: Run,
+  output: Output,
+  version: string,
+): Promise<RotationState> => {
+  const saved = typed.plan === undefined ? null : await (await import('./plan-file.js')).readPlan(typed, run.line)
+  const flags = { ...typed, ...saved?.flags }
+  const showPlan = async (plan: Plan, invocation: Invocation, warnings: readonly string[]) => {
+    saved?.requireSameHsms(plan)
     await run.listeners.beforeQuestion()
-    start.show([text, ...warnings].join('\n'))
+    const show = flags['dry-run'] && flags.events !== '-' && !output.json ? output.log : output.note
+    const context = { ...invocation, bakeMs: readRunOptions(flags).bakeMs, verbose: flags.verbose }
+    show([renderPlan(plan, context), ...warnings].join('\n'))
   }
   if (flags['dry-run'] && (flags.admin === undefined || flags.store === undefined)) {
-    const { state, warnings } = await planOnly(flags, run, version)
+    const { state, invocation, warnings } = await planOnly(flags, run, version)
     const unchecked = "Logins and the store weren't checked. To check them, add --admin and --store."
-    if (state.plan !== null)
-      await present(state.plan, renderPlan(state.plan, { endpointUrl }), [...warnings, unchecked])
+    if (state.plan !== null) await showPlan(state.plan, invocation, [...warnings, unchecked])
     return state
   }
 
   const complete = flags['dry-run'] ? { ...flags, 'new-password': flags['new-password'] ?? ['generate'] } : flags
   const rotation = await readNewRotation(complete, run, REQUIRED)
-  const { people, store, ...passwords } = await gatherSecrets(complete, rotation, run)
-  const { request, ports, utility, identities, warningsFor } = await prepare(flags, rotation, run)
-  const presentAll = (plan: Plan) =>
-    present(plan, renderPlan(plan, { store, bakeMs: request.bakeMs, endpointUrl }), [
-      ...warningsFor(plan),
-      ...(flags.lock ? [] : ['Other hosts can start the same rotation. To prevent that, add --lock dynamodb:TABLE.']),
-    ])
+  const { admins, store, ...passwords } = await readSecrets(complete, rotation, run)
+  const { request, ports, utility, identities, warningsFor } = await discoverRotation(flags, rotation, run)
+  const invocation = invocationOf(flags, run, { version, identities, store: store.description, admins: admins.names })
   const confirm = async (question: Question) => {
     if (question.about === 'takeover') return askToTakeOver(flags, question.owner, run)
-    await presentAll(question.plan)
+    await showPlan(question.plan, invocation, warningsFor(question.plan))
     const isFinal = question.plan.rollback.possible === false
     return ask(flags, isFinal ? "You won't be able to roll back. Continue?" : 'Change the password?')
   }
-  const invocation = invocationOf(flags, run, { version, identities, store: store.description, admins: people.names })
-  const unlessAccepted = !flags.yes && canAsk() ? 'ask' : 'refused'
+  const withoutFlag = !flags.yes && canAsk() ? 'ask' : 'refused'
   const state = await startRotation(
-    { ...request, ...passwords, invocation, noRollback: flags['no-rollback'] ? 'accepted' : unlessAccepted },
-    { ...ports, ...people.ports, ...(await writingPorts(flags, utility, run)), store, confirm, ...run.begin() },
+    { ...request, ...passwords, invocation, noRollback: flags['no-rollback'] ? 'accepted' : withoutFlag },
+    { ...ports, ...admins.ports, ...(await writingPorts(flags, utility, run)), store, confirm, ...run.begin() },
   )
-  if (request.dryRun && state.plan !== null && state.stopped?.problems.length === 0) await presentAll(state.plan)
+  const { plan, stopped } = state
+  if (request.dryRun && plan !== null && stopped?.problems.length === 0)
+    await showPlan(plan, invocation, warningsFor(plan))
   return state
 }
 
-/** Everything that may prompt, one after the other. */
-const gatherSecrets = async (flags: StartFlags, { named, users, options }: NewRotation, run: Run) => {
+/** Runs one step at a time, because each may prompt. */
+const readSecrets = async (flags: StartFlags, { named, users, options }: NewRotation, run: Run) => {
   const typedForms = readPasswords('--current-password', flags['current-password'], users)
   const newForms = readNewPasswords(flags['new-password'], users)
   for (const user of users.map(userKey)) {
@@ -83,7 +79,7 @@ const gatherSecrets = async (flags: StartFlags, { named, users, options }: NewRo
   const { skip } = options
   const secrets = secretSource()
   const clusters = [...named, ...skip.flatMap((value) => readClusterRef(value) ?? [])]
-  const people = await readPeople(flags, { clusters, skip, users })
+  const admins = await readAdminsAndApprovers(flags, { clusters, skip, users })
   const store = await openStore(flags, {
     family: run.line.family,
     users: users.map(userKey),
@@ -102,5 +98,5 @@ const gatherSecrets = async (flags: StartFlags, { named, users, options }: NewRo
     if (!(password instanceof Secret) || !typedPasswords.get(user)?.equals(password)) continue
     throw usageError('SAME_PASSWORD', `the new password of ${user} is the same as the current one`)
   }
-  return { people, store, typedPasswords, newPasswords }
+  return { admins, store, typedPasswords, newPasswords }
 }

@@ -1,17 +1,17 @@
-import { isSimulator } from '../../aws/endpoint.js'
+import { type AwsLocations, formatAccount } from '../../aws/location.js'
 import { groupBy } from '../../common/group-by.js'
 import { formatUsers } from '../../common/hsm-user.js'
 import { counted, cutShort, formatDuration } from '../../common/text.js'
-import { columns } from '../../host/terminal/look.js'
-import { formatWhere } from '../../hsm/target.js'
+import { columns, paint } from '../../host/terminal/look.js'
+import { formatWhere, type Where } from '../../hsm/target.js'
 import type { Plan, RollbackVerdict } from '../../rotation/plan.js'
-import type { Store } from '../../store/store.js'
 
 export interface PlanContext {
-  readonly store?: Pick<Store, 'description' | 'onThisMachine'> | undefined
+  readonly locations: AwsLocations
+  /** As `--store` or the open store names it; empty if there is none. */
+  readonly store: string
   readonly bakeMs?: number | undefined
-  /** `--endpoint-url`, which tells the simulator from AWS. */
-  readonly endpointUrl?: string | undefined
+  readonly verbose?: boolean | undefined
 }
 
 const ROLLBACK: Readonly<Record<RollbackVerdict['reason'], string>> = {
@@ -20,24 +20,23 @@ const ROLLBACK: Readonly<Record<RollbackVerdict['reason'], string>> = {
   'old-password-unknown': "NOT POSSIBLE: the old password isn't known",
   'too-late': 'NOT POSSIBLE',
   ended: 'NOT POSSIBLE',
-  'not-checked': 'not checked: rotate start verifies the old password',
+  'not-checked': 'not checked: that takes a login with the old password',
 }
 
 /** What a rotation will do, to read before you confirm it. */
-export const renderPlan = (plan: Plan, context: PlanContext = {}): string => {
+export const renderPlan = (plan: Plan, context: PlanContext): string => {
   const users = plan.users.map(({ user }) => user)
   const hsms = plan.groups.flatMap(({ targets }) => targets.flatMap((target) => target.hsms)).length
   const password = plan.repeat ? "the store's current password" : 'a new password'
   const order = plan.groups.flatMap(({ targets }, index) =>
-    [...groupBy(targets, ({ clusterId }) => clusterId)].map(([clusterId, some]) => [
-      String(index + 1),
-      some[0].region,
-      clusterId,
-      counted(some.flatMap((target) => target.hsms).length, 'HSM'),
-    ]),
+    [...groupBy(targets, ({ clusterId }) => clusterId)].flatMap(([clusterId, some]) => {
+      const endpoints = some.flatMap((target) => target.hsms)
+      const details = context.verbose ? endpoints.map(({ hsmId, eniIp }) => `     ${hsmId}  ${eniIp}`) : []
+      return [[String(index + 1), some[0].region, clusterId, counted(endpoints.length, 'HSM')], ...details]
+    }),
   )
-  const facts = Object.entries(factsOf(plan, context)).flatMap(([label, lines]) =>
-    lines.map((line, index) => `${(index === 0 ? label : '').padEnd(11)}${line}`),
+  const facts = Object.entries({ ...exceptionsOf(plan, context), ...placesOf(context) }).flatMap(([label, lines]) =>
+    lines.map((line, index) => `${(index === 0 ? label : '').padEnd(9)}  ${line}`),
   )
   return [
     `${formatUsers(users)} ${users.length === 1 ? 'gets' : 'get'} ${password} on ${counted(hsms, 'HSM')}:`,
@@ -47,36 +46,47 @@ export const renderPlan = (plan: Plan, context: PlanContext = {}): string => {
   ].join('\n')
 }
 
-const factsOf = (plan: Plan, { store, bakeMs = 0, endpointUrl }: PlanContext): Record<string, readonly string[]> => {
-  const accounts = plan.clusters.map(
-    ({ account, profile }) => `${account ?? 'not known'}${profile === null ? '' : ` (profile ${profile})`}`,
-  )
-  const missing = [...groupBy(plan.missing, ({ user }) => user)]
-  const quorums = [...groupBy(plan.quorums, ({ needed }) => needed)].map(
-    ([needed, some]) => `${needed} admins sign each change on ${cutShort(some.map(({ where }) => formatWhere(where)))}`,
-  )
-  const mfa = plan.users.filter((user) => user.mfa).map(({ user }) => `${user} signs its logins (MFA)`)
-  const signatures = [...quorums, ...mfa]
+/** Lines by label. A label without lines isn't shown. */
+type Facts = Record<string, readonly string[]>
+
+const exceptionsOf = (plan: Plan, { bakeMs = 0, verbose }: PlanContext): Facts => {
+  const list = (some: readonly { where: Where }[]) => cutShort(some.map(({ where }) => formatWhere(where)))
+  const users = plan.users.map(({ user }) => user)
+  const signatures = [
+    ...[...groupBy(plan.quorums, ({ needed }) => needed)].map(
+      ([needed, some]) => `${needed} admins sign each change on ${list(some)}`,
+    ),
+    ...plan.users.filter(({ mfa }) => mfa).map(({ user }) => `${user} signs its logins (MFA)`),
+  ]
+  const rollback = ROLLBACK[plan.rollback.reason]
   return {
-    Users:
-      plan.users.length > 2
-        ? [
-            cutShort(
-              plan.users.map(({ user }) => user),
-              ', ',
-              20,
-            ),
-          ]
-        : [],
-    Creates: missing.map(([user, some]) => `${user} on ${cutShort(some.map(({ where }) => formatWhere(where)))}`),
+    Users: users.length > 2 ? [cutShort(users, ', ', verbose ? users.length : 20)] : [],
+    Creates: [...groupBy(plan.missing, ({ user }) => user)].map(([user, some]) => `${user} on ${list(some)}`),
     Skipped: plan.skipped.map(({ clusterId, hsmId, reason }) => `${hsmId ?? clusterId}${reason ? ` (${reason})` : ''}`),
-    Signatures: signatures.length > 0 ? [...signatures, 'A rollback needs the same signatures again.'] : [],
-    'Bake time': bakeMs > 0 ? [`${formatDuration(bakeMs)} between groups`] : [],
-    Rollback: [ROLLBACK[plan.rollback.reason]],
-    Account: isSimulator(endpointUrl) ? [`SIMULATOR (${endpointUrl})`] : [...new Set(accounts)],
+    Approvals: signatures.length > 0 ? [...signatures, 'A rollback needs the same signatures again.'] : [],
+    'Bake time': bakeMs > 0 ? [`${formatDuration(bakeMs)} between the numbered steps`] : [],
+    Utility: verbose ? [`${plan.utility} ${plan.utilityVersion ?? ''}`.trim()] : [],
+    Rollback: [plan.rollback.possible === false ? paint('failed', rollback) : rollback],
+  }
+}
+
+const placesOf = ({ locations, store }: PlanContext): Facts => {
+  const accounts = [...groupBy(locations.clusters, formatAccount)]
+  const { store: secret, lock } = locations
+  const file = /^file:(.*)/s.exec(store)?.[1]
+  const name = store.replace(/^secretsmanager:(?=arn:)/, '')
+  return {
+    Account: accounts.map(([account, clusters]) =>
+      accounts.length === 1 ? account : `${account}: ${cutShort(clusters.map(({ clusterId }) => clusterId))}`,
+    ),
     Passwords:
-      store === undefined
-        ? []
-        : [store.description, ...(store.onThisMachine ? ['kept on this host only: back it up'] : [])],
+      file === undefined
+        ? [name, secret && `in ${secret.region}, account ${formatAccount(secret)}`].flatMap((line) => line || [])
+        : [`only on this host, back it up: ${file}`],
+    Lock: [
+      lock === null
+        ? 'only on this host; to share it, add --lock dynamodb:REGION/TABLE'
+        : `dynamodb:${lock.table}, account ${formatAccount(lock)}`,
+    ],
   }
 }

@@ -4,16 +4,17 @@ import { exitCodes } from '../../cli/help/exit-codes.js'
 import { rotationLocks } from '../../cli/inputs/locks.js'
 import { flagsOf } from '../../cli/options/flags.js'
 import { EXIT, OperatorError } from '../../common/errors.js'
+import { paint } from '../../host/terminal/look.js'
 import { journalDirectory } from '../../rotation/journal/journal-directory.js'
 import { readState } from '../../rotation/status.js'
 import { type Summary, summarize } from '../../rotation/summary.js'
 
 export default class RotateList extends BaseCommand {
-  static override summary = 'List the rotations that ran on this machine.'
-  static override description = `Reads this machine's journals and locks. It asks neither the store nor an HSM.
+  static override summary = 'List the rotations that ran on this host.'
+  static override description = `Reads this host's journals, so it doesn't show what other hosts did.
 
-${exitCodes({ 0: 'listed, or there are none', 6: "a journal can't be read; the other rotations are listed" })}`
-  static override examples = ['<%= config.bin %> <%= command.id %>', '<%= config.bin %> <%= command.id %> --json']
+${exitCodes({ 0: 'listed', 6: 'a journal is unreadable' })}`
+  static override examples = ['lockstep rotate list']
   static override flags = flagsOf('rotate list')
 
   async run() {
@@ -33,10 +34,16 @@ ${exitCodes({ 0: 'listed, or there are none', 6: "a journal can't be read; the o
         unreadable.push({ rotationId, error: reportOf(error) })
       }
     }
-    if (rotations.length + unreadable.length === 0) this.log('No rotations yet.')
+    if (rotations.length + unreadable.length === 0) this.log('No rotation has run on this host.')
     if (rotations.length > 0 && !this.jsonEnabled()) {
       const { renderTable } = await import('../../host/terminal/table.js')
-      this.log(renderTable(['ROTATION', 'FAMILY', 'USERS', 'OUTCOME', 'VERIFIED FROM HERE'], rotations.map(rowOf)))
+      this.log(renderTable(['ROTATION', 'FAMILY', 'USERS', 'OUTCOME'], rotations.map(rowOf)))
+    }
+    const paused = rotations.findLast(({ outcome }) => outcome === 'paused')
+    if (paused !== undefined) {
+      this.log(
+        `This is what this host knows. Another host may have finished since. To check:\n  lockstep rotate status --rotation ${paused.rotationId}`,
+      )
     }
     for (const { error } of unreadable) this.note(`Warning: ${error.message}`)
     if (unreadable.length > 0) process.exitCode = EXIT.differences
@@ -49,13 +56,9 @@ const briefOf = ({ hsmUsers: _hsmUsers, problems, ...brief }: Summary) => ({
   code: problems[0]?.code ?? null,
 })
 
-const rowOf = ({ rotationId, family, users, outcome, code, clusters }: ReturnType<typeof briefOf>): string[] => {
-  const sum = (key: 'new' | 'hsms') => clusters.reduce((total, cluster) => total + cluster[key], 0)
-  return [
-    rotationId,
-    family ?? '-',
-    users.length === 1 ? `${users[0]}` : `${users.length} users`,
-    code === null ? outcome : `${outcome} (${code})`,
-    `${sum('new')} of ${sum('hsms')}`,
-  ]
-}
+const rowOf = ({ rotationId, family, users, outcome, code }: ReturnType<typeof briefOf>): string[] => [
+  rotationId,
+  family ?? '-',
+  users.length === 1 ? `${users[0]}` : `${users.length} users`,
+  code === null ? outcome : paint('warning', `${outcome} (${code})`),
+]

@@ -1,4 +1,3 @@
-import { NO_LOCATIONS } from '../../aws/location.js'
 import { BaseCommand } from '../../cli/base-command.js'
 import { familyArg } from '../../cli/families/family-arg.js'
 import { exitCodes } from '../../cli/help/exit-codes.js'
@@ -13,14 +12,13 @@ import type { Plan } from '../../rotation/plan.js'
 import { summarize } from '../../rotation/summary.js'
 
 export default class RotatePlan extends BaseCommand {
-  static override summary = 'Show what a rotation would do, or write it down for review.'
-  static override description = `Asks AWS for the HSMs, and the HSMs for their users. It doesn't log in.
-rotate start --plan FILE carries out a plan in JSON. A plan in Markdown is a runbook with every command.
+  static override summary = 'Show what a rotation would do, or save it for review.'
+  static override description = `Needs no password. rotate start --plan FILE carries out a saved plan.
 
-${exitCodes({ 0: 'planned', 2: 'a flag is wrong', 3: "the rotation couldn't start" })}`
+${exitCodes({ 0: 'planned', 3: "couldn't start" })}`
   static override examples = [
-    '<%= config.bin %> <%= command.id %> payments --out plan.json',
-    '<%= config.bin %> <%= command.id %> payments --format markdown',
+    'lockstep rotate plan payments --out plan.json',
+    'lockstep rotate plan payments --out runbook.md',
   ]
   static override args = familyArg
   static override flags = flagsOf('rotate plan')
@@ -35,22 +33,20 @@ ${exitCodes({ 0: 'planned', 2: 'a flag is wrong', 3: "the rotation couldn't star
       planned = await planOnly(flags, run, this.config.version)
       return summarize(planned.state)
     })
-    const plan = document.outcome === 'planned' && planned?.state.plan
-    if (!plan) return document
+    if (document.outcome !== 'planned' || !planned?.state.plan) return document
 
+    const { invocation, warnings } = planned
+    const { plan } = planned.state
     const result = { ...document, plan }
     const text =
       format === 'markdown'
-        ? renderRunbook(plan, {
-            admins: adminNames(flags.admin, plan),
-            locations: planned?.state.runs[0]?.invocation.locations ?? NO_LOCATIONS,
-          })
+        ? renderRunbook(plan, { admins: adminNames(flags.admin, plan), locations: invocation.locations })
         : JSON.stringify(result, null, 2)
     if (path !== undefined) await writeOut(path, `${text.trimEnd()}\n`, { mode: 0o644 })
     if (format && path === undefined) this.logRaw(text)
-    else this.log(renderPlan(plan, { endpointUrl: flags['endpoint-url'] }))
+    else this.log(renderPlan(plan, { ...invocation, verbose: flags.verbose }))
     if (path !== undefined) this.log(`Wrote ${path}`)
-    for (const warning of planned?.warnings ?? []) this.note(warning)
+    for (const warning of warnings) this.note(warning)
     return result
   }
 }

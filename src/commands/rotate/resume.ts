@@ -4,21 +4,11 @@ import { flagsOf } from '../../cli/options/flags.js'
 import { ResumeCommand } from '../../cli/rotate/resume-command.js'
 
 export default class RotateResume extends ResumeCommand {
-  static override summary = 'Continue a rotation that has stopped, on any machine.'
-  static override description = `Continues in the direction that the store has recorded.
-With --new-password, it replaces a pending password that was lost, leaked or refused.
+  static override summary = 'Continue a rotation that has stopped, on any host.'
+  static override description = `If a rollback has started, it continues the rollback.
 
-${exitCodes({
-  0: 'done, now or earlier',
-  3: 'no such rotation',
-  4: 'paused again',
-  5: 'another process works on it',
-  6: 'done with issues',
-})}`
-  static override examples = [
-    '<%= config.bin %> <%= command.id %> payments',
-    '<%= config.bin %> <%= command.id %> payments --skip eu-west-1',
-  ]
+${exitCodes({ 0: 'done', 3: 'no rotation', 4: 'paused', 5: 'in use', 6: 'done with issues' })}`
+  static override examples = ['lockstep rotate resume payments', 'lockstep rotate resume payments --skip eu-west-1']
   static override args = familyArg
   static override flags = flagsOf('rotate resume')
 

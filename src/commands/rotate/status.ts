@@ -1,3 +1,4 @@
+import { formatCommand } from '../../cli/advice/command-line.js'
 import { familyArg } from '../../cli/families/family-arg.js'
 import { exitCodes } from '../../cli/help/exit-codes.js'
 import { flagsOf } from '../../cli/options/flags.js'
@@ -6,21 +7,10 @@ import { showRotation } from '../../cli/rotate/show-rotation.js'
 
 export default class RotateStatus extends ExistingRotationCommand {
   static override summary = 'Show which HSM has which password. It changes nothing.'
-  static override description = `Reads this machine's journal and the locks, and asks no HSM.
-To see the work of other machines it reads the store, if that needs no prompt or if you add --store.
+  static override description = `Reads this host's journal, and the store if that needs no prompt.
 
-${exitCodes({
-  0: 'completed or rolled back',
-  3: 'no such rotation, or its start was refused',
-  4: 'running or paused',
-  6: 'done with issues',
-  130: 'you stopped watching; the rotation continues',
-})}`
-  static override examples = [
-    '<%= config.bin %> <%= command.id %>',
-    '<%= config.bin %> <%= command.id %> payments --watch',
-    '<%= config.bin %> <%= command.id %> --rotation r-20260301-031500-k7q2 --json',
-  ]
+${exitCodes({ 0: 'done', 3: 'no rotation', 4: 'running or paused', 6: 'done with issues' })}`
+  static override examples = ['lockstep rotate status', 'lockstep rotate status payments --watch']
   static override args = familyArg
   static override flags = flagsOf('rotate status')
 
@@ -33,7 +23,9 @@ ${exitCodes({
     const { summary, journalCheck, line, storeCompared } = await this.status(flags)
     const document = showRotation({ ...this.output, line }, summary, flags)
     if (!storeCompared && summary.outcome !== 'running') {
-      this.note("The store wasn't compared, so another machine may have worked since. To check, add --store.")
+      const text = 'This is what this host knows. To see the work of other hosts'
+      const command = flags.store && formatCommand(line, 'rotate status', { store: flags.store })
+      this.note(command ? `${text}:\n  ${command}` : `${text}, add --store.`)
     }
     return { ...document, journalCheck }
   }

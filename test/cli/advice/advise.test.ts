@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals'
-import { advise, errorOf, exitCodeOf } from '../../../src/cli/advice/advise.js'
+import { advise, errorOf, exitCodeOfRotation } from '../../../src/cli/advice/advise.js'
 import type { ExitCode } from '../../../src/common/errors.js'
 import type { RotationEvent } from '../../../src/rotation/events.js'
 import type { Problem } from '../../../src/rotation/problem.js'
@@ -111,7 +111,7 @@ test('outside a rotation, the same command is advised, with a limit that allows 
   )
 })
 
-test.each<[number, Parameters<typeof exitCodeOf>[0]['outcome'], Problem[]]>([
+test.each<[number, Parameters<typeof exitCodeOfRotation>[0]['outcome'], Problem[]]>([
   [0, 'completed', []],
   [0, 'planned', []],
   [4, 'running', []],
@@ -123,5 +123,5 @@ test.each<[number, Parameters<typeof exitCodeOf>[0]['outcome'], Problem[]]>([
   [2, 'refused', [external(2)]],
   [5, 'paused', [external(5)]],
 ])('the exit code is %i if the outcome is %s with %j', (exitCode, outcome, problems) => {
-  expect(exitCodeOf({ outcome, problems })).toBe(exitCode)
+  expect(exitCodeOfRotation({ outcome, problems })).toBe(exitCode)
 })

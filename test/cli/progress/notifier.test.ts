@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals'
-import { documentOf, exitCodeOf } from '../../../src/cli/advice/advise.js'
+import { documentOf, exitCodeOfRotation } from '../../../src/cli/advice/advise.js'
 import { Notifier } from '../../../src/cli/progress/notifier.js'
 import type { Notification } from '../../../src/notifications/receiver.js'
 import type { RotationEvent } from '../../../src/rotation/events.js'
@@ -10,7 +10,7 @@ const notificationsOf = (...events: RotationEvent[]): Notification[] => {
   const line = lineOf('rotate start')
   const notifier = new Notifier(line, (notification) => sent.push(notification))
   const summary = play(events, (entry, state) => notifier.onEvent(entry, state))
-  notifier.end(documentOf(summary, line), exitCodeOf(summary))
+  notifier.end(documentOf(summary, line), exitCodeOfRotation(summary))
   return sent
 }
 

@@ -26,16 +26,35 @@ const PLAN: Plan = {
   rollback: { possible: true, reason: 'old-password-known' },
 }
 
-test('a plan shows the order, the rollback, the account and the store', () => {
-  expect(renderPlan(PLAN, { store: { description: 'passwords.age', onThisMachine: true } }).split('\n')).toEqual([
+const PROD = { account: '111122223333', profile: 'prod', roleArn: null, region: 'us-east-1', isSimulator: false }
+const locations = { clusters: [US, EU].map(({ clusterId }) => ({ ...PROD, clusterId })), store: null, lock: null }
+
+test('a plan shows the order, the rollback, the account, the store and the lock', () => {
+  expect(renderPlan(PLAN, { locations, store: 'file:passwords.age' }).split('\n')).toEqual([
     'CU:app gets a new password on 4 HSMs:',
     '  1  us-east-1  cluster-a  2 HSMs',
     '  2  eu-west-1  cluster-b  2 HSMs',
     '',
     'Rollback   possible',
     'Account    111122223333 (profile prod)',
-    'Passwords  passwords.age',
-    '           kept on this host only: back it up',
+    'Passwords  only on this host, back it up: passwords.age',
+    'Lock       only on this host; to share it, add --lock dynamodb:REGION/TABLE',
+  ])
+})
+
+test('a plan names the account of each cluster, of the secret and of the lock table if they differ', () => {
+  const other = { ...PROD, account: '444455556666', profile: null, region: 'eu-west-1' }
+  const apart = {
+    clusters: [...locations.clusters.slice(0, 1), { ...other, clusterId: EU.clusterId }],
+    store: other,
+    lock: { ...PROD, isSimulator: true, table: 'us-east-1/locks' },
+  }
+  expect(renderPlan(PLAN, { locations: apart, store: 'secretsmanager:hsm' }).split('\n').slice(5)).toEqual([
+    'Account    111122223333 (profile prod): cluster-a',
+    '           444455556666: cluster-b',
+    'Passwords  secretsmanager:hsm',
+    '           in eu-west-1, account 444455556666',
+    'Lock       dynamodb:us-east-1/locks, account SIMULATOR 111122223333 (profile prod)',
   ])
 })
 
@@ -47,13 +66,12 @@ test('a plan shows all that is unusual before you confirm it', () => {
     quorums: [{ where: US, needed: 2 }],
     rollback: { possible: false, reason: 'old-password-unknown' },
   }
-  expect(renderPlan(plan, { bakeMs: 300_000, endpointUrl: 'http://127.0.0.1:80' }).split('\n').slice(4)).toEqual([
+  expect(renderPlan(plan, { locations, store: '', bakeMs: 300_000 }).split('\n').slice(4, 10)).toEqual([
     'Creates    CU:app on cluster-b (eu-west-1)',
     'Skipped    cluster-b (outage)',
-    'Signatures 2 admins sign each change on cluster-a (us-east-1)',
+    'Approvals  2 admins sign each change on cluster-a (us-east-1)',
     '           A rollback needs the same signatures again.',
-    'Bake time  5 min between groups',
+    'Bake time  5 min between the numbered steps',
     "Rollback   NOT POSSIBLE: the old password isn't known",
-    'Account    SIMULATOR (http://127.0.0.1:80)',
   ])
 })

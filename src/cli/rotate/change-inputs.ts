@@ -1,0 +1,53 @@
+import { isSkipped } from '../../clusters/choose-clusters.js'
+import type { ClusterRef } from '../../clusters/cluster.js'
+import type { UtilityName } from '../../clusters/utility.js'
+import type { HsmUserRef } from '../../common/hsm-user.js'
+import { canAsk } from '../../host/terminal/prompt.js'
+import { confirm } from '../../host/terminal/question.js'
+import type { Owner } from '../../rotation/owner.js'
+import { secretSource } from '../../secrets/secret-source.js'
+import { readAdmins, resolveAdmins } from '../inputs/admins.js'
+import { lockChoice } from '../inputs/lock-choice.js'
+import { rotationState } from '../inputs/locks.js'
+import { readApprovals } from '../inputs/signing.js'
+import type { FlagValues } from '../options/flags.js'
+import { formatTime } from '../progress/notices.js'
+import type { Run } from '../progress/with-progress.js'
+import type { RunFlags } from './engine-inputs.js'
+import { hookCommands } from './hooks.js'
+
+// What `start`, `resume` and `rollback` need in order to change passwords. `rotate plan` doesn't load it.
+
+/** Reads who makes the change and who approves it, and fetches the admins' passwords. */
+export const readAdminsAndApprovers = async (
+  flags: RunFlags & FlagValues<'APPROVALS'>,
+  scope: { clusters: readonly ClusterRef[]; skip: readonly string[]; users: readonly HsmUserRef[] },
+) => {
+  const { clusters, skip, users } = scope
+  const included = clusters.filter((cluster) => !isSkipped(cluster, skip))
+  const admins = readAdmins(flags, included, clusters)
+  const openApprovals = await readApprovals(flags, { clusters, admins, users })
+  const names = [...new Set(admins.map(({ user }) => user.name))]
+  return { names, ports: { openApprovals, adminOf: await resolveAdmins(admins, secretSource()) } }
+}
+
+/** Journals, locks, failed logins and hooks. */
+export const writingPorts = async (flags: RunFlags, utility: UtilityName, { listeners }: Run) => ({
+  ...(await rotationState(lockChoice(flags, utility, (text) => listeners.say(text)))),
+  hooks: hookCommands(flags),
+})
+
+/** True with `--yes`, and null without a terminal. */
+export const ask = async (flags: RunFlags, question: string): Promise<boolean | null> => {
+  if (flags.yes) return true
+  return canAsk() ? confirm(question) : null
+}
+
+export const askToTakeOver = async (flags: RunFlags, { pid, user, host, since }: Owner, { listeners }: Run) => {
+  if (!flags.yes && !canAsk()) return null
+  listeners.say(
+    `Process ${pid} of ${user}@${host} has had this rotation since ${formatTime(since)}, and may still be running.`,
+  )
+  await listeners.beforeQuestion()
+  return ask(flags, 'Take over, and stop it from changing anything more?')
+}
