@@ -36,13 +36,13 @@ export const checkStateFolder = async (): Promise<void> => {
   const folder = stateDirectory()
   const next = ['Set LOCKSTEP_STATE_DIR to a writable folder. In a container, put it on a volume.']
   if (folder.startsWith(`${NO_HOME}/`)) {
-    throw refusal('STATE_UNWRITABLE', "can't keep a journal, because this account has no home folder", next)
+    throw refusal('STATE_UNWRITABLE', "can't create the state folder: this account has no home folder", next)
   }
   for (const path of [folder, join(folder, 'rotations'), join(folder, 'failed-logins')]) {
     let existing = path
     while (!existsSync(existing)) existing = dirname(existing)
     await probeFolderOf(join(existing, 'probe')).catch((error: unknown) => {
-      throw refusal('STATE_UNWRITABLE', `can't keep a journal: ${existing} ${formatFileError(error)}`, next)
+      throw refusal('STATE_UNWRITABLE', `can't write the state folder: ${existing} ${formatFileError(error)}`, next)
     })
   }
 }

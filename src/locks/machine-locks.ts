@@ -1,3 +1,4 @@
+import { mkdir } from 'node:fs/promises'
 import type { Server } from 'node:net'
 import { hostname } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -5,6 +6,7 @@ import { isSimulator } from '../aws/endpoint.js'
 import { EXIT, OperatorError, refusal } from '../common/errors.js'
 import type { ClusterId, RotationId } from '../common/ids.js'
 import { listenOn, namesListenedOn } from '../host/abstract-socket.js'
+import { announce, announcedIn } from '../host/socket-file.js'
 import { systemUser } from '../host/system-user.js'
 import { type ClusterLocks, type LockFinder, type LockHolder, lockedBy } from './cluster-lock.js'
 
@@ -16,13 +18,14 @@ const POLL_MS = 20
  * One lock for each cluster, for all accounts and state folders of this machine. It ends with its process, so it's
  * never taken over or left behind. A second socket, the label, says who holds it.
  * @param endpointUrl a simulator's clusters may have the IDs of real ones
+ * @param folder also gets the labels, for containers that share it
  */
-export const machineLocks = (endpointUrl?: string): ClusterLocks & LockFinder => ({
+export const machineLocks = (endpointUrl?: string, folder?: string): ClusterLocks & LockFinder => ({
   async acquire(clusterIds, rotationId) {
     const service = isSimulator(endpointUrl) ? new URL(endpointUrl).host : 'aws'
     const since = new Date().toISOString()
     const holder = { rotationId, user: systemUser(), host: hostname(), pid: process.pid, since }
-    const sockets: (Server | null)[] = []
+    const sockets: ({ close(): void } | null)[] = []
     const release = async () => {
       for (const socket of sockets.splice(0).reverse()) socket?.close()
     }
@@ -31,6 +34,7 @@ export const machineLocks = (endpointUrl?: string): ClusterLocks & LockFinder =>
         const name = `lockstep/${clusterId}/${service}`
         sockets.push(await take(clusterId, name))
         sockets.push(await listenOn(labelOf(name, holder)))
+        if (folder !== undefined) sockets.push(await takeInFolder(folder, name, labelOf(name, holder)))
       }
     } catch (error) {
       await release()
@@ -40,7 +44,8 @@ export const machineLocks = (endpointUrl?: string): ClusterLocks & LockFinder =>
   },
 
   async find(rotationId) {
-    return (await labels())
+    const inFolder = folder === undefined ? [] : await announcedIn(folder)
+    return labelsIn([...(await namesListenedOn()), ...inFolder])
       .filter(({ holder }) => rotationId === undefined || holder.rotationId === rotationId)
       .map(({ clusterId, holder }) => ({ clusterId, holder, process: 'runs', remove: null }))
   },
@@ -54,13 +59,24 @@ const take = async (clusterId: ClusterId, name: string): Promise<Server> => {
       ])
     })
     if (lock !== null) return lock
-    const label = (await labels()).find((label) => label.name === name)
+    const label = labelsIn(await namesListenedOn()).find((label) => label.name === name)
     if (label !== undefined) throw lockedBy(clusterId, label.holder)
   }
   throw new OperatorError('LOCKED', `${clusterId} is in use by an unknown program`, {
     exitCode: EXIT.locked,
     next: ['The lock ends with its process. To find the process:', `sudo ss -xlp | grep ${name}`],
   })
+}
+
+/** Shows the label first and looks for others then, so that two containers never both get the lock. */
+const takeInFolder = async (folder: string, name: string, label: string) => {
+  await mkdir(folder, { recursive: true, mode: 0o700 }).catch(() => undefined)
+  const shown = await announce(folder, label)
+  const others = labelsIn((await announcedIn(folder)).filter((text) => text !== label))
+  const other = others.find((candidate) => candidate.name === name)
+  if (other === undefined) return shown
+  shown.close()
+  throw lockedBy(other.clusterId, other.holder, ['That process is in another container with the same state folder.'])
 }
 
 /** Says who holds a lock. Every account on this machine can read it. */
@@ -81,9 +97,9 @@ export const labelOf = (name: string, { pid, since, rotationId, user }: LockHold
 
 const LABEL = /^(lockstep\/([\w-]+)\/[^/]+)\/(\d+)\/([0-9a-z]{8})\/(r-[\w-]+)?\/([\w.@-]+)$/
 
-/** The labels of all locks on this machine, sorted by cluster. */
-export const labels = async (): Promise<readonly Label[]> =>
-  (await namesListenedOn()).toSorted().flatMap((text): Label[] => {
+/** The labels among these names of sockets, sorted by cluster. */
+export const labelsIn = (names: readonly string[]): readonly Label[] =>
+  [...new Set(names)].toSorted().flatMap((text): Label[] => {
     const [, name = '', clusterId = '', pid, since = '', rotationId = null, user = ''] = LABEL.exec(text) ?? []
     if (name === '') return []
     const holder = {

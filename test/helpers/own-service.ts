@@ -1,6 +1,7 @@
 import { randomInt } from 'node:crypto'
 import type { ClusterId, RotationId } from '../../src/common/ids.js'
-import { labels } from '../../src/locks/machine-locks.js'
+import { namesListenedOn } from '../../src/host/abstract-socket.js'
+import { labelsIn } from '../../src/locks/machine-locks.js'
 
 /**
  * Endpoint of a simulator that is not there. Locks are one for the whole machine, and other files of tests lock clusters of the
@@ -18,5 +19,7 @@ export const ownRotation = (): RotationId =>
 /** Clusters reported by this service that are in use. */
 export const lockedAt = async (endpointUrl: string): Promise<readonly ClusterId[]> => {
   const { host } = new URL(endpointUrl)
-  return (await labels()).flatMap(({ name, clusterId }) => (name.endsWith(`/${host}`) ? [clusterId] : []))
+  return labelsIn(await namesListenedOn()).flatMap(({ name, clusterId }) =>
+    name.endsWith(`/${host}`) ? [clusterId] : [],
+  )
 }

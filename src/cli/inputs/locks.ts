@@ -37,7 +37,7 @@ type State = Pick<RotationPorts, 'failedLogins' | 'journals' | 'clock'> & { read
 /** What a rotation keeps outside the store. Reads and creates nothing yet. */
 export const rotationState = async ({ endpointUrl, shared }: LockChoice = {}): Promise<State> => {
   const files = new FailureFiles(join(stateDirectory(), 'failed-logins'))
-  const locks = machineLocks(endpointUrl)
+  const locks = machineLocks(endpointUrl, join(stateDirectory(), 'locks'))
   const local = { clock: systemClock, journals: journalDirectory(), locks, failedLogins: files }
   if (shared === undefined) return local
 

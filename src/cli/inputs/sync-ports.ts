@@ -1,5 +1,6 @@
 import { EXIT, OperatorError } from '../../common/errors.js'
 import type { UserKey } from '../../common/hsm-user.js'
+import { checkStateFolder } from '../../host/folders.js'
 import { canAsk } from '../../host/terminal/prompt.js'
 import { confirm } from '../../host/terminal/question.js'
 import type { HsmClient } from '../../hsm/hsm-client.js'
@@ -41,6 +42,7 @@ export const openSyncPorts = async (
   const used = clusters.filter(({ clusterId }) => targets.some((target) => target.clusterId === clusterId))
   const admins = readAdmins(flags, used, clusters)
   const openApprovals = await readApprovals(flags, { clusters, admins, users: [] })
+  await checkStateFolder()
   const { locks, failedLogins, journals, clock } = await rotationState(lockChoice(flags, client.utility, note))
   const adminOf = await resolveAdmins(admins, secretSource())
   const use = { family: line.family, users, region, mayCreate: false, note }

@@ -2,6 +2,7 @@ import { isSkipped } from '../../clusters/choose-clusters.js'
 import type { ClusterRef } from '../../clusters/cluster.js'
 import type { UtilityName } from '../../clusters/utility.js'
 import type { HsmUserRef } from '../../common/hsm-user.js'
+import { checkStateFolder } from '../../host/folders.js'
 import { canAsk } from '../../host/terminal/prompt.js'
 import { confirm } from '../../host/terminal/question.js'
 import type { Owner } from '../../rotation/owner.js'
@@ -32,10 +33,13 @@ export const readAdminsAndApprovers = async (
 }
 
 /** Journals, locks, failed logins and hooks. */
-export const writingPorts = async (flags: RunFlags, utility: UtilityName, { listeners }: Run) => ({
-  ...(await rotationState(lockChoice(flags, utility, (text) => listeners.say(text)))),
-  hooks: hookCommands(flags),
-})
+export const writingPorts = async (flags: RunFlags, utility: UtilityName, { listeners }: Run) => {
+  await checkStateFolder()
+  return {
+    ...(await rotationState(lockChoice(flags, utility, (text) => listeners.say(text)))),
+    hooks: hookCommands(flags),
+  }
+}
 
 /** True with `--yes`, and null without a terminal. */
 export const ask = async (flags: RunFlags, question: string): Promise<boolean | null> => {

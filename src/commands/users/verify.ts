@@ -11,6 +11,7 @@ import { requireFlag } from '../../cli/options/required.js'
 import { renderVerdicts } from '../../cli/views/users.js'
 import { EXIT } from '../../common/errors.js'
 import { parseUserRef, userKey } from '../../common/hsm-user.js'
+import { checkStateFolder } from '../../host/folders.js'
 import { whereOf } from '../../hsm/target.js'
 import { LoginGate } from '../../rotation/login-gate.js'
 import { requireTypable } from '../../secrets/password.js'
@@ -35,6 +36,7 @@ ${exitCodes({ 0: 'every HSM accepts it', 2: 'usage', 3: "some HSMs didn't answer
     const user = parseUserRef(requireFlag(flags.user, '--user', '--user CU:app_crypto'))
     const form = parseSecretForm(requireFlag(flags.password, '--password', '--password prompt'), '--password')
     const { client, targets, problems } = await listedHsms(flags, note)
+    await checkStateFolder()
     const { failedLogins, clock } = await rotationState(lockChoice(flags, client.utility, note))
     const use = { flag: '--password', what: `password of ${userKey(user)}`, ofUser: true }
     const password = await secretSource().resolve(form, use)
