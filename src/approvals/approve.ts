@@ -1,10 +1,9 @@
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import * as z from 'zod'
-import { refusal, usageError } from '../common/errors.js'
+import { type Advice, refusal, usageError } from '../common/errors.js'
 import { sameName } from '../common/hsm-user.js'
 import type { Secret } from '../common/secret.js'
-import { shellWord } from '../common/text.js'
 import { formatFileError } from '../host/files/file-error.js'
 import { writeAtomically } from '../host/files/write-atomically.js'
 import * as cli from '../hsm/cloudhsm-cli/tokens.js'
@@ -38,15 +37,22 @@ const TOKEN_READERS = [cli.readQuorumToken, cli.readMfaToken, cmu.readQuorumToke
 
 const LOOK_FOR_NEWER = 'If the operator is still waiting, there is a newer request next to this one.'
 
+/** The typed command for another folder. */
+type ApproveCommand = (folder: string) => string
+
 /**
  * Reads a signing request that can still be signed, and checks that its three files agree.
  * @throws {OperatorError} `REQUEST_UNREADABLE` (exit 2); `REQUEST_CLOSED`, `REQUEST_MODIFIED`, `REQUEST_EXPIRED` (exit 3)
  */
-export const readRequest = async (folder: string, now: Date): Promise<SigningRequest> => {
+export const readRequest = async (
+  folder: string,
+  now: Date,
+  approveCommand: ApproveCommand,
+): Promise<SigningRequest> => {
   const read = (file: string) =>
     readFile(join(folder, file)).catch(async (error: unknown) => {
-      const message = `${folder} isn't a signing request: ${file} ${formatFileError(error)}`
-      throw usageError('REQUEST_UNREADABLE', message, await suggestRequestsIn(folder))
+      const message = `${folder} isn't a signing request\n${file} ${formatFileError(error)}.`
+      throw usageError('REQUEST_UNREADABLE', message, await suggestRequestsIn(folder, approveCommand))
     })
   const text = String(await read('REQUEST.txt'))
   if (text.startsWith(CLOSED)) throw refusal('REQUEST_CLOSED', 'this signing request is closed', [LOOK_FOR_NEWER])
@@ -72,15 +78,15 @@ const orNull = <T>(read: () => T): T | null => {
 
 const modified = (detail: string) =>
   refusal('REQUEST_MODIFIED', `this signing request was modified: ${detail}`, [
-    "Don't sign it. Tell the operator, and find out who can write to its folder.",
+    "Don't sign it. Notify the operator, and find out who can write to its folder.",
   ])
 
-const suggestRequestsIn = async (directory: string): Promise<readonly string[]> => {
-  const commands: string[] = []
+const suggestRequestsIn = async (directory: string, approveCommand: ApproveCommand): Promise<readonly Advice[]> => {
+  const commands: Advice[] = []
   for (const name of (await readdir(directory).catch(() => [])).sort().reverse()) {
     const folder = join(directory, name)
     const text = await readFile(join(folder, 'REQUEST.txt'), 'utf8').catch(() => CLOSED)
-    if (!text.startsWith(CLOSED)) commands.push(`lockstep approve ${shellWord(folder)} --as NAME --key FILE`)
+    if (!text.startsWith(CLOSED)) commands.push({ text: text.split('.\n')[0] ?? '', command: approveCommand(folder) })
   }
   return commands.length > 0 ? commands.slice(0, 5) : ['Name the folder that contains REQUEST.txt.']
 }
@@ -105,7 +111,7 @@ export const signRequest = async (folder: string, request: SigningRequest, signe
     throw refusal('NOT_ASKED', `this request is for ${request.signers.join(', ')}, not for ${signer.name}`)
   }
   if (!(await signer.confirm(`Sign it as ${name}?`))) {
-    throw refusal('DECLINED', 'nothing was signed', ['To sign without being asked, add --yes.'])
+    throw refusal('DECLINED', 'nothing was signed', [{ text: 'To sign without the question', flags: { yes: true } }])
   }
   const lines = (await sign(request, { ...signer, name })).map((signature) => `${signature.toString('base64')}\n`)
   const signature = join(folder, `${name}.sig`)

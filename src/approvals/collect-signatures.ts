@@ -16,7 +16,7 @@ const SLOW_MS = 10_000
 /** By approver, one signature for each digest. */
 export type Signatures = ReadonlyMap<string, readonly Uint8Array[]>
 
-export interface Collecting {
+export interface SigningJob {
   readonly request: SigningRequest & Where & { readonly user: UserKey }
   /** The file as the utility wrote it. */
   readonly token: Uint8Array
@@ -31,8 +31,8 @@ export interface Collecting {
  * @returns null if the request expired
  * @throws {NotApproved} if too few signers are left, or `signal` aborted
  */
-export const collectSignatures = async (collecting: Collecting): Promise<Signatures | null> => {
-  const collector = new Collector(collecting)
+export const collectSignatures = async (job: SigningJob): Promise<Signatures | null> => {
+  const collector = new Collector(job)
   let reason: 'signed' | 'expired' | 'canceled' = 'canceled'
   try {
     const signatures = await collector.collect()
@@ -56,7 +56,7 @@ class Collector {
   #wrongFiles = new Set<string>()
   readonly #rejections = new Set<string>()
 
-  constructor(private readonly job: Collecting) {
+  constructor(private readonly job: SigningJob) {
     this.#unasked = job.approvers.filter(({ signer }) => 'sign' in signer)
   }
 
@@ -84,8 +84,8 @@ class Collector {
   async #askMore(): Promise<void> {
     const { request, clock } = this.job
     const now = clock.now().getTime()
-    const prompt = [...this.#running.values()].filter(({ since }) => now - since < SLOW_MS)
-    const missing = Math.max(0, request.needed - this.#signed.size - prompt.length)
+    const recent = [...this.#running.values()].filter(({ since }) => now - since < SLOW_MS)
+    const missing = Math.max(0, request.needed - this.#signed.size - recent.length)
     const programs = this.#unasked.splice(0, missing)
     for (const approver of programs) this.#run(approver, now)
     if (programs.length < missing) this.#people ??= await this.#askPeople()
@@ -156,10 +156,10 @@ class Collector {
     return null
   }
 
-  async #reject(by: string, detail: string): Promise<void> {
-    if (this.#rejections.has(`${by}: ${detail}`)) return
-    this.#rejections.add(`${by}: ${detail}`)
-    await this.job.onEvent({ type: 'signature-rejected', request: this.job.request.number, by, detail })
+  async #reject(name: string, detail: string): Promise<void> {
+    if (this.#rejections.has(`${name}: ${detail}`)) return
+    this.#rejections.add(`${name}: ${detail}`)
+    await this.job.onEvent({ type: 'signature-rejected', request: this.job.request.number, by: name, detail })
   }
 
   #announce(): Promise<void> {

@@ -2,6 +2,7 @@ import { createPrivateKey, createPublicKey, type KeyObject } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { usageError } from '../common/errors.js'
 import type { Secret } from '../common/secret.js'
+import { shellWord } from '../common/text.js'
 import { formatFileError } from '../host/files/file-error.js'
 
 /** Source: AWS CloudHSM User Guide, `quorum-auth-chsm-cli-first-time`. */
@@ -12,13 +13,13 @@ const ENCRYPTED = /BEGIN ENCRYPTED PRIVATE KEY|Proc-Type: 4,ENCRYPTED/
 
 /**
  * @returns PEM, the same for the same key however its file is formatted
- * @throws {OperatorError} `KEY_UNREADABLE`, `KEY_IS_PRIVATE`, `KEY_UNFIT` (exit 2)
+ * @throws {OperatorError} `KEY_UNREADABLE`, `KEY_IS_PRIVATE`, `KEY_INVALID` (exit 2)
  */
 export const readPublicKey = async (path: string): Promise<string> => {
   const pem = await readPem(path)
   if (PRIVATE.test(pem)) {
     throw usageError('KEY_IS_PRIVATE', `${path} is a private key, which only its owner should have`, [
-      `Ask its owner for the public key: openssl pkey -in ${path} -pubout`,
+      { text: 'Its owner can print the public key', command: `openssl pkey -in ${shellWord(path)} -pubout` },
     ])
   }
   const key = parseKey(path, () => createPublicKey(pem), "isn't a public key in PEM")
@@ -27,7 +28,7 @@ export const readPublicKey = async (path: string): Promise<string> => {
 
 /**
  * @param askPassphrase called only if the key is encrypted
- * @throws {OperatorError} `KEY_UNREADABLE`, `KEY_IS_PUBLIC`, `KEY_UNFIT` (exit 2)
+ * @throws {OperatorError} `KEY_UNREADABLE`, `KEY_IS_PUBLIC`, `KEY_INVALID` (exit 2)
  */
 export const readPrivateKey = async (path: string, askPassphrase: () => Promise<Secret>): Promise<KeyObject> => {
   const key = await readPem(path)
@@ -50,10 +51,10 @@ const parseKey = (path: string, parse: () => KeyObject, failure: string): KeyObj
     key = parse()
   } catch {
     // OpenSSL's own message could quote the key.
-    throw usageError('KEY_UNFIT', `${path} ${failure}`)
+    throw usageError('KEY_INVALID', `${path} ${failure}`)
   }
   if (key.asymmetricKeyType === 'rsa' && key.asymmetricKeyDetails?.modulusLength === RSA_BITS) return key
-  throw usageError('KEY_UNFIT', `${path} isn't an RSA key with ${RSA_BITS} bits`, [
+  throw usageError('KEY_INVALID', `${path} isn't an RSA key with ${RSA_BITS} bits`, [
     'Use the key that is registered on the HSMs.',
   ])
 }

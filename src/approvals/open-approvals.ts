@@ -20,7 +20,7 @@ export interface Signers {
 }
 
 /** A token can expire between signing and use, or an HSM can join after it was generated. */
-const MOST_ATTEMPTS = 3
+const MAX_ATTEMPTS = 3
 
 /** A token that expires this soon isn't used again. */
 const MARGIN_MS = 5_000
@@ -62,7 +62,7 @@ class RunApprovals implements Approvals {
     if (owner === undefined) return undefined
     const sign = async (token: UnsignedToken) => {
       const signed = await this.#request('mfa', subject, token, [owner], 1, this.#now() + this.signers.waitMs)
-      return signed?.get(owner.name) ?? this.#giveUp(`the MFA signature of ${owner.name}`, subject)
+      return signed?.get(owner.name) ?? this.#timeOut(`the MFA signature of ${owner.name}`, subject)
     }
     return { publicKey: owner.publicKey, sign }
   }
@@ -78,7 +78,7 @@ class RunApprovals implements Approvals {
         return answer
       }
       if (approval !== null && /signature/i.test(answer.text)) throw rejected(subject, approval.signedBy, answer.text)
-      if (attempt === MOST_ATTEMPTS) return answer
+      if (attempt === MAX_ATTEMPTS) return answer
       needed = (await session.quorum(subject.target))[quorumOf(subject)]
       if (needed < 2) return answer
     }
@@ -109,7 +109,7 @@ class RunApprovals implements Approvals {
       if (answer.kind !== 'done') throw rejected(subject, signedBy, answer.text)
       return { token, subject: JSON.stringify(subject), signedBy, expiresAt }
     } while (this.#now() < deadline)
-    return this.#giveUp(`${needed} approvals`, subject)
+    return this.#timeOut(`${needed} approvals`, subject)
   }
 
   #request(
@@ -144,7 +144,7 @@ class RunApprovals implements Approvals {
     return approvers(clusterId).filter(({ name }) => allowSelfApproval || !sameName(name, admin.name))
   }
 
-  #giveUp(what: string, subject: Subject): never {
+  #timeOut(what: string, subject: Subject): never {
     const seconds = Math.round(this.signers.waitMs / 1000)
     throw new NotApproved(
       `didn't get ${what} for ${showCluster(subject.target)} within ${seconds} s (--wait-for-approval)`,

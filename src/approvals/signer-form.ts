@@ -1,7 +1,6 @@
 import { type ClusterRef, readClusterRef } from '../clusters/cluster.js'
 import { type OperatorError, usageError } from '../common/errors.js'
-import type { HsmUserRef } from '../common/hsm-user.js'
-import { parseUserRef } from '../common/hsm-user.js'
+import { type HsmUserRef, parseUserRef } from '../common/hsm-user.js'
 
 /** SIGNER: `dir:DIR` or `command:CMD`. */
 export interface SignerForm {
@@ -49,7 +48,9 @@ export const parseApproverKey = (text: string): { readonly name: string; readonl
   const [typedName, path] = splitAtEquals(text)
   const name = typedName.replace(/^\w+:/, '')
   if (NAME.test(name) && path !== '') return { name, path }
-  throw usageError('KEY_MALFORMED', `--approver-key "${text}" isn't NAME=FILE`, ['--approver-key alice=alice.pem'])
+  throw usageError('KEY_MALFORMED', `--approver-key "${text}" isn't NAME=FILE`, [
+    'Name the signer and their public key, for example alice=alice.pem.',
+  ])
 }
 
 const readSigner = (text: string): SignerForm | null => {
@@ -70,6 +71,5 @@ const splitCluster = (text: string): readonly [ClusterRef | null, string] => {
 
 const malformed = (flag: string, text: string, form: string, prefix: string): OperatorError =>
   usageError('SIGNER_MALFORMED', `${flag} "${text}" isn't ${form}`, [
-    `For a person: ${flag} ${prefix}dir:/media/stick`,
-    `For a program: ${flag} '${prefix}command:openssl pkeyutl -sign -inkey KEY -pkeyopt digest:sha256'`,
+    `SIGNER is dir:DIR for a person, or command:CMD for a program. For example, write ${prefix}dir:/media/stick.`,
   ])

@@ -80,7 +80,7 @@ export const signerFailed = (ending: string) =>
   ])
 
 /** Each of at most 32 HSMs needs 345 bytes. */
-const LARGEST_ANSWER = 16 * 1024
+const MAX_ANSWER_BYTES = 16 * 1024
 
 /**
  * Writes a folder for each signing request into `directory`, and reads the signatures that people add to it.
@@ -144,7 +144,7 @@ const readAnswers = async (folder: string): Promise<ReadonlyMap<string, Uint8Arr
     const path = join(folder, file)
     const found = /^[^.].*\.sig$/i.test(file) ? await lstat(path).catch(() => null) : null
     if (!found?.isFile() || found.size === 0) continue
-    const answer = found.size > LARGEST_ANSWER ? Buffer.alloc(0) : await readFile(path).catch(() => null)
+    const answer = found.size > MAX_ANSWER_BYTES ? Buffer.alloc(0) : await readFile(path).catch(() => null)
     // The name is shown on the screen.
     if (answer !== null) answers.set(file.slice(0, -'.sig'.length).replace(/[^\w .()-]/g, '?'), answer)
   }

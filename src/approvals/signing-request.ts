@@ -28,7 +28,7 @@ export interface SigningRequest {
 export const digestsOf = ({ digests }: SigningRequest): readonly Buffer[] =>
   digests.map(({ sha256 }) => Buffer.from(sha256, 'hex'))
 
-/** What is signed, in one sentence without a full stop. */
+/** What is signed, in one sentence without a period. */
 export const describeRequest = (request: SigningRequest): string => {
   const { kind, operation, user, password, requester, signers, needed } = request
   const where = `${request.region}/${request.clusterId} (${counted(request.hsmIds.length, 'HSM')})`
@@ -43,7 +43,7 @@ export const describeRequest = (request: SigningRequest): string => {
   return `${requester} needs ${signature} from ${who} to ${change} on ${where}`
 }
 
-/** The first lines of `REQUEST.txt`. */
+/** The first lines of `REQUEST.txt`, and of the screen of `approve`. */
 export const formatFacts = (request: SigningRequest): string => `${describeRequest(request)}.
 
 Request  ${request.number}${request.rotationId === null ? '' : ` of rotation ${request.rotationId}`}

@@ -131,7 +131,7 @@ export abstract class BaseCommand extends Command {
   async #describe(error: Error): ReturnType<Output['describe']> {
     if (error instanceof ProblemError) {
       const { errorOf } = await import('./advice/advise.js')
-      const { exitCode, ...report } = errorOf(error.problem, this.line)
+      const { exitCode, ...report } = errorOf(error.problem, this.line, error.others)
       return { report, exitCode }
     }
     const { formatCommand } = await import('./advice/command-line.js')

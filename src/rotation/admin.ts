@@ -1,28 +1,61 @@
-import { findUser, userKey } from '../common/hsm-user.js'
+import type { Approvals } from '../approvals/approvals.js'
+import { findUser, type HsmUser, type HsmUserRef, userKey } from '../common/hsm-user.js'
 import { type Answer, HsmFailure, type HsmSession } from '../hsm/hsm-client.js'
 import { type Target, whereOf } from '../hsm/target.js'
 import { attemptWithRetries } from './attempt.js'
 import type { TargetState } from './fleet.js'
 import { readUsers } from './inspect.js'
-import { ProblemError } from './problem.js'
+import type { Login } from './login-gate.js'
+import { type Problem, ProblemError, stopAt } from './problem.js'
 import { allSettled, type ReadingRun, type Run } from './run.js'
 import { problemOfFailure } from './sessions.js'
+
+/**
+ * The signers that are missing for a write by this admin.
+ * @param users what the target lists
+ * @param needed the target's quorum
+ */
+export const signerProblems = (
+  approvals: Approvals,
+  admin: HsmUserRef,
+  target: Target,
+  users: readonly HsmUser[],
+  needed: number,
+): readonly Problem[] => {
+  const where = whereOf(target)
+  const approvers = approvals.approvers(target.clusterId, admin)
+  const problems: Problem[] = []
+  if (needed > 1 && approvers.length < needed) problems.push({ code: 'QUORUM_REQUIRED', where, needed, approvers })
+  if (findUser(users, admin)?.mfa && !approvals.hasMfaSigner(target.clusterId, admin)) {
+    problems.push({ code: 'ADMIN_NEEDS_MFA', where, admin: admin.name })
+  }
+  return problems
+}
+
+/** @throws {ProblemError} `ADMIN_NOT_FOUND`, `ADMIN_NEEDS_MFA` */
+export const adminLogin = (
+  approvals: Approvals,
+  { user: admin, password }: ReturnType<Run['ports']['adminOf']>,
+  target: Target,
+  users: readonly HsmUser[],
+): Login => {
+  const user = findUser(users, admin)
+  if (user === undefined) throw new ProblemError({ code: 'ADMIN_NOT_FOUND', where: whereOf(target), admin: admin.name })
+  stopAt(signerProblems(approvals, admin, target, users, 0))
+  const signer = user.mfa ? approvals.mfa({ operation: 'login', target, user, password: null, admin }) : undefined
+  return { target, user, password, mfa: signer && { ...signer, isQuorumKey: false }, isAdmin: true }
+}
 
 /**
  * Logs the admin in on one target of a session.
  * @throws {ProblemError} an `AdminProblem`, or `USER_LOCKED`
  */
 export const logInAdmin = async (run: Run, session: HsmSession, target: Target): Promise<void> => {
-  const { user: admin, password } = run.ports.adminOf(target.clusterId)
   const where = whereOf(target)
   const users = run.fleet.get(target.id)?.inspection?.users
   if (users === undefined) throw new HsmFailure('disconnected', 'its users must be listed again', where)
-  const user = findUser(users, admin)
-  if (user === undefined) throw new ProblemError({ code: 'ADMIN_NOT_FOUND', where, admin: admin.name })
-
-  const signer = user.mfa ? run.approvals.mfa({ operation: 'login', target, user, password: null, admin }) : undefined
-  if (user.mfa && !signer) throw new ProblemError({ code: 'ADMIN_NEEDS_MFA', where, admin: admin.name })
-  const mfa = signer && { ...signer, isQuorumKey: false }
+  const login = adminLogin(run.approvals, run.ports.adminOf(target.clusterId), target, users)
+  const { user: admin } = run.ports.adminOf(target.clusterId)
 
   const refusedOn = (refuser: Target) =>
     new ProblemError({ code: 'ADMIN_LOGIN_FAILED', where: whereOf(refuser), admin: admin.name, at: null })
@@ -31,10 +64,10 @@ export const logInAdmin = async (run: Run, session: HsmSession, target: Target):
     mayHaveFailed = !acceptedElsewhere
   }
   try {
-    const answer = await run.gate.loginOneFirst(session, { target, user, password, mfa, isAdmin: true, onSend })
+    const answer = await run.gate.loginOneFirst(session, { ...login, onSend })
     if (answer.kind === 'refused-by') throw refusedOn(answer.target)
     const result = loginResult(answer, target)
-    await run.recorder.emit({ type: 'login', user: userKey(user), where, password: 'admin', result })
+    await run.recorder.emit({ type: 'login', user: userKey(login.user), where, password: 'admin', result })
     if (result === 'refused') throw refusedOn(target)
     requireClear(answer, target)
   } catch (error) {

@@ -2,6 +2,7 @@ import { groupBy } from '../common/group-by.js'
 import { type HsmUser, parseUserRef, sameName, sameUser, type UserKey, userKey } from '../common/hsm-user.js'
 import { nearest } from '../common/text.js'
 import { type Target, whereOf } from '../hsm/target.js'
+import { signerProblems } from './admin.js'
 import type { TargetState } from './fleet.js'
 import { isMissing } from './inspect.js'
 import type { PendingRecord } from './pending-record.js'
@@ -48,17 +49,13 @@ export const rowProblem = (
 }
 
 /** Why this run's admin and signers can't set a user's password on one target. */
-export const staffProblem = (run: Run, user: UserKey, row: HsmUser | null, state: TargetState): Problem | null => {
-  const { clusterId } = state.target
-  const where = whereOf(state.target)
-  const admin = run.ports.adminOf(clusterId).user
-  if (sameUser(admin, parseUserRef(user))) return { code: 'USER_NOT_ROTATABLE', user, reason: 'admin' }
-  if (row !== null && hasMfa(row) && !run.approvals.hasMfaSigner(clusterId, row)) {
-    return { code: 'USER_NEEDS_MFA', where, user }
-  }
-  const needed = state.inspection?.quorum.change ?? 0
-  const approvers = run.approvals.approvers(clusterId, admin)
-  return needed > 1 && approvers.length < needed ? { code: 'QUORUM_REQUIRED', where, needed, approvers } : null
+export const staffProblems = (run: Run, user: UserKey, row: HsmUser | null, state: TargetState): readonly Problem[] => {
+  const { target, inspection } = state
+  const admin = run.ports.adminOf(target.clusterId).user
+  if (sameUser(admin, parseUserRef(user))) return [{ code: 'USER_NOT_ROTATABLE', user, reason: 'admin' }]
+  const problems = signerProblems(run.approvals, admin, target, inspection?.users ?? [], inspection?.quorum.change ?? 0)
+  const lacksMfa = row !== null && hasMfa(row) && !run.approvals.hasMfaSigner(target.clusterId, row)
+  return lacksMfa ? [{ code: 'USER_NEEDS_MFA', where: whereOf(target), user }, ...problems] : problems
 }
 
 /** On any HSM of the target. */

@@ -2,7 +2,7 @@ import { HsmFailure } from '../hsm/hsm-client.js'
 import { whereOf } from '../hsm/target.js'
 import { adminTargetsOf, logInAdmins } from './admin.js'
 import { attemptWithRetries } from './attempt.js'
-import { hasMfa, staffProblem, userProblems } from './eligibility.js'
+import { hasMfa, staffProblems, userProblems } from './eligibility.js'
 import type { TargetState } from './fleet.js'
 import { inspect, isMissing } from './inspect.js'
 import type { UserPasswords } from './passwords.js'
@@ -48,7 +48,7 @@ export const checkTargets = async (run: ReadingRun, record: PendingRecord, prepa
 /** Checks that the admin and the signers can do the work. The admin stays logged in. */
 export const checkStaff = async (run: Run, record: PendingRecord): Promise<void> => {
   const problemsOn = (state: TargetState) =>
-    record.users.flatMap((user, index) => staffProblem(run, user, state.users[index]?.row ?? null, state) ?? [])
+    record.users.flatMap((user, index) => staffProblems(run, user, state.users[index]?.row ?? null, state))
   stopAt(run.fleet.targets.flatMap(problemsOn))
   await logInAdmins(run)
   stopIfFailed(run)

@@ -5,7 +5,7 @@ import { type Answer, type CommandOptions, HsmFailure, type HsmSession } from '.
 import { type Target, whereOf } from '../hsm/target.js'
 import { logInAdmin, lostConnection } from './admin.js'
 import { MAX_RETRIES } from './attempt.js'
-import { hasMfa, hasQuorumKey, rowProblem, staffProblem } from './eligibility.js'
+import { hasMfa, hasQuorumKey, rowProblem, staffProblems } from './eligibility.js'
 import { isMissing } from './inspect.js'
 import type { OwningRun } from './owning-run.js'
 import { ProblemError, stopAt } from './problem.js'
@@ -27,7 +27,7 @@ export const setPassword = async (run: OwningRun, job: Job): Promise<void> => {
   const { target } = state
   const { row } = progress
   const problem =
-    rowProblem(user, row, target, run.ownership.record.createMissing) ?? staffProblem(run, user, row, state)
+    rowProblem(user, row, target, run.ownership.record.createMissing) ?? staffProblems(run, user, row, state)[0] ?? null
   if (problem !== null) return stopAt([problem])
 
   const source = replicationSource(run, job)

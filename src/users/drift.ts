@@ -5,7 +5,7 @@ import type { UserList } from './list.js'
 
 export type DriftField = 'role' | 'missing' | 'locked' | 'mfa' | 'quorumKey' | 'userId' | 'failedLogins'
 
-/** One thing that is wrong with one user. */
+/** One attribute in which one user differs between HSMs. */
 export interface Difference {
   /** As the first target that has it lists it. */
   readonly user: HsmUser
@@ -34,12 +34,12 @@ export const distinctUsers = (lists: readonly UserList[]): readonly HsmUser[] =>
 
 /**
  * Compares each user with the first target that has it. Passwords aren't listed, so they aren't compared.
- * The order is the one in which AWS says to fix them (User Guide, `troubleshoot-sdk5-inconsistent-value`): admins first,
+ * The order is the one in which AWS recommends fixing them (User Guide, `troubleshoot-sdk5-inconsistent-value`): admins first,
  * and then role, coverage, lock and MFA.
  */
 export const findDrift = (lists: readonly UserList[], lockoutLimit: number): readonly Difference[] =>
   distinctUsers(lists)
-    .toSorted((one, other) => Number(one.type === 'CU') - Number(other.type === 'CU'))
+    .toSorted((first, second) => Number(first.type === 'CU') - Number(second.type === 'CU'))
     .flatMap((user) => {
       const rows = lists.map(({ users }) => findName(users, user.name))
       const tests: Record<DriftField, (row: HsmUser) => boolean> = {

@@ -11,29 +11,38 @@ export interface UserList {
   readonly users: readonly HsmUser[]
 }
 
-export interface Visited<T> {
-  /** Of the targets that answered, in their order. */
-  readonly results: readonly T[]
+/** The HSMs that a `users` command works on. */
+export interface ListedHsms {
+  readonly client: HsmClient
+  /** The source's first. */
+  readonly targets: readonly Target[]
+  /** Why other HSMs or whole clusters can't be used. */
   readonly problems: readonly TargetProblem[]
 }
 
+export interface Visited<T> extends Omit<ListedHsms, 'client'> {
+  /** Of the targets that answered, in their order. */
+  readonly results: readonly T[]
+}
+
+export const listUsers = (hsms: ListedHsms): Promise<Visited<UserList>> => visitTargets(hsms, (list) => list)
+
 /** Visits each target at most once, with one session for each cluster. A silent target doesn't hide the others. */
 export const visitTargets = async <T>(
-  client: HsmClient,
-  targets: readonly Target[],
+  { client, targets, problems: listedProblems }: ListedHsms,
   visit: (list: UserList, session: HsmSession) => T | Promise<T>,
 ): Promise<Visited<T>> => {
-  const visitCluster = async (cluster: readonly Target[]): Promise<Visited<T>> => {
+  const visitCluster = async (cluster: readonly Target[]) => {
     const results: T[] = []
     const problems: TargetProblem[] = []
     let left = cluster
     while (left.length > 0) {
-      const asked = left
+      const opened = left
       let session: HsmSession | undefined
       try {
-        session = await client.open(asked, new AbortController().signal)
+        session = await client.open(opened, new AbortController().signal)
         const lists = await session.listUsers()
-        for (const target of asked) {
+        for (const target of opened) {
           left = left.slice(1)
           results.push(await visit({ target, users: lists.get(target.id) ?? [] }, session))
         }
@@ -42,7 +51,7 @@ export const visitTargets = async <T>(
         problems.push(problemOfFailure(error))
         // Another session is worth trying only without the HSMs at fault.
         const isAtFault = ({ hsms }: Target) => hsms.some(({ hsmId }) => error.where.hsmIds.includes(hsmId))
-        left = asked.some(isAtFault) ? left.filter((target) => !isAtFault(target)) : []
+        left = opened.some(isAtFault) ? left.filter((target) => !isAtFault(target)) : []
       } finally {
         await session?.close()
       }
@@ -51,5 +60,6 @@ export const visitTargets = async <T>(
   }
 
   const clusters = await Promise.all([...groupBy(targets, ({ clusterId }) => clusterId).values()].map(visitCluster))
-  return { results: clusters.flatMap(({ results }) => results), problems: clusters.flatMap(({ problems }) => problems) }
+  const problems = [...listedProblems, ...clusters.flatMap((cluster) => cluster.problems)]
+  return { targets, results: clusters.flatMap(({ results }) => results), problems }
 }

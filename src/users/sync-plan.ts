@@ -41,7 +41,9 @@ export const planSync = (utility: UtilityName, choice: SyncChoice, lists: readon
   if (user === undefined) {
     const holder = lists.find(({ users }) => findUser(users, choice.user))?.target
     if (holder !== undefined)
-      throw refusal('USER_MISSING', `${from.id} has no user ${key}`, [`Use --from ${holder.id}.`])
+      throw refusal('USER_MISSING', `${from.id} has no user ${key}`, [
+        { text: 'Replicate it from where it exists', flags: { from: holder.id } },
+      ])
     throw new ProblemError({
       code: 'USER_NOT_FOUND',
       user: key,
@@ -83,14 +85,14 @@ const obstacleOn = (utility: UtilityName, user: HsmUser, users: readonly HsmUser
 
 /**
  * The targets that `--from` and `--to` name. Without `--to`, all targets are destinations.
- * @param problems what AWS's list says against other HSMs and clusters
+ * @param problems why other HSMs and clusters can't be used
  * @throws {OperatorError} `BAD_TARGET` (exit 2); {ProblemError} if one of the problems concerns them
  */
 export const chooseTargets = (
   { from, to }: { from: string; to: readonly string[] | undefined },
   { targets, problems }: { targets: readonly Target[]; problems: readonly TargetProblem[] },
 ): Omit<SyncChoice, 'user'> => {
-  const find = (flag: string, value: string): [Target, ...Target[]] => {
+  const find = (flag: 'from' | 'to', value: string): [Target, ...Target[]] => {
     const id = readClusterRef(value)?.clusterId ?? value
     const problem = problems.find(({ where }) => [where.clusterId, ...where.hsmIds].some((known) => known === id))
     if (problem !== undefined) throw new ProblemError(problem)
@@ -98,19 +100,21 @@ export const chooseTargets = (
     if (first !== undefined) return [first, ...others]
 
     const cluster = targets.find(({ hsms }) => hsms.some(({ hsmId }) => hsmId === id))
-    throw usageError('BAD_TARGET', `${flag} can't be ${value}`, [
+    const replaced = (clusterId: string) =>
+      (flag === 'from' ? [from] : (to ?? [])).map((typed) => (typed === value ? clusterId : typed))
+    throw usageError('BAD_TARGET', `--${flag} can't be ${value}`, [
       cluster === undefined
         ? `Name one of these: ${targets.map((target) => target.id).join(', ')}.`
-        : `CloudHSM CLI replicates whole clusters. Use ${flag} ${cluster.id}.`,
+        : { text: 'CloudHSM CLI replicates whole clusters. Name the cluster', flags: { [flag]: replaced(cluster.id) } },
     ])
   }
 
-  const origins = find('--from', from)
+  const origins = find('from', from)
   if (to === undefined && problems[0] !== undefined) throw new ProblemError(problems[0])
-  const destinations = to === undefined ? targets : [...new Set(to.flatMap((value) => find('--to', value)))]
+  const destinations = to === undefined ? targets : [...new Set(to.flatMap((value) => find('to', value)))]
   if (new Set([...origins, ...destinations]).size < 2) {
-    throw usageError('BAD_TARGET', `there is nowhere to replicate to from ${from}`, [
-      'Name a clone with --destination, and leave the origin out of --to.',
+    throw usageError('BAD_TARGET', `${from} is both the source and the only destination`, [
+      'Name another cluster or HSM with --destination and --to.',
     ])
   }
   return { origins, destinations }

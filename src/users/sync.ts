@@ -42,7 +42,7 @@ export const syncUser = async (choice: SyncChoice, dryRun: boolean, ports: SyncP
   const lock = dryRun ? null : await ports.locks.acquire(clusterIds, null)
   let session: HsmSession | undefined
   let plan: SyncPlan | undefined
-  let quietAt = 0
+  let lastArrivalAt = 0
   try {
     await ports.refuseOpenRotation(clusterIds)
     session = await client.open(targets, signal)
@@ -55,41 +55,43 @@ export const syncUser = async (choice: SyncChoice, dryRun: boolean, ports: SyncP
     const answer = await ports.confirm(plan)
     if (!answer) throw new ProblemError({ code: answer === null ? 'CONFIRMATION_REQUIRED' : 'DECLINED' })
     // The answer may have taken hours.
-    if (factsOf(planSync(client.utility, choice, await listUsers(session, targets))) !== factsOf(plan)) {
-      throw refusal('USERS_CHANGED', 'the users on the HSMs have changed since the plan', ['Run the command again.'])
+    if (fingerprintOf(planSync(client.utility, choice, await listUsers(session, targets))) !== fingerprintOf(plan)) {
+      throw refusal('USERS_CHANGED', 'the users on the HSMs have changed since the plan', [
+        { text: 'See the new plan', flags: {} },
+      ])
     }
     for (const target of replicator.destinations) {
       const beforeSend = async () => {
         if (signal.aborted) throw new ProblemError({ code: 'INTERRUPTED' })
         await lock.assertHeld()
         written.set(target.id, 'unknown')
-        quietAt = clock.now().getTime() + client.responseTimeoutMs
+        lastArrivalAt = clock.now().getTime() + client.responseTimeoutMs
       }
       await replicator.replicate(target, beforeSend, ({ kind }) => {
         if (kind === 'refused') written.delete(target.id)
-        if (kind !== 'unknown') quietAt = 0
+        if (kind !== 'unknown') lastArrivalAt = 0
       })
       written.set(target.id, 'replicated')
     }
     return { plan, written, error: null }
   } catch (thrown) {
-    const error = thrown instanceof HsmFailure ? explain(thrown, signal) : thrown
+    const error = thrown instanceof HsmFailure ? errorOfFailure(thrown, signal) : thrown
     const isExpected = error instanceof ProblemError || error instanceof OperatorError
     if (plan === undefined || written.size === 0 || !isExpected) throw error
     return { plan, written, error }
   } finally {
     await session?.close()
     // A syncUser without an answer may still arrive, and would overwrite what the next run sets.
-    const leftMs = quietAt - clock.now().getTime()
+    const leftMs = lastArrivalAt - clock.now().getTime()
     if (client.utility === 'cmu' && leftMs > 0) await clock.wait(leftMs, signal)
     await lock?.release()
   }
 }
 
-const explain = (failure: HsmFailure, signal: AbortSignal): ProblemError =>
+const errorOfFailure = (failure: HsmFailure, signal: AbortSignal): ProblemError =>
   new ProblemError(signal.aborted ? { code: 'INTERRUPTED' } : problemOfFailure(failure))
 
-const factsOf = ({ user, from, to }: SyncPlan): string =>
+const fingerprintOf = ({ user, from, to }: SyncPlan): string =>
   JSON.stringify([user.userId, from.id, to.map(({ exists, obstacle }) => [exists, obstacle])])
 
 const listUsers = async (session: HsmSession, targets: readonly Target[]): Promise<readonly UserList[]> => {
@@ -98,7 +100,7 @@ const listUsers = async (session: HsmSession, targets: readonly Target[]): Promi
 }
 
 interface Sources {
-  /** Without it, only this machine's journals are read. */
+  /** Without it, only this host's journals are read. */
   readonly store: Store | null
   /** Whose secrets to read, besides those that the store lists. */
   readonly users: readonly UserKey[]

@@ -1,13 +1,13 @@
 import { findUser, type HsmUserRef } from '../common/hsm-user.js'
 import type { Secret } from '../common/secret.js'
-import type { HsmClient, HsmSession } from '../hsm/hsm-client.js'
+import type { HsmSession } from '../hsm/hsm-client.js'
 import type { Target } from '../hsm/target.js'
 import type { LoginGate } from '../rotation/login-gate.js'
 import { ProblemError } from '../rotation/problem.js'
 import { isPartial } from './drift.js'
-import { type UserList, type Visited, visitTargets } from './list.js'
+import { type ListedHsms, type UserList, type Visited, visitTargets } from './list.js'
 
-/** What one target says to a password. With CloudHSM CLI, one HSM that refuses it makes the whole cluster refuse. */
+/** The result of a login. With CloudHSM CLI, it fails for the whole cluster if one HSM rejects the password. */
 export interface Verdict {
   readonly target: Target
   readonly result: 'accepted' | 'refused' | 'missing' | 'not-checked'
@@ -17,8 +17,9 @@ export interface Verdict {
 
 /** Tries a password with one login on each target, unless that could lock the user. */
 export const verifyPassword = (
-  { targets, user, password }: { targets: readonly Target[]; user: HsmUserRef; password: Secret },
-  ports: { client: HsmClient; gate: LoginGate },
+  hsms: ListedHsms,
+  { user, password }: { user: HsmUserRef; password: Secret },
+  gate: LoginGate,
 ): Promise<Visited<Verdict>> => {
   const check = async ({ target, users }: UserList, session: HsmSession): Promise<Verdict> => {
     const notChecked = (reason: string): Verdict => ({ target, result: 'not-checked', reason })
@@ -26,7 +27,7 @@ export const verifyPassword = (
     if (row === undefined || isPartial(row)) return { target, result: 'missing', reason: null }
     if (row.mfa || row.inconsistent.includes('mfa')) return notChecked('the user has MFA')
     try {
-      const answer = await ports.gate.login(session, { target, user: row, password })
+      const answer = await gate.login(session, { target, user: row, password })
       if (answer.kind === 'done') {
         // A logged-in user's password can't be changed.
         await session.logout()
@@ -41,5 +42,5 @@ export const verifyPassword = (
       )
     }
   }
-  return visitTargets(ports.client, targets, check)
+  return visitTargets(hsms, check)
 }

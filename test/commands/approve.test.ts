@@ -75,7 +75,7 @@ test.each([
 test.each([
   ['alice.pem', 2, 'KEY_IS_PUBLIC'],
   ['missing.key', 2, 'KEY_UNREADABLE'],
-  ['encrypted.key', 2, 'KEY_UNFIT'],
+  ['encrypted.key', 2, 'KEY_INVALID'],
   ['command:echo no', 3, 'SIGNER_FAILED'],
 ])("approve can't sign with %s and a wrong passphrase", async (key, exitCode, code) => {
   expect(await refusalOf((await post()).folder, key, 'TEST-key-2')).toEqual([exitCode, code])
@@ -84,7 +84,9 @@ test.each([
 test('approve names the requests in a directory, and refuses one that is closed', async () => {
   const { folder, close } = await post()
   const { error } = (await approve(dirname(folder))).json
-  expect(error.next).toMatchObject([{ command: `lockstep approve ${folder} --as NAME --key FILE` }])
+  expect(error.next).toMatchObject([
+    { command: `lockstep approve ${folder} --as alice --key alice.key --key-passphrase env:PHRASE --yes` },
+  ])
   await close('canceled')
   expect(await refusalOf(folder)).toEqual([3, 'REQUEST_CLOSED'])
 })

@@ -1,5 +1,8 @@
+import { readFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import { expect, test } from '@jest/globals'
 import { cmuFamily, OLD_PASSWORD, testFamily } from '../helpers/families.js'
+import { projectPath } from '../helpers/lockstep.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
 import { APPROVERS, signingFlags } from '../helpers/signers.js'
 import type { Workplace } from '../helpers/workplace.js'
@@ -81,12 +84,22 @@ test('with CMU, list, drift and verify find single HSMs, and sync fixes them', a
   expect(await place.holds(USER, OLD_PASSWORD)).toEqual([true, true, true])
 })
 
-test("users sync gets the admin's MFA and a quorum signed", async () => {
+test('users sync names all missing signers at once, and then gets MFA and a quorum signed', async () => {
   const place = await fleet.at('quorum')
   const flags = [`--user=${USER}`, `--from=${(await place.hsmIds()).source[0]}`, ...ADMIN, '--json']
   const sync = (...more: readonly string[]) =>
     place.run(['users', 'sync', ...place.clusterFlags, ...flags, ...more], { env: { ADMIN: 'TEST-admin-1' } })
-  expect((await sync()).json.error.code).toBe('QUORUM_REQUIRED')
+  expect((await sync()).json.error.next[0].text).toMatch(/--admin-mfa .*--approver .*--approver-key /)
   expect((await sync(...signingFlags(fleet.running.dir))).json.error).toBeNull()
   expect(await place.holds(USER, OLD_PASSWORD)).toEqual([true, true])
+})
+
+test.each(['list', 'drift'])('users %s imports no journal, signal handling or notifications', (command) => {
+  const files = new Set([projectPath(`src/commands/users/${command}.ts`)])
+  for (const file of files) {
+    const imports = readFileSync(file, 'utf8').matchAll(/^import (?!type )[^']*'(\.[^']+)\.js'/gm)
+    for (const [, path] of imports) files.add(join(dirname(file), `${path}.ts`))
+  }
+  expect(files).toContain(projectPath('src/users/list.ts'))
+  expect([...files].filter((file) => /\/src\/.*(journal|interrupt|notif)/.test(file))).toEqual([])
 })

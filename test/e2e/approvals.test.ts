@@ -30,3 +30,9 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
     expect(endOf(await site.startWithoutOld(['--new-password=generate']))).toBe('3 refused USER_NEEDS_MFA')
   })
 })
+
+test('a start without signers names the flags of the quorum and of MFA at once', async () => {
+  await using site = await openSite(QUORUM_AND_MFA)
+  const { error } = (await site.start()).json
+  expect(error.next[0].text).toMatch(/--approver .*--admin-mfa .*--approver-key /)
+})

@@ -37,7 +37,7 @@ test.each<[string, Settings, HsmUser[], string | null]>([
     'the store has it',
     { store: 'file:a', user: ['CU:App'] },
     [],
-    'rotate start payments --user CU:app --new-password current --create-missing',
+    'rotate start payments --new-password current --create-missing',
   ],
   [
     'the store has other users',
@@ -58,7 +58,7 @@ test.each<[string, Settings, HsmUser[], string | null]>([
 test('the table of users names only the HSMs that differ', () => {
   const lists = listsOf([ADMIN], [ADMIN, app()], [ADMIN, app()], [ADMIN, app({ loginFailureCount: 2 })])
   expect(renderUsers(lists).split('\n')).toEqual([
-    'USER     cluster-a',
+    'USER     eu-west-1',
     'CO:boss  ID 1',
     'CU:app   ID 3; missing on hsm-1; ID 3, 2 failed logins on hsm-4',
   ])

@@ -39,7 +39,11 @@ const run = async <T>(world: World, work: (ports: SyncPorts, targets: Target[]) 
 describe('users verify', () => {
   const verify = async (world: World, password: string) => {
     const { results, problems } = await run(world, (ports, targets) =>
-      verifyPassword({ targets, user, password: secretOf(password) }, ports),
+      verifyPassword(
+        { client: ports.client, targets, problems: [] },
+        { user, password: secretOf(password) },
+        ports.gate,
+      ),
     )
     return [...results.map(({ target, result }) => `${target.id} ${result}`), ...problems.map(({ code }) => code)]
   }

@@ -44,5 +44,5 @@ test('an unusable HSM stops users sync only if it would be a destination', () =>
     expect(() => chooseTargets({ from: 'hsm-1', to }, listed)).toThrow('HSM_NOT_ACTIVE')
   }
   expect(() => chooseTargets({ from: 'hsm-1', to: ['hsm-9'] }, listed)).toThrow("--to can't be hsm-9")
-  expect(() => chooseTargets({ from: 'hsm-1', to: ['hsm-1'] }, listed)).toThrow('nowhere to replicate')
+  expect(() => chooseTargets({ from: 'hsm-1', to: ['hsm-1'] }, listed)).toThrow('the only destination')
 })

@@ -38,8 +38,8 @@ export const advise = (summary: Summary, line: CommandLine, verbose = true): Adv
 }
 
 /** The same for a `ProblemError` outside a rotation. */
-export const errorOf = (problem: Problem, line: CommandLine): Advice => ({
-  ...explain(problem, new Situation(null, line)),
+export const errorOf = (problem: Problem, line: CommandLine, others: readonly Problem[] = []): Advice => ({
+  ...explain(problem, new Situation(null, line, [problem, ...others])),
   exitCode: exitCodeOfProblem(problem, false),
 })
 
@@ -72,7 +72,7 @@ export const headlineOf = (problem: Problem): string =>
 const explain = (problem: Problem, situation: Situation, verbose = true): ErrorReport => {
   const { summary } = situation
   const row = rowOf(problem)
-  const obstacles = (row.skip ? (summary?.problems ?? []) : [])
+  const obstacles = (row.skip ? situation.problems : [])
     .filter((other) => 'where' in other)
     .filter(({ code }) => code === problem.code || code in TARGET_ROWS)
   const [headline, ...sentences] = row.message(problem, situation)

@@ -39,6 +39,7 @@ export class Situation {
   constructor(
     readonly summary: Summary | null,
     readonly line: CommandLine,
+    readonly problems: readonly Problem[] = summary?.problems ?? [],
   ) {}
 
   /** Whether the pending record was written. */

@@ -34,6 +34,20 @@ const addFlags = (flags: string, situation: Situation) => [
   step(`Add ${flags} to lockstep.yaml or to this command`, situation.retry()),
 ]
 
+/** Names the flags of every missing signer, so that one more run is enough. */
+const addSigners = (_: unknown, situation: Situation) => {
+  const flags = situation.problems.flatMap((problem) => {
+    if (problem.code === 'QUORUM_REQUIRED') return `--approver NAME=SIGNER (${problem.needed} admins)`
+    if (problem.code === 'USER_NEEDS_MFA') return `--user-mfa ${problem.user}=SIGNER`
+    return problem.code === 'ADMIN_NEEDS_MFA' ? '--admin-mfa SIGNER' : []
+  })
+  return [
+    step(`You need ${[...new Set(flags)].join(', ')}, and --approver-key NAME=FILE for each signer.`),
+    step('SIGNER is dir:DIR for a person, or command:CMD for a program.'),
+    ...addFlags('them', situation),
+  ]
+}
+
 /** The admin can't log in, or lacks approvals. */
 export const ADMIN_ROWS: Rows<AdminProblem> = {
   ADMIN_NOT_FOUND: {
@@ -45,7 +59,7 @@ export const ADMIN_ROWS: Rows<AdminProblem> = {
   ADMIN_NEEDS_MFA: {
     meaning: 'The admin has MFA, and `--admin-mfa` is missing',
     message: ({ admin, where }) => [`admin "${admin}" needs MFA on ${formatWhere(where)}`],
-    next: (_, situation) => addFlags('--admin-mfa dir:DIR and --approver-key NAME=FILE', situation),
+    next: addSigners,
   },
   ADMIN_LOGIN_FAILED: {
     meaning: "The admin's password was rejected, now or in an earlier run",
@@ -82,7 +96,7 @@ export const ADMIN_ROWS: Rows<AdminProblem> = {
       `${formatWhere(where)} needs the approval of ${needed} admins`,
       approvers.length === 0 ? 'No approver is available.' : `Available approvers: ${approvers.join(', ')}.`,
     ],
-    next: (_, situation) => addFlags('--approver NAME=dir:DIR and --approver-key NAME=FILE for each', situation),
+    next: addSigners,
   },
   NOT_APPROVED: {
     meaning: "Signatures didn't arrive in time, or the HSMs rejected them",
@@ -119,7 +133,7 @@ export const USER_ROWS: Rows<UserProblem> = {
   USER_NEEDS_MFA: {
     meaning: 'The user has MFA, and `--user-mfa` is missing',
     message: ({ user, where }) => [`${user} needs MFA on ${formatWhere(where)}`],
-    next: ({ user }, situation) => addFlags(`--user-mfa ${user}=SIGNER`, situation),
+    next: addSigners,
   },
   USER_LOGGED_IN: {
     meaning: 'An application is logged in as the user',

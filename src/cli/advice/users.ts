@@ -1,83 +1,115 @@
 import { showCluster } from '../../clusters/cluster.js'
 import type { UtilityName } from '../../clusters/utility.js'
-import type { FlagChanges } from '../../common/errors.js'
 import { groupBy } from '../../common/group-by.js'
 import { adminType, findUser, type HsmUserRef, parseUserRef, sameUser, userKey } from '../../common/hsm-user.js'
 import { cutShort } from '../../common/text.js'
 import type { Target } from '../../hsm/target.js'
-import { type Problem, ProblemError } from '../../rotation/problem.js'
-import { type Difference, type DriftField, findName } from '../../users/drift.js'
+import { ProblemError } from '../../rotation/problem.js'
+import { type Difference, type DriftField, distinctUsers, findName } from '../../users/drift.js'
 import type { UserList } from '../../users/list.js'
-import { planSync, type SyncPlan } from '../../users/sync-plan.js'
+import { planSync, type SyncChoice, type SyncPlan } from '../../users/sync-plan.js'
 import type { Verdict } from '../../users/verify.js'
 import type { ErrorReport, NextStep } from '../error-report.js'
 import type { Settings } from '../options/settings.js'
-import { errorOf, headlineOf } from './advise.js'
 import { type CommandLine, formatCommand } from './command-line.js'
 import { step } from './situation.js'
 
 /** How a `users` command was called. */
 export interface UsersContext {
   readonly line: CommandLine
-  /** What `lockstep.yaml` says about the family. */
+  /** The family's settings in `lockstep.yaml`. */
   readonly family: Settings | null
   readonly utility: UtilityName
 }
 
-/** The first problem with its advice, and the headlines of the others. */
-export const errorOfTargets = ([first, ...others]: readonly Problem[], line: CommandLine): ErrorReport | null => {
-  if (first === undefined) return null
-  const { code, message, next } = errorOf(first, line)
-  return { code, message: [message, ...others.map((other) => `Also: ${headlineOf(other)}`)].join('\n'), next }
-}
-
 /** Names clusters with CloudHSM CLI, and HSMs with CMU. */
-export const formatTargets = (targets: readonly Target[]): string =>
+const formatTargets = (targets: readonly Target[]): string =>
   [...groupBy(targets, showCluster)]
-    .map(([cluster, same]) =>
-      same[0].id === same[0].clusterId ? cluster : `${cutShort(same.map(({ id }) => id))} (${same[0].region})`,
+    .map(([cluster, alike]) =>
+      alike[0].id === alike[0].clusterId ? cluster : `${cutShort(alike.map(({ id }) => id))} (${alike[0].region})`,
     )
     .join(', ')
 
 const keyOf = (user: HsmUserRef) => userKey({ ...user, type: adminType(user.type) })
 
-export const verifyCommand = ({ line }: UsersContext, user: HsmUserRef): string =>
-  formatCommand(line, 'users verify', { user: keyOf(user), password: 'prompt' })
+export const familyUsers = (family: Settings | null): readonly HsmUserRef[] =>
+  [family?.['user'] ?? []].flat().map((text) => parseUserRef(`${text}`))
 
-/** Whether the family's store has the user's password, as far as `lockstep.yaml` tells. */
+export const verifyStep = (text: string, user: HsmUserRef, { line }: UsersContext): NextStep =>
+  step(text, formatCommand(line, 'users verify', { user: keyOf(user), password: 'prompt' }))
+
+/** Follows `count`. Suggests a crypto user that differs, or else one of the family. */
+export const passwordStep = (
+  count: string,
+  { differences, lists }: { differences: readonly Difference[]; lists: readonly UserList[] },
+  context: UsersContext,
+): NextStep => {
+  const users = [...differences.map(({ user }) => user), ...familyUsers(context.family), ...distinctUsers(lists)]
+  const user = users.find(({ type }) => type === 'CU')
+  const text = `${count}AWS doesn't show passwords.`
+  return user === undefined ? step(text) : verifyStep(`${text} To check one, log in with it`, user, context)
+}
+
+/** Whether `lockstep.yaml` names a store for the user's password. */
 const isStored = ({ family }: UsersContext, user: HsmUserRef): boolean =>
-  family?.['store'] !== undefined &&
-  [family['user'] ?? []].flat().some((text) => sameUser(parseUserRef(`${text}`), user))
+  family?.['store'] !== undefined && familyUsers(family).some((known) => sameUser(known, user))
 
-const setCurrent = ({ line }: UsersContext, user: HsmUserRef, createMissing: boolean): string =>
-  formatCommand(line, 'rotate start', { user: keyOf(user), 'new-password': 'current', 'create-missing': createMissing })
+const setCurrent = (context: UsersContext, user: HsmUserRef, createMissing: boolean): string => {
+  const isOnlyUser = isStored(context, user) && familyUsers(context.family).length === 1
+  const flags = { user: !isOnlyUser && keyOf(user), 'new-password': 'current', 'create-missing': createMissing }
+  return formatCommand(context.line, 'rotate start', flags)
+}
 
 /** Setting a password works on any user that exists, whatever its ID, and unlocks it. */
 const setPasswordStep = (context: UsersContext, user: HsmUserRef, createMissing: boolean): NextStep =>
   isStored(context, user) || context.line.flags.includes('--store')
     ? step("Set the store's current password on every HSM", setCurrent(context, user, createMissing))
-    : step('If a store has the password, use rotate start --new-password current. Otherwise rotate with --no-rollback.')
+    : step(`To set one password on every HSM, rotate ${userKey(user)}.`)
 
-/** Source: AWS CloudHSM User Guide, `troubleshoot-sdk5-inconsistent-value`, `manage-2fa` and `quorum-authentication`. */
-const BY_HAND: Readonly<Record<Exclude<DriftField, 'missing'>, (isCmu: boolean) => string>> = {
-  role: () => "Delete it under both roles, then create it with the right one. You can't delete a user that owns keys.",
-  locked: (isCmu) =>
-    `Find the client that uses a wrong password. Then ${isCmu ? 'changePswd' : 'user change-password'} unlocks the user.`,
-  mfa: (isCmu) =>
-    `Deregister MFA, change the password, then register MFA again (${isCmu ? 'changePswd -2fa' : 'user change-mfa'}).`,
-  quorumKey: (isCmu) => `Register the key on every HSM (${isCmu ? 'registerQuorumPubKey' : 'user change-quorum'}).`,
-  userId: () => "Rotations work, but users sync can't replicate it there.",
-  failedLogins: () => 'Find the client that uses a wrong password before it locks the user.',
+interface DriftRow {
+  readonly words: string
+  /** The attribute that CloudHSM CLI lists as inconsistent if the HSMs of a cluster differ in it. */
+  readonly attribute?: string
+  /** Source: AWS CloudHSM User Guide, `troubleshoot-sdk5-inconsistent-value`, `manage-2fa`, `quorum-authentication`. */
+  readonly byHand: (isCmu: boolean) => string
 }
 
-const WORDS: Readonly<Record<DriftField, string>> = {
-  role: 'has another role',
-  missing: 'is missing',
-  locked: 'is locked',
-  mfa: 'differs in MFA',
-  quorumKey: 'differs in its quorum key',
-  userId: 'has another ID',
-  failedLogins: 'has failed logins',
+const DRIFT_ROWS: Readonly<Record<DriftField, DriftRow>> = {
+  role: {
+    words: 'has another role',
+    attribute: 'role',
+    byHand: () =>
+      "Delete it under both roles, then create it with the right one. You can't delete a user that owns keys.",
+  },
+  missing: {
+    words: 'is missing',
+    attribute: 'cluster-coverage',
+    byHand: (isCmu) =>
+      `Create it there with the password that it has elsewhere (${isCmu ? 'createUser' : 'user create'}).`,
+  },
+  locked: {
+    words: 'is locked',
+    attribute: 'locked',
+    byHand: (isCmu) =>
+      'Stop the application that uses a wrong password. ' +
+      `Then set the password to unlock the user (${isCmu ? 'changePswd' : 'user change-password'}).`,
+  },
+  mfa: {
+    words: 'differs in MFA',
+    attribute: 'mfa',
+    byHand: (isCmu) =>
+      `Deregister MFA, change the password, then register MFA again (${isCmu ? 'changePswd -2fa' : 'user change-mfa'}).`,
+  },
+  quorumKey: {
+    words: 'differs in its quorum key',
+    attribute: 'quorum',
+    byHand: (isCmu) => `Register the key on every HSM (${isCmu ? 'registerQuorumPubKey' : 'user change-quorum'}).`,
+  },
+  userId: { words: 'has another ID', byHand: () => "You can rotate it, but you can't replicate it there." },
+  failedLogins: {
+    words: 'has failed logins',
+    byHand: () => 'Stop the application that uses a wrong password before it locks the user.',
+  },
 }
 
 export const explainDifference = (
@@ -86,15 +118,25 @@ export const explainDifference = (
   context: UsersContext,
 ): { message: string; next: readonly NextStep[] } => {
   const { user, field, targets } = difference
-  const isVague = lists.some(
-    ({ target, users }) => targets.includes(target) && (findName(users, user.name)?.inconsistent.length ?? 0) > 0,
-  )
-  const message = `${userKey(user)} ${WORDS[field]} on ${isVague ? 'some HSMs of ' : ''}${formatTargets(targets)}`
+  const { words, attribute = '', byHand } = DRIFT_ROWS[field]
+  const partly = lists
+    .filter(
+      ({ target, users }) => targets.includes(target) && findName(users, user.name)?.inconsistent.includes(attribute),
+    )
+    .map(({ target }) => target)
+  const places = [
+    formatTargets(targets.filter((target) => !partly.includes(target))),
+    ...partly.map((target) => `${target.hsms.length === 2 ? 'an HSM' : 'some HSMs'} of ${showCluster(target)}`),
+  ]
+  const message = `${userKey(user)} ${words} on ${places.filter(Boolean).join(', ')}`
   // The appliance user belongs to AWS.
   if (user.type === 'AU') return { message, next: [] }
-  if (field === 'missing') return { message, next: createSteps(difference, lists, context) }
-  const unlock = field === 'locked' && isStored(context, user) ? [setPasswordStep(context, user, false)] : []
-  return { message, next: [step(BY_HAND[field](context.utility === 'cmu')), ...unlock] }
+  const commands = field === 'missing' ? createSteps(difference, lists, context) : []
+  if (field === 'locked' && isStored(context, user)) {
+    const text = 'Stop the application that uses a wrong password, then unlock the user'
+    commands.push(step(text, setCurrent(context, user, false)))
+  }
+  return { message, next: commands.length > 0 ? commands : [step(byHand(context.utility === 'cmu'))] }
 }
 
 const createSteps = ({ user, targets }: Difference, lists: readonly UserList[], context: UsersContext): NextStep[] => {
@@ -103,26 +145,23 @@ const createSteps = ({ user, targets }: Difference, lists: readonly UserList[], 
     : []
   const origin = lists.find(({ users }) => findUser(users, user)?.inconsistent.length === 0)
   const admin = origin?.users.find((other) => adminType(other.type) === 'CO' && !sameUser(other, user))
-  const choice = origin && { user, origins: [origin.target] as const, destinations: targets }
-  const canSync = choice && isReplicable(() => planSync(context.utility, choice, lists))
-  if (!canSync || admin === undefined) {
-    const command = context.utility === 'cmu' ? 'createUser' : 'user create'
-    const byHand = step(`Create it there with ${command}, with the password that it has elsewhere.`)
-    return fromStore.length > 0 ? fromStore : [byHand]
-  }
-  const flags: FlagChanges = {
+  if (origin === undefined || admin === undefined) return fromStore
+  if (!canReplicate(context.utility, { user, origins: [origin.target], destinations: targets }, lists)) return fromStore
+  const command = formatCommand(context.line, 'users sync', {
     user: keyOf(user),
-    from: choice.origins[0].id,
+    from: origin.target.id,
     to: targets.map(({ id }) => id),
     admin: context.family?.['admin'] === undefined && admin.name,
-  }
-  const text = `${fromStore.length > 0 ? 'Or replicate' : 'Replicate'} it there, with its password`
-  return [...fromStore, step(text, formatCommand(context.line, 'users sync', flags))]
+  })
+  return [
+    ...fromStore,
+    step(`${fromStore.length > 0 ? 'Or replicate' : 'Replicate'} it there, with its password`, command),
+  ]
 }
 
-const isReplicable = (plan: () => SyncPlan): boolean => {
+const canReplicate = (utility: UtilityName, choice: SyncChoice, lists: readonly UserList[]): boolean => {
   try {
-    return plan().to.every(({ obstacle }) => obstacle === null)
+    return planSync(utility, choice, lists).to.every(({ obstacle }) => obstacle === null)
   } catch (error) {
     if (error instanceof ProblemError) return false
     throw error
@@ -132,10 +171,10 @@ const isReplicable = (plan: () => SyncPlan): boolean => {
 export const adviseOnVerdicts = (user: HsmUserRef, verdicts: readonly Verdict[], context: UsersContext): NextStep[] => {
   const has = (result: Verdict['result']) => verdicts.some((verdict) => verdict.result === result)
   if (verdicts.length > 0 && verdicts.every(({ result }) => result === 'missing')) {
-    return [step('See which users there are', formatCommand(context.line, 'users list'))]
+    return [step('See which users exist', formatCommand(context.line, 'users list'))]
   }
   if (has('refused') && !has('accepted')) {
-    return [step('Check the password before you try again: each refusal counts toward locking the user.')]
+    return [step('Check the password before you try again. Each failed login counts toward locking the user.')]
   }
   return has('refused') || has('missing') ? [setPasswordStep(context, user, has('missing'))] : []
 }
@@ -158,17 +197,12 @@ export const explainObstacles = (
     USER_EXISTS: 'It exists there. With CloudHSM CLI, lockstep replicates only missing users.',
     USER_ID_TAKEN: `Its ID ${user.userId} belongs to another user there, which syncUser could overwrite.`,
     USER_ID_DIFFERS: 'It has another ID there, and syncUser names users by ID.',
-    USER_HAS_KEYS: "It has MFA or a quorum key, and AWS doesn't say whether syncUser keeps them.",
+    USER_HAS_KEYS: "It has MFA or a quorum key, and AWS doesn't document whether syncUser keeps them.",
   }[code]
+  const isMissing = blocked.some(({ exists }) => !exists)
   return {
     code,
     message: `can't replicate ${userKey(user)} to ${where}\n${reason}`,
-    next: [
-      setPasswordStep(
-        context,
-        user,
-        blocked.some(({ exists }) => !exists),
-      ),
-    ],
+    next: [setPasswordStep(context, user, isMissing)],
   }
 }

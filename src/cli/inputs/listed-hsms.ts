@@ -3,11 +3,14 @@ import { findCluster } from '../../clusters/discovery/find-cluster.js'
 import { gapsIn } from '../../clusters/discovery/region-problems.js'
 import { checkClones, otherClones } from '../../clusters/lineage/verdict.js'
 import { chooseUtility } from '../../clusters/utility.js'
-import type { HsmClient } from '../../hsm/hsm-client.js'
+import { EXIT } from '../../common/errors.js'
 import { openClient } from '../../hsm/open-client.js'
-import type { Target } from '../../hsm/target.js'
 import { ProblemError, type TargetProblem } from '../../rotation/problem.js'
 import { readListing } from '../../rotation/targets.js'
+import type { ListedHsms } from '../../users/list.js'
+import { errorOf } from '../advice/advise.js'
+import type { Output } from '../base-command.js'
+import type { ErrorReport } from '../error-report.js'
 import type { FlagValues } from '../options/flags.js'
 import { parseResponseTimeout } from '../options/values.js'
 import { waitingFor } from '../progress/notices.js'
@@ -16,19 +19,11 @@ import { namedClusters } from './find-clusters.js'
 
 type ListedFlags = FlagValues<'CLUSTERS' | 'AWS' | 'response-timeout'>
 
-/** The HSMs that a `users` command works on. */
-export interface ListedHsms {
-  readonly client: HsmClient
-  /** The source's Region. */
-  readonly region: string | undefined
-  /** The source's first. */
-  readonly targets: readonly Target[]
-  /** Why AWS's list rules out other HSMs or whole clusters. */
-  readonly problems: readonly TargetProblem[]
-}
-
-/** Asks AWS for the clusters that the flags name. One that can't be used doesn't hide the others. */
-export const listedHsms = async (flags: ListedFlags, note: (text: string) => void): Promise<ListedHsms> => {
+/** Reads AWS's list of the clusters that the flags name. One that can't be used doesn't hide the others. */
+export const listedHsms = async (
+  flags: ListedFlags,
+  note: (text: string) => void,
+): Promise<ListedHsms & { region: string | undefined }> => {
   const refs = namedClusters(flags)
   const discovery = await discover(flags, refs)
 
@@ -62,7 +57,7 @@ export const listedHsms = async (flags: ListedFlags, note: (text: string) => voi
     }
     return targets ?? []
   })
-  if (targets.length === 0 && problems[0] !== undefined) throw new ProblemError(problems[0])
+  if (targets.length === 0 && problems[0] !== undefined) throw new ProblemError(problems[0], problems.slice(1))
 
   const client = await openClient({
     utility,
@@ -70,4 +65,13 @@ export const listedHsms = async (flags: ListedFlags, note: (text: string) => voi
     onWaiting: (where, giveUpAt) => note(waitingFor(where, giveUpAt)),
   })
   return { client, region: refs[0]?.region ?? clusters[0]?.region, targets, problems }
+}
+
+/** Prints the error for the HSMs that couldn't be read, and sets the exit code. With `--json` it's only returned. */
+export const reportProblems = ([first, ...others]: readonly TargetProblem[], output: Output): ErrorReport | null => {
+  if (first === undefined) return null
+  const { exitCode, ...error } = errorOf(first, output.line, others)
+  process.exitCode = EXIT.refused
+  if (!output.json) output.logError(error)
+  return error
 }

@@ -71,7 +71,7 @@ interface ForCluster {
   readonly cluster: ClusterRef | null
 }
 
-/** Those given for this cluster come before those given for all. */
+/** Those for this cluster come before those for all clusters. */
 const forCluster = <T extends ForCluster>(all: readonly T[], clusterId: ClusterId): readonly T[] => [
   ...all.filter(({ cluster }) => cluster?.clusterId === clusterId),
   ...all.filter(({ cluster }) => cluster === null),
@@ -83,7 +83,7 @@ const approverOpener = (keys: ReadonlyMap<string, string>) => {
     const publicKey = keys.get(name.toLowerCase())
     if (publicKey === undefined) {
       throw usageError('KEY_MISSING', `can't check the signatures of ${name} without a public key`, [
-        `--approver-key ${name}=FILE`,
+        `Name the file of that key with --approver-key, in the form ${name}=FILE.`,
       ])
     }
     if (kind === 'command') return { name, publicKey, signer: commandSigner(value) }
@@ -100,7 +100,7 @@ const approverOpener = (keys: ReadonlyMap<string, string>) => {
 const readKeys = async (values: readonly string[]): Promise<ReadonlyMap<string, string>> => {
   const keys = new Map<string, string>()
   for (const { name, path } of values.map(parseApproverKey)) {
-    if (keys.has(name.toLowerCase())) throw usageError('KEY_TWICE', `--approver-key is given twice for ${name}`)
+    if (keys.has(name.toLowerCase())) throw usageError('KEY_TWICE', `--approver-key is set twice for ${name}`)
     const publicKey = await readPublicKey(path)
     const [other] = [...keys].find(([, known]) => known === publicKey) ?? []
     // One person would count as two.
@@ -134,5 +134,5 @@ const checkUsers = (forms: readonly { readonly user: HsmUserRef }[], scope: Scop
 
 const refuseTwice = (flag: string, keys: readonly string[]): void => {
   const twice = keys.find((key, at) => keys.findIndex((other) => sameName(key, other)) < at)
-  if (twice !== undefined) throw usageError('SIGNER_TWICE', `${flag} is given twice for ${twice}`)
+  if (twice !== undefined) throw usageError('SIGNER_TWICE', `${flag} is set twice for ${twice}`)
 }

@@ -9,6 +9,7 @@ import { LoginGate } from '../../rotation/login-gate.js'
 import { secretSource } from '../../secrets/secret-source.js'
 import type { SyncPorts } from '../../users/sync.js'
 import { refuseOpenRotation } from '../../users/sync.js'
+import { formatCommand } from '../advice/command-line.js'
 import type { Output } from '../base-command.js'
 import { stopOnInterrupt } from '../interrupts.js'
 import type { FlagValues } from '../options/flags.js'
@@ -49,8 +50,8 @@ export const openSyncPorts = async (
   const store = flags.store === undefined ? null : await openStore(flags, use).catch(nullIfMissing)
 
   const signal = stopOnInterrupt(
-    () => note('Finishing the current command. To leave at once, press Ctrl-C again.'),
-    () => leaveNow(output),
+    () => note('Finishing the current command. To exit now, press Ctrl-C again.'),
+    () => exitNow(output),
   )
   return {
     client,
@@ -74,7 +75,7 @@ export const openSyncPorts = async (
     refuseOpenRotation: (clusterIds) => refuseOpenRotation(clusterIds, { store, journals, users, warn: note }),
     async confirm(plan) {
       if (flags.yes) return true
-      note(renderSyncPlan(plan))
+      note(renderSyncPlan(plan, output.verbose).join('\n'))
       return canAsk() ? confirm("You won't be able to roll back. Continue?") : null
     },
   }
@@ -86,8 +87,12 @@ const nullIfMissing = (error: unknown): null => {
   throw error
 }
 
-const leaveNow = ({ logError }: Output): never => {
-  const message = 'interrupted\nThe user may have been replicated to some HSMs. You can run users sync again.'
-  logError({ code: 'INTERRUPTED', message, next: [] })
+const exitNow = ({ logError, line }: Output): never => {
+  const message = 'interrupted\nThe user may have been replicated to some HSMs.'
+  logError({
+    code: 'INTERRUPTED',
+    message,
+    next: [{ text: 'To finish, run', command: formatCommand(line, line.command) }],
+  })
   return process.exit(EXIT.differences)
 }

@@ -1,85 +1,165 @@
 import { groupBy } from '../../common/group-by.js'
-import { adminType, type HsmUser, userKey } from '../../common/hsm-user.js'
+import { adminType, type HsmUser, type HsmUserRef, userKey } from '../../common/hsm-user.js'
 import { counted, cutShort } from '../../common/text.js'
+import { columns, marks, paint } from '../../host/terminal/look.js'
 import { renderTable } from '../../host/terminal/table.js'
-import type { Target } from '../../hsm/target.js'
-import { distinctUsers, findName } from '../../users/drift.js'
-import type { UserList } from '../../users/list.js'
+import type { Target, TargetId } from '../../hsm/target.js'
+import type { TargetProblem } from '../../rotation/problem.js'
+import { distinctUsers, findName, isPartial } from '../../users/drift.js'
+import type { UserList, Visited } from '../../users/list.js'
 import type { SyncOutcome } from '../../users/sync.js'
 import type { SyncPlan } from '../../users/sync-plan.js'
 import type { Verdict } from '../../users/verify.js'
 
-const BY_CLUSTER = 'CloudHSM CLI reports by cluster. A difference may affect only one of its HSMs.'
+/** A target, and the last column of its line. */
+interface TargetLine {
+  readonly target: Target
+  readonly text: string
+}
+
+export const countHsms = (items: readonly { readonly target: Target }[]): number =>
+  items.reduce((sum, { target }) => sum + target.hsms.length, 0)
+
+/** One line for each cluster. Its HSMs follow if they differ, or with `--verbose`. */
+const clusterRows = (lines: readonly TargetLine[], verbose: boolean) =>
+  [...groupBy(lines, ({ target }) => target.clusterId).values()].flatMap((cluster) => {
+    const { region, clusterId } = cluster[0].target
+    const head = [region, clusterId, counted(countHsms(cluster), 'HSM')]
+    const hsms = cluster.flatMap(({ target, text }) => target.hsms.map((hsm) => ({ ...hsm, text })))
+    const groups = [...groupBy(hsms, ({ text }) => text)]
+    const isAlike = groups.length === 1
+    const details = verbose
+      ? hsms.map(({ hsmId, eniIp, text }) => [hsmId, eniIp, isAlike ? '' : text])
+      : groups.map(([text, alike]) => [
+          cutShort(
+            alike.map(({ hsmId }) => hsmId),
+            ', ',
+            1,
+          ),
+          text,
+        ])
+    return [isAlike ? [...head, cluster[0].text] : head, ...(isAlike && !verbose ? [] : columns(details))]
+  })
+
+/** The clusters' lines, including those that have no result. */
+export const renderClusters = <T extends { readonly target: Target }>(
+  { targets, results, problems }: Visited<T>,
+  format: (result: T) => string,
+  verbose: boolean,
+): readonly string[] => {
+  const texts = new Map<TargetId, string>(results.map((result) => [result.target.id, format(result)]))
+  const lines = targets.map((target) => ({ target, text: texts.get(target.id) ?? formatUnchecked(target, problems) }))
+  const unlisted = problems.filter(({ where }) => !targets.some(({ clusterId }) => clusterId === where.clusterId))
+  const unlistedRows = [...groupBy(unlisted, ({ where }) => where.clusterId).values()].map(([{ where }]) => {
+    return [where.region, where.clusterId, '', paint('unknown', 'not checked')]
+  })
+  return columns([...clusterRows(lines, verbose), ...unlistedRows])
+}
+
+const formatUnchecked = ({ hsms }: Target, problems: readonly TargetProblem[]): string => {
+  const silent = problems
+    .flatMap(({ code, where }) => (code === 'HSM_UNREACHABLE' || code === 'HSM_NOT_RESPONDING' ? where.hsmIds : []))
+    .filter((id) => hsms.some(({ hsmId }) => hsmId === id)).length
+  if (silent === hsms.length) return paint('unreachable', "doesn't answer")
+  const some = paint('unreachable', `${silent} ${silent === 1 ? "doesn't" : "don't"} answer`)
+  return `${paint('unknown', 'not checked')}${silent === 0 ? '' : `, ${some}`}`
+}
+
+export const formatUserCount = ({ users }: UserList): string =>
+  counted(new Set(users.map(({ name }) => name)).size, 'user')
 
 /** A row for each user and a column for each cluster. A cell names the HSMs that differ from most of the others. */
-export const renderUsers = (lists: readonly UserList[]): string => {
-  const clusters = groupBy(lists, ({ target }) => target.clusterId)
-  const rows = distinctUsers(lists).map((user) => {
-    const describeOn = ({ users }: UserList) => describe(findName(users, user.name), user)
-    const cells = [...clusters.values()].map((cluster) =>
-      [...groupBy(cluster, describeOn)]
-        .sort(([, one], [, other]) => other.length - one.length)
-        .map(([text, same], index) =>
-          index === 0 ? text : `${text} on ${cutShort(same.map(({ target }) => target.id))}`,
-        )
-        .join('; '),
-    )
-    return [userKey(user), ...cells]
-  })
-  const isByCluster = lists.some(({ target }) => target.hsms.length > 1)
-  return [renderTable(['USER', ...clusters.keys()], rows), ...(isByCluster ? [BY_CLUSTER] : [])].join('\n')
+export const renderUsers = (lists: readonly UserList[], width?: number): string => {
+  const clusters = [...groupBy(lists, ({ target }) => target.clusterId).values()]
+  const regions = clusters.map(([{ target }]) => target.region)
+  const titles = new Set(regions).size === regions.length ? regions : clusters.map(([{ target }]) => target.clusterId)
+  const formatCell = (cluster: readonly UserList[], user: HsmUser) =>
+    [...groupBy(cluster, ({ users }) => formatUser(findName(users, user.name), user))]
+      .sort(([, first], [, second]) => second.length - first.length)
+      .map(([text, alike], index) =>
+        index === 0
+          ? text
+          : `${text} on ${cutShort(
+              alike.map(({ target }) => target.id),
+              ', ',
+              1,
+            )}`,
+      )
+      .join('; ')
+  const rows = distinctUsers(lists).map((user) => [userKey(user), ...clusters.map((lists) => formatCell(lists, user))])
+  return renderTable(['USER', ...titles], rows, width)
 }
 
-const describe = (row: HsmUser | undefined, user: HsmUser): string => {
-  if (row === undefined) return 'missing'
+/** CloudHSM CLI merges a cluster's HSMs into one row, and doesn't show which of them differ. */
+const formatUser = (row: HsmUser | undefined, user: HsmUser): string => {
+  if (row === undefined) return paint('failed', 'missing')
+  const where = (key: string) => (row.inconsistent.includes(key) ? ' on some HSMs' : '')
   const words = [
-    row.userId === null ? 'exists' : `ID ${row.userId}`,
-    adminType(row.type) !== adminType(user.type) && `as ${row.type}`,
-    row.loginFailureCount && counted(row.loginFailureCount, 'failed login'),
-    row.locked && 'locked',
-    row.mfa && 'MFA',
-    row.mofnPubKey && 'quorum key',
-    ...row.inconsistent.map((attribute) => `${attribute} inconsistent`),
+    row.userId !== null && `ID ${row.userId}`,
+    isPartial(row) && paint('failed', 'missing on some HSMs'),
+    (where('role') || adminType(row.type) !== adminType(user.type)) && paint('failed', `another role${where('role')}`),
+    row.loginFailureCount && paint('warning', counted(row.loginFailureCount, 'failed login')),
+    row.locked && paint('failed', `locked${where('locked')}`),
+    row.mfa && `MFA${where('mfa')}`,
+    row.mofnPubKey && `quorum key${where('quorum')}`,
   ]
-  return words.filter(Boolean).join(', ')
+  return words.filter(Boolean).join(', ') || 'exists'
 }
 
-/** A line for each cluster, or several if its HSMs differ. */
-export const renderTargets = (rows: readonly { target: Target; text: string }[]): readonly string[] => {
-  const width = Math.max(...rows.map(({ target }) => target.region.length))
-  return [...groupBy(rows, ({ target }) => target.clusterId).values()].flatMap((cluster) =>
-    [...groupBy(cluster, ({ text }) => text)].map(([text, same]) => {
-      const { region, clusterId } = same[0].target
-      const hsmIds = same.flatMap(({ target }) => target.hsms.map(({ hsmId }) => hsmId))
-      const isAlike = same.length === cluster.length && hsmIds.length > 1
-      return `  ${region.padEnd(width)}  ${clusterId}  ${isAlike ? counted(hsmIds.length, 'HSM') : cutShort(hsmIds)}  ${text}`
-    }),
-  )
+export const renderNoDrift = ({ results, problems }: Visited<UserList>): string => {
+  const hsms = counted(countHsms(results), 'HSM')
+  return problems.length === 0
+    ? `${marks().ok} No differences on ${hsms}`
+    : `No differences on the ${hsms} that answered`
 }
 
-export const renderVerdicts = (verdicts: readonly Verdict[]): readonly string[] =>
-  renderTargets(
-    verdicts.map(({ target, result, reason }) => {
-      const some = target.hsms.length > 1 ? ' on one or more' : ''
-      const texts = {
-        accepted: 'login succeeded',
-        refused: `login failed${some}`,
-        missing: `user is missing${some}`,
-        'not-checked': `not checked: ${reason}`,
-      }
-      return { target, text: texts[result] }
-    }),
-  )
-
-export const renderSyncPlan = ({ user, from, to }: SyncPlan): string => {
-  const rows = to.map(({ target, exists, obstacle }) => ({
-    target,
-    text: obstacle === null ? (exists ? 'overwrite' : 'create') : 'leave unchanged',
-  }))
-  return [`Replicate ${userKey(user)}, with its password, from ${from.id}:`, ...renderTargets(rows)].join('\n')
+export const renderVerdicts = (user: HsmUserRef, visited: Visited<Verdict>, verbose: boolean): readonly string[] => {
+  const verified = countHsms(visited.results.filter(({ result }) => result === 'accepted'))
+  const all = countHsms(visited.targets.map((target) => ({ target })))
+  const isVerified = verified === all && visited.problems.length === 0
+  // The HSMs of a Region that doesn't answer aren't in the total.
+  const some = verified === all ? counted(all, 'HSM') : `${verified} of ${counted(all, 'HSM')}`
+  const headline = isVerified
+    ? `${marks().ok} This password of ${userKey(user)} is verified on ${all > 1 ? 'all ' : ''}${some}`
+    : `${marks().failed} This password of ${userKey(user)} is verified on ${verified > 0 ? `only ${some}` : 'no HSM'}`
+  return [headline, ...renderClusters(visited, formatVerdict, verbose)]
 }
 
-export const renderSyncOutcome = ({ plan, written }: SyncOutcome): string => {
-  const rows = plan.to.map(({ target }) => ({ target, text: written.get(target.id) ?? 'unchanged' }))
-  return [`${userKey(plan.user)}, from ${plan.from.id}:`, ...renderTargets(rows)].join('\n')
+const formatVerdict = ({ target, result, reason }: Verdict): string => {
+  const some = target.hsms.length > 1 ? ' on one or more' : ''
+  return {
+    accepted: paint('new', 'login succeeded'),
+    refused: paint('failed', `login failed${some}`),
+    missing: paint('failed', `user missing${some}`),
+    'not-checked': `${paint('unknown', 'not checked')}: ${reason}`,
+  }[result]
+}
+
+/** @param formatTarget the words for a destination without an obstacle */
+const syncLines = (plan: SyncPlan, formatTarget: (to: SyncPlan['to'][number]) => string, verbose: boolean) => {
+  const to = plan.to.map((to) => ({ ...to, text: to.obstacle === null ? formatTarget(to) : paint('old', 'unchanged') }))
+  return columns(clusterRows([{ target: plan.from, text: 'source' }, ...to], verbose))
+}
+
+export const renderSyncPlan = (plan: SyncPlan, verbose: boolean): readonly string[] => {
+  const hsms = counted(countHsms(plan.to.filter(({ obstacle }) => obstacle === null)), 'HSM')
+  return [
+    `${userKey(plan.user)} will be replicated, with its password, to ${hsms}`,
+    ...syncLines(plan, ({ exists }) => (exists ? paint('warning', 'will be overwritten') : 'will be created'), verbose),
+  ]
+}
+
+export const renderSyncOutcome = ({ plan, written }: SyncOutcome, isDone: boolean, verbose: boolean) => {
+  const hsms = countHsms(plan.to.filter(({ target }) => written.get(target.id) === 'replicated'))
+  const words = {
+    replicated: paint('new', 'replicated'),
+    unknown: paint('unknown', 'result not known'),
+    unchanged: paint('old', 'unchanged'),
+  }
+  return [
+    isDone
+      ? `${marks().ok} ${userKey(plan.user)} was replicated to ${counted(hsms, 'HSM')}`
+      : `${marks().failed} The replication of ${userKey(plan.user)} is incomplete`,
+    ...syncLines(plan, ({ target }) => words[written.get(target.id) ?? 'unchanged'], verbose),
+  ]
 }

@@ -1,6 +1,7 @@
-import { explainObstacles, verifyCommand } from '../../cli/advice/users.js'
+import { formatCommand } from '../../cli/advice/command-line.js'
+import { explainObstacles, familyUsers, verifyStep } from '../../cli/advice/users.js'
 import { BaseCommand } from '../../cli/base-command.js'
-import { renderError } from '../../cli/error-report.js'
+import { renderNext } from '../../cli/error-report.js'
 import { familyArg } from '../../cli/families/family-arg.js'
 import { exitCodes } from '../../cli/help/exit-codes.js'
 import { listedHsms } from '../../cli/inputs/listed-hsms.js'
@@ -16,14 +17,12 @@ import { syncUser } from '../../users/sync.js'
 import { chooseTargets } from '../../users/sync-plan.js'
 
 export default class UsersSync extends BaseCommand {
-  static override summary = 'Replicate one user, with whatever password it has, to other HSMs.'
-  static override description =
-    `Runs user replicate, which only creates missing users, or CMU's syncUser, which also overwrites. It doesn't verify the
-password or update the store. If it stops, run it again.
+  static override summary = 'Replicate one user, with its password, to other HSMs.'
+  static override description = `Runs user replicate (creates missing users) or CMU's syncUser (also overwrites).
+It doesn't verify the password or update the store.
 
-${exitCodes({ 0: 'done', 2: 'usage', 3: 'nothing changed', 4: 'a rotation is open', 5: 'a cluster is in use', 6: 'only partly done' })}`
-  static override usage = ['--source CLUSTER --destination CLUSTER... --user CU:NAME --from HSM|CLUSTER --admin NAME']
-  static override examples = ['<%= config.bin %> <%= command.id %> payments --user CU:app --from cluster-aaaaaaaaaaa']
+${exitCodes({ 0: 'done', 3: 'nothing changed', 4: 'rotation open', 5: 'in use', 6: 'partly done' })}`
+  static override examples = ['lockstep users sync payments --user CU:app --from cluster-aaaaaaaaaaa']
   static override args = familyArg
   static override flags = flagsOf('users sync')
 
@@ -31,9 +30,9 @@ ${exitCodes({ 0: 'done', 2: 'usage', 3: 'nothing changed', 4: 'a rotation is ope
     const { flags } = await this.parse(UsersSync)
     const user = parseUserRef(requireFlag(flags.user, '--user', '--user CU:app_crypto'))
     const from = requireFlag(flags.from, '--from', '--from cluster-aaaaaaaaaaa')
-    const listed = await listedHsms(flags, (text) => this.note(text))
+    const listed = await listedHsms(flags, this.output.note)
     const { origins, destinations } = chooseTargets({ from, to: flags.to }, listed)
-    const users = [this.family?.['user'] ?? userKey(user)].flat().map((text) => userKey(parseUserRef(`${text}`)))
+    const users = (this.family?.['user'] === undefined ? [user] : familyUsers(this.family)).map(userKey)
     const scope = { ...listed, targets: [...origins, ...destinations], users }
     const ports = await openSyncPorts(flags, scope, this.output)
 
@@ -47,10 +46,14 @@ ${exitCodes({ 0: 'done', 2: 'usage', 3: 'nothing changed', 4: 'a rotation is ope
 
     if (written.size > 0) {
       noteWorkDone()
-      this.log(renderSyncOutcome(outcome))
-      this.log(`The password wasn't verified. If you know it, log in with it:\n  ${verifyCommand(context, user)}`)
-    } else if (hasWork) this.log(renderSyncPlan(plan))
-    if (error !== null && !this.jsonEnabled()) this.note(renderError(error))
+      const verify = verifyStep("The password wasn't verified. If you know it, log in with it", user, context)
+      const next = renderNext(error === null ? [verify] : [])
+      this.log([...renderSyncOutcome(outcome, error === null, this.output.verbose), ...next].join('\n'))
+    } else if (hasWork) {
+      this.log(renderSyncPlan(plan, this.output.verbose).join('\n'))
+      this.log(`Nothing changed. To replicate it:\n  ${formatCommand(this.line, 'users sync', { 'dry-run': false })}`)
+    }
+    if (error !== null && !this.jsonEnabled()) this.output.logError(error)
     const to = plan.to.map(({ target, obstacle }) => ({
       ...whereOf(target),
       result: written.get(target.id) ?? (flags['dry-run'] && obstacle === null ? 'planned' : 'unchanged'),

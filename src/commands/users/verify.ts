@@ -1,9 +1,9 @@
-import { adviseOnVerdicts, errorOfTargets } from '../../cli/advice/users.js'
+import { adviseOnVerdicts } from '../../cli/advice/users.js'
 import { BaseCommand } from '../../cli/base-command.js'
-import { renderError, renderNext } from '../../cli/error-report.js'
+import { renderNext } from '../../cli/error-report.js'
 import { familyArg } from '../../cli/families/family-arg.js'
 import { exitCodes } from '../../cli/help/exit-codes.js'
-import { listedHsms } from '../../cli/inputs/listed-hsms.js'
+import { listedHsms, reportProblems } from '../../cli/inputs/listed-hsms.js'
 import { lockChoice } from '../../cli/inputs/lock-choice.js'
 import { rotationState } from '../../cli/inputs/locks.js'
 import { flagsOf } from '../../cli/options/flags.js'
@@ -21,38 +21,34 @@ import { verifyPassword } from '../../users/verify.js'
 
 export default class UsersVerify extends BaseCommand {
   static override summary = 'Log in with a password to see which HSMs accept it.'
-  static override description =
-    `A wrong password costs one failed login on each HSM. Users that have MFA, or are close to being locked, aren't checked.
+  static override description = `A wrong password counts as one failed login on each HSM.
+Skips a user that has MFA or is close to being locked.
 
-${exitCodes({ 0: 'every HSM accepts it', 2: 'usage', 3: "some HSMs didn't answer", 6: "some refuse it, or weren't checked" })}`
-  static override usage = ['--source CLUSTER --destination CLUSTER... --user CU:NAME --password SECRET']
-  static override examples = ['<%= config.bin %> <%= command.id %> payments --user CU:app_crypto --password prompt']
+${exitCodes({ 0: 'all accept it', 3: "some didn't answer", 6: 'not verified everywhere' })}`
+  static override examples = ['lockstep users verify payments --user CU:app_crypto --password prompt']
   static override args = familyArg
   static override flags = flagsOf('users verify')
 
   async run() {
     const { flags } = await this.parse(UsersVerify)
-    const note = (text: string) => this.note(text)
+    const { note, verbose } = this.output
     const user = parseUserRef(requireFlag(flags.user, '--user', '--user CU:app_crypto'))
     const form = parseSecretForm(requireFlag(flags.password, '--password', '--password prompt'), '--password')
-    const { client, targets, problems } = await listedHsms(flags, note)
+    const hsms = await listedHsms(flags, note)
     await checkStateFolder()
-    const { failedLogins, clock } = await rotationState(lockChoice(flags, client.utility, note))
+    const { failedLogins, clock } = await rotationState(lockChoice(flags, hsms.client.utility, note))
     const use = { flag: '--password', what: `password of ${userKey(user)}`, ofUser: true }
     const password = await secretSource().resolve(form, use)
     requireTypable(password, userKey(user))
 
     const gate = new LoginGate(failedLogins, { lockoutLimit: flags['lockout-limit'], now: clock.now })
-    const verdicts = await verifyPassword({ targets, user, password }, { client, gate })
+    const verdicts = await verifyPassword(hsms, { user, password }, gate)
     const { results } = verdicts
-    const next = adviseOnVerdicts(user, results, { line: this.line, family: this.family, utility: client.utility })
-    const error = errorOfTargets([...problems, ...verdicts.problems], this.line)
+    const next = adviseOnVerdicts(user, results, { line: this.line, family: this.family, utility: hsms.client.utility })
     if (results.some(({ result }) => result !== 'accepted')) process.exitCode = EXIT.differences
-    if (error !== null) process.exitCode = EXIT.refused
 
-    if (results.length > 0) this.log([userKey(user), ...renderVerdicts(results), ...renderNext(next)].join('\n'))
-    if (error !== null && !this.jsonEnabled()) this.note(renderError(error))
+    if (results.length > 0) this.log([...renderVerdicts(user, verdicts, verbose), ...renderNext(next)].join('\n'))
     const logins = results.map(({ target, ...verdict }) => ({ ...whereOf(target), ...verdict }))
-    return { user: userKey(user), logins, next, error }
+    return { user: userKey(user), logins, next, error: reportProblems(verdicts.problems, this.output) }
   }
 }

@@ -19,6 +19,7 @@ import {
 const THREE_WAYS = [COMPLETED, SOURCE_ONLY, ROLLED_BACK]
 const IN_EU = '--region eu-west-1'
 const WITH_MFA = { type: 'CU', name: 'app_crypto', password: OLD_PASSWORD, mfaKey: 'generate' }
+const AS_ADMIN = { type: 'CO', name: 'app_crypto', password: OLD_PASSWORD }
 const ADMIN_WITH_MFA = { type: 'CO', name: 'admin', password: ADMIN_PASSWORD, mfaKey: 'generate' }
 
 const keysOf = (dir: string, names: readonly string[]) => names.map((name) => `${name}=${keyOf(dir, name, 'pem')}`)
@@ -170,6 +171,15 @@ export const HSM_SCENES: readonly Scene[] = [
       'approver-key': keysOf(dir, ['app_crypto']),
     })),
     results: [COMPLETED],
+  },
+  {
+    code: 'USER_INCONSISTENT',
+    site: { destination: [{}, { users: [{ type: 'CU', name: 'app_crypto', absent: true }, AS_ADMIN] }] },
+    stage: async (site) => {
+      site.beforePasting(() => site.fleet.fault('replaced', '--hsm', EU_2, '--aws-too'))
+      return site.start()
+    },
+    results: ['0 new new new', '6 new old missing'],
   },
   { code: 'USER_LOGGED_IN', stage: startWith(`logged-in --user ${USER} ${IN_EU}`), results: [COMPLETED, ROLLED_BACK] },
   {

@@ -1,34 +1,11 @@
-import { execFileSync } from 'node:child_process'
 import { expect, test } from '@jest/globals'
 import { ADVICE } from '../../../src/cli/advice/advise.js'
-import { OLD_PASSWORD } from '../../helpers/families.js'
-import { openSite, type Site } from '../../helpers/site.js'
-import { lockstepOnTerminal } from '../../helpers/terminal.js'
-import { NEW_PASSWORD } from '../../helpers/workplace.js'
+import { openSite } from '../../helpers/site.js'
 import { HSM_SCENES } from './hsm-scenes.js'
 import { RUN_SCENES } from './run-scenes.js'
-import type { Scene, Stage } from './scene.js'
+import { paste, type Scene, type Stage } from './scene.js'
 
 const SCENES = [...HSM_SCENES, ...RUN_SCENES]
-
-/** The codes that have no scene, and why. */
-const NOT_STAGED = {
-  USER_INCONSISTENT: 'it takes a role that differs between HSMs, and no command of the simulator can repair that',
-}
-
-/** Runs a printed command as a shell splits it, on a terminal if it will ask. */
-const paste = async (site: Site, command: string) => {
-  const script = `lockstep() { printf '%s\\0' "$@"; }; ${command}`
-  const args = execFileSync('sh', ['-c', script], { encoding: 'utf8' }).split('\0').slice(0, -1)
-  const answers: [RegExp, string][] = []
-  if (/--(current-)?password prompt/.test(command)) answers.push([/password of [^\n]*:/i, OLD_PASSWORD])
-  if (/--new-password (\S+=)?prompt/.test(command))
-    answers.push([/password of [^\n]*:/i, NEW_PASSWORD], [/Once more/, NEW_PASSWORD])
-  if (args[1] === 'start' && !args.includes('--yes')) answers.push([/\(y\/N\)/, 'y'])
-  if (answers.length > 0) return lockstepOnTerminal(args, { env: site.env, cwd: site.folder }, answers)
-  const { exitCode, stdout, stderr } = await site.run(args)
-  return { exitCode, screen: stderr + stdout }
-}
 
 /** Stages the scene on a site of its own, and pastes one of the commands that are printed. */
 const play = async (scene: Scene, index: number): Promise<void> => {
@@ -53,7 +30,7 @@ const play = async (scene: Scene, index: number): Promise<void> => {
 }
 
 test('every code of the advice table has a scene', () => {
-  const codes = new Set([...SCENES.map(({ code }) => code), ...Object.keys(NOT_STAGED)])
+  const codes = new Set(SCENES.map(({ code }) => code))
   expect(codes).toEqual(new Set(Object.keys(ADVICE)))
 })
 

@@ -1,6 +1,10 @@
+import { execFileSync } from 'node:child_process'
 import type { Problem } from '../../../src/rotation/problem.js'
+import { OLD_PASSWORD } from '../../helpers/families.js'
 import type { Ended } from '../../helpers/lockstep.js'
 import { type Site, type SiteOptions, USER } from '../../helpers/site.js'
+import { lockstepOnTerminal } from '../../helpers/terminal.js'
+import { NEW_PASSWORD } from '../../helpers/workplace.js'
 
 /** A site that remembers what is wrong with it. */
 export interface Stage extends Site {
@@ -58,3 +62,18 @@ export const startFamily =
     const passwords = ['--current-password=env:OLD', '--new-password=env:NEW']
     return site.run(['rotate', 'start', 'payments', ...site.storeFlags, ...passwords, '--yes', '--json'])
   }
+
+/** Runs a printed command as a shell splits it, on a terminal if it will ask. */
+export const paste = async (site: Site, command: string) => {
+  const script = `lockstep() { printf '%s\\0' "$@"; }; ${command}`
+  const args = execFileSync('sh', ['-c', script], { encoding: 'utf8' }).split('\0').slice(0, -1)
+  const answers: [RegExp, string][] = []
+  if (/--(current-)?password prompt/.test(command)) answers.push([/password of [^\n]*:/i, OLD_PASSWORD])
+  if (/--new-password (\S+=)?prompt/.test(command))
+    answers.push([/password of [^\n]*:/i, NEW_PASSWORD], [/Once more/, NEW_PASSWORD])
+  if (args[1] === 'start' && !args.includes('--yes')) answers.push([/\(y\/N\)/, 'y'])
+  if (args[1] === 'sync' && !args.includes('--yes')) answers.push([/\(y\/N\)/, 'y'])
+  if (answers.length > 0) return lockstepOnTerminal(args, { env: site.env, cwd: site.folder }, answers)
+  const { exitCode, stdout, stderr } = await site.run(args)
+  return { exitCode, screen: stderr + stdout }
+}
