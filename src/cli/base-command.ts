@@ -90,7 +90,7 @@ export abstract class BaseCommand extends Command {
     if (typeof family !== 'string') return null
     if (!/^[\w-]+$/.test(family)) throw new Errors.CLIError(`Unexpected argument: ${family}`, { exit: EXIT.usage })
     const { familyNamed } = await import('./families/families.js')
-    const { settings } = await familyNamed(family, flags['file'] as string | undefined, this.line.command)
+    const { settings } = await familyNamed({ ...this.line, family }, flags['file'] as string | undefined)
     this.line = { ...this.line, family }
     return settings
   }

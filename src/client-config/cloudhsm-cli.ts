@@ -1,58 +1,33 @@
-import type { ClusterId, EniIp } from '../common/ids.js'
-import { type MergedClusters, type MergedRoster, mergedRoster } from './merged-hsms.js'
+import { type HsmAddresses, hasAddress } from '../clusters/cluster.js'
+import type { ClusterId } from '../common/ids.js'
 
-/** One HSM in the configuration of cloudhsm-cli. Keys beside these are kept as they are. */
-export interface CliServer {
-  /** The address dialled. */
-  readonly hostname: string
-  readonly port: number
-  /** Servers that are not enabled are not dialled. Absent means enabled. */
-  readonly enable?: boolean | undefined
-  readonly [key: string]: unknown
-}
+/** Keys that lockstep doesn't know stay as they are. */
+type WithUnknownKeys<Known> = Readonly<Known & Record<string, unknown>>
 
-/** What cloudhsm-cli needs to know of one cluster. Keys beside these are kept as they are. */
-export interface CliClusterSettings {
-  /** What `--cluster-id` selects; absent where the configure tool was given addresses alone. */
-  readonly cluster_id?: string | undefined
-  /** The certificate that issued those of the cluster. */
-  readonly hsm_ca_file?: string | undefined
-  readonly servers: readonly CliServer[]
-  readonly [key: string]: unknown
-}
+/** A server without `enable` is enabled. */
+type CliServer = WithUnknownKeys<{ hostname: string; port: number; enable?: boolean | undefined }>
 
-/** One cluster in the configuration of cloudhsm-cli. Keys beside these are kept as they are. */
-export interface CliCluster {
-  readonly type: string
-  readonly cluster: CliClusterSettings
-  readonly [key: string]: unknown
-}
+type CliSettings = WithUnknownKeys<{
+  /** Missing if AWS's configure tool was given only addresses. */
+  cluster_id?: string | undefined
+  hsm_ca_file?: string | undefined
+  servers: readonly CliServer[]
+}>
 
-/** Where cloudhsm-cli writes its log. Keys beside these are kept as they are. */
-export interface CliLogging {
-  readonly log_type?: string | undefined
-  readonly log_file?: string | undefined
-  readonly [key: string]: unknown
-}
+type CliCluster = WithUnknownKeys<{ type: string; cluster: CliSettings }>
 
-/** The configuration of cloudhsm-cli (`cloudhsm-cli.cfg`). Keys beside these are kept as they are. */
-export interface CliConfigDocument {
-  readonly clusters: readonly CliCluster[]
-  readonly logging?: CliLogging | undefined
-  readonly [key: string]: unknown
-}
+/** The content of `cloudhsm-cli.cfg`. */
+export type CliConfigDocument = WithUnknownKeys<{
+  clusters: readonly CliCluster[]
+  logging?: WithUnknownKeys<{ log_type?: string | undefined; log_file?: string | undefined }> | undefined
+}>
 
-/** A configuration of cloudhsm-cli for several clusters, and the HSMs in it. */
-export interface MergedCliConfig extends MergedRoster {
-  readonly document: CliConfigDocument
-}
-
-/** The port cloudhsm-cli connects to on every HSM. Source: AWS CloudHSM User Guide, `choose-client-sdk`. */
+/** Source: AWS CloudHSM User Guide, `choose-client-sdk`. */
 export const CLI_PORT = 2223
 
 /**
- * What AWS's own configure tool writes on Linux: `hsm1` for every HSM type, hsm2m.medium too, as people who ran it
- * report. Paths: AWS CloudHSM User Guide, `configure-tool-params5`; AWS publishes no schema.
+ * What AWS's configure tool writes on Linux. Users report `hsm1` as the type of hsm2m.medium clusters too.
+ * Source of the paths: AWS CloudHSM User Guide, `configure-tool-params5`.
  */
 export const CLI_DEFAULTS = {
   type: 'hsm1',
@@ -66,57 +41,70 @@ export const CLI_DEFAULTS = {
 } as const
 
 /**
- * Merges clusters into one configuration of cloudhsm-cli, in the order of `mergedRoster`. Every server is enabled and
- * dialled on port 2223.
- * @param base keeps its keys. A cluster takes its settings from the element with its ID, or else from one without an
- *   ID that lists one of its addresses; a cluster that is not in the base takes the options, the certificate and the
- *   unknown keys of the first element, because clones share their certificate, but not its type.
- * @throws {OperatorError} exit 3: `DUPLICATE_ADDRESS` of `mergedRoster`
+ * One element of `clusters`, with exactly these HSMs, all enabled.
+ * @param base supplies the settings. If it lacks the cluster, its first one does, since clones share a certificate.
  */
-export const mergedCliConfig = (clusters: MergedClusters, base?: CliConfigDocument): MergedCliConfig => {
-  const merged = mergedRoster(clusters)
-  const elements = [clusters.source, ...clusters.destinations].map(({ clusterId }) => {
-    const entries = merged.roster.filter((entry) => entry.clusterId === clusterId)
-    return clusterElement(clusterId, entries, base)
-  })
-  const document =
-    base === undefined ? { clusters: elements, logging: CLI_DEFAULTS.logging } : { ...base, clusters: elements }
-  return { ...merged, document }
-}
-
-type Addresses = readonly { readonly eniIp: EniIp }[]
-
 export const clusterElement = (
   clusterId: ClusterId,
-  entries: Addresses,
+  hsms: readonly HsmAddresses[],
   base: CliConfigDocument | undefined,
 ): CliCluster => {
-  const own = base === undefined ? undefined : elementOf(base, clusterId, entries)
-  const pattern = own ?? base?.clusters[0]
-  const { cluster_id: _, servers, ...settings }: CliClusterSettings = pattern?.cluster ?? { servers: [] }
+  const own = findElement(base?.clusters ?? [], clusterId, hsms)
+  const template = own ?? base?.clusters[0]
+  const { cluster_id: _, servers, ...settings }: CliSettings = template?.cluster ?? { servers: [] }
   return {
-    ...pattern,
+    ...template,
     type: own?.type ?? CLI_DEFAULTS.type,
     cluster: {
       cluster_id: clusterId,
       ...settings,
       hsm_ca_file: settings.hsm_ca_file ?? CLI_DEFAULTS.hsmCaFile,
-      servers: entries.map(({ eniIp }) => serverElement(eniIp, servers)),
+      servers: hsms.map((hsm) => serverElement(hsm, servers)),
     },
   }
 }
 
-const elementOf = (base: CliConfigDocument, clusterId: ClusterId, entries: Addresses): CliCluster | undefined =>
-  base.clusters.find(({ cluster }) => cluster.cluster_id === clusterId) ??
-  base.clusters.find(
-    ({ cluster }) =>
-      cluster.cluster_id === undefined &&
-      cluster.servers.some(({ hostname }) => entries.some(({ eniIp }) => eniIp === hostname)),
-  )
+/**
+ * The client config with the current HSMs of these clusters. Its other clusters stay, because other programs may use them.
+ * @param existing without it, AWS's defaults apply
+ */
+export const updatedCliConfig = (
+  hsmsByCluster: ReadonlyMap<ClusterId, readonly HsmAddresses[]>,
+  existing: CliConfigDocument = { clusters: [], logging: CLI_DEFAULTS.logging },
+): CliConfigDocument => {
+  const clusters = [...existing.clusters]
+  for (const [clusterId, hsms] of hsmsByCluster) {
+    const element = findElement(clusters, clusterId, hsms) ?? clusters.find(isPlaceholder)
+    if (element === undefined) {
+      clusters.push(clusterElement(clusterId, hsms, existing))
+      continue
+    }
+    const old = element.cluster.servers
+    const kept = old.filter(({ hostname }) => hsms.some((hsm) => hasAddress(hsm, hostname)))
+    const added = hsms.filter((hsm) => !old.some(({ hostname }) => hasAddress(hsm, hostname)))
+    const servers = [...kept, ...added.map((hsm) => serverElement(hsm, old))]
+    clusters[clusters.indexOf(element)] = {
+      ...element,
+      cluster: { ...element.cluster, cluster_id: clusterId, servers },
+    }
+  }
+  return { ...existing, clusters }
+}
 
-export const serverElement = (eniIp: EniIp, known: readonly CliServer[]): CliServer => ({
-  ...(known.find(({ hostname }) => hostname === eniIp) ?? known[0]),
-  hostname: eniIp,
+/** An element without an ID belongs to the cluster whose address it lists. */
+const findElement = (elements: readonly CliCluster[], clusterId: ClusterId, hsms: readonly HsmAddresses[]) =>
+  elements.find(({ cluster }) => cluster.cluster_id === clusterId) ??
+  elements
+    .filter(({ cluster }) => cluster.cluster_id === undefined)
+    .find(({ cluster }) => cluster.servers.some(({ hostname }) => hsms.some((hsm) => hasAddress(hsm, hostname))))
+
+/** A new installation has `%%HSM_IP_ADDRESS%%` or the like instead of an address. */
+const isPlaceholder = ({ cluster }: CliCluster): boolean =>
+  cluster.cluster_id === undefined && cluster.servers.every(({ hostname }) => !/^[\w.:-]+$/.test(hostname))
+
+const serverElement = (hsm: HsmAddresses, existing: readonly CliServer[]): CliServer => ({
+  ...(existing.find(({ hostname }) => hasAddress(hsm, hostname)) ?? existing[0]),
+  hostname: hsm.eniIp,
   port: CLI_PORT,
   enable: true,
 })

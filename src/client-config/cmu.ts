@@ -1,35 +1,26 @@
-import { refuseCmu, worksWithCmu } from '../clusters/utility.js'
-import type { RosterEntry } from './merged-hsms.js'
-import { type MergedClusters, type MergedRoster, mergedRoster } from './merged-hsms.js'
+import { type HsmAddresses, hasAddress } from '../clusters/cluster.js'
+import type { ClusterId } from '../common/ids.js'
 
-/** One HSM in the utility's configuration. Keys beside these are kept as they are. */
-export interface ConfigServer {
-  /** The address dialled. */
+interface CmuServer {
   readonly hostname: string
-  /** The label the utility prints. */
+  /** The label that CMU prints. */
   readonly name: string
   readonly [key: string]: unknown
 }
 
-/** The utility's configuration; the place in `servers` is the server ID. Keys beside these are kept as they are. */
-export interface ConfigDocument {
-  readonly servers: readonly ConfigServer[]
+/** The content of `cloudhsm_mgmt_util.cfg`. A server's position is its server ID. Unknown keys stay as they are. */
+export interface CmuConfigDocument {
+  readonly servers: readonly CmuServer[]
   readonly [key: string]: unknown
 }
 
-/** A client config for several clusters, and the position of each HSM in it. */
-export interface MergedConfig extends MergedRoster {
-  readonly document: ConfigDocument
-}
-
-/** The port cloudhsm_mgmt_util connects to on every HSM. Source: as of `AWS_DEFAULTS`. */
 export const CMU_PORT = 2225
 
 /**
- * What AWS's own configure tool writes on Linux, for one server. Paths: AWS CloudHSM User Guide,
- * `cloudhsm_mgmt_util-getting-started`; AWS publishes no schema, the other keys are those of files it wrote.
+ * What AWS's configure tool writes on Linux, for one server. The keys come from files that it wrote.
+ * Source of the paths: AWS CloudHSM User Guide, `cloudhsm_mgmt_util-getting-started`.
  */
-export const AWS_DEFAULTS: ConfigDocument = {
+export const AWS_DEFAULTS: CmuConfigDocument = {
   scard: { certificate: 'cert-sc', enable: 'no', pkey: 'pkey-sc', port: CMU_PORT },
   servers: [
     {
@@ -48,34 +39,29 @@ export const AWS_DEFAULTS: ConfigDocument = {
   ],
 }
 
-/**
- * Merges clusters into one configuration, in the order of `mergedRoster`.
- * @param base its first server is the pattern of every server; its other keys are kept
- * @throws {OperatorError} exit 3: `HSM_TYPE_NOT_SUPPORTED`, and `DUPLICATE_ADDRESS` of `mergedRoster`
- */
-export const mergedConfig = (clusters: MergedClusters, base: ConfigDocument = AWS_DEFAULTS): MergedConfig => {
-  const stranger = [clusters.source, ...clusters.destinations].find((cluster) => !worksWithCmu(cluster))
-  if (stranger !== undefined) {
-    throw refuseCmu(stranger, ['--utility cloudhsm-cli works with every HSM type'])
-  }
-  const merged = mergedRoster(clusters)
-  return { ...merged, document: deriveSessionConfig(base, merged.roster) }
+/** A client config for a session with exactly these HSMs, at the addresses that lockstep knows them by. */
+export const deriveSessionConfig = (base: CmuConfigDocument, hsms: readonly HsmAddresses[]): CmuConfigDocument => ({
+  ...base,
+  servers: hsms.map(
+    (hsm) => base.servers.find(({ hostname }) => hostname === hsm.eniIp) ?? newServer(hsm, base.servers[0]),
+  ),
+})
+
+/** CMU's file names no clusters, so it lists exactly these HSMs. A new HSM gets the settings of its cluster. */
+export const updatedCmuConfig = (
+  hsmsByCluster: ReadonlyMap<ClusterId, readonly HsmAddresses[]>,
+  existing = AWS_DEFAULTS,
+): CmuConfigDocument => {
+  const serverOf = (hsms: readonly HsmAddresses[]) =>
+    existing.servers.find(({ hostname }) => hsms.some((hsm) => hasAddress(hsm, hostname)))
+  const servers = [...hsmsByCluster.values()].flatMap((hsms) =>
+    hsms.map((hsm) => serverOf([hsm]) ?? newServer(hsm, serverOf(hsms) ?? existing.servers[0])),
+  )
+  return { ...existing, servers }
 }
 
-/**
- * The configuration that lists these HSMs alone, in this order; server IDs start from 0 again. An HSM that `document` does
- * not list takes its first server for a pattern.
- */
-export const deriveSessionConfig = (
-  document: ConfigDocument,
-  entries: readonly Pick<RosterEntry, 'eniIp'>[],
-): ConfigDocument => {
-  const listed = new Map(document.servers.map((server) => [server.hostname, server]))
-  const [pattern] = document.servers
-  return {
-    ...document,
-    servers: entries.map(
-      ({ eniIp }) => listed.get(eniIp) ?? { ...(pattern as ConfigServer), hostname: eniIp, name: eniIp },
-    ),
-  }
-}
+const newServer = ({ eniIp }: HsmAddresses, template: CmuServer | undefined): CmuServer => ({
+  ...template,
+  hostname: eniIp,
+  name: eniIp,
+})

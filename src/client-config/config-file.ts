@@ -1,25 +1,22 @@
 import { stat } from 'node:fs/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { createPatch, FILE_HEADERS_ONLY } from 'diff'
-import type { UtilityName } from '../clusters/utility.js'
 import { usageError } from '../common/errors.js'
 import { readText } from '../host/files/decode-text.js'
 import { formatFileError } from '../host/files/file-error.js'
 import { requireOwnKind, writeOut } from '../host/files/out-file.js'
 import { parseDocument } from '../host/files/parse-document.js'
-import { type CliConfigDocument, mergedCliConfig } from './cloudhsm-cli.js'
-import { cliSchema } from './cloudhsm-cli-format.js'
-import { type ConfigDocument, mergedConfig } from './cmu.js'
-import { cmuSchema } from './cmu-format.js'
-import type { MergedClusters } from './merged-hsms.js'
+import type { CliConfigDocument } from './cloudhsm-cli.js'
+import type { CmuConfigDocument } from './cmu.js'
+import { cliSchema, cmuSchema } from './schemas.js'
 
 /** A client config, in the format of its utility. */
 export type UtilityConfig =
-  | { readonly utility: 'cmu'; readonly document: ConfigDocument }
+  | { readonly utility: 'cmu'; readonly document: CmuConfigDocument }
   | { readonly utility: 'cloudhsm-cli'; readonly document: CliConfigDocument }
 
 /** The file that `config generate` writes. */
-export interface ConfigFile {
+interface ConfigFile {
   /** Null if the file is missing or empty. */
   readonly config: UtilityConfig | null
   /** What `write` would change, as a unified diff. Empty if at most the layout differs. */
@@ -27,15 +24,6 @@ export interface ConfigFile {
   /** Replaces the file atomically. Keeps its owner, mode and indentation. */
   write(config: UtilityConfig): Promise<void>
 }
-
-/** A client config that lists only these clusters, with the settings of `base`, or AWS's defaults if it has no document. */
-export const newConfig = (
-  clusters: MergedClusters,
-  base: UtilityConfig | { utility: UtilityName; document?: never },
-): UtilityConfig =>
-  base.utility === 'cmu'
-    ? { utility: 'cmu', document: mergedConfig(clusters, base.document).document }
-    : { utility: 'cloudhsm-cli', document: mergedCliConfig(clusters, base.document).document }
 
 /** @throws {OperatorError} `CONFIG_UNREADABLE`, `CONFIG_MALFORMED` (exit 2) */
 export const readConfig = async (path: string): Promise<UtilityConfig> => parseConfig(path, await textOf(path))
@@ -67,7 +55,7 @@ export const openConfigFile = async (path: string): Promise<ConfigFile> => {
 const textOf = (path: string): Promise<string> =>
   readText(path).catch((error) => {
     throw usageError('CONFIG_UNREADABLE', `the client config ${path} ${formatFileError(error)}`, [
-      'check its path, permissions and encoding',
+      'Check its path, permissions and encoding.',
     ])
   })
 
@@ -75,7 +63,8 @@ const parseConfig = (path: string, text: string): UtilityConfig => {
   const utility = /"clusters"\s*:/.test(text) ? 'cloudhsm-cli' : 'cmu'
   const result = parseDocument(text, utility === 'cmu' ? cmuSchema : cliSchema)
   if ('value' in result) return { utility, document: result.value } as UtilityConfig
-  throw usageError('CONFIG_MALFORMED', `the client config ${path} ${result.fault}`, [
-    'correct the file, or move it away and generate a new one',
+  throw usageError('CONFIG_MALFORMED', `${path} isn't a valid client config`, [
+    `It ${result.fault}.`,
+    'Correct the file, or move it away and generate a new one.',
   ])
 }

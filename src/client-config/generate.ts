@@ -1,113 +1,116 @@
-import { activeHsms, type Cluster, shortAddress, showCluster } from '../clusters/cluster.js'
-import { chooseUtility, type UtilityChoice } from '../clusters/utility.js'
+import {
+  activeHsms,
+  type Cluster,
+  type ClusterRef,
+  type HsmAddresses,
+  requireDistinctAddresses,
+  secondAddress,
+  showCluster,
+} from '../clusters/cluster.js'
+import type { Discovery } from '../clusters/discovery/discovery.js'
+import { findCluster } from '../clusters/discovery/find-cluster.js'
+import { gapsIn } from '../clusters/discovery/region-problems.js'
+import { checkClones, otherClones } from '../clusters/lineage/verdict.js'
+import { chooseUtility, type UtilityChoice, type UtilityName } from '../clusters/utility.js'
 import { refusal } from '../common/errors.js'
-import { type CliCluster, type CliConfigDocument, clusterElement, serverElement } from './cloudhsm-cli.js'
-import type { ConfigDocument } from './cmu.js'
-import { newConfig, type UtilityConfig } from './config-file.js'
-import { mergedRoster, type Roster, type RosterEntry } from './merged-hsms.js'
-
-/** An existing client config with these HSMs. Settings stay, and a new HSM gets those of its cluster. */
-export const updatedConfig = (config: UtilityConfig, hsms: Roster): UtilityConfig =>
-  config.utility === 'cmu'
-    ? { ...config, document: updatedCmuConfig(config.document, hsms) }
-    : { ...config, document: updatedCliConfig(config.document, hsms) }
-
-const isOneOf =
-  (hsms: readonly RosterEntry[]) =>
-  ({ hostname }: { readonly hostname: string }): boolean =>
-    hsms.some(({ eniIp, eniIpV6 }) => [eniIp, eniIpV6].some((address) => address === shortAddress(hostname)))
-
-/** CMU's file names no clusters, so it lists exactly these HSMs. Their position is their server ID. */
-const updatedCmuConfig = (document: ConfigDocument, hsms: Roster): ConfigDocument => ({
-  ...document,
-  servers: hsms.map((hsm) => {
-    const siblings = hsms.filter(({ clusterId }) => clusterId === hsm.clusterId)
-    const template = document.servers.find(isOneOf(siblings)) ?? document.servers[0]
-    return document.servers.find(isOneOf([hsm])) ?? { ...template, hostname: hsm.eniIp, name: hsm.eniIp }
-  }),
-})
-
-/** Other clusters in the file stay as they are, because other programs may use them. */
-const updatedCliConfig = (document: CliConfigDocument, hsms: Roster): CliConfigDocument => {
-  const clusters = [...document.clusters]
-  for (const clusterId of new Set(hsms.map((hsm) => hsm.clusterId))) {
-    const members = hsms.filter((hsm) => hsm.clusterId === clusterId)
-    const unnamed = clusters.filter(({ cluster }) => cluster.cluster_id === undefined)
-    const listed =
-      clusters.find(({ cluster }) => cluster.cluster_id === clusterId) ??
-      unnamed.find(({ cluster }) => cluster.servers.some(isOneOf(members))) ??
-      unnamed.find(isPlaceholder)
-    if (listed === undefined) {
-      clusters.push(clusterElement(clusterId, members, document))
-      continue
-    }
-    const old = listed.cluster.servers
-    const added = members.filter((hsm) => !old.some(isOneOf([hsm]))).map(({ eniIp }) => serverElement(eniIp, old))
-    const servers = [...old.filter(isOneOf(members)), ...added]
-    clusters[clusters.indexOf(listed)] = { ...listed, cluster: { ...listed.cluster, cluster_id: clusterId, servers } }
-  }
-  return { ...document, clusters }
-}
-
-/** A new installation has a placeholder, such as %%HSM_IP_ADDRESS%%, instead of an address. */
-const isPlaceholder = ({ cluster }: CliCluster): boolean =>
-  cluster.servers.every(({ hostname }) => !/^[\w.:-]+$/.test(hostname))
+import { groupBy } from '../common/group-by.js'
+import type { ClusterId } from '../common/ids.js'
+import { counted } from '../common/text.js'
+import { updatedCliConfig } from './cloudhsm-cli.js'
+import { updatedCmuConfig } from './cmu.js'
+import type { UtilityConfig } from './config-file.js'
 
 interface GenerateRequest {
-  /** The client config to update. */
+  /** The source first. */
+  readonly named: readonly ClusterRef[]
   readonly existing: UtilityConfig | null
   readonly utility: UtilityChoice
   readonly skipInactive: boolean
 }
 
+export type GeneratedConfig = ReturnType<typeof generateConfig>
+
 /**
- * The client config that lists every HSM of these clusters.
- * @throws {OperatorError} exit 3: `CONFIG_OF_OTHER_UTILITY`, `HSM_NOT_ACTIVE`, `HSM_TYPE_NOT_SUPPORTED`, `DUPLICATE_ADDRESS`
+ * The merged client config that lists every HSM of the named clones.
+ * @throws {OperatorError} exit 3: `CLUSTER_NOT_ACTIVE`, `HSM_NOT_ACTIVE`, `CONFIG_OF_OTHER_UTILITY`, `DUPLICATE_ADDRESS`,
+ *   and those of `findCluster`, `checkClones` and `chooseUtility`
  */
-export const generateConfig = (all: readonly [Cluster, ...Cluster[]], { existing, ...request }: GenerateRequest) => {
-  all.forEach(requireUsable)
-  const [source, ...destinations] = all
-  const clusters = { source, destinations }
-  // cloudhsm-cli works with every HSM type, so its file never has to change format.
+export const generateConfig = (discovery: Discovery, { named, existing, ...request }: GenerateRequest) => {
+  const clusters = named.map((ref) => findCluster(discovery, ref))
+  checkClones(discovery, clusters, 'refuse')
+  clusters.forEach(requireActive)
+  requireDistinctAddresses(clusters)
+  // CloudHSM CLI works with every HSM type, so its file never has to change format.
   const choice = request.utility === 'auto' && existing?.utility === 'cloudhsm-cli' ? existing.utility : request.utility
-  const { utility, warnings } = chooseUtility(choice, all)
+  const { utility, warnings } = chooseUtility(choice, clusters)
   if (existing !== null && existing.utility !== utility) {
     throw refusal('CONFIG_OF_OTHER_UTILITY', `the file is a client config of ${existing.utility}, not of ${utility}`, [
-      'name another file with --out',
+      { text: 'Write another file', flags: { out: `merged-${utility}.cfg` } },
     ])
   }
-  const { roster, skipped } = mergedRoster(clusters)
-  const inactive = skipped.map((hsm) => `${hsm.hsmId} in ${showCluster(hsm)} ${hsm.reason}`)
-  if (inactive.length > 0 && !request.skipInactive) {
-    throw refusal('HSM_NOT_ACTIVE', inactive.join('; '), [
-      'wait until AWS has replaced or removed it',
-      'or add --skip-inactive: changes made with this file may then miss that HSM',
+  const skipped = clusters.flatMap(inactiveHsms)
+  const inactive = skipped.map(({ hsmId, state, ...cluster }) => {
+    return `${hsmId} (${showCluster(cluster)}) ${state === 'ACTIVE' ? 'has no address yet' : `is ${state}`}.`
+  })
+  if (skipped.length > 0 && !request.skipInactive) {
+    throw refusal('HSM_NOT_ACTIVE', `${counted(skipped.length, 'HSM')} can't be listed in the client config`, [
+      ...inactive,
+      {
+        text: 'Wait for AWS, or accept that changes made with the file may miss an HSM',
+        flags: { 'skip-inactive': true },
+      },
     ])
   }
-  const config = existing === null ? newConfig(clusters, { utility }) : updatedConfig(existing, roster)
-  const notes = [
-    ...inactive.map((text) => `skipped: ${text}`),
-    ...otherClusters(config, roster),
-    ...disabledServers(config),
+
+  // HSMs are sorted by ID, so adding or removing one never reorders the others.
+  const servers = clusters
+    .flatMap((cluster) =>
+      activeHsms(cluster).map((hsm) => ({ ...hsm, clusterId: cluster.clusterId, region: cluster.region })),
+    )
+    .map(({ hsmId, address, clusterId, region, ...hsm }, serverId) => {
+      return { serverId, hsmId, eniIp: address, ...secondAddress(hsm), clusterId, region }
+    })
+  const config = updatedConfig(
+    existing ?? { utility },
+    groupBy(servers, ({ clusterId }) => clusterId),
+  )
+  const allWarnings = [
+    ...gapsIn(discovery).map((gap) => `Can't check for more clones: ${gap}`),
+    ...otherClones(discovery, clusters).map((clone) => `${showCluster(clone)} is also a clone, and isn't included.`),
+    ...warnings,
+    ...inactive.map((text) => `${text} It isn't included.`),
+    ...fileWarnings(config, clusters),
   ]
-  return { config, servers: roster, skipped, warnings: [...warnings, ...notes] }
+  return { config, servers, skipped, warnings: allWarnings }
 }
 
-const requireUsable = (cluster: Cluster): void => {
+const updatedConfig = (
+  base: UtilityConfig | { readonly utility: UtilityName; readonly document?: never },
+  hsms: ReadonlyMap<ClusterId, readonly HsmAddresses[]>,
+): UtilityConfig =>
+  base.utility === 'cmu'
+    ? { utility: 'cmu', document: updatedCmuConfig(hsms, base.document) }
+    : { utility: 'cloudhsm-cli', document: updatedCliConfig(hsms, base.document) }
+
+const requireActive = (cluster: Cluster): void => {
   if (cluster.state === 'ACTIVE' && activeHsms(cluster).length > 0) return
-  const state = cluster.state === 'ACTIVE' ? 'has no ACTIVE HSM' : `is ${cluster.state}, not ACTIVE`
+  const state = cluster.state === 'ACTIVE' ? 'has no ACTIVE HSM' : `is ${cluster.state}`
   throw refusal('CLUSTER_NOT_ACTIVE', `${showCluster(cluster)} ${state}`, [
-    `lockstep clusters list --region ${cluster.region}`,
+    { text: 'See its HSMs', command: `lockstep clusters list --region ${cluster.region} --verbose` },
   ])
 }
 
-const otherClusters = (config: UtilityConfig, hsms: Roster): string[] =>
-  (config.utility === 'cmu' ? [] : config.document.clusters)
-    .map(({ cluster }) => cluster.cluster_id ?? `a cluster at ${cluster.servers[0]?.hostname}`)
-    .filter((name) => !hsms.some(({ clusterId }) => clusterId === name))
-    .map((name) => `the file also lists ${name}, which wasn't checked or changed`)
+const inactiveHsms = (cluster: Cluster) =>
+  cluster.hsms
+    .filter(({ hsmId }) => !activeHsms(cluster).some((active) => active.hsmId === hsmId))
+    .map(({ hsmId, state }) => ({ hsmId, state, clusterId: cluster.clusterId, region: cluster.region }))
 
-const disabledServers = (config: UtilityConfig): string[] =>
-  (config.utility === 'cmu' ? [] : config.document.clusters)
-    .flatMap(({ cluster }) => cluster.servers.filter(({ enable }) => enable === false))
-    .map(({ hostname }) => `${hostname} has "enable": false, so changes made with this file may miss that HSM`)
+const fileWarnings = (config: UtilityConfig, clusters: readonly Cluster[]): string[] =>
+  (config.utility === 'cmu' ? [] : config.document.clusters).flatMap(({ cluster: { cluster_id: id, servers } }) => [
+    ...(clusters.some(({ clusterId }) => clusterId === id)
+      ? []
+      : [`The file also lists ${id ?? `a cluster at ${servers[0]?.hostname}`}, which wasn't checked or changed.`]),
+    ...servers
+      .filter(({ enable }) => enable === false)
+      .map(({ hostname }) => `${hostname} has "enable": false, so changes made with this file may miss that HSM.`),
+  ])

@@ -11,55 +11,41 @@ import {
 } from '../common/ids.js'
 import { counted } from '../common/text.js'
 
-/**
- * An address in the one spelling in which addresses are compared: those of IPv6 have many.
- * @param text what is no address comes back as it is
- */
-export const shortAddress = (text: string): string => {
-  const url = `http://[${text}]`
-  return text.includes(':') && URL.canParse(url) ? new URL(url).hostname.slice(1, -1) : text
-}
-
-/** One HSM of a cluster as `DescribeClusters` reports it. */
+/** An HSM as `DescribeClusters` reports it. */
 export interface Hsm {
   readonly hsmId: HsmId
-  /** Its own type, which differs from that of its cluster during a migration; null where AWS does not say. */
+  /** Differs from the cluster's type during a migration. */
   readonly hsmType: string | null
-  /** IPv4. Both addresses are absent until the service has attached the interface; `addressOf` says which one is dialled. */
+  /** IPv4. Both addresses are null until AWS has attached the network interface. */
   readonly eniIp: EniIp | null
   readonly eniIpV6: EniIp | null
   readonly availabilityZone: string | null
-  /** `ACTIVE` is the only state in which an HSM is used; unknown words pass through. */
+  /** AWS may add states. Only `ACTIVE` HSMs are used. */
   readonly state: string
 }
 
-/** One cluster as `DescribeClusters` reports it, with where and through whom it was seen. */
+/** A cluster as `DescribeClusters` reports it, and the identity that listed it. */
 export interface Cluster {
   readonly clusterId: ClusterId
   readonly region: RegionName
-  /** Profile whose credentials listed it; null for the default provider chain. */
+  /** Null for the default credentials. */
   readonly profile: string | null
-  /** Other profiles that listed the same cluster, where several were asked. */
+  /** Further profiles that listed it. */
   readonly otherProfiles?: readonly (string | null)[]
-  /** Role assumed to see it, where one was. */
   readonly roleArn?: string
   readonly state: string
-  /** `hsm1.medium` (management utility) or `hsm2m.medium` (CloudHSM CLI); open set. */
+  /** `hsm1.medium`, `hsm2m.medium`, or a type that AWS adds. */
   readonly hsmType: string
-  /**
-   * Until when a migration to another HSM type can be rolled back, which brings back the users and passwords of before
-   * it. UTC, ISO 8601; null where there was none. Source: AWS CloudHSM User Guide, `hsm1-to-hsm2-migration`.
-   */
+  /** Until when a migration to another HSM type can be rolled back. UTC, ISO 8601. */
   readonly hsmTypeRollbackExpiration: string | null
-  /** `FIPS` or `NON_FIPS`; null on records from before June 2024. */
+  /** `FIPS` or `NON_FIPS`; null for clusters from before June 2024. */
   readonly mode: string | null
-  /** Bare backup ID; null for a cluster created fresh. */
   readonly sourceBackupId: string | null
-  /** SHA-256 of the parsed cluster certificate (DER), null when absent or unreadable. */
+  /** SHA-256 of the cluster certificate in DER; null if it's missing or unreadable. */
   readonly certificateFingerprint: Sha256 | null
-  /** That certificate itself, as PEM; absent where the fingerprint is null. */
+  /** PEM. */
   readonly certificate?: string
-  /** Ordered by HSM ID. */
+  /** Sorted by ID. */
   readonly hsms: readonly Hsm[]
 }
 
@@ -70,37 +56,30 @@ export interface ClusterRef {
   readonly profile?: string
 }
 
-/** The reference as it is typed. */
-export const showClusterRef = (ref: ClusterRef): string =>
-  `${ref.profile === undefined ? '' : `${ref.profile}:`}${ref.region === undefined ? '' : `${ref.region}/`}${ref.clusterId}`
+export const showClusterRef = ({ clusterId, region, profile }: ClusterRef): string =>
+  `${profile === undefined ? '' : `${profile}:`}${region === undefined ? '' : `${region}/`}${clusterId}`
 
-/** A cluster that is known, as an operator names it: by the profile that lists it, where that is not the default. */
-export const refOf = ({
-  clusterId,
-  region,
-  profile,
-}: {
+interface ClusterLocation {
   readonly clusterId: ClusterId
   readonly region: RegionName | null
   readonly profile: string | null
-}): ClusterRef => ({
+}
+
+export const refOf = ({ clusterId, region, profile }: ClusterLocation): ClusterRef => ({
   clusterId,
-  ...(region === null ? {} : { region }),
-  ...(profile === null ? {} : { profile }),
+  ...(region !== null && { region }),
+  ...(profile !== null && { profile }),
 })
 
-/** A cluster that is known, by where it is found again. */
-export type KnownCluster = Parameters<typeof refOf>[0]
-
 /** Clusters as flags, the source first, for a command that can be pasted. */
-export const clusterFlags = (clusters: readonly KnownCluster[]): string =>
+export const clusterFlags = (clusters: readonly ClusterLocation[]): string =>
   clusters
     .map((cluster, index) => `${index === 0 ? '--source' : '--destination'} ${showClusterRef(refOf(cluster))}`)
     .join(' ')
 
 const CLUSTER_REF = /^(?:(?:([^:/]+):)?([^:/]+)\/)?([^:/]+)$/
 
-/** Reads `cluster-id`, `region/cluster-id` or `profile:region/cluster-id`; null when `text` is none of them. */
+/** Null if the text doesn't name a cluster. */
 export const readClusterRef = (text: string): ClusterRef | null => {
   const [, profile, region, clusterId] = CLUSTER_REF.exec(text) ?? []
   if (clusterId === undefined || !isClusterId(clusterId)) return null
@@ -109,34 +88,48 @@ export const readClusterRef = (text: string): ClusterRef | null => {
   return profile === undefined ? { clusterId, region } : { clusterId, region, profile }
 }
 
-/** Whether `cluster` is the one `ref` names. */
 export const matchesRef = (cluster: Cluster, ref: ClusterRef): boolean =>
   cluster.clusterId === ref.clusterId &&
   (ref.region === undefined || cluster.region === ref.region) &&
   (ref.profile === undefined || cluster.profile === ref.profile || (cluster.otherProfiles ?? []).includes(ref.profile))
 
-/** `region/cluster-id`: how a cluster is written for people. */
 export const showCluster = (cluster: Pick<Cluster, 'clusterId' | 'region'>): string =>
   `${cluster.region}/${cluster.clusterId}`
 
-/** Whether it is deleted, or is about to be: it has no HSM by then, and does not come back. */
+/** A cluster that is being deleted has no HSMs, and can't come back. */
 export const isDeleted = ({ state }: Pick<Cluster, 'state'>): boolean =>
   state === 'DELETED' || state === 'DELETE_IN_PROGRESS'
 
-/** What a utility connects to: the IPv4 address, or that of IPv6 where the HSM has no other; null where it has none yet. */
+/** Sorts the cluster that wasn't created from a backup before its clones. */
+export const originalFirst = (a: Cluster, b: Cluster): number =>
+  Number(a.sourceBackupId !== null) - Number(b.sourceBackupId !== null)
+
+/** The address that a utility connects to. */
 export const addressOf = ({ eniIp, eniIpV6 }: Pick<Hsm, 'eniIp' | 'eniIpV6'>): EniIp | null => eniIp ?? eniIpV6
 
-/** The address of IPv6 beside the one that a utility connects to, where there are two. */
+/** The IPv6 address, if the HSM has two addresses. */
 export const secondAddress = ({ eniIp, eniIpV6 }: Pick<Hsm, 'eniIp' | 'eniIpV6'>): { readonly eniIpV6?: EniIp } =>
   eniIp === null || eniIpV6 === null ? {} : { eniIpV6 }
 
-/** An HSM that can be used. */
+/** IPv6 addresses have many spellings, so they're compared in the shortest. Other text is returned as it is. */
+export const shortAddress = (text: string): string => {
+  const url = `http://[${text}]`
+  return text.includes(':') && URL.canParse(url) ? new URL(url).hostname.slice(1, -1) : text
+}
+
+export interface HsmAddresses {
+  readonly eniIp: EniIp
+  readonly eniIpV6?: EniIp
+}
+
+/** A client config may list an HSM by either of its addresses. */
+export const hasAddress = ({ eniIp, eniIpV6 }: HsmAddresses, hostname: string): boolean =>
+  [eniIp, eniIpV6].some((address) => address === shortAddress(hostname))
+
 export interface ActiveHsm extends Hsm {
-  /** What a utility connects to. */
   readonly address: EniIp
 }
 
-/** The HSMs that can be used now: ACTIVE and with an address. */
 export const activeHsms = (cluster: Cluster): readonly ActiveHsm[] =>
   cluster.hsms.flatMap((hsm) => {
     const address = addressOf(hsm)

@@ -1,115 +1,57 @@
-import { describe, expect, test } from '@jest/globals'
-import { type CliConfigDocument, mergedCliConfig } from '../../src/client-config/cloudhsm-cli.js'
-import { clusterOf, hsmOf, twoClones } from '../helpers/clusters.js'
-import { operatorErrorOf } from '../helpers/errors.js'
+import { expect, test } from '@jest/globals'
+import { clusterElement, updatedCliConfig } from '../../src/client-config/cloudhsm-cli.js'
+import type { ClusterId, EniIp } from '../../src/common/ids.js'
 
-const { a, b } = twoClones()
-const merge = (base?: CliConfigDocument) => mergedCliConfig({ source: b, destinations: [a] }, base)
-const serversOf = (...addresses: string[]) => addresses.map((hostname) => ({ hostname, port: 2223, enable: true }))
+const A = 'cluster-aaaaaaaaaaa' as ClusterId
+const B = 'cluster-bbbbbbbbbbb' as ClusterId
+const hsms = (...addresses: string[]) => addresses.map((address) => ({ eniIp: address as EniIp }))
+const servers = (...addresses: string[]) => addresses.map((hostname) => ({ hostname, port: 2223, enable: true }))
 
-describe('a configuration of cloudhsm-cli', () => {
-  test("without a base it has what AWS's configure tool writes, the source first", () => {
-    const { document, roster } = merge()
-    expect(document).toEqual({
-      clusters: [
-        {
-          type: 'hsm1',
-          cluster: {
-            cluster_id: 'cluster-bbbbbbbbbbb',
-            hsm_ca_file: '/opt/cloudhsm/etc/customerCA.crt',
-            servers: serversOf('10.2.0.2', '10.2.0.3'),
-          },
-        },
-        {
-          type: 'hsm1',
-          cluster: {
-            cluster_id: 'cluster-aaaaaaaaaaa',
-            hsm_ca_file: '/opt/cloudhsm/etc/customerCA.crt',
-            servers: serversOf('10.1.0.2', '10.1.0.3', '10.1.0.4'),
-          },
-        },
-      ],
-      logging: {
-        log_type: 'file',
-        log_file: '/opt/cloudhsm/run/cloudhsm-cli.log',
-        log_level: 'info',
-        log_interval: 'daily',
-      },
-    })
-    expect(roster.map(({ serverId, eniIp }) => `${serverId} ${eniIp}`)).toEqual([
-      '0 10.2.0.2',
-      '1 10.2.0.3',
-      '2 10.1.0.2',
-      '3 10.1.0.3',
-      '4 10.1.0.4',
-    ])
+const settings = { hsm_ca_file: '/srv/a.crt', options: { disable_key_availability_check: true } }
+const ownServers = [
+  { hostname: '10.1.0.9', port: 2223, enable: true, retries: 7 },
+  { hostname: '10.1.0.3', port: 9, enable: false, mine: 1 },
+]
+const base = { clusters: [{ type: 'hsm2m', own: true, cluster: { cluster_id: A, ...settings, servers: ownServers } }] }
+
+test("a new config of CloudHSM CLI has what AWS's configure tool writes", () => {
+  const cluster = { cluster_id: B, hsm_ca_file: '/opt/cloudhsm/etc/customerCA.crt', servers: servers('10.2.0.2') }
+  expect(updatedCliConfig(new Map([[B, hsms('10.2.0.2')]]))).toEqual({
+    clusters: [{ type: 'hsm1', cluster }],
+    logging: {
+      log_type: 'file',
+      log_file: '/opt/cloudhsm/run/cloudhsm-cli.log',
+      log_level: 'info',
+      log_interval: 'daily',
+    },
   })
+})
 
-  test('a base keeps its keys, and each cluster its own', () => {
-    const base = {
-      zeta: 1,
-      clusters: [
-        {
-          type: 'hsm2m',
-          own: true,
-          cluster: {
-            cluster_id: a.clusterId,
-            hsm_ca_file: '/srv/a.crt',
-            options: { disable_key_availability_check: true },
-            servers: [
-              { hostname: '10.1.0.9', port: 2223, enable: true, retries: 7 },
-              { hostname: '10.1.0.3', port: 9, enable: false, mine: 1 },
-            ],
-          },
-        },
-      ],
-    }
-    const { document } = merge(base)
-    expect(document['zeta']).toBe(1)
-    expect(document['logging']).toBeUndefined()
-    expect(document.clusters[1]).toEqual({
-      type: 'hsm2m',
-      own: true,
-      cluster: {
-        cluster_id: a.clusterId,
-        hsm_ca_file: '/srv/a.crt',
-        options: { disable_key_availability_check: true },
-        servers: [
-          { hostname: '10.1.0.2', port: 2223, enable: true, retries: 7 },
-          { hostname: '10.1.0.3', port: 2223, enable: true, mine: 1 },
-          { hostname: '10.1.0.4', port: 2223, enable: true, retries: 7 },
-        ],
-      },
-    })
-    // the other cluster is not in the base: its settings, but not its type
-    expect(document.clusters[0]).toMatchObject({
-      type: 'hsm1',
-      own: true,
-      cluster: {
-        cluster_id: b.clusterId,
-        hsm_ca_file: '/srv/a.crt',
-        options: { disable_key_availability_check: true },
-      },
-    })
+test("a session's cluster keeps its settings, and enables every HSM on the standard port", () => {
+  const expected = [
+    { hostname: '10.1.0.2', port: 2223, enable: true, retries: 7 },
+    { hostname: '10.1.0.3', port: 2223, enable: true, mine: 1 },
+  ]
+  expect(clusterElement(A, hsms('10.1.0.2', '10.1.0.3'), base)).toEqual({
+    type: 'hsm2m',
+    own: true,
+    cluster: { cluster_id: A, ...settings, servers: expected },
   })
+})
 
-  test('an element without an ID is that of the cluster whose address it lists', () => {
-    const nameless = { type: 'hsm1', cluster: { hsm_ca_file: '/srv/a.crt', servers: serversOf('10.1.0.4') } }
-    const other = { type: 'hsm1', cluster: { hsm_ca_file: '/srv/b.crt', servers: serversOf('10.2.0.2') } }
-    const { document } = merge({ clusters: [nameless, other] })
-    expect(document.clusters.map(({ cluster }) => [cluster.cluster_id, cluster.hsm_ca_file])).toEqual([
-      [b.clusterId, '/srv/b.crt'],
-      [a.clusterId, '/srv/a.crt'],
-    ])
+test("a cluster that the config lacks gets the first cluster's settings, but not its type", () => {
+  expect(clusterElement(B, hsms('10.2.0.2'), base)).toMatchObject({
+    type: 'hsm1',
+    own: true,
+    cluster: { cluster_id: B, ...settings },
   })
+})
 
-  test('what it is made from itself gives it again', () => {
-    expect(JSON.stringify(merge(merge().document).document)).toBe(JSON.stringify(merge().document))
+test('an element without an ID belongs to the cluster whose address it lists', () => {
+  const element = (file: string, address: string) => ({
+    type: 'hsm1',
+    cluster: { hsm_ca_file: file, servers: servers(address) },
   })
-
-  test('two HSMs under one address are refused', async () => {
-    const twin = clusterOf('c', 'eu-west-1', [hsmOf('c', 1, { eniIp: a.hsms[1]?.eniIp ?? null })])
-    const error = await operatorErrorOf(() => mergedCliConfig({ source: a, destinations: [twin] }))
-    expect(error.code).toBe('DUPLICATE_ADDRESS')
-  })
+  const clusters = [element('/srv/a.crt', '10.1.0.4'), element('/srv/b.crt', '10.2.0.2')]
+  expect(clusterElement(B, hsms('10.2.0.2'), { clusters }).cluster.hsm_ca_file).toBe('/srv/b.crt')
 })

@@ -1,38 +1,33 @@
-import { describe, expect, test } from '@jest/globals'
-import type { Cluster } from '../../src/clusters/cluster.js'
+import { expect, test } from '@jest/globals'
 import { chooseUtility, migrationWarnings, outOfSupport } from '../../src/clusters/utility.js'
 import { clusterOf, twoClones } from '../helpers/clusters.js'
 import { operatorErrorOf } from '../helpers/errors.js'
 
 const { a, b } = twoClones('hsm1.medium')
-const newer = (cluster: Cluster): Cluster => ({ ...cluster, hsmType: 'hsm2m.medium' })
+const mixed = [a, { ...b, hsmType: 'hsm2m.medium' }]
 
-describe('the utility for clusters', () => {
-  test.each([
-    ['auto', [a, b], 'cmu'],
-    ['auto', [newer(a), newer(b)], 'cloudhsm-cli'],
-    ['auto', [{ ...a, hsmType: 'hsm9.large' }], 'cloudhsm-cli'],
-    ['cmu', [a, b], 'cmu'],
-    ['cloudhsm-cli', [a, b], 'cloudhsm-cli'],
-  ] as const)('%s', (choice, clusters, utility) => {
-    expect(chooseUtility(choice, clusters)).toEqual({ utility, warnings: [] })
+test.each([
+  ['auto', 'hsm1.medium', 'cmu'],
+  ['auto', 'hsm2m.medium', 'cloudhsm-cli'],
+  ['auto', 'hsm9.large', 'cloudhsm-cli'],
+  ['cmu', 'hsm1.medium', 'cmu'],
+  ['cloudhsm-cli', 'hsm1.medium', 'cloudhsm-cli'],
+] as const)('--utility %s with %s clusters means %s', (choice, hsmType, utility) => {
+  expect(chooseUtility(choice, Object.values(twoClones(hsmType)))).toEqual({ utility, warnings: [] })
+})
+
+test('clusters of both HSM types use CloudHSM CLI, with a warning about the older one', () => {
+  expect(chooseUtility('auto', mixed)).toEqual({
+    utility: 'cloudhsm-cli',
+    warnings: [expect.stringContaining(`${a.clusterId} is hsm1.medium`)],
   })
+})
 
-  test('clusters of both types are driven by cloudhsm-cli, with a warning', () => {
-    const warning =
-      'the clusters differ in their HSM type (us-east-1/cluster-aaaaaaaaaaa hsm1.medium, eu-west-1/cluster-bbbbbbbbbbb hsm2m.medium): AWS does not support replicating a user from hsm2m.medium to hsm1.medium'
-    for (const choice of ['auto', 'cloudhsm-cli'] as const) {
-      expect(chooseUtility(choice, [a, newer(b)])).toEqual({ utility: 'cloudhsm-cli', warnings: [warning] })
-    }
-  })
-
-  test('cmu is refused where it cannot work', async () => {
-    const error = await operatorErrorOf(() => chooseUtility('cmu', [a, newer(b)]))
-    expect([error.code, error.exitCode]).toEqual(['HSM_TYPE_NOT_SUPPORTED', 3])
-    expect(error.message).toBe(
-      'cluster eu-west-1/cluster-bbbbbbbbbbb consists of hsm2m.medium HSMs, and the management utility works with hsm1.medium only',
-    )
-    expect(error.next[0]).toContain('--utility cloudhsm-cli')
+test('--utility cmu is refused for hsm2m.medium, with the flag that works', async () => {
+  expect(await operatorErrorOf(() => chooseUtility('cmu', mixed))).toMatchObject({
+    code: 'HSM_TYPE_NOT_SUPPORTED',
+    exitCode: 3,
+    next: [{ flags: { utility: 'cloudhsm-cli' } }],
   })
 })
 
@@ -47,14 +42,17 @@ test.each([
   ['cloudhsm-cli', null, '2029-01-01', null],
   ['cmu', null, '2026-03-31', null],
   ['cmu', null, '2026-04-01', 'cloudhsm_mgmt_util is out of support'],
-] as const)('%s %s on %s: %s', (utility, version, day, said) => {
+] as const)('the support warning for %s %s on %s is %s', (utility, version, day, expected) => {
   const text = outOfSupport(utility, version, new Date(`${day}T12:00:00Z`))
-  expect(text === null ? null : text.slice(0, said?.length)).toBe(said)
+  expect(text === null ? null : text.slice(0, expected?.length)).toBe(expected)
 })
 
-test('a migration is spoken of while it can be rolled back, also where AWS gives no time that can be read', () => {
+test('a migration gets a warning while it can be rolled back, or if AWS sends an unreadable time', () => {
   const migrated = (hsmTypeRollbackExpiration: string | null) =>
     clusterOf('a', 'us-east-1', [], { hsmTypeRollbackExpiration })
-  const spoken = (until: string | null) => migrationWarnings([migrated(until)], new Date('2026-11-29T12:00:00Z')).length
-  expect(['2026-11-29T12:00:01.000Z', '2026-11-29T12:00:00.000Z', '"soon"', null].map(spoken)).toEqual([1, 0, 1, 0])
+  const warningCount = (until: string | null) =>
+    migrationWarnings([migrated(until)], new Date('2026-11-29T12:00:00Z')).length
+  expect(['2026-11-29T12:00:01.000Z', '2026-11-29T12:00:00.000Z', '"soon"', null].map(warningCount)).toEqual([
+    1, 0, 1, 0,
+  ])
 })

@@ -35,14 +35,14 @@ const cliConfig = (servers: object[], more = {}) => ({
   logging: { log_type: 'term' },
 })
 
-test('a new file lists the source first, has mode 0600 and is the only file written', async () => {
+test('config generate writes a file that lists the source first, with mode 0600, and nothing else', async () => {
   const { exitCode, stdout } = await generate([b, a], '--json')
   expect([exitCode, JSON.parse(stdout)]).toMatchObject([0, { utility: 'cloudhsm-cli', changed: true }])
   expect(await addresses()).toEqual(['10.2.0.2', '10.1.0.2', '10.1.0.3'])
   expect([(await stat(out)).mode & 0o777, await readdir(dirname(out))]).toEqual([0o600, ['client.cfg']])
 })
 
-test('--check exits with 6 if the file is missing or out of date, and never writes', async () => {
+test('config generate --check exits with 6 if the file is missing or out of date, and never writes', async () => {
   expect([(await generate([a, b], '--check')).exitCode, await readdir(dirname(out))]).toEqual([6, []])
   await generate([a, b])
   const before = await text()
@@ -51,7 +51,7 @@ test('--check exits with 6 if the file is missing or out of date, and never writ
   expect([exitCode, stdout, await text()]).toEqual([6, expect.stringMatching(/^\+.*10\.1\.0\.4/m), before])
 })
 
-test('an update shows the difference and keeps settings, indentation, owner and mode', async () => {
+test('an update of a client config shows the difference and keeps settings, indentation, owner and mode', async () => {
   const kept = { ...server('10.1.0.3'), port: 9, enable: false }
   await writeFile(out, JSON.stringify(cliConfig([server('10.1.0.2'), kept]), null, '\t'))
   await chmod(out, 0o664)
@@ -76,7 +76,7 @@ test.each([{}, { cluster_id: b.clusterId }])('another cluster in the file stays,
   expect(await addresses()).toEqual(['10.2.0.2', '10.1.0.2', '10.1.0.3'])
 })
 
-test('an update that would list an address twice is refused', async () => {
+test('an update of a client config that would list an address twice is refused', async () => {
   const before = JSON.stringify(cliConfig([server('10.1.0.2')], { cluster_id: b.clusterId }))
   await writeFile(out, before)
   expect([...(await refusal([a])), await text()]).toEqual([2, 'CONFIG_MALFORMED', before])
@@ -99,23 +99,32 @@ test.each([
   ['{"servers": ["web"]}', 2, 'CONFIG_MALFORMED'],
   ['{"clusters": [{"cluster": {"servers": [', 2, 'CONFIG_MALFORMED'],
   ['{"servers": [{"name": "a", "hostname": "a", "port": 2225}]}', 3, 'CONFIG_OF_OTHER_UTILITY'],
-])('a file that contains %s is refused and unchanged', async (content, exitCode, code) => {
+])('config generate refuses and keeps a file that contains %s', async (content, exitCode, code) => {
   await writeFile(out, content)
   expect([...(await refusal([a])), await text()]).toEqual([exitCode, code, content])
 })
 
-test("clusters that aren't clones are refused", async () => {
+test("config generate refuses clusters that aren't clones", async () => {
   expect(await refusal([a, { ...b, certificateFingerprint: 'e'.repeat(64) as never }])).toEqual([3, 'NOT_A_CLONE'])
 })
 
-test("an HSM that isn't ACTIVE is refused without --skip-inactive", async () => {
+test("config generate refuses an HSM that isn't ACTIVE without --skip-inactive", async () => {
   const degraded = { ...a, hsms: [hsmOf('a', 2), hsmOf('a', 3, { state: 'DEGRADED' })] }
   expect(await refusal([degraded])).toEqual([3, 'HSM_NOT_ACTIVE'])
   await generate([degraded], '--skip-inactive')
   expect(await addresses()).toEqual(['10.1.0.2'])
 })
 
-test("--out - prints the client config, and can't be checked", async () => {
+test('config generate refuses HSMs that share an address', async () => {
+  expect(await refusal([a, { ...b, hsms: [hsmOf('a', 2)] }])).toEqual([3, 'DUPLICATE_ADDRESS'])
+})
+
+test('config generate --check ends with the command that updates the file', async () => {
+  const { stdout } = await generate([a], '--check')
+  expect(stdout).toMatch(/\n {2}lockstep config generate --source.cluster-a+ --out.\S+\n$/)
+})
+
+test("config generate --out - prints the client config, and can't be checked", async () => {
   out = '-'
   expect(JSON.parse((await generate([a, b])).stdout).clusters).toHaveLength(2)
   expect((await generate([a, b], '--check', '--json')).exitCode).toBe(2)

@@ -105,3 +105,10 @@ export const reportAfter = (events: readonly RotationEvent[], journalCheck: Stat
     isSimulator: false,
   })
 }
+
+export const march = (day: number, time = '03:15') => `2026-03-${String(day).padStart(2, '0')}T${time}:00.000Z`
+export const recordOn = (day: number, change: Partial<PendingRecord> = {}) =>
+  recordOf({ startedAt: march(day), ...change })
+export const rotated = (day: number, change: Partial<PendingRecord> = {}) =>
+  stateAfter(completed(recordOn(day, change)))
+export const WITHOUT_B = { skipped: [{ clusterId: B.clusterId, hsmId: null, reason: null }] }

@@ -1,10 +1,13 @@
 import type { RotationId } from '../../common/ids.js'
 import { hasSkipped, isCompleted, isOpen, madeNewPassword, rotationsOf, type Sought } from '../../rotation/history.js'
 import type { RotationState } from '../../rotation/state.js'
+import { commandWithFile } from './family-arg.js'
 
-export interface Family extends Omit<Sought, 'rotationId'> {
+interface Family extends Omit<Sought, 'rotationId'> {
   readonly name: string
-  /** How old its passwords may become; null without `every`. */
+  /** Of its families file. */
+  readonly path: string
+  /** How old its passwords may get; null without `every`. */
   readonly everyMs: number | null
 }
 
@@ -20,11 +23,13 @@ export interface ListedFamily extends Omit<Sought, 'rotationId'> {
   readonly next: readonly { readonly text: string; readonly command: string }[]
 }
 
-/** @param rotations of this machine, oldest first */
+/** @param rotations of this host, oldest first */
 export const listFamily = (family: Family, rotations: readonly RotationState[], now: Date): ListedFamily => {
-  const { name, clusterIds, users, everyMs } = family
+  const { name, path, clusterIds, users, everyMs } = family
+  // If the family names no user, the rotation of any user counts.
+  const userFilters = users.length === 0 ? [[]] : users.map((user) => [user])
   const histories = clusterIds.flatMap((clusterId) =>
-    users.map((user) => ({ clusterId, history: rotationsOf(rotations, { clusterIds: [clusterId], users: [user] }) })),
+    userFilters.map((users) => ({ clusterId, history: rotationsOf(rotations, { clusterIds: [clusterId], users }) })),
   )
   const newest = histories.map(({ history }) => history.findLast(madeNewPassword))
   const last = newest.includes(undefined) ? undefined : rotations.find((state) => newest.includes(state))?.record
@@ -37,11 +42,13 @@ export const listFamily = (family: Family, rotations: readonly RotationState[], 
   })
 
   const nextOf = (): ListedFamily['next'] => {
-    const step = (text: string, command: string) => [{ text, command: `lockstep rotate ${command}` }]
-    if (open.length > 0) return step('a rotation is open', `resume ${name}`)
-    if (everyMs !== null && dueAt === null) return step('no rotation on this host', `start ${name}`)
-    if (dueAt !== null && dueAt <= now) return step('the password is too old', `start ${name}`)
-    return needsCatchingUp ? step('HSMs were skipped', `start ${name} --new-password current`) : []
+    const step = (text: string, command: string) => [{ text, command: commandWithFile(`rotate ${command}`, path) }]
+    if (open.length > 0) return step(`${name} has an unfinished rotation. Continue it`, `resume ${name}`)
+    if (everyMs !== null && dueAt === null)
+      return step(`This host hasn't rotated ${name}. Change its password`, `start ${name}`)
+    if (dueAt !== null && dueAt <= now) return step(`${name} is due. Change its password`, `start ${name}`)
+    const catchUp = step(`${name} has skipped HSMs. Catch them up`, `start ${name} --new-password current`)
+    return needsCatchingUp ? catchUp : []
   }
   return {
     name,

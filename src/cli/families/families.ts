@@ -1,95 +1,95 @@
-import { type OperatorError, usageError } from '../../common/errors.js'
+import { dirname, resolve } from 'node:path'
+import { type Advice, usageError } from '../../common/errors.js'
 import { nearest } from '../../common/text.js'
+import { readText } from '../../host/files/decode-text.js'
+import { formatFileError } from '../../host/files/file-error.js'
 import { takeMoreSecretVariables } from '../../host/shell/secret-variables.js'
+import { type CommandLine, formatCommand } from '../advice/command-line.js'
 import { clustersOf } from '../inputs/sought-rotation.js'
 import { withAbsolutePaths } from '../options/absolute-paths.js'
 import type { Settings } from '../options/settings.js'
-import { ALL_OPTIONS } from '../options/table.js'
 import { parseTime } from '../options/values.js'
-import { readFamiliesFile } from './families-file.js'
-import { FAMILIES_FILE } from './family-arg.js'
+import { commandWithFile, FAMILIES_FILE } from './family-arg.js'
 import { familiesSchema } from './family-schema.js'
+import { badFamilies, parseFamiliesFile } from './parse-file.js'
 
-/** One family of the file. */
 export interface Family {
   readonly name: string
-  /** Defaults of the flags, with paths that hold everywhere. */
+  /** Includes the file's defaults. Paths are absolute. */
   readonly settings: Settings
-  /** File, line and column of its source, for errors. */
-  readonly position: string
-  /** How old its passwords may become, in milliseconds; null where nothing is said. */
+  readonly line: number
+  /** How old its passwords may get; null without `every`. */
   readonly everyMs: number | null
 }
 
-/** The families of a file, in its order. */
-export interface Families {
-  readonly path: string
-  readonly families: readonly Family[]
-}
-
 /**
- * Reads the families file.
- * @param file as `--file` or `LOCKSTEP_FILE` names it
+ * Reads `lockstep.yaml`.
+ * @param line limits the check of values to the flags of its command
  * @throws {OperatorError} exit 2: `FAMILIES_MISSING`, `FAMILIES_UNREADABLE`, `BAD_FAMILIES`
  */
-export const readFamilies = async (file: string | undefined, command?: string): Promise<Families> => {
-  const path = file ?? FAMILIES_FILE
-  const keys = [...ALL_OPTIONS.filter(({ key }) => key).map(({ name }) => name), 'every']
-  const { value, folder, whereIs } = await readFamiliesFile(path, await familiesSchema(command), (unknown) =>
-    nearest(unknown.name, unknown.path.length === 0 ? ['version', 'defaults', 'families'] : keys, 1),
-  )
-  // Also those of other families: whatever this file takes a password from is no child's business.
-  takeMoreSecretVariables([value.defaults ?? {}, ...Object.values(value.families)].flatMap(textsIn))
-  const common = value.defaults ?? {}
-  const families = Object.entries(value.families).map(([name, own]): Family => {
-    const { every, ...settings } = { ...common, ...own }
+export const readFamilies = async (path: string, line?: CommandLine): Promise<readonly Family[]> => {
+  const text = await readFile(path, line?.family)
+  const { value, lineOf } = parseFamiliesFile(path, text, await familiesSchema(line?.command))
+  const { defaults = {}, families } = value
+  // Hooks must not see the password variables of other families either.
+  const texts = [defaults, ...Object.values(families)].flatMap((settings) => Object.values(settings).flat())
+  takeMoreSecretVariables(texts.map(String))
+  return Object.entries(families).map(([name, own]) => {
+    const { every, ...settings } = { ...defaults, ...own }
     return {
       name,
-      settings: withAbsolutePaths(settings as Settings, folder),
-      position: whereIs(['families', name, 'source']),
+      settings: withAbsolutePaths(settings as Settings, dirname(resolve(path))),
+      line: lineOf(['families', name]),
       everyMs: every === undefined ? null : parseTime(every, 'every'),
     }
   })
-  return { path, families }
 }
 
-const textsIn = (settings: object): readonly string[] => Object.values(settings).flat().map(String)
+const readFile = (path: string, family?: string | null): Promise<string> =>
+  readText(path).catch((error: NodeJS.ErrnoException) => {
+    const message = `${path} ${formatFileError(error)}`
+    const elsewhere = 'To use another file, add --file FILE or set LOCKSTEP_FILE.'
+    if (error.code !== 'ENOENT') throw usageError('FAMILIES_UNREADABLE', message, [elsewhere])
+    const command = commandWithFile(`families init${family ? ` ${family}` : ''}`, path)
+    throw usageError('FAMILIES_MISSING', path === FAMILIES_FILE ? `${message} in this folder` : message, [
+      elsewhere,
+      { text: 'Or write it from the clusters that AWS lists', command },
+    ])
+  })
 
 /**
- * A cluster belongs to one family of clones; users of it that are rotated apart have a family each and the same clusters.
+ * The family that a command names.
+ * @throws {OperatorError} `UNKNOWN_FAMILY` (exit 2), and those of `readFamilies`
+ */
+export const familyNamed = async (line: CommandLine & { family: string }, path = FAMILIES_FILE): Promise<Family> => {
+  const families = await readFamilies(path, line)
+  const family = families.find(({ name }) => name === line.family)
+  if (family !== undefined) return family
+  const names = families.map(({ name }) => name)
+  const similar = nearest(line.family, names, 1).map(
+    (name): Advice => ({
+      text: `If you meant ${name}`,
+      command: formatCommand({ ...line, family: name }, line.command),
+    }),
+  )
+  const list = { text: 'See their clusters', command: commandWithFile('families list', path) }
+  const next = names.length === 0 ? [] : [`It has ${names.join(', ')}.`, similar[0] ?? list]
+  throw usageError('UNKNOWN_FAMILY', `${path} has no family "${line.family}"`, next)
+}
+
+/**
+ * Two families that share a cluster must have the same clusters. They then differ in their users.
  * @throws {OperatorError} `BAD_FAMILIES` (exit 2)
  */
-export const refuseSharedClusters = ({ families }: Families): void => {
-  const seen = new Map<string, Family>()
-  for (const family of families) {
-    const clusters = clustersOf(family.settings)
-    for (const clusterId of clusters) {
-      const other = seen.get(clusterId) ?? family
-      seen.set(clusterId, other)
-      const others = clustersOf(other.settings)
-      if (clusters.length === others.length && others.every((one) => clusters.includes(one))) continue
-      throw usageError(
-        'BAD_FAMILIES',
-        `${family.position} families.${family.name}: ${clusterId} is also in ${other.name}, which has different clusters`,
-        ['lockstep clusters list   clones belong in one family. To see them'],
-      )
+export const refuseOverlaps = (path: string, families: readonly Family[]): void => {
+  for (const [index, { name, line, settings }] of families.entries()) {
+    const clusters = clustersOf(settings)
+    for (const earlier of families.slice(0, index)) {
+      const others = clustersOf(earlier.settings)
+      const shared = clusters.filter((clusterId) => others.includes(clusterId))
+      if (shared.length === 0 || shared.length === Math.max(clusters.length, others.length)) continue
+      const next = ['Families that share a cluster must both list all of its clones.']
+      throw badFamilies(path, [{ line, message: `${name} shares ${shared[0]} with ${earlier.name}`, next }])
     }
   }
-}
-
-/** @throws {OperatorError} `UNKNOWN_FAMILY` (exit 2), and those of `readFamilies` */
-export const familyNamed = async (name: string, file: string | undefined, command?: string): Promise<Family> => {
-  const { path, families } = await readFamilies(file, command)
-  const family = families.find((one) => one.name === name)
-  if (family !== undefined) return family
-  throw unknownFamily(name, path, families)
-}
-
-const unknownFamily = (name: string, path: string, families: readonly Family[]): OperatorError => {
-  const names = families.map((family) => family.name)
-  const meant = nearest(name, names, 1)
-  return usageError('UNKNOWN_FAMILY', `${path} has no family "${name}"`, [
-    ...meant.map((one) => `did you mean ${one}?`),
-    names.length === 0 ? 'it has none at all' : `families: ${names.join(', ')}`,
-  ])
 }

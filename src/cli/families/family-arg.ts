@@ -1,16 +1,22 @@
 import { Args } from '@oclif/core'
+import { shellWord } from '../../common/text.js'
 
-/** The argument of commands that take a family's name in the place of flags. */
+/** The argument of commands that take a family's name instead of flags. */
 export const familyArg = {
   family: Args.string({
-    description: 'Family in lockstep.yaml; its settings are the defaults of the flags',
+    description: 'Family in lockstep.yaml, which supplies the flags',
     // Otherwise the command would wait for a name on stdin.
     ignoreStdin: true,
   }),
 }
 
-/** Advice wherever a family would say what is missing. */
-export const FAMILY_NAMES = 'lockstep families list   name a family; to see which there are'
+export const FAMILY_NAME = /^[\w-]+$/
+
+export const FAMILY_NAMES = { text: 'Name a family. To see them', command: 'lockstep families list' }
 
 /** The default of `--file`. */
 export const FAMILIES_FILE = 'lockstep.yaml'
+
+/** A command to paste that reads this families file. */
+export const commandWithFile = (command: string, path: string): string =>
+  `lockstep ${command}${path === (process.env['LOCKSTEP_FILE'] || FAMILIES_FILE) ? '' : ` --file ${shellWord(path)}`}`

@@ -3,26 +3,34 @@ import { OperatorError } from '../../common/errors.js'
 import type { NamedOption, Parser } from '../options/option.js'
 import { ALL_OPTIONS, optionsOf } from '../options/table.js'
 import { parseClusterRef, parseTime } from '../options/values.js'
+import { FAMILY_NAME } from './family-arg.js'
 
-const complain = (check: (text: string) => unknown) => (text: string, context: z.RefinementCtx<string>) => {
+/** Turns the error of a flag's parser into an issue that names the key instead of the flag. */
+const refinement = (name: string, parse?: Parser) => (text: string, context: z.RefinementCtx<string>) => {
   try {
-    check(text)
+    if (text !== '') parse?.(text, `--${name}`)
   } catch (error) {
     if (!(error instanceof OperatorError)) throw error
-    context.addIssue({ code: 'custom', message: error.message, params: { next: error.next } })
+    const asKey = (sentence: string) => sentence.replaceAll(`--${name}`, name)
+    const next = error.next.map((step) => {
+      if (typeof step === 'string') return asKey(step)
+      return 'flags' in step ? `${step.text} with "${name}: ${step.flags[name]}".` : step
+    })
+    context.addIssue({ code: 'custom', message: asKey(error.message), params: { next } })
   }
 }
 
-const checked = (check: (text: string) => unknown) =>
-  z.string({ error: 'expected text; a time has its unit, e.g. 10m or 90d' }).min(1).superRefine(complain(check))
+const textSchema = (name: string, parse?: Parser) => z.string().min(1).superRefine(refinement(name, parse))
+
+/** YAML reads a time without a unit as a number. */
+const timeSchema = (name: string, parse?: Parser) =>
+  z.union([z.string(), z.int()]).transform(String).superRefine(refinement(name, parse))
 
 const itemSchema = ({ name, value, choices, range }: NamedOption, parse: Parser | undefined): z.ZodType => {
   if (choices !== undefined) return z.enum(choices)
   if (range !== undefined) return z.int().min(range[0]).max(range[1])
   if (value === undefined) return z.boolean()
-  const check = (text: string) => parse?.(text, `--${name}`)
-  if (value !== 'TIME') return checked(check)
-  return z.union([z.string(), z.int()]).transform(String).superRefine(complain(check))
+  return value === 'TIME' ? timeSchema(name, parse) : textSchema(name, parse)
 }
 
 const schemaWith = (parsers: ReadonlyMap<string, Parser | undefined>) => {
@@ -33,21 +41,14 @@ const schemaWith = (parsers: ReadonlyMap<string, Parser | undefined>) => {
   })
   const settings = {
     ...Object.fromEntries(keys),
-    every: checked((text) => parseTime(text, 'every'))
-      .optional()
-      .describe('How old the passwords may become, e.g. 90d: lockstep families list --due shows what is older.'),
+    every: textSchema('every', parseTime).optional().describe('How old the passwords may get, e.g. 90d'),
   }
-  const family = z.strictObject({
-    ...settings,
-    source: z
-      .string({ error: 'it has no source cluster, e.g. source: us-east-1/cluster-aaaaaaaaaaa' })
-      .superRefine(complain(parseClusterRef))
-      .describe('Cluster that is changed first.'),
-  })
+  const source = textSchema('source', parseClusterRef).describe('Cluster to change first')
+  const family = z.strictObject({ ...settings, source })
   return z.strictObject({
     version: z.literal(1),
     defaults: z.strictObject(settings).optional().describe("Settings of every family that doesn't have its own."),
-    families: z.record(z.string().regex(/^[\w-]+$/), family).describe('Families of cloned clusters by name.'),
+    families: z.record(z.string().regex(FAMILY_NAME), family).describe('Families of cloned clusters by name.'),
   })
 }
 
@@ -59,7 +60,7 @@ export const familiesSchema = async (command?: string) => {
   return schemaWith(parsers)
 }
 
-/** The schema as editors read it. */
+/** For editors. */
 export const jsonSchema = (): object => ({
   title: 'lockstep.yaml',
   ...z.toJSONSchema(schemaWith(new Map()), { io: 'input' }),

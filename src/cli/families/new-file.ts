@@ -1,31 +1,44 @@
 import { lstat } from 'node:fs/promises'
-import { basename, dirname, join } from 'node:path'
+import { dirname, join, resolve } from 'node:path'
 import { stringify } from 'yaml'
-import { type OperatorError, usageError } from '../../common/errors.js'
+import { type Cluster, isDeleted, originalFirst, refOf, showClusterRef } from '../../clusters/cluster.js'
+import type { Discovery } from '../../clusters/discovery/discovery.js'
+import { type Advice, type OperatorError, usageError } from '../../common/errors.js'
 import { formatFileError } from '../../host/files/file-error.js'
 import { probeFolderOf, writeAtomically } from '../../host/files/write-atomically.js'
-import type { FoundFamily } from './describe-found.js'
+import { withAbsolutePaths } from '../options/absolute-paths.js'
+import type { Settings } from '../options/settings.js'
+import { optionNamed } from '../options/table.js'
+import { commandWithFile, FAMILY_NAME } from './family-arg.js'
 import { jsonSchema } from './family-schema.js'
 
-/** What holds for every family, where it is known already. */
-interface Known {
-  readonly user?: readonly string[] | undefined
-  readonly admin?: string | undefined
-  readonly store?: string | undefined
+export interface NewFamily {
+  readonly name: string
+  /** The source first. */
+  readonly clusters: readonly Cluster[]
 }
 
-const SCHEMA = 'lockstep.schema.json'
+const SCHEMA_FILE = 'lockstep.schema.json'
 
-/** @throws {OperatorError} exit 2: `FAMILIES_EXIST`, `OUT_UNWRITABLE` */
-export const requireNewFamilies = async (path: string): Promise<void> => {
-  const isThere = await lstat(path).then(
-    () => true,
-    () => false,
-  )
-  if (isThere) {
-    throw usageError('FAMILIES_EXIST', `${path} is there already, and is not replaced`, [
-      'lockstep families list   says whether it is right',
-      '--file OTHER.yaml   writes another one, to compare',
+/** Later commands need them to find the clusters. `--region` isn't kept, since it would hide clones from a rotation. */
+const AWS_KEYS = ['profile', 'role-arn', 'accounts', 'endpoint-url']
+
+/**
+ * Checks what `families init` can check before it asks AWS.
+ * @throws {OperatorError} exit 2: `BAD_FAMILY_NAME`, `FAMILIES_EXIST`, `OUT_UNWRITABLE`, and those of wrong values
+ */
+export const checkNewFile = async (path: string, name: string, flags: Settings): Promise<void> => {
+  if (!FAMILY_NAME.test(name)) {
+    throw usageError('BAD_FAMILY_NAME', `"${name}" can't name a family`, ['Use letters, digits, - and _.'])
+  }
+  for (const [flag, values] of Object.entries(flags)) {
+    const parse = await optionNamed(flag)?.parser?.()
+    for (const value of [values].flat()) parse?.(String(value), `--${flag}`)
+  }
+  if (await lstat(path).catch(() => null)) {
+    throw usageError('FAMILIES_EXIST', `${path} already exists`, [
+      { text: 'See its families', command: commandWithFile('families list', path) },
+      { text: 'Or write a second file to compare', flags: { file: path.replace(/(\.ya?ml)?$/, '.new.yaml') } },
     ])
   }
   await probeFolderOf(path).catch((error) => {
@@ -33,51 +46,88 @@ export const requireNewFamilies = async (path: string): Promise<void> => {
   })
 }
 
+/** One family for each group of clones, without the clusters that have no HSMs. Several get numbered names. */
+export const familiesIn = ({ clusters, families }: Discovery, name: string): readonly NewFamily[] =>
+  families
+    .map(({ clusterIds }) => clusters.filter((cluster) => clusterIds.includes(cluster.clusterId) && hasHsms(cluster)))
+    .filter((members) => members.length > 0)
+    .sort((a, b) => b.length - a.length)
+    .map((members, index, { length }) => ({
+      name: length === 1 ? name : `${name}-${index + 1}`,
+      clusters: members.sort(originalFirst),
+    }))
+
+export const hasHsms = (cluster: Cluster): boolean => cluster.hsms.length > 0 && !isDeleted(cluster)
+
+/** What to do after `families init`. */
+export const firstSteps = (path: string, family: string, hasUser: boolean) => {
+  const step = (text: string, command: string) => ({ text, command: commandWithFile(`${command} ${family}`, path) })
+  return [
+    ...(hasUser ? [] : [step(`Set "user" in ${path}. To see the HSM users`, 'users list')]),
+    step(`${hasUser ? 'Check' : 'Then check'} this host, your AWS access and every HSM`, 'doctor'),
+  ] satisfies Advice[]
+}
+
 /**
  * Writes the file, and its schema beside it.
  * @returns the path of the schema
  * @throws {OperatorError} `OUT_UNWRITABLE` (exit 2)
  */
-export const writeFamilies = async (path: string, families: readonly FoundFamily[], known: Known): Promise<string> => {
-  const schema = join(dirname(path), SCHEMA)
+export const writeNewFile = async (path: string, families: readonly NewFamily[], flags: Settings): Promise<string> => {
+  const schemaPath = join(dirname(path), SCHEMA_FILE)
+  // Typed paths are relative to the current folder, but those in the file are relative to the file.
+  const settings = resolve(dirname(path)) === resolve() ? flags : withAbsolutePaths(flags, resolve())
   try {
-    await writeAtomically(schema, `${JSON.stringify(jsonSchema(), null, 2)}\n`, { mode: 0o644 })
-    await writeAtomically(path, textOf(families, known), { mode: 0o644, exclusive: true })
+    await writeAtomically(schemaPath, `${JSON.stringify(jsonSchema(), null, 2)}\n`, { mode: 0o644 })
+    await writeAtomically(path, formatFile(path, families, settings), { mode: 0o644, exclusive: true })
   } catch (error) {
     throw unwritable(path, error)
   }
-  return schema
+  return schemaPath
 }
 
 const unwritable = (path: string, error: unknown): OperatorError =>
-  usageError(
-    'OUT_UNWRITABLE',
-    `${basename(path)} cannot be written: the folder ${dirname(path)} ${formatFileError(error)}`,
-    ['--file FILE   in a folder that can be written'],
-  )
+  usageError('OUT_UNWRITABLE', `can't write ${path}`, [
+    `The folder ${resolve(dirname(path))} ${formatFileError(error)}.`,
+    'To use another folder, add --file FILE.',
+  ])
 
-const textOf = (families: readonly FoundFamily[], { user, admin, store }: Known): string => {
-  const line = (key: string, value: unknown, example: string) =>
-    value === undefined ? `  # ${key}: ${example}` : `  ${stringify({ [key]: value }, FLOW).trimEnd()}`
+const formatFile = (path: string, families: readonly NewFamily[], settings: Settings): string => {
+  const { user, admin = 'admin', store } = settings
+  const familyLines = ({ name, clusters }: NewFamily) => {
+    const [source, ...destinations] = clusters.map(refOf).map(showClusterRef)
+    return [
+      `  ${yamlOf(name)}:`,
+      commented(`    source: ${yamlOf(source)}`, 'changed first'),
+      ...(destinations.length === 0 ? [] : [commented('    destination:', 'its clones')]),
+      ...destinations.map((destination) => `      - ${yamlOf(destination)}`),
+      user === undefined
+        ? commented('    # user: [CU:app_crypto]', 'TODO: whose password changes')
+        : commented(`    user: ${yamlOf(user)}`, 'whose password changes'),
+      commented(`    store: ${yamlOf(store ?? `file:${name}.age`)}`, 'keeps the passwords; or secretsmanager:ID'),
+    ]
+  }
   return [
-    `# yaml-language-server: $schema=./${SCHEMA}`,
-    '# Keys are the long names of flags; lockstep families list says what is wrong.',
+    `# yaml-language-server: $schema=./${SCHEMA_FILE}`,
+    "# Keys are the flags of lockstep rotate start. Don't write passwords here.",
     'version: 1',
-    'defaults:',
-    line('user', user, 'CU:app_crypto'),
-    line('admin', admin, 'admin'),
-    '  admin-password: prompt',
-    '  new-password: generate',
-    line('store', store, 'file:/secure/credentials.age'),
-    '  every: 90d',
     'families:',
-    ...families.flatMap(({ name, source, destinations }) => [
-      `  ${name}:`,
-      `    source: ${source}`,
-      ...(destinations.length === 0 ? [] : ['    destination:', ...destinations.map((one) => `      - ${one}`)]),
-    ]),
+    ...families.flatMap(familyLines),
+    commented('defaults:', 'for every family'),
+    commented(`  admin: ${yamlOf(admin)}`, 'HSM admin who makes the change'),
+    commented('  admin-password: prompt', 'or env:NAME, file:PATH, secretsmanager:ID'),
+    '  new-password: generate',
+    commented('  every: 90d', 'when lockstep families list shows it as due'),
+    ...AWS_KEYS.filter((key) => settings[key] !== undefined).map((key) => `  ${key}: ${yamlOf(settings[key])}`),
+    '# Check everything, then change the password:',
+    ...['doctor', 'rotate start'].map((command) => `#   ${commandWithFile(`${command} ${families[0]?.name}`, path)}`),
     '',
   ].join('\n')
 }
 
-const FLOW = { collectionStyle: 'flow' } as const
+const COMMENT_COLUMN = 32
+
+const commented = (line: string, comment: string): string => `${line.padEnd(COMMENT_COLUMN)}  # ${comment}`
+
+const yamlOf = (value: unknown): string =>
+  stringify(value, { collectionStyle: 'flow', flowCollectionPadding: false, blockQuote: false, lineWidth: 0 }).trimEnd()

@@ -326,7 +326,7 @@ export const OPTIONS = {
       ticket: { help: 'Change or incident number, e.g. CHG0042', value: 'TEXT' },
       events: { help: 'Write progress as JSON Lines; - is stdout', value: 'FILE|-' },
       verbose: {
-        commands: [...ON_HSMS, 'rotate status', 'doctor', 'clusters list', 'clusters verify', 'config generate'],
+        commands: [...ON_HSMS, 'rotate status', 'doctor', 'clusters list'],
         help: 'Show all details',
       },
       json: { commands: ALL, help: 'Print JSON' },

@@ -1,4 +1,4 @@
-import { activeHsms, addressOf, type Cluster, isDeleted, showCluster } from '../../clusters/cluster.js'
+import { activeHsms, addressOf, type Cluster, isDeleted, originalFirst, showCluster } from '../../clusters/cluster.js'
 import type { Discovery } from '../../clusters/discovery/discovery.js'
 import { formatProblems, isGap, problemAdvice } from '../../clusters/discovery/region-problems.js'
 import type { CloneEvidence } from '../../clusters/lineage/evidence.js'
@@ -33,9 +33,6 @@ export const renderClusters = (discovery: Discovery, verbose: boolean): string[]
     ...migrationWarnings(discovery.clusters, new Date()),
   ]
 }
-
-export const originalFirst = (a: Cluster, b: Cluster): number =>
-  Number(a.sourceBackupId !== null) - Number(b.sourceBackupId !== null)
 
 /** One line for each cluster. `verbose` adds one for each HSM. */
 export const clusterRows = (clusters: readonly Cluster[], verbose = false): readonly string[] => {

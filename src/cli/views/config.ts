@@ -1,22 +1,41 @@
-import type { Roster } from '../../client-config/merged-hsms.js'
-import { renderTable } from '../../host/terminal/table.js'
+import type { GeneratedConfig } from '../../client-config/generate.js'
+import { groupBy } from '../../common/group-by.js'
+import { counted, shellWord } from '../../common/text.js'
+import { columns, marks } from '../../host/terminal/look.js'
 
-interface ConfigResult {
+interface ConfigResult extends Pick<GeneratedConfig, 'servers'> {
   readonly path: string
-  readonly utility: string
-  readonly servers: Roster
+  readonly utility: GeneratedConfig['config']['utility']
   readonly diff: string
   readonly changed: boolean
 }
 
-export const renderConfigResult = ({ path, utility, servers, diff, changed }: ConfigResult, isNew: boolean): string => {
-  if (diff === '') return `${path} is up to date`
-  const shown = diff.replaceAll('\t', '  ')
-  if (!changed) return isNew ? `${path} is missing or empty` : `${shown}\n${path} is out of date`
+/**
+ * `config generate`. An existing file's difference is printed before it.
+ * @param writeCommand the typed command without `--check`
+ */
+export const renderConfigResult = (result: ConfigResult, isNew: boolean, writeCommand: string): string => {
+  const { path, utility, servers, diff, changed } = result
+  const { ok, failed } = marks()
+  const hsms = counted(servers.length, 'HSM')
+  if (diff === '') return `${ok} ${path} is up to date (${hsms})`
+  if (!changed) {
+    const [state, action] = isNew ? ['missing or empty', 'Write'] : ['out of date', 'Update']
+    return `${failed} ${path} is ${state}\n${action} it:\n  ${writeCommand}`
+  }
   // Only CMU addresses HSMs by server ID.
-  const columns = (row: string[]) => row.slice(utility === 'cmu' ? 0 : 1)
-  const rows = servers.map((hsm) => columns([String(hsm.serverId), hsm.hsmId, hsm.eniIp, hsm.region, hsm.clusterId]))
-  const head = columns(['SERVER', 'HSM', 'ENI IP', 'REGION', 'CLUSTER'])
-  const table = renderTable(head, rows, undefined, ['REGION', 'CLUSTER'])
-  return isNew ? `${table}\nWrote ${path} for ${utility}` : `${shown}\n${table}\nUpdated ${path}`
+  const rows =
+    utility === 'cmu'
+      ? servers.map(({ serverId, region, hsmId, eniIp }) => [`server ${serverId}`, region, hsmId, eniIp])
+      : [...groupBy(servers, ({ clusterId }) => clusterId)].map(([clusterId, members]) => {
+          return [members[0].region, clusterId, members.map(({ eniIp }) => eniIp).join(', ')]
+        })
+  const file = shellWord(path)
+  const use =
+    utility === 'cmu'
+      ? `/opt/cloudhsm/bin/cloudhsm_mgmt_util ${file}`
+      : `/opt/cloudhsm/bin/cloudhsm-cli interactive --config ${file} --cluster-id ${servers[0]?.clusterId}`
+  return [`${ok} ${isNew ? 'Wrote' : 'Updated'} ${path} with ${hsms}`, ...columns(rows), 'Try it:', `  ${use}`].join(
+    '\n',
+  )
 }

@@ -1,16 +1,37 @@
 import { cutShort } from '../../common/text.js'
+import { marks, paint } from '../../host/terminal/look.js'
 import { renderTable } from '../../host/terminal/table.js'
+import { type NextStep, renderNext } from '../error-report.js'
 import type { ListedFamily } from '../families/due.js'
+import type { NewFamily } from '../families/new-file.js'
+import { clusterRows } from './clusters.js'
 
-const dayOf = (at: string | null | undefined): string => at?.slice(0, 10) ?? '-'
+/** `families init`. */
+export const renderNewFile = (
+  path: string,
+  families: readonly NewFamily[],
+  notes: readonly string[],
+  next: readonly NextStep[],
+): string =>
+  [
+    `${marks().ok} Wrote ${path}`,
+    ...families.flatMap(({ name, clusters }) => [paint('heading', `Family ${name}`), ...clusterRows(clusters)]),
+    ...notes,
+    '',
+    ...renderNext(next),
+  ].join('\n')
 
-/** What `families list` prints. */
+/** `families list`. */
 export const renderFamilies = (families: readonly ListedFamily[]): string => {
-  if (families.length === 0) return 'Nothing is due.'
-  const rows = families.map(({ name, clusterIds, users, lastRotation, dueAt }) => {
-    return [name, clusterIds.join(', '), cutShort(users), dayOf(lastRotation?.startedAt), dayOf(dueAt)]
-  })
-  const advice = families.flatMap(({ name, next }) => next.map(({ text, command }) => `${name}: ${text}\n  ${command}`))
-  const table = renderTable(['FAMILY', 'CLUSTERS', 'USERS', 'ROTATED', 'DUE'], rows)
-  return advice.length === 0 ? table : [table, '', ...advice].join('\n')
+  const next = renderNext(families.flatMap((family) => family.next))
+  const ending = next.length === 0 ? ['Nothing is due.'] : next
+  if (families.length === 0) return ending.join('\n')
+  const rows = families.map(({ name, clusterIds, users, lastRotation, dueAt }) => [
+    name,
+    String(clusterIds.length),
+    lastRotation?.startedAt.slice(0, 10) ?? '-',
+    dueAt?.slice(0, 10) ?? '-',
+    cutShort(users) || '-',
+  ])
+  return [renderTable(['FAMILY', 'CLUSTERS', 'ROTATED', 'DUE', 'USERS'], rows), '', ...ending].join('\n')
 }

@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path'
 import * as z from 'zod'
 import { writeAtomically } from '../../host/files/write-atomically.js'
 import type { BackupRecordCache } from '../discovery/ports.js'
-import type { BackupRecord } from './backup.js'
+import { type BackupRecord, backupKey } from './backup.js'
 
 const Stored = z.object({
   backupId: z.string(),
@@ -16,8 +16,8 @@ const Stored = z.object({
 })
 
 /**
- * `backup-records.jsonl` in the state directory: one record a line, written as a whole and renamed into place. Two
- * runs that write at once may lose a record of one of them, which the next run reads from AWS again.
+ * Keeps backup records after AWS has deleted the backups. If two runs write at once, a record may be lost until the
+ * next run reads it from AWS again.
  */
 export class BackupRecordFile implements BackupRecordCache {
   readonly #path: string
@@ -33,9 +33,9 @@ export class BackupRecordFile implements BackupRecordCache {
 
   async add(records: readonly BackupRecord[]): Promise<void> {
     if (records.length === 0) return
-    const before = new Map((await this.load()).map((record) => [keyOf(record), line(record)]))
+    const before = new Map((await this.load()).map((record) => [backupKey(record), formatLine(record)]))
     const after = new Map(before)
-    for (const record of records) after.set(keyOf(record), line(record))
+    for (const record of records) after.set(backupKey(record), formatLine(record))
     if ([...after].every(([key, text]) => before.get(key) === text)) return
     const text = [...after.values()].sort().join('')
     await mkdir(dirname(this.#path), { recursive: true, mode: 0o700 })
@@ -44,11 +44,10 @@ export class BackupRecordFile implements BackupRecordCache {
   }
 }
 
-const keyOf = ({ region, backupId }: BackupRecord): string => `${region}/${backupId}`
+const formatLine = ({ seen: _, ...record }: BackupRecord): string =>
+  `${JSON.stringify(record, Object.keys(Stored.shape))}\n`
 
-const line = ({ seen: _, ...record }: BackupRecord): string => `${JSON.stringify(record, Object.keys(Stored.shape))}\n`
-
-/** A line that was cut short or edited counts as not there. */
+/** Ignores a truncated or edited line. */
 const parseLine = (text: string): BackupRecord[] => {
   try {
     return [{ ...(Stored.parse(JSON.parse(text)) as Omit<BackupRecord, 'seen'>), seen: 'cached' }]

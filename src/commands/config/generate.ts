@@ -1,9 +1,10 @@
+import { formatCommand } from '../../cli/advice/command-line.js'
 import { BaseCommand } from '../../cli/base-command.js'
 import { familyArg } from '../../cli/families/family-arg.js'
-import { exitCodes, paragraph } from '../../cli/help/exit-codes.js'
-import { findClones } from '../../cli/inputs/find-clusters.js'
+import { exitCodes } from '../../cli/help/exit-codes.js'
+import { discover } from '../../cli/inputs/discovery-scope.js'
+import { namedClusters } from '../../cli/inputs/find-clusters.js'
 import { flagsOf } from '../../cli/options/flags.js'
-import { requireFlag } from '../../cli/options/required.js'
 import { renderConfigResult } from '../../cli/views/config.js'
 import { openConfigFile } from '../../client-config/config-file.js'
 import { generateConfig } from '../../client-config/generate.js'
@@ -11,45 +12,40 @@ import { EXIT, usageError } from '../../common/errors.js'
 import { noteWorkDone } from '../../host/terminal/output.js'
 
 export default class ConfigGenerate extends BaseCommand {
-  static override summary = 'Write or update a client config that lists every HSM of cloned clusters.'
-  static override description = `${paragraph(
-    'If FILE exists, lockstep updates its list of HSMs, keeps its settings and shows the difference.',
-    "A file that isn't a client config is never replaced.",
-  )}
+  static override summary = 'Write the merged client config of cloned clusters.'
+  static override description = `If the file exists, updates its HSMs, keeps its settings and shows the difference.
 
-${exitCodes({
-  0: 'written, or already up to date',
-  2: "a flag is wrong, or FILE isn't a client config or can't be written",
-  3: "a cluster is unknown or not a clone, or an HSM isn't ACTIVE; nothing written",
-  6: 'with --check: FILE is missing or out of date',
-})}`
-  static override usage = ['--source CLUSTER --destination CLUSTER... --out FILE']
+${exitCodes({ 0: 'written or up to date', 3: 'nothing written', 6: '--check found differences' })}`
   static override examples = [
-    '<%= config.bin %> <%= command.id %> --source us-east-1/cluster-aaaaaaaaaaa --destination eu-west-1/cluster-bbbbbbbbbbb --out merged.cfg',
-    '<%= config.bin %> <%= command.id %> payments --out /opt/cloudhsm/etc/cloudhsm-cli.cfg --check',
+    'lockstep config generate payments --out merged.cfg',
+    'lockstep config generate payments --out /opt/cloudhsm/etc/cloudhsm-cli.cfg --check',
   ]
   static override args = familyArg
   static override flags = flagsOf('config generate')
 
   async run() {
-    const { args, flags } = await this.parse(ConfigGenerate)
-    const example = `lockstep config generate ${args.family ?? '--source CLUSTER --destination CLUSTER'} --out merged.cfg${flags.check ? ' --check' : ''}`
-    requireFlag(flags.source, '--source', example)
-    const path = requireFlag(flags.out, '--out', example)
-    if (path === '-' && flags.check) throw usageError('USAGE', '--check needs a file', [example])
+    const { flags } = await this.parse(ConfigGenerate)
+    const named = namedClusters(flags)
+    const { out: path, check, utility } = flags
+    const toFile = [{ text: 'Name the file', flags: { out: 'merged.cfg' } }]
+    if (path === undefined) throw usageError('FLAG_MISSING', '--out is missing', toFile)
+    if (path === '-' && check) throw usageError('USAGE', '--check needs a file', toFile)
     const file = path === '-' ? null : await openConfigFile(path)
-    const { clusters, ...discovered } = await findClones(flags, { unverified: 'refuse' })
-    const request = { existing: file?.config ?? null, utility: flags.utility, skipInactive: flags['skip-inactive'] }
-    const { config, ...found } = generateConfig(clusters, request)
-    const warnings = [...discovered.warnings, ...found.warnings]
-    for (const warning of warnings) this.note(`Warning: ${warning}`)
+    const request = { named, existing: file?.config ?? null, utility, skipInactive: flags['skip-inactive'] }
+    const { config, ...found } = generateConfig(await discover(flags, named), request)
+    for (const warning of found.warnings) this.note(`Warning: ${warning}`)
 
     const diff = file?.diff(config) ?? ''
-    const result = { path, ...config, ...found, warnings, diff, changed: diff !== '' && !flags.check }
+    const result = { path, ...config, ...found, diff, changed: diff !== '' && !check }
     if (result.changed) await file?.write(config).then(noteWorkDone)
     else if (diff !== '') process.exitCode = EXIT.differences
-    const text = file === null ? JSON.stringify(config.document, null, 4) : renderConfigResult(result, !file.config)
-    if (!this.jsonEnabled()) this.log(text)
+    if (file === null) {
+      this.logRaw(JSON.stringify(config.document, null, 4))
+      return result
+    }
+    if (file.config !== null && diff !== '') this.logRaw(diff.replaceAll('\t', '  '))
+    const writeCommand = formatCommand(this.line, 'config generate', { check: false })
+    this.log(renderConfigResult(result, file.config === null, writeCommand))
     return result
   }
 }

@@ -1,59 +1,51 @@
+import { Args } from '@oclif/core'
+import { formatCommand } from '../../cli/advice/command-line.js'
 import { BaseCommand } from '../../cli/base-command.js'
-import { describeFound, type FoundFamily } from '../../cli/families/describe-found.js'
 import { FAMILIES_FILE } from '../../cli/families/family-arg.js'
-import { exitCodes, paragraph } from '../../cli/help/exit-codes.js'
+import { exitCodes } from '../../cli/help/exit-codes.js'
 import { discover } from '../../cli/inputs/discovery-scope.js'
 import { flagsOf } from '../../cli/options/flags.js'
-import { isGap } from '../../clusters/discovery/region-problems.js'
+import type { Settings } from '../../cli/options/settings.js'
+import { renderProblems, renderSearched } from '../../cli/views/clusters.js'
+import { renderNewFile } from '../../cli/views/families.js'
+import { isDeleted, showCluster } from '../../clusters/cluster.js'
 import { refusal } from '../../common/errors.js'
 import { noteWorkDone } from '../../host/terminal/output.js'
 
-interface InitDocument {
-  readonly path: string
-  /** What editors complete the file by, beside it. */
-  readonly schema: string
-  readonly families: readonly FoundFamily[]
-}
-
 export default class FamiliesInit extends BaseCommand {
-  static override summary = 'Write a families file from the clusters that AWS reports.'
-  static override description = `${paragraph(
-    'Writes a family for each set of clones that AWS lists, and beside the file a schema for your editor.',
-    'Rename the families as you like, and keep the file in version control. An existing file is never replaced.',
-  )}
+  static override summary = 'Write lockstep.yaml from the clusters that AWS lists.'
+  static override description = `Each group of clones becomes a family. An existing file is never replaced.
 
-${exitCodes({
-  0: 'written',
-  2: 'a flag is wrong, or the file is there already or cannot be written',
-  3: 'AWS could not be asked, or there is no cluster',
-})}`
-  static override examples = [
-    '<%= config.bin %> <%= command.id %>',
-    '<%= config.bin %> <%= command.id %> --user CU:app_crypto --admin admin --store file:credentials.age',
-  ]
+${exitCodes({ 0: 'written', 2: "can't write it", 3: 'no clusters found' })}`
+  static override examples = ['lockstep families init', 'lockstep families init payments --user CU:app_crypto']
+  static override args = {
+    name: Args.string({ description: 'Name of the family; several are numbered', ignoreStdin: true }),
+  }
   static override flags = flagsOf('families init')
 
-  async run(): Promise<InitDocument> {
-    const { flags } = await this.parse(FamiliesInit)
-    const path = flags.file ?? FAMILIES_FILE
-    const { requireNewFamilies, writeFamilies } = await import('../../cli/families/new-file.js')
-    await requireNewFamilies(path)
-    const discovery = await discover(flags)
-    const { renderProblems } = await import('../../cli/views/clusters.js')
-    for (const line of renderProblems(discovery)) this.note(line)
-    if (discovery.problems.some(isGap)) this.note('Not every Region answered: clusters may be missing in the file.')
-    const families = describeFound(discovery)
-    if (families.length === 0) {
-      throw refusal('NO_CLUSTERS', 'AWS reports no cluster that has an HSM', ['lockstep clusters list'])
-    }
-    const schema = await writeFamilies(path, families, flags)
-    noteWorkDone()
-    this.log(
-      [
-        `${path} has ${families.length === 1 ? 'one family' : `${families.length} families`}: ${families.map(({ name }) => name).join(', ')}`,
-        `complete it, then: lockstep doctor ${families[0]?.name}`,
-      ].join('\n'),
+  async run() {
+    const { args, flags } = await this.parse(FamiliesInit)
+    const [path, name, settings] = [flags.file ?? FAMILIES_FILE, args.name ?? 'main', this.typed as Settings]
+    const { checkNewFile, familiesIn, firstSteps, hasHsms, writeNewFile } = await import(
+      '../../cli/families/new-file.js'
     )
-    return { path, schema, families }
+    await checkNewFile(path, name, settings)
+    const discovery = await discover(flags)
+    const families = familiesIn(discovery, name)
+    const [first] = families
+    const searched = renderSearched(discovery)
+    for (const text of renderProblems(discovery)) this.note(text)
+    if (first === undefined) {
+      const list = { text: 'See what AWS lists', command: formatCommand(this.line, 'clusters list') }
+      throw refusal('NO_CLUSTERS', 'found no cluster that has an HSM', [...searched, list])
+    }
+    const schema = await writeNewFile(path, families, settings)
+    noteWorkDone()
+    const empty = discovery.clusters.filter((cluster) => !hasHsms(cluster) && !isDeleted(cluster))
+    const notes = [...empty.map((cluster) => `${showCluster(cluster)} has no HSMs, and isn't included.`), ...searched]
+    const next = firstSteps(path, first.name, flags.user !== undefined)
+    this.log(renderNewFile(path, families, notes, next))
+    const written = families.map(({ name, clusters }) => ({ name, clusters: clusters.map(showCluster) }))
+    return { path, schema, families: written, problems: discovery.problems, next }
   }
 }

@@ -1,6 +1,7 @@
 import { BaseCommand } from '../../cli/base-command.js'
 import { listFamily } from '../../cli/families/due.js'
-import { exitCodes, paragraph } from '../../cli/help/exit-codes.js'
+import { FAMILIES_FILE } from '../../cli/families/family-arg.js'
+import { exitCodes } from '../../cli/help/exit-codes.js'
 import { soughtBy } from '../../cli/inputs/sought-rotation.js'
 import { flagsOf } from '../../cli/options/flags.js'
 import { renderFamilies } from '../../cli/views/families.js'
@@ -10,23 +11,21 @@ import { journalDirectory } from '../../rotation/journal/journal-directory.js'
 
 export default class FamiliesList extends BaseCommand {
   static override summary = 'List the families in lockstep.yaml, and what is due.'
-  static override description = `${paragraph(
-    'Reads only the journals of this host. A family is due if a password is older than its "every",',
-    'if a rotation is open, or if the last one skipped HSMs.',
-  )}
+  static override description = `Checks the file, and compares "every" with the rotations on this host.
 
-${exitCodes({ 0: 'nothing is due', 2: 'lockstep.yaml is missing or wrong', 6: 'something is due' })}`
-  static override examples = ['<%= config.bin %> <%= command.id %>', '<%= config.bin %> <%= command.id %> --due --json']
+${exitCodes({ 0: 'nothing due', 2: 'file missing or wrong', 6: 'something due' })}`
+  static override examples = ['lockstep families list', 'lockstep families list --due --json']
   static override flags = flagsOf('families list')
 
   async run() {
     const { flags } = await this.parse(FamiliesList)
-    const { readFamilies, refuseSharedClusters } = await import('../../cli/families/families.js')
-    const { path, families } = await readFamilies(flags.file)
-    refuseSharedClusters({ path, families })
+    const path = flags.file ?? FAMILIES_FILE
+    const { readFamilies, refuseOverlaps } = await import('../../cli/families/families.js')
+    const families = await readFamilies(path)
+    refuseOverlaps(path, families)
     const rotations = await readRotations(journalDirectory(), (text) => this.note(text))
     const all = families.map(({ name, settings, everyMs }) =>
-      listFamily({ name, everyMs, ...soughtBy(settings) }, rotations, new Date()),
+      listFamily({ name, path, everyMs, ...soughtBy(settings) }, rotations, new Date()),
     )
     const due = all.filter(({ next }) => next.length > 0)
     const shown = flags.due ? due : all

@@ -1,48 +1,48 @@
 import { expect, test } from '@jest/globals'
-import type { DiscoveryProblem } from '../../../src/clusters/discovery/region-problems.js'
-import { problemAdvice } from '../../../src/clusters/discovery/region-problems.js'
+import {
+  type DiscoveryProblem,
+  formatProblems,
+  problemAdvice,
+} from '../../../src/clusters/discovery/region-problems.js'
 
-const silent = (region: string, more: Partial<DiscoveryProblem>): DiscoveryProblem => ({
-  ...{
-    region,
-    profile: null,
-    error: 'so the test wants it',
-    kind: 'failed',
-    operation: 'DescribeClusters',
-    named: true,
-  },
-  ...more,
+const problem = (region: string, change: Partial<DiscoveryProblem>): DiscoveryProblem => ({
+  ...{ region, profile: null, error: 'TEST', kind: 'failed', operation: 'DescribeClusters', named: true },
+  ...change,
 })
-const unknownKeys = 'UnrecognizedClientException: The security token included in the request is invalid.'
+const UNKNOWN_KEYS = 'UnrecognizedClientException: The security token included in the request is invalid.'
+const REGION_STATUS = 'aws account get-region-opt-status --region-name ap-east-1'
 
-test.each([
-  ['a cause that is known', silent('eu-west-1', { advice: ['aws login'] }), ['aws login']],
+test.each<[string, DiscoveryProblem, string[]]>([
+  ['its own advice', problem('eu-west-1', { advice: [{ text: 'Sign in', command: 'aws login' }] }), ['aws login']],
   [
-    'a permission',
-    silent('eu-west-1', { kind: 'denied' }),
-    [expect.stringMatching(/^allow cloudhsm:DescribeClusters/)],
+    'a missing permission',
+    problem('eu-west-1', { kind: 'denied', operation: 'DescribeBackups' }),
+    ['Allow cloudhsm:DescribeBackups in your IAM and service control policies.'],
+  ],
+  ['no opt-in', problem('ap-east-1', { kind: 'not-enabled', profile: 'prod' }), [`${REGION_STATUS} --profile prod`]],
+  ['unknown keys', problem('eu-west-1', { kind: 'denied', error: UNKNOWN_KEYS }), ['aws sts get-caller-identity']],
+  [
+    'unknown keys or no opt-in',
+    problem('ap-east-1', { kind: 'denied', error: UNKNOWN_KEYS }),
+    [REGION_STATUS, 'aws sts get-caller-identity'],
   ],
   [
-    'a Region that the account has not',
-    silent('ap-east-1', { kind: 'not-enabled', profile: 'prod' }),
-    ['aws account enable-region --region-name ap-east-1 --profile prod'],
+    'expired keys',
+    problem('eu-west-1', { kind: 'no-credentials', error: 'ExpiredTokenException: no', profile: 'prod' }),
+    ['Renew the credentials of profile prod.'],
   ],
-  [
-    'keys that are unknown where every account is: no permission mends it',
-    silent('eu-west-1', { kind: 'denied', error: unknownKeys }),
-    [expect.stringMatching(/^aws sts get-caller-identity {3}/)],
-  ],
-  [
-    'keys that are unknown where the account may not be',
-    silent('ap-east-1', { kind: 'denied', error: unknownKeys }),
-    [expect.stringContaining('get-region-opt-status'), expect.stringContaining('get-caller-identity')],
-  ],
-  [
-    'keys that have expired',
-    silent('eu-west-1', { kind: 'no-credentials', error: 'ExpiredTokenException: no', profile: 'prod' }),
-    ['renew the keys of profile "prod", which have expired'],
-  ],
-  ['anything else', silent('eu-west-1', {}), []],
-])('what mends %s', (_, problem, advice) => {
-  expect(problemAdvice([problem, problem])).toEqual(advice)
+  ['an unknown cause', problem('eu-west-1', {}), []],
+])('a Region with %s gets the fitting advice once', (_, failure, expected) => {
+  const advice = problemAdvice([failure, failure])
+  expect(advice.map((step) => (typeof step !== 'string' && 'command' in step ? step.command : step))).toEqual(expected)
+})
+
+test("Regions that failed alike share a line, even if AWS's message names the Region", () => {
+  const denied = (region: string) => problem(region, { kind: 'denied', error: `not in ${region}` })
+  expect(
+    formatProblems([denied('eu-west-1'), problem('sa-east-1', { kind: 'unreachable' }), denied('us-east-2')]),
+  ).toEqual([
+    'eu-west-1, us-east-2 denied cloudhsm:DescribeClusters: not in eu-west-1',
+    "sa-east-1 didn't answer: TEST",
+  ])
 })

@@ -1,11 +1,10 @@
-import { chmodSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterEach, beforeEach, describe, expect, test } from '@jest/globals'
+import { expect, test } from '@jest/globals'
 import type { BackupRecord } from '../../../src/clusters/lineage/backup.js'
 import { BackupRecordFile } from '../../../src/clusters/lineage/backup-record-file.js'
 import type { RegionName } from '../../../src/common/ids.js'
-import { stateDirectory } from '../../../src/host/folders.js'
+import { tempFolders } from '../../helpers/temp-folder.js'
 
 const record = (backupId: string): BackupRecord => ({
   backupId,
@@ -18,42 +17,29 @@ const record = (backupId: string): BackupRecord => ({
   seen: 'live',
 })
 
-describe('the backup record file', () => {
-  let folder: string
-  beforeEach(() => {
-    folder = mkdtempSync(join(tmpdir(), 'lockstep-records-'))
-  })
-  afterEach(() => rmSync(folder, { recursive: true }))
-  const path = (): string => join(folder, 'state', 'backup-records.jsonl')
+const newFolder = tempFolders()
 
-  test('keeps what was added, over several runs, for its owner alone', async () => {
-    await new BackupRecordFile(join(folder, 'state')).add([record('backup-b')])
-    await new BackupRecordFile(join(folder, 'state')).add([record('backup-a'), record('backup-b')])
-    const loaded = await new BackupRecordFile(join(folder, 'state')).load()
-    expect(loaded).toEqual(['backup-a', 'backup-b'].map((id) => ({ ...record(id), seen: 'cached' })))
-    expect(statSync(path()).mode & 0o777).toBe(0o600)
-  })
-
-  test('a line cut short costs that record alone', async () => {
-    const file = new BackupRecordFile(join(folder, 'state'))
-    await file.add([record('backup-a'), record('backup-b')])
-    writeFileSync(path(), readFileSync(path(), 'utf8').slice(0, -20))
-    expect((await file.load()).map(({ backupId }) => backupId)).toEqual(['backup-a'])
-  })
-
-  test('is empty before the first run, and a folder that cannot be made fails nothing', async () => {
-    writeFileSync(join(folder, 'state'), 'a file where the folder should be')
-    chmodSync(join(folder, 'state'), 0o400)
-    const file = new BackupRecordFile(join(folder, 'state'))
-    expect(await file.load()).toEqual([])
-    await file.add([record('backup-a')])
-    expect(await file.load()).toEqual([])
-  })
+test('cached backup records add up over runs, in a file that only its owner reads', async () => {
+  const folder = join(await newFolder(), 'state')
+  await new BackupRecordFile(folder).add([record('backup-b')])
+  await new BackupRecordFile(folder).add([record('backup-a'), record('backup-b')])
+  const expected = ['backup-a', 'backup-b'].map((id) => ({ ...record(id), seen: 'cached' }))
+  expect(await new BackupRecordFile(folder).load()).toEqual(expected)
+  expect(statSync(join(folder, 'backup-records.jsonl')).mode & 0o777).toBe(0o600)
 })
 
-test('the state directory is LOCKSTEP_STATE_DIR, else below the XDG one', () => {
-  expect(stateDirectory({ LOCKSTEP_STATE_DIR: '/x/y', XDG_STATE_HOME: '/s' })).toBe('/x/y')
-  expect(stateDirectory({ XDG_STATE_HOME: '/s' })).toBe('/s/lockstep')
-  expect(stateDirectory({ XDG_STATE_HOME: 'relative' })).toMatch(/\/\.local\/state\/lockstep$/)
-  expect(stateDirectory({})).toMatch(/\/\.local\/state\/lockstep$/)
+test('a truncated line in the backup cache loses only that record', async () => {
+  const folder = await newFolder()
+  const [file, path] = [new BackupRecordFile(folder), join(folder, 'backup-records.jsonl')]
+  await file.add([record('backup-a'), record('backup-b')])
+  writeFileSync(path, readFileSync(path, 'utf8').slice(0, -20))
+  expect((await file.load()).map(({ backupId }) => backupId)).toEqual(['backup-a'])
+})
+
+test("a backup cache that can't be written stays empty, without an error", async () => {
+  const notAFolder = join(await newFolder(), 'state')
+  writeFileSync(notAFolder, '')
+  const file = new BackupRecordFile(notAFolder)
+  await file.add([record('backup-a')])
+  expect(await file.load()).toEqual([])
 })

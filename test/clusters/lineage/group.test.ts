@@ -1,4 +1,4 @@
-import { describe, expect, test } from '@jest/globals'
+import { expect, test } from '@jest/globals'
 import fc from 'fast-check'
 import type { Cluster } from '../../../src/clusters/cluster.js'
 import { groupDiscovery } from '../../../src/clusters/discovery/discovery.js'
@@ -42,59 +42,57 @@ const record: fc.Arbitrary<BackupRecord> = fc.record({
 
 const found = fc.record({
   clusters: fc.tuple(...LETTERS.map(cluster)),
-  backups: fc.uniqueArray(record, { maxLength: 8, selector: ({ region: where, backupId: id }) => `${where}/${id}` }),
+  backups: fc.uniqueArray(record, { maxLength: 8, selector: ({ region, backupId }) => `${region}/${backupId}` }),
 })
 
 const grouped = ({ clusters, backups }: { clusters: readonly Cluster[]; backups: readonly BackupRecord[] }) =>
   groupDiscovery({ clusters, backups, problems: [], asked: [] })
 
-describe('whatever AWS answers', () => {
-  test('every cluster is in one family, and every family has a name of its own', () => {
-    fc.assert(
-      fc.property(found, (answer) => {
-        const { families } = grouped(answer)
-        expect(families.flatMap(({ clusterIds }) => clusterIds).sort()).toEqual(LETTERS.map(idOf))
-        expect(new Set(families.map(({ family }) => family)).size).toBe(families.length)
-      }),
-    )
-  })
+test('every cluster is in one family, and every family has a unique name', () => {
+  fc.assert(
+    fc.property(found, (answer) => {
+      const { families } = grouped(answer)
+      expect(families.flatMap(({ clusterIds }) => clusterIds).sort()).toEqual(LETTERS.map(idOf))
+      expect(new Set(families.map(({ family }) => family)).size).toBe(families.length)
+    }),
+  )
+})
 
-  test('no family holds two members that contradict one another', () => {
-    fc.assert(
-      fc.property(found, (answer) => {
-        for (const { clusterIds } of grouped(answer).families) {
-          const members = answer.clusters.filter(({ clusterId }) => clusterIds.includes(clusterId))
-          for (const a of members) for (const b of members) expect(a === b ? null : contradiction(a, b)).toBeNull()
+test('no family has two clusters that contradict each other', () => {
+  fc.assert(
+    fc.property(found, (answer) => {
+      for (const { clusterIds } of grouped(answer).families) {
+        const members = answer.clusters.filter(({ clusterId }) => clusterIds.includes(clusterId))
+        for (const a of members) for (const b of members) expect(a === b ? null : contradiction(a, b)).toBeNull()
+      }
+    }),
+  )
+})
+
+test("the order of the answers doesn't change the families", () => {
+  fc.assert(
+    fc.property(found, ({ clusters, backups }) => {
+      const reversed = { clusters: [...clusters].reverse(), backups: [...backups].reverse() }
+      expect(grouped(reversed).families).toEqual(grouped({ clusters, backups }).families)
+    }),
+  )
+})
+
+test('two clusters are judged alike in either order, and as clones only inside one family', () => {
+  fc.assert(
+    fc.property(found, (answer) => {
+      const discovery = grouped(answer)
+      for (const a of answer.clusters) {
+        for (const b of answer.clusters) {
+          if (a === b) continue
+          const verdict = judgePair(discovery, a, b)
+          expect(judgePair(discovery, b, a)).toMatchObject({ verdict: verdict.verdict, certainty: verdict.certainty })
+          const together = discovery.families.some(
+            ({ clusterIds }) => clusterIds.includes(a.clusterId) && clusterIds.includes(b.clusterId),
+          )
+          expect(verdict.verdict.endsWith('clone') && verdict.verdict !== 'not-a-clone').toBe(together)
         }
-      }),
-    )
-  })
-
-  test('the order of the answers changes nothing', () => {
-    fc.assert(
-      fc.property(found, ({ clusters, backups }) => {
-        const turned = { clusters: [...clusters].reverse(), backups: [...backups].reverse() }
-        expect(grouped(turned).families).toEqual(grouped({ clusters, backups }).families)
-      }),
-    )
-  })
-
-  test('two clusters are judged alike in either order, and as clones only inside one family', () => {
-    fc.assert(
-      fc.property(found, (answer) => {
-        const discovery = grouped(answer)
-        for (const a of answer.clusters) {
-          for (const b of answer.clusters) {
-            if (a === b) continue
-            const verdict = judgePair(discovery, a, b)
-            expect(judgePair(discovery, b, a)).toMatchObject({ verdict: verdict.verdict, certainty: verdict.certainty })
-            const together = discovery.families.some(
-              ({ clusterIds }) => clusterIds.includes(a.clusterId) && clusterIds.includes(b.clusterId),
-            )
-            expect(verdict.verdict.endsWith('clone') && verdict.verdict !== 'not-a-clone').toBe(together)
-          }
-        }
-      }),
-    )
-  })
+      }
+    }),
+  )
 })

@@ -2,7 +2,7 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, test } from '@jest/globals'
 import { readAccounts } from '../../../src/aws/accounts-file.js'
-import { mergedCliConfig } from '../../../src/client-config/cloudhsm-cli.js'
+import { updatedCliConfig } from '../../../src/client-config/cloudhsm-cli.js'
 import { readConfig } from '../../../src/client-config/config-file.js'
 import { BackupRecordFile } from '../../../src/clusters/lineage/backup-record-file.js'
 import { OperatorError } from '../../../src/common/errors.js'
@@ -27,7 +27,7 @@ const FILES: readonly (readonly [string, () => Promise<Kept>, readonly string[]]
     'client config',
     async () => {
       const path = join(await newFolder(), 'merged.cfg')
-      const { document } = mergedCliConfig({ source: a, destinations: [b] })
+      const document = updatedCliConfig(new Map([[a.clusterId, [{ eniIp: '10.1.0.2' as never }]]]))
       await writeFile(path, JSON.stringify(document))
       return {
         path,

@@ -3,8 +3,8 @@ import { mkdir, stat, symlink, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { describe, expect, test } from '@jest/globals'
-import { mergedCliConfig } from '../../../src/client-config/cloudhsm-cli.js'
-import { mergedConfig } from '../../../src/client-config/cmu.js'
+import { updatedCliConfig } from '../../../src/client-config/cloudhsm-cli.js'
+import { updatedCmuConfig } from '../../../src/client-config/cmu.js'
 import { requireOut } from '../../../src/host/files/out-file.js'
 import { requireReplaceable, type Written } from '../../../src/host/files/replaceable.js'
 import { writeAtomically } from '../../../src/host/files/write-atomically.js'
@@ -14,12 +14,12 @@ import { tempFolders } from '../../helpers/temp-folder.js'
 
 const folder = tempFolders()
 const { a, b } = twoClones('hsm1.medium')
-const clones = { source: a, destinations: [b] }
+const clones = new Map([a, b].map(({ clusterId }) => [clusterId, [{ eniIp: '10.1.0.2' as never }]]))
 
 const store = (path: string) => writeFile(path, 'age-encryption.org/v1\n')
 const text = (content: string) => (path: string) => writeFile(path, content)
-const ofCmu = JSON.stringify(mergedConfig(clones).document)
-const ofCli = JSON.stringify(mergedCliConfig(clones).document)
+const ofCmu = JSON.stringify(updatedCmuConfig(clones))
+const ofCli = JSON.stringify(updatedCliConfig(clones))
 const asUtf16 = (content: string) => (path: string) => writeFile(path, Buffer.from(`\ufeff${content}`, 'utf16le'))
 
 /** What stands there, and what may take its place. */

@@ -1,0 +1,98 @@
+import { readdir, readFile, writeFile } from 'node:fs/promises'
+import { dirname, join, resolve } from 'node:path'
+import { beforeEach, expect, test } from '@jest/globals'
+import { readFamilies } from '../../src/cli/families/families.js'
+import type { Cluster } from '../../src/clusters/cluster.js'
+import type { DiscoveryProblem } from '../../src/clusters/discovery/region-problems.js'
+import type { Sha256 } from '../../src/common/ids.js'
+import { clusterOf, hsmOf, MemoryClusterSource, twoClones } from '../helpers/clusters.js'
+import { run } from '../helpers/run-command.js'
+import { tempFolders } from '../helpers/temp-folder.js'
+
+const newFolder = tempFolders()
+let path: string
+beforeEach(async () => {
+  path = join(await newFolder(), 'lockstep.yaml')
+  process.env['LOCKSTEP_STATE_DIR'] = await newFolder()
+})
+
+const { a, b: original } = twoClones()
+const b = { ...original, sourceBackupId: 'backup-bbbbbbbbbb2' }
+const unrelated = clusterOf('c', 'ap-south-1', [hsmOf('c', 2)], { certificateFingerprint: '0'.repeat(64) as Sha256 })
+
+const init = (clusters: readonly Cluster[], words: string[] = [], problems: DiscoveryProblem[] = []) =>
+  run(['families', 'init', ...words, `--file=${path}`], new MemoryClusterSource(clusters, problems))
+const commandsIn = (text: string) => text.match(/(?<=^#? +lockstep ).*(?= --file)/gm)
+
+test('families init with a name and a user writes all that a rotation needs, and says the next commands', async () => {
+  const { stdout } = await init([a, b], ['payments', '--user=CU:app'])
+  expect((await readFamilies(path)).map(({ name, settings }) => ({ name, ...settings }))).toEqual([
+    {
+      name: 'payments',
+      source: `us-east-1/${a.clusterId}`,
+      destination: [`eu-west-1/${b.clusterId}`],
+      user: ['CU:app'],
+      admin: 'admin',
+      'admin-password': 'prompt',
+      'new-password': 'generate',
+      store: `file:${dirname(path)}/payments.age`,
+    },
+  ])
+  expect(commandsIn(stdout)).toEqual(['doctor payments'])
+  expect(commandsIn(await readFile(path, 'utf8'))).toEqual(['doctor payments', 'rotate start payments'])
+})
+
+test('families init without a user leaves one line to uncomment, and says how to find the user', async () => {
+  expect(commandsIn((await init([a, b])).stdout)).toEqual(['users list main', 'doctor main'])
+  await writeFile(path, (await readFile(path, 'utf8')).replace('# user:', 'user:'))
+  expect(await readFamilies(path)).toMatchObject([{ settings: { user: ['CU:app_crypto'] } }])
+})
+
+test('families init numbers several families, the largest first, each with its own store', async () => {
+  await init([a, b, unrelated], ['hsm'])
+  expect(await readFamilies(path)).toMatchObject([
+    { name: 'hsm-1', settings: { source: `us-east-1/${a.clusterId}`, store: expect.stringMatching(/hsm-1\.age$/) } },
+    { name: 'hsm-2', settings: { store: expect.stringMatching(/hsm-2\.age$/) } },
+  ])
+})
+
+test('families init keeps the role and what a typed path means, but not --region', async () => {
+  const role = 'arn:aws:iam::111122223333:role/Rotation'
+  await init([a], [`--role-arn=${role}`, '--region=us-east-1', '--store=file:here.age'])
+  const [family] = await readFamilies(path)
+  expect(family?.settings).toMatchObject({ 'role-arn': role, store: `file:${resolve('here.age')}` })
+  expect(family?.settings).not.toHaveProperty('region')
+})
+
+test("families init names a clone without HSMs and a Region that didn't answer", async () => {
+  const failure = { kind: 'unreachable', operation: 'DescribeClusters', error: 'timed out', named: false } as const
+  const { stdout, stderr } = await init(
+    [a, { ...b, hsms: [] }],
+    [],
+    [{ region: 'sa-east-1', profile: null, ...failure }],
+  )
+  expect(stdout).toContain(`eu-west-1/${b.clusterId} has no HSMs, and isn't included.`)
+  expect(stderr).toContain("sa-east-1 didn't answer: timed out")
+})
+
+test.each<[string[], Cluster[], number]>([
+  [['my/family'], [a], 2],
+  [['--store=passwords'], [a], 2],
+  [['--user=XX:app'], [a], 2],
+  [['payments'], [], 3],
+])('families init %j writes nothing if the file would be unusable', async (words, clusters, exitCode) => {
+  expect([(await init(clusters, words)).exitCode, await readdir(dirname(path))]).toEqual([exitCode, []])
+})
+
+test("families init doesn't replace a file", async () => {
+  await writeFile(path, 'mine')
+  const { stderr } = await init([a])
+  expect([stderr, await readFile(path, 'utf8')]).toEqual([expect.stringContaining('FAMILIES_EXIST'), 'mine'])
+})
+
+test('families list exits with 6 for a family that was never rotated, and its command names the file', async () => {
+  await init([a, b], ['payments', '--user=CU:app'])
+  const { stdout, exitCode } = await run(['families', 'list', `--file=${path}`])
+  expect([exitCode, commandsIn(stdout)]).toEqual([6, ['rotate start payments']])
+  expect(stdout).toMatch(/^payments +2 +- +- +CU:app$/m)
+})
