@@ -1,99 +1,50 @@
 import { parse } from 'yaml'
 import * as z from 'zod'
-import type { DiscoveryTarget } from '../clusters/discovery/ports.js'
-import type { Advice } from '../common/errors.js'
-import { OperatorError, usageError } from '../common/errors.js'
+import { type OperatorError, usageError } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
 import { readText } from '../host/files/decode-text.js'
-import { formatFileError, UnusableFile } from '../host/files/file-error.js'
+import { formatFileError } from '../host/files/file-error.js'
+import { type Identity, isRoleArn } from './access.js'
+import { parseRegion } from './regions.js'
 
-const EXAMPLE = 'accounts: [{profile: prod, regions: [eu-west-1], roleArn: arn:aws:iam::111122223333:role/NAME}]'
+const FORMAT = 'The format is accounts: [{profile, regions, roleArn, externalId}].'
 
-const Account = z.strictObject({
-  profile: z.string().min(1).optional(),
-  regions: z.array(z.string()).optional(),
-  roleArn: z
-    .string()
-    .regex(/^arn:aws[a-z-]*:iam::\d{12}:role\/\S+$/, 'is not the ARN of a role')
-    .optional(),
-  externalId: z.string().min(2).optional(),
-})
+const Account = z
+  .strictObject({
+    profile: z.string().min(1).exactOptional(),
+    regions: z.array(z.string()).default([]),
+    roleArn: z.string().refine(isRoleArn, 'Expected the ARN of a role').exactOptional(),
+    externalId: z.string().min(2).exactOptional(),
+  })
+  .refine(({ roleArn, externalId }) => roleArn || !externalId, { message: 'It needs a roleArn', path: ['externalId'] })
 
 const AccountsFile = z.strictObject({ accounts: z.array(Account).min(1) })
 
-/**
- * Reads an `--accounts` file.
- * @throws {OperatorError} exit 2: `ACCOUNTS_UNREADABLE`, `BAD_ACCOUNTS` (naming the path in the file and the value)
- */
-export const readAccounts = async (
-  file: string,
-  asRegion: (text: string) => RegionName,
-): Promise<readonly DiscoveryTarget[]> => {
-  const content = readYaml(file, await textOf(file))
-  const { data, error } = AccountsFile.safeParse(content)
-  if (error !== undefined) throw malformed(file, content, error)
-  return data.accounts.map(({ profile, regions, roleArn, externalId }, index) => {
-    if (externalId !== undefined && roleArn === undefined) {
-      throw bad(file, `accounts[${index}].externalId is given without a roleArn`)
-    }
-    return {
-      profile: profile ?? null,
-      regions: (regions ?? []).map((region, place) =>
-        checkRegion(file, `accounts[${index}].regions[${place}]`, region, asRegion),
-      ),
-      ...(roleArn !== undefined && { roleArn }),
-      ...(externalId !== undefined && { externalId }),
-    }
+/** @throws {OperatorError} exit 2: `ACCOUNTS_UNREADABLE`, `BAD_ACCOUNTS`, `BAD_REGION` */
+export const readAccounts = async (file: string): Promise<(Identity & { regions: RegionName[] })[]> => {
+  const text = await readText(file).catch((error) => {
+    throw usageError('ACCOUNTS_UNREADABLE', `the accounts file ${file} ${formatFileError(error)}`, ['Check --accounts.'])
   })
+  const { data, error } = AccountsFile.safeParse(parseYaml(file, text), { reportInput: true })
+  if (error !== undefined) {
+    const [{ path, message, input }] = error.issues as [z.core.$ZodIssue]
+    const value = typeof input === 'object' || input === undefined ? '' : ` ${JSON.stringify(input)}`
+    throw invalid(file, `${z.core.toDotPath(path) || 'content'}${value}`, message)
+  }
+  return data.accounts.map(({ profile = null, regions, ...role }) => ({
+    profile,
+    regions: regions.map((region) => parseRegion(region, file)),
+    ...role,
+  }))
 }
 
-const textOf = (file: string): Promise<string> =>
-  readText(file).catch((error) => {
-    if (error instanceof UnusableFile) throw bad(file, `it ${error.message}`)
-    throw usageError('ACCOUNTS_UNREADABLE', `accounts file ${file} cannot be read: it ${formatFileError(error)}`, [
-      'check the path that --accounts names',
-      `it should look like: ${EXAMPLE}`,
-    ])
-  })
-
-const readYaml = (file: string, text: string): unknown => {
+const parseYaml = (file: string, text: string): unknown => {
   try {
-    return parse(text, { prettyErrors: true })
+    return parse(text)
   } catch (error) {
-    throw bad(file, `it is not YAML: ${(error as Error).message.split('\n')[0]}`)
+    throw invalid(file, 'YAML', (error as Error).message.replace(/:?\n.*/s, ''))
   }
 }
 
-const checkRegion = (
-  file: string,
-  path: string,
-  region: string,
-  asRegion: (text: string) => RegionName,
-): RegionName => {
-  try {
-    return asRegion(region)
-  } catch (error) {
-    if (!(error instanceof OperatorError)) throw error
-    throw bad(file, `${path}: ${error.message}`, error.next)
-  }
-}
-
-const malformed = (file: string, content: unknown, error: z.ZodError): OperatorError => {
-  const [first] = error.issues
-  if (first === undefined) return bad(file, 'it is malformed')
-  const value = first.path.reduce<unknown>(
-    (at, key) => (at as Record<PropertyKey, unknown> | undefined)?.[key],
-    content,
-  )
-  const path = first.path.reduce<string>(
-    (at, key) => (typeof key === 'number' ? `${at}[${key}]` : `${at}.${String(key)}`),
-    '',
-  )
-  return bad(
-    file,
-    `${path.replace(/^\./, '') || 'the file'}: ${first.message}, and it is ${JSON.stringify(value) ?? 'absent'}`,
-  )
-}
-
-const bad = (file: string, what: string, next: readonly Advice[] = []): OperatorError =>
-  usageError('BAD_ACCOUNTS', `accounts file ${file}: ${what}`, [...next, `it should look like: ${EXAMPLE}`])
+const invalid = (file: string, what: string, reason: string): OperatorError =>
+  usageError('BAD_ACCOUNTS', `invalid ${what} in ${file}`, [`${reason}.`, FORMAT])

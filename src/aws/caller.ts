@@ -1,42 +1,30 @@
 import { GetCallerIdentityCommand, STSClient } from '@aws-sdk/client-sts'
-import { parseKnownFiles } from '@smithy/core/config'
-import type { DiscoveryScope } from '../clusters/discovery/ports.js'
+import type { AwsAccess } from './access.js'
+import { clientOptions } from './client-options.js'
 import { toFailure } from './failure.js'
-import { AwsHttpHandler } from './http/handler.js'
-import { profileName } from './profiles.js'
-import { credentialsFor, type Identity } from './sign-in/credentials.js'
+import { readProfiles, selectedProfile, usesEnvironmentKeys } from './profiles.js'
+import { credentialsFor } from './sign-in/credentials.js'
 import { within } from './timeout.js'
-
-type Where = Pick<DiscoveryScope, 'regions' | 'endpointUrl'>
 
 interface Session {
   /** Null if the credentials don't expire, or don't say when. */
   readonly endsAt: Date | null
-  /** Whether the SDK fetches new ones without a prompt. */
+  /** Whether new ones are fetched without a prompt. */
   readonly isRenewed: boolean
 }
 
-/** How long AWS may take to say it, in milliseconds: a network may have no way to this service alone. */
+/** A network may have a route to CloudHSM, and none to STS. */
 const CALLER_MS = 10_000
 
 /**
- * Whom AWS takes us for, as an ARN; needs no permission. Source: AWS Security Token Service API, `GetCallerIdentity`.
+ * The caller's ARN. `GetCallerIdentity` needs no permission.
  * @throws {ApiFailure}
  */
-export const callerOf = async (who: Identity, { regions: [region], endpointUrl }: Where): Promise<string> => {
-  const endpoint = process.env['AWS_ENDPOINT_URL_STS'] || endpointUrl
-  const client = new STSClient({
-    region: region ?? (process.env['AWS_REGION'] || process.env['AWS_DEFAULT_REGION'] || 'us-east-1'),
-    ...(endpoint !== undefined && { endpoint }),
-    credentials: credentialsFor(who, { region, endpointUrl }),
-    requestHandler: new AwsHttpHandler(who.profile),
-    maxAttempts: 2,
-  })
+export const callerOf = async (access: AwsAccess): Promise<string> => {
+  const client = new STSClient(await clientOptions('sts', access, { maxAttempts: 2 }))
+  const command = new GetCallerIdentityCommand({})
   try {
-    const asked = await within(CALLER_MS, (abortSignal) =>
-      client.send(new GetCallerIdentityCommand({}), { abortSignal }),
-    )
-    return asked.Arn ?? 'unknown'
+    return (await within(CALLER_MS, (abortSignal) => client.send(command, { abortSignal }))).Arn ?? 'unknown'
   } catch (error) {
     throw toFailure(error)
   } finally {
@@ -45,30 +33,22 @@ export const callerOf = async (who: Identity, { regions: [region], endpointUrl }
 }
 
 /**
- * When the credentials end that a profile leads to. Roles that are assumed with them are renewed for as long.
+ * When the profile's credentials expire. Until then, a role that is assumed with them can be renewed.
  * @throws {ApiFailure}
  */
-export const sessionOf = async (
-  { profile }: Pick<Identity, 'profile'>,
-  { regions: [region], endpointUrl }: Where,
-): Promise<Session> => {
+export const sessionOf = async ({ profile, region, endpointUrl }: AwsAccess): Promise<Session> => {
   try {
-    const { expiration } = await credentialsFor({ profile }, { region, endpointUrl })()
-    return { endsAt: expiration ?? null, isRenewed: await isRenewed(profile) }
+    const { expiration } = await credentialsFor({ profile, region, endpointUrl })()
+    return { endsAt: expiration ?? null, isRenewed: !usesEnvironmentKeys(profile) && !(await needsMfa(profile)) }
   } catch (error) {
     throw toFailure(error)
   }
 }
 
-/** Keys of the environment stay as they are, and an MFA code is good for one session. */
-const isRenewed = async (profile: string | null, env: NodeJS.ProcessEnv = process.env): Promise<boolean> => {
-  if (profile === null && !env['AWS_PROFILE'] && env['AWS_ACCESS_KEY_ID']) return false
-  const profiles = await parseKnownFiles({})
-  const seen = new Set<string>()
-  for (let name: string | undefined = profileName(profile, env); name !== undefined && !seen.has(name); ) {
-    if (profiles[name]?.['mfa_serial']) return false
-    seen.add(name)
-    name = profiles[name]?.['source_profile']
-  }
-  return true
+const needsMfa = async (profile: string | null): Promise<boolean> => {
+  const profiles = await readProfiles()
+  // The loop also visits the names that it adds, each once.
+  const chain = new Set([selectedProfile(profile) ?? 'default'])
+  for (const name of chain) chain.add(profiles[name]?.['source_profile'] ?? name)
+  return [...chain].some((name) => profiles[name]?.['mfa_serial'])
 }

@@ -1,30 +1,37 @@
+import { CloudHSMV2Client } from '@aws-sdk/client-cloudhsm-v2'
 import { HttpRequest } from '@smithy/core/protocols'
-import type { RegionName } from '../common/ids.js'
+import type { AwsAccess } from './access.js'
+import { clientOptions } from './client-options.js'
 import { toFailure } from './failure.js'
-import { AwsHttpHandler } from './http/handler.js'
 
-const PATIENCE = { connectionTimeout: 5_000, requestTimeout: 5_000 }
+const TIMEOUTS = { connectionTimeout: 5_000, requestTimeout: 5_000 }
 
 /**
- * How far the clock of AWS is ahead of ours, in milliseconds and to a second or so: each of its answers says what time it
- * is, also one to an unsigned request.
+ * How many milliseconds AWS's clock is ahead of this host's, to about a second. The request is unsigned, because a
+ * wrong clock breaks signatures.
  * @throws {ApiFailure}
  */
-export const clockAhead = async (region: RegionName, endpointUrl?: string): Promise<number> => {
-  const { protocol, hostname, port } = new URL(endpointUrl ?? `https://cloudhsmv2.${region}.amazonaws.com`)
-  const handler = new AwsHttpHandler(null, process.env, PATIENCE)
-  const sentAt = Date.now()
+export const clockAhead = async (access: AwsAccess): Promise<number> => {
+  const options = await clientOptions('cloudhsm_v2', access, { maxAttempts: 1, timeouts: TIMEOUTS })
+  const { config } = new CloudHSMV2Client(options)
   try {
-    const headers = { host: port === '' ? hostname : `${hostname}:${port}` }
-    const request = new HttpRequest({ protocol, hostname, ...(port !== '' && { port: Number(port) }), headers })
-    const { response } = await handler.handle(request)
-    const said = Date.parse(response.headers['date'] ?? '')
-    if (Number.isNaN(said)) throw new Error(`the answer of ${hostname} does not say what time it is`)
-    // It counts whole seconds, and was made somewhere between question and answer.
-    return said + 500 - (sentAt + Date.now()) / 2
+    const { url } = config.endpointProvider({
+      Region: options.region,
+      Endpoint: options.endpoint,
+      UseFIPS: await config.useFipsEndpoint(),
+      UseDualStack: await config.useDualstackEndpoint(),
+    })
+    const { protocol, hostname, host, port } = url
+    const request = new HttpRequest({ protocol, hostname, ...(port && { port: Number(port) }), headers: { host } })
+    const sentAt = Date.now()
+    const { response } = await options.requestHandler.handle(request)
+    const date = Date.parse(response.headers['date'] ?? '')
+    if (Number.isNaN(date)) throw new Error(`the response of ${hostname} has no Date header`)
+    // The header has whole seconds, and was written between request and response.
+    return date + 500 - (sentAt + Date.now()) / 2
   } catch (error) {
     throw toFailure(error)
   } finally {
-    handler.destroy()
+    options.requestHandler.destroy()
   }
 }

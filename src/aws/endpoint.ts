@@ -1,5 +1,55 @@
-/** Whether clusters are reported by a simulator: it is on a loopback address, and every other endpoint is a way to AWS. */
-export const isSimulator = (endpointUrl: string | undefined): endpointUrl is string =>
-  endpointUrl !== undefined &&
-  URL.canParse(endpointUrl) &&
-  /^(127\.|localhost$|\[::1\]$)/.test(new URL(endpointUrl).hostname)
+import { usageError } from '../common/errors.js'
+import type { AwsAccess } from './access.js'
+import { readProfiles, selectedProfile, settingsOf } from './profiles.js'
+
+/** As a `services` section of the AWS config file names them. */
+export type Service = 'cloudhsm_v2' | 'secrets_manager' | 'dynamodb' | 'sns' | 'sts'
+
+/**
+ * The custom endpoint of a service, in the AWS CLI's order. The SDK would ignore `--profile` here.
+ * `--endpoint-url` is meant for CloudHSM, so another service's own endpoint overrides it.
+ * Source: AWS SDKs and Tools Reference Guide, "Service-specific endpoints".
+ * @throws {OperatorError} `BAD_ENDPOINT_URL` (exit 2)
+ */
+export const endpointOf = async (service: Service, access: AwsAccess, env = process.env) => {
+  const { endpointUrl } = access
+  const settings = await settingsOf(access.profile, env)
+  const ignore = env['AWS_IGNORE_CONFIGURED_ENDPOINT_URLS'] || settings['ignore_configured_endpoint_urls']
+  if (ignore?.toLowerCase() === 'true' || (endpointUrl && service === 'cloudhsm_v2')) return endpointUrl
+
+  const fromVariable = env[`AWS_ENDPOINT_URL_${service.toUpperCase()}`]
+  const fromServices = (await readProfiles())[`services.${settings['services']}`]?.[`${service}.endpoint_url`]
+  const general = env['AWS_ENDPOINT_URL']
+  const own = fromVariable || (general ? undefined : fromServices)
+  return checkEndpoint(own || endpointUrl || general || settings['endpoint_url'])
+}
+
+/** The options of an SDK client that decide its endpoint. Without a custom one, the SDK applies FIPS and dual-stack. */
+export const endpointOptions = async (service: Service, access: AwsAccess, env = process.env) => {
+  const endpoint = await endpointOf(service, access, env)
+  return {
+    profile: selectedProfile(access.profile, env) ?? 'default',
+    ignoreConfiguredEndpointUrls: true,
+    // The SDK refuses these beside a custom endpoint. The AWS CLI ignores them.
+    ...(endpoint !== undefined && { endpoint, useFipsEndpoint: false, useDualstackEndpoint: false }),
+  }
+}
+
+/** @throws {OperatorError} `BAD_ENDPOINT_URL` (exit 2) */
+export const checkEndpoint = (text: string | undefined): string | undefined => {
+  if (!text) return undefined
+  const url = URL.canParse(text) ? new URL(text) : null
+  // A password in the URL would end up in messages and logs.
+  if (url !== null && /^https?:$/.test(url.protocol) && url.username === '' && url.password === '') return text
+  throw usageError('BAD_ENDPOINT_URL', `invalid AWS endpoint "${text.replace(/[^/]*@/, '')}"`, [
+    'Use an http or https URL without a user name or password.',
+    "Check --endpoint-url, the AWS_ENDPOINT_URL variables, and the profile's endpoint_url.",
+  ])
+}
+
+/** The simulator listens on a loopback address. Any other endpoint may lead to AWS. */
+export const isSimulator = (endpoint: string | undefined): endpoint is string =>
+  endpoint !== undefined && /^(127\.[\d.]+|localhost|\[::1\])$/.test(new URL(endpoint).hostname)
+
+export const usesSimulator = async (access: AwsAccess, service: Service = 'cloudhsm_v2'): Promise<boolean> =>
+  isSimulator(await endpointOf(service, access))

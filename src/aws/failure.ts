@@ -1,102 +1,66 @@
-import type { DiscoveryProblem } from '../clusters/discovery/region-problems.js'
+import type { Advice } from '../common/errors.js'
 
-/**
- * AWS could not be asked, and the cause is known: no credentials, or something on the way. `message` is for people, and
- * each piece of `advice` a command to paste or one plain instruction. Neither holds a secret.
- */
+/** A request didn't reach AWS, because of the credentials or the network. It contains no secret. */
 export class NoAccess extends Error {
   override readonly name: string
-  /** Of the system or of TLS, where the way was the trouble. The SDK decides by it whether to try again. */
+  /** The system's or TLS's error code. The SDK uses it and `name` to decide whether to retry. */
   readonly code: string | undefined
-  readonly advice: readonly string[]
 
   constructor(
     message: string,
-    advice: readonly string[],
-    {
-      name = 'CredentialsProviderError',
-      code,
-      cause,
-    }: { name?: string; code?: string | undefined; cause?: unknown } = {},
+    readonly advice: readonly Advice[],
+    options: { name?: string; code?: string | undefined; cause?: unknown } = {},
   ) {
-    super(message, cause === undefined ? undefined : { cause })
-    this.name = name
-    this.code = code
-    this.advice = advice
+    super(message, options.cause === undefined ? undefined : { cause: options.cause })
+    this.name = options.name ?? 'CredentialsProviderError'
+    this.code = options.code
   }
 }
 
-/** What mends `error`, where its cause is known. */
-export const adviceOf = (error: unknown): readonly string[] => (error instanceof NoAccess ? error.advice : [])
+export const adviceOf = (error: unknown): readonly Advice[] => (error instanceof NoAccess ? error.advice : [])
 
-/** AWS did not answer, and why. `message` is one line for people and holds no credential. */
+/** `not-enabled`: the account hasn't enabled the Region, or CloudHSM isn't offered there. */
+export type FailureKind = 'denied' | 'not-enabled' | 'no-credentials' | 'unreachable' | 'failed'
+
+/** Any failed AWS call. The message is one line, and contains no secret. */
 export class ApiFailure extends Error {
   override readonly name = 'ApiFailure'
-  readonly kind: DiscoveryProblem['kind']
-  /** What mends it, where the cause is known. */
-  readonly advice: readonly string[]
 
-  constructor(kind: DiscoveryProblem['kind'], message: string, cause?: unknown, advice: readonly string[] = []) {
+  constructor(
+    readonly kind: FailureKind,
+    message: string,
+    cause?: unknown,
+    readonly advice: readonly Advice[] = [],
+  ) {
     super(message, cause === undefined ? undefined : { cause })
-    this.kind = kind
-    this.advice = advice
   }
 }
 
-/** AWS, or what answers in its place, sent something that no CloudHSM endpoint sends. */
-export class BadAnswer extends Error {
-  override readonly name = 'BadAnswer'
-}
-
-/**
- * What the SDK throws. Errors outside the client's model carry no class of their own, so names are compared; an
- * answer that is no JSON leaves the status on `$response` alone.
- */
+/** If the response isn't JSON, only `$response` has its status. */
 interface SdkError extends Error {
   readonly code?: unknown
-  readonly $metadata?: { readonly httpStatusCode?: number; readonly requestId?: string }
+  readonly $metadata?: { readonly httpStatusCode?: number }
   readonly $response?: { readonly statusCode?: number }
 }
 
-const KINDS: Record<string, DiscoveryProblem['kind']> = {
-  AccessDenied: 'denied',
-  AccessDeniedException: 'denied',
-  CloudHsmAccessDeniedException: 'denied',
-  UnauthorizedOperation: 'denied',
-  InvalidSignatureException: 'denied',
-  SignatureDoesNotMatch: 'denied',
-  MissingAuthenticationToken: 'denied',
-  MissingAuthenticationTokenException: 'denied',
-  IncompleteSignatureException: 'denied',
-  UnrecognizedClientException: 'not-enabled',
-  InvalidClientTokenId: 'not-enabled',
-  RegionDisabledException: 'not-enabled',
-  AuthFailure: 'not-enabled',
-  OptInRequired: 'not-enabled',
-  CredentialsProviderError: 'no-credentials',
-  TokenProviderError: 'no-credentials',
-  ExpiredToken: 'no-credentials',
-  ExpiredTokenException: 'no-credentials',
-  RequestExpired: 'no-credentials',
-  TimedOut: 'unreachable',
-  TimeoutError: 'unreachable',
-  ProxyRefusal: 'unreachable',
-}
+/** By name, because errors outside a client's model have no class. */
+const KINDS: readonly (readonly [FailureKind, RegExp])[] = [
+  ['denied', /AccessDenied|UnauthorizedOperation|Signature|MissingAuthenticationToken/],
+  ['not-enabled', /UnrecognizedClient|InvalidClientTokenId|RegionDisabled|AuthFailure|OptInRequired/],
+  ['no-credentials', /(Credentials|Token)ProviderError|ExpiredToken|RequestExpired/],
+  ['unreachable', /TimedOut|TimeoutError|ProxyRefusal/],
+]
 
-/** Names that say nothing to people, or no more than the message. */
-const SILENT_NAMES = ['Error', 'TimedOut', 'TimeoutError', 'ProxyRefusal', 'CredentialsProviderError', 'BadAnswer']
+/** These names add nothing to the message. */
+const PLAIN_NAMES = ['Error', 'TimedOut', 'TimeoutError', 'ProxyRefusal', 'CredentialsProviderError']
 
-const NETWORK =
-  /^(E(CONNREFUSED|CONNRESET|CONNABORTED|TIMEDOUT|HOSTUNREACH|NETUNREACH|NOTFOUND|AI_AGAIN|PIPE|PROTO)|CERT_|DEPTH_ZERO|SELF_SIGNED|UNABLE_TO|ERR_TLS)/
-
+const TRANSIENT_NAME = /TimedOut|TimeoutError|CloudHsm(Service|InternalFailure)Exception/
+const TRANSIENT_CODE = /^E(CONN(REFUSED|RESET|ABORTED)|TIMEDOUT|(HOST|NET)UNREACH|AI_AGAIN|PIPE|PROTO)/
+const PERMANENT_CODE = /^(ENOTFOUND|CERT_|DEPTH_ZERO|SELF_SIGNED|UNABLE_TO|ERR_TLS)/
 const THROTTLED = /Throttl|TooManyRequests|RequestLimitExceeded|SlowDown|PriorRequestNotComplete/
 
-/** Time ran out; says what was waited for. */
-export class TimedOut extends Error {
-  override readonly name = 'TimedOut'
-}
+const MAX_MESSAGE_LENGTH = 300
 
-/** HTTP status of the answer, where there was one. */
 const statusOf = (error: unknown): number | undefined => {
   const { $metadata, $response } = error as SdkError
   return $metadata?.httpStatusCode ?? $response?.statusCode
@@ -105,39 +69,33 @@ const statusOf = (error: unknown): number | undefined => {
 const codeOf = (error: unknown): string => {
   const { code, message } = error as SdkError
   if (typeof code === 'string') return code
-  // the SDK wraps an error it does not take for one, and keeps its text alone
+  // The SDK wraps errors from other realms, and keeps only their text.
   return /^AWS SDK error wrapper for .*?\b(E[A-Z_]{3,})\b/.exec(message)?.[1] ?? ''
 }
 
-/** Whether AWS asked for fewer requests. */
 export const isThrottled = (error: unknown): boolean => THROTTLED.test((error as Error).name) || statusOf(error) === 429
 
-/** Whether the same request may succeed a moment later. A read does no harm twice. */
-export const isPassing = (error: unknown): boolean =>
+/** Whether the same request may succeed a moment later. */
+export const isTransient = (error: unknown): boolean =>
   isThrottled(error) ||
   (statusOf(error) ?? 0) >= 500 ||
-  ['TimedOut', 'TimeoutError', 'CloudHsmServiceException', 'CloudHsmInternalFailureException'].includes(
-    (error as Error).name,
-  ) ||
-  (NETWORK.test(codeOf(error)) && !/ENOTFOUND|CERT|SIGNED|UNABLE|TLS/.test(codeOf(error)))
+  TRANSIENT_NAME.test((error as Error).name) ||
+  TRANSIENT_CODE.test(codeOf(error))
 
-/** The error as discovery reports it. */
 export const toFailure = (error: unknown): ApiFailure => {
   if (error instanceof ApiFailure) return error
   const { name, message } = error as Error
-  const status = statusOf(error)
-  const kind = KINDS[name] ?? (NETWORK.test(codeOf(error)) ? 'unreachable' : undefined)
-  if (kind === undefined && name === 'SyntaxError') {
-    return new ApiFailure('failed', `the answer is no JSON${status === undefined ? '' : ` (HTTP ${status})`}`, error)
-  }
-  const text =
-    oneLine(message.replace(/^AWS SDK error wrapper for (\w*Error: )?/, '')) || codeOf(error) || 'no reason given'
-  const what = SILENT_NAMES.includes(name) ? text : `${name}: ${text}`
-  return new ApiFailure(kind ?? 'failed', what, error, adviceOf(error))
+  const code = codeOf(error)
+  if (name === 'SyntaxError') return new ApiFailure('failed', `the response isn't JSON (HTTP ${statusOf(error)})`, error)
+
+  const isNetwork = TRANSIENT_CODE.test(code) || PERMANENT_CODE.test(code)
+  const kind = KINDS.find(([, names]) => names.test(name))?.[0] ?? (isNetwork ? 'unreachable' : 'failed')
+  const text = oneLine(message.replace(/^AWS SDK error wrapper for (\w*Error: )?/, '')) || code || 'no reason given'
+  return new ApiFailure(kind, PLAIN_NAMES.includes(name) ? text : `${name}: ${text}`, error, adviceOf(error))
 }
 
-/** One short line, since AWS or a proxy may answer anything. Control characters are escaped when it's shown. */
+/** AWS or a proxy may send anything. Control characters are escaped when the text is printed. */
 const oneLine = (text: string): string => {
-  const flat = text.replace(/\s+/g, ' ').trim()
-  return flat.length > 300 ? `${flat.slice(0, 300)}…` : flat
+  const line = text.replace(/\s+/g, ' ').trim()
+  return line.length > MAX_MESSAGE_LENGTH ? `${line.slice(0, MAX_MESSAGE_LENGTH)}…` : line
 }

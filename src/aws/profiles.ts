@@ -1,19 +1,36 @@
 import { nearest } from '../common/text.js'
 import { NoAccess } from './failure.js'
 
-/** Profiles of the shared AWS configuration, by name, as the SDK reads them. */
-export type Profiles = Readonly<Record<string, Readonly<Record<string, string | undefined>>>>
+export type Profile = Readonly<Record<string, string | undefined>>
 
-/** The profile that counts where `named` is null. */
-export const profileName = (named: string | null, env: NodeJS.ProcessEnv = process.env): string =>
-  named ?? (env['AWS_PROFILE'] || 'default')
+/** The sections of the AWS config and credentials files, by name. */
+export type Profiles = Readonly<Record<string, Profile>>
 
-/** @param by who names it, where it is another profile */
-export const unknownProfile = (name: string, profiles: Profiles, by?: string): NoAccess => {
-  // The sections of sign-in sessions and services stand beside the profiles.
-  const names = Object.keys(profiles).filter((one) => !/^(sso-session|services)\./.test(one))
-  return new NoAccess(
-    `there is no profile "${name}" in the shared AWS configuration${by === undefined ? '' : `, and profile "${by}" names it as source_profile`}`,
-    [...nearest(name, names).map((one) => `did you mean ${one}?`), 'aws configure list-profiles'],
-  )
+export const LIST_PROFILES = { text: 'See your profiles', command: 'aws configure list-profiles' }
+
+/** The SDK is slow to load, and caches the files. */
+export const readProfiles = async (): Promise<Profiles> => (await import('@smithy/core/config')).parseKnownFiles({})
+
+/** Null if neither a flag nor a variable names a profile. */
+export const selectedProfile = (named: string | null, env = process.env): string | null =>
+  named ?? (env['AWS_DEFAULT_PROFILE'] || env['AWS_PROFILE'] || null)
+
+/** As in the AWS CLI, keys in the environment override `AWS_PROFILE`, but not `--profile`. */
+export const usesEnvironmentKeys = (named: string | null): boolean =>
+  named === null && Boolean(process.env['AWS_ACCESS_KEY_ID'] && process.env['AWS_SECRET_ACCESS_KEY'])
+
+/** The profile that the credentials come from, if it has a name. */
+export const signInProfile = (named: string | null): string | null =>
+  usesEnvironmentKeys(named) ? null : selectedProfile(named)
+
+/** The profile's settings apply even if the keys come from the environment. */
+export const settingsOf = async (named: string | null, env = process.env): Promise<Profile> =>
+  (await readProfiles())[selectedProfile(named, env) ?? 'default'] ?? {}
+
+/** @param usedBy the profile that has it as `source_profile` */
+export const unknownProfile = (name: string, profiles: Profiles, usedBy?: string): NoAccess => {
+  const names = Object.keys(profiles).filter((section) => !/^(sso-session|services)\./.test(section))
+  const subject = usedBy === undefined ? `profile "${name}"` : `source_profile "${name}" of profile "${usedBy}"`
+  const guesses = nearest(name, names).map((guess) => `Did you mean ${guess}?`)
+  return new NoAccess(`${subject} doesn't exist`, [...guesses, LIST_PROFILES])
 }

@@ -1,3 +1,5 @@
+import { type Source, setSource } from '../aws/access.js'
+import type { KnownCluster } from '../clusters/inventory.js'
 import { Command, Errors, type Interfaces, ux } from '@oclif/core'
 import { EXIT, type ExitCode, OperatorError } from '../common/errors.js'
 import { nearest } from '../common/text.js'
@@ -43,6 +45,9 @@ export abstract class BaseCommand extends Command {
   /** The flags that the command line or the environment set. */
   protected typed: Values = {}
 
+  /** The clusters of the rotation that the command is about, once its journal or record was read. */
+  protected recorded: readonly KnownCluster[] = []
+
   /** The command as it was typed, for commands that repeat it. */
   protected line: CommandLine = { command: this.id?.replaceAll(':', ' ') ?? '', family: null, flags: [] }
 
@@ -81,9 +86,18 @@ export abstract class BaseCommand extends Command {
       this.note("A --notify URL may be a secret, so printed commands won't repeat it. Use webhook:env:NAME instead.")
     }
     this.family = await this.familyFor({ args: given.args, flags: this.typed })
-    if (this.family === null) return given
-    const { withDefaults } = await import('./options/defaults.js')
-    return { ...given, flags: { ...given.flags, ...withDefaults(this.ctor.flags, this.typed, this.family) } }
+    const defaults = this.family && (await import('./options/defaults.js'))
+    const flags = { ...given.flags, ...(this.family && defaults?.withDefaults(this.ctor.flags, this.typed, this.family)) }
+    this.#setSource({ source: this.family?.['source'], ...flags })
+    return { ...given, flags }
+  }
+
+  #setSource(flags: Values): void {
+    let source: Promise<Source> | undefined
+    setSource(() => {
+      source ??= import('./inputs/source-access.js').then(({ sourceOf }) => sourceOf(flags, () => this.recorded))
+      return source
+    })
   }
 
   protected async familyFor({ args: { family }, flags }: Given): Promise<Settings | null> {

@@ -1,6 +1,7 @@
+import { accountOf } from '../aws/access.js'
 import { ApiFailure } from '../aws/failure.js'
 import type { Advice } from '../common/errors.js'
-import { type Aws, accountOf, placesFor } from './aws.js'
+import { type Aws, placesFor } from './aws.js'
 import { type Cluster, isDeleted, requireDistinctAddresses } from './cluster.js'
 import type { Discovery } from './discovery/discovery.js'
 import type { Place } from './discovery/ports.js'

@@ -1,4 +1,3 @@
-import { regionCatalogue } from '../aws/regions.js'
 import { BaseCommand } from '../cli/base-command.js'
 import { nextSteps } from '../cli/error-report.js'
 import { familyArg } from '../cli/families/family-arg.js'
@@ -7,7 +6,7 @@ import { discoveryScope } from '../cli/inputs/discovery-scope.js'
 import { readJob } from '../cli/inputs/doctor-job.js'
 import { flagsOf } from '../cli/options/flags.js'
 import { renderDoctor } from '../cli/views/doctor.js'
-import { placesOf, scopeForClusters } from '../clusters/discovery/scope.js'
+import { allRegionsFor, placesOf, scopeForClusters } from '../clusters/discovery/scope.js'
 import { EXIT } from '../common/errors.js'
 import type { AccessPolicy } from '../doctor/access-policy.js'
 import type { Job } from '../doctor/job.js'
@@ -41,7 +40,8 @@ ${exitCodes({ 0: 'no check failed', 2: 'a flag is wrong', 6: 'a check failed' })
 
   async #printPolicy(job: Job): Promise<AccessPolicy> {
     const { leastPolicy } = await import('../doctor/access-policy.js')
-    const places = placesOf(scopeForClusters(job.scope, job.clusters), regionCatalogue().all)
+    const scope = scopeForClusters(job.scope, job.clusters)
+    const places = placesOf(scope, await allRegionsFor(scope))
     const policy = leastPolicy(job, places, this.line.family)
     if (places.some(({ roleArn }) => roleArn !== undefined)) {
       this.note('The assumed role needs its own policy. To print it, run this without --role-arn and --accounts.')

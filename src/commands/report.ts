@@ -1,4 +1,4 @@
-import { isSimulator } from '../aws/endpoint.js'
+import { usesSimulator } from '../aws/endpoint.js'
 import { documentOf, headlineOf } from '../cli/advice/advise.js'
 import { familyArg } from '../cli/families/family-arg.js'
 import { exitCodes } from '../cli/help/exit-codes.js'
@@ -41,7 +41,7 @@ ${exitCodes({ 0: 'written', 3: 'no such rotation' })}`
     const report = reportOf(status, journal, {
       describe: headlineOf,
       next: document.error?.next ?? [],
-      isSimulator: isSimulator(flags['endpoint-url']),
+      isSimulator: await usesSimulator({ profile: flags.profile?.[0] ?? null, endpointUrl: flags['endpoint-url'] }),
     })
     const content = await renderReport(report, document, format)
     if (out !== undefined) {

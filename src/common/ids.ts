@@ -31,7 +31,7 @@ export type Sha256 = Branded<string, 'Sha256'>
 const CLUSTER_ID = /^cluster-([2-7a-zA-Z]{11,16}|[0-9a-zA-Z]{17,40})$/
 const HSM_ID = /^hsm-([2-7a-zA-Z]{11,16}|[0-9a-zA-Z]{17,40})$/
 const UUID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/
-const REGION = /^[a-z]{2,4}(-[a-z]+)+-\d{1,2}$/
+const REGION = /^[a-z]{2,4}(-[a-z]+)+-\d+$/
 const ROTATION_ID = /^r-\d{8}-\d{6}-[a-z0-9]{4}$/
 
 export const isClusterId = (text: string): text is ClusterId => CLUSTER_ID.test(text) || UUID.test(text)

@@ -1,8 +1,8 @@
 import { callerOf, sessionOf } from '../aws/caller.js'
 import { clockAhead } from '../aws/clock.js'
-import type { Identity } from '../aws/sign-in/credentials.js'
+import type { AwsAccess } from '../aws/access.js'
 import { type DiscoveryProblem, isGap, problemAdvice } from '../clusters/discovery/region-problems.js'
-import { placesOf } from '../clusters/discovery/scope.js'
+import { identitiesIn, scopeForClusters } from '../clusters/discovery/scope.js'
 import { groupBy } from '../common/group-by.js'
 import type { RegionName } from '../common/ids.js'
 import { cutShort } from '../common/text.js'
@@ -19,9 +19,8 @@ const ENOUGH_MS = 30 * 60_000
 export const defaultRegion = (): RegionName | null =>
   (process.env['AWS_REGION'] || process.env['AWS_DEFAULT_REGION'] || null) as RegionName | null
 
-export const checkClock: Check = async ({ scope, clusters }) => {
-  const region = scope.regions[0] ?? clusters[0]?.region ?? defaultRegion() ?? ('us-east-1' as RegionName)
-  const ahead = Math.round((await clockAhead(region, scope.endpointUrl)) / 1000)
+export const checkClock: Check = async (job) => {
+  const ahead = Math.round((await clockAhead(identitiesOf(job)[0] ?? { profile: null })) / 1000)
   const seconds = Math.abs(ahead)
   if (seconds <= TOLERATED_S) return [ok('clock', 'agrees with AWS')]
   const message = `is ${seconds} s ${ahead > 0 ? 'behind' : 'ahead of'} AWS, which allows ${REJECTED_S} s`
@@ -30,13 +29,12 @@ export const checkClock: Check = async ({ scope, clusters }) => {
   ]
 }
 
-/** The profiles and roles of the clusters, and the default credentials if a lock or a SECRET needs them. */
-export const identitiesOf = ({ scope, lock, secrets }: Job): readonly Identity[] => {
-  const places = placesOf({ ...scope, regions: [] }, ['' as RegionName])
-  const identities: Identity[] = places.map(({ region: _region, named: _named, ...identity }) => identity)
-  if (lock !== null || secrets.some(({ form }) => form.kind === 'secretsmanager')) identities.push({ profile: null })
-  return [...groupBy(identities, (identity) => JSON.stringify(identity)).values()].map(([first]) => first)
-}
+export const identitiesOf = ({ scope, clusters }: Job): readonly AwsAccess[] =>
+  identitiesIn(scopeForClusters(scope, clusters)).map((identity) => ({
+    ...identity,
+    region: clusters[0]?.region ?? scope.regions[0],
+    endpointUrl: scope.endpointUrl,
+  }))
 
 export const checkCredentials: Check = (job) =>
   Promise.all(
@@ -44,11 +42,11 @@ export const checkCredentials: Check = (job) =>
       const through = [identity.profile && `profile ${identity.profile}`, identity.roleArn].filter(Boolean).join(', ')
       const subject = through === '' ? 'AWS credentials' : `AWS credentials (${through})`
       try {
-        const { endsAt, isRenewed } = await sessionOf(identity, job.scope)
+        const { endsAt, isRenewed } = await sessionOf(identity)
         const leftMs = endsAt === null || isRenewed ? ENOUGH_MS : endsAt.getTime() - Date.now()
         const renew = 'Renew them, or use a --profile that renews itself.'
         if (leftMs < 0) return failure(subject, `expired at ${endsAt?.toISOString()}`, renew)
-        const arn = await callerOf(identity, job.scope)
+        const arn = await callerOf(identity)
         if (leftMs >= ENOUGH_MS) return ok(subject, arn)
         return warning(subject, `expire in ${Math.floor(leftMs / 60_000)} min (${arn})`, renew)
       } catch (error) {
@@ -80,10 +78,9 @@ const unanswered = (problems: readonly [DiscoveryProblem, ...DiscoveryProblem[]]
 
 export const checkLock: Check = async ({ lock, clusters }) => {
   if (lock === null) return [skipped('lock', "without --lock, other hosts don't see this host's locks")]
-  const { LockTable } = await import('../locks/dynamodb/lock-table.js')
   const { checkLockTable } = await import('../locks/dynamodb/lock-table.js')
   const clusterIds = clusters.map(({ clusterId }) => clusterId)
-  await checkLockTable(new LockTable(lock.table, process.env), clusterIds)
+  await checkLockTable(lock, clusterIds)
   return [ok(`dynamodb:${lock.table}`, 'can be read and written')]
 }
 

@@ -1,5 +1,5 @@
 import { X509Certificate } from 'node:crypto'
-import { isSimulator } from '../aws/endpoint.js'
+import { usesSimulator } from '../aws/endpoint.js'
 import { CLI_DEFAULTS } from '../client-config/cloudhsm-cli.js'
 import type { UtilityConfig } from '../client-config/config-file.js'
 import { type Cluster, showCluster } from '../clusters/cluster.js'
@@ -24,7 +24,7 @@ export const checkCertificates: Check = async ({ scope }, shared) => {
     try {
       return checkFile(path, await readText(path), issued)
     } catch (error) {
-      if (path === CLI_DEFAULTS.hsmCaFile && isSimulator(scope.endpointUrl)) {
+      if (path === CLI_DEFAULTS.hsmCaFile && (await usesSimulator({ profile: scope.profiles[0] ?? null, endpointUrl: scope.endpointUrl }))) {
         return skipped(path, "the simulator doesn't need it")
       }
       return failure(path, formatFileError(error), REPLACE)

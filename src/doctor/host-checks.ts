@@ -1,7 +1,6 @@
 import { stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { regionCatalogue } from '../aws/regions.js'
 import { nearest, shellWord } from '../common/text.js'
 import { formatFileError } from '../host/files/file-error.js'
 import { probeFolderOf } from '../host/files/write-atomically.js'
@@ -22,8 +21,8 @@ const VARIABLES = 'CLOUDHSM_CLI CLOUDHSM_CLI_CONFIG CMU CMU_CONFIG FILE LOCK REG
   .map((name) => `LOCKSTEP_${name}`)
 
 /** Finds variables that are misspelled, or contradict each other or the job. */
-export const checkEnvironment: Check = async ({ clusters, scope, lock }) => {
-  const { LOCKSTEP_STATE_DIR, LOCKSTEP_LOCK, LOCKSTEP_REGIONS, AWS_PROFILE, AWS_ACCESS_KEY_ID } = process.env
+export const checkEnvironment: Check = async ({ lock }) => {
+  const { LOCKSTEP_STATE_DIR, LOCKSTEP_LOCK } = process.env
   const findings: Finding[] = []
   for (const name of Object.keys(process.env)) {
     const [meant] = /^LOCKSTEP_(?!SIM_)/.test(name) && !VARIABLES.includes(name) ? nearest(name, VARIABLES) : []
@@ -33,18 +32,8 @@ export const checkEnvironment: Check = async ({ clusters, scope, lock }) => {
     const fix = `export LOCKSTEP_STATE_DIR=${shellWord(stateDirectory())}   use an absolute path`
     findings.push(warning('LOCKSTEP_STATE_DIR', 'depends on the working directory', fix))
   }
-  if (LOCKSTEP_LOCK && lock !== null && LOCKSTEP_LOCK !== `dynamodb:${lock.table}`) {
+  if (LOCKSTEP_LOCK && lock !== null && LOCKSTEP_LOCK !== `dynamodb:${lock.text}`) {
     findings.push(warning('LOCKSTEP_LOCK', 'differs from --lock', 'Use the same table for every run.'))
-  }
-  if (AWS_PROFILE && AWS_ACCESS_KEY_ID) {
-    const message = 'is set together with AWS_ACCESS_KEY_ID: lockstep uses the profile, the AWS CLI the keys'
-    findings.push(warning('AWS_PROFILE', message, 'Unset one of them.'))
-  }
-  const { all } = regionCatalogue()
-  const missing = clusters.flatMap(({ region }) => (region === undefined || all.includes(region) ? [] : [region]))
-  if (LOCKSTEP_REGIONS && missing.length > 0 && scope.regions.length === 0) {
-    const fix = `export LOCKSTEP_REGIONS=${[...all, ...missing].join(',')}   list every Region that has a clone`
-    findings.push(failure('LOCKSTEP_REGIONS', `doesn't include ${missing.join(', ')}`, fix))
   }
   return findings.length > 0 ? findings : [ok('environment', 'no conflicting variables')]
 }

@@ -39,7 +39,7 @@ const LIMIT_MS = 45_000
 /** Runs all checks at once. They change nothing, and log in to no HSM. */
 export const runChecks = async (job: Job): Promise<readonly Checked[]> => {
   // A profile may prompt for an MFA code, which mustn't count against the limit.
-  await Promise.allSettled(identitiesOf(job).map((identity) => sessionOf(identity, job.scope)))
+  await Promise.allSettled(identitiesOf(job).map((identity) => sessionOf(identity)))
   const shared = startShared(job)
   const results = (Object.keys(CHECKS) as CheckId[]).map(async (id) =>
     (await settle(id, CHECKS[id](job, shared), LIMIT_MS)).map((finding) => ({ id, ...finding })),

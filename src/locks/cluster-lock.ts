@@ -1,4 +1,4 @@
-import { EXIT, OperatorError } from '../common/errors.js'
+import { type Advice, EXIT, OperatorError } from '../common/errors.js'
 import type { ClusterId, RotationId } from '../common/ids.js'
 
 export interface LockHolder {
@@ -46,7 +46,7 @@ export interface LockFinder {
   find(rotationId?: RotationId): Promise<readonly FoundLock[]>
 }
 
-export const lockedBy = (clusterId: ClusterId, holder: LockHolder, advice: readonly string[] = []): OperatorError => {
+export const lockedBy = (clusterId: ClusterId, holder: LockHolder, advice: readonly Advice[] = []): OperatorError => {
   const { rotationId, user, host, pid, since } = holder
   return new OperatorError('LOCKED', `${clusterId} is in use by ${rotationId ?? 'lockstep users sync'}`, {
     exitCode: EXIT.locked,
@@ -62,13 +62,13 @@ export const lockLost = (message: string): OperatorError =>
 
 type Locks = ClusterLocks & LockFinder
 
-/** Two kinds of lock as one: both are taken, the near one first, and both have to be held. */
-export const locksTogether = (near: Locks, far: Locks): Locks => ({
+/** Requires both locks, and takes the local one first. */
+export const locksTogether = (local: Locks, shared: Locks): Locks => ({
   async acquire(clusterIds, rotationId) {
-    const first = await near.acquire(clusterIds, rotationId)
+    const first = await local.acquire(clusterIds, rotationId)
     let second: HeldLock
     try {
-      second = await far.acquire(clusterIds, rotationId)
+      second = await shared.acquire(clusterIds, rotationId)
     } catch (error) {
       await first.release()
       throw error
@@ -85,6 +85,6 @@ export const locksTogether = (near: Locks, far: Locks): Locks => ({
     }
   },
   async find(rotationId) {
-    return [...(await near.find(rotationId)), ...(await far.find(rotationId))]
+    return [...(await local.find(rotationId)), ...(await shared.find(rotationId))]
   },
 })

@@ -15,14 +15,14 @@ const UNLABELED_MS = 1_000
 const POLL_MS = 20
 
 /**
- * One lock for each cluster, for all accounts and state folders of this machine. It ends with its process, so it's
+ * One lock for each cluster, for all accounts and state folders of this host. It ends with its process, so it's
  * never taken over or left behind. A second socket, the label, says who holds it.
- * @param endpointUrl a simulator's clusters may have the IDs of real ones
+ * @param endpoint a simulator's clusters may have the IDs of real ones
  * @param folder also gets the labels, for containers that share it
  */
-export const machineLocks = (endpointUrl?: string, folder?: string): ClusterLocks & LockFinder => ({
+export const machineLocks = (endpoint?: string, folder?: string): ClusterLocks & LockFinder => ({
   async acquire(clusterIds, rotationId) {
-    const service = isSimulator(endpointUrl) ? new URL(endpointUrl).host : 'aws'
+    const service = isSimulator(endpoint) ? new URL(endpoint).host : 'aws'
     const since = new Date().toISOString()
     const holder = { rotationId, user: systemUser(), host: hostname(), pid: process.pid, since }
     const sockets: ({ close(): void } | null)[] = []
@@ -64,7 +64,7 @@ const take = async (clusterId: ClusterId, name: string): Promise<Server> => {
   }
   throw new OperatorError('LOCKED', `${clusterId} is in use by an unknown program`, {
     exitCode: EXIT.locked,
-    next: ['The lock ends with its process. To find the process:', `sudo ss -xlp | grep ${name}`],
+    next: [{ text: 'The lock ends with its process. To find the process', command: `sudo ss -xlp | grep ${name}` }],
   })
 }
 
@@ -79,8 +79,8 @@ const takeInFolder = async (folder: string, name: string, label: string) => {
   throw lockedBy(other.clusterId, other.holder, ['That process is in another container with the same state folder.'])
 }
 
-/** Says who holds a lock. Every account on this machine can read it. */
-export interface Label {
+/** Says who holds a lock. Every account on this host can read it. */
+interface Label {
   /** The lock's name. */
   readonly name: string
   readonly clusterId: ClusterId
@@ -90,7 +90,7 @@ export interface Label {
 const LONGEST_NAME = 107
 
 /** The name of a label's socket. The user comes last, because a long name is cut off. */
-export const labelOf = (name: string, { pid, since, rotationId, user }: LockHolder): string =>
+const labelOf = (name: string, { pid, since, rotationId, user }: LockHolder): string =>
   [name, pid, Date.parse(since).toString(36), rotationId ?? '', user.replace(/[^\w.@-]/g, '_')]
     .join('/')
     .slice(0, LONGEST_NAME)
@@ -98,7 +98,7 @@ export const labelOf = (name: string, { pid, since, rotationId, user }: LockHold
 const LABEL = /^(lockstep\/([\w-]+)\/[^/]+)\/(\d+)\/([0-9a-z]{8})\/(r-[\w-]+)?\/([\w.@-]+)$/
 
 /** The labels among these names of sockets, sorted by cluster. */
-export const labelsIn = (names: readonly string[]): readonly Label[] =>
+const labelsIn = (names: readonly string[]): readonly Label[] =>
   [...new Set(names)].toSorted().flatMap((text): Label[] => {
     const [, name = '', clusterId = '', pid, since = '', rotationId = null, user = ''] = LABEL.exec(text) ?? []
     if (name === '') return []

@@ -15,7 +15,7 @@ export interface Notifying {
 }
 
 /** Source: Amazon SNS API, `CreateTopic`. */
-const TOPIC = /^arn:aws[\w-]*:sns:[a-z\d-]+:\d{12}:[\w-]{1,256}(\.fifo)?$/
+const TOPIC = /^arn:aws[\w-]*:sns:[a-z\d-]+:\d{12}:[\w-]{1,256}(\.fifo)?(\?profile=.+)?$/
 const LOOPBACK = /^(localhost|127(\.\d+){3}|\[::1\])$/
 
 const USE_URL = 'Use webhook:https://HOST/PATH. If the URL is a secret, use webhook:env:NAME.'

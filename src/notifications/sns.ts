@@ -1,15 +1,19 @@
+import { accessTo, parseResource } from '../aws/access.js'
+import { clientOptions } from '../aws/client-options.js'
 import { GetTopicAttributesCommand, PublishCommand, SNSClient } from '@aws-sdk/client-sns'
 import { toFailure } from '../aws/failure.js'
-import { AwsHttpHandler } from '../aws/http/handler.js'
-import { credentialsFor } from '../aws/sign-in/credentials.js'
 import { type Receiver, Undelivered } from './receiver.js'
 
 /** A Subject has fewer than 100 characters. Source: Amazon SNS API, `Publish`. */
 const MAX_SUBJECT_LENGTH = 99
 
 /** Email and SMS subscribers get the `text`, all others the whole document. */
-export const snsTopic = (arn: string, env: NodeJS.ProcessEnv): Receiver => {
-  const client = new SNSClient(optionsFor(arn, env))
+export const snsTopic = async (name: string, env: NodeJS.ProcessEnv): Promise<Receiver> => {
+  const topic = parseResource(name)
+  const arn = topic.id
+  // The outbox retries, so the SDK doesn't.
+  const tuning = { maxAttempts: 1, timeouts: { connectionTimeout: 5_000, requestTimeout: 10_000 }, env }
+  const client = new SNSClient(await clientOptions('sns', await accessTo(topic), tuning))
   return {
     name: `sns:${arn}`,
     check: (abortSignal) => checkTopic(client.send(new GetTopicAttributesCommand({ TopicArn: arn }), { abortSignal })),
@@ -31,19 +35,6 @@ export const snsTopic = (arn: string, env: NodeJS.ProcessEnv): Receiver => {
       await client.send(new PublishCommand(input), { abortSignal }).catch(fail)
     },
     close: () => client.destroy(),
-  }
-}
-
-/** The outbox retries, so the SDK doesn't. */
-const optionsFor = (arn: string, env: NodeJS.ProcessEnv) => {
-  const region = arn.split(':')[3]
-  const endpoint = env['AWS_ENDPOINT_URL_SNS'] || env['AWS_ENDPOINT_URL'] || undefined
-  return {
-    ...(region !== undefined && { region }),
-    ...(endpoint !== undefined && { endpoint }),
-    credentials: credentialsFor({ profile: null }, { region, endpointUrl: env['AWS_ENDPOINT_URL'] || undefined }),
-    maxAttempts: 1,
-    requestHandler: new AwsHttpHandler(null, env, { connectionTimeout: 5_000, requestTimeout: 10_000 }),
   }
 }
 

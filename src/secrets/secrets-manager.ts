@@ -1,14 +1,13 @@
 import { GetSecretValueCommand } from '@aws-sdk/client-secrets-manager'
 import { NoAccess } from '../aws/failure.js'
-import { secretClient } from '../aws/secrets-manager.js'
-import { OperatorError, refusal } from '../common/errors.js'
+import { connectToSecret } from '../aws/secrets-manager.js'
+import { type Advice, OperatorError, refusal } from '../common/errors.js'
 import type { Secret } from '../common/secret.js'
 import { secretIn } from './read-secret.js'
 import type { SecretUse } from './secret-form.js'
 
 /**
- * The current value of a secret, or one key of it where the value is a JSON object. An ARN names its own Region; for
- * a name the SDK's usual ways decide (`AWS_REGION`, then the profile).
+ * The current value of a secret, or one key of it where the value is a JSON object.
  * @throws {OperatorError} `SECRETS_MANAGER` (exit 3); never with the value
  */
 export const fromSecretsManager = async (
@@ -25,9 +24,9 @@ export const fromSecretsManager = async (
 }
 
 const fetchValue = async (id: string, use: SecretUse, env: NodeJS.ProcessEnv): Promise<string> => {
-  const { client, region } = secretClient(id, env)
+  const { id: SecretId, client, region } = await connectToSecret(id, env)
   try {
-    const { SecretString: text } = await client.send(new GetSecretValueCommand({ SecretId: id }))
+    const { SecretString: text } = await client.send(new GetSecretValueCommand({ SecretId }))
     if (text === undefined) throw unusable(id, use, 'is binary, not text')
     // As a file of Windows brings it along.
     return text.replace(/^\ufeff/, '')
@@ -36,7 +35,7 @@ const fetchValue = async (id: string, use: SecretUse, env: NodeJS.ProcessEnv): P
     if (error instanceof NoAccess) throw unusable(id, use, `could not be asked for: ${error.message}`, ...error.advice)
     const { name, message } = error as Error
     const { why, advice } = REASONS[name] ?? { why: `could not be read: ${name}: ${message}`, advice: [] }
-    throw unusable(id, use, region === undefined ? why : `${why} (Region ${region})`, ...advice)
+    throw unusable(id, use, `${why} (Region ${region})`, ...advice)
   } finally {
     client.destroy()
   }
@@ -78,7 +77,7 @@ const objectIn = (value: string): Record<string, unknown> | null => {
   }
 }
 
-const unusable = (id: string, use: SecretUse, why: string, ...advice: string[]): OperatorError =>
+const unusable = (id: string, use: SecretUse, why: string, ...advice: Advice[]): OperatorError =>
   refusal(
     'SECRETS_MANAGER',
     `${use.flag} takes the ${use.what} from the secret ${id} in AWS Secrets Manager, which ${why}`,

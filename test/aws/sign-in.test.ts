@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { afterAll, beforeEach, describe, expect, jest, test } from '@jest/globals'
 import nock from 'nock'
 import { NoAccess } from '../../src/aws/failure.js'
-import { credentialsFor, type Identity } from '../../src/aws/sign-in/credentials.js'
+import { credentialsFor } from '../../src/aws/sign-in/credentials.js'
 import { nocked } from '../helpers/nocked.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 import { asTerminal } from '../helpers/terminal.js'
@@ -29,8 +29,8 @@ afterAll(() => {
 })
 
 const configure = (text: string) => writeFile(join(home, 'config'), text)
-const signIn = (profile: string | null, more: Partial<Identity> = {}) => credentialsFor({ profile, ...more })()
-const trouble = async (profile: string | null): Promise<Pick<NoAccess, 'message' | 'advice'>> => {
+const signIn = (profile: string | null) => credentialsFor({ profile })()
+const failureOf = async (profile: string | null): Promise<Pick<NoAccess, 'message' | 'advice'>> => {
   const error: unknown = await signIn(profile).catch((thrown) => thrown)
   if (!(error instanceof NoAccess)) throw new Error(`no NoAccess: ${error}`)
   expect(JSON.stringify([error.message, error.advice])).not.toContain('TEST-SECRET')
@@ -38,47 +38,47 @@ const trouble = async (profile: string | null): Promise<Pick<NoAccess, 'message'
 }
 const KEYS = 'aws_access_key_id = AKIATESTTESTTESTTEST\naws_secret_access_key = TEST-SECRET-keys\n'
 
-describe('a profile that gives no credentials says what mends just that', () => {
-  test('a sign-in that expired, or was not begun: of the profile that has it, not of the one that was asked', async () => {
+describe('a profile without working credentials', () => {
+  test('a missing or expired session is reported for the profile that has it, with the login command', async () => {
     await configure(`
 [profile hsm]\nrole_arn = ${ACCOUNT}:role/Hsm\nsource_profile = people
 [profile people]\nsso_session = work\nsso_account_id = 111122223333\nsso_role_name = Operator
 [sso-session work]\nsso_region = eu-west-1\nsso_start_url = https://people.example.com/start
 [profile console]\nlogin_session = ${ACCOUNT}:user/me\nregion = eu-west-1`)
-    expect(await trouble('hsm')).toEqual({
-      message: 'the SSO session of profile "people" was not begun yet, or is not valid any more',
-      advice: ['aws sso login --profile people'],
+    expect(await failureOf('hsm')).toEqual({
+      message: 'the SSO session of profile "people" is missing or invalid',
+      advice: [{ text: 'Sign in', command: 'aws sso login --profile people' }],
     })
     const cache = join(home, '.aws/sso/cache')
     await mkdir(cache, { recursive: true })
     const token = { accessToken: 'TEST-SECRET-token', expiresAt: '2020-01-01T00:00:00Z' }
     await writeFile(join(cache, `${createHash('sha1').update('work').digest('hex')}.json`), JSON.stringify(token))
-    expect((await trouble('people')).message).toBe('the SSO session of profile "people" has expired')
-    expect(await trouble('console')).toEqual({
-      message: 'the login session of profile "console" was not begun yet, or is not valid any more',
-      advice: ['aws login --profile console'],
+    expect((await failureOf('people')).message).toBe('the SSO session of profile "people" has expired')
+    expect(await failureOf('console')).toEqual({
+      message: 'the login session of profile "console" is missing or invalid',
+      advice: [{ text: 'Sign in', command: 'aws login --profile console' }],
     })
   })
 
-  test('one that is not there, by name or as a source, and some that name each other', async () => {
+  test('an unknown profile, an unknown source_profile and a loop are each named', async () => {
     await configure(`
 [profile prod]\n${KEYS}
 [profile lost]\nrole_arn = ${ACCOUNT}:role/Hsm\nsource_profile = prdo
 [profile one]\nrole_arn = ${ACCOUNT}:role/Hsm\nsource_profile = two
 [profile two]\nrole_arn = ${ACCOUNT}:role/Hsm\nsource_profile = one`)
-    expect(await trouble('Prod')).toEqual({
-      message: 'there is no profile "Prod" in the shared AWS configuration',
-      advice: ['did you mean prod?', 'aws configure list-profiles'],
+    expect(await failureOf('Prod')).toEqual({
+      message: `profile "Prod" doesn't exist`,
+      advice: ['Did you mean prod?', expect.objectContaining({ command: 'aws configure list-profiles' })],
     })
-    expect((await trouble('lost')).message).toContain(
-      'no profile "prdo" in the shared AWS configuration, and profile "lost"',
+    expect((await failureOf('lost')).message).toContain(
+      'source_profile "prdo" of profile "lost"',
     )
-    expect((await trouble('one')).message).toBe('profiles name each other as source_profile: one -> two -> one')
+    expect((await failureOf('one')).message).toBe('source_profile has a loop: one -> two -> one')
     process.env['AWS_PROFILE'] = 'prodd'
-    expect((await trouble(null)).advice[0]).toBe('did you mean prod?')
+    expect((await failureOf(null)).advice[0]).toBe('Did you mean prod?')
   })
 
-  test('a credential_process: how it ended and its last words, or what is wrong with its keys', async () => {
+  test('a failed credential_process is reported with its exit code and last line, without secrets', async () => {
     const keys = (more: object) =>
       JSON.stringify({ Version: 1, AccessKeyId: 'AKIATEST', SecretAccessKey: 'TEST-SECRET-keys', ...more })
     await writeFile(
@@ -93,16 +93,33 @@ describe('a profile that gives no credentials says what mends just that', () => 
         .map((name) => `[profile ${name}]\ncredential_process = sh ${home}/${name}.sh --password TEST-SECRET-2`)
         .join('\n'),
     )
-    const found = await Promise.all(names.map(trouble))
+    const found = await Promise.all(names.map(failureOf))
     expect(found.map(({ message }) => message)).toEqual([
-      'the credential_process of profile "fails" ended with status 7: vault is sealed, token=[secret] as --password [secret]',
-      'the credential_process of profile "old" handed out keys that expired at 2020-01-01T00:00:00.000Z',
-      'the credential_process of profile "other" printed no JSON',
+      'the credential_process of profile "fails" exited with code 7: vault is sealed, token=[secret] as --password [secret]',
+      'the credential_process of profile "old" printed keys that expired at 2020-01-01T00:00:00.000Z',
+      'the credential_process of profile "other" printed no JSON with "Version": 1',
     ])
     expect(found[0]?.advice).toEqual([
-      'run by hand what credential_process of profile "fails" names; it must print its keys as JSON',
+      'Run its command yourself. It must print credentials as JSON.',
     ])
   })
+})
+
+test('keys in the environment override AWS_PROFILE but not --profile, as in the AWS CLI', async () => {
+  await configure(`[profile prod]\n${KEYS}`)
+  Object.assign(process.env, { AWS_PROFILE: 'prod', AWS_ACCESS_KEY_ID: 'AKIAENV', AWS_SECRET_ACCESS_KEY: 'x' })
+  expect((await signIn(null)).accessKeyId).toBe('AKIAENV')
+  expect((await signIn('prod')).accessKeyId).toBe('AKIATESTTESTTESTTEST')
+  delete process.env['AWS_ACCESS_KEY_ID']
+  expect((await signIn(null)).accessKeyId).toBe('AKIATESTTESTTESTTEST')
+})
+
+test('a GovCloud role is assumed in GovCloud if no Region is configured', async () => {
+  await configure(`[default]\n${KEYS}`)
+  const sts = nock('https://sts.us-gov-west-1.amazonaws.com').post('/').reply(403, '')
+  const roleArn = 'arn:aws-us-gov:iam::111122223333:role/Hsm'
+  await expect(credentialsFor({ profile: null, roleArn })()).rejects.toThrow(NoAccess)
+  expect(sts.isDone()).toBe(true)
 })
 
 describe('a profile with an MFA device', () => {
@@ -124,25 +141,25 @@ describe('a profile with an MFA device', () => {
     return asTerminal(80, work)
   }
 
-  test('takes one code, and every client of the run shares its session', async () => {
+  test('one MFA code serves every client of a run', async () => {
     const answered = sts('123456').reply(200, session)
     const all = await typing('123456', () =>
-      Promise.all(['eu-west-1', 'us-east-1'].map((region) => credentialsFor({ profile: 'hsm' }, { region })())),
+      Promise.all(['eu-west-1', 'us-east-1'].map((region) => credentialsFor({ profile: 'hsm', region })())),
     )
     expect(all.map(({ accessKeyId }) => accessKeyId)).toEqual(['ASIATESTTESTTESTTEST', 'ASIATESTTESTTESTTEST'])
     expect([answered.isDone(), prompt.mock.calls.length]).toEqual([true, 1])
   })
 
-  test('whose code AWS refuses, or that gets none, says so', async () => {
-    const said = 'MultiFactorAuthentication failed with invalid MFA one time pass code.'
+  test('a rejected or malformed MFA code is reported', async () => {
+    const message = 'MultiFactorAuthentication failed with invalid MFA one time pass code.'
     sts('654321').reply(
       403,
-      `<ErrorResponse><Error><Code>AccessDenied</Code><Message>${said}</Message></Error></ErrorResponse>`,
+      `<ErrorResponse><Error><Code>AccessDenied</Code><Message>${message}</Message></Error></ErrorResponse>`,
     )
-    expect(await typing('654321', () => trouble('hsm'))).toEqual({
-      message: said,
+    expect(await typing('654321', () => failureOf('hsm'))).toEqual({
+      message,
       advice: [expect.stringContaining('with the next code')],
     })
-    expect((await typing('TEST-SECRET-1', () => trouble('other'))).message).toContain('must have six digits')
+    expect((await typing('TEST-SECRET-1', () => failureOf('other'))).message).toContain('must have six digits')
   })
 })

@@ -1,9 +1,8 @@
 import { expect, test } from '@jest/globals'
 import type { ClusterId } from '../../src/common/ids.js'
-import { LockTable } from '../../src/locks/dynamodb/lock-table.js'
 import { leaseTimes, sharedLocks } from '../../src/locks/dynamodb/shared-locks.js'
 import { machineLocks } from '../../src/locks/machine-locks.js'
-import { lockTables } from '../helpers/lock-tables.js'
+import { openTable, lockTables } from '../helpers/lock-tables.js'
 import { ownRotation, ownService } from '../helpers/own-service.js'
 import { run } from '../helpers/run-command.js'
 
@@ -25,7 +24,7 @@ test('force-unlock refuses while the rotation runs on this host', async () => {
 })
 
 test("force-unlock removes another host's lease if you confirm, and no other", async () => {
-  const table = new LockTable(await tables.create(), tables.env)
+  const table = openTable(await tables.create(), tables.env)
   const takenAt = (wall: number) =>
     sharedLocks({
       table,

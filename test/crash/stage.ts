@@ -1,3 +1,4 @@
+import { connectToSecret } from '../../src/aws/secrets-manager.js'
 import { cp, readdir, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { UserKey } from '../../src/common/hsm-user.js'
@@ -72,10 +73,9 @@ export class Stage {
   async stored(user: string): Promise<Labels> {
     const { site, variant } = this
     if (variant.store === 'secretsmanager') {
-      // The SDK reads its credentials from the environment. They are the same for every simulator.
       Object.assign(process.env, site.fleet.env)
-      const access = { family: null, users: [], region: 'us-east-1', endpointUrl: site.fleet.ready.endpoint }
-      return secretsManagerStore(SECRET_ID, access).read(user as UserKey)
+      const secret = await connectToSecret(`arn:aws:secretsmanager:us-east-1:111122223333:secret:${SECRET_ID}`)
+      return secretsManagerStore(SECRET_ID, { ...secret, family: null, users: [] }).read(user as UserKey)
     }
     return (await site.store()).read(user as UserKey)
   }

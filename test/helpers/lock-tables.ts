@@ -2,12 +2,18 @@ import type { AddressInfo } from 'node:net'
 import { CreateTableCommand, DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { afterAll, beforeAll } from '@jest/globals'
 import dynalite from 'dynalite'
+import { LockTable } from '../../src/locks/dynamodb/lock-table.js'
+import { parseLockForm } from '../../src/locks/lock-form.js'
+
+/** @param table `REGION/TABLE` */
+export const openTable = (table: string, env: NodeJS.ProcessEnv): LockTable =>
+  new LockTable(parseLockForm(`dynamodb:${table}`), env)
 
 /** A DynamoDB on loopback for one file of tests. */
 export interface LockTables {
   /** What the product reads. */
   readonly env: Readonly<Record<string, string>>
-  /** Makes a table and returns its name. @param key name of its key, `clusterId` as the product wants it */
+  /** Creates a table with this key, and returns `REGION/TABLE`. */
   create(key?: string): Promise<string>
 }
 
@@ -62,7 +68,7 @@ export const startLockTables = async (): Promise<LockTables & { stop(): Promise<
           BillingMode: 'PAY_PER_REQUEST',
         }),
       )
-      return TableName
+      return `${env.AWS_REGION}/${TableName}`
     },
     stop: async () => {
       client.destroy()

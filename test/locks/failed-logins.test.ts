@@ -2,11 +2,10 @@ import { readdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, test } from '@jest/globals'
 import type { ClusterId, HsmId } from '../../src/common/ids.js'
-import { LockTable } from '../../src/locks/dynamodb/lock-table.js'
 import { FailureFiles } from '../../src/locks/failed-logins/failure-files.js'
 import { type FailedLogins, NO_FAILURES } from '../../src/locks/failed-logins/failures.js'
 import { sharedFailures } from '../../src/locks/failed-logins/shared-failures.js'
-import { lockTables, startLockTables } from '../helpers/lock-tables.js'
+import { openTable, lockTables, startLockTables } from '../helpers/lock-tables.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 
 const newFolder = tempFolders()
@@ -53,7 +52,7 @@ describe('failed logins in the state folder', () => {
 describe('failed logins in the lock table', () => {
   const host = async (table: string, env = tables.env) => {
     const files = new FailureFiles(await newFolder())
-    return { files, shared: sharedFailures(new LockTable(table, env), files) }
+    return { files, shared: sharedFailures(openTable(table, env), files) }
   }
 
   test('simultaneous failures of two hosts add up, and a login on one clears them for both', async () => {

@@ -12,7 +12,7 @@ import { lockedAt, ownRotation, ownService } from '../helpers/own-service.js'
 const [one, two] = ['cluster-aaaaaaaaaaa', 'cluster-bbbbbbbbbbb'] as [ClusterId, ClusterId]
 
 describe('locks on clusters', () => {
-  test('a second taker learns who holds the lock', async () => {
+  test("a second run on this host learns who holds the lock", async () => {
     const [service, rotation] = [ownService(), ownRotation()]
     const held = await machineLocks(service).acquire([one], rotation)
     const error = await operatorErrorOf(() => machineLocks(service).acquire([two, one], null))
@@ -21,7 +21,7 @@ describe('locks on clusters', () => {
     await held.release()
   })
 
-  test('a refused taker leaves no lock behind, and a released one can be taken', async () => {
+  test("a refused run leaves no lock behind, and a released lock can be taken", async () => {
     const service = ownService()
     const held = await machineLocks(service).acquire([two], null)
     await operatorErrorOf(() => machineLocks(service).acquire([one, two], null))
@@ -33,7 +33,7 @@ describe('locks on clusters', () => {
     await again.release()
   })
 
-  test('of many takers at once exactly one gets it', async () => {
+  test("if many runs race for this host's lock, exactly one gets it", async () => {
     const service = ownService()
     const results = await Promise.allSettled(
       Array.from({ length: 20 }, () => machineLocks(service).acquire([one, two], null)),
@@ -43,20 +43,20 @@ describe('locks on clusters', () => {
     await won[0]?.release()
   })
 
-  test('clusters of two simulators are others in spite of their IDs; whatever way leads to AWS, they are the same', async () => {
+  test("each simulator has its own locks, and all endpoints of AWS share theirs", async () => {
     const held = [
       await machineLocks(ownService()).acquire([one], null),
       await machineLocks(ownService()).acquire([one], null),
     ]
     const own = `cluster-${ownRotation().slice(-4).replace(/\d/g, 'x')}machine` as ClusterId
     held.push(await machineLocks(undefined).acquire([own], null))
-    for (const way of ['https://vpce-1.cloudhsmv2.eu-west-1.vpce.amazonaws.com', 'http://proxy.example:8080']) {
-      expect((await operatorErrorOf(() => machineLocks(way).acquire([own], null))).code).toBe('LOCKED')
+    for (const endpoint of ['https://vpce-1.cloudhsmv2.eu-west-1.vpce.amazonaws.com', 'http://proxy.example:8080']) {
+      expect((await operatorErrorOf(() => machineLocks(endpoint).acquire([own], null))).code).toBe('LOCKED')
     }
     for (const lock of held) await lock.release()
   })
 
-  test('are found by their rotation, from every account', async () => {
+  test("this host's locks are found by their rotation", async () => {
     const [service, rotation] = [ownService(), ownRotation()]
     const held = await machineLocks(service).acquire([two, one], rotation)
     const found = await machineLocks(undefined).find(rotation)
@@ -68,22 +68,22 @@ describe('locks on clusters', () => {
     expect(await machineLocks(undefined).find(rotation)).toEqual([])
   })
 
-  test('a program that is none of ours is not driven out, and how to find it is said', async () => {
+  test("a lock held by an unknown program is refused with the command that finds it", async () => {
     const service = ownService()
     const name = `lockstep/${one}/${new URL(service).host}`
     const stranger = createServer().listen(socketPath(name))
     await once(stranger, 'listening')
     const error = await operatorErrorOf(() => machineLocks(service).acquire([one], null))
-    expect([error.code, error.exitCode, error.next[1]]).toEqual(['LOCKED', 5, `sudo ss -xlp | grep ${name}`])
+    expect([error.code, error.exitCode, error.next[0]]).toMatchObject(['LOCKED', 5, { command: `sudo ss -xlp | grep ${name}` }])
     stranger.close()
   })
 
-  test('have names of the greatest length, which every version of Node takes for the same', () => {
+  test("socket names have the maximum length, so that all Node versions pad them alike", () => {
     expect(socketPath('lockstep')).toHaveLength(108)
   })
 })
 
-/** Takes the lock as a process of its own. @param then what it does with it */
+/** Takes the lock in another process, which then runs `then`. */
 const takenElsewhere = (service: string, then: string) => {
   const moduleAt = (path: string) => JSON.stringify(new URL(`../../src/${path}`, import.meta.url).href)
   const program = `
@@ -96,7 +96,7 @@ const takenElsewhere = (service: string, then: string) => {
 }
 
 describe('the lock of another process', () => {
-  test('is held while it is stopped, and free once it is killed, although its utility lives on', async () => {
+  test("a lock is held while its process is stopped, and free once it's killed, even if its utility still runs", async () => {
     const service = ownService()
     const holder = takenElsewhere(
       service,
@@ -116,7 +116,7 @@ describe('the lock of another process', () => {
     process.kill(utility, 'SIGKILL')
   })
 
-  test('does not keep it from its end', async () => {
+  test("a held lock doesn't keep its process from exiting", async () => {
     expect(await once(takenElsewhere(ownService(), ''), 'exit')).toEqual([0, null])
   })
 })

@@ -1,3 +1,4 @@
+import { setSource } from '../../src/aws/access.js'
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
@@ -47,9 +48,11 @@ afterAll(async () => {
   await new Promise((resolve) => server.close(resolve))
 })
 
+setSource(async () => ({ identity: async () => ({ profile: null }), region: async () => 'us-east-1' }))
+
 const resolve = (text: string) =>
   secretSource({
-    env: { AWS_REGION: 'us-east-1', AWS_ENDPOINT_URL: `http://127.0.0.1:${(server.address() as AddressInfo).port}` },
+    env: { AWS_REGION: 'sa-east-1', AWS_ENDPOINT_URL: `http://127.0.0.1:${(server.address() as AddressInfo).port}` },
   }).resolve(parseSecretForm(`secretsmanager:${text}`, use.flag), use)
 
 describe('a secret from AWS Secrets Manager', () => {
@@ -58,7 +61,7 @@ describe('a secret from AWS Secrets Manager', () => {
     expect((await resolve('json#password')).reveal()).toBe(CANARY)
   })
 
-  test('is asked for in the Region of its ARN, otherwise in AWS_REGION', async () => {
+  test('is asked for in the Region of its ARN, otherwise in the source\'s', async () => {
     asked.splice(0)
     const arn = 'arn:aws:secretsmanager:eu-west-1:111122223333:secret:hsm-AbCdEf'
     await resolve('plain')

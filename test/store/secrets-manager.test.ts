@@ -28,7 +28,7 @@ beforeEach(async () => {
 })
 
 const open = (options: Partial<SecretsOptions> = {}, id = SecretId) =>
-  secretsManagerStore(id, { family: null, users: [APP], wait: async () => {}, ...options })
+  secretsManagerStore(id, { client: server.client(), region: 'eu-west-1', profile: null, family: null, users: [APP], wait: async () => {}, ...options })
 
 const currentJson = async () => JSON.parse((await aws.send(new GetSecretValueCommand({ SecretId }))).SecretString ?? '')
 
@@ -220,15 +220,15 @@ test('a command of the AWS CLI is advised with the profile, so that it reaches t
   )
 })
 
-test("a name is looked up in the source's Region, an ARN in its own, and the description names both", async () => {
+test("the store's description names the secret's Region and account", async () => {
   const { ARN } = await server.client('us-east-1').send(new CreateSecretCommand({ Name: `${SecretId}/app` }))
   const pattern = `arn:aws:secretsmanager:us-east-1:111122223333:secret:${SecretId}/{user}`
-  for (const [id, region, description] of [
-    [`${SecretId}/app`, 'us-east-1', ARN],
-    [`${SecretId}/{user}`, 'us-east-1', pattern],
-    [pattern, 'ap-south-1', pattern],
+  for (const [id, description] of [
+    [`${SecretId}/app`, ARN],
+    [`${SecretId}/{user}`, pattern],
+    [pattern, pattern],
   ]) {
-    const store = open({ region }, id)
+    const store = open({ client: server.client('us-east-1') }, id)
     await store.read(APP)
     expect(store.description).toBe(`secretsmanager:${description}`)
   }

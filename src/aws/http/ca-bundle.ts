@@ -1,49 +1,42 @@
 import { readFile } from 'node:fs/promises'
-import { homedir } from 'node:os'
-import { join } from 'node:path'
 import { createSecureContext, type SecureContext } from 'node:tls'
-import { parseKnownFiles } from '@smithy/core/config'
 import { formatFileError } from '../../host/files/file-error.js'
+import { absolutePath } from '../../host/folders.js'
 import { NoAccess } from '../failure.js'
-import { profileName } from '../profiles.js'
+import { settingsOf } from '../profiles.js'
 
-/** The authorities that a certificate of AWS, or of a proxy that opens its answers, may come from. */
-export interface Trust {
+/** The only certificate authorities to trust, for AWS and for a proxy. */
+export interface CaBundle {
   readonly file: string
-  /** Who names the file, for messages. */
-  readonly namedBy: string
+  /** The setting that names the file, for messages. */
+  readonly setting: string
   readonly context: SecureContext
 }
 
-/** Read once: several Regions share them, and hundreds of certificates take their time. */
+/** Parsing hundreds of certificates is slow, and all Regions need the same ones. */
 const contexts = new Map<string, Promise<SecureContext>>()
 
 /**
- * What `AWS_CA_BUNDLE` names, else `ca_bundle` of the profile: these and no others are trusted then, as by the AWS CLI.
- * @returns null where neither is set and Node's own authorities count
- * @throws {NoAccess} the file cannot be read, or holds no certificate
+ * Reads `AWS_CA_BUNDLE`, or else the profile's `ca_bundle`, as the AWS CLI does. Null if neither is set.
+ * @throws {NoAccess}
  */
-export const trustOf = async (profile: string | null, env: NodeJS.ProcessEnv): Promise<Trust | null> => {
-  const name = profileName(profile, env)
-  const fromEnv = env['AWS_CA_BUNDLE']
-  const file = fromEnv || (await parseKnownFiles({}))[name]?.['ca_bundle']
+export const caBundleOf = async (profile: string | null, env: NodeJS.ProcessEnv): Promise<CaBundle | null> => {
+  const file = env['AWS_CA_BUNDLE'] || (await settingsOf(profile, env))['ca_bundle']
   if (!file) return null
-  const namedBy = fromEnv ? 'AWS_CA_BUNDLE' : `ca_bundle of profile "${name}"`
-  const known = contexts.get(file) ?? readContext(file, namedBy)
-  contexts.set(file, known)
-  return { file, namedBy, context: await known }
+  const setting = env['AWS_CA_BUNDLE'] ? 'AWS_CA_BUNDLE' : "the profile's ca_bundle"
+  const context = contexts.get(file) ?? readContext(file, setting)
+  contexts.set(file, context)
+  return { file, setting, context: await context }
 }
 
-const readContext = async (file: string, namedBy: string): Promise<SecureContext> => {
-  let why = 'holds no certificate'
+const readContext = async (file: string, setting: string): Promise<SecureContext> => {
+  let reason = 'contains no certificate'
   try {
-    const ca = await readFile(file.startsWith('~/') ? join(homedir(), file.slice(2)) : file, 'utf8')
+    const ca = await readFile(absolutePath(file), 'utf8')
     if (/-----BEGIN (TRUSTED |X509 )?CERTIFICATE-----/.test(ca)) return createSecureContext({ ca })
   } catch (error) {
-    const isOfTls = String((error as NodeJS.ErrnoException).code).startsWith('ERR_')
-    why = isOfTls ? 'holds a certificate that cannot be read' : formatFileError(error)
+    const isFromTls = String((error as NodeJS.ErrnoException).code).startsWith('ERR_')
+    reason = isFromTls ? 'contains an invalid certificate' : formatFileError(error)
   }
-  throw new NoAccess(`${namedBy} names ${file}, which ${why}`, [`correct ${namedBy}, or unset it`], {
-    name: 'Error',
-  })
+  throw new NoAccess(`the CA bundle ${file} ${reason}`, [`Correct ${setting}, or remove it.`], { name: 'Error' })
 }

@@ -3,49 +3,43 @@ import { HttpRequest, type HttpResponse } from '@smithy/core/protocols'
 import { NodeHttpHandler } from '@smithy/node-http-handler'
 import type { HttpHandlerOptions } from '@smithy/types'
 import { NoAccess } from '../failure.js'
-import { type Trust, trustOf } from './ca-bundle.js'
-import { wayTrouble } from './connection-error.js'
+import { type CaBundle, caBundleOf } from './ca-bundle.js'
+import { connectionError, type Route } from './connection-error.js'
 import { type ForwardProxy, ProxyRefusal, ProxyTunnel, proxyFor } from './proxy.js'
 
-/** How long a connection and an answer may take, in milliseconds. */
-export interface Patience {
+/** In milliseconds. */
+export interface Timeouts {
   readonly connectionTimeout: number
-  /** Without it an answer is waited for until the caller gives up. */
+  /** Without it, a request waits until the caller aborts it. */
   readonly requestTimeout?: number
 }
 
-const PATIENCE: Patience = { connectionTimeout: 5_000 }
-
-/**
- * Carries the requests of any AWS client, each the way the AWS CLI would take: through the proxy that the environment
- * names for its host, trusting whom `AWS_CA_BUNDLE` or the profile names. Says of each failure on the way what it was.
- */
+/** Sends the requests of any AWS client with the proxy and CA bundle that the AWS CLI would use. */
 export class AwsHttpHandler {
   readonly metadata = { handlerProtocol: 'http/1.1' }
-  /** What kept the last request from being answered; null where it was. Credential providers do not hand it on. */
+  /** Why the last request got no response, if so. The SDK's credential providers hide that error. */
   failure: NoAccess | null = null
   readonly #handlers = new Map<string, NodeHttpHandler>()
 
-  /** @param profile whose `ca_bundle` counts; null: that of `AWS_PROFILE`, or the default one */
   constructor(
     private readonly profile: string | null,
     private readonly env: NodeJS.ProcessEnv = process.env,
-    private readonly patience: Patience = PATIENCE,
+    private readonly timeouts: Timeouts = { connectionTimeout: 5_000 },
   ) {}
 
   async handle(request: HttpRequest, options?: HttpHandlerOptions): Promise<{ response: HttpResponse }> {
-    const way: { proxy: ForwardProxy | null; trust: Trust | null } = { proxy: null, trust: null }
+    const route: Route = { proxy: null, caBundle: null }
     try {
-      way.proxy = proxyFor(request, this.env)
-      if (request.protocol === 'https:' || way.proxy?.url.protocol === 'https:') {
-        way.trust = await trustOf(this.profile, this.env)
+      route.proxy = proxyFor(request, this.env)
+      if (request.protocol === 'https:' || route.proxy?.url.protocol === 'https:') {
+        route.caBundle = await caBundleOf(this.profile, this.env)
       }
-      const answer = await this.#send(request, way.proxy, way.trust, options)
+      const result = await this.#send(request, route, options)
       this.failure = null
-      return answer
+      return result
     } catch (error) {
       if ((error as Error).name === 'AbortError') throw error
-      this.failure = error instanceof NoAccess ? error : wayTrouble(error, request, way)
+      this.failure = error instanceof NoAccess ? error : connectionError(error, request, route)
       throw this.failure
     }
   }
@@ -54,45 +48,40 @@ export class AwsHttpHandler {
     for (const handler of this.#handlers.values()) handler.destroy()
   }
 
-  /** Part of the interface; what the SDK would set is set here. */
+  /** The SDK requires these two methods. */
   updateHttpClientConfig(): void {}
 
   httpHandlerConfigs(): object {
     return {}
   }
 
-  async #send(
-    request: HttpRequest,
-    proxy: ForwardProxy | null,
-    trust: Trust | null,
-    options: HttpHandlerOptions | undefined,
-  ): Promise<{ response: HttpResponse }> {
-    const isTunnelled = proxy !== null && request.protocol === 'https:'
-    const handler = this.#handlerFor(isTunnelled ? proxy : null, trust)
-    if (proxy === null || isTunnelled) return handler.handle(request, options)
-    const answer = await handler.handle(inAbsoluteForm(request, proxy), options)
-    if (answer.response.statusCode === 407) throw new ProxyRefusal(407)
-    return answer
+  async #send(request: HttpRequest, { proxy, caBundle }: Route, options: HttpHandlerOptions | undefined) {
+    const isTunneled = proxy !== null && request.protocol === 'https:'
+    const handler = this.#handlerFor(isTunneled ? proxy : null, caBundle)
+    if (proxy === null || isTunneled) return handler.handle(request, options)
+    const result = await handler.handle(inAbsoluteForm(request, proxy), options)
+    if (result.response.statusCode === 407) throw new ProxyRefusal(407)
+    return result
   }
 
-  #handlerFor(tunnel: ForwardProxy | null, trust: Trust | null): NodeHttpHandler {
-    const key = `${tunnel?.url.href} ${trust?.file}`
-    const known = this.#handlers.get(key)
-    if (known !== undefined) return known
+  #handlerFor(tunnel: ForwardProxy | null, caBundle: CaBundle | null): NodeHttpHandler {
+    const key = `${tunnel?.url.href} ${caBundle?.file}`
+    const cached = this.#handlers.get(key)
+    if (cached !== undefined) return cached
     const keepAlive = { keepAlive: true, maxSockets: 50 }
     const handler = new NodeHttpHandler({
-      ...this.patience,
-      // without it a request that takes too long is waited for, and a warning printed
+      ...this.timeouts,
+      // Otherwise a timeout only prints a warning.
       throwOnRequestTimeout: true,
-      ...(tunnel !== null && { httpsAgent: new ProxyTunnel(tunnel, trust, keepAlive) }),
-      ...(tunnel === null && trust && { httpsAgent: new HttpsAgent({ ...keepAlive, secureContext: trust.context }) }),
+      ...(tunnel !== null && { httpsAgent: new ProxyTunnel(tunnel, caBundle, keepAlive) }),
+      ...(tunnel === null && caBundle && { httpsAgent: new HttpsAgent({ ...keepAlive, secureContext: caBundle.context }) }),
     })
     this.#handlers.set(key, handler)
     return handler
   }
 }
 
-/** As a proxy takes requests that need no tunnel. What AWS signed, the host among it, stays as it is. */
+/** The form in which a proxy takes plain HTTP. The signed headers don't change. */
 const inAbsoluteForm = (request: HttpRequest, { url, authorization }: ForwardProxy): HttpRequest => {
   const port = request.port === undefined ? '' : `:${request.port}`
   const absolute = new HttpRequest({
@@ -102,7 +91,7 @@ const inAbsoluteForm = (request: HttpRequest, { url, authorization }: ForwardPro
     port: Number(url.port || (url.protocol === 'https:' ? 443 : 80)),
     headers: { ...request.headers, ...(authorization !== null && { 'Proxy-Authorization': authorization }) },
   })
-  // the constructor would put a slash before it
+  // The constructor would put a slash before it.
   absolute.path = `${request.protocol}//${request.hostname}${port}${request.path}`
   return absolute
 }

@@ -1,32 +1,28 @@
 import type { ClientRequest } from 'node:http'
 import { BlockList, isIP, type Socket } from 'node:net'
 import { HttpsProxyAgent } from 'https-proxy-agent'
-import type { Trust } from './ca-bundle.js'
+import type { CaBundle } from './ca-bundle.js'
 
-/** A proxy, and the variable that names it. Never shown but by `shown`, which has no password. */
 export interface ForwardProxy {
   /** Without user name and password. */
   readonly url: URL
   readonly variable: string
-  /** What the proxy wants to see of a user name and password; null where the URL has none. */
+  /** The `Proxy-Authorization` header; null if the URL has no login. */
   readonly authorization: string | null
 }
 
-/** Where a request goes. */
 export interface Destination {
   readonly protocol: string
   readonly hostname: string
   readonly port?: number | undefined
 }
 
-/** What a proxy is called in messages. */
-export const shown = ({ url, variable }: ForwardProxy): string => `${url.protocol}//${url.host} (${variable})`
+export const formatProxy = ({ url, variable }: ForwardProxy): string => `${url.protocol}//${url.host} (${variable})`
 
 /**
- * The proxy a request goes through, as the AWS CLI decides it: by `HTTPS_PROXY` or `HTTP_PROXY` after the scheme of the
- * endpoint, unless `NO_PROXY` names the host. In lower case each wins over the other, and an empty one switches it off.
- * @returns null where the request goes straight
- * @throws {Error} the variable holds no URL of an HTTP proxy; its value, which may hold a password, is not repeated
+ * Chooses the proxy as the AWS CLI does: `HTTPS_PROXY` or `HTTP_PROXY`, unless `NO_PROXY` matches the host.
+ * A lowercase variable overrides the uppercase one, even if it's empty.
+ * @throws {Error} if the variable is invalid; the message omits its value, which may contain a password
  */
 export const proxyFor = (to: Destination, env: NodeJS.ProcessEnv): ForwardProxy | null => {
   const name = to.protocol === 'https:' ? 'https_proxy' : 'http_proxy'
@@ -35,7 +31,7 @@ export const proxyFor = (to: Destination, env: NodeJS.ProcessEnv): ForwardProxy 
   if (!text || isExempt(to, env['no_proxy'] ?? env['NO_PROXY'] ?? '')) return null
   const withScheme = /^[a-z][a-z\d+.-]*:\/\//i.test(text) ? text : `http://${text.replace(/^\/\//, '')}`
   const url = URL.canParse(withScheme) ? new URL(withScheme) : null
-  if (url === null || !/^https?:$/.test(url.protocol)) throw new Error(`${variable} is not the URL of an HTTP proxy`)
+  if (url === null || !/^https?:$/.test(url.protocol)) throw new Error(`${variable} isn't the URL of an HTTP proxy`)
   const [user, password] = [url.username, url.password].map(decoded)
   const authorization = user || password ? `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}` : null
   url.username = ''
@@ -51,24 +47,21 @@ const decoded = (text: string): string => {
   }
 }
 
-/**
- * Whether `NO_PROXY` names the host: `*`, a name with all that lies below it, an address, or a network such as
- * `10.0.0.0/8`; each of the first three with `:PORT` for that port alone.
- */
+/** An entry is `*`, a network such as `10.0.0.0/8`, or a domain or address with an optional `:PORT`. */
 const isExempt = ({ protocol, hostname, port }: Destination, list: string): boolean => {
-  const host = bare(hostname)
-  const asked = port ?? (protocol === 'https:' ? 443 : 80)
+  const host = normalized(hostname)
+  const actualPort = port ?? (protocol === 'https:' ? 443 : 80)
   return list.split(/[\s,]+/).some((entry) => {
     if (entry === '' || entry === '*') return entry === '*'
     if (entry.includes('/')) return isInNetwork(host, entry)
-    const [, name = entry, only] = isIP(entry) === 6 ? [] : (/^(.*):(\d+)$/.exec(entry) ?? [])
-    if (only !== undefined && Number(only) !== asked) return false
-    const wanted = bare(name).replace(/^\*?\.+/, '')
-    return wanted !== '' && (host === wanted || host.endsWith(`.${wanted}`))
+    const [, name = entry, entryPort] = isIP(entry) === 6 ? [] : (/^(.*):(\d+)$/.exec(entry) ?? [])
+    if (entryPort !== undefined && Number(entryPort) !== actualPort) return false
+    const domain = normalized(name).replace(/^\*?\.+/, '')
+    return domain !== '' && (host === domain || host.endsWith(`.${domain}`))
   })
 }
 
-const bare = (host: string): string => host.replace(/^\[|\]$/g, '').toLowerCase()
+const normalized = (host: string): string => host.replace(/^\[|\]$/g, '').toLowerCase()
 
 const isInNetwork = (host: string, network: string): boolean => {
   const [address = '', bits] = network.split('/')
@@ -81,11 +74,10 @@ const isInNetwork = (host: string, network: string): boolean => {
   return block.check(host, type)
 }
 
-/** The proxy answered in place of AWS. */
+/** The proxy responded instead of AWS. */
 export class ProxyRefusal extends Error {
   override readonly name = 'ProxyRefusal'
 
-  /** @param status of its answer, e.g. 407 */
   constructor(readonly status: number) {
     super(`the proxy answered ${status}`)
   }
@@ -93,12 +85,12 @@ export class ProxyRefusal extends Error {
 
 type Options = Parameters<HttpsProxyAgent<string>['connect']>[1]
 
-/** Connections through `CONNECT`. A refusal ends the request: the agent by itself would hand it on as an answer of AWS. */
+/** Tunnels with `CONNECT`. The base class would pass on the proxy's refusal as a response from AWS. */
 export class ProxyTunnel extends HttpsProxyAgent<string> {
-  readonly #secureContext: Pick<Trust, 'context'>['context'] | undefined
+  readonly #secureContext: CaBundle['context'] | undefined
 
-  constructor(proxy: ForwardProxy, trust: Trust | null, pool: { keepAlive: boolean; maxSockets: number }) {
-    const secureContext = trust?.context
+  constructor(proxy: ForwardProxy, caBundle: CaBundle | null, pool: { keepAlive: boolean; maxSockets: number }) {
+    const secureContext = caBundle?.context
     super(proxy.url, {
       ...pool,
       ...(secureContext && { secureContext }),
@@ -109,8 +101,8 @@ export class ProxyTunnel extends HttpsProxyAgent<string> {
 
   override async connect(request: ClientRequest, options: Options): Promise<Socket> {
     let status = 200
-    request.once('proxyConnect', (answer: { statusCode: number }) => {
-      status = answer.statusCode
+    request.once('proxyConnect', (response: { statusCode: number }) => {
+      status = response.statusCode
     })
     const secureContext = this.#secureContext
     const socket = await super.connect(request, { ...options, ...(secureContext && { secureContext }) } as Options)

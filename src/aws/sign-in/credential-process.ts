@@ -1,96 +1,55 @@
-import { exec } from 'node:child_process'
+import type { AwsCredentialIdentity as Credentials } from '@smithy/types'
+import { runShell } from '../../host/shell/run-shell.js'
 import { NoAccess } from '../failure.js'
-import type { Credentials } from './credentials.js'
 
-const MOST_BYTES = 1024 * 1024
-const MOST_WORDS = 200
-
-interface Ended {
-  readonly error:
-    | (Error & { readonly code?: unknown; readonly killed?: boolean; readonly signal?: string | null })
-    | null
-  readonly stdout: string
-  readonly stderr: string
-}
+const MAX_BYTES = 1024 * 1024
+const MAX_LINE_LENGTH = 200
 
 /**
- * Keys from the `credential_process` of a profile. The SDK runs one as well, but then tells neither how it ended nor what
- * it said, and runs it again before it gives up.
- * @throws {NoAccess} with the exit code and the last words of the program, without what looks like a secret
+ * Runs a profile's `credential_process`. The SDK would hide its exit code and stderr, and run it twice if it fails.
+ * @throws {NoAccess} with the last line of stderr, less anything that looks like a secret
  */
-export const fromCredentialProcess = async (
-  profile: string,
-  command: string,
-  timeoutMs: number,
-): Promise<Credentials> => {
-  const { error, stdout, stderr } = await run(command, timeoutMs)
-  const failed = (how: string) =>
-    new NoAccess(`the credential_process of profile "${profile}" ${how}`, [
-      `run by hand what credential_process of profile "${profile}" names; it must print its keys as JSON`,
+export const fromCredentialProcess = async (profile: string, command: string, timeoutMs: number) => {
+  const { error, stdout, stderr } = await runShell(command, { maxBytes: MAX_BYTES, timeoutMs, mayPrompt: true })
+  const failure = (what: string) =>
+    new NoAccess(`the credential_process of profile "${profile}" ${what}${lastLineOf(stderr)}`, [
+      'Run its command yourself. It must print credentials as JSON.',
     ])
-  if (error !== null) throw failed(`${endOf(error, timeoutMs)}${lastWords(stderr)}`)
-  const answer = parsed(stdout)
-  if (answer === null) throw failed(`printed no JSON${lastWords(stderr)}`)
-  const { Version, AccessKeyId, SecretAccessKey, SessionToken, Expiration } = answer
-  if (Version !== 1) throw failed('printed keys of another form than Version 1')
+  if (error !== null) throw failure(error)
+
+  const { Version, AccessKeyId, SecretAccessKey, SessionToken, Expiration } = parseObject(String(stdout))
+  if (Version !== 1) throw failure('printed no JSON with "Version": 1')
   if (typeof AccessKeyId !== 'string' || typeof SecretAccessKey !== 'string') {
-    throw failed('printed no AccessKeyId, or no SecretAccessKey')
+    throw failure('printed no AccessKeyId or no SecretAccessKey')
   }
-  const expiration = Expiration === undefined || Expiration === null ? undefined : new Date(String(Expiration))
-  if (expiration !== undefined && !(expiration.getTime() > Date.now())) {
-    const when = Number.isNaN(expiration.getTime())
-      ? 'of an unreadable date'
-      : `that expired at ${expiration.toISOString()}`
-    throw failed(`handed out keys ${when}${lastWords(stderr)}`)
-  }
+  const expiration = Expiration ? new Date(String(Expiration)) : undefined
+  if (Number.isNaN(expiration?.getTime())) throw failure('printed an invalid Expiration')
+  if (expiration && expiration <= new Date()) throw failure(`printed keys that expired at ${expiration.toISOString()}`)
   return {
     accessKeyId: AccessKeyId,
     secretAccessKey: SecretAccessKey,
     ...(typeof SessionToken === 'string' && { sessionToken: SessionToken }),
     ...(expiration && { expiration }),
-  }
+  } satisfies Credentials
 }
 
-/** With the environment of this program, out of which its own secrets were taken, and with its terminal, as by the AWS CLI. */
-const run = (command: string, timeout: number): Promise<Ended> =>
-  new Promise((resolve) => {
-    exec(command, { timeout, maxBuffer: MOST_BYTES, killSignal: 'SIGKILL' }, (error, stdout, stderr) =>
-      resolve({ error, stdout, stderr }),
-    )
-  })
-
-const endOf = ({ code, killed, signal }: NonNullable<Ended['error']>, timeoutMs: number): string => {
-  if (code === 'ERR_CHILD_PROCESS_STDIO_MAXBUFFER') return `printed more than ${MOST_BYTES / 1024} KiB`
-  if (killed === true) return `did not end within ${timeoutMs / 1000} s`
-  return typeof code === 'number' ? `ended with status ${code}` : `was ended by ${signal ?? String(code)}`
-}
-
-const parsed = (text: string): Record<string, unknown> | null => {
+const parseObject = (text: string): Record<string, unknown> => {
   try {
-    const value: unknown = JSON.parse(text)
-    return typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : null
+    return JSON.parse(text) ?? {}
   } catch {
-    return null
+    return {}
   }
 }
 
-/** The end of what a program said, as the end of a sentence. */
-const lastWords = (stderr: string): string => {
-  const line = withoutSecrets(
-    stderr
-      .trim()
-      .split(/\s*\n\s*/)
-      .at(-1) ?? '',
-  )
-  if (line === '') return ''
-  return `: ${line.length > MOST_WORDS ? `…${line.slice(-MOST_WORDS)}` : line}`
+const lastLineOf = (stderr: string): string => {
+  const line = redact(stderr.trim().split('\n').at(-1)?.trim() ?? '')
+  return line && `: ${line.length > MAX_LINE_LENGTH ? `…${line.slice(-MAX_LINE_LENGTH)}` : line}`
 }
 
-/**
- * Without what looks like a secret: what follows a word for one, what a URL has before its `@`, and whatever is
- * long and mixes letters and digits, but for paths.
- */
-const withoutSecrets = (text: string): string =>
+const PATH = /^(?:\/[\w.-]{1,32})+$/
+
+/** Hides logins in URLs, values after words such as "token", and long mixes of letters and digits other than paths. */
+const redact = (text: string): string =>
   text
     .replace(/(:\/\/)[^/\s@]+@/g, '$1[secret]@')
     .replace(/\b(bearer|basic) +[^\s"',;]+/gi, '$1 [secret]')
@@ -99,5 +58,3 @@ const withoutSecrets = (text: string): string =>
     .replace(/[\w+/=-]{16,}/g, (word) =>
       /\d/.test(word) && /[a-z]/i.test(word) && !PATH.test(word) ? '[secret]' : word,
     )
-
-const PATH = /^(?:\/[\w.-]{1,32})+$/

@@ -1,24 +1,26 @@
 import { fromIni, fromTemporaryCredentials } from '@aws-sdk/credential-providers'
-import { EXIT, OperatorError } from '../../common/errors.js'
+import type { AwsCredentialIdentity as Credentials } from '@smithy/types'
+import { type Advice, EXIT, OperatorError } from '../../common/errors.js'
+import { shellWord } from '../../common/text.js'
 import { askOnTerminal, fromPrompt } from '../../host/terminal/prompt.js'
+import type { AwsAccess } from '../access.js'
+import { endpointOptions } from '../endpoint.js'
 import { NoAccess } from '../failure.js'
 import type { AwsHttpHandler } from '../http/handler.js'
-import { type Profiles, unknownProfile } from '../profiles.js'
+import { type Profile, readProfiles, unknownProfile } from '../profiles.js'
+import { regionFor } from '../regions.js'
 import { within } from '../timeout.js'
 import { fromCredentialProcess } from './credential-process.js'
-import type { Credentials } from './credentials.js'
 
-/** What signing in needs. */
+/** The limit for each step of a sign-in. A prompt has none. */
+export const STEP_MS = 60_000
+
 export interface SignIn {
-  readonly profiles: Profiles
+  readonly access: AwsAccess
   readonly handler: AwsHttpHandler
-  readonly stsEndpoint: string | undefined
-  /** Of the Security Token Service, where the profile names none. */
-  readonly region: string | undefined
-  readonly stepMs: number
 }
 
-/** As `AssumeRole` takes them. */
+/** The parameters of `AssumeRole`. */
 interface Role {
   readonly RoleArn: string
   readonly RoleSessionName: string
@@ -29,121 +31,102 @@ interface Role {
 }
 
 /**
- * Credentials as a profile describes them. The steps from one `source_profile` to the next are made here, so that what
- * fails is told of the profile it fails in; each profile by itself is left to the SDK.
- * @param through the profiles that led here
- * @throws {NoAccess} with what mends it
+ * Follows `source_profile` itself, so that an error names the profile that failed. The SDK does the rest.
+ * @param chain the profiles that led here
+ * @throws {NoAccess}
  */
-export const fromProfile = async (name: string, by: SignIn, through: readonly string[] = []): Promise<Credentials> => {
-  const data = by.profiles[name]
-  if (data === undefined) throw unknownProfile(name, by.profiles, through.at(-1))
-  const { role_arn: RoleArn, source_profile: source, credential_process: command } = data
-  const hasKeys = data['aws_access_key_id'] !== undefined && data['aws_secret_access_key'] !== undefined
-  // keys that stand beside a role are what the role is assumed with
-  if (RoleArn !== undefined && source !== undefined && !(hasKeys && through.length > 0)) {
-    if (through.includes(name)) throw inCircles([...through.slice(through.indexOf(name)), name])
-    const own = await fromProfile(source, by, [...through, name])
-    const device = data['mfa_serial']
+export const fromProfile = async (name: string, context: SignIn, chain: string[] = []): Promise<Credentials> => {
+  const profiles = await readProfiles()
+  const profile = profiles[name]
+  if (profile === undefined) throw unknownProfile(name, profiles, chain.at(-1))
+  const { role_arn: RoleArn, source_profile: source, credential_process: command, mfa_serial: device } = profile
+  const hasKeys = profile['aws_access_key_id'] !== undefined && profile['aws_secret_access_key'] !== undefined
+
+  // A profile with both keys and a role can be its own source.
+  if (RoleArn !== undefined && source !== undefined && !(hasKeys && chain.length > 0)) {
+    if (chain.includes(name)) {
+      throw new NoAccess(`source_profile has a loop: ${[...chain, name].join(' -> ')}`, [
+        'Give one of these profiles a source_profile that has credentials.',
+      ])
+    }
+    const base = await fromProfile(source, context, [...chain, name])
     const role = {
       RoleArn,
-      RoleSessionName: data['role_session_name'] || 'lockstep',
-      ExternalId: data['external_id'],
-      DurationSeconds: Number(data['duration_seconds'] || 3600),
-      ...(device && { SerialNumber: device, TokenCode: await mfaCode(device) }),
+      RoleSessionName: profile['role_session_name'] || 'lockstep',
+      ExternalId: profile['external_id'],
+      DurationSeconds: Number(profile['duration_seconds'] || 3600),
+      ...(device && { SerialNumber: device, TokenCode: await mfaCode(device, name) }),
     }
-    return assumeRole(own, role, { ...by, region: data['region'] ?? by.region })
+    const region = profile['region'] ?? context.access.region
+    return assumeRole(base, role, { ...context, access: { ...context.access, region } })
   }
-  if (command !== undefined && !hasKeys && data['web_identity_token_file'] === undefined) {
-    return fromCredentialProcess(name, command, by.stepMs)
+  if (command !== undefined && !hasKeys && profile['web_identity_token_file'] === undefined) {
+    return fromCredentialProcess(name, command, STEP_MS)
   }
-  const load = fromIni({ profile: name, clientConfig: { requestHandler: by.handler } })
-  return within(by.stepMs, () => load()).catch((error: Error) => {
-    throw by.handler.failure ?? signInTrouble(error, name, data)
+  const load = fromIni({ profile: name, clientConfig: { requestHandler: context.handler } })
+  return within(STEP_MS, () => load()).catch((error: Error) => {
+    throw context.handler.failure ?? signInError(error, name, profile)
   })
 }
 
 /** @throws {NoAccess} */
-export const assumeRole = (own: Credentials, role: Role, by: SignIn): Promise<Credentials> => {
+export const assumeRole = async (base: Credentials, role: Role, { access, handler }: SignIn): Promise<Credentials> => {
   const { TokenCode: code, ...params } = role
   const load = fromTemporaryCredentials({
-    masterCredentials: own,
+    masterCredentials: base,
     params,
     ...(code !== undefined && { mfaCodeProvider: async () => code }),
     clientConfig: {
-      requestHandler: by.handler,
-      ...(by.region && { region: by.region }),
-      ...(by.stsEndpoint && { endpoint: by.stsEndpoint }),
+      ...(await endpointOptions('sts', access)),
+      region: await regionFor({ ...access, roleArn: role.RoleArn }),
+      requestHandler: handler,
     },
   })
-  return within(by.stepMs, () => load()).catch((error: Error) => {
-    const { name, message } = error
-    const advice = /MultiFactorAuthentication/.test(message)
-      ? ['Try again with the next code. AWS accepts each one once, and for half a minute.']
-      : name === 'AccessDenied'
-        ? [
-            `allow sts:AssumeRole on ${role.RoleArn}, and have its trust policy name who you are: aws sts get-caller-identity`,
-          ]
-        : []
-    throw by.handler.failure ?? new NoAccess(message, advice, { name, cause: error })
+  return within(STEP_MS, () => load()).catch((cause: Error) => {
+    throw handler.failure ?? new NoAccess(cause.message, roleAdvice(cause, role), { name: cause.name, cause })
   })
 }
 
-const inCircles = (names: readonly string[]): NoAccess =>
-  new NoAccess(`profiles name each other as source_profile: ${names.join(' -> ')}`, [
-    `have one of them name a profile with credentials of its own, in ${process.env['AWS_CONFIG_FILE'] || '~/.aws/config'}`,
-  ])
+const roleAdvice = ({ name, message }: Error, { RoleArn }: Role): Advice[] => {
+  if (/MultiFactorAuthentication/.test(message)) return ['Try again with the next code. AWS accepts each code once.']
+  return name === 'AccessDenied' ? [`Allow sts:AssumeRole on ${RoleArn}, and check its trust policy.`] : []
+}
 
-/** Why a profile gave no credentials though AWS was reached, with what mends just that. */
-export const signInTrouble = (error: Error, name: string, data: Profiles[string]): NoAccess => {
-  const has = (prefix: string) => Object.keys(data).some((key) => key.startsWith(prefix))
-  const as = (text: string, ...advice: string[]) => new NoAccess(text, advice, { cause: error })
-  const said = error.message.replace(/\s+/g, ' ').trim()
-  if (has('role_arn') || has('web_identity_token_file'))
-    return new NoAccess(said, [], { name: error.name, cause: error })
-  if (has('sso_')) {
-    if (/Forbidden|No access/i.test(said)) {
-      return as(
-        `the sign-in of profile "${name}" has no access to ${data['sso_role_name']} in account ${data['sso_account_id']}: ${said}`,
-        `correct sso_account_id and sso_role_name: aws configure sso --profile ${name}`,
-      )
-    }
-    if (/aws sso login|expired|Unauthorized|session token/i.test(said)) {
-      const why = /expired|cannot refresh/i.test(said) ? 'has expired' : 'was not begun yet, or is not valid any more'
-      return as(`the SSO session of profile "${name}" ${why}`, `aws sso login --profile ${name}`)
-    }
-    return as(said, `aws configure sso --profile ${name}`)
-  }
+const signInError = (cause: Error, name: string, profile: Profile): NoAccess => {
+  const has = (prefix: string) => Object.keys(profile).some((key) => key.startsWith(prefix))
+  const reason = cause.message.replace(/\s+/g, ' ').trim()
+  const fixWith = (message: string, text: string, command: string) =>
+    new NoAccess(message, [{ text, command: `aws ${command} --profile ${shellWord(name)}` }], { cause })
+  const state = /expired|cannot refresh/i.test(reason) ? 'has expired' : 'is missing or invalid'
+
+  if (has('role_arn') || has('web_identity_token_file')) return new NoAccess(reason, [], { name: cause.name, cause })
   if (has('login_session')) {
-    if (/insufficient permissions/i.test(said)) return as(said, 'allow signin:CreateOAuth2Token to who signs in')
-    const why = /expired/i.test(said) ? 'has expired' : 'was not begun yet, or is not valid any more'
-    return as(`the login session of profile "${name}" ${why}`, `aws login --profile ${name}`)
+    if (/insufficient permissions/i.test(reason)) return new NoAccess(reason, ['Allow signin:CreateOAuth2Token.'])
+    return fixWith(`the login session of profile "${name}" ${state}`, 'Sign in', 'login')
   }
-  return as(said, `aws configure --profile ${name}`)
+  if (!has('sso_')) return fixWith(reason, 'Correct the profile', 'configure')
+  if (/Forbidden|No access/i.test(reason)) {
+    const role = `${profile['sso_role_name']} in account ${profile['sso_account_id']}`
+    return fixWith(`profile "${name}" has no access to ${role}: ${reason}`, 'Correct the profile', 'configure sso')
+  }
+  return /aws sso login|expired|Unauthorized|session token/i.test(reason)
+    ? fixWith(`the SSO session of profile "${name}" ${state}`, 'Sign in', 'sso login')
+    : fixWith(reason, 'Correct the profile', 'configure sso')
 }
 
-const SIGN_IN_FIRST =
-  'eval "$(aws configure export-credentials --profile NAME --format env)"   then run without the profile'
+/** Two profiles may need a code at the same time, and a terminal shows one prompt at a time. */
+let lastPrompt: Promise<unknown> = Promise.resolve()
 
-/** Two profiles may need a code at the same time, and a terminal takes one question at a time. */
-let asked: Promise<unknown> = Promise.resolve()
-
-/**
- * Prompts for the code of an AWS MFA device.
- * @param device the profile's `mfa_serial`
- * @throws {NoAccess} there is no terminal, or the answer is not a code
- * @throws {OperatorError} `INTERRUPTED` at the prompt
- */
-export const mfaCode = (device: string): Promise<string> => {
-  const answer = asked.then(() => promptForCode(device))
-  asked = answer.catch(() => undefined)
-  return answer
-}
-
-const promptForCode = async (device: string): Promise<string> => {
+const mfaCode = async (device: string, profile: string): Promise<string> => {
   const what = `MFA code of ${device}`
-  const answer = await fromPrompt({ flag: 'mfa_serial', what }, askOnTerminal).catch((error: unknown) => {
+  const prompt = lastPrompt.then(() => fromPrompt({ flag: 'mfa_serial', what }, askOnTerminal))
+  lastPrompt = prompt.catch(() => undefined)
+  const answer = await prompt.catch((error: unknown) => {
     if (!(error instanceof OperatorError) || error.exitCode === EXIT.interrupted) throw error
-    throw new NoAccess(`can't read the ${what} from a terminal`, [SIGN_IN_FIRST])
+    const command = `eval "$(aws configure export-credentials --profile ${shellWord(profile)} --format env)"`
+    throw new NoAccess(`can't read the ${what} from a terminal`, [
+      { text: 'Sign in first, and then run lockstep without --profile', command },
+    ])
   })
   const code = answer.reveal().trim()
   // AWS repeats a malformed code in its error, and it may be a password typed at the wrong prompt.

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { regionCatalogue } from '../../aws/regions.js'
+import { REGIONS } from '../../aws/regions.js'
 import { isRotationId } from '../../common/ids.js'
 import { stateDirectory } from '../../host/folders.js'
 import { type Choices, complete } from './complete.js'
@@ -17,7 +17,7 @@ export const answerCompletion = (typed: readonly string[], read: (path: string) 
   const values = {
     ID: rotations,
     FAMILY: families,
-    REGION: () => regionCatalogue().all,
+    REGION: () => REGIONS,
   }
   const { words, pathFrom } = complete(typed, { commands, topics, values })
   return [`${pathFrom ?? '-'}`, ...words.map(([word, meaning]) => `${word}\t${meaning}`), ''].join('\n')

@@ -28,7 +28,6 @@ export const readJob = (flags: JobFlags, scope: DiscoveryScope, line: CommandLin
     openStore(flags, {
       family: line.family,
       users,
-      region: clusters[0]?.region,
       mayCreate: true,
       mayPrompt: false,
       secrets: secretSource({ mayAsk: () => false }),

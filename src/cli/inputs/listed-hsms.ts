@@ -64,7 +64,7 @@ export const listedHsms = async (
     responseTimeoutMs: parseResponseTimeout(flags['response-timeout']),
     onWaiting: (where, giveUpAt) => note(waitingFor(where, giveUpAt)),
   })
-  return { client, region: refs[0]?.region ?? clusters[0]?.region, targets, problems }
+  return { client, targets, problems }
 }
 
 /** Prints the error for the HSMs that couldn't be read, and sets the exit code. With `--json` it's only returned. */

@@ -1,55 +1,62 @@
 import { join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
-import type { Clock } from '../../common/clock.js'
+import { endpointOf } from '../../aws/endpoint.js'
+import { readClusterRef } from '../../clusters/cluster.js'
+import type { UtilityName } from '../../clusters/utility.js'
+import { systemClock } from '../../common/clock.js'
 import { stateDirectory } from '../../host/folders.js'
-import type { ClusterLocks, LockFinder } from '../../locks/cluster-lock.js'
-import { locksTogether } from '../../locks/cluster-lock.js'
+import { responseTimeoutMs } from '../../hsm/open-client.js'
+import { type ClusterLocks, type LockFinder, locksTogether } from '../../locks/cluster-lock.js'
 import { leaseTimes, sharedLocks } from '../../locks/dynamodb/shared-locks.js'
 import { FailureFiles } from '../../locks/failed-logins/failure-files.js'
 import { sharedFailures } from '../../locks/failed-logins/shared-failures.js'
-import type { LockForm } from '../../locks/lock-form.js'
+import { type LockForm, parseLockForm } from '../../locks/lock-form.js'
 import { machineLocks } from '../../locks/machine-locks.js'
 import { journalDirectory } from '../../rotation/journal/journal-directory.js'
 import type { RotationPorts } from '../../rotation/ports.js'
+import type { SomeFlagValues } from '../options/flags.js'
+import { parseResponseTimeout } from '../options/values.js'
 
-/** Which locks keep other runs off the clusters. */
-export interface LockChoice {
-  /** Set if the clusters aren't at AWS's own endpoints. A simulator's clusters have locks of their own. */
-  readonly endpointUrl?: string | undefined
-  /** `--lock`: other hosts see the locks and the failed logins too. */
-  readonly shared?: SharedLockChoice | undefined
-}
-
-export interface SharedLockChoice {
-  readonly form: LockForm
-  /** The response timeout. */
-  readonly commandMs: number
-  readonly notice: (text: string) => void
-}
-
-export const systemClock: Clock = {
-  now: () => new Date(),
-  wait: (ms, signal) => sleep(ms, undefined, { signal }).catch(() => undefined),
-}
+type Flags = SomeFlagValues<'lock' | 'source' | 'response-timeout' | 'AWS'>
 
 type State = Pick<RotationPorts, 'failedLogins' | 'journals' | 'clock'> & { readonly locks: ClusterLocks & LockFinder }
 
-/** What a rotation keeps outside the store. Reads and creates nothing yet. */
-export const rotationState = async ({ endpointUrl, shared }: LockChoice = {}): Promise<State> => {
-  const files = new FailureFiles(join(stateDirectory(), 'failed-logins'))
-  const locks = machineLocks(endpointUrl, join(stateDirectory(), 'locks'))
-  const local = { clock: systemClock, journals: journalDirectory(), locks, failedLogins: files }
-  if (shared === undefined) return local
+/**
+ * An empty `--lock` overrides the family's.
+ * @throws {OperatorError} `LOCK_MALFORMED` (exit 2)
+ */
+export const readLock = ({ lock, source }: Flags): LockForm | null =>
+  lock ? parseLockForm(lock, '--lock', readClusterRef(source ?? '')?.region) : null
 
-  const { LockTable } = await import('../../locks/dynamodb/lock-table.js')
-  const table = new LockTable(shared.form.table, process.env)
+/** What a rotation keeps outside the store. It reads and creates nothing yet. */
+export const rotationState = async (
+  flags: Flags,
+  utility: UtilityName,
+  notice: (text: string) => void,
+): Promise<State> => {
+  const profile = readClusterRef(flags.source ?? '')?.profile ?? flags.profile?.[0] ?? null
+  const locks = localLocks(await endpointOf('cloudhsm_v2', { profile, endpointUrl: flags['endpoint-url'] }))
+  const files = new FailureFiles(join(stateDirectory(), 'failed-logins'))
+  const local = { clock: systemClock, journals: journalDirectory(), locks, failedLogins: files }
+  const table = await lockTableOf(flags)
+  if (table === null) return local
+
+  const times = leaseTimes(parseResponseTimeout(flags['response-timeout']) ?? responseTimeoutMs(utility))
   return {
     ...local,
-    locks: locksTogether(locks, sharedLocks({ table, times: leaseTimes(shared.commandMs), notice: shared.notice })),
+    locks: locksTogether(locks, sharedLocks({ table, times, notice })),
     failedLogins: sharedFailures(table, files),
   }
 }
 
-export const rotationLocks = async (
-  choice: LockChoice = { endpointUrl: process.env['AWS_ENDPOINT_URL'] || undefined },
-): Promise<ClusterLocks & LockFinder> => (await rotationState(choice)).locks
+/** Finds this host's locks, and those in the table of `--lock`. */
+export const rotationLocks = async (flags: Flags = {}): Promise<LockFinder> => {
+  const table = await lockTableOf(flags)
+  return table === null ? localLocks() : locksTogether(localLocks(), sharedLocks({ table, times: leaseTimes(0) }))
+}
+
+const localLocks = (endpoint?: string) => machineLocks(endpoint, join(stateDirectory(), 'locks'))
+
+const lockTableOf = async (flags: Flags) => {
+  const form = readLock(flags)
+  return form && new (await import('../../locks/dynamodb/lock-table.js')).LockTable(form)
+}

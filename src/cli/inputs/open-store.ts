@@ -21,8 +21,6 @@ export interface StoreUse {
   readonly family: string | null
   /** Empty if they aren't known yet. */
   readonly users: readonly UserKey[]
-  /** The source's Region, for secrets that have no ARN. */
-  readonly region?: string | undefined
   /** Whether a missing file is a new store instead of an error. */
   readonly mayCreate: boolean
   /** If false, a key that would need a prompt is the error `STORE_KEYS`. */
@@ -42,7 +40,7 @@ export const openStore = async (flags: StoreFlags, use: StoreUse): Promise<Store
       'Remove --store-passphrase, --store-recipient and --store-identity.',
     ])
   }
-  const store = form.kind === 'command' ? await openCommand(form.command) : await openSecrets(form.id, flags, use)
+  const store = form.kind === 'command' ? await openCommand(form.command) : await openSecrets(form.id, use)
   const [user] = use.users
   await (user === undefined ? store.users() : store.read(user))
   return store
@@ -53,16 +51,11 @@ const openCommand = async (command: string): Promise<Store> => {
   return commandStore(command)
 }
 
-const openSecrets = async (id: string, flags: StoreFlags, { family, users, region }: StoreUse): Promise<Store> => {
+const openSecrets = async (name: string, { family, users }: StoreUse): Promise<Store> => {
+  const { connectToSecret } = await import('../../aws/secrets-manager.js')
   const { secretsManagerStore } = await import('../../store/secrets-manager/secrets-manager-store.js')
-  return secretsManagerStore(id, {
-    family,
-    users,
-    region: region ?? (flags.region?.length === 1 ? flags.region[0] : undefined),
-    profile: flags.profile?.[0],
-    roleArn: flags['role-arn'],
-    endpointUrl: flags['endpoint-url'],
-  })
+  const { id, ...connection } = await connectToSecret(name)
+  return secretsManagerStore(id, { ...connection, family, users })
 }
 
 const openFile = async (path: string, flags: StoreFlags, use: StoreUse): Promise<Store> => {

@@ -17,7 +17,7 @@ import { type HsmUserRef, sameName, sameUser, userKey } from '../../common/hsm-u
 import type { ClusterId } from '../../common/ids.js'
 import type { FlagValues, SomeFlagValues } from '../options/flags.js'
 import { parseTime } from '../options/values.js'
-import { systemClock } from './locks.js'
+import { systemClock } from '../../common/clock.js'
 
 export type ApprovalFlags = SomeFlagValues<'APPROVALS'> & FlagValues<'wait-for-approval'>
 

@@ -17,7 +17,6 @@ import { noticeOf } from '../progress/notices.js'
 import { renderSyncPlan } from '../views/users.js'
 import { readAdmins, resolveAdmins } from './admins.js'
 import { namedClusters } from './find-clusters.js'
-import { lockChoice } from './lock-choice.js'
 import { rotationState } from './locks.js'
 import { openStore } from './open-store.js'
 import { readApprovals } from './signing.js'
@@ -26,8 +25,6 @@ interface Scope {
   readonly client: HsmClient
   /** The origins and destinations. */
   readonly targets: readonly Target[]
-  /** The Region of `--source`, which has the store's secrets. */
-  readonly region: string | undefined
   /** Those whose secrets may have a pending record. */
   readonly users: readonly UserKey[]
 }
@@ -35,7 +32,7 @@ interface Scope {
 /** Fetches the secrets of `users sync`, then listens for Ctrl-C. */
 export const openSyncPorts = async (
   flags: FlagValues<'users sync'>,
-  { client, targets, region, users }: Scope,
+  { client, targets, users }: Scope,
   output: Output,
 ): Promise<SyncPorts> => {
   const { note, line } = output
@@ -44,9 +41,9 @@ export const openSyncPorts = async (
   const admins = readAdmins(flags, used, clusters)
   const openApprovals = await readApprovals(flags, { clusters, admins, users: [] })
   await checkStateFolder()
-  const { locks, failedLogins, journals, clock } = await rotationState(lockChoice(flags, client.utility, note))
+  const { locks, failedLogins, journals, clock } = await rotationState(flags, client.utility, note)
   const adminOf = await resolveAdmins(admins, secretSource())
-  const use = { family: line.family, users, region, mayCreate: false, note }
+  const use = { family: line.family, users, mayCreate: false, note }
   const store = flags.store === undefined ? null : await openStore(flags, use).catch(nullIfMissing)
 
   const signal = stopOnInterrupt(

@@ -18,7 +18,7 @@ const POLL_MS = 250
  */
 export const awaitJournal = async (sought: Sought, flags: Record<string, unknown>, { note }: Output) => {
   const { rotationId, clusterIds } = sought
-  const locks = await rotationLocks({ endpointUrl: (flags['endpoint-url'] as string) || undefined })
+  const locks = await rotationLocks()
   for (let polls = 0; ; polls += 1) {
     const [found, journals] = [await locks.find(rotationId ?? undefined), await journalDirectory().list()]
     const running = found

@@ -8,7 +8,6 @@ import { confirm } from '../../host/terminal/question.js'
 import type { Owner } from '../../rotation/owner.js'
 import { secretSource } from '../../secrets/secret-source.js'
 import { readAdmins, resolveAdmins } from '../inputs/admins.js'
-import { lockChoice } from '../inputs/lock-choice.js'
 import { rotationState } from '../inputs/locks.js'
 import { readApprovals } from '../inputs/signing.js'
 import type { FlagValues } from '../options/flags.js'
@@ -36,7 +35,7 @@ export const readAdminsAndApprovers = async (
 export const writingPorts = async (flags: RunFlags, utility: UtilityName, { listeners }: Run) => {
   await checkStateFolder()
   return {
-    ...(await rotationState(lockChoice(flags, utility, (text) => listeners.say(text)))),
+    ...(await rotationState(flags, utility, (text) => listeners.say(text))),
     hooks: hookCommands(flags),
   }
 }

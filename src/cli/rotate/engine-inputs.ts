@@ -1,7 +1,9 @@
 import { randomUUID } from 'node:crypto'
 import { hostname } from 'node:os'
-import { NO_LOCATIONS } from '../../aws/location.js'
-import { type Aws, openAws, placesFor } from '../../clusters/aws.js'
+import { parseResource } from '../../aws/access.js'
+import { systemClock } from '../../common/clock.js'
+import { parseStoreForm } from '../../store/store-form.js'
+import { type Aws, findLocations, openAws, placesFor } from '../../clusters/aws.js'
 import type { ClusterRef } from '../../clusters/cluster.js'
 import type { KnownCluster } from '../../clusters/inventory.js'
 import type { UtilityName } from '../../clusters/utility.js'
@@ -11,7 +13,7 @@ import { openClient } from '../../hsm/open-client.js'
 import type { Invocation } from '../../rotation/events.js'
 import type { RunOptions } from '../../rotation/ports.js'
 import { discoveryScope } from '../inputs/discovery-scope.js'
-import { systemClock } from '../inputs/locks.js'
+import { readLock } from '../inputs/locks.js'
 import type { FlagValues, SomeFlagValues } from '../options/flags.js'
 import { flagsIn, wordsOf } from '../options/typed-flags.js'
 import { parseResponseTimeout, parseTime } from '../options/values.js'
@@ -62,13 +64,18 @@ export const identitiesFor = async (aws: Aws, clusters: readonly Omit<KnownClust
   return [...new Set(callers.flatMap((arn) => arn ?? []))]
 }
 
+export const locationsFor = (aws: Aws, clusters: readonly KnownCluster[], flags: RunFlags) => {
+  const store = flags.store === undefined ? null : parseStoreForm(flags.store)
+  const secret = store?.kind === 'secretsmanager' ? parseResource(store.id) : null
+  return findLocations(aws, clusters, { secret, lock: readLock(flags) })
+}
+
 export const invocationOf = (
   flags: RunFlags,
   { line }: Run,
-  facts: Pick<Invocation, 'version' | 'store' | 'admins' | 'identities'>,
+  facts: Pick<Invocation, 'version' | 'store' | 'admins' | 'identities' | 'locations'>,
 ): Invocation => ({
   ...facts,
-  locations: NO_LOCATIONS,
   family: line.family,
   flags: wordsOf(flagsIn(line.flags), process.cwd()),
   reason: flags.reason ?? null,
@@ -77,7 +84,7 @@ export const invocationOf = (
 
 /** AWS as the flags describe it. Prints a notice if the Region of one of these clusters is slow. */
 export const awsFor = async (flags: RunFlags, clusters: readonly ClusterRef[], { listeners }: Run): Promise<Aws> =>
-  openAws(await discoveryScope(flags), (region, giveUpAt) => {
+  openAws(await discoveryScope(flags), clusters, (region, giveUpAt) => {
     if (!clusters.some((cluster) => cluster.region === region)) return
     listeners.say(`No answer yet from AWS in ${region}. Giving up at ${formatTime(giveUpAt.toISOString())}`)
   })

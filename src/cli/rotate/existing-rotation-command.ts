@@ -12,13 +12,11 @@ import type { Store } from '../../store/store.js'
 import type { CommandLine } from '../advice/advise.js'
 import { typedValues } from '../advice/command-line.js'
 import { BaseCommand, type Given } from '../base-command.js'
-import { lockChoice } from '../inputs/lock-choice.js'
 import { rotationLocks } from '../inputs/locks.js'
 import { soughtBy } from '../inputs/sought-rotation.js'
 import type { FlagValues } from '../options/flags.js'
 import type { Settings } from '../options/settings.js'
 import { flagsIn, wordsOf } from '../options/typed-flags.js'
-import { parseClusterRef } from '../options/values.js'
 import { findJournal, severalRotations } from './find-journal.js'
 
 type Flags = FlagValues<'STORE' | 'AWS' | 'source' | 'destination' | 'user' | 'file' | 'lock' | 'rotation'>
@@ -37,6 +35,7 @@ export abstract class ExistingRotationCommand extends BaseCommand {
       await (await import('../progress/watch.js')).awaitJournal(sought, given.flags, this.output)
     const { state, errors } = await findJournal(journalDirectory(), sought, this.line)
     this.journal = state
+    this.recorded = state?.record.clusters ?? []
     this.#journalErrors = errors
     if (state === null) return named
     takeMoreSecretVariables(state.runs.flatMap(({ invocation }) => invocation.flags))
@@ -64,11 +63,9 @@ export abstract class ExistingRotationCommand extends BaseCommand {
 
   protected async openStore(flags: Flags, mayPrompt: boolean): Promise<Store> {
     const { openStore } = await import('../inputs/open-store.js')
-    const { region } = flags.source ? parseClusterRef(flags.source) : (this.journal?.record.clusters[0] ?? {})
     return openStore(flags, {
       family: this.line.family ?? this.journal?.record.family ?? null,
       users: this.#usersOf(flags),
-      region,
       mayCreate: false,
       mayPrompt,
       note: (text) => this.note(text),
@@ -87,6 +84,7 @@ export abstract class ExistingRotationCommand extends BaseCommand {
     const own = records.find(({ rotationId }) => rotationId === this.journal?.record.rotationId)
     if (own === undefined && records.length > 1) throw severalRotations(records, this.line)
     const record = own ?? records[0]
+    this.recorded = record?.clusters ?? this.recorded
     const rotationId = record?.rotationId ?? sought.rotationId ?? (await this.#newestRotation(store, users))
     if (rotationId === undefined) throw this.#journalErrors[0] ?? new ProblemError({ code: 'NO_ROTATION' })
     // Without the store, an older rotation must not pass for the one whose journal is damaged.
@@ -118,8 +116,7 @@ export abstract class ExistingRotationCommand extends BaseCommand {
 
   /** Checks whether a process has a rotation's locks. If the lock table fails, only this host's locks count. */
   protected async runningCheck(flags: Flags): Promise<(rotationId: RotationId) => Promise<boolean>> {
-    const choice = lockChoice(flags, 'cloudhsm-cli', (text) => this.note(text))
-    const [all, local] = await Promise.all([rotationLocks(choice), rotationLocks({ ...choice, shared: undefined })])
+    const [all, local] = await Promise.all([rotationLocks(flags), rotationLocks()])
     return async (rotationId) => {
       const locks = await all.find(rotationId).catch(() => local.find(rotationId))
       return locks.some(({ process }) => process === 'runs')

@@ -8,7 +8,7 @@ import { chooseUtility, migrationWarnings, outOfSupport } from '../../clusters/u
 import { usageError } from '../../common/errors.js'
 import { type HsmUserRef, parseUserRef, sameUser, userKey } from '../../common/hsm-user.js'
 import { stateDirectory } from '../../host/folders.js'
-import { parseLockForm } from '../../locks/lock-form.js'
+import { readLock } from '../inputs/locks.js'
 import type { Plan } from '../../rotation/plan.js'
 import { ProblemError } from '../../rotation/problem.js'
 import { planRotation } from '../../rotation/start.js'
@@ -16,7 +16,7 @@ import { namedClusters } from '../inputs/find-clusters.js'
 import type { FlagValues } from '../options/flags.js'
 import { requireFlags } from '../options/required.js'
 import type { Run } from '../progress/with-progress.js'
-import { awsFor, identitiesFor, invocationOf, type RunFlags, readingPorts, readRunOptions } from './engine-inputs.js'
+import { awsFor, identitiesFor, invocationOf, locationsFor, type RunFlags, readingPorts, readRunOptions } from './engine-inputs.js'
 
 export type NewRotationFlags = RunFlags & FlagValues<'utility' | 'rollout'>
 
@@ -38,7 +38,7 @@ export const readNewRotation = async (flags: NewRotationFlags, run: Run, require
   const users = (flags.user ?? []).map(parseUserRef)
   const twice = users.find((user, index) => users.findIndex((other) => sameUser(other, user)) < index)
   if (twice !== undefined) throw usageError('FLAG_TWICE', `--user names ${userKey(twice)} twice`)
-  if (flags.lock) parseLockForm(flags.lock)
+  readLock(flags)
   const named = namedClusters(flags)
   return { named, users, options: readRunOptions(flags), aws: await awsFor(flags, named, run) }
 }
@@ -78,6 +78,7 @@ export const discoverRotation = async (
     ports: { ...ports, inventory: awsInventory(aws, discovery) },
     utility,
     identities,
+    locations: await locationsFor(aws, clusters, flags),
     warningsFor: (plan: Plan): string[] =>
       [
         ...found.warnings,
@@ -91,12 +92,12 @@ export const discoverRotation = async (
 
 /** Plans without a login, a store or a lock. */
 export const planOnly = async (flags: NewRotationFlags, run: Run, version: string) => {
-  const { request, ports, identities, warningsFor } = await discoverRotation(
+  const { request, ports, identities, locations, warningsFor } = await discoverRotation(
     flags,
     await readNewRotation(flags, run),
     run,
   )
-  const invocation = invocationOf(flags, run, { version, identities, store: flags.store ?? '', admins: [] })
+  const invocation = invocationOf(flags, run, { version, identities, locations, store: flags.store ?? '', admins: [] })
   const state = await planRotation({ ...request, invocation }, { ...ports, ...run.begin() })
   return { state, invocation, warnings: state.plan === null ? [] : warningsFor(state.plan) }
 }

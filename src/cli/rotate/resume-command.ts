@@ -14,12 +14,12 @@ import { type Summary, summarize } from '../../rotation/summary.js'
 import { secretSource } from '../../secrets/secret-source.js'
 import type { Store } from '../../store/store.js'
 import { formatCommand } from '../advice/command-line.js'
-import { systemClock } from '../inputs/locks.js'
+import { systemClock } from '../../common/clock.js'
 import { readNewPasswords, resolveNewPasswords } from '../inputs/passwords.js'
 import type { FlagValues } from '../options/flags.js'
 import { type Run, withProgress } from '../progress/with-progress.js'
 import { askToTakeOver, readAdminsAndApprovers, writingPorts } from './change-inputs.js'
-import { awsFor, identitiesFor, invocationOf, type RunFlags, readingPorts, readRunOptions } from './engine-inputs.js'
+import { awsFor, identitiesFor, invocationOf, locationsFor, type RunFlags, readingPorts, readRunOptions } from './engine-inputs.js'
 import { ExistingRotationCommand } from './existing-rotation-command.js'
 
 type Flags = FlagValues<'rotate rollback'> & RunFlags
@@ -75,7 +75,8 @@ export abstract class ResumeCommand extends ExistingRotationCommand {
       readingPorts(flags, record.utility, run),
       writingPorts(flags, record.utility, run),
     ])
-    const facts = { version: this.config.version, identities, store: store.description, admins: admins.names }
+    const locations = await locationsFor(aws, record.clusters, flags)
+    const facts = { version: this.config.version, identities, locations, store: store.description, admins: admins.names }
     const invocation = invocationOf(flags, run, facts)
     const state = await resumeRotation(
       { ...options, ...passwords, command, record, invocation, leased: Boolean(flags.lock) },

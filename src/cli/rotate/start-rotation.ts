@@ -50,8 +50,8 @@ export const runStart = async (
   const complete = flags['dry-run'] ? { ...flags, 'new-password': flags['new-password'] ?? ['generate'] } : flags
   const rotation = await readNewRotation(complete, run, REQUIRED)
   const { admins, store, ...passwords } = await readSecrets(complete, rotation, run)
-  const { request, ports, utility, identities, warningsFor } = await discoverRotation(flags, rotation, run)
-  const invocation = invocationOf(flags, run, { version, identities, store: store.description, admins: admins.names })
+  const { request, ports, utility, identities, locations, warningsFor } = await discoverRotation(flags, rotation, run)
+  const invocation = invocationOf(flags, run, { version, identities, locations, store: store.description, admins: admins.names })
   const confirm = async (question: Question) => {
     if (question.about === 'takeover') return askToTakeOver(flags, question.owner, run)
     await showPlan(question.plan, invocation, warningsFor(question.plan))
@@ -83,7 +83,6 @@ const readSecrets = async (flags: StartFlags, { named, users, options }: NewRota
   const store = await openStore(flags, {
     family: run.line.family,
     users: users.map(userKey),
-    region: named[0]?.region,
     mayCreate: true,
     note: (text) => run.listeners.say(text),
   })

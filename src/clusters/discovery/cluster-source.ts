@@ -1,8 +1,8 @@
-import { regionCatalogue } from '../../aws/regions.js'
 import { stateDirectory } from '../../host/folders.js'
 import type { ClusterSource } from './ports.js'
+import { allRegionsFor } from './scope.js'
 
-/** It loads the AWS SDK only when it's asked, so that a wrong flag is reported fast. */
+/** The AWS SDK is loaded on first use, so that a wrong flag is reported fast. */
 export const clusterSource: ClusterSource = {
   async discover(scope) {
     const [{ AwsCloudHsmApi }, { BackupRecordFile }, { discoverClusters }] = await Promise.all([
@@ -10,7 +10,7 @@ export const clusterSource: ClusterSource = {
       import('../lineage/backup-record-file.js'),
       import('./discover-clusters.js'),
     ])
-    const api = new AwsCloudHsmApi({ regions: regionCatalogue().all })
+    const api = new AwsCloudHsmApi({ regions: await allRegionsFor(scope) })
     return discoverClusters({ api, cache: new BackupRecordFile(stateDirectory()) }, scope)
   },
 }

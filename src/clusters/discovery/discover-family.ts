@@ -1,4 +1,5 @@
-import { type Aws, accountOf, placesFor } from '../aws.js'
+import { accountOf } from '../../aws/access.js'
+import { type Aws, placesFor } from '../aws.js'
 import { type ChosenClusters, chooseClusters, isSkipped } from '../choose-clusters.js'
 import type { ClusterRef } from '../cluster.js'
 import type { KnownCluster } from '../inventory.js'

@@ -1,3 +1,4 @@
+import type { Identity } from '../../aws/access.js'
 import type { RegionName } from '../../common/ids.js'
 import type { Cluster } from '../cluster.js'
 import type { BackupRecord, ClusterBackup } from '../lineage/backup.js'
@@ -5,76 +6,67 @@ import type { Discovery } from './discovery.js'
 
 /** Where to look for clusters. */
 export interface DiscoveryScope {
-  /** Regions to ask; empty means every Region that has an endpoint. */
+  /** `--region`. Empty means all. */
   readonly regions: readonly RegionName[]
-  /** Shared-config profiles to ask through; empty means the default provider chain, unless targets are given. */
+  /** The Regions of the named clusters. They are always searched, and decide the partition. */
+  readonly clusterRegions?: readonly RegionName[]
+  /** `--profile`. Empty means the default credentials, unless there are targets. */
   readonly profiles: readonly string[]
-  /** Role assumed from the profile's credentials before asking. */
+  /** `--role-arn`. It's assumed from each profile. */
   readonly roleArn?: string
   readonly endpointUrl?: string
-  /** Accounts listed in an `--accounts` file, asked beside the above. */
+  /** The entries of `--accounts`. */
   readonly targets: readonly DiscoveryTarget[]
-  /** Whether all backups there are are listed, and not only those that clusters were made from. */
+  /** Lists all backups, not only those that clusters were created from. */
   readonly withEveryBackup?: boolean
-  /** Regions that aren't asked. */
+  /** Regions that aren't searched. */
   readonly without?: readonly RegionName[]
   /** Once these Regions have answered or failed, the others get only `graceMs` more. */
   readonly needed?: { readonly regions: readonly RegionName[]; readonly graceMs: number }
 }
 
-/** One account to look into. */
-export interface DiscoveryTarget {
-  readonly profile: string | null
+export interface DiscoveryTarget extends Identity {
   readonly regions: readonly RegionName[]
-  readonly roleArn?: string
-  readonly externalId?: string
 }
 
-/** Asks AWS which clusters there are. */
 export interface ClusterSource {
   /**
-   * Asks every Region and profile of the scope at once. A Region that fails becomes a problem of the answer.
-   * @throws {OperatorError} `NO_CREDENTIALS` when no credentials could be found at all
-   * @throws {OperatorError} `DISCOVERY_FAILED` when not one Region answered
+   * Searches every place of the scope at once. A Region that fails becomes a problem in the result.
+   * @throws {OperatorError} `NO_CREDENTIALS`, or `DISCOVERY_FAILED` if no Region answered
    */
   discover(scope: DiscoveryScope): Promise<Discovery>
 }
 
-/** One Region, looked at through one identity. */
-export interface Place {
+/** One Region, as one identity sees it. */
+export interface Place extends Identity {
   readonly region: RegionName
-  /** Null: the default provider chain. */
-  readonly profile: string | null
-  readonly roleArn?: string
-  readonly externalId?: string
-  /** Whether the operator named the Region, rather than asking for all. */
+  /** Whether the operator named the Region, or a cluster in it. */
   readonly named: boolean
 }
 
-/** The CloudHSM API of one place. Each method throws {ApiFailure}, and nothing else, when AWS does not answer. */
+/** The CloudHSM API of one place. Its methods throw only `ApiFailure`. Backups include those shared with the account. */
 export interface PlaceApi {
-  /** All pages. */
   describeClusters(): Promise<readonly Cluster[]>
-  /** Records of the backups named, own ones and those shared with the account; those AWS does not know are left out. */
+  /** Omits backups that AWS doesn't know. */
   describeBackups(backupIds: readonly string[]): Promise<readonly BackupRecord[]>
-  /** All backups there are, own ones and those shared with the account. */
   everyBackup(): Promise<readonly ClusterBackup[]>
-  /** Frees the connections. */
   close(): void
 }
 
-/** Opens places. The deadline of a place counts from here. */
 export interface CloudHsmApi {
-  /** Every Region that is asked where none is named. */
+  /** The Regions to search without `--region`. */
   readonly regions: readonly RegionName[]
-  /** @throws {ApiFailure} no credentials for this place */
+  /**
+   * Signs in, and then starts the place's deadline.
+   * @throws {ApiFailure}
+   */
   open(place: Place, endpointUrl?: string): Promise<PlaceApi>
 }
 
-/** Backup records of earlier runs: a backup expires, and with it the only proof of where a clone came from. */
+/** Backup records of earlier runs. When a backup expires, AWS forgets where its clone came from. */
 export interface BackupRecordCache {
-  /** Empty when there is none yet, or it cannot be read. */
+  /** Empty if there is no cache, or it can't be read. */
   load(): Promise<readonly BackupRecord[]>
-  /** Adds to what is stored. Never fails: a cache that cannot be written costs certainty later, nothing now. */
+  /** Never throws, because this run doesn't need the cache. */
   add(records: readonly BackupRecord[]): Promise<void>
 }

@@ -1,46 +1,61 @@
+import type { Identity } from '../../aws/access.js'
+import { regionsToSearch } from '../../aws/regions.js'
 import type { RegionName } from '../../common/ids.js'
 import type { ClusterRef } from '../cluster.js'
 import type { DiscoveryScope, DiscoveryTarget, Place } from './ports.js'
 
 /**
- * Every Region of `scope` through every identity of it, each once. Targets replace the default provider chain, which
- * is asked beside them only where a profile or a role is given, or a target names neither.
- * @param allRegions what "every Region" means
+ * Each Region of the scope with each of its identities, once.
+ * @param allRegions the Regions to search without `--region`
  */
 export const placesOf = (scope: DiscoveryScope, allRegions: readonly RegionName[]): Place[] => {
-  const targets = [...flagTargets(scope), ...scope.targets]
-  const places = targets.flatMap(({ profile, regions, roleArn, externalId }) => {
-    const named = [regions, scope.regions].find((list) => list.length > 0)
-    const identity = { profile, ...(roleArn && { roleArn }), ...(externalId && { externalId }) }
-    return (named ?? allRegions).map((region): Place => ({ region, ...identity, named: named !== undefined }))
-  })
-  const byKey = new Map<string, Place>()
-  for (const place of places) {
-    const key = JSON.stringify([place.region, place.profile, place.roleArn ?? null, place.externalId ?? null])
-    if (byKey.get(key)?.named !== true) byKey.set(key, place)
+  const places = new Map<string, Place>()
+  for (const { regions, ...identity } of targetsOf(scope)) {
+    const listed = [regions, scope.regions].find((list) => list.length > 0)
+    for (const region of listed ?? allRegions) {
+      const named = listed !== undefined || scope.clusterRegions?.includes(region) === true
+      const key = `${region} ${keyOf(identity)}`
+      if (places.get(key)?.named !== true) places.set(key, { region, ...identity, named })
+    }
   }
-  return [...byKey.values()]
+  return [...places.values()]
 }
 
-const flagTargets = ({ profiles, roleArn, targets }: DiscoveryScope): DiscoveryTarget[] => {
-  if (profiles.length === 0 && roleArn === undefined && targets.length > 0) return []
-  const through = profiles.length === 0 ? [null] : profiles
-  return through.map((profile) => ({ profile, regions: [], ...(roleArn && { roleArn }) }))
+/** The profiles and roles of the scope, each once. */
+export const identitiesIn = (scope: DiscoveryScope): Identity[] => {
+  const identities = targetsOf(scope).map(({ regions: _, ...identity }) => [keyOf(identity), identity] as const)
+  return [...new Map(identities).values()]
 }
 
-/**
- * `scope`, widened so that every cluster of `refs` is looked for where its reference says: a profile or Region named
- * in a reference is asked although no flag names it.
- */
+/** The Regions to search without `--region`. */
+export const allRegionsFor = (scope: DiscoveryScope): Promise<RegionName[]> =>
+  regionsToSearch(scope.clusterRegions ?? [], identitiesIn(scope))
+
+/** Adds the Regions and profiles that these clusters name. */
 export const scopeForClusters = (scope: DiscoveryScope, refs: readonly ClusterRef[]): DiscoveryScope => {
-  const regions =
-    scope.regions.length === 0 ? [] : unique([...scope.regions, ...refs.flatMap(({ region }) => region ?? [])])
+  const clusterRegions = unique(refs.flatMap(({ region }) => region ?? []))
+  const regions = scope.regions.length === 0 ? [] : unique([...scope.regions, ...clusterRegions])
   const profiles = unique([...scope.profiles, ...refs.flatMap(({ profile }) => profile ?? [])])
-  const implicitDefault = scope.profiles.length === 0 && scope.targets.length === 0 && profiles.length > 0
-  const needsDefault = implicitDefault && refs.some(({ profile }) => profile === undefined)
-  // an empty list of profiles means the default chain; once one is named, the chain has to be named as well
-  const chain = { profile: null, regions: [], ...(scope.roleArn && { roleArn: scope.roleArn }) }
-  return { ...scope, regions, profiles, targets: needsDefault ? [...scope.targets, chain] : scope.targets }
+  // Only an empty list of profiles implies the default credentials.
+  const losesDefault = scope.profiles.length === 0 && scope.targets.length === 0 && profiles.length > 0
+  const needsDefault = losesDefault && refs.some(({ profile }) => profile === undefined)
+  const targets = needsDefault ? [targetOf(scope, null)] : scope.targets
+  return { ...scope, regions, clusterRegions, profiles, targets }
 }
+
+/** `--accounts` replaces the default credentials, unless `--role-arn` needs them. */
+const targetsOf = (scope: DiscoveryScope): readonly DiscoveryTarget[] => {
+  const { profiles, roleArn, targets } = scope
+  const usesDefault = profiles.length === 0 && (roleArn !== undefined || targets.length === 0)
+  return [...(usesDefault ? [null] : profiles).map((profile) => targetOf(scope, profile)), ...targets]
+}
+
+const targetOf = ({ roleArn }: DiscoveryScope, profile: string | null): DiscoveryTarget => ({
+  profile,
+  regions: [],
+  ...(roleArn && { roleArn }),
+})
+
+const keyOf = ({ profile, roleArn, externalId }: Identity): string => JSON.stringify([profile, roleArn, externalId])
 
 const unique = <T>(values: readonly T[]): T[] => [...new Set(values)]

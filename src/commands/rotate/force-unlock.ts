@@ -1,7 +1,7 @@
 import { hostname } from 'node:os'
 import { BaseCommand } from '../../cli/base-command.js'
 import { exitCodes } from '../../cli/help/exit-codes.js'
-import { rotationLocks } from '../../cli/inputs/locks.js'
+import { readLock, rotationLocks } from '../../cli/inputs/locks.js'
 import { flagsOf } from '../../cli/options/flags.js'
 import { requireFlag } from '../../cli/options/required.js'
 import { parseRotationId } from '../../cli/options/values.js'
@@ -9,37 +9,37 @@ import { refusal } from '../../common/errors.js'
 import type { ClusterId, RotationId } from '../../common/ids.js'
 import { confirm } from '../../host/terminal/question.js'
 import { lockedBy } from '../../locks/cluster-lock.js'
-import { parseLockForm } from '../../locks/lock-form.js'
 
 export default class RotateForceUnlock extends BaseCommand {
   static override summary = 'Remove the locks that a killed rotation left in the lock table.'
-  static override description =
-    `Saves the minutes until another host's lease expires. Locks on this host end with their process.
+  static override description = `Use it if you can't wait the few minutes until they expire.
 
-${exitCodes({ 0: 'removed, or there were none', 2: 'usage', 3: 'declined', 5: 'the process is running on this host' })}`
-  static override usage = ['--rotation ID --lock dynamodb:TABLE']
+${exitCodes({ 0: 'unlocked', 3: 'declined', 5: 'still running' })}`
   static override examples = [
-    '<%= config.bin %> <%= command.id %> --rotation r-20260301-031500-k7q2 --lock dynamodb:hsm-rotations',
+    'lockstep rotate force-unlock --rotation r-20260301-031500-k7q2 --lock dynamodb:us-east-1/hsm-rotations',
   ]
   static override flags = flagsOf('rotate force-unlock')
 
   async run(): Promise<{ rotationId: RotationId; removed: readonly ClusterId[] }> {
     const { flags } = await this.parse(RotateForceUnlock)
     const rotationId = parseRotationId(requireFlag(flags.rotation, '--rotation', 'lockstep rotate list'))
-    const shared = flags.lock ? { form: parseLockForm(flags.lock), commandMs: 0, notice: () => undefined } : undefined
-    const locks = await (await rotationLocks({ shared })).find(rotationId)
+    const locks = await (await rotationLocks(flags)).find(rotationId)
 
     const running = locks.find(({ process, holder }) => process === 'runs' && holder.host === hostname())
     if (running !== undefined) throw lockedBy(running.clusterId, running.holder)
     const { pid, host } = locks.find(({ process }) => process !== 'gone')?.holder ?? {}
     const question = `Has process ${pid} on ${host} stopped? If it still runs, two rotations could change the same HSMs.`
     if (host !== undefined && !flags.yes && !(await confirm(question))) {
-      throw refusal('DECLINED', 'no lock was removed', [`If process ${pid} on ${host} has stopped, add --yes.`])
+      throw refusal('DECLINED', 'no lock was removed', [
+        { text: `If process ${pid} on ${host} has stopped`, flags: { yes: true } },
+      ])
     }
 
     const removed: ClusterId[] = []
     for (const { clusterId, remove } of locks) if (await remove?.()) removed.push(clusterId)
-    this.log(removed.length === 0 ? `${rotationId} holds no lock` : `Unlocked ${removed.join(', ')}`)
+    const table = readLock(flags)?.table
+    const where = table === undefined ? 'on this host. To check a lock table, add --lock.' : `in ${table}`
+    this.log(removed.length === 0 ? `${rotationId} holds no lock ${where}` : `Unlocked ${removed.join(', ')} ${where}`)
     return { rotationId, removed }
   }
 }

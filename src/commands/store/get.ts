@@ -31,7 +31,6 @@ ${exitCodes({ 0: 'copied', 3: 'not copied' })}`
     const store = await openStore(flags, {
       family: args.family ?? null,
       users: users.length > 0 ? [onlyUser(users)] : [],
-      region: clusters[0]?.region ?? undefined,
       mayCreate: false,
       note: (text) => this.note(text),
     })

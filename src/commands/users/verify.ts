@@ -4,7 +4,6 @@ import { renderNext } from '../../cli/error-report.js'
 import { familyArg } from '../../cli/families/family-arg.js'
 import { exitCodes } from '../../cli/help/exit-codes.js'
 import { listedHsms, reportProblems } from '../../cli/inputs/listed-hsms.js'
-import { lockChoice } from '../../cli/inputs/lock-choice.js'
 import { rotationState } from '../../cli/inputs/locks.js'
 import { flagsOf } from '../../cli/options/flags.js'
 import { requireFlag } from '../../cli/options/required.js'
@@ -36,7 +35,7 @@ ${exitCodes({ 0: 'all accept it', 3: "some didn't answer", 6: 'not verified ever
     const form = parseSecretForm(requireFlag(flags.password, '--password', '--password prompt'), '--password')
     const hsms = await listedHsms(flags, note)
     await checkStateFolder()
-    const { failedLogins, clock } = await rotationState(lockChoice(flags, hsms.client.utility, note))
+    const { failedLogins, clock } = await rotationState(flags, hsms.client.utility, note)
     const use = { flag: '--password', what: `password of ${userKey(user)}`, ofUser: true }
     const password = await secretSource().resolve(form, use)
     requireTypable(password, userKey(user))

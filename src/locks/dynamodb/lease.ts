@@ -3,11 +3,11 @@ import type { ClusterId } from '../../common/ids.js'
 import { type HeldLock, lockLost } from '../cluster-lock.js'
 import type { LockTable } from './lock-table.js'
 
-/** Two clocks, because each tells what the other hides. Milliseconds. */
+/** In milliseconds. A lease uses both clocks, because each can miss time that has passed. */
 export interface LeaseClock {
-  /** Time of day: advances while the machine sleeps, and may be set back. */
+  /** Advances while the host sleeps, but may be set back. */
   wall(): number
-  /** Never goes back, and stops while the machine sleeps. */
+  /** Never goes back, but stops while the host sleeps. */
   steady(): number
   sleep(ms: number): Promise<void>
 }
@@ -18,73 +18,62 @@ export const systemClock: LeaseClock = {
   sleep: (ms) => sleep(ms),
 }
 
-/** How long things take, in milliseconds. */
 export interface LeaseTimes {
-  /** The longest an HSM may take for a command: a lease always outlasts it. */
+  /** The response timeout. A command starts only if the lease outlasts it. */
   readonly commandMs: number
   readonly leaseMs: number
   readonly heartbeatMs: number
 }
 
-/** Locks held in the table, renewed by a heartbeat until they are released. */
+/** Locks in the table. A heartbeat renews them until they are released. */
 export class Lease implements HeldLock {
-  readonly #table: LockTable
-  readonly #times: LeaseTimes
-  readonly #clock: LeaseClock
-  readonly #fences: ReadonlyMap<ClusterId, number>
   readonly #heartbeat: NodeJS.Timeout
-  /** Until when, by either clock; whichever comes first counts. */
+  /** The earlier of the two counts. */
   #until: { wall: number; steady: number }
   #lost: ClusterId | null = null
   #renewing: Promise<void> | null = null
 
   /**
-   * @param fences fencing token of each cluster taken
-   * @param since when the first of them was asked for, by both clocks
+   * @param fences each cluster's fencing token
+   * @param since when the first lock was requested
    */
   constructor(
-    parts: {
-      readonly table: LockTable
-      readonly times: LeaseTimes
-      readonly clock: LeaseClock
-    },
-    fences: ReadonlyMap<ClusterId, number>,
+    private readonly table: LockTable,
+    private readonly times: LeaseTimes,
+    private readonly clock: LeaseClock,
+    private readonly fences: ReadonlyMap<ClusterId, number>,
     since: { readonly wall: number; readonly steady: number },
   ) {
-    this.#table = parts.table
-    this.#times = parts.times
-    this.#clock = parts.clock
-    this.#fences = fences
-    this.#until = { wall: since.wall + parts.times.leaseMs, steady: since.steady + parts.times.leaseMs }
-    // A failed heartbeat is no error yet: `assertHeld` decides before the next write.
-    this.#heartbeat = setInterval(() => void this.#renew().catch(() => undefined), parts.times.heartbeatMs)
+    this.#until = { wall: since.wall + times.leaseMs, steady: since.steady + times.leaseMs }
+    // A failed heartbeat isn't an error yet: `assertHeld` decides before the next write.
+    this.#heartbeat = setInterval(() => void this.#renew().catch(() => undefined), times.heartbeatMs)
     this.#heartbeat.unref()
   }
 
   async assertHeld(): Promise<void> {
-    this.#refuseLost()
-    if (this.#remainingMs() >= this.#times.commandMs) return
-    let why = 'its lease has expired'
+    this.#throwIfLost()
+    if (this.#remainingMs() >= this.times.commandMs) return
+    let reason = 'its lease has expired'
     await this.#renew().catch((error: Error) => {
-      why = error.message
+      reason = error.message
     })
-    this.#refuseLost()
-    if (this.#remainingMs() < this.#times.commandMs) {
-      throw lockLost(`can't renew the lock in the table ${this.#table.name}: ${why}`)
+    this.#throwIfLost()
+    if (this.#remainingMs() < this.times.commandMs) {
+      throw lockLost(`can't renew the lock in the table ${this.table.name}: ${reason}`)
     }
   }
 
   async release(): Promise<void> {
     clearInterval(this.#heartbeat)
     await this.#renewing?.catch(() => undefined)
-    await Promise.allSettled([...this.#fences].map(([clusterId, fence]) => this.#table.free(clusterId, fence)))
+    await Promise.allSettled([...this.fences].map(([clusterId, fence]) => this.table.free(clusterId, fence)))
   }
 
   #remainingMs(): number {
-    return Math.min(this.#until.wall - this.#clock.wall(), this.#until.steady - this.#clock.steady())
+    return Math.min(this.#until.wall - this.clock.wall(), this.#until.steady - this.clock.steady())
   }
 
-  #refuseLost(): void {
+  #throwIfLost(): void {
     if (this.#lost !== null) throw lockLost(`another process has taken over the lock on ${this.#lost}`)
   }
 
@@ -96,12 +85,12 @@ export class Lease implements HeldLock {
   }
 
   async #renewAll(): Promise<void> {
-    // Counted from before the request: the table may have written it long before its answer is here.
-    const wall = this.#clock.wall() + this.#times.leaseMs
-    const steady = this.#clock.steady() + this.#times.leaseMs
+    // Counted from before the request, because the response may arrive long after the write.
+    const wall = this.clock.wall() + this.times.leaseMs
+    const steady = this.clock.steady() + this.times.leaseMs
     await Promise.all(
-      [...this.#fences].map(async ([clusterId, fence]) => {
-        if (!(await this.#table.renew(clusterId, fence, wall))) this.#lost = clusterId
+      [...this.fences].map(async ([clusterId, fence]) => {
+        if (!(await this.table.renew(clusterId, fence, wall))) this.#lost = clusterId
       }),
     )
     if (this.#lost === null) this.#until = { wall, steady }

@@ -5,83 +5,82 @@ import {
   paginateScan,
   UpdateItemCommand,
 } from '@aws-sdk/client-dynamodb'
-import { NoAccess } from '../../aws/failure.js'
-import { AwsHttpHandler } from '../../aws/http/handler.js'
-import { credentialsFor } from '../../aws/sign-in/credentials.js'
-import { OperatorError, refusal } from '../../common/errors.js'
+import { type AwsAccess, accessTo } from '../../aws/access.js'
+import { clientOptions } from '../../aws/client-options.js'
+import { toFailure } from '../../aws/failure.js'
+import { type Advice, OperatorError, refusal } from '../../common/errors.js'
 import type { ClusterId } from '../../common/ids.js'
+import { shellWord } from '../../common/text.js'
 import type { ProcessIdentity } from '../../host/process-identity.js'
 import type { LockHolder } from '../cluster-lock.js'
+import type { LockForm } from '../lock-form.js'
 
-/** Who holds a lock, as the table shows it. */
 export interface SharedHolder extends LockHolder, ProcessIdentity {
-  /** Process numbers mean something within one of these alone; null where the system does not tell. */
+  /** A process ID has a meaning only within it. Null if the system doesn't say. */
   readonly pidNamespace: string | null
-  /** Tells one taking of the lock from another, also where the answer to it was lost. */
+  /** Identifies one attempt to take the lock, in case its response is lost. */
   readonly claim: string
-  /** How often the holder shows that it lives, in milliseconds. */
   readonly heartbeatMs: number
 }
 
-/** One item: a cluster. It stays when the lock is released, so that the fencing token never goes back. */
+/** One cluster's item. It stays when the lock is released, so that the fencing token never decreases. */
 export interface LockItem {
   readonly clusterId: ClusterId
-  /** Null where the lock is free. */
+  /** Null if the lock is free. */
   readonly holder: SharedHolder | null
-  /** Fencing token: counts who took the lock. */
+  /** The fencing token: how often the lock was taken. */
   readonly fence: number
-  /** Counts how often the present holder has renewed it. */
+  /** How often the current holder has renewed it. */
   readonly renewals: number
-  /** By the holder's clock, milliseconds since 1970. */
+  /** Milliseconds since 1970, by the holder's clock. */
   readonly leaseUntil: number
   /** JSON, or null if no login was ever counted. */
   readonly failedLogins: string | null
 }
 
-/** What a taker saw and wants to be still true. */
-type Seen = Pick<LockItem, 'fence' | 'renewals'>
+type Item = Record<string, AttributeValue>
 
-/** The table behind `--lock dynamodb:TABLE`; nothing here knows what a lease is for. */
+const TIMEOUTS = { connectionTimeout: 3_000, requestTimeout: 5_000 }
+const STILL_HELD = 'fence = :fence AND attribute_exists(holder)'
+
+/** The table of `--lock`. Its methods throw `LOCK_TABLE` and `LOCK_UNREACHABLE` (exit 3). */
 export class LockTable {
-  readonly #client: DynamoDBClient
-  readonly #table: string
+  /** `REGION/TABLE` */
+  readonly name: string
+  #connection: Promise<{ client: DynamoDBClient; access: AwsAccess }> | undefined
 
-  constructor(table: string, env: NodeJS.ProcessEnv) {
-    const region = table.startsWith('arn:') ? table.split(':')[3] : env['AWS_REGION'] || env['AWS_DEFAULT_REGION']
-    const endpoint = env['AWS_ENDPOINT_URL_DYNAMODB'] || env['AWS_ENDPOINT_URL'] || undefined
-    this.#table = table
-    this.#client = new DynamoDBClient({
-      ...(region && { region }),
-      ...(endpoint !== undefined && { endpoint }),
-      credentials: credentialsFor({ profile: null }, { region, endpointUrl: env['AWS_ENDPOINT_URL'] || undefined }),
-      maxAttempts: 3,
-      requestHandler: new AwsHttpHandler(null, env, { connectionTimeout: 3_000, requestTimeout: 5_000 }),
-    })
-  }
-
-  get name(): string {
-    return this.#table
+  constructor(
+    private readonly form: LockForm,
+    private readonly env = process.env,
+  ) {
+    this.name = form.table
   }
 
   /** Null if the table has no item for the cluster. */
   async get(clusterId: ClusterId): Promise<LockItem | null> {
-    const item = await this.#item(clusterId)
-    return item === undefined ? null : itemOf(item)
+    const command = new GetItemCommand({ TableName: this.form.id, Key: keyOf(clusterId), ConsistentRead: true })
+    const { Item } = await this.#call((client) => client.send(command))
+    return Item === undefined ? null : itemOf(Item)
+  }
+
+  /** Every cluster that was ever locked. */
+  all(): Promise<readonly LockItem[]> {
+    return this.#call(async (client) => {
+      const items: LockItem[] = []
+      const pages = paginateScan({ client }, { TableName: this.form.id, ConsistentRead: true })
+      for await (const { Items = [] } of pages) items.push(...Items.map(itemOf))
+      return items
+    })
   }
 
   /**
-   * Takes the lock where it is free, or where it is still exactly as `seen`.
+   * Takes the lock if it's free, or still as `seen`.
    * @returns the fencing token, or null if another process was first
    */
-  async take(
-    clusterId: ClusterId,
-    holder: SharedHolder,
-    leaseUntil: number,
-    seen: Seen | null,
-  ): Promise<number | null> {
-    const answer = await this.#update(clusterId, {
+  async take(clusterId: ClusterId, holder: SharedHolder, leaseUntil: number, seen: LockItem | null) {
+    const item = await this.#update(clusterId, {
       set: 'SET holder = :holder, leaseUntil = :until, renewals = :zero, fence = if_not_exists(fence, :zero) + :one',
-      where: seen === null ? 'attribute_not_exists(holder)' : 'fence = :fence AND renewals = :renewals',
+      condition: seen === null ? 'attribute_not_exists(holder)' : 'fence = :fence AND renewals = :renewals',
       values: {
         ':holder': { S: JSON.stringify(holder) },
         ':until': number(leaseUntil),
@@ -90,124 +89,127 @@ export class LockTable {
         ...(seen !== null && { ':fence': number(seen.fence), ':renewals': number(seen.renewals) }),
       },
     })
-    return answer === null ? null : itemOf(answer).fence
+    return item === null ? null : itemOf(item).fence
   }
 
-  /** @returns false when the lock is not the one with this fencing token any more */
+  /** Returns false if the lock has another fencing token by now. */
   async renew(clusterId: ClusterId, fence: number, leaseUntil: number): Promise<boolean> {
-    const answer = await this.#update(clusterId, {
-      set: 'SET leaseUntil = :until, renewals = renewals + :one',
-      where: 'fence = :fence AND attribute_exists(holder)',
-      values: {
-        ':until': number(leaseUntil),
-        ':one': number(1),
-        ':fence': number(fence),
-      },
-    })
-    return answer !== null
+    const set = 'SET leaseUntil = :until, renewals = renewals + :one'
+    const values = { ':until': number(leaseUntil), ':one': number(1), ':fence': number(fence) }
+    return (await this.#update(clusterId, { set, condition: STILL_HELD, values })) !== null
   }
 
-  /** @returns false when the lock is not the one with this fencing token any more */
+  /** Returns false if the lock has another fencing token by now. */
   async free(clusterId: ClusterId, fence: number): Promise<boolean> {
-    const answer = await this.#update(clusterId, {
-      set: 'REMOVE holder, leaseUntil',
-      where: 'fence = :fence AND attribute_exists(holder)',
-      values: { ':fence': number(fence) },
-    })
-    return answer !== null
+    const values = { ':fence': number(fence) }
+    return (await this.#update(clusterId, { set: 'REMOVE holder, leaseUntil', condition: STILL_HELD, values })) !== null
   }
 
-  /**
-   * Works with or without the cluster's lock.
-   * @returns false if the text isn't `seen` any more
-   */
+  /** Works without the cluster's lock. Returns false if the text isn't `seen` anymore. */
   async setFailedLogins(clusterId: ClusterId, text: string, seen: string | null): Promise<boolean> {
-    const answer = await this.#update(clusterId, {
+    const item = await this.#update(clusterId, {
       set: 'SET failedLogins = :text',
-      where: seen === null ? 'attribute_not_exists(failedLogins)' : 'failedLogins = :seen',
+      condition: seen === null ? 'attribute_not_exists(failedLogins)' : 'failedLogins = :seen',
       values: { ':text': { S: text }, ...(seen !== null && { ':seen': { S: seen } }) },
     })
-    return answer !== null
+    return item !== null
   }
 
-  /** Every cluster that was ever locked. */
-  async all(): Promise<readonly LockItem[]> {
-    const found: LockItem[] = []
-    try {
-      const pages = paginateScan({ client: this.#client }, { TableName: this.#table, ConsistentRead: true })
-      for await (const { Items = [] } of pages) {
-        found.push(...Items.map(itemOf))
+  /** The flags with which a command that has no family reaches this table. */
+  async flags(): Promise<string> {
+    const { profile, roleArn, endpointUrl } = (await this.#connect()).access
+    return formatFlags({ lock: `dynamodb:${this.form.text}`, profile, 'role-arn': roleArn, 'endpoint-url': endpointUrl })
+  }
+
+  /** Returns null if the condition isn't met. */
+  #update(clusterId: ClusterId, update: { set: string; condition: string; values: Item }): Promise<Item | null> {
+    const command = new UpdateItemCommand({
+      TableName: this.form.id,
+      Key: keyOf(clusterId),
+      UpdateExpression: update.set,
+      ConditionExpression: update.condition,
+      ExpressionAttributeValues: update.values,
+      ReturnValues: 'ALL_NEW',
+    })
+    return this.#call(async (client) => {
+      try {
+        return (await client.send(command)).Attributes ?? {}
+      } catch (error) {
+        if ((error as Error).name === 'ConditionalCheckFailedException') return null
+        throw error
       }
-    } catch (error) {
-      this.#fail(error)
-    }
-    return found
+    })
   }
 
-  async #item(key: ClusterId): Promise<Record<string, AttributeValue> | undefined> {
-    const { Item } = await this.#client
-      .send(new GetItemCommand({ TableName: this.#table, Key: keyOf(key), ConsistentRead: true }))
-      .catch((error) => this.#fail(error))
-    return Item
+  #connect() {
+    this.#connection ??= accessTo(this.form).then(async (access) => {
+      const options = await clientOptions('dynamodb', access, { maxAttempts: 3, timeouts: TIMEOUTS, env: this.env })
+      return { client: new DynamoDBClient(options), access }
+    })
+    return this.#connection
   }
 
-  async #update(
-    key: ClusterId,
-    update: { set: string; where: string; values: Record<string, AttributeValue> },
-  ): Promise<Record<string, AttributeValue> | null> {
-    try {
-      const { Attributes } = await this.#client.send(
-        new UpdateItemCommand({
-          TableName: this.#table,
-          Key: keyOf(key),
-          UpdateExpression: update.set,
-          ConditionExpression: update.where,
-          ExpressionAttributeValues: update.values,
-          ReturnValues: 'ALL_NEW',
-        }),
-      )
-      return Attributes ?? {}
-    } catch (error) {
-      if ((error as Error).name === 'ConditionalCheckFailedException') return null
-      return this.#fail(error)
-    }
-  }
-
-  #fail(error: unknown): never {
-    if (error instanceof OperatorError) throw error
-    if (error instanceof NoAccess) {
-      throw refusal('LOCK_UNREACHABLE', `can't use the lock table ${this.#table}: ${error.message}`, [
-        ...error.advice,
-        WITHOUT,
-      ])
-    }
-    const { name, message } = error as Error
-    if (name === 'ResourceNotFoundException') {
-      throw refusal('LOCK_TABLE', `the lock table ${this.#table} doesn't exist`, [makeTable(this.#table)])
-    }
-    if (name === 'ValidationException' && /key/i.test(message)) {
-      throw refusal('LOCK_TABLE', `the key of the lock table ${this.#table} must be the string "clusterId"`, [
-        makeTable('lockstep-locks'),
-      ])
-    }
-    throw refusal('LOCK_UNREACHABLE', `can't use the lock table ${this.#table}: ${name}: ${message}`, [
-      'Allow dynamodb:GetItem, UpdateItem and Scan on the table.',
-      "If the table isn't in AWS_REGION, give --lock its ARN.",
-      WITHOUT,
-    ])
+  async #call<T>(send: (client: DynamoDBClient) => Promise<T>): Promise<T> {
+    const { client, access } = await this.#connect()
+    return send(client).catch((error: Error) => {
+      throw error instanceof OperatorError ? error : tableError(error, this.name, access)
+    })
   }
 }
 
-const WITHOUT = "If its Region is down, add --lock '' and make sure that no other host works on these clusters."
+/**
+ * Makes every call that a lock needs. It changes nothing, because fencing tokens start at 1.
+ * @throws {OperatorError} `LOCK_TABLE`, `LOCK_UNREACHABLE` (exit 3)
+ */
+export const checkLockTable = async (form: LockForm, clusterIds: readonly ClusterId[]): Promise<void> => {
+  const table = new LockTable(form)
+  const clusterId = clusterIds[0] ?? ('cluster-aaaaaaaaaaa' as ClusterId)
+  await Promise.all([table.get(clusterId), table.all(), table.free(clusterId, -1)])
+}
 
-const makeTable = (table: string): string =>
-  `aws dynamodb create-table --table-name ${table} --attribute-definitions AttributeName=clusterId,AttributeType=S --key-schema AttributeName=clusterId,KeyType=HASH --billing-mode PAY_PER_REQUEST   create the table`
+const tableError = (error: Error, table: string, access: AwsAccess): OperatorError => {
+  if (error.name === 'ResourceNotFoundException') {
+    return refusal('LOCK_TABLE', `the lock table ${table} doesn't exist`, [
+      'If other hosts use a lock table, check its Region and account.',
+      createTable('Otherwise, create it', table.slice(table.indexOf('/') + 1), access),
+    ])
+  }
+  if (error.name === 'ValidationException' && /key/i.test(error.message)) {
+    return refusal('LOCK_TABLE', `the key of the lock table ${table} isn't the string "clusterId"`, [
+      createTable('Create another table', 'lockstep-locks', access),
+    ])
+  }
+  const { kind, message, advice } = toFailure(error)
+  return refusal('LOCK_UNREACHABLE', `can't use the lock table ${table}\n${message}`, [
+    ...advice,
+    kind === 'denied'
+      ? 'Allow dynamodb:GetItem, UpdateItem and Scan on the table.'
+      : { text: "If its Region is down, make sure that no other host is rotating, and don't use it", flags: { lock: '' } },
+  ])
+}
 
-const keyOf = (key: ClusterId): Record<string, AttributeValue> => ({ clusterId: { S: key } })
+const createTable = (text: string, name: string, { region, profile }: AwsAccess): Advice => {
+  const flags = formatFlags({
+    'table-name': name,
+    region,
+    profile,
+    'billing-mode': 'PAY_PER_REQUEST',
+    'attribute-definitions': 'AttributeName=clusterId,AttributeType=S',
+    'key-schema': 'AttributeName=clusterId,KeyType=HASH',
+  })
+  return { text, command: `aws dynamodb create-table ${flags}` }
+}
+
+const formatFlags = (flags: Record<string, string | null | undefined>): string =>
+  Object.entries(flags)
+    .flatMap(([name, value]) => (value ? `--${name} ${shellWord(value)}` : []))
+    .join(' ')
+
+const keyOf = (clusterId: ClusterId): Item => ({ clusterId: { S: clusterId } })
 
 const number = (value: number): AttributeValue => ({ N: String(value) })
 
-const itemOf = (item: Record<string, AttributeValue>): LockItem => ({
+const itemOf = (item: Item): LockItem => ({
   clusterId: (item['clusterId']?.S ?? '') as ClusterId,
   holder: item['holder']?.S === undefined ? null : (JSON.parse(item['holder'].S) as SharedHolder),
   fence: Number(item['fence']?.N ?? 0),
@@ -216,14 +218,3 @@ const itemOf = (item: Record<string, AttributeValue>): LockItem => ({
   failedLogins: item['failedLogins']?.S ?? null,
 })
 
-/** Fencing tokens start at 1. */
-const UNUSED_FENCE = -1
-
-/**
- * Makes every call that a lock needs. It changes nothing, because the lock that it releases can't exist.
- * @throws {OperatorError} `LOCK_TABLE`, `LOCK_UNREACHABLE` (exit 3)
- */
-export const checkLockTable = async (table: LockTable, clusterIds: readonly ClusterId[]): Promise<void> => {
-  const clusterId = clusterIds[0] ?? ('cluster-aaaaaaaaaaa' as ClusterId)
-  await Promise.all([table.get(clusterId), table.all(), table.free(clusterId, UNUSED_FENCE)])
-}

@@ -8,20 +8,19 @@ import { lockedBy } from '../cluster-lock.js'
 import { Lease, type LeaseClock, type LeaseTimes, systemClock } from './lease.js'
 import type { LockItem, LockTable, SharedHolder } from './lock-table.js'
 
-/** What shared locks need. */
 export interface SharedLocksParts {
   readonly table: LockTable
   readonly times: LeaseTimes
-  /** Told about a wait. */
+  /** Announces a wait. */
   readonly notice?: (text: string) => void
   readonly clock?: LeaseClock
-  /** Who takes locks here; by default, this process. */
+  /** By default, this process. */
   readonly self?: Self
 }
 
 type Self = Pick<SharedHolder, 'host' | 'bootId' | 'pid' | 'startTicks' | 'pidNamespace' | 'user'>
 
-/** A lease beyond the command time-out that a few missed heartbeats do not use up. */
+/** The lease outlasts an HSM command even after a few missed heartbeats. */
 export const leaseTimes = (commandMs: number): LeaseTimes => ({
   commandMs,
   leaseMs: commandMs + 120_000,
@@ -29,7 +28,7 @@ export const leaseTimes = (commandMs: number): LeaseTimes => ({
 })
 
 /**
- * Locks that other machines see: one item for each cluster in a DynamoDB table, taken by conditional writes. An expired
+ * Locks that other hosts see: one item for each cluster in a DynamoDB table, taken by conditional writes. An expired
  * lease is taken over only if it isn't renewed for two more heartbeats, because the hosts' clocks may differ.
  */
 export const sharedLocks = (parts: SharedLocksParts): ClusterLocks & LockFinder => {
@@ -42,14 +41,15 @@ export const sharedLocks = (parts: SharedLocksParts): ClusterLocks & LockFinder 
       if (fence !== null) return fence
       const item = await table.get(clusterId)
       if (item === null || item.holder === null) continue
-      // Our own, whose answer was lost on the way.
+      // This process took it, but the response was lost.
       if (item.holder.claim === holder.claim) return item.fence
       if (!(await isDead(item, item.holder))) {
         const expiry = new Date(item.leaseUntil).toISOString()
-        const unlock = `lockstep rotate force-unlock --rotation ${item.holder.rotationId} --lock dynamodb:${table.name}`
+        const { rotationId } = item.holder
+        const command = `lockstep rotate force-unlock --rotation ${rotationId} ${await table.flags()}`
         throw lockedBy(clusterId, item.holder, [
           `If that process has stopped, its lease expires at ${expiry}.`,
-          ...(item.holder.rotationId === null ? [] : [`${unlock}   or remove its lock now`]),
+          ...(rotationId === null ? [] : [{ text: 'To remove its lock now', command }]),
         ])
       }
       const taken = await table.take(clusterId, holder, leaseUntil(), item)
@@ -58,13 +58,13 @@ export const sharedLocks = (parts: SharedLocksParts): ClusterLocks & LockFinder 
   }
 
   const isDead = async (item: LockItem, holder: SharedHolder): Promise<boolean> => {
-    if (isHere(holder, self)) return isGone(holder)
+    if (isOnThisHost(holder, self)) return isGone(holder)
     if (clock.wall() <= item.leaseUntil) return false
-    const silenceMs = 2 * holder.heartbeatMs
+    const waitMs = 2 * holder.heartbeatMs
     notice(
-      `The lease of ${holder.host} on ${item.clusterId} has expired. Waiting ${Math.ceil(silenceMs / 1000)} s in case it's renewed.`,
+      `The lease of ${holder.host} on ${item.clusterId} has expired. Waiting ${Math.ceil(waitMs / 1000)} s in case it's renewed.`,
     )
-    await clock.sleep(silenceMs)
+    await clock.sleep(waitMs)
     const now = await table.get(item.clusterId)
     return now === null || (now.fence === item.fence && now.renewals === item.renewals)
   }
@@ -88,7 +88,7 @@ export const sharedLocks = (parts: SharedLocksParts): ClusterLocks & LockFinder 
         await Promise.allSettled([...fences].map(([clusterId, fence]) => table.free(clusterId, fence)))
         throw error
       }
-      return new Lease({ table, times, clock }, fences, since)
+      return new Lease(table, times, clock, fences, since)
     },
 
     async find(rotationId) {
@@ -97,9 +97,9 @@ export const sharedLocks = (parts: SharedLocksParts): ClusterLocks & LockFinder 
         const { clusterId, holder, fence } = item
         if (holder === null) return []
         if (rotationId !== undefined && holder.rotationId !== rotationId) return []
-        const here = isHere(holder, self)
-        const lives = here ? !isGone(holder) : clock.wall() <= item.leaseUntil
-        const process = lives ? 'runs' : here ? 'gone' : 'unknown'
+        const here = isOnThisHost(holder, self)
+        const isAlive = here ? !isGone(holder) : clock.wall() <= item.leaseUntil
+        const process = isAlive ? 'runs' : here ? 'gone' : 'unknown'
         const remove = () => table.free(clusterId, fence)
         return [{ clusterId, holder, process, remove } as const]
       })
@@ -107,8 +107,8 @@ export const sharedLocks = (parts: SharedLocksParts): ClusterLocks & LockFinder 
   }
 }
 
-/** Whether a process number of the holder means the same here: the same machine since its last start. */
-const isHere = (holder: SharedHolder, self: Self): boolean =>
+/** Whether the holder's process ID can be looked up: same host, same boot, same PID namespace. */
+const isOnThisHost = (holder: SharedHolder, self: Self): boolean =>
   holder.host === self.host &&
   holder.bootId !== null &&
   holder.bootId === self.bootId &&

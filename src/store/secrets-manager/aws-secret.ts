@@ -25,8 +25,8 @@ const RETRY_MS = [50, 200, 800, 2000]
 
 export interface Connection {
   readonly client: SecretsManagerClient
-  readonly region: string | undefined
-  readonly profile: string | undefined
+  readonly region: string
+  readonly profile: string | null
   readonly wait: (ms: number) => Promise<unknown>
 }
 
@@ -49,9 +49,8 @@ export class AwsSecret {
 
   /** Advice to run a command of the AWS CLI on this secret. */
   advice(text: string, action: string, flag = '--secret-id'): Advice {
-    const region = this.aws.region === undefined ? '' : ` --region ${this.aws.region}`
-    const profile = this.aws.profile === undefined ? '' : ` --profile ${shellWord(this.aws.profile)}`
-    return { text, command: `aws secretsmanager ${action} ${flag} ${this.id}${region}${profile}` }
+    const profile = this.aws.profile === null ? '' : ` --profile ${shellWord(this.aws.profile)}`
+    return { text, command: `aws secretsmanager ${action} ${flag} ${this.id} --region ${this.aws.region}${profile}` }
   }
 
   async holders(): Promise<Holders> {
@@ -171,7 +170,7 @@ export class AwsSecret {
 
   #failure(error: unknown, action: 'read' | 'write'): OperatorError {
     const { name, message } = error as Error
-    const secret = `the secret ${this.id}${this.aws.region === undefined ? '' : ` (${this.aws.region})`}`
+    const secret = `the secret ${this.id} (${this.aws.region})`
     const code = action === 'read' ? 'STORE_UNREADABLE' : 'STORE_UNWRITABLE'
     const failure = (reason: string, ...advice: Advice[]) =>
       refusal(code, `can't ${action} ${secret}: ${reason}`, advice)
@@ -187,7 +186,6 @@ export class AwsSecret {
         'With your own KMS key, also allow kms:Decrypt and kms:GenerateDataKey.',
       )
     }
-    if (/region is missing/i.test(message)) return failure('its Region is unknown', 'Set AWS_REGION, or use its ARN.')
     // AWS's message about a write may quote the value.
     return failure(action === 'read' ? `${name}: ${message}` : name)
   }

@@ -1,13 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import pLimit from 'p-limit'
-import { type SecretAccess, secretClient } from '../../aws/secrets-manager.js'
 import { refusal, usageError } from '../../common/errors.js'
 import { isUserText, sameName, type UserKey } from '../../common/hsm-user.js'
 import type { Labels, Store, Version } from '../store.js'
 import { AwsSecret, type Connection, type Holders } from './aws-secret.js'
 import { formatValue, parseValue, type SecretValue } from './secret-value.js'
 
-export interface SecretsOptions extends SecretAccess {
+export interface SecretsOptions extends Omit<Connection, 'wait'> {
   readonly family: string | null
   readonly users: readonly UserKey[]
   readonly wait?: Connection['wait']
@@ -40,8 +39,7 @@ export const secretsManagerStore = (id: string, options: SecretsOptions): Store 
       { text: 'For example', flags: { store: `secretsmanager:${id}/{user}` } },
     ])
   }
-  const connection = { ...secretClient(id, process.env, options), profile: options.profile, wait }
-  return new SecretsManagerStore(id.replaceAll('{family}', family ?? ''), connection)
+  return new SecretsManagerStore(id.replaceAll('{family}', family ?? ''), { ...options, wait })
 }
 
 class SecretsManagerStore implements Store {

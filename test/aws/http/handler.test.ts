@@ -1,3 +1,4 @@
+import { openTable } from '../../helpers/lock-tables.js'
 import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { mkdir, writeFile } from 'node:fs/promises'
@@ -8,7 +9,6 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from '@jest/g
 import { ApiFailure } from '../../../src/aws/failure.js'
 import { AwsCloudHsmApi } from '../../../src/clusters/cloudhsm-api/aws-cloudhsm-api.js'
 import type { ClusterId, RegionName } from '../../../src/common/ids.js'
-import { LockTable } from '../../../src/locks/dynamodb/lock-table.js'
 import { secretSource } from '../../../src/secrets/secret-source.js'
 import { type AwsBehindProxy, startAwsBehindProxy } from '../../helpers/aws-behind-proxy.js'
 import { startAwsServer } from '../../helpers/aws-fixtures.js'
@@ -43,7 +43,7 @@ beforeEach(() => {
   for (const name of Object.keys(process.env)) if (/^AWS_|_proxy$/i.test(name)) delete process.env[name]
   Object.assign(process.env, {
     AWS_ACCESS_KEY_ID: 'AKIATESTTESTTESTTEST',
-    AWS_SECRET_ACCESS_KEY: 'TEST-SECRET-way',
+    AWS_SECRET_ACCESS_KEY: 'TEST-SECRET-key',
     AWS_REGION: EU,
     AWS_CONFIG_FILE: '/dev/null',
     AWS_SHARED_CREDENTIALS_FILE: '/dev/null',
@@ -58,8 +58,8 @@ afterAll(async () => {
   await aws?.[Symbol.asyncDispose]()
 })
 
-describe('behind a proxy whose authority nobody else knows', () => {
-  test('the program signs in, assumes a role and asks: each through the proxy, with what the shared configuration says', async () => {
+describe('a proxy with its own CA', () => {
+  test('SSO, AssumeRole and CloudHSM calls all use the proxy', async () => {
     const env = { PATH: process.env['PATH'], HOME: home, LOCKSTEP_STATE_DIR: home, HTTPS_PROXY: proxyUrl() }
     const argv = [PROGRAM, 'clusters', 'list', '--profile', 'hsm', '--region', EU, '--json']
     const { stdout, stderr } = await promisify(execFile)(process.execPath, argv, {
@@ -71,23 +71,23 @@ describe('behind a proxy whose authority nobody else knows', () => {
     )
   })
 
-  test('stores and locks are reached the same way', async () => {
+  test('Secrets Manager and DynamoDB calls use the proxy', async () => {
     const use = { flag: '--password', what: 'password' }
-    const secret = await secretSource({ env: process.env }).resolve({ kind: 'secretsmanager', id: 'x', key: null }, use)
+    const secret = await secretSource({ env: process.env }).resolve({ kind: 'secretsmanager', id: `arn:aws:secretsmanager:${EU}:111122223333:secret:x`, key: null }, use)
     expect(secret.reveal()).toBe('TEST-SECRET-behind-proxy')
-    expect(await new LockTable('locks', process.env).get('cluster-aaaaaaaaaaa' as ClusterId)).toBeNull()
+    expect(await openTable(`${EU}/locks`, process.env).get('cluster-aaaaaaaaaaa' as ClusterId)).toBeNull()
     expect(aws.asked.map((line) => line.split(/[ .]/)[1])).toEqual(['secretsmanager', 'dynamodb'])
   })
 })
 
-describe('the way to AWS', () => {
-  const ask = async (endpointUrl?: string) => {
+describe('connections to AWS', () => {
+  const listClusters = async (endpointUrl?: string) => {
     const place = { region: EU, profile: null, named: true }
     const region = await new AwsCloudHsmApi({ regions: [EU], limits: { attempts: 1 } }).open(place, endpointUrl)
     return region.describeClusters().finally(() => region.close())
   }
   const failure = async (endpointUrl?: string): Promise<Pick<ApiFailure, 'kind' | 'message' | 'advice'>> => {
-    const error: unknown = await ask(endpointUrl).then(
+    const error: unknown = await listClusters(endpointUrl).then(
       () => null,
       (thrown) => thrown,
     )
@@ -98,57 +98,58 @@ describe('the way to AWS', () => {
   }
   const HOST = 'cloudhsmv2.eu-west-1.amazonaws.com'
 
-  test('an endpoint without TLS is asked in absolute form, and straight where NO_PROXY names it', async () => {
+  test('a plain HTTP request goes to the proxy in absolute form, unless NO_PROXY matches', async () => {
     await using plain = await startAwsServer({ [EU]: { Clusters: [], Backups: [] } })
     process.env['HTTP_PROXY'] = proxyUrl()
-    expect(await ask(plain.url)).toEqual([])
+    expect(await listClusters(plain.url)).toEqual([])
     process.env['NO_PROXY'] = '127.0.0.0/8'
-    expect(await ask(plain.url)).toEqual([])
+    expect(await listClusters(plain.url)).toEqual([])
     expect(aws.asked).toEqual([`POST ${plain.url}/`])
   })
 
-  test('a proxy that wants another login is told from AWS, in both forms', async () => {
-    const wanted = {
+  test('a proxy that rejects the login is named, with and without a tunnel', async () => {
+    const expected = {
       kind: 'unreachable',
-      advice: [expect.stringContaining(`=http://USER:PASSWORD@127.0.0.1:${aws.port}`)],
+      advice: [expect.stringContaining(`http://USER:PASSWORD@127.0.0.1:${aws.port}`)],
     }
     process.env['HTTPS_PROXY'] = proxyUrl('operator:TEST-SECRET-old@')
     const name = `the proxy http://127.0.0.1:${aws.port}`
-    const refused = 'does not accept the user name and password it was given (HTTP 407)'
-    expect(await failure()).toEqual({ ...wanted, message: `${name} (HTTPS_PROXY) ${refused}` })
+    const refused = 'rejected the login (HTTP 407)'
+    expect(await failure()).toEqual({ ...expected, message: `${name} (HTTPS_PROXY) ${refused}` })
     process.env['http_proxy'] = proxyUrl('')
-    const message = `${name} (http_proxy) wants a user name and a password (HTTP 407)`
-    expect(await failure('http://hsm.example.com')).toEqual({ ...wanted, message })
+    const message = `${name} (http_proxy) requires a login (HTTP 407)`
+    expect(await failure('http://hsm.example.com')).toEqual({ ...expected, message })
   })
 
-  test('a proxy that lets nobody through to AWS, and one that is not there', async () => {
+  test('a proxy that refuses AWS, or is down, is named with the command that bypasses it', async () => {
+    const bypass = { text: 'Or bypass the proxy', command: `export NO_PROXY=${HOST}` }
     aws.refuseWith = 403
     expect(await failure()).toEqual({
       kind: 'unreachable',
-      message: `the proxy http://127.0.0.1:${aws.port} (HTTPS_PROXY) does not let requests through to ${HOST} (HTTP 403)`,
-      advice: [`have ${HOST} allowed there, or go without the proxy: export NO_PROXY=${HOST}`],
+      message: `the proxy http://127.0.0.1:${aws.port} (HTTPS_PROXY) refused ${HOST} (HTTP 403)`,
+      advice: ['Allow it there.', bypass],
     })
     process.env['HTTPS_PROXY'] = '127.0.0.1:9'
     expect(await failure()).toEqual({
       kind: 'unreachable',
-      message: `${HOST} was not reached through the proxy http://127.0.0.1:9 (HTTPS_PROXY): connect ECONNREFUSED 127.0.0.1:9`,
-      advice: [`correct HTTPS_PROXY, or name what is reached without the proxy: export NO_PROXY=${HOST}`],
+      message: `can't reach ${HOST} through the proxy http://127.0.0.1:9 (HTTPS_PROXY): connect ECONNREFUSED 127.0.0.1:9`,
+      advice: ['Check HTTPS_PROXY.', bypass],
     })
   })
 
-  test('a certificate nobody vouches for names AWS_CA_BUNDLE; ca_bundle of the profile does as well as it', async () => {
+  test('an untrusted certificate is refused until AWS_CA_BUNDLE or ca_bundle has its CA', async () => {
     delete process.env['AWS_CA_BUNDLE']
     expect(await failure()).toMatchObject({
       kind: 'unreachable',
       message: expect.stringContaining(`certificate of ${HOST}`),
-      advice: [expect.stringMatching(/^export AWS_CA_BUNDLE=FILE {3}/)],
+      advice: [expect.stringMatching(/^Set AWS_CA_BUNDLE/)],
     })
     process.env['AWS_CONFIG_FILE'] = join(home, '.aws/config')
-    expect(await ask()).toEqual([])
+    expect(await listClusters()).toEqual([])
     process.env['AWS_CA_BUNDLE'] = join(home, 'nowhere.pem')
     expect(await failure()).toMatchObject({
-      message: `AWS_CA_BUNDLE names ${home}/nowhere.pem, which does not exist`,
-      advice: ['correct AWS_CA_BUNDLE, or unset it'],
+      message: `the CA bundle ${home}/nowhere.pem doesn't exist`,
+      advice: ['Correct AWS_CA_BUNDLE, or remove it.'],
     })
   })
 })

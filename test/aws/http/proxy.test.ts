@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals'
-import { wayTrouble } from '../../../src/aws/http/connection-error.js'
-import { proxyFor, shown } from '../../../src/aws/http/proxy.js'
+import { connectionError } from '../../../src/aws/http/connection-error.js'
+import { proxyFor, formatProxy } from '../../../src/aws/http/proxy.js'
 
 const HOST = 'cloudhsmv2.eu-west-1.amazonaws.com'
 const to = (url: string) => {
@@ -9,7 +9,7 @@ const to = (url: string) => {
 }
 const chosen = (url: string, env: NodeJS.ProcessEnv): string | null => {
   const proxy = proxyFor(to(url), env)
-  return proxy === null ? null : shown(proxy)
+  return proxy === null ? null : formatProxy(proxy)
 }
 
 describe('the proxy of a request', () => {
@@ -41,7 +41,7 @@ describe('the proxy of a request', () => {
     expect(chosen(url, { https_proxy: 'p:1', NO_PROXY: noProxy }) === null).toBe(straight)
   })
 
-  test('never shows its password; a value that is none is not repeated', () => {
+  test('a proxy URL loses its password, and an invalid one isn\'t repeated', () => {
     const proxy = proxyFor(to(`https://${HOST}`), { HTTPS_PROXY: 'http://me:TEST-SECRET%3A@p:3128' })
     expect([proxy?.url.href, proxy?.authorization]).toEqual([
       'http://p:3128/',
@@ -49,19 +49,19 @@ describe('the proxy of a request', () => {
     ])
     for (const HTTPS_PROXY of ['socks5://me:TEST-SECRET@p:1', 'http://me:TEST-SECRET@p:port'])
       expect(() => proxyFor(to(`https://${HOST}`), { HTTPS_PROXY })).toThrow(
-        new Error('HTTPS_PROXY is not the URL of an HTTP proxy'),
+        new Error('HTTPS_PROXY isn\'t the URL of an HTTP proxy'),
       )
   })
 })
 
-test('a host that does not exist may be that of a Region that does not', () => {
+test('an unknown host in an unknown Region suggests the nearest Region, and otherwise a proxy', () => {
   const error = Object.assign(new Error('getaddrinfo ENOTFOUND'), { code: 'ENOTFOUND' })
-  const way = { proxy: null, trust: null }
-  const trouble = (region: string) => wayTrouble(error, to(`https://dynamodb.${region}.amazonaws.com`), way)
-  expect(trouble('eu-wset-1')).toMatchObject({
-    message: 'there is no dynamodb.eu-wset-1.amazonaws.com: no Region "eu-wset-1" is known',
-    advice: expect.arrayContaining(['did you mean eu-west-1?']),
+  const errorIn = (region: string) =>
+    connectionError(error, to(`https://dynamodb.${region}.amazonaws.com`), { proxy: null, caBundle: null })
+  expect(errorIn('eu-wset-1')).toMatchObject({
+    message: "can't find dynamodb.eu-wset-1.amazonaws.com",
+    advice: expect.arrayContaining(['Did you mean eu-west-1?']),
     code: 'ENOTFOUND',
   })
-  expect(trouble('eu-west-1').advice).toEqual([expect.stringMatching(/^export HTTPS_PROXY=/)])
+  expect(errorIn('eu-west-1').advice).toEqual([expect.stringContaining('set HTTPS_PROXY')])
 })

@@ -1,12 +1,10 @@
 import { join } from 'node:path'
 import { setFlagsFromString } from 'node:v8'
-import { CreateSecretCommand } from '@aws-sdk/client-secrets-manager'
 import { afterAll, beforeAll, beforeEach, expect, test } from '@jest/globals'
 import { generateIdentity } from 'age-encryption'
 import { openStore, type StoreFlags, type StoreUse } from '../../../src/cli/inputs/open-store.js'
 import { Secret } from '../../../src/common/secret.js'
 import { operatorErrorOf, shownParts } from '../../helpers/errors.js'
-import { startSecretsServer } from '../../helpers/secrets-server.js'
 import { APP, passwordsOf, STORE_IDENTITY, STORE_RECIPIENT, versionOf } from '../../helpers/stores.js'
 import { tempFolders } from '../../helpers/temp-folder.js'
 
@@ -91,16 +89,3 @@ test.each<[string, StoreFlags, string[]]>([
   expect(shownParts(error)).not.toMatch(/TEST-SECRET|AGE-SECRET-KEY-1\w/)
 })
 
-test('a secret is reached through --endpoint-url, with the credentials of --profile', async () => {
-  const server = await startSecretsServer()
-  try {
-    const { AWS_ENDPOINT_URL, ...credentials } = server.env
-    Object.assign(process.env, credentials)
-    await server.client().send(new CreateSecretCommand({ Name: 'hsm' }))
-    const flags = { store: 'secretsmanager:hsm', 'endpoint-url': AWS_ENDPOINT_URL }
-    expect((await open(flags, [])).description).toContain(':eu-west-1:111122223333:secret:hsm-')
-    await expect(open({ ...flags, profile: ['no-such-profile'] }, [])).rejects.toThrow('no-such-profile')
-  } finally {
-    await server.stop()
-  }
-})

@@ -4,7 +4,7 @@ import { afterAll, afterEach, beforeEach, describe, expect, jest, test } from '@
 import nock from 'nock'
 import { ApiFailure } from '../../../src/aws/failure.js'
 import { AwsCloudHsmApi } from '../../../src/clusters/cloudhsm-api/aws-cloudhsm-api.js'
-import type { CallLimits } from '../../../src/clusters/cloudhsm-api/limits.js'
+import type { CallLimits } from '../../../src/clusters/cloudhsm-api/retry.js'
 import type { Place, PlaceApi } from '../../../src/clusters/discovery/ports.js'
 import type { RegionName } from '../../../src/common/ids.js'
 import { fixture } from '../../helpers/aws-fixtures.js'
@@ -16,7 +16,6 @@ const EU = 'eu-west-1' as RegionName
 const quick = { pauseMs: 1, callMs: 2_000, placeMs: 5_000 }
 const place = (more: Partial<Place> = {}): Place => ({ region: EU, profile: null, named: true, ...more })
 
-/** What the client sends to one Region, by operation. */
 const aws = (operation: string, region = 'eu-west-1'): nock.Interceptor =>
   nock(`https://cloudhsmv2.${region}.amazonaws.com`)
     .matchHeader('x-amz-target', `BaldrApiService.${operation}`)
@@ -59,7 +58,7 @@ afterEach(() => {
 })
 
 describe('DescribeClusters', () => {
-  test('reads every page, an empty one in between as well, and sends the token on', async () => {
+  test('DescribeClusters reads every page, also after an empty one', async () => {
     const us = fixture('two-regions-one-family')['us-east-1']?.Clusters
     const eu = fixture('two-regions-one-family')['eu-west-1']?.Clusters
     awsWith('DescribeClusters', (sent) => sent['NextToken'] === undefined).reply(200, { Clusters: us, NextToken: 't1' })
@@ -70,7 +69,7 @@ describe('DescribeClusters', () => {
     expect(nock.isDone()).toBe(true)
   })
 
-  test('reads mode, HSM type and IPv6 address', async () => {
+  test('DescribeClusters reads mode, HSM type and IPv6 address', async () => {
     const [cluster] = fixture('two-regions-one-family')['eu-west-1']?.Clusters ?? []
     const hsms = [{ ...cluster?.Hsms?.[1], EniIpV6: '2001:DB8:0:0::5', HsmType: 'hsm2m.medium' }, cluster?.Hsms?.[0]]
     const HsmTypeRollbackExpiration = 1_796_000_000.5
@@ -109,7 +108,7 @@ describe('DescribeClusters', () => {
     ])
   })
 
-  test('an old record has no mode, an unknown state passes, an unreadable certificate says nothing', async () => {
+  test('a cluster is read despite a missing mode, an unknown state and an invalid certificate', async () => {
     const bare = { ClusterId: 'cluster-bbbbbbbbbbb', State: 'HIBERNATING', HsmType: 'hsm9.large' }
     const Certificates = { ClusterCertificate: 'not a certificate' }
     aws('DescribeClusters').reply(200, {
@@ -125,31 +124,31 @@ describe('DescribeClusters', () => {
     })
   })
 
-  test('a page token that comes twice ends the list with an error, not silently', async () => {
+  test('a repeated page token is an error', async () => {
     aws('DescribeClusters').times(2).reply(200, { Clusters: [], NextToken: 'again' })
     expect(await failureOf((await open()).describeClusters())).toEqual({
       kind: 'failed',
-      message: 'the list does not end: the same page token came twice',
+      message: 'the same page token came twice',
     })
   })
 
   test.each([
     ['null', { Clusters: null }],
     ['an empty object', {}],
-  ])('%s for a list is a bad answer, not an empty one', async (_, body) => {
+  ])('%s instead of a list is an error, not an empty list', async (_, body) => {
     aws('DescribeClusters').reply(200, body)
     expect(await failureOf((await open()).describeClusters())).toEqual({
       kind: 'failed',
-      message: 'the answer holds no list of clusters',
+      message: 'the response has no list of Clusters',
     })
   })
 })
 
-describe('answers of emulators, and of services to come', () => {
+describe('unusual responses', () => {
   const cluster = { ClusterId: 'cluster-bbbbbbbbbbb', State: 'ACTIVE', HsmType: 'hsm2m.medium' }
   const hsm = { HsmId: 'hsm-bbbbbbbbbb2', EniIp: '10.2.0.11', State: 'ACTIVE' }
   const uuid = '0b0c6b1e-1111-4222-8333-444455556666'
-  // What the SDK does not expect it prints, with a stack.
+  // The SDK would print unexpected values with a stack trace.
   const printed = jest.spyOn(console, 'warn').mockImplementation(() => undefined)
   afterEach(() => {
     const lines = printed.mock.calls.length
@@ -164,7 +163,7 @@ describe('answers of emulators, and of services to come', () => {
       { ...cluster, CreateTimestamp: '2026-01-02T03:04:05Z', HsmTypeRollbackExpiration: '2026-01-02T03:04:05+01:00' },
       { hsmTypeRollbackExpiration: '2026-01-02T02:04:05.000Z' },
     ],
-    ['a time that is none', { ...cluster, HsmTypeRollbackExpiration: 'soon' }, { hsmTypeRollbackExpiration: '"soon"' }],
+    ['an invalid time', { ...cluster, HsmTypeRollbackExpiration: 'soon' }, { hsmTypeRollbackExpiration: '"soon"' }],
     [
       'bare UUIDs for IDs',
       { ...cluster, ClusterId: uuid, Hsms: [{ ...hsm, HsmId: uuid }] },
@@ -181,11 +180,11 @@ describe('answers of emulators, and of services to come', () => {
       { state: 'UNKNOWN', hsmType: 'unknown', mode: null, hsms: [], certificateFingerprint: null },
     ],
     [
-      'values of another kind',
+      'values of the wrong type',
       { ...cluster, State: { Name: 'ACTIVE' }, HsmType: 7, CreateTimestamp: 'x', TagList: 'none' },
       { state: 'UNKNOWN', hsmType: 'unknown' },
     ],
-  ])('%s are read', async (_, sent, read) => {
+  ])('a cluster with %s is read', async (_, sent, read) => {
     aws('DescribeClusters').reply(200, { Clusters: [sent], NextToken: null })
     expect(await (await open()).describeClusters()).toMatchObject([read])
   })
@@ -193,9 +192,9 @@ describe('answers of emulators, and of services to come', () => {
   test.each([
     ['no ID', { Clusters: [{ State: 'ACTIVE' }] }, 'a cluster has no ID'],
     [
-      'an ID that leads elsewhere',
+      'a path as ID',
       { Clusters: [{ ...cluster, ClusterId: '../../etc' }] },
-      'a cluster has the ID "../../etc", which has not the form of one',
+      'a cluster has the invalid ID "../../etc"',
     ],
     [
       'an HSM without ID',
@@ -203,21 +202,21 @@ describe('answers of emulators, and of services to come', () => {
       'an HSM of cluster-bbbbbbbbbbb has no ID',
     ],
     [
-      'an address that is none',
+      'an invalid address',
       { Clusters: [{ ...cluster, Hsms: [{ ...hsm, EniIp: 'hsm.local' }] }] },
-      'hsm-bbbbbbbbbb2 has the address "hsm.local", which is none',
+      'hsm-bbbbbbbbbb2 has the invalid address "hsm.local"',
     ],
-    ['null for a cluster', { Clusters: [null] }, 'the list of clusters holds null, which is no record'],
+    ['null for a cluster', { Clusters: [null] }, 'invalid entry null in the list of Clusters'],
     [
       'text for the HSMs',
       { Clusters: [{ ...cluster, Hsms: 'two' }] },
-      'the answer holds no list of HSMs of cluster-bbbbbbbbbbb',
+      'the response has no list of HSMs of cluster-bbbbbbbbbbb',
     ],
-    ['a token that is none', { Clusters: [], NextToken: { a: 1 } }, 'the list is not whole: {"a":1} is no page token'],
-    ['null for the answer', null, 'the answer holds no list of clusters'],
-    ['text for the answer', '"hello"', 'the answer holds no list of clusters'],
-    ['half an answer', '{"Clusters":[', 'the answer is no JSON (HTTP 200)'],
-  ])('%s is refused in words that are so', async (_, body, message) => {
+    ['an invalid token', { Clusters: [], NextToken: { a: 1 } }, 'invalid page token {"a":1}'],
+    ['null for the answer', null, 'the response has no list of Clusters'],
+    ['text for the answer', '"hello"', 'the response has no list of Clusters'],
+    ['half an answer', '{"Clusters":[', 'the response isn\'t JSON (HTTP 200)'],
+  ])('a response with %s is an error that names it', async (_, body, message) => {
     aws('DescribeClusters').reply(200, typeof body === 'string' ? body : JSON.stringify(body))
     expect(await failureOf((await open()).describeClusters())).toEqual({ kind: 'failed', message })
   })
@@ -227,12 +226,12 @@ describe('answers of emulators, and of services to come', () => {
     ['nothing', '', 'HTTP 400: no reason given'],
     ['numbers', '{"__type":5,"message":7}', 'HTTP 400: no reason given'],
     ['an unknown kind', '{"__type":"CloudHsmNewException","Message":"wait"}', 'CloudHsmNewException: wait'],
-  ])('an error that says %s has words of its own', async (_, body, message) => {
+  ])('an AWS error that contains %s gets a readable message', async (_, body, message) => {
     aws('DescribeClusters').reply(400, body)
     expect(await failureOf((await open()).describeClusters())).toEqual({ kind: 'failed', message })
   })
 
-  test('a backup record with times and values of another kind is read as far as it goes', async () => {
+  test('a backup record with times and values of the wrong type is read without them', async () => {
     const BackupId = 'backup-bbbbbbbbbb2'
     const record = { BackupId, BackupArn: 5, ClusterId: { a: 1 }, SourceRegion: 'us-east-1', CopyTimestamp: 'x' }
     aws('DescribeBackups').reply(200, { Backups: [record] })
@@ -243,7 +242,7 @@ describe('answers of emulators, and of services to come', () => {
 })
 
 describe('retries', () => {
-  test('two throttled requests and then the answer: three requests in all', async () => {
+  test('a throttled call is retried until it succeeds', async () => {
     const refused = aws('DescribeClusters')
       .times(2)
       .reply(400, { __type: 'ThrottlingException', message: 'Rate exceeded' })
@@ -265,8 +264,8 @@ describe('retries', () => {
       { __type: 'CloudHsmInternalFailureException', message: 'oops' },
       'CloudHsmInternalFailureException: oops',
     ],
-    ['an error page', 502, '<html>Bad Gateway</html>', 'the answer is no JSON (HTTP 502)'],
-  ])('%s that does not pass: exactly as many requests as allowed', async (_, status, body, message) => {
+    ['an error page', 502, '<html>Bad Gateway</html>', 'the response isn\'t JSON (HTTP 502)'],
+  ])('%s that persists is retried up to the limit', async (_, status, body, message) => {
     let requests = 0
     aws('DescribeClusters')
       .times(20)
@@ -298,14 +297,14 @@ describe('retries', () => {
     expect(requests).toBe(1)
   })
 
-  test('what AWS writes is one line; whoever shows it escapes it', async () => {
+  test('an AWS error message becomes one line', async () => {
     aws('DescribeClusters').reply(400, { __type: 'CloudHsmInvalidRequestException', message: '\u001b[2Jgone\r\nok' })
     const { message } = await failureOf((await open()).describeClusters())
     expect(message).toBe('CloudHsmInvalidRequestException: \u001b[2Jgone ok')
   })
 })
 
-describe('an endpoint of its own', () => {
+describe('a custom endpoint', () => {
   let server: Server
   let url: string
   const start = async (listener: Parameters<typeof createServer>[1]): Promise<void> => {
@@ -318,7 +317,7 @@ describe('an endpoint of its own', () => {
     await new Promise((resolve) => server.close(resolve))
   })
 
-  test('that never answers is unreachable once the call has had its time, on every attempt', async () => {
+  test('an endpoint that never responds times out on every attempt', async () => {
     let requests = 0
     await start(() => {
       requests += 1
@@ -331,20 +330,20 @@ describe('an endpoint of its own', () => {
     expect(requests).toBe(2)
   })
 
-  test('that stops in the middle of an answer is unreachable as well', async () => {
+  test('an endpoint that stops in mid-response is unreachable', async () => {
     await start((_: unknown, response: { write(text: string): void }) => response.write('{"Clusters":['))
     const region = await open({ callMs: 60, attempts: 1 }, place(), url)
     expect((await failureOf(region.describeClusters())).kind).toBe('unreachable')
   })
 
-  test('that hangs is given up when the place has had its time', async () => {
+  test('an endpoint that hangs is abandoned at the deadline of its Region', async () => {
     await start(() => undefined)
-    // Of its calls none would end before the test has run out of time.
+    // Only the deadline can end this call before the test times out.
     const region = await open({ callMs: 600_000, placeMs: 150, attempts: 50 }, place(), url)
     expect((await failureOf(region.describeClusters())).kind).toBe('unreachable')
   })
 
-  test('that refuses the connection is unreachable', async () => {
+  test('an endpoint that refuses the connection is unreachable', async () => {
     await start(() => undefined)
     const region = await open({ attempts: 1 }, place(), 'http://127.0.0.1:9')
     expect(await failureOf(region.describeClusters())).toEqual({
@@ -354,10 +353,20 @@ describe('an endpoint of its own', () => {
   })
 })
 
+test.each([
+  ['ap-east-2', false, 'not-enabled'],
+  ['ap-east-2', true, 'unreachable'],
+  ['eu-west-1', false, 'unreachable'],
+])('an unknown host in %s (named: %s) is %s', async (region, named, kind) => {
+  aws('DescribeClusters', region).replyWithError(Object.assign(new Error('ENOTFOUND'), { code: 'ENOTFOUND' }))
+  const api = await open({}, place({ region: region as RegionName, named }))
+  expect((await failureOf(api.describeClusters())).kind).toBe(kind)
+})
+
 describe('DescribeBackups', () => {
   const [record] = fixture('two-regions-one-family')['eu-west-1']?.Backups ?? []
 
-  test('recovers the account out of the ARN', async () => {
+  test('the account of a backup comes from its ARN', async () => {
     aws('DescribeBackups').reply(200, { Backups: [record] })
     expect(await (await open()).describeBackups(['backup-bbbbbbbbbb2'])).toEqual([
       {
@@ -373,13 +382,13 @@ describe('DescribeBackups', () => {
     ])
   })
 
-  test('what is not among the own backups is looked for among the shared ones', async () => {
+  test('a backup that the account lacks is looked up among shared backups', async () => {
     awsWith('DescribeBackups', (sent) => sent['Shared'] === undefined).reply(200, { Backups: [] })
     awsWith('DescribeBackups', (sent) => sent['Shared'] === true).reply(200, { Backups: [record] })
     expect(await (await open()).describeBackups(['backup-bbbbbbbbbb2'])).toHaveLength(1)
   })
 
-  test('all there are come with their times, own ones and shared ones once each', async () => {
+  test('everyBackup lists own and shared backups once each, with their times', async () => {
     const shared = { ...record, BackupId: 'backup-sssssssssss', BackupState: 'PENDING_DELETION' }
     awsWith('DescribeBackups', (sent) => sent['Shared'] === undefined && sent['Filters'] === undefined).reply(200, {
       Backups: [record],
@@ -408,15 +417,15 @@ describe('DescribeBackups', () => {
 })
 
 describe('credentials', () => {
-  test('none at all is a failure that names who was asked for them', async () => {
+  test('missing credentials are reported with their profile', async () => {
     delete process.env['AWS_ACCESS_KEY_ID']
     delete process.env['AWS_SECRET_ACCESS_KEY']
     expect(await failureOf(open())).toEqual({
       kind: 'no-credentials',
       message: 'default credentials: Could not load credentials from any providers',
     })
-    const { kind, message } = await failureOf(open({}, place({ profile: 'nobody' })))
-    expect([kind, message.startsWith('profile "nobody": ')]).toEqual(['no-credentials', true])
+    const { kind, message } = await failureOf(open({}, place({ profile: 'missing' })))
+    expect([kind, message.startsWith('profile "missing": ')]).toEqual(['no-credentials', true])
   })
 
   test('a role is assumed once for all Regions, with its external ID', async () => {

@@ -41,7 +41,7 @@ const FILES: readonly (readonly [string, () => Promise<Kept>, readonly string[]]
     async () => {
       const path = join(await newFolder(), 'accounts.yaml')
       await writeFile(path, 'accounts:\n  - {profile: prod, regions: [eu-west-1]}\n')
-      return { path, reads: [() => readAccounts(path, (text) => text as RegionName)] }
+      return { path, reads: [() => readAccounts(path)] }
     },
     ['BAD_ACCOUNTS'],
   ],

@@ -1,13 +1,13 @@
 import { expect, test } from '@jest/globals'
-import { callWithRetry } from '../../src/aws/timeout.js'
+import { callWithRetry } from '../../../src/clusters/cloudhsm-api/retry.js'
 
-const limits = { attempts: 2, pauseMs: 1, callMs: 30_000, placeMs: 30_000, credentialsMs: 30_000 }
+const limits = { attempts: 2, pauseMs: 1, callMs: 30_000, placeMs: 30_000 }
 const deadline = () => performance.now() + limits.placeMs
 
-/** As the SDK hands it on. */
+/** As the SDK throws it. */
 const reset = () => Object.assign(new Error('socket hang up'), { name: 'TimeoutError', code: 'ECONNRESET' })
 
-test('a connection that is reset is tried again, as often as is allowed', async () => {
+test('a connection that is reset is retried up to the limit', async () => {
   let sent = 0
   const once = async () => {
     sent += 1

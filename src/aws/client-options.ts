@@ -1,0 +1,25 @@
+import type { AwsAccess } from './access.js'
+import { endpointOptions, type Service } from './endpoint.js'
+import { AwsHttpHandler, type Timeouts } from './http/handler.js'
+import { regionFor } from './regions.js'
+import { credentialsFor } from './sign-in/credentials.js'
+
+interface Tuning {
+  /** Requests for each call, the first one included. */
+  readonly maxAttempts: number
+  readonly timeouts?: Timeouts
+  readonly env?: NodeJS.ProcessEnv
+}
+
+/** The options of every AWS client: Region, credentials, endpoint, proxy and CA bundle. */
+export const clientOptions = async (service: Service, access: AwsAccess, { maxAttempts, timeouts, env }: Tuning) => {
+  // The SDK's warning about future versions of Node would interrupt the progress display.
+  process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true'
+  return {
+    ...(await endpointOptions(service, access, env)),
+    region: await regionFor(access),
+    credentials: credentialsFor(access),
+    requestHandler: new AwsHttpHandler(access.profile, env, timeouts),
+    maxAttempts,
+  }
+}
