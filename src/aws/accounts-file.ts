@@ -23,7 +23,9 @@ const AccountsFile = z.strictObject({ accounts: z.array(Account).min(1) })
 /** @throws {OperatorError} exit 2: `ACCOUNTS_UNREADABLE`, `BAD_ACCOUNTS`, `BAD_REGION` */
 export const readAccounts = async (file: string): Promise<(Identity & { regions: RegionName[] })[]> => {
   const text = await readText(file).catch((error) => {
-    throw usageError('ACCOUNTS_UNREADABLE', `the accounts file ${file} ${formatFileError(error)}`, ['Check --accounts.'])
+    throw usageError('ACCOUNTS_UNREADABLE', `the accounts file ${file} ${formatFileError(error)}`, [
+      'Check --accounts.',
+    ])
   })
   const { data, error } = AccountsFile.safeParse(parseYaml(file, text), { reportInput: true })
   if (error !== undefined) {

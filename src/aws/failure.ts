@@ -86,7 +86,8 @@ export const toFailure = (error: unknown): ApiFailure => {
   if (error instanceof ApiFailure) return error
   const { name, message } = error as Error
   const code = codeOf(error)
-  if (name === 'SyntaxError') return new ApiFailure('failed', `the response isn't JSON (HTTP ${statusOf(error)})`, error)
+  if (name === 'SyntaxError')
+    return new ApiFailure('failed', `the response isn't JSON (HTTP ${statusOf(error)})`, error)
 
   const isNetwork = TRANSIENT_CODE.test(code) || PERMANENT_CODE.test(code)
   const kind = KINDS.find(([, names]) => names.test(name))?.[0] ?? (isNetwork ? 'unreachable' : 'failed')

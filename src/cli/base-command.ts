@@ -1,6 +1,6 @@
+import { Command, Errors, type Interfaces, ux } from '@oclif/core'
 import { type Source, setSource } from '../aws/access.js'
 import type { KnownCluster } from '../clusters/inventory.js'
-import { Command, Errors, type Interfaces, ux } from '@oclif/core'
 import { EXIT, type ExitCode, OperatorError } from '../common/errors.js'
 import { nearest } from '../common/text.js'
 import { jsonPieces } from '../host/terminal/json-pieces.js'
@@ -87,7 +87,10 @@ export abstract class BaseCommand extends Command {
     }
     this.family = await this.familyFor({ args: given.args, flags: this.typed })
     const defaults = this.family && (await import('./options/defaults.js'))
-    const flags = { ...given.flags, ...(this.family && defaults?.withDefaults(this.ctor.flags, this.typed, this.family)) }
+    const flags = {
+      ...given.flags,
+      ...(this.family && defaults?.withDefaults(this.ctor.flags, this.typed, this.family)),
+    }
     this.#setSource({ source: this.family?.['source'], ...flags })
     return { ...given, flags }
   }

@@ -1,6 +1,6 @@
+import type { AwsAccess } from '../aws/access.js'
 import { callerOf, sessionOf } from '../aws/caller.js'
 import { clockAhead } from '../aws/clock.js'
-import type { AwsAccess } from '../aws/access.js'
 import { type DiscoveryProblem, isGap, problemAdvice } from '../clusters/discovery/region-problems.js'
 import { identitiesIn, scopeForClusters } from '../clusters/discovery/scope.js'
 import { groupBy } from '../common/group-by.js'

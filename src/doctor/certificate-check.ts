@@ -24,7 +24,10 @@ export const checkCertificates: Check = async ({ scope }, shared) => {
     try {
       return checkFile(path, await readText(path), issued)
     } catch (error) {
-      if (path === CLI_DEFAULTS.hsmCaFile && (await usesSimulator({ profile: scope.profiles[0] ?? null, endpointUrl: scope.endpointUrl }))) {
+      if (
+        path === CLI_DEFAULTS.hsmCaFile &&
+        (await usesSimulator({ profile: scope.profiles[0] ?? null, endpointUrl: scope.endpointUrl }))
+      ) {
         return skipped(path, "the simulator doesn't need it")
       }
       return failure(path, formatFileError(error), REPLACE)

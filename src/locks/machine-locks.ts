@@ -80,7 +80,7 @@ const takeInFolder = async (folder: string, name: string, label: string) => {
 }
 
 /** Says who holds a lock. Every account on this host can read it. */
-interface Label {
+export interface Label {
   /** The lock's name. */
   readonly name: string
   readonly clusterId: ClusterId
@@ -98,7 +98,7 @@ const labelOf = (name: string, { pid, since, rotationId, user }: LockHolder): st
 const LABEL = /^(lockstep\/([\w-]+)\/[^/]+)\/(\d+)\/([0-9a-z]{8})\/(r-[\w-]+)?\/([\w.@-]+)$/
 
 /** The labels among these names of sockets, sorted by cluster. */
-const labelsIn = (names: readonly string[]): readonly Label[] =>
+export const labelsIn = (names: readonly string[]): readonly Label[] =>
   [...new Set(names)].toSorted().flatMap((text): Label[] => {
     const [, name = '', clusterId = '', pid, since = '', rotationId = null, user = ''] = LABEL.exec(text) ?? []
     if (name === '') return []

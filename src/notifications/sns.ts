@@ -1,6 +1,6 @@
+import { GetTopicAttributesCommand, PublishCommand, SNSClient } from '@aws-sdk/client-sns'
 import { accessTo, parseResource } from '../aws/access.js'
 import { clientOptions } from '../aws/client-options.js'
-import { GetTopicAttributesCommand, PublishCommand, SNSClient } from '@aws-sdk/client-sns'
 import { toFailure } from '../aws/failure.js'
 import { type Receiver, Undelivered } from './receiver.js'
 

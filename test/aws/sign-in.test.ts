@@ -70,9 +70,7 @@ describe('a profile without working credentials', () => {
       message: `profile "Prod" doesn't exist`,
       advice: ['Did you mean prod?', expect.objectContaining({ command: 'aws configure list-profiles' })],
     })
-    expect((await failureOf('lost')).message).toContain(
-      'source_profile "prdo" of profile "lost"',
-    )
+    expect((await failureOf('lost')).message).toContain('source_profile "prdo" of profile "lost"')
     expect((await failureOf('one')).message).toBe('source_profile has a loop: one -> two -> one')
     process.env['AWS_PROFILE'] = 'prodd'
     expect((await failureOf(null)).advice[0]).toBe('Did you mean prod?')
@@ -99,9 +97,7 @@ describe('a profile without working credentials', () => {
       'the credential_process of profile "old" printed keys that expired at 2020-01-01T00:00:00.000Z',
       'the credential_process of profile "other" printed no JSON with "Version": 1',
     ])
-    expect(found[0]?.advice).toEqual([
-      'Run its command yourself. It must print credentials as JSON.',
-    ])
+    expect(found[0]?.advice).toEqual(['Run its command yourself. It must print credentials as JSON.'])
   })
 })
 

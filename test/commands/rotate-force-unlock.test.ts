@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals'
 import type { ClusterId } from '../../src/common/ids.js'
 import { leaseTimes, sharedLocks } from '../../src/locks/dynamodb/shared-locks.js'
 import { machineLocks } from '../../src/locks/machine-locks.js'
-import { openTable, lockTables } from '../helpers/lock-tables.js'
+import { lockTables, openTable } from '../helpers/lock-tables.js'
 import { ownRotation, ownService } from '../helpers/own-service.js'
 import { run } from '../helpers/run-command.js'
 

@@ -1,6 +1,6 @@
-import { connectToSecret } from '../../src/aws/secrets-manager.js'
 import { cp, readdir, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import { connectToSecret } from '../../src/aws/secrets-manager.js'
 import type { UserKey } from '../../src/common/hsm-user.js'
 import type { RotationEvent } from '../../src/rotation/events.js'
 import { secretsManagerStore } from '../../src/store/secrets-manager/secrets-manager-store.js'

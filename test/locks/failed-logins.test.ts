@@ -5,7 +5,7 @@ import type { ClusterId, HsmId } from '../../src/common/ids.js'
 import { FailureFiles } from '../../src/locks/failed-logins/failure-files.js'
 import { type FailedLogins, NO_FAILURES } from '../../src/locks/failed-logins/failures.js'
 import { sharedFailures } from '../../src/locks/failed-logins/shared-failures.js'
-import { openTable, lockTables, startLockTables } from '../helpers/lock-tables.js'
+import { lockTables, openTable, startLockTables } from '../helpers/lock-tables.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 
 const newFolder = tempFolders()

@@ -12,7 +12,7 @@ import { lockedAt, ownRotation, ownService } from '../helpers/own-service.js'
 const [one, two] = ['cluster-aaaaaaaaaaa', 'cluster-bbbbbbbbbbb'] as [ClusterId, ClusterId]
 
 describe('locks on clusters', () => {
-  test("a second run on this host learns who holds the lock", async () => {
+  test('a second run on this host learns who holds the lock', async () => {
     const [service, rotation] = [ownService(), ownRotation()]
     const held = await machineLocks(service).acquire([one], rotation)
     const error = await operatorErrorOf(() => machineLocks(service).acquire([two, one], null))
@@ -21,7 +21,7 @@ describe('locks on clusters', () => {
     await held.release()
   })
 
-  test("a refused run leaves no lock behind, and a released lock can be taken", async () => {
+  test('a refused run leaves no lock behind, and a released lock can be taken', async () => {
     const service = ownService()
     const held = await machineLocks(service).acquire([two], null)
     await operatorErrorOf(() => machineLocks(service).acquire([one, two], null))
@@ -43,7 +43,7 @@ describe('locks on clusters', () => {
     await won[0]?.release()
   })
 
-  test("each simulator has its own locks, and all endpoints of AWS share theirs", async () => {
+  test('each simulator has its own locks, and all endpoints of AWS share theirs', async () => {
     const held = [
       await machineLocks(ownService()).acquire([one], null),
       await machineLocks(ownService()).acquire([one], null),
@@ -68,17 +68,21 @@ describe('locks on clusters', () => {
     expect(await machineLocks(undefined).find(rotation)).toEqual([])
   })
 
-  test("a lock held by an unknown program is refused with the command that finds it", async () => {
+  test('a lock held by an unknown program is refused with the command that finds it', async () => {
     const service = ownService()
     const name = `lockstep/${one}/${new URL(service).host}`
     const stranger = createServer().listen(socketPath(name))
     await once(stranger, 'listening')
     const error = await operatorErrorOf(() => machineLocks(service).acquire([one], null))
-    expect([error.code, error.exitCode, error.next[0]]).toMatchObject(['LOCKED', 5, { command: `sudo ss -xlp | grep ${name}` }])
+    expect([error.code, error.exitCode, error.next[0]]).toMatchObject([
+      'LOCKED',
+      5,
+      { command: `sudo ss -xlp | grep ${name}` },
+    ])
     stranger.close()
   })
 
-  test("socket names have the maximum length, so that all Node versions pad them alike", () => {
+  test('socket names have the maximum length, so that all Node versions pad them alike', () => {
     expect(socketPath('lockstep')).toHaveLength(108)
   })
 })

@@ -6,7 +6,7 @@ import { ownIdentity } from '../../src/host/process-identity.js'
 import type { LeaseClock } from '../../src/locks/dynamodb/lease.js'
 import { type SharedLocksParts, sharedLocks } from '../../src/locks/dynamodb/shared-locks.js'
 import { operatorErrorOf } from '../helpers/errors.js'
-import { openTable, lockTables, startLockTables } from '../helpers/lock-tables.js'
+import { lockTables, openTable, startLockTables } from '../helpers/lock-tables.js'
 
 const [one, two] = ['cluster-aaaaaaaaaaa', 'cluster-bbbbbbbbbbb'] as [ClusterId, ClusterId]
 const ROTATION = 'r-20260301-031500-k7q2' as RotationId
@@ -57,7 +57,9 @@ describe('a lock in a DynamoDB table', () => {
     const error = await operatorErrorOf(() => locksOf(table, 'beta').acquire([two, one], ROTATION))
     expect([error.code, error.exitCode, error.message]).toEqual(['LOCKED', 5, `${one} is in use by ${ROTATION}`])
     expect(error.next.join()).toMatch(/process 4711 of operator-alpha on alpha.*expires at 2026-03-01T03:16:00/)
-    expect(error.next[2]).toMatchObject({ command: `lockstep rotate force-unlock --rotation ${ROTATION} --lock dynamodb:${table}` })
+    expect(error.next[2]).toMatchObject({
+      command: `lockstep rotate force-unlock --rotation ${ROTATION} --lock dynamodb:${table}`,
+    })
     await held.release()
     const again = await locksOf(table, 'beta').acquire([two, one], ROTATION)
     await again.assertHeld()
@@ -79,7 +81,7 @@ describe('a lock in a DynamoDB table', () => {
     await won[0]?.release()
   })
 
-  test("the fencing token increases with each new holder", async () => {
+  test('the fencing token increases with each new holder', async () => {
     const table = await tables.create()
     const fences: number[] = []
     for (const host of ['alpha', 'beta', 'alpha']) {
@@ -124,7 +126,7 @@ describe('a lock in a DynamoDB table', () => {
     await held.release()
   })
 
-  test("if many processes find an expired lease, exactly one takes it", async () => {
+  test('if many processes find an expired lease, exactly one takes it', async () => {
     const table = await tables.create()
     await locksOf(table, 'alpha').acquire([one], ROTATION)
     const results = await Promise.allSettled(
@@ -139,7 +141,7 @@ describe('a lock in a DynamoDB table', () => {
     await won[0]?.release()
   })
 
-  test("the lease of a dead process on this host is taken over at once", async () => {
+  test('the lease of a dead process on this host is taken over at once', async () => {
     const table = await tables.create()
     const child = spawn(process.execPath, ['-e', '0'], { stdio: 'ignore' })
     await once(child, 'exit')
@@ -158,7 +160,7 @@ describe('a lock in a DynamoDB table', () => {
     await held.release()
   })
 
-  test("a lease is renewed before a command only if it could expire during the command", async () => {
+  test('a lease is renewed before a command only if it could expire during the command', async () => {
     const table = await tables.create()
     const clock = manualClock()
     const held = await locksOf(table, 'alpha', { clock: clock.clock }).acquire([one, two], ROTATION)
@@ -172,7 +174,7 @@ describe('a lock in a DynamoDB table', () => {
     await held.release()
   })
 
-  test("an unreachable table stops the run when the lease is about to expire", async () => {
+  test('an unreachable table stops the run when the lease is about to expire', async () => {
     const own = await startLockTables()
     const clock = manualClock()
     const table = openTable(await own.create(), own.env)
@@ -185,20 +187,24 @@ describe('a lock in a DynamoDB table', () => {
     await held.release()
   })
 
-  test("the heartbeat renews the lease", async () => {
+  test('the heartbeat renews the lease', async () => {
     const table = openTable(await tables.create(), tables.env)
-    const held = await locksOf(table.name, 'alpha', { table, times: { ...TIMES, heartbeatMs: 5 } }).acquire([one], ROTATION)
+    const held = await locksOf(table.name, 'alpha', { table, times: { ...TIMES, heartbeatMs: 5 } }).acquire(
+      [one],
+      ROTATION,
+    )
     let renewals = 0
     while (renewals < 2) renewals = (await table.get(one))?.renewals ?? 0
     await held.release()
   })
 
-  test("a missing table, or one with another key, is refused with the command that creates it", async () => {
+  test('a missing table, or one with another key, is refused with the command that creates it', async () => {
     for (const table of ['eu-west-1/nowhere', await tables.create('other')]) {
       const error = await operatorErrorOf(() => locksOf(table, 'alpha').acquire([one], ROTATION))
       expect([error.code, error.exitCode]).toEqual(['LOCK_TABLE', 3])
       expect(error.next.at(-1)).toMatchObject({
- command: expect.stringMatching(/^aws dynamodb create-table --table-name \S+ --region eu-west-1 .*=clusterId/) })
+        command: expect.stringMatching(/^aws dynamodb create-table --table-name \S+ --region eu-west-1 .*=clusterId/),
+      })
     }
   })
 

@@ -1,7 +1,7 @@
-import { setSource } from '../../src/aws/access.js'
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
+import { setSource } from '../../src/aws/access.js'
 import { parseSecretForm } from '../../src/secrets/secret-form.js'
 import { secretSource } from '../../src/secrets/secret-source.js'
 import { operatorErrorOf, shownParts } from '../helpers/errors.js'
@@ -61,7 +61,7 @@ describe('a secret from AWS Secrets Manager', () => {
     expect((await resolve('json#password')).reveal()).toBe(CANARY)
   })
 
-  test('is asked for in the Region of its ARN, otherwise in the source\'s', async () => {
+  test("is asked for in the Region of its ARN, otherwise in the source's", async () => {
     asked.splice(0)
     const arn = 'arn:aws:secretsmanager:eu-west-1:111122223333:secret:hsm-AbCdEf'
     await resolve('plain')

@@ -35,7 +35,15 @@ const KINDS: Record<string, () => Promise<() => Store>> = {
     const family = `family${++families}`
     for (const name of ['app', 'other'])
       await server.client().send(new CreateSecretCommand({ Name: `${family}/${name}` }))
-    return () => secretsManagerStore('{family}/{user}', { client: server.client(), region: 'eu-west-1', profile: null, family, users: [APP, OTHER], wait: async () => {} })
+    return () =>
+      secretsManagerStore('{family}/{user}', {
+        client: server.client(),
+        region: 'eu-west-1',
+        profile: null,
+        family,
+        users: [APP, OTHER],
+        wait: async () => {},
+      })
   },
   memory: async () => {
     const store = new MemoryStore()

@@ -28,7 +28,15 @@ beforeEach(async () => {
 })
 
 const open = (options: Partial<SecretsOptions> = {}, id = SecretId) =>
-  secretsManagerStore(id, { client: server.client(), region: 'eu-west-1', profile: null, family: null, users: [APP], wait: async () => {}, ...options })
+  secretsManagerStore(id, {
+    client: server.client(),
+    region: 'eu-west-1',
+    profile: null,
+    family: null,
+    users: [APP],
+    wait: async () => {},
+    ...options,
+  })
 
 const currentJson = async () => JSON.parse((await aws.send(new GetSecretValueCommand({ SecretId }))).SecretString ?? '')
 

@@ -49,7 +49,10 @@ const explain = (error: NodeJS.ErrnoException, { hostname, port }: Destination, 
     ]
   }
   if (NOT_VALID_NOW.test(code)) {
-    return [`the TLS certificate of ${host} isn't valid now: ${reason}`, { text: 'Check the clock', command: 'date -u' }]
+    return [
+      `the TLS certificate of ${host} isn't valid now: ${reason}`,
+      { text: 'Check the clock', command: 'date -u' },
+    ]
   }
   if (!isTimeout && !NO_CONNECTION.test(code)) return [reason]
   if (proxy !== null) {

@@ -74,7 +74,8 @@ export class AwsHttpHandler {
       // Otherwise a timeout only prints a warning.
       throwOnRequestTimeout: true,
       ...(tunnel !== null && { httpsAgent: new ProxyTunnel(tunnel, caBundle, keepAlive) }),
-      ...(tunnel === null && caBundle && { httpsAgent: new HttpsAgent({ ...keepAlive, secureContext: caBundle.context }) }),
+      ...(tunnel === null &&
+        caBundle && { httpsAgent: new HttpsAgent({ ...keepAlive, secureContext: caBundle.context }) }),
     })
     this.#handlers.set(key, handler)
     return handler

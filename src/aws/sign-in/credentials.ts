@@ -65,7 +65,9 @@ const baseCredentials = async (context: SignIn): Promise<Credentials> => {
   }
   const chain = fromNodeProviderChain({ profile, clientConfig: { requestHandler: handler } })
   return within(STEP_MS, () => chain()).catch((cause: Error) => {
-    throw handler.failure ?? new NoAccess(cause.message, ['Add --profile, or set AWS_PROFILE.', LIST_PROFILES], { cause })
+    throw (
+      handler.failure ?? new NoAccess(cause.message, ['Add --profile, or set AWS_PROFILE.', LIST_PROFILES], { cause })
+    )
   })
 }
 

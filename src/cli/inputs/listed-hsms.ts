@@ -20,10 +20,7 @@ import { namedClusters } from './find-clusters.js'
 type ListedFlags = FlagValues<'CLUSTERS' | 'AWS' | 'response-timeout'>
 
 /** Reads AWS's list of the clusters that the flags name. One that can't be used doesn't hide the others. */
-export const listedHsms = async (
-  flags: ListedFlags,
-  note: (text: string) => void,
-): Promise<ListedHsms & { region: string | undefined }> => {
+export const listedHsms = async (flags: ListedFlags, note: (text: string) => void): Promise<ListedHsms> => {
   const refs = namedClusters(flags)
   const discovery = await discover(flags, refs)
 

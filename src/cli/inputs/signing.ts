@@ -12,12 +12,12 @@ import {
 import type { Approver, Signer } from '../../approvals/signers.js'
 import { commandSigner, directorySigner } from '../../approvals/signers.js'
 import { type ClusterRef, showClusterRef } from '../../clusters/cluster.js'
+import { systemClock } from '../../common/clock.js'
 import { usageError } from '../../common/errors.js'
 import { type HsmUserRef, sameName, sameUser, userKey } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
 import type { FlagValues, SomeFlagValues } from '../options/flags.js'
 import { parseTime } from '../options/values.js'
-import { systemClock } from '../../common/clock.js'
 
 export type ApprovalFlags = SomeFlagValues<'APPROVALS'> & FlagValues<'wait-for-approval'>
 

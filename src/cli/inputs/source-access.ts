@@ -1,6 +1,6 @@
 import { type AwsResource, accountOf, type Identity, type Source } from '../../aws/access.js'
 import { readProfiles } from '../../aws/profiles.js'
-import { type Cluster, type ClusterRef } from '../../clusters/cluster.js'
+import type { Cluster, ClusterRef } from '../../clusters/cluster.js'
 import { clusterSource } from '../../clusters/discovery/cluster-source.js'
 import { findCluster } from '../../clusters/discovery/find-cluster.js'
 import type { DiscoveryScope } from '../../clusters/discovery/ports.js'

@@ -288,7 +288,13 @@ export const OPTIONS = {
   AWS: section(
     { commands: [...ON_AWS, 'rotate force-unlock'], group: 'client' },
     {
-      region: { commands: ON_AWS, help: 'Region to search, instead of all', value: 'REGION', multiple: true, key: true },
+      region: {
+        commands: ON_AWS,
+        help: 'Region to search, instead of all',
+        value: 'REGION',
+        multiple: true,
+        key: true,
+      },
       profile: { help: 'AWS profile, also for secrets, lock and SNS', value: 'NAME', multiple: true, key: true },
       'role-arn': { help: 'Role to assume', value: 'ARN', key: true },
       accounts: { help: 'YAML file with several accounts and roles', value: 'FILE', key: true },

@@ -16,7 +16,7 @@ const POLL_MS = 250
  * A start has its locks from the preflight on, but a journal only once its question is answered. A rotation of another
  * state folder never gets one here, so the first journal ends the wait.
  */
-export const awaitJournal = async (sought: Sought, flags: Record<string, unknown>, { note }: Output) => {
+export const awaitJournal = async (sought: Sought, { note }: Output) => {
   const { rotationId, clusterIds } = sought
   const locks = await rotationLocks()
   for (let polls = 0; ; polls += 1) {

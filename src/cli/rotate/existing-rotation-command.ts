@@ -31,8 +31,7 @@ export abstract class ExistingRotationCommand extends BaseCommand {
   protected override async familyFor(given: Given): Promise<Settings | null> {
     const named = await super.familyFor(given)
     const sought = soughtBy({ ...named, ...given.flags })
-    if (given.flags['watch'])
-      await (await import('../progress/watch.js')).awaitJournal(sought, given.flags, this.output)
+    if (given.flags['watch']) await (await import('../progress/watch.js')).awaitJournal(sought, this.output)
     const { state, errors } = await findJournal(journalDirectory(), sought, this.line)
     this.journal = state
     this.recorded = state?.record.clusters ?? []

@@ -8,15 +8,23 @@ import { chooseUtility, migrationWarnings, outOfSupport } from '../../clusters/u
 import { usageError } from '../../common/errors.js'
 import { type HsmUserRef, parseUserRef, sameUser, userKey } from '../../common/hsm-user.js'
 import { stateDirectory } from '../../host/folders.js'
-import { readLock } from '../inputs/locks.js'
 import type { Plan } from '../../rotation/plan.js'
 import { ProblemError } from '../../rotation/problem.js'
 import { planRotation } from '../../rotation/start.js'
 import { namedClusters } from '../inputs/find-clusters.js'
+import { readLock } from '../inputs/locks.js'
 import type { FlagValues } from '../options/flags.js'
 import { requireFlags } from '../options/required.js'
 import type { Run } from '../progress/with-progress.js'
-import { awsFor, identitiesFor, invocationOf, locationsFor, type RunFlags, readingPorts, readRunOptions } from './engine-inputs.js'
+import {
+  awsFor,
+  identitiesFor,
+  invocationOf,
+  locationsFor,
+  type RunFlags,
+  readingPorts,
+  readRunOptions,
+} from './engine-inputs.js'
 
 export type NewRotationFlags = RunFlags & FlagValues<'utility' | 'rollout'>
 

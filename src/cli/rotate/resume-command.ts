@@ -1,6 +1,7 @@
 import { awsInventory } from '../../clusters/aws-inventory.js'
 import { isSkipped } from '../../clusters/choose-clusters.js'
 import { refOf } from '../../clusters/cluster.js'
+import { systemClock } from '../../common/clock.js'
 import { EXIT, usageError } from '../../common/errors.js'
 import type { UserKey } from '../../common/hsm-user.js'
 import { parseUserRef } from '../../common/hsm-user.js'
@@ -14,12 +15,19 @@ import { type Summary, summarize } from '../../rotation/summary.js'
 import { secretSource } from '../../secrets/secret-source.js'
 import type { Store } from '../../store/store.js'
 import { formatCommand } from '../advice/command-line.js'
-import { systemClock } from '../../common/clock.js'
 import { readNewPasswords, resolveNewPasswords } from '../inputs/passwords.js'
 import type { FlagValues } from '../options/flags.js'
 import { type Run, withProgress } from '../progress/with-progress.js'
 import { askToTakeOver, readAdminsAndApprovers, writingPorts } from './change-inputs.js'
-import { awsFor, identitiesFor, invocationOf, locationsFor, type RunFlags, readingPorts, readRunOptions } from './engine-inputs.js'
+import {
+  awsFor,
+  identitiesFor,
+  invocationOf,
+  locationsFor,
+  type RunFlags,
+  readingPorts,
+  readRunOptions,
+} from './engine-inputs.js'
 import { ExistingRotationCommand } from './existing-rotation-command.js'
 
 type Flags = FlagValues<'rotate rollback'> & RunFlags
@@ -76,7 +84,13 @@ export abstract class ResumeCommand extends ExistingRotationCommand {
       writingPorts(flags, record.utility, run),
     ])
     const locations = await locationsFor(aws, record.clusters, flags)
-    const facts = { version: this.config.version, identities, locations, store: store.description, admins: admins.names }
+    const facts = {
+      version: this.config.version,
+      identities,
+      locations,
+      store: store.description,
+      admins: admins.names,
+    }
     const invocation = invocationOf(flags, run, facts)
     const state = await resumeRotation(
       { ...options, ...passwords, command, record, invocation, leased: Boolean(flags.lock) },

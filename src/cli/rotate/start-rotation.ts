@@ -51,7 +51,13 @@ export const runStart = async (
   const rotation = await readNewRotation(complete, run, REQUIRED)
   const { admins, store, ...passwords } = await readSecrets(complete, rotation, run)
   const { request, ports, utility, identities, locations, warningsFor } = await discoverRotation(flags, rotation, run)
-  const invocation = invocationOf(flags, run, { version, identities, locations, store: store.description, admins: admins.names })
+  const invocation = invocationOf(flags, run, {
+    version,
+    identities,
+    locations,
+    store: store.description,
+    admins: admins.names,
+  })
   const confirm = async (question: Question) => {
     if (question.about === 'takeover') return askToTakeOver(flags, question.owner, run)
     await showPlan(question.plan, invocation, warningsFor(question.plan))

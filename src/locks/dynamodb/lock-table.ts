@@ -118,7 +118,12 @@ export class LockTable {
   /** The flags with which a command that has no family reaches this table. */
   async flags(): Promise<string> {
     const { profile, roleArn, endpointUrl } = (await this.#connect()).access
-    return formatFlags({ lock: `dynamodb:${this.form.text}`, profile, 'role-arn': roleArn, 'endpoint-url': endpointUrl })
+    return formatFlags({
+      lock: `dynamodb:${this.form.text}`,
+      profile,
+      'role-arn': roleArn,
+      'endpoint-url': endpointUrl,
+    })
   }
 
   /** Returns null if the condition isn't met. */
@@ -184,7 +189,10 @@ const tableError = (error: Error, table: string, access: AwsAccess): OperatorErr
     ...advice,
     kind === 'denied'
       ? 'Allow dynamodb:GetItem, UpdateItem and Scan on the table.'
-      : { text: "If its Region is down, make sure that no other host is rotating, and don't use it", flags: { lock: '' } },
+      : {
+          text: "If its Region is down, make sure that no other host is rotating, and don't use it",
+          flags: { lock: '' },
+        },
   ])
 }
 
@@ -217,4 +225,3 @@ const itemOf = (item: Item): LockItem => ({
   leaseUntil: Number(item['leaseUntil']?.N ?? 0),
   failedLogins: item['failedLogins']?.S ?? null,
 })
-

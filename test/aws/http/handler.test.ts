@@ -1,4 +1,3 @@
-import { openTable } from '../../helpers/lock-tables.js'
 import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { mkdir, writeFile } from 'node:fs/promises'
@@ -12,6 +11,7 @@ import type { ClusterId, RegionName } from '../../../src/common/ids.js'
 import { secretSource } from '../../../src/secrets/secret-source.js'
 import { type AwsBehindProxy, startAwsBehindProxy } from '../../helpers/aws-behind-proxy.js'
 import { startAwsServer } from '../../helpers/aws-fixtures.js'
+import { openTable } from '../../helpers/lock-tables.js'
 import { tempFolders } from '../../helpers/temp-folder.js'
 
 const PROGRAM = fileURLToPath(new URL('../../../bin/run.js', import.meta.url))
@@ -73,7 +73,10 @@ describe('a proxy with its own CA', () => {
 
   test('Secrets Manager and DynamoDB calls use the proxy', async () => {
     const use = { flag: '--password', what: 'password' }
-    const secret = await secretSource({ env: process.env }).resolve({ kind: 'secretsmanager', id: `arn:aws:secretsmanager:${EU}:111122223333:secret:x`, key: null }, use)
+    const secret = await secretSource({ env: process.env }).resolve(
+      { kind: 'secretsmanager', id: `arn:aws:secretsmanager:${EU}:111122223333:secret:x`, key: null },
+      use,
+    )
     expect(secret.reveal()).toBe('TEST-SECRET-behind-proxy')
     expect(await openTable(`${EU}/locks`, process.env).get('cluster-aaaaaaaaaaa' as ClusterId)).toBeNull()
     expect(aws.asked.map((line) => line.split(/[ .]/)[1])).toEqual(['secretsmanager', 'dynamodb'])

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals'
 import { connectionError } from '../../../src/aws/http/connection-error.js'
-import { proxyFor, formatProxy } from '../../../src/aws/http/proxy.js'
+import { formatProxy, proxyFor } from '../../../src/aws/http/proxy.js'
 
 const HOST = 'cloudhsmv2.eu-west-1.amazonaws.com'
 const to = (url: string) => {
@@ -41,7 +41,7 @@ describe('the proxy of a request', () => {
     expect(chosen(url, { https_proxy: 'p:1', NO_PROXY: noProxy }) === null).toBe(straight)
   })
 
-  test('a proxy URL loses its password, and an invalid one isn\'t repeated', () => {
+  test("a proxy URL loses its password, and an invalid one isn't repeated", () => {
     const proxy = proxyFor(to(`https://${HOST}`), { HTTPS_PROXY: 'http://me:TEST-SECRET%3A@p:3128' })
     expect([proxy?.url.href, proxy?.authorization]).toEqual([
       'http://p:3128/',
@@ -49,7 +49,7 @@ describe('the proxy of a request', () => {
     ])
     for (const HTTPS_PROXY of ['socks5://me:TEST-SECRET@p:1', 'http://me:TEST-SECRET@p:port'])
       expect(() => proxyFor(to(`https://${HOST}`), { HTTPS_PROXY })).toThrow(
-        new Error('HTTPS_PROXY isn\'t the URL of an HTTP proxy'),
+        new Error("HTTPS_PROXY isn't the URL of an HTTP proxy"),
       )
   })
 })

@@ -24,7 +24,11 @@ describe('discovery flags', () => {
     [{ profile: [' '] }, 'BAD_PROFILE', '--profile is empty'],
     [{ 'role-arn': 'HsmReader' }, 'BAD_ROLE_ARN', 'invalid --role-arn "HsmReader"'],
     [{ 'endpoint-url': 'localhost' }, 'BAD_ENDPOINT_URL', 'invalid AWS endpoint "localhost"'],
-    [{ 'endpoint-url': 'https://me:TEST-SECRET@h.example' }, 'BAD_ENDPOINT_URL', 'invalid AWS endpoint "https://h.example"'],
+    [
+      { 'endpoint-url': 'https://me:TEST-SECRET@h.example' },
+      'BAD_ENDPOINT_URL',
+      'invalid AWS endpoint "https://h.example"',
+    ],
   ])('the flags %j are refused with %s', async (flags, code, message) => {
     expect(await refusalOf(() => discoveryScope(flags))).toMatchObject({ code, message, exitCode: 2 })
   })
@@ -77,7 +81,10 @@ describe('an accounts file', () => {
 
   test('a missing accounts file is refused', async () => {
     const accounts = join(folder, 'absent.yaml')
-    expect(await refusalOf(() => discoveryScope({ accounts }))).toMatchObject({ code: 'ACCOUNTS_UNREADABLE', exitCode: 2 })
+    expect(await refusalOf(() => discoveryScope({ accounts }))).toMatchObject({
+      code: 'ACCOUNTS_UNREADABLE',
+      exitCode: 2,
+    })
   })
 })
 
@@ -113,7 +120,7 @@ describe('scopeForClusters', () => {
   const prod = ref('prod:eu-west-1/cluster-aaaaaaaaaaa')
   const bare = ref('cluster-bbbbbbbbbbb')
 
-  test('a cluster\'s profile is searched, and the default credentials if another cluster names none', () => {
+  test("a cluster's profile is searched, and the default credentials if another cluster names none", () => {
     expect(scopeForClusters(everywhere, [prod, bare])).toMatchObject({
       regions: [],
       profiles: ['prod'],
@@ -122,7 +129,7 @@ describe('scopeForClusters', () => {
     expect(scopeForClusters(everywhere, [prod])).toMatchObject({ regions: [], profiles: ['prod'], targets: [] })
   })
 
-  test('a cluster\'s Region is searched with and without --region', () => {
+  test("a cluster's Region is searched with and without --region", () => {
     const regions = [ref('us-east-1/cluster-aaaaaaaaaaa').region ?? never()]
     expect(scopeForClusters({ ...everywhere, regions }, [prod]).regions).toEqual(['us-east-1', 'eu-west-1'])
     expect(scopeForClusters(everywhere, [prod])).toMatchObject({ regions: [], clusterRegions: ['eu-west-1'] })

@@ -88,4 +88,3 @@ test.each<[string, StoreFlags, string[]]>([
   expect(error).toMatchObject({ code: 'STORE_KEYS', exitCode: 2, message: expect.stringContaining(reason) })
   expect(shownParts(error)).not.toMatch(/TEST-SECRET|AGE-SECRET-KEY-1\w/)
 })
-

@@ -215,7 +215,7 @@ describe('unusual responses', () => {
     ['an invalid token', { Clusters: [], NextToken: { a: 1 } }, 'invalid page token {"a":1}'],
     ['null for the answer', null, 'the response has no list of Clusters'],
     ['text for the answer', '"hello"', 'the response has no list of Clusters'],
-    ['half an answer', '{"Clusters":[', 'the response isn\'t JSON (HTTP 200)'],
+    ['half an answer', '{"Clusters":[', "the response isn't JSON (HTTP 200)"],
   ])('a response with %s is an error that names it', async (_, body, message) => {
     aws('DescribeClusters').reply(200, typeof body === 'string' ? body : JSON.stringify(body))
     expect(await failureOf((await open()).describeClusters())).toEqual({ kind: 'failed', message })
@@ -264,7 +264,7 @@ describe('retries', () => {
       { __type: 'CloudHsmInternalFailureException', message: 'oops' },
       'CloudHsmInternalFailureException: oops',
     ],
-    ['an error page', 502, '<html>Bad Gateway</html>', 'the response isn\'t JSON (HTTP 502)'],
+    ['an error page', 502, '<html>Bad Gateway</html>', "the response isn't JSON (HTTP 502)"],
   ])('%s that persists is retried up to the limit', async (_, status, body, message) => {
     let requests = 0
     aws('DescribeClusters')
