@@ -1,8 +1,7 @@
 import { extname } from 'node:path'
 import { usageError } from '../common/errors.js'
 
-export const REPORT_FORMATS = ['html', 'markdown', 'json', 'bundle'] as const
-export type ReportFormat = (typeof REPORT_FORMATS)[number]
+export type ReportFormat = 'html' | 'markdown' | 'json' | 'bundle'
 
 const EXTENSIONS: Readonly<Record<string, ReportFormat>> = {
   '.html': 'html',

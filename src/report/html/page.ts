@@ -74,7 +74,8 @@ ${factList(changedFacts(run, runs[index - 1]))}
 ${timeline(run, summary.startedAt)}
 ${signatures(run, summary.startedAt)}</div>`,
     ),
-    markup`<p class="note">Gray bars are steps. On a cluster, a thick bar changes a password, and a thin one only logs in.</p>`,
+    markup`<p class="note">Gray bars are steps. On a cluster, a thick bar changes a password, and a thin one only logs in.
+${runs.some(({ command }) => command === 'resume') && 'A resumed rotation may set the same password again.'}</p>`,
   ])
 
 const factsOf = ({ invocation, record }: Run): readonly Fact[] =>

@@ -105,12 +105,12 @@ rect.writes, rect.logins { fill: var(--work); }
 
 @media print {
   @page { margin: 16mm 14mm 18mm; @bottom-right { content: counter(page) " / " counter(pages); font: 8pt sans-serif; color: #586271; } }
-  :root { color-scheme: light; }
-  body { font-size: 9.5pt; }
+  :root { color-scheme: light; font-size: 10pt; }
+  body { font-size: 9pt; }
   main { max-width: none; padding: 0; }
   h1 { font-size: 16pt; }
-  .passwords th:nth-child(1) { width: 24%; }
-  .passwords th:nth-child(2) { width: 38%; }
+  .passwords th:nth-child(2) { width: 41%; }
+  .passwords th:nth-child(3) { width: 21%; }
   section { margin-top: 1.9rem; }
   h2, h3, thead { break-after: avoid; }
   tr, li, .timeline, dl div { break-inside: avoid; }
