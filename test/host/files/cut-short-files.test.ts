@@ -20,7 +20,7 @@ interface Kept {
   readonly reads: readonly (() => Promise<unknown>)[]
 }
 
-const { a, b } = twoClones()
+const { a } = twoClones()
 
 const FILES: readonly (readonly [string, () => Promise<Kept>, readonly string[]])[] = [
   [
