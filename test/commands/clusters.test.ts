@@ -137,9 +137,9 @@ test('clusters verify shows its evidence and its doubts', async () => {
   ])
 })
 
-test("clusters verify names the pairs that aren't clones", async () => {
+test("clusters verify names one pair that aren't clones", async () => {
   const { stdout } = await verify(aws('three-regions-mixed'), A, B, C)
-  expect(stdout.match(/cluster-\w+, cluster-\w+(?=: different)/g)).toEqual([`${A}, ${C}`, `${B}, ${C}`])
+  expect(stdout.match(/cluster-\w+, cluster-\w+(?=: different)/g)).toEqual([`${A}, ${C}`])
 })
 
 test.each([

@@ -48,10 +48,10 @@ test('families init without a user leaves one line to uncomment, and says how to
   expect(await readFamilies(path)).toMatchObject([{ settings: { user: ['CU:app_crypto'] } }])
 })
 
-test('families init numbers several families, the largest first, each with its own store', async () => {
+test('families init gives the name to the largest family, numbers the others, and gives each its own store', async () => {
   await init([a, b, unrelated], ['hsm'])
   expect(await readFamilies(path)).toMatchObject([
-    { name: 'hsm-1', settings: { source: `us-east-1/${a.clusterId}`, store: expect.stringMatching(/hsm-1\.age$/) } },
+    { name: 'hsm', settings: { source: `us-east-1/${a.clusterId}`, store: expect.stringMatching(/hsm\.age$/) } },
     { name: 'hsm-2', settings: { store: expect.stringMatching(/hsm-2\.age$/) } },
   ])
 })

@@ -4,7 +4,7 @@ import { shellWord } from '../../common/text.js'
 /** The argument of commands that take a family's name instead of flags. */
 export const familyArg = {
   family: Args.string({
-    description: 'Family in lockstep.yaml, which supplies the flags',
+    description: 'Family in lockstep.yaml',
     // Otherwise the command would wait for a name on stdin.
     ignoreStdin: true,
   }),

@@ -46,14 +46,14 @@ export const checkNewFile = async (path: string, name: string, flags: Settings):
   })
 }
 
-/** One family for each group of clones, without the clusters that have no HSMs. Several get numbered names. */
+/** One family for each group of clones, without the clusters that have no HSMs. The largest gets the name. */
 export const familiesIn = ({ clusters, families }: Discovery, name: string): readonly NewFamily[] =>
   families
     .map(({ clusterIds }) => clusters.filter((cluster) => clusterIds.includes(cluster.clusterId) && hasHsms(cluster)))
     .filter((members) => members.length > 0)
     .sort((a, b) => b.length - a.length)
-    .map((members, index, { length }) => ({
-      name: length === 1 ? name : `${name}-${index + 1}`,
+    .map((members, index) => ({
+      name: index === 0 ? name : `${name}-${index + 1}`,
       clusters: members.sort(originalFirst),
     }))
 

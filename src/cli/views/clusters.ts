@@ -106,7 +106,9 @@ export const renderVerdict = (clusters: readonly Cluster[], answer: CloneVerdict
   const against = evidence.filter(({ kind }) => kind.startsWith('different'))
   const reasons =
     against.length > 0
-      ? against.flatMap((fact) => formatEvidence([fact], clusters.length))
+      ? [...groupBy(against, ({ detail }) => detail).values()].flatMap(([fact]) =>
+          formatEvidence([fact], clusters.length),
+        )
       : formatEvidence(verdict === 'not-a-clone' || verdict === 'unknown' ? [] : evidence, clusters.length)
   return [
     headings[verdict],

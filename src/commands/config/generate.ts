@@ -13,7 +13,7 @@ import { noteWorkDone } from '../../host/terminal/output.js'
 
 export default class ConfigGenerate extends BaseCommand {
   static override summary = 'Write the merged client config of cloned clusters.'
-  static override description = `If the file exists, updates its HSMs, keeps its settings and shows the difference.
+  static override description = `An existing file keeps its settings; its HSMs are updated.
 
 ${exitCodes({ 0: 'written or up to date', 3: 'nothing written', 6: '--check found differences' })}`
   static override examples = [

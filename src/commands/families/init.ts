@@ -19,7 +19,7 @@ export default class FamiliesInit extends BaseCommand {
 ${exitCodes({ 0: 'written', 2: "can't write it", 3: 'no clusters found' })}`
   static override examples = ['lockstep families init', 'lockstep families init payments --user CU:app_crypto']
   static override args = {
-    name: Args.string({ description: 'Name of the family; several are numbered', ignoreStdin: true }),
+    name: Args.string({ description: 'Name for the family, instead of main', ignoreStdin: true }),
   }
   static override flags = flagsOf('families init')
 

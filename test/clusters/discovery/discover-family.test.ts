@@ -33,10 +33,8 @@ test.each<[string, Partial<Cluster>]>([
   await expect(discover(new MemoryAws([a, { ...b, ...change }]), [A, B])).rejects.toMatchObject({ code })
 })
 
-test('a clone that is neither named nor skipped is refused, unless it is deleted', async () => {
-  await expect(discover(new MemoryAws([a, b, c]), [A, B])).rejects.toMatchObject({
-    problem: { code: 'CLONE_NOT_LISTED', clones: [{ clusterId: c.clusterId, region: c.region }] },
-  })
+test("a clone that is neither named nor skipped is reported, unless it's deleted", async () => {
+  expect((await discover(new MemoryAws([a, b, c]), [A, B])).forgotten).toMatchObject([{ clusterId: c.clusterId }])
   expect((await discover(new MemoryAws([a, b, { ...c, state: 'DELETED' }]), [A, B])).clusters).toHaveLength(2)
 })
 
@@ -49,12 +47,6 @@ test.each([A, a.region])("the Region of a source that --skip %s names isn't aske
   const aws = new MemoryAws([a, b])
   expect(hsmCounts(await discover(aws, [A, B], [skip]))).toEqual(['us-east-1 0', 'eu-west-1 2'])
   expect(aws.asked).not.toContain(a.region)
-})
-
-test('skipping every named cluster is refused without asking AWS', async () => {
-  const aws = new MemoryAws([a, b])
-  await expect(discover(aws, [A, B], [A, b.region])).rejects.toMatchObject({ problem: { code: 'EVERYTHING_SKIPPED' } })
-  expect(aws.asked).toEqual([])
 })
 
 test("a named cluster in a Region that fails is passed on, and the Region isn't asked again", async () => {

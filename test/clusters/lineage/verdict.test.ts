@@ -1,0 +1,78 @@
+import { expect, test } from '@jest/globals'
+import { discoverClusters } from '../../../src/clusters/discovery/discover-clusters.js'
+import type { Discovery } from '../../../src/clusters/discovery/discovery.js'
+import { findCluster } from '../../../src/clusters/discovery/find-cluster.js'
+import { judgePair } from '../../../src/clusters/lineage/verdict.js'
+import { discovered, everywhere, FixtureApi, fixture, MemoryCache, ref } from '../../helpers/aws-fixtures.js'
+
+const A = 'cluster-aaaaaaaaaaa'
+const B = 'cluster-bbbbbbbbbbb'
+const C = 'cluster-ccccccccccc'
+
+const judge = (discovery: Discovery, first = A, second = B) =>
+  judgePair(discovery, findCluster(discovery, ref(first)), findCluster(discovery, ref(second)))
+
+test.each([
+  ['two-regions-one-family', 'clone', 4, 'equal-cluster-certificate', B],
+  ['copied-backup-no-certificates', 'clone', 4, 'backup-lineage', B],
+  ['same-source-backup', 'clone', 4, 'same-source-backup', B],
+  ['parent-deleted', 'clone', 3, 'backup-lineage', B],
+  ['siblings-of-different-backups', 'probably-clone', 2, 'backup-lineage', B],
+  ['copy-of-a-copy', 'clone', 4, 'backup-lineage', C],
+])('the clusters of %s are one family, with verdict %s', async (name, verdict, certainty, kind, other) => {
+  const discovery = await discovered(name)
+  const { evidence, ...answer } = judge(discovery, A, other)
+  expect(discovery.families).toMatchObject([{ clusterIds: [A, other] }])
+  expect([answer, evidence[0]]).toMatchObject([{ verdict, certainty }, { kind }])
+})
+
+test('a clone of an expired backup is unknown, never "not a clone", and the backup is named', async () => {
+  const discovery = await discovered('purged-backup')
+  const { doubts, ...answer } = judge(discovery)
+  expect(discovery.families).toHaveLength(2)
+  expect(answer).toEqual({ verdict: 'unknown', certainty: 0, evidence: [] })
+  expect(doubts).toContain(`${B} was created from backup-bbbbbbbbbb2, which AWS didn't list`)
+})
+
+test("clusters with different certificates aren't clones", async () => {
+  const evidence = [{ kind: 'different-cluster-certificates' }]
+  expect(judge(await discovered('unrelated'))).toMatchObject({ verdict: 'not-a-clone', evidence, doubts: [] })
+})
+
+test('different certificates outweigh backup records, and the conflict is reported', async () => {
+  const discovery = await discovered('lineage-against-certificates')
+  expect([discovery.families.length, discovery.conflicts.length]).toEqual([2, 1])
+  expect(judge(discovery)).toMatchObject({ verdict: 'not-a-clone', doubts: [expect.stringContaining('conflict')] })
+})
+
+test('a cluster that is linked to two contradicting clusters is a clone of only one', async () => {
+  const discovery = await discovered('lineage-against-certificates', (answers) => {
+    const clusters = answers['eu-west-1']?.Clusters
+    clusters?.push({ ...clusters[0], ClusterId: C, Certificates: {} })
+  })
+  expect([A, B].map((other) => judge(discovery, other, C).verdict).sort()).toEqual(['clone', 'unknown'])
+})
+
+test("clusters in different modes aren't clones, whatever their backups say", async () => {
+  const discovery = await discovered('copied-backup-no-certificates', (answers) => {
+    for (const cluster of answers['eu-west-1']?.Clusters ?? []) cluster.Mode = 'NON_FIPS'
+  })
+  expect([judge(discovery).verdict, discovery.conflicts.length]).toEqual(['not-a-clone', 1])
+})
+
+test("a family keeps its key if AWS doesn't list one of its clusters", async () => {
+  const [whole] = (await discovered('two-regions-one-family')).families
+  const part = await discovered('two-regions-one-family', (answers) => delete answers['us-east-1'])
+  expect(part.families).toEqual([{ family: whole?.family, clusterIds: [B], evidence: [] }])
+})
+
+test('a backup that only an earlier run saw still links two clones', async () => {
+  const [answers, cache] = [fixture('copied-backup-no-certificates'), new MemoryCache()]
+  await discoverClusters({ api: new FixtureApi(answers), cache }, everywhere)
+  for (const region of Object.values(answers)) region.Backups = []
+  expect(judge(await discoverClusters({ api: new FixtureApi(answers), cache }, everywhere))).toMatchObject({
+    verdict: 'clone',
+    certainty: 3,
+    evidence: [{ detail: expect.stringContaining('seen by an earlier run') }],
+  })
+})
