@@ -1,17 +1,16 @@
-import { readFileSync } from 'node:fs'
 import { hostname } from 'node:os'
+import { readSystemFile } from './system-user.js'
 
-/** Names one process for good: its number alone may be given to another process later. */
+/** Identifies a process even after its ID has been reused. */
 export interface ProcessIdentity {
   readonly host: string
-  /** Changes with each start of the machine; null where the system does not tell. */
+  /** Changes with each boot. Null if it's unknown. */
   readonly bootId: string | null
   readonly pid: number
-  /** Clock ticks between the machine's start and the process's; null where the system does not tell. */
+  /** Clock ticks from the boot to the start of the process. Null if it's unknown. */
   readonly startTicks: string | null
 }
 
-/** The identity of this process. */
 export const ownIdentity = (): ProcessIdentity => ({
   host: hostname(),
   bootId: bootId(),
@@ -19,9 +18,7 @@ export const ownIdentity = (): ProcessIdentity => ({
   startTicks: startTicks(process.pid),
 })
 
-/**
- * Whether a process certainly does not run any more. A process of another machine is never certainly gone.
- */
+/** Whether a process has certainly ended. That is never known of a process on another host. */
 export const isGone = (identity: ProcessIdentity): boolean => {
   if (identity.host !== hostname()) return false
   if (identity.bootId !== null && bootId() !== null && identity.bootId !== bootId()) return true
@@ -30,7 +27,6 @@ export const isGone = (identity: ProcessIdentity): boolean => {
   return identity.startTicks !== null && ticks !== null && ticks !== identity.startTicks
 }
 
-/** Whether there is a process with this number. */
 export const isRunning = (pid: number): boolean => {
   try {
     process.kill(pid, 0)
@@ -41,25 +37,12 @@ export const isRunning = (pid: number): boolean => {
   }
 }
 
-const bootId = (): string | null => readOrNull('/proc/sys/kernel/random/boot_id')
+const bootId = (): string | null => readSystemFile('/proc/sys/kernel/random/boot_id')
 
-/** What `stat` says from field 3 on: the name in field 2 may hold blanks and brackets, so count from its end. */
-const statFields = (pid: number): readonly string[] => {
-  const stat = readOrNull(`/proc/${pid}/stat`)
-  return stat === null ? [] : stat.slice(stat.lastIndexOf(')') + 2).split(' ')
-}
-
-/** Field 22 of `stat`. */
+/** Field 22 of `stat`, or `ended` for a zombie. */
 const startTicks = (pid: number): string | null => {
-  const fields = statFields(pid)
-  // A zombie has ended; only its parent has not looked yet.
+  const stat = readSystemFile(`/proc/${pid}/stat`) ?? ''
+  // From field 3 on. The name in field 2 may contain spaces and parentheses.
+  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
   return fields[0] === 'Z' ? 'ended' : (fields[19] ?? null)
-}
-
-const readOrNull = (path: string): string | null => {
-  try {
-    return readFileSync(path, 'utf8').trim()
-  } catch {
-    return null
-  }
 }

@@ -1,15 +1,19 @@
-import { armor, Decrypter, Encrypter } from 'age-encryption'
+import { armor, Decrypter, Encrypter, identityToRecipient } from 'age-encryption'
 import { refusal, usageError } from '../common/errors.js'
 import type { Secret } from '../common/secret.js'
+import { counted } from '../common/text.js'
 
-/** Recipients are public keys. The identity is the text of an age identity file. */
+/** The identity is the text of an age identity file. Recipients are public keys; the default is the identity's own. */
 export type StoreKeys =
   | { readonly passphrase: Secret }
-  | { readonly recipients: readonly string[]; readonly identity: Secret }
+  | { readonly recipients: readonly string[] | undefined; readonly identity: Secret }
 
 /** Encrypts and decrypts in the age format (age-encryption.org/v1). */
 export interface AgeCipher {
-  /** @param previous the file that the result replaces; if that is armored, so is the result */
+  /**
+   * @param previous the file that the result replaces; if that is armored, so is the result
+   * @throws {OperatorError} `STORE_KEYS`
+   */
   encrypt(text: string, previous?: Buffer): Promise<Buffer>
   /** @throws {OperatorError} `STORE_LOCKED`, `STORE_MALFORMED` */
   decrypt(bytes: Buffer, description: string): Promise<string>
@@ -23,8 +27,16 @@ const WORK_FACTOR = 15
 
 const isArmored = (bytes: Buffer): boolean => /^\s*-----BEGIN AGE ENCRYPTED FILE-----/.test(bytes.toString('latin1'))
 
+const binaryOf = (bytes: Buffer): Buffer => (isArmored(bytes) ? Buffer.from(armor.decode(bytes.toString())) : bytes)
+
+/** The header has a stanza for each recipient. rage adds one that means nothing. */
+const countRecipients = (bytes: Buffer): number => {
+  const [header = ''] = binaryOf(bytes).toString('latin1').split('\n---', 1)
+  return header.match(/^-> (?!\S*-grease\b)/gm)?.length ?? 0
+}
+
 /** @throws {OperatorError} `STORE_KEYS` */
-export const ageCipher = async (keys: StoreKeys): Promise<AgeCipher> => {
+export const ageCipher = async (keys: StoreKeys, warn?: (text: string) => void): Promise<AgeCipher> => {
   const encrypter = new Encrypter()
   const decrypter = new Decrypter()
   if ('passphrase' in keys) {
@@ -33,9 +45,10 @@ export const ageCipher = async (keys: StoreKeys): Promise<AgeCipher> => {
     decrypter.addPassphrase(keys.passphrase.reveal())
   } else {
     // sops separates recipients with commas.
-    for (const recipient of keys.recipients.flatMap((text) => text.split(',')))
-      addRecipient(encrypter, recipient.trim())
-    addIdentities(decrypter, keys.identity)
+    const recipients = keys.recipients?.flatMap((text) => text.split(','))
+    for (const recipient of recipients ?? []) addRecipient(encrypter, recipient.trim())
+    const identities = addIdentities(decrypter, keys.identity)
+    for (const key of recipients ? [] : identities) encrypter.addRecipient(await identityToRecipient(key))
     // Otherwise lockstep could write a store that it can't open again.
     await decrypter.decrypt(await encrypter.encrypt('test')).catch(() => {
       throw usageError('STORE_KEYS', "--store-identity doesn't belong to any --store-recipient", [USE_RECIPIENT])
@@ -43,12 +56,20 @@ export const ageCipher = async (keys: StoreKeys): Promise<AgeCipher> => {
   }
   return {
     async encrypt(text, previous) {
-      const bytes = await encrypter.encrypt(text)
-      return Buffer.from(previous && isArmored(previous) ? armor.encode(bytes) : bytes)
+      const bytes = Buffer.from(await encrypter.encrypt(text))
+      // age doesn't say who the recipients of a file are, so they can't be kept.
+      const lost = previous === undefined ? 0 : countRecipients(previous) - countRecipients(bytes)
+      if (lost > 0 && !('recipients' in keys && keys.recipients)) {
+        throw usageError('STORE_KEYS', `the store has ${counted(lost, 'other recipient')}, which would lose access`, [
+          'Name every recipient with --store-recipient.',
+        ])
+      }
+      if (lost > 0) warn?.(`Warning: --store-recipient omits ${lost} of the store's recipients, which lose access`)
+      return previous && isArmored(previous) ? Buffer.from(armor.encode(bytes)) : bytes
     },
     async decrypt(bytes, description) {
       try {
-        return await decrypter.decrypt(isArmored(bytes) ? armor.decode(bytes.toString()) : bytes, 'text')
+        return await decrypter.decrypt(binaryOf(bytes), 'text')
       } catch (error) {
         throw decryptionError(error as Error, bytes, description, 'passphrase' in keys ? 'passphrase' : 'identity')
       }
@@ -95,7 +116,7 @@ const addRecipient = (encrypter: Encrypter, recipient: string): void => {
 }
 
 /** An identity file may also have comments, and identities of plugins. */
-const addIdentities = (decrypter: Decrypter, identity: Secret): void => {
+const addIdentities = (decrypter: Decrypter, identity: Secret): readonly string[] => {
   const flag = '--store-identity'
   const text = identity.reveal()
   const keys = text.match(/(?<=^\s*)AGE-SECRET-KEY-\S+/gm) ?? []
@@ -103,6 +124,7 @@ const addIdentities = (decrypter: Decrypter, identity: Secret): void => {
   if (keys.length === 0 && text.includes('PRIVATE KEY-----')) throw unsupported(flag, 'an SSH key')
   try {
     for (const key of keys.length > 0 ? keys : [text]) decrypter.addIdentity(key)
+    return keys
   } catch {
     throw usageError('STORE_KEYS', `${flag} isn't a valid age identity`, [
       'Use a file that age-keygen has written. Its secret line starts with "AGE-SECRET-KEY-".',

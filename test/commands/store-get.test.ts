@@ -23,7 +23,7 @@ beforeEach(async () => {
 })
 
 const get = async (to: string, ...words: string[]) => {
-  const store = [`--store=file:${folder}/store.age`, `--store-recipient=${STORE_RECIPIENT}`, '--store-identity=env:KEY']
+  const store = [`--store=file:${folder}/store.age`, '--store-identity=env:KEY']
   // The runner splits unquoted words at spaces.
   const { stdout, stderr, exitCode } = await run(['store', 'get', ...words, ...store, '--to', `"${to}"`, '--json'])
   expect(stdout + stderr).not.toContain('TEST-SECRET')
@@ -75,4 +75,13 @@ test.each([
   ['file:-', '--label=current', 2, 'TO_MALFORMED'],
 ])('store get --to %j %s exits with %i, %s', async (to, flag, exitCode, code) => {
   expect((await get(to, flag)).ending).toEqual([exitCode, code])
+})
+
+test('store get FAMILY with several users advises the command for one of them', async () => {
+  const file = join(folder, 'lockstep.yaml')
+  const payments = { source: 'us-east-1/cluster-aaaaaaaaaaa', user: ['CU:app', 'CU:batch'] }
+  await writeFile(file, JSON.stringify({ version: 1, families: { payments } }))
+  const { json, ending } = await get(`file:${out}`, 'payments', `--file=${file}`)
+  expect(ending).toEqual([2, 'FLAG_MISSING'])
+  expect(json.error.next[0].command).toMatch(/^lockstep store get payments .* --user CU:app$/)
 })

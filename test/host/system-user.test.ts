@@ -5,11 +5,11 @@ import { expect, test } from '@jest/globals'
 import { systemUser } from '../../src/host/system-user.js'
 import { projectPath } from '../helpers/lockstep.js'
 
-test('whoever runs this is known by name', () => expect(systemUser()).toBe(userInfo().username))
+test('systemUser returns the name of the account', () => expect(systemUser()).toBe(userInfo().username))
 
 const testAsRoot = process.getuid?.() === 0 ? test : test.skip
 
-testAsRoot('an ID without a name, as containers have it, is named as one', () => {
+testAsRoot('systemUser returns the user ID if it has no account, as in a container', () => {
   const source = readFileSync(projectPath('dist/src/host/system-user.js'), 'utf8')
   const { stdout } = spawnSync(process.execPath, ['--input-type=module', '-'], {
     uid: 54_321,

@@ -1,9 +1,13 @@
 import { execFileSync } from 'node:child_process'
+import { on } from 'node:events'
+import { watch } from 'node:fs'
 import { lstat, readdir, readFile, stat, symlink, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { expect, test } from '@jest/globals'
 import type { UserKey } from '../../src/common/hsm-user.js'
 import { Secret } from '../../src/common/secret.js'
+import { sha256Of } from '../../src/common/sha256.js'
+import { announce } from '../../src/host/socket-file.js'
 import { ageCipher } from '../../src/store/age.js'
 import { fileStore } from '../../src/store/file-store.js'
 import { operatorErrorOf, shownParts } from '../helpers/errors.js'
@@ -73,7 +77,7 @@ test("a change that couldn't be saved isn't returned by the next read", async ()
 
 test.each([
   ['plain text', async () => 'TEST-SECRET', "isn't an age file"],
-  ['nothing', async () => '', "isn't an age file"],
+  ['nothing', async () => '', 'is empty'],
   ['a truncated store', async () => (await readFile(await filledStore())).subarray(0, -5), 'is damaged'],
   ['other encrypted text', () => cipher.encrypt('TEST-SECRET'), "doesn't contain a lockstep store"],
 ])('a file with %s is refused and left alone', async (_, content, reason) => {
@@ -96,14 +100,34 @@ test('a missing or read-only folder is found before the first write', async () =
   const folder = join(await newFolder(), 'missing')
   await expect(fileStore(join(folder, 'store.age'), cipher).checkWritable([APP])).rejects.toMatchObject({
     code: 'STORE_UNWRITABLE',
-    next: [expect.stringContaining(`mkdir -m 700 -p ${folder}`)],
+    next: [{ command: `mkdir -m 700 -p ${folder}` }],
   })
   // Not even root can create a file in /proc.
-  await expect(fileStore('/proc/store.age', cipher).checkWritable([APP])).rejects.toThrow("can't write the store")
+  await expect(fileStore('/proc/store.age', cipher).checkWritable([APP])).rejects.toThrow("can't write /proc/store.age")
 })
 
 const testWithAge = hasProgram('age') ? test : test.skip
 testWithAge('the age program opens a store, and the password is where the docs say', async () => {
   const text = execFileSync('age', ['--decrypt', '--identity=-', await filledStore()], { input: STORE_IDENTITY })
   expect(JSON.parse(text.toString()).users['CU:app'].current.password).toBe('TEST-SECRET-old')
+})
+
+test('a write waits while another container has the store locked', async () => {
+  const path = await filledStore()
+  const theirs = await announce(dirname(path), `${sha256Of('store.age')}-theirs`)
+  const watcher = watch(dirname(path))
+  const order: string[] = []
+  const write = fileStore(path, cipher)
+    .put(APP, 'pending', versionOf('new'), null)
+    .then(() => order.push('written'))
+  // Each attempt shows a name of its own, so a second name means that the first attempt has failed.
+  const attempts = new Set<string>()
+  for await (const [, name] of on(watcher, 'change')) {
+    if (name.startsWith('.lockstep-lock-') && attempts.add(name).size === 2) break
+  }
+  watcher.close()
+  order.push('released')
+  theirs.close()
+  await write
+  expect(order).toEqual(['released', 'written'])
 })

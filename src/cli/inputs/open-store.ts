@@ -72,10 +72,10 @@ const openFile = async (path: string, flags: StoreFlags, use: StoreUse): Promise
   ])
   for (let attempt = 1; ; attempt += 1) {
     try {
-      const store = fileStore(path, await ageCipher(await fetchKeys(source, use.secrets ?? secretSource(), isNew)))
+      const keys = await fetchKeys(source, use.secrets ?? secretSource(), isNew)
+      const store = fileStore(path, await ageCipher(keys, use.note))
       await store.users()
-      const key = source.recipients === undefined ? 'passphrase' : 'identity'
-      if (isNew) use.note(`Creating ${basename(path)}. Without its ${key}, the passwords in it are lost.`)
+      if (isNew) use.note(`Creating ${basename(path)}. Without its ${source.key}, the passwords in it are lost.`)
       return store
     } catch (error) {
       const isWrongKey = error instanceof OperatorError && ['STORE_LOCKED', 'STORE_KEYS'].includes(error.code)
@@ -85,8 +85,9 @@ const openFile = async (path: string, flags: StoreFlags, use: StoreUse): Promise
   }
 }
 
-/** Where the key of a file store comes from: an identity if there are recipients, otherwise a passphrase. */
+/** Where the key of a file store comes from. */
 interface KeySource {
+  readonly key: 'passphrase' | 'identity'
   readonly form: SecretForm
   readonly recipients: readonly string[] | undefined
 }
@@ -95,29 +96,26 @@ interface KeySource {
 const MIN_PASSPHRASE_LENGTH = 12
 
 const keysError = (message: string) =>
-  usageError('STORE_KEYS', message, [
-    'Use --store-passphrase (or LOCKSTEP_STORE_PASSPHRASE), or --store-recipient with --store-identity.',
-  ])
+  usageError('STORE_KEYS', message, ['Use --store-passphrase (or LOCKSTEP_STORE_PASSPHRASE), or --store-identity.'])
 
 /** @throws {OperatorError} `STORE_KEYS`, `LITERAL_SECRET` */
 const keySourceOf = (flags: SomeFlagValues<'STORE'>, mayPrompt: boolean): KeySource => {
   const { 'store-passphrase': passphrase, 'store-identity': identity, 'store-recipient': recipients } = flags
-  if ((identity === undefined) !== (recipients === undefined)) {
-    throw keysError('--store-recipient and --store-identity need each other')
-  }
+  if (recipients !== undefined && identity === undefined) throw keysError('--store-recipient needs --store-identity')
   if (identity !== undefined && passphrase !== undefined) {
-    throw keysError('a store has a passphrase or recipients, not both')
+    throw keysError('a store has a passphrase or an identity, not both')
   }
   const variable = secretVariable('LOCKSTEP_STORE_PASSPHRASE') ? 'env:LOCKSTEP_STORE_PASSPHRASE' : undefined
   const text = identity ?? passphrase ?? variable ?? (canAsk() ? 'prompt' : undefined)
   if (text === undefined || (text === 'prompt' && !mayPrompt)) throw keysError('the store needs a passphrase or a key')
-  return { form: parseSecretForm(text, identity === undefined ? '--store-passphrase' : '--store-identity'), recipients }
+  const key = identity === undefined ? 'passphrase' : 'identity'
+  return { key, form: parseSecretForm(text, `--store-${key}`), recipients }
 }
 
 /** A wrong passphrase for a new store would lock away the only copy of a password, so it's fetched twice. */
 const fetchKeys = async (source: KeySource, secrets: SecretSource, isNew: boolean): Promise<StoreKeys> => {
-  const { form, recipients } = source
-  if (recipients !== undefined) {
+  const { key, form, recipients } = source
+  if (key === 'identity') {
     const use = { flag: '--store-identity', what: 'age identity of the store', wholeText: true }
     return { recipients, identity: await secrets.resolve(form, use) }
   }

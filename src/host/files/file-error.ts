@@ -17,6 +17,9 @@ export class UnusableFile extends Error {
   override readonly name = 'UnusableFile'
 }
 
+/** The file has its new content, but a power failure could still undo that. */
+export class NotFlushed extends UnusableFile {}
+
 /** What is wrong with a file, as the rest of a sentence that begins with its path. */
 export const formatFileError = (error: unknown): string => {
   if (error instanceof UnusableFile) return error.message
@@ -26,6 +29,7 @@ export const formatFileError = (error: unknown): string => {
 
 /** Files are replaced by renaming a draft, so the system's errors are about the folder. */
 export const formatWriteError = (path: string, error: unknown): string => {
+  if (error instanceof NotFlushed) return `${path} ${error.message}`
   const isAboutFile = error instanceof UnusableFile || (error as NodeJS.ErrnoException).path === path
   return `can't write ${path}: ${isAboutFile ? 'it' : 'its folder'} ${formatFileError(error)}`
 }

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { link, open, realpath, rename, rm, writeFile } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
-import { UnusableFile } from './file-error.js'
+import { NotFlushed } from './file-error.js'
 import { requireReplaceable, type Written } from './replaceable.js'
 
 export type Content = string | Uint8Array
@@ -41,7 +41,7 @@ export const writeAtomically = async (path: string, content: Content, options: A
     await rm(draft, { force: true }).catch(() => undefined)
   }
   await syncFolder(dirname(target)).catch(({ code }: NodeJS.ErrnoException) => {
-    throw new UnusableFile(`was written, but flushing its folder failed with ${code}`)
+    throw new NotFlushed(`was written, but flushing its folder failed with ${code}`)
   })
 }
 
@@ -55,6 +55,7 @@ export const probeFolderOf = async (path: string): Promise<void> => {
   try {
     await writeDraft(draft, '\n', { mode: 0o600 })
     await rename(draft, renamed)
+    await syncFolder(dirname(target))
   } finally {
     for (const file of [draft, renamed]) await rm(file, { force: true }).catch(() => undefined)
   }

@@ -49,7 +49,7 @@ test('a prompt asks twice for a new passphrase, and again after a wrong one', as
   expect(await passwordsOf(await open(PROMPT, [WRONG, RIGHT]))).toEqual({ current: 'old' })
   expect(screen).toEqual([
     'passphrase of the new store, twice',
-    `${path} is a new store. Without its passphrase, the passwords in it are lost.`,
+    'Creating store.age. Without its passphrase, the passwords in it are lost.',
     'passphrase of the store',
     `this passphrase doesn't open file:${path}`,
     'passphrase of the store',
@@ -73,17 +73,17 @@ test('nothing is asked if the store is missing and must exist, or if prompts are
 
 test.each<[string, StoreFlags, string[]]>([
   ['needs a passphrase or a key', {}, []],
-  ['need each other', { 'store-recipient': [STORE_RECIPIENT] }, []],
+  ['needs --store-identity', { 'store-recipient': [STORE_RECIPIENT] }, []],
   ['not both', { ...KEYS, ...PROMPT }, []],
   ["doesn't take a passphrase", { store: 'command:true', ...PROMPT }, []],
   ['fewer than 12 characters', VARIABLE, ['TEST-SECRET']],
   ['variable', VARIABLE, ['$STORE_PASSPHRASE']],
   ['U+200B', VARIABLE, [`${RIGHT}\u200b`]],
   ['another passphrase each time', { 'store-passphrase': 'command:pwgen' }, [RIGHT, WRONG]],
-  ["isn't an age recipient", { ...KEYS, 'store-recipient': [STORE_IDENTITY] }, [STORE_IDENTITY]],
-  ["isn't an age identity", KEYS, [RIGHT]],
+  ["isn't a valid age recipient", { ...KEYS, 'store-recipient': [STORE_IDENTITY] }, [STORE_IDENTITY]],
+  ["isn't a valid age identity", KEYS, [RIGHT]],
   ["doesn't belong to any --store-recipient", KEYS, [await generateIdentity()]],
-])('unfit keys are a usage error that says "%s" and shows no key', async (reason, flags, answers) => {
+])('unusable keys are a usage error that says "%s" and shows no key', async (reason, flags, answers) => {
   const error = await operatorErrorOf(() => open(flags, answers))
   expect(error).toMatchObject({ code: 'STORE_KEYS', exitCode: 2, message: expect.stringContaining(reason) })
   expect(shownParts(error)).not.toMatch(/TEST-SECRET|AGE-SECRET-KEY-1\w/)

@@ -4,16 +4,16 @@ import { secretVariables } from '../../../src/host/shell/secret-variables.js'
 const OURS = 'LOCKSTEP_STORE_PASSPHRASE'
 
 test.each([
-  [['--officer-password', 'env:A'], ['A']],
+  [['--admin-password', 'env:A'], ['A']],
   [
-    ['--officer-password=env:A', '--new-password=CU:app=env:B'],
+    ['--admin-password=env:A', '--new-password=CU:app=env:B'],
     ['A', 'B'],
   ],
-  [['--officer-password', 'cluster-aaaaaaaaaaa=env:A'], ['A']],
-  [['--officer-password=eu-west-1/cluster-aaaaaaaaaaa=env:A'], ['A']],
-  [['--officer-password=my profile:eu-west-1/cluster-aaaaaaaaaaa=env:A'], ['A']],
-  [['--officer-password', 'eu-west-1/01234567-89ab-cdef-0123-456789abcdef=env:A'], ['A']],
+  [['--admin-password', 'cluster-aaaaaaaaaaa=env:A'], ['A']],
+  [['--admin-password=eu-west-1/cluster-aaaaaaaaaaa=env:A'], ['A']],
+  [['--admin-password=my profile:eu-west-1/cluster-aaaaaaaaaaa=env:A'], ['A']],
+  [['--admin-password', 'eu-west-1/01234567-89ab-cdef-0123-456789abcdef=env:A'], ['A']],
   [['--after-change', 'env PATH=env:A make', 'file:x=env:B', 'command:PATH=env:C'], []],
-])('of %j', (argv, named) => {
+])('the arguments %j name the secret variables %j', (argv, named) => {
   expect(secretVariables(argv)).toEqual([OURS, ...named])
 })

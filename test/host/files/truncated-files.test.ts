@@ -13,16 +13,14 @@ import { tempFolders } from '../../helpers/temp-folder.js'
 const newFolder = tempFolders()
 const [CLUSTER] = ['cluster-aaaaaaaaaaa'] as [ClusterId]
 
-/** A file that is read again by a later invocation, and what reads it. */
-interface Kept {
+interface ReadFile {
   readonly path: string
-  /** Each of these comes upon the file as it stands. */
   readonly reads: readonly (() => Promise<unknown>)[]
 }
 
 const { a } = twoClones()
 
-const FILES: readonly (readonly [string, () => Promise<Kept>, readonly string[]])[] = [
+const FILES: readonly (readonly [string, () => Promise<ReadFile>, readonly string[]])[] = [
   [
     'client config',
     async () => {
@@ -47,7 +45,7 @@ const FILES: readonly (readonly [string, () => Promise<Kept>, readonly string[]]
   ],
 ]
 
-/** What a reader makes of a file: its value, or the code of what it tells the operator. Anything else is a fault. */
+/** The value, or the code of an error that has advice. Any other error is a bug. */
 const outcomeOf = async (read: () => Promise<unknown>): Promise<unknown> => {
   try {
     return { value: await read() }
@@ -64,8 +62,8 @@ const leftovers = (whole: Buffer): readonly Buffer[] => {
   return [...lengths.map((length) => whole.subarray(0, length)), Buffer.alloc(whole.length)]
 }
 
-describe('a file that is cut short', () => {
-  test.each(FILES)('at any length is told of or reads as the whole one: %s', async (_, make, codes) => {
+describe('a truncated file', () => {
+  test.each(FILES)('a truncated %s is refused, or read like the whole file', async (_, make, codes) => {
     const { path, reads } = await make()
     const whole = await readFile(path)
     const wanted = await Promise.all(reads.map(outcomeOf))
@@ -82,7 +80,7 @@ describe('a file that is cut short', () => {
     }
   })
 
-  test('costs the backup records that are no longer whole, and AWS is asked for them again', async () => {
+  test('a truncated cache of backup records returns only its complete records', async () => {
     const folder = await newFolder()
     const file = new BackupRecordFile(folder)
     const record = (backupId: string) =>

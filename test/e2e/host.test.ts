@@ -1,0 +1,20 @@
+import { expect, test } from '@jest/globals'
+import { projectPath } from '../helpers/lockstep.js'
+import { endOf, openSite } from '../helpers/site.js'
+import { expectCompleted } from './expectations.js'
+
+test('a rotation completes on a share, without a temporary folder', async () => {
+  await using site = await openSite()
+  const env = { NODE_OPTIONS: `--import=${projectPath('test/support/share.mjs')}`, TMPDIR: '/proc' }
+  await expectCompleted(site, await site.start([], { env }))
+})
+
+test('without a writable state folder, a start is refused before any login, with the message of doctor', async () => {
+  await using site = await openSite()
+  const env = { LOCKSTEP_STATE_DIR: '/proc/lockstep' }
+  const before = await site.truth({ counters: true })
+  const started = await site.start([], { env })
+  expect(endOf(started)).toMatch(/^3 .*STATE_UNWRITABLE$/)
+  expect(await site.truth({ counters: true })).toEqual(before)
+  expect((await site.run(['doctor', '--json'], { env })).stdout).toContain(started.json.error.message)
+})
