@@ -87,6 +87,13 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
   })
 })
 
+test('a wrapper that hangs before the banner of CMU is quoted, and no HSM is blamed', async () => {
+  const { a } = await startFleet('cmu')
+  const client = await clientWith('cmu', await script('echo Pulling; read -r _'), {}, 1_000)
+  const error = await operatorErrorOf(() => client.open([a], new AbortController().signal))
+  expect(error).toMatchObject({ code: 'UTILITY_NO_ANSWER', message: expect.stringContaining('  | Pulling') })
+})
+
 describe('cloudhsm-cli', () => {
   /** Takes `--config` only before the mode, keeps a copy of that file, and fails. */
   const FAILING = `case "$*" in

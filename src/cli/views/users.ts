@@ -20,6 +20,11 @@ interface TargetLine {
 export const countHsms = (items: readonly { readonly target: Target }[]): number =>
   items.reduce((sum, { target }) => sum + target.hsms.length, 0)
 
+const formatHsmIds = (hsms: Target['hsms']): string => {
+  const ids = hsms.map(({ hsmId }) => hsmId)
+  return cutShort(ids, ', ', 1)
+}
+
 /** One line for each cluster. Its HSMs follow if they differ, or with `--verbose`. */
 const clusterRows = (lines: readonly TargetLine[], verbose: boolean) =>
   [...groupBy(lines, ({ target }) => target.clusterId).values()].flatMap((cluster) => {
@@ -30,14 +35,7 @@ const clusterRows = (lines: readonly TargetLine[], verbose: boolean) =>
     const isAlike = groups.length === 1
     const details = verbose
       ? hsms.map(({ hsmId, eniIp, text }) => [hsmId, eniIp, isAlike ? '' : text])
-      : groups.map(([text, alike]) => [
-          cutShort(
-            alike.map(({ hsmId }) => hsmId),
-            ', ',
-            1,
-          ),
-          text,
-        ])
+      : groups.map(([text, alike]) => [formatHsmIds(alike), text])
     return [isAlike ? [...head, cluster[0].text] : head, ...(isAlike && !verbose ? [] : columns(details))]
   })
 
@@ -73,19 +71,13 @@ export const renderUsers = (lists: readonly UserList[], width?: number): string 
   const clusters = [...groupBy(lists, ({ target }) => target.clusterId).values()]
   const regions = clusters.map(([{ target }]) => target.region)
   const titles = new Set(regions).size === regions.length ? regions : clusters.map(([{ target }]) => target.clusterId)
-  const formatCell = (cluster: readonly UserList[], user: HsmUser) =>
-    [...groupBy(cluster, ({ users }) => formatUser(findName(users, user.name), user))]
-      .sort(([, first], [, second]) => second.length - first.length)
-      .map(([text, alike], index) =>
-        index === 0
-          ? text
-          : `${text} on ${cutShort(
-              alike.map(({ target }) => target.id),
-              ', ',
-              1,
-            )}`,
-      )
-      .join('; ')
+  const formatCell = (cluster: readonly UserList[], user: HsmUser) => {
+    const groups = [...groupBy(cluster, ({ users }) => formatUser(findName(users, user.name), user))]
+    groups.sort(([, first], [, second]) => second.length - first.length)
+    const isUsual = (alike: readonly UserList[]) => alike.length > (groups[1]?.[1].length ?? 0)
+    const named = (alike: readonly UserList[]) => formatHsmIds(alike.flatMap(({ target }) => target.hsms))
+    return groups.map(([text, alike]) => (isUsual(alike) ? text : `${text} on ${named(alike)}`)).join('; ')
+  }
   const rows = distinctUsers(lists).map((user) => [userKey(user), ...clusters.map((lists) => formatCell(lists, user))])
   return renderTable(['USER', ...titles], rows, width)
 }

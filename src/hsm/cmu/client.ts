@@ -1,6 +1,6 @@
 import { AWS_DEFAULTS, CMU_PORT, deriveSessionConfig } from '../../client-config/cmu.js'
 import { Dialog, type Timeouts } from '../dialog.js'
-import type { HsmClient } from '../hsm-client.js'
+import { type HsmClient, HsmFailure } from '../hsm-client.js'
 import { installedConfig } from '../installed-config.js'
 import { cannotRun, findProgram, noSession, runOf } from '../process/program.js'
 import { SessionFolder } from '../process/session-folder.js'
@@ -10,7 +10,7 @@ import { findPrompt } from './screens.js'
 import { type CmuDialog, Servers } from './servers.js'
 import { CmuSession } from './session.js'
 
-/** The beginning of its banner, and its prompt. */
+/** Its prompt, and its banner, which begins before it connects to an HSM. */
 const OWN_OUTPUT = /Connect(?:ing|ed|ion) to (?:the )?server|aws-cloudhsm ?>/
 
 /** Runs `cloudhsm_mgmt_util`, one process for each session. */
@@ -42,7 +42,8 @@ export const cmuClient = async (env: NodeJS.ProcessEnv, timeouts: Timeouts): Pro
       } catch (error) {
         const run = { ...runOf(program, [config], driver), output: driver.transcript() }
         await dialog.close()
-        throw cannotRun(run) ?? noSession(run, OWN_OUTPUT) ?? error
+        const hasTimedOut = error instanceof HsmFailure && error.kind === 'not-responding'
+        throw cannotRun(run) ?? noSession(run, OWN_OUTPUT, hasTimedOut) ?? error
       }
     },
   }

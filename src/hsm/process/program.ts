@@ -111,11 +111,12 @@ export const noAnswer = (run: ProgramRun): OperatorError =>
 /**
  * The error for a session that never reached AWS's utility, so that no HSM is blamed. Null if it may have.
  * @param ownOutput what only the utility itself prints
+ * @param isOverdue the utility would have printed something by now
  */
-export const noSession = (run: ProgramRun, ownOutput: RegExp): OperatorError | null => {
+export const noSession = (run: ProgramRun, ownOutput: RegExp, isOverdue = false): OperatorError | null => {
   const { path, exitCode, output, isAsking } = run
   const wasKilled = exitCode !== null && exitCode > 128 && exitCode <= 128 + SIGSYS
-  if (ownOutput.test(output) || wasKilled || (exitCode === null && !isAsking)) return null
+  if (ownOutput.test(output) || wasKilled || (exitCode === null && !isAsking && !isOverdue)) return null
   return (
     cannotRun(run) ??
     refusal('UTILITY_NO_ANSWER', `${basename(path)} didn't start a session\n${formatRun(run)}`, [WRAPPER_ADVICE])

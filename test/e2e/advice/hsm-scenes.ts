@@ -176,8 +176,8 @@ export const HSM_SCENES: readonly Scene[] = [
     code: 'USER_INCONSISTENT',
     site: { destination: [{}, { users: [{ type: 'CU', name: 'app_crypto', absent: true }, AS_ADMIN] }] },
     stage: async (site) => {
-      site.beforePasting(() => site.fleet.fault('replaced', '--hsm', EU_2, '--aws-too'))
-      return site.start()
+      site.beforePasting(() => site.fault(`missing-user --user CO:app_crypto --hsm ${EU_2}`))
+      return site.start(['--create-missing'])
     },
     results: ['0 new new new', '6 new old missing'],
   },
