@@ -176,7 +176,7 @@ export const HSM_SCENES: readonly Scene[] = [
     code: 'USER_INCONSISTENT',
     site: { destination: [{}, { users: [{ type: 'CU', name: 'app_crypto', absent: true }, AS_ADMIN] }] },
     stage: async (site) => {
-      site.beforePasting(() => site.fault(`missing-user --user CO:app_crypto --hsm ${EU_2}`))
+      site.beforePasting(() => site.fleet.fault('missing-user', '--user', 'CO:app_crypto', '--hsm', EU_2))
       return site.start(['--create-missing'])
     },
     results: ['0 new new new', '6 new old missing'],
