@@ -7,7 +7,7 @@ const WORDS = {
   'who does it: you, AWS, lockstep, an HSM': /\b(nobody|somebody|whoever|anybody)\b/i,
   'the standard verb': /\b(anew|stands|(go|goes|gone) on|(take|taken) along|stays? behind|all the same)\b/i,
   'the whole command': /\bthe same command again\b/i,
-  admin: /(?<!crypto |TEST-)officer/i,
+  admin: /(?<!crypto |TEST-|syncUser)officer/i,
   MFA: /second.?factor/i,
   rollback: /\bway back\b/i,
   skipped: /\b(debts?|owe[ds])\b/i,
@@ -19,7 +19,7 @@ const WORDS = {
   'signing request, approval': /\bpackets?\b|ceremon/i,
   copy: /\bhand(s|ed)? (over|out)\b/i,
   'format…': /InWords/,
-  error: /trouble/i,
+  error: /trouble(?!shoot)/i,
   'American spelling': /colour|catalogue|licence|recognis|synchronis|cancelled/i,
 }
 
