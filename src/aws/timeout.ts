@@ -1,3 +1,5 @@
+import { setAwakeTimeout } from '../host/awake-time.js'
+
 export class TimedOut extends Error {
   override readonly name = 'TimedOut'
 
@@ -12,9 +14,9 @@ export class TimedOut extends Error {
  */
 export const within = async <T>(ms: number, send: (signal: AbortSignal) => Promise<T>): Promise<T> => {
   const controller = new AbortController()
-  let timer: NodeJS.Timeout | undefined
+  let cancel = () => {}
   const timeout = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => {
+    cancel = setAwakeTimeout(() => {
       reject(new TimedOut(ms))
       controller.abort()
     }, ms)
@@ -22,6 +24,6 @@ export const within = async <T>(ms: number, send: (signal: AbortSignal) => Promi
   try {
     return await Promise.race([send(controller.signal), timeout])
   } finally {
-    clearTimeout(timer)
+    cancel()
   }
 }

@@ -1,3 +1,4 @@
+import { awakeNow } from '../../host/awake-time.js'
 import { CloudHSMV2Client, DescribeBackupsCommand, DescribeClustersCommand } from '@aws-sdk/client-cloudhsm-v2'
 import { clientOptions } from '../../aws/client-options.js'
 import { ApiFailure, toFailure } from '../../aws/failure.js'
@@ -53,7 +54,7 @@ class RegionApi implements PlaceApi {
     private readonly place: Place,
     private readonly limits: CallLimits,
   ) {
-    this.#deadlineAt = performance.now() + limits.placeMs
+    this.#deadlineAt = awakeNow() + limits.placeMs
     useRawResponses(client)
   }
 

@@ -1,3 +1,4 @@
+import { awakeNow } from '../../host/awake-time.js'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isThrottled, isTransient } from '../../aws/failure.js'
 import { TimedOut, within } from '../../aws/timeout.js'
@@ -17,7 +18,7 @@ export const DEFAULT_LIMITS: CallLimits = { callMs: 10_000, placeMs: 30_000, att
 
 /**
  * Replaces the SDK's retries, which don't know the deadline that all calls to a Region share.
- * @param deadlineAt as `performance.now()` counts
+ * @param deadlineAt as `awakeNow()` counts
  * @throws the last attempt's error, or `TimedOut`
  */
 export const callWithRetry = async <T>(
@@ -26,13 +27,13 @@ export const callWithRetry = async <T>(
   deadlineAt: number,
 ): Promise<T> => {
   for (let attempt = 1; ; attempt++) {
-    const leftMs = deadlineAt - performance.now()
+    const leftMs = deadlineAt - awakeNow()
     if (leftMs <= 0) throw new TimedOut(limits.placeMs)
     try {
       return await within(Math.min(limits.callMs, leftMs), send)
     } catch (error) {
       const pauseMs = limits.pauseMs * 2 ** (attempt - 1) * (isThrottled(error) ? 3 : 1) * (0.75 + Math.random() / 2)
-      if (attempt >= limits.attempts || !isTransient(error) || performance.now() + pauseMs >= deadlineAt) throw error
+      if (attempt >= limits.attempts || !isTransient(error) || awakeNow() + pauseMs >= deadlineAt) throw error
       await sleep(pauseMs)
     }
   }

@@ -4,6 +4,7 @@ import type { Readable } from 'node:stream'
 import { finished } from 'node:stream/promises'
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
 import { isatty } from 'node:tty'
+import { setAwakeTimeout } from '../awake-time.js'
 
 export interface ShellOptions {
   /** Added to lockstep's environment, which lacks the variables that secrets come from. */
@@ -52,7 +53,7 @@ export const runShell = async (command: string, options: ShellOptions): Promise<
   }
   const cancel = () => kill('was canceled')
   signal?.addEventListener('abort', cancel)
-  const timer = timeoutMs && setTimeout(() => kill(`didn't end within ${timeoutMs / 1000} s`), timeoutMs)
+  const cancelTimeout = timeoutMs && setAwakeTimeout(() => kill(`didn't end within ${timeoutMs / 1000} s`), timeoutMs)
 
   // A command doesn't have to read its input.
   child.stdin?.on('error', () => undefined).end(input)
@@ -68,7 +69,7 @@ export const runShell = async (command: string, options: ShellOptions): Promise<
   })
 
   const error = await once(child, 'exit').then(formatExit, ({ code }) => `couldn't be started (${code})`)
-  clearTimeout(timer)
+  if (cancelTimeout) cancelTimeout()
   signal?.removeEventListener('abort', cancel)
   await Promise.all([child.stdout, child.stderr].map((pipe) => pipe && release(pipe)))
   return { error: killedFor ?? error, stdout: Buffer.concat(chunks), stderr }
