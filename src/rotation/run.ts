@@ -51,7 +51,7 @@ export const withReadingRun = async (
   const recorder = new Recorder(state, ports)
   const sessions = new SessionPool(ports.client, ports.signal)
   try {
-    const problems = await work({
+    const found = await work({
       ports,
       options,
       recorder,
@@ -59,6 +59,10 @@ export const withReadingRun = async (
       fleet: new Fleet(ports.inventory, recorder),
     }).then(() => [], problemsOf)
     await sessions.close()
+    // `systemctl stop` also signals the programs that a check runs, so their failure says nothing about them.
+    const wasCutOff =
+      ports.signal.aborted && !state.begun && state.step === 'preflight' && found[0]?.code === 'EXTERNAL'
+    const problems: readonly Problem[] = wasCutOff ? [{ code: 'INTERRUPTED' }] : found
     // If the journal can't take this line, it reads like that of a killed run, which claims nothing.
     await recorder.emit({ type: 'stopped', problems }).catch(problemsOf)
     return state

@@ -1,4 +1,4 @@
-import { readFile } from 'node:fs/promises'
+import { chmod, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
 import { holdBeforeChange, until } from '../helpers/hold.js'
@@ -6,6 +6,7 @@ import { endOf, openSite, US_1 } from '../helpers/site.js'
 import { expectCompleted, expectRolledBack } from './expectations.js'
 
 const NOTHING = { rotations: [], store: false, locks: [] }
+const WRITE_PID = '--admin-password=command:echo $PPID > pid; echo TEST-officer-1'
 
 const pressCtrlC = (pid: number) => process.kill(pid, 'SIGINT')
 
@@ -39,12 +40,20 @@ test("Ctrl-C in preflight doesn't wait for a silent HSM, and leaves nothing", as
   await using site = await openSite()
   await site.fault(`silent --hsm ${US_1}`)
   const hasConnected = async () => (await site.truth({ counters: true })).some(({ operations }) => operations?.list)
-  const writePid = '--admin-password=command:echo $PPID > pid; echo TEST-officer-1'
-  const started = site.start([writePid], { ownProcess: true })
+  const started = site.start([WRITE_PID], { ownProcess: true })
   await until(hasConnected)
   pressCtrlC(Number(await readFile(join(site.folder, 'pid'), 'utf8')))
   expect(endOf(await started)).toBe('130 refused INTERRUPTED')
   expect(await site.kept()).toEqual(NOTHING)
+})
+
+test("SIGTERM to every process while the utility starts doesn't blame the utility", async () => {
+  await using site = await openSite()
+  const script = '#!/bin/sh\nkill -TERM $(cat "$(dirname "$0")/pid"); sleep 0.2; exit 143'
+  const utility = await site.write('utility', script)
+  await chmod(utility, 0o755)
+  const started = await site.start([WRITE_PID], { ownProcess: true, env: { LOCKSTEP_CLOUDHSM_CLI: utility } })
+  expect(endOf(started)).toBe('130 refused INTERRUPTED')
 })
 
 test('a second Ctrl-C exits at once with the JSON of the rotation, and resume completes it', async () => {

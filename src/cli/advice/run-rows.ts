@@ -189,7 +189,7 @@ export const RUN_ROWS: Rows<RunProblem> = {
     message: ({ hook, detail, isMissing }) =>
       isMissing
         ? ["the --after-change command failed earlier, and this run doesn't have it"]
-        : [`the --${hook} command failed (${detail})`],
+        : [`the --${hook} command ${detail}`],
     next: ({ hook, isMissing }, situation) =>
       isMissing
         ? [

@@ -6,6 +6,8 @@ import type { RotationState } from '../../rotation/state.js'
 
 interface TargetProgress {
   readonly where: Where
+  /** Its Region, and its cluster or HSM. */
+  readonly name: string
   readonly verified: Set<UserKey>
   /** A write succeeded. */
   changed: boolean
@@ -13,9 +15,6 @@ interface TargetProgress {
   readonly unclear: Set<UserKey>
   isDone: boolean
 }
-
-const nameOf = ({ region, clusterId, hsmIds }: Where): string =>
-  `${region}  ${hsmIds.length === 1 ? hsmIds[0] : clusterId}`
 
 /** What has happened in one step of one run. */
 export class StepProgress {
@@ -36,7 +35,7 @@ export class StepProgress {
       return null
     }
 
-    const target = this.#targetAt(event.where)
+    const target = this.#targetAt(event.where, state)
     if (event.type === 'write') {
       target.isDone = false
       target.verified.delete(event.user)
@@ -46,7 +45,7 @@ export class StepProgress {
       if (event.answer.kind === 'done' || event.answer.kind === 'refused') target.unclear.delete(event.user)
     } else if (event.result === 'accepted' && !target.isDone) {
       target.isDone = target.verified.add(event.user).size === state.record.users.length
-      if (target.isDone) return `${nameOf(target.where)}  ${target.changed ? 'changed, ' : ''}login succeeded`
+      if (target.isDone) return `${target.name}  ${target.changed ? 'changed, ' : ''}login succeeded`
     }
     return null
   }
@@ -61,10 +60,8 @@ export class StepProgress {
   unverified(): readonly string[] {
     return [...this.#targets.values()]
       .filter(({ isDone, changed, unclear }) => !isDone && (changed || unclear.size > 0))
-      .map(({ where, unclear }) =>
-        unclear.size > 0
-          ? `${nameOf(where)}  may have changed: no clear answer`
-          : `${nameOf(where)}  changed, not verified`,
+      .map(({ name, unclear }) =>
+        unclear.size > 0 ? `${name}  may have changed: no clear answer` : `${name}  changed, not verified`,
       )
   }
 
@@ -74,7 +71,7 @@ export class StepProgress {
     if (first === undefined) return ''
     const { length } = state.record.users
     const users = length > 1 ? ` user ${first.verified.size + 1} of ${length}` : ''
-    return `${nameOf(first.where)}  changing${users}${others.length > 0 ? `, and ${others.length} more` : ''}`
+    return `${first.name}  changing${users}${others.length > 0 ? `, and ${others.length} more` : ''}`
   }
 
   /** Null if there is nothing to report. */
@@ -85,20 +82,21 @@ export class StepProgress {
       const continues = isResume && this.hasProblems && state.stopped === null ? ', continuing with those' : ''
       return `${counted(reachable(state), 'HSM')} reachable${this.#adminLoggedIn ? ', admin logged in' : continues}`
     }
-    const done = [...this.#targets.values()].filter(({ isDone }) => isDone).map(({ where }) => where)
-    const hsms = counted(new Set(done.flatMap(({ hsmIds }) => hsmIds)).size, 'HSM')
+    const done = [...this.#targets.values()].filter(({ isDone }) => isDone)
+    const hsms = counted(new Set(done.flatMap(({ where }) => where.hsmIds)).size, 'HSM')
     if (!succeeded) return done.length === 0 ? 'stopped' : `${hsms} verified, then stopped`
     if (this.step === 'store') return state.record.repeat ? "using the store's current password" : 'new password stored'
     if (this.step === 'finalize') return state.promoted ? 'new password is current' : 'done'
     const [first, second] = done
     if (first === undefined) return 'done'
-    return `${second === undefined ? nameOf(first) : hsms}  login succeeded`
+    return `${second === undefined ? first.name : hsms}  login succeeded`
   }
 
-  #targetAt(where: Where): TargetProgress {
+  #targetAt(where: Where, { record }: RotationState): TargetProgress {
     const key = where.hsmIds.join()
     const known = this.#targets.get(key)
-    const target = known ?? { where, verified: new Set(), changed: false, unclear: new Set(), isDone: false }
+    const name = `${where.region}  ${record.utility === 'cmu' ? key : where.clusterId}`
+    const target = known ?? { where, name, verified: new Set(), changed: false, unclear: new Set(), isDone: false }
     this.#targets.set(key, target)
     return target
   }

@@ -1,7 +1,7 @@
-import { awakeNow } from '../../host/awake-time.js'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isThrottled, isTransient } from '../../aws/failure.js'
 import { TimedOut, within } from '../../aws/timeout.js'
+import { awakeNow } from '../../host/awake-time.js'
 
 export interface CallLimits {
   /** One request and its response. */
