@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// No module: Node's loader of modules alone would take longer than a short answer.
+// CommonJS, because starting Node's ES module loader takes longer than a quick answer.
 const { join } = require('node:path')
 const { built } = require('./built.js')
 
@@ -8,4 +8,4 @@ const run = async () => {
   await start(join(__dirname, '..'))
 }
 
-if (!require(built('cli/at-once.cjs')).answeredAtOnce(process.argv.slice(2))) run()
+if (!require(built('cli/quick-answers.cjs')).answerQuickly(process.argv.slice(2))) run()

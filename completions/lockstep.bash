@@ -9,7 +9,7 @@ _lockstep() {
   prefix=''
   [[ $word == *[:=]* && $COMP_WORDBREAKS == *:* ]] && prefix=${word%"${word##*[:=]}"}
   COMPREPLY=()
-  # What is needed comes first; bash 4.4 and newer can keep it so.
+  # The main flags come first. Bash 4.4 and newer can keep that order.
   compopt -o nosort 2> /dev/null
   {
     read -r from

@@ -1,6 +1,5 @@
 // Builds the programs: bundles src into dist/app, because loading hundreds of small files takes longer than most
 // commands do. It needs no development dependency. Types and tests are compiled by tsc (`npm run build` does both).
-import { execFileSync } from 'node:child_process'
 import { readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
@@ -31,7 +30,6 @@ const bundlePrograms = async () => {
     ...COMMON,
     entryPoints: [
       'src/cli/start.ts',
-      'src/cli/help/grouped-help.ts',
       ...commands.map((file) => `src/commands/${file}`),
       ...['cli', 'cmu', 'cloudhsm-cli'].map((name) => `src/simulator/${name}/main.ts`),
     ],
@@ -47,6 +45,9 @@ const bundlePrograms = async () => {
     external: ['@lydell/node-pty'],
     metafile: true,
   })
+  // test/cli/loading.test.ts looks up which source files a command loads.
+  const sources = Object.entries(metafile.outputs).map(([file, { inputs }]) => [file, Object.keys(inputs)])
+  write('dist/sources.json', JSON.stringify(Object.fromEntries(sources)))
   // scripts/tarball.mjs makes the bill of materials from this list.
   const folders = Object.keys(metafile.inputs).flatMap((file) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(file) ?? [])
   write('dist/bundled.json', JSON.stringify([...new Set(folders)].sort()))
@@ -54,7 +55,12 @@ const bundlePrograms = async () => {
 
 /** `--help`, `--version` and completion are answered by one CommonJS file, without oclif. */
 const bundleQuickAnswers = () =>
-  build({ ...COMMON, entryPoints: ['src/cli/at-once.ts'], outfile: 'dist/app/cli/at-once.cjs', format: 'cjs' })
+  build({
+    ...COMMON,
+    entryPoints: ['src/cli/quick-answers.ts'],
+    outfile: 'dist/app/cli/quick-answers.cjs',
+    format: 'cjs',
+  })
 
 /** With a manifest, oclif loads only the command that runs. A test compares this with what `oclif manifest` writes. */
 const writeManifest = async () => {
@@ -74,14 +80,7 @@ const writeSchema = async () => {
   write('docs/lockstep.schema.json', `${JSON.stringify(jsonSchema(), null, 2)}\n`)
 }
 
-/** Until this file exists, oclif answers `--help`. The version line depends on the machine. */
-const writeHelp = () => {
-  const lockstep = (flag) => execFileSync(process.execPath, ['bin/run.js', flag], { cwd: root, encoding: 'utf8' })
-  write('dist/app/help.txt', lockstep('--help').replace(lockstep('--version').trim(), '{version}'))
-}
-
 // Otherwise a command or test whose source was deleted would still run.
 rmSync(join(root, 'dist'), { recursive: true, force: true })
 await Promise.all([bundlePrograms(), bundleQuickAnswers(), writeSchema()])
 await writeManifest()
-writeHelp()

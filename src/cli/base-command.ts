@@ -1,22 +1,21 @@
-import { Command, Errors, type Interfaces, ux } from '@oclif/core'
+import { Command, type Interfaces } from '@oclif/core'
 import { type Source, setSource } from '../aws/access.js'
 import type { KnownCluster } from '../clusters/inventory.js'
-import { EXIT, type ExitCode, OperatorError } from '../common/errors.js'
-import { nearest } from '../common/text.js'
+import { type ExitCode, OperatorError, usageError } from '../common/errors.js'
 import { jsonPieces } from '../host/terminal/json-pieces.js'
 import { writePieces } from '../host/terminal/output.js'
 import { printableLines } from '../host/terminal/printable.js'
 import { formatFor } from '../host/terminal/wrap.js'
 import { ProblemError } from '../rotation/problem.js'
-import type { CommandLine } from './advice/advise.js'
-import { refuseDiagnostics } from './diagnostics.js'
-import { type ErrorReport, exitCodeOf, nextSteps, renderError, reportOf } from './error-report.js'
+import { type CommandLine, formatCommand } from './advice/command-line.js'
+import { type ErrorReport, exitCodeOfError, renderError, reportOf } from './error-report.js'
+import { checkFlags } from './options/check-flags.js'
 import type { Settings } from './options/settings.js'
-import { isLiteralWebhook } from './options/typed-flags.js'
+import { isLiteralWebhook, wordsOf } from './options/typed-flags.js'
 
 type Values = Record<string, unknown>
 
-/** What the command line and the environment say. */
+/** The values from the command line and the environment. */
 export interface Given {
   readonly args: Values
   readonly flags: Values
@@ -30,7 +29,7 @@ export interface Output {
   readonly log: (text: string) => void
   readonly note: (text: string) => void
   readonly logJson: (document: object) => void
-  /** Prints an error as JSON or for people. */
+  /** Prints an error as JSON or as text. */
   readonly logError: (error: ErrorReport) => void
   readonly describe: (error: Error) => Promise<{ readonly report: ErrorReport; readonly exitCode: ExitCode }>
 }
@@ -64,29 +63,22 @@ export abstract class BaseCommand extends Command {
     }
   }
 
-  protected override async init(): Promise<void> {
-    await super.init()
-    refuseDiagnostics(process.env, process.execArgv)
-  }
-
   /** Flags come from the command line, else from the environment, else from the family. */
   protected override async parse<F extends Values, B extends Values, A extends Values>(
     options?: Interfaces.Input<F, B, A>,
-    argv?: string[],
   ): Promise<Interfaces.ParserOutput<F, B, A>> {
-    const given = await super.parse(options, argv)
-    const typed = Object.entries(given.flags).filter(([name]) => !given.metadata.flags[name]?.setFromDefault)
-    this.typed = Object.fromEntries(typed)
-    if (given.raw.length > 0) {
-      const { parsedWords } = await import('./options/parsed-words.js')
-      const line = { ...this.line, family: (given.args['family'] as string | undefined) ?? null }
-      this.line = { ...this.line, flags: await parsedWords(given.raw, this.ctor.flags ?? {}, line) }
-    }
-    if (given.raw.some(({ input }) => isLiteralWebhook(input))) {
+    // Otherwise oclif warns that a command with a wrong flag didn't parse its flags.
+    this.parsed = true
+    const { flags: typedFlags } = await checkFlags(this.line.command, this.argv, this.ctor)
+    this.line = { ...this.line, flags: wordsOf(typedFlags) }
+    if (typedFlags.some(({ value = '' }) => isLiteralWebhook(value))) {
       this.note("A --notify URL may be a secret, so printed commands won't repeat it. Use webhook:env:NAME instead.")
     }
+    const given = await super.parse(options)
+    const typed = Object.entries(given.flags).filter(([name]) => !given.metadata.flags[name]?.setFromDefault)
+    this.typed = Object.fromEntries(typed)
     this.family = await this.familyFor({ args: given.args, flags: this.typed })
-    const defaults = this.family && (await import('./options/defaults.js'))
+    const defaults = this.family && (await import('./options/settings.js'))
     const flags = {
       ...given.flags,
       ...(this.family && defaults?.withDefaults(this.ctor.flags, this.typed, this.family)),
@@ -105,21 +97,29 @@ export abstract class BaseCommand extends Command {
 
   protected async familyFor({ args: { family }, flags }: Given): Promise<Settings | null> {
     if (typeof family !== 'string') return null
-    if (!/^[\w-]+$/.test(family)) throw new Errors.CLIError(`Unexpected argument: ${family}`, { exit: EXIT.usage })
+    // It isn't repeated, because it may be a misplaced password.
+    const stray = usageError('USAGE', "an argument is neither a flag's value nor a family", [
+      'Give each value its own flag, and put quotes around one with spaces.',
+      { text: 'See your families', command: formatCommand(this.line, 'families list') },
+    ])
+    if (!/^[\w-]+$/.test(family)) throw stray
     const { familyNamed } = await import('./families/families.js')
-    const { settings } = await familyNamed({ ...this.line, family }, flags['file'] as string | undefined)
-    this.line = { ...this.line, family }
+    const line = { ...this.line, family }
+    const { settings } = await familyNamed(line, flags['file'] as string | undefined).catch((error) => {
+      throw error.code === 'UNKNOWN_FAMILY' && this.argv[0] !== family ? stray : error
+    })
+    this.line = line
     return settings
   }
 
-  /** The answer, on stdout. Control characters from AWS, an HSM or a file never reach the terminal. */
+  /** The result, on stdout. */
   override log(text = ''): void {
-    if (!this.jsonEnabled()) ux.stdout(formatFor(process.stdout, text))
+    if (!this.jsonEnabled()) process.stdout.write(`${formatFor(process.stdout, text)}\n`)
   }
 
-  /** As `log`, for a document whose lines must stay as they are. */
+  /** Like `log`, for a document whose lines must not wrap. */
   protected logRaw(text: string): void {
-    if (!this.jsonEnabled()) ux.stdout(printableLines(text))
+    if (!this.jsonEnabled()) process.stdout.write(`${printableLines(text)}\n`)
   }
 
   override logJson(document: object): void {
@@ -128,12 +128,10 @@ export abstract class BaseCommand extends Command {
 
   /** A line for people on stderr, with `--json` too. */
   protected note(text: string): void {
-    ux.stderr(formatFor(process.stderr, text))
+    process.stderr.write(`${formatFor(process.stderr, text)}\n`)
   }
 
-  protected override async catch(error: Errors.CLIError): Promise<void> {
-    // oclif ends `--help` and `this.exit()` through this path as well.
-    if (error.oclif?.exit === 0) throw error
+  protected override async catch(error: Error): Promise<void> {
     const { report, exitCode } = await this.#describe(error)
     process.exitCode = exitCode
     this.#logError(report)
@@ -151,19 +149,7 @@ export abstract class BaseCommand extends Command {
       const { exitCode, ...report } = errorOf(error.problem, this.line, error.others)
       return { report, exitCode }
     }
-    const { formatCommand } = await import('./advice/command-line.js')
     const report = reportOf(error, (flags) => formatCommand(this.line, this.line.command, flags))
-    const exitCode = exitCodeOf(error) as ExitCode
-    if (report.next.length > 0 || exitCode !== EXIT.usage) return { report, exitCode }
-    const [, unknown] = /^Nonexistent flags?: --([^\s,=]+)/.exec(error.message) ?? []
-    const meant = unknown === undefined ? [] : nearest(unknown, Object.keys(this.ctor.flags ?? {}))
-    const next = [
-      ...meant.map((flag) => `Did you mean --${flag}?`),
-      `lockstep ${this.line.command} --help   see the flags`,
-    ]
-    // The value of an unknown flag may be a password.
-    const text = unknown === undefined ? error.message : error.message.replace(/=.*/, '')
-    const message = text.replace(/\nSee more help.*/s, '').replace(/\s*\n\s*/g, ' ')
-    return { report: { ...report, message, next: nextSteps(next) }, exitCode }
+    return { report, exitCode: exitCodeOfError(error) }
   }
 }

@@ -1,4 +1,5 @@
-import { type Advice, EXIT, type FlagChanges, OperatorError } from '../common/errors.js'
+import { type Advice, EXIT, type ExitCode, type FlagChanges, OperatorError } from '../common/errors.js'
+import { paint } from '../host/terminal/look.js'
 
 /** One thing that the operator can do. `command` is ready to paste. */
 export interface NextStep {
@@ -13,15 +14,15 @@ export interface ErrorReport {
   readonly next: readonly NextStep[]
 }
 
-/** An error's own exit code, or 1. oclif's parser errors carry 2. */
-export const exitCodeOf = (error: unknown): number => {
-  const exit = (error as { oclif?: { exit?: unknown } } | null)?.oclif?.exit
-  return typeof exit === 'number' ? exit : EXIT.unexpected
+/** An error's own exit code. Otherwise it's 2 for an error of oclif's parser, and 1 for a bug. */
+export const exitCodeOfError = (error: Error): ExitCode => {
+  if (error instanceof OperatorError) return error.exitCode
+  return 'oclif' in error ? EXIT.usage : EXIT.unexpected
 }
 
 export const reportOf = (error: Error, retyped?: (flags: FlagChanges) => string): ErrorReport => {
   if (!(error instanceof OperatorError)) {
-    return { code: exitCodeOf(error) === EXIT.usage ? 'USAGE' : 'UNEXPECTED', message: error.message, next: [] }
+    return { code: exitCodeOfError(error) === EXIT.usage ? 'USAGE' : 'UNEXPECTED', message: error.message, next: [] }
   }
   const { code, message, next } = error
   return { code, message, next: nextSteps(next, retyped) }
@@ -45,12 +46,15 @@ const nextStepOf = (suggestion: string): NextStep => {
 
 export const renderError = ({ code, message, next }: ErrorReport): string =>
   [
-    `Error: ${message}`,
+    `${paint('failed', 'Error:')} ${message}`,
     ...renderNext(next),
     ...(code === 'UNEXPECTED' ? ['This is a bug in lockstep. Run it again with DEBUG=1 and report the output.'] : []),
     `Code: ${code}`,
   ].join('\n')
 
-/** Each command is on a line of its own, so that you can paste it. */
+/** Each command is on a line of its own, so that you can paste it. Commands with the same text share it. */
 export const renderNext = (next: readonly NextStep[]): readonly string[] =>
-  next.flatMap(({ text, command }) => (command === null ? [text] : [`${text}:`, `  ${command}`]))
+  next.flatMap(({ text, command }, index) => {
+    if (command === null) return [text]
+    return text === next[index - 1]?.text ? [`  ${command}`] : [`${text}:`, `  ${command}`]
+  })

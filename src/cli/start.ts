@@ -1,77 +1,87 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { leave, surviveLostOutput, surviveLostTerminal } from '../host/terminal/output.js'
-import { withFlags } from './at-once.js'
+import { EXIT, NOTHING_CHANGED, OperatorError, usageError } from '../common/errors.js'
+import { takeSecretVariables } from '../host/shell/secret-variables.js'
+import { leave, prepareStreams, surviveLostOutput } from '../host/terminal/output.js'
+import { printableJson } from '../host/terminal/printable.js'
+import { formatFor } from '../host/terminal/wrap.js'
+import { exitCodeOfError, renderError, reportOf } from './error-report.js'
 import { leaveOnInterrupt } from './interrupts.js'
-import { leaveEarly, wantsJson } from './leave-early.js'
+import { COMMANDS } from './options/table.js'
+import { normalizeArgv, quickAnswer } from './quick-answers.js'
 
 /**
  * Runs the program.
  * @param root folder of the package
  */
 export const start = async (root: string): Promise<void> => {
-  const argv = withFlags(process.argv.slice(2))
-  surviveLostOutput()
-  surviveLostTerminal()
-  leaveOnInterrupt(() => leaveEarly(argv))
-  const read = (path: string) => readFileSync(join(root, path), 'utf8')
+  const argv = normalizeArgv(process.argv.slice(2))
+  prepareStreams()
+  // Commands that change something replace this before they do.
+  leaveOnInterrupt(() => {
+    fail(new OperatorError('INTERRUPTED', NOTHING_CHANGED, { exitCode: EXIT.interrupted }), argv)
+    process.exit()
+  })
   // Before anything is loaded that could start a program.
-  const { takeSecretVariables } = await import('../host/shell/secret-variables.js')
   takeSecretVariables(argv)
-  // package.json asks for a newer Node than oclif does; its own check would load semver at every start.
-  process.env['OCLIF_DISABLE_ENGINE_WARNING'] ??= '1'
-  // Without it the framework asks the system for it, which fails where the user has no name there, as in a container.
-  process.env['SHELL'] ??= '/bin/sh'
-  process.env['HOME'] ||= (await import('../host/folders.js')).homeFolder()
-  // Which Node the AWS SDK will want some day is no news for an operator in the middle of a rotation.
-  process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true'
-  const { default: oclif } = await import('@oclif/core')
-  surviveLostOutput()
-  try {
-    await oclif.run(argv, root)
-  } catch (error) {
-    await fail(argv, error as FrameworkError, read, oclif.handle)
-  }
+  await run(argv, root).catch((error) => fail(error, argv))
   // A utility that was left in the middle of a write keeps its terminal open, and would keep this program waiting.
   await leave()
 }
 
-type FrameworkError = Error & { oclif?: { exit?: number }; next?: string[] }
-
-/** What the command framework could not hand to a command: above all one that does not exist. */
-const fail = async (
-  argv: readonly string[],
-  error: FrameworkError,
-  read: (path: string) => string,
-  handle: (error: FrameworkError) => Promise<void>,
-): Promise<void> => {
-  // Its way to end `--help` and the like.
-  if (error.oclif?.exit === 0) return
-  const [{ printableJson, printableLines }, { reportOf, exitCodeOf, renderError }] = await Promise.all([
-    import('../host/terminal/printable.js'),
-    import('./error-report.js'),
-  ])
-  // The framework ends an unknown command with 2, or with 127 once a hook looks at it; here it is 2.
-  const isUnknown = error.oclif?.exit === 2 || error.oclif?.exit === 127
-  const told = isUnknown ? await unknown(argv, read) : error
-  if (wantsJson(argv)) {
-    process.stdout.write(`${printableJson(JSON.stringify({ error: reportOf(told) }, null, 2))}\n`)
-    process.exitCode = exitCodeOf(told)
+const run = async (argv: readonly string[], root: string): Promise<void> => {
+  const command = COMMANDS.find((name) => name.split(' ').every((word, index) => word === argv[index]))
+  if (command === undefined || flagWords(argv).some((word) => /^(-h$|--help\b)/.test(word))) {
+    const read = (path: string) => readFileSync(join(root, path), 'utf8')
+    const text = quickAnswer(argv, read) ?? (await (await import('./help/help.js')).helpFor(argv, command, read))
+    process.stdout.write(`${formatFor(process.stdout, text)}\n`)
     return
   }
-  if (isUnknown) {
-    process.stderr.write(`${printableLines(renderError(reportOf(told)))}\n`)
-    process.exitCode = exitCodeOf(told)
-    return
-  }
-  error.message = printableLines(error.message)
-  if (error.stack !== undefined) error.stack = printableLines(error.stack)
-  await handle(error)
+  refuseDiagnostics()
+  // package.json requires a newer Node than oclif does, whose own check would load semver at every start.
+  process.env['OCLIF_DISABLE_ENGINE_WARNING'] ??= '1'
+  // Otherwise oclif looks up the account's shell, which fails in a container whose user has no name.
+  process.env['SHELL'] ??= '/bin/sh'
+  process.env['HOME'] ||= (await import('../host/folders.js')).homeFolder()
+  // The SDK's notice about future Node versions is of no use during a rotation.
+  process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true'
+  const { default: oclif } = await import('@oclif/core')
+  surviveLostOutput()
+  const config = await oclif.Config.load(root)
+  await config.runCommand(command.replace(' ', ':'), argv.slice(command.split(' ').length))
 }
 
-const unknown = async (argv: readonly string[], read: (path: string) => string): Promise<Error> => {
-  const { unknownCommand } = await import('./unknown-command.js')
-  const end = argv.findIndex((word) => word.startsWith('-'))
-  const { commands } = JSON.parse(read('oclif.manifest.json')) as { commands: object }
-  return unknownCommand(end < 0 ? argv : argv.slice(0, end), Object.keys(commands))
+/** The words that can be flags. */
+const flagWords = (argv: readonly string[]) => (argv.includes('--') ? argv.slice(0, argv.indexOf('--')) : argv)
+
+/** Reports an error that no command has caught. */
+const fail = (error: Error, argv: readonly string[]): void => {
+  const report = reportOf(error)
+  process.exitCode = exitCodeOfError(error)
+  if (flagWords(argv).includes('--json')) {
+    process.stdout.write(`${printableJson(JSON.stringify({ error: report }, null, 2))}\n`)
+  } else process.stderr.write(`${formatFor(process.stderr, renderError(report))}\n`)
+  if (process.env['DEBUG'] && report.code === 'UNEXPECTED') console.error(error.stack)
+}
+
+/** Node's options that write the memory of this process to a file. */
+const MEMORY_DUMP = /^--(heapsnapshot[\w-]*|abort[-_]on[-_]uncaught[-_]exception)(=.*)?$/
+
+/**
+ * Node prints streams and dumps memory below this program, which can't remove passwords from them. Diagnostic reports are
+ * safe: they have no memory, and the variables with passwords are gone before one can be written.
+ * @throws {OperatorError} `DIAGNOSTICS_SHOW_SECRETS` (exit 2)
+ */
+const refuseDiagnostics = (): void => {
+  const { NODE_DEBUG, NODE_OPTIONS = '' } = process.env
+  const code = 'DIAGNOSTICS_SHOW_SECRETS'
+  if (NODE_DEBUG) {
+    const next = [{ text: 'Turn it off', command: 'unset NODE_DEBUG' }]
+    throw usageError(code, `NODE_DEBUG="${NODE_DEBUG}" could make Node print passwords`, next)
+  }
+  const dump = [...process.execArgv, ...NODE_OPTIONS.split(/\s+/)].find((option) => MEMORY_DUMP.test(option))
+  if (dump === undefined) return
+  throw usageError(code, `${dump} could write passwords to a file`, [
+    "Remove it from NODE_OPTIONS or Node's arguments.",
+  ])
 }

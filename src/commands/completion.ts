@@ -8,20 +8,13 @@ import { flagsOf } from '../cli/options/flags.js'
 const SHELLS = ['bash', 'zsh', 'fish']
 
 export default class Completion extends BaseCommand {
-  static override summary = 'Print what makes a shell complete commands, flags and their values.'
-  static override description =
-    `The shell reads it when it starts. It asks lockstep at each Tab, and so needs no renewal
-after an update.
+  static override summary = "Print the script for your shell's Tab completion."
+  static override description = `Load it in your shell's startup file. It needs no update when lockstep has one.
 
-${exitCodes({ 0: 'printed', 2: 'no such shell' })}`
-  static override examples = [
-    'source <(lockstep completion bash)',
-    'echo "source <(lockstep completion bash)" >> ~/.bashrc',
-    'echo "source <(lockstep completion zsh)" >> ~/.zshrc',
-    'lockstep completion fish > ~/.config/fish/completions/lockstep.fish',
-  ]
+${exitCodes({ 0: 'printed' })}`
+  static override examples = ['source <(lockstep completion bash)', 'lockstep completion fish | source']
   static override args = {
-    shell: Args.string({ description: 'bash, zsh or fish.', options: SHELLS, required: true }),
+    shell: Args.string({ description: 'bash, zsh or fish', options: SHELLS, required: true }),
   }
   static override flags = flagsOf('completion')
 

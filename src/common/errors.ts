@@ -30,8 +30,6 @@ export class OperatorError extends Error {
   readonly code: string
   readonly next: readonly Advice[]
   readonly exitCode: ExitCode
-  /** oclif reads `exitCode` under `--json` and `oclif.exit` otherwise. */
-  readonly oclif: { readonly exit: ExitCode }
 
   /**
    * @param code upper-case words scripts can test, e.g. `CLUSTER_NOT_FOUND`
@@ -46,7 +44,6 @@ export class OperatorError extends Error {
     this.code = code
     this.next = options.next ?? []
     this.exitCode = options.exitCode ?? EXIT.refused
-    this.oclif = { exit: this.exitCode }
   }
 }
 

@@ -50,3 +50,7 @@ export const nearest = (typed: string, known: readonly string[], count = 3): str
 /** Quotes `text` for a shell if it has to be quoted. */
 export const shellWord = (text: string): string =>
   /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`
+
+/** `a, b and c`. */
+export const formatList = (items: readonly string[], conjunction: 'and' | 'or' = 'and'): string =>
+  items.length < 2 ? items.join('') : `${items.slice(0, -1).join(', ')} ${conjunction} ${items.at(-1)}`

@@ -1,7 +1,6 @@
 import { readdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from '@jest/globals'
-import { lockstep } from '../helpers/lockstep.js'
 import { run } from '../helpers/run-command.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 
@@ -33,7 +32,7 @@ const WRONG: Readonly<Record<string, readonly string[]>> = {
   'BAD_CLUSTER_REFERENCE 2': ['rotate plan --source us-east-1/cluster_1 --user CU:app'],
   'DUPLICATE_CLUSTER 2': [`${ALL} --destination ${A}`, `clusters verify ${C} ${C}`],
   'TOO_FEW_CLUSTERS 2': [`clusters verify ${A}`],
-  'BAD_TIME 2': [`${ALL} --wait-for-drain soon`, `${ALL} --bake-time 5`],
+  'BAD_TIME 2': [`${ALL} --wait-for-drain soon`, `${ALL} --bake-time 5min`, `${ALL} --response-timeout 2h`],
   'PLACEHOLDER 2': [`${ALL} --reason TEXT`, 'rotate rollback --ticket <ticket>'],
   'LOCK_MALFORMED 2': [`${ALL} --lock redis:x`],
   'LITERAL_SECRET 2': [
@@ -80,14 +79,4 @@ test.each(CASES)('%s: %s', async (ending, line) => {
   expect(error.next).not.toEqual([])
   expect(stdout + stderr).not.toMatch(/TEST-|^\s+at /m)
   expect(await readdir(here)).toEqual(['notes.txt'])
-})
-
-test.each([
-  ['rotate sart', 'lockstep rotate start?', 'lockstep --help'],
-  ['clusters list --regoin eu-west-1', '--region?', 'lockstep clusters list --help'],
-])('the slip in "%s" is answered with %s, as text and as JSON', async (line, meant, help) => {
-  const [json, text] = await Promise.all([lockstep([...line.split(' '), '--json']), lockstep(line.split(' '))])
-  const next = [{ text: expect.stringContaining(meant), command: null }, { command: help }]
-  expect(json).toMatchObject({ exitCode: 2, json: { error: { code: 'USAGE', next } } })
-  expect(text).toMatchObject({ exitCode: 2, stdout: '', stderr: expect.stringContaining(`  ${help}\nCode: USAGE\n`) })
 })

@@ -18,7 +18,6 @@ export interface Ended {
 /** The commands as they were compiled: they share their modules with the test, which those in `dist/app` do not. */
 const compiledCommands = async (): Promise<Config> => {
   const config = (await Config.load({ root })) as Config
-  config.pjson.oclif.helpClass = './dist/src/cli/help/grouped-help.js'
   for (const command of config.commands) {
     const { id } = command
     command.load = async () => {

@@ -1,6 +1,6 @@
 import type { FlagChanges } from '../../common/errors.js'
 import { shellWord } from '../../common/text.js'
-import { optionNamed, optionsOf } from '../options/table.js'
+import { optionsOf } from '../options/table.js'
 import { flagsIn, type TypedFlag, wordsOf } from '../options/typed-flags.js'
 
 /** How lockstep was called. For `status` and reports, `flags` are those of the rotation's last run. */
@@ -24,9 +24,9 @@ export const typedValues = (line: CommandLine, flag: string): readonly string[] 
 
 /** A command that can be pasted, with the family and those typed flags that it accepts. */
 export const formatCommand = (line: CommandLine, command: string, changes: FlagChanges = {}): string => {
-  // A flag with a variant means something else there.
+  // A command that takes only one user or admin gets it from `changes`.
   const isAccepted = (name: string) =>
-    optionsOf(command).some((option) => option.name === name && option.help === optionNamed(name)?.help)
+    optionsOf(command).some((option) => option.name === name && option.multiple !== false)
   const repeated = flagsIn(line.flags)
     .filter(({ name }) => !(name in changes) && !NEVER_REPEATED.includes(name))
     .filter(({ name }) => command === line.command || (isAccepted(name) && !ONE_COMMAND.includes(name)))

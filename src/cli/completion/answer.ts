@@ -6,9 +6,9 @@ import { stateDirectory } from '../../host/folders.js'
 import { type Choices, complete } from './complete.js'
 
 /**
- * Answers the scripts in `completions/`: a line with how many characters of the word come before a path, or with `-`, then
- * a line for each word that may stand there, its meaning behind a tab.
- * @param typed the words behind `lockstep`, up to the cursor
+ * Answers the scripts in `completions/`. The first line has the offset of a path in the word, or `-`. Each further line has
+ * a candidate, a tab and its meaning.
+ * @param typed the words after `lockstep`, up to the cursor
  * @param read reads a file of the package
  */
 export const answerCompletion = (typed: readonly string[], read: (path: string) => string): string => {
@@ -20,10 +20,10 @@ export const answerCompletion = (typed: readonly string[], read: (path: string) 
     REGION: () => REGIONS,
   }
   const { words, pathFrom } = complete(typed, { commands, topics, values })
-  return [`${pathFrom ?? '-'}`, ...words.map(([word, meaning]) => `${word}\t${meaning}`), ''].join('\n')
+  return [`${pathFrom ?? '-'}`, ...words.map(([word, meaning]) => `${word}\t${meaning}`)].join('\n')
 }
 
-/** A parser of YAML would take longer to load than people wait for a Tab; names are what is set in the least below `families:`. */
+/** The least indented keys below `families:`. A YAML parser would take too long to load for a Tab. */
 const families = (): readonly string[] => {
   try {
     const text = readFileSync(process.env['LOCKSTEP_FILE'] ?? 'lockstep.yaml', 'utf8')
@@ -37,7 +37,7 @@ const families = (): readonly string[] => {
   }
 }
 
-/** The newest first; none where there is no folder, or it cannot be read. */
+/** The newest first. Empty if the folder can't be read. */
 const rotations = (): readonly string[] => {
   try {
     const names = readdirSync(join(stateDirectory(), 'rotations'))

@@ -1,82 +1,126 @@
 import type { Command } from '@oclif/core'
+import { usageError } from '../../common/errors.js'
 import { groupBy } from '../../common/group-by.js'
+import { formatList } from '../../common/text.js'
+import { USUAL_WIDTH, widthOf } from '../../host/terminal/look.js'
+import { READABLE, wrap } from '../../host/terminal/wrap.js'
+import { HELP_GROUPS, type HelpGroup, type NamedOption, VALUE_FORMS } from '../options/option.js'
+import { optionsOf } from '../options/table.js'
 
-/** Something that is explained: a flag, an argument, an exit code. */
-export type Explained = readonly [term: string, meaning: string]
+/** Examples are shown only if the page stays within this. */
+const MOST_LINES = 28
+/** A command with more flags shows only its main ones at first. */
+const MOST_FLAGS = 8
+/** A longer term gets a line of its own. */
+const LONGEST_TERM = 25
 
-/** What `--help` says about a command. */
-export interface CommandPage {
-  /** E.g. `lockstep rotate start`. */
-  readonly name: string
-  readonly summary: string
-  /** What has to follow the name, in each way to call it. */
-  readonly usage: readonly string[]
-  /** Paragraph by paragraph. */
-  readonly about: readonly string[]
-  /** Arguments, then flags by group. */
-  readonly sections: readonly (readonly [title: string, rows: readonly Explained[]])[]
-  readonly exitCodes: readonly Explained[]
-  readonly examples: readonly string[]
-}
+const pageWidth = (): number => (process.stdout.isTTY ? widthOf(process.stdout) : USUAL_WIDTH)
 
-/** A command as `oclif.manifest.json` has it, or as it was loaded. */
-export type Described = Pick<
-  Command.Loadable,
-  'id' | 'summary' | 'description' | 'usage' | 'args' | 'flags' | 'examples'
-> & { readonly strict?: boolean | undefined }
-
-export const commandPage = (command: Described): CommandPage => {
-  const name = `lockstep ${command.id.replaceAll(':', ' ')}`
-  const { summary = '', args, flags, examples = [] } = command
-  const [about = '', codes = ''] = (command.description ?? '').split('Exit codes:\n')
-  const inPlace = (text: string) =>
-    text.replaceAll('<%= config.bin %> <%= command.id %>', name).replaceAll('<%= config.bin %>', 'lockstep')
-  const byFlags = command.usage === undefined ? [] : [command.usage].flat()
-  // A family says the same in one word.
-  const ways = 'family' in args ? ['FAMILY', ...byFlags] : byFlags
-  // oclif adds --json itself, before all others.
-  const shown = [...Object.keys(flags).filter((flag) => flag !== 'json'), 'json']
-  const groups = groupBy(shown, (flag) => (flag === 'json' ? 'OUTPUT' : 'FLAGS'))
-  const argumentRows = Object.entries(args).map(
-    ([arg, { description = '' }]): Explained => [arg.toUpperCase(), description],
-  )
-  return {
-    name,
-    summary,
-    usage: (byFlags.length === 0 ? [argumentsOf(command)] : ways).map((way) => `${way} [FLAGS]`.trim()),
-    about: paragraphs(inPlace(about)),
-    sections: [
-      ...(argumentRows.length === 0 ? [] : [['ARGUMENTS', argumentRows] as const]),
-      ...[...groups].map(([title, names]) => [title, names.flatMap((flag) => explained(flag, flags[flag]))] as const),
-    ],
-    exitCodes: [...codes.matchAll(/^ +(\d+) +(.*)$/gm)].map(([, code = '', meaning = '']) => [code, meaning]),
-    examples: examples.map((example) => inPlace(typeof example === 'string' ? example : example.command)),
+/**
+ * What `--help` shows for a command, or `--help GROUP`, or `--help all`.
+ * @throws {OperatorError} `USAGE` (exit 2) for an unknown group
+ */
+export const commandPage = (command: Command.Cached, group?: string): string => {
+  const name = command.id.replace(':', ' ')
+  const options = optionsOf(name)
+  const groups = Object.keys(HELP_GROUPS).filter((known) => options.some((option) => option.group === known))
+  const groupSection = (title: string) => {
+    const members = options.filter((option) => option.group === title)
+    return flagSections(members, `${title.toUpperCase()} FLAGS`, true)
   }
+  if (group !== undefined && groups.includes(group))
+    return [groupSection(group), legend(options, group)].join('\n').trim()
+  if (group !== undefined && group !== 'all') {
+    const next = [
+      `The groups are ${formatList(groups)}.`,
+      { text: 'See all flags', command: `lockstep ${name} --help all` },
+    ]
+    throw usageError('USAGE', `${name} has no group of flags "${group}"`, next)
+  }
+
+  const [description = '', exitCodes = ''] = (command.description ?? '').split('Exit codes:\n')
+  const head = [`${command.summary}\n${description}`.trim(), usageOf(name, command)]
+  const codes = exitCodeLines([...exitCodes.matchAll(/^ +(\d+) +(.*)$/gm)].map(([, code, text]) => `${code} ${text}`))
+  const examples = ['EXAMPLES:', ...(command.examples ?? []).map((example) => `  ${example}`)].join('\n')
+  const page = (...sections: string[]) => [...head, ...sections, codes].filter((text) => text !== '').join('\n\n')
+  if (group === 'all') return page(...groups.map(groupSection), legend(options), examples)
+
+  const isShort = options.length <= MOST_FLAGS
+  const shown = options.filter((option) => isShort || option.group === 'main')
+  const flags = [flagSections(shown, 'FLAGS', false), legend(shown)].join('\n').trim()
+  const more = moreFlags(
+    name,
+    options.filter((option) => !shown.includes(option)),
+  )
+  const withExamples = page(flags, more, examples)
+  return wrap(withExamples, USUAL_WIDTH).split('\n').length <= MOST_LINES ? withExamples : page(flags, more)
 }
 
-/** Lines in the source end anywhere; those of the reader where the page ends. */
-const paragraphs = (text: string): readonly string[] =>
-  text
-    .split(/\n{2,}/)
-    .map((paragraph) => paragraph.trim().replaceAll('\n', ' '))
-    .filter((paragraph) => paragraph !== '')
+const usageOf = (name: string, { args, strict }: Command.Cached): string => {
+  const words = Object.keys(args).map((arg) => `${arg.toUpperCase()}${strict === false ? '...' : ''}`)
+  const meanings = Object.entries(args).flatMap(([arg, { description = '' }]) =>
+    arg === 'family' ? [] : [[arg.toUpperCase(), description] as const],
+  )
+  return [['  lockstep', name, ...words, '[FLAGS]'].join(' '), ...rows(meanings)].join('\n')
+}
 
-const argumentsOf = ({ args, strict }: Described): string =>
-  Object.entries(args)
-    .map(([arg, { required }]) => [`${arg.toUpperCase()}${strict === false ? '...' : ''}`, required] as const)
-    .map(([arg, required]) => (required === true ? arg : `[${arg}]`))
-    .join(' ')
+/** Terms and their meanings in two columns, or below each other on a narrow terminal. */
+export const rows = (terms: readonly (readonly [term: string, meaning: string])[]): readonly string[] => {
+  const longest = Math.max(0, ...terms.map(([{ length }]) => (length > LONGEST_TERM ? 0 : length)))
+  const column = pageWidth() - longest - 4 < READABLE ? 2 : Math.max(longest, 2)
+  return terms.flatMap(([term, meaning]) =>
+    term.length > column
+      ? [`  ${term}`, `  ${' '.repeat(column)}  ${meaning}`]
+      : `  ${term.padEnd(column)}  ${meaning}`,
+  )
+}
 
-const explained = (name: string, flag: Command.Flag.Cached | undefined): readonly Explained[] => {
-  if (flag === undefined) return []
-  const { description = '', char, env } = flag
-  const short = char === undefined ? '' : `-${char}, `
-  if (flag.type === 'boolean') return [[`${short}--${name}`, description]]
-  const value = flag.helpValue ?? flag.options?.join('|') ?? 'VALUE'
-  const label = `${short}--${name} ${value}${flag.multiple === true ? '...' : ''}`
+/** Says which of the flags are keys of the families file. */
+const flagSections = (options: readonly NamedOption[], title: string, isDetailed: boolean): string => {
+  if (options.length === 0) return ''
+  const others = options.filter(({ key }) => !key).map(({ name }) => `--${name}`)
+  const keys = options.filter(({ key }) => key).map(({ name }) => `--${name}`)
+  const except = others.length === 0 ? 'all' : `all but ${formatList(others)}`
+  const settable = keys.length < others.length ? formatList(keys) : except
+  const heading = keys.length === 0 ? title : `${title} (lockstep.yaml can set ${settable})`
+  return [heading, ...rows(options.map((option) => flagRow(option, isDetailed)))].join('\n')
+}
+
+/** @param isDetailed adds the rarer forms of the value, and the environment variable */
+const flagRow = (option: NamedOption, isDetailed: boolean): readonly [string, string] => {
+  const { name, char, help, choices, multiple, per, env, value = choices?.join('|') } = option
+  const scope = multiple && per && !value?.startsWith(per) ? `[${per}=]` : ''
+  const shown = isDetailed ? value && `${scope}${value}` : value?.replace(/^SECRET\|.*/, 'SECRET')
   const facts = [
-    ...(flag.default === undefined || flag.default === '' ? [] : [`default: ${flag.default}`]),
-    ...(env === undefined ? [] : [`or ${env}`]),
-  ]
-  return [[label, facts.length === 0 ? description : `${description} [${facts.join('; ')}]`]]
+    multiple && (isDetailed || !per) && 'repeatable',
+    option.default !== undefined && `default: ${option.default}`,
+    isDetailed && env && `or ${env}`,
+  ].filter(Boolean)
+  const term = [char && `-${char},`, `--${name}`, shown].filter(Boolean).join(' ')
+  return [term, facts.length === 0 ? help : `${help} (${facts.join('; ')})`]
+}
+
+/** Explains the placeholders of these flags, or of one group of them. */
+const legend = (options: readonly NamedOption[], group?: string): string => {
+  const values = options.flatMap((option) => (group === undefined || option.group === group ? option.value : []))
+  const lines = Object.entries(VALUE_FORMS).filter(([word]) => values.some((value) => value?.includes(word)))
+  return lines.map(([word, forms]) => `  ${word} is ${formatList(forms, 'or')}`).join('\n')
+}
+
+/** A group with few flags names them, because its description would promise more. */
+const moreFlags = (name: string, options: readonly NamedOption[]): string => {
+  const groups = groupBy(options, ({ group }) => group)
+  const terms = (Object.keys(HELP_GROUPS) as HelpGroup[]).flatMap((group) => {
+    const flags = groups.get(group)?.map((option) => `--${option.name}`)
+    return flags === undefined ? [] : [[group, flags.length < 4 ? flags.join(', ') : HELP_GROUPS[group]] as const]
+  })
+  const [[first] = []] = terms
+  if (first === undefined) return ''
+  return [`MORE FLAGS (add a group, or all: lockstep ${name} --help ${first})`, ...rows(terms)].join('\n')
+}
+
+/** On one line if they fit, otherwise on one line each. */
+const exitCodeLines = (codes: readonly string[]): string => {
+  const line = ['EXIT CODES', ...codes].join('  ')
+  return line.length <= pageWidth() ? line : ['EXIT CODES', ...codes].join('\n  ')
 }

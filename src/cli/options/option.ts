@@ -14,6 +14,14 @@ export const HELP_GROUPS = {
 
 export type HelpGroup = keyof typeof HELP_GROUPS
 
+/** What the placeholders in a flag's `value` mean, for help, errors and completion. */
+export const VALUE_FORMS: Readonly<Record<string, readonly string[]>> = {
+  SECRET: ['prompt', 'env:NAME', 'file:PATH', 'command:CMD', 'secretsmanager:ID[#KEY]'],
+  STORE: ['file:PATH', 'secretsmanager:ID', 'command:CMD'],
+  SIGNER: ['dir:DIR', 'command:CMD'],
+  TIME: ['90s', '10m', '2h', 'the like'],
+}
+
 /** One flag in the table. With neither `value` nor `choices` it's a switch. */
 export interface Option {
   readonly commands: readonly string[]

@@ -23,6 +23,9 @@ const ON_AWS = [...ON_FAMILIES, 'clusters list'] as const
 const ON_STORE = [...WRITES, ...EXISTING, 'doctor', 'store get'] as const
 const ALL = [...ON_AWS, 'rotate list', 'rotate force-unlock', 'families list', 'approve', 'completion'] as const
 
+/** In the order of their topic's help. */
+export const COMMANDS = [...new Set(ALL)]
+
 export type CommandName = (typeof ALL)[number]
 
 const ONE = { multiple: false } as const
@@ -35,8 +38,17 @@ export const OPTIONS = {
   CLUSTERS: section(
     { commands: ON_CLUSTERS, group: 'main' },
     {
-      source: { ...CLUSTER, help: 'First cluster, as REGION/CLUSTER-ID' },
-      destination: { ...CLUSTER, help: 'Clone of that cluster', multiple: true },
+      source: {
+        ...CLUSTER,
+        help: 'First cluster, as REGION/CLUSTER-ID',
+        variants: { 'rotate start': { help: 'Cluster to change first, as REGION/CLUSTER-ID' } },
+      },
+      destination: {
+        ...CLUSTER,
+        help: 'Clone of that cluster',
+        multiple: true,
+        variants: { 'rotate start': { help: 'Clone to change next' } },
+      },
       utility: {
         commands: [...PLANS, ...USERS, 'config generate', 'doctor'],
         group: 'client',
@@ -118,7 +130,7 @@ export const OPTIONS = {
       store: {
         commands: [...ON_STORE, 'rotate plan', 'families init'],
         group: 'main',
-        help: 'Where to keep passwords: secretsmanager:ID, file:PATH or command:CMD',
+        help: 'Where to keep the passwords',
         value: 'STORE',
         key: true,
         parser: stores('parseStoreForm'),

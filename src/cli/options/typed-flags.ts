@@ -1,4 +1,5 @@
-import { absoluteValue } from './absolute-paths.js'
+import { resolve } from 'node:path'
+import type { Setting, Settings } from './settings.js'
 import { optionNamed } from './table.js'
 
 /** A flag as it was typed, by its long name. A switch has no value. */
@@ -6,6 +7,9 @@ export interface TypedFlag {
   readonly name: string
   readonly value?: string
 }
+
+/** Any URL may be a secret, as those of chat services are. */
+export const isLiteralWebhook = (value: string): boolean => /^webhook:https?:/i.test(value)
 
 /**
  * Flags as the words of a command line, without the URL of a webhook. Journals, reports and printed commands use them.
@@ -29,5 +33,27 @@ export const flagsIn = (words: readonly string[]): TypedFlag[] => {
   return flags
 }
 
-/** Any URL of a webhook may be a secret, as those of chat services are. */
-export const isLiteralWebhook = (value: string): boolean => /^webhook:https?:/i.test(value)
+/** A SECRET, STORE or SIGNER that names a path, after `webhook:` or up to two names: `CLUSTER=NAME=dir:DIR`. */
+const WITH_PATH = /^((?:webhook:|(?:(?!command:|env:|secretsmanager:)[^=]*=){0,2})(?:file|dir):)(.+)$/
+
+/**
+ * The value of a flag, with its path made absolute. Commands stay as they are: they run where lockstep does.
+ * @param folder what the path is relative to
+ */
+const absoluteValue = (name: string, text: string, folder: string): string => {
+  const absolute = (path: string) => (path.startsWith('~/') ? path : resolve(folder, path))
+  const [, form, path] = WITH_PATH.exec(text) ?? []
+  if (form !== undefined && path !== undefined) return `${form}${absolute(path)}`
+  const { value = '' } = optionNamed(name) ?? {}
+  if (!value.endsWith('FILE')) return text
+  const at = value.includes('=') ? text.indexOf('=') + 1 : 0
+  return `${text.slice(0, at)}${absolute(text.slice(at))}`
+}
+
+export const withAbsolutePaths = (settings: Settings, folder: string): Settings => {
+  const each = ([name, value]: readonly [string, Setting]): readonly [string, Setting] => {
+    if (typeof value === 'string') return [name, absoluteValue(name, value, folder)]
+    return [name, Array.isArray(value) ? value.map((text: string) => absoluteValue(name, text, folder)) : value]
+  }
+  return Object.fromEntries(Object.entries(settings).map(each))
+}

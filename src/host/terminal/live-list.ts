@@ -1,3 +1,5 @@
+import { isUtf8 } from './look.js'
+
 /** What is redrawn while work runs. */
 export interface Frame {
   /** Gets the spinner. */
@@ -62,6 +64,7 @@ export class LiveList {
     })
     let update = () => {}
     const spinner = new (class extends Spinner {
+      protected override readonly spinner = [...(isUtf8() ? '⠋⠙⠹⠸⠼⠴⠦⠧⠇⠏' : '-\\|/')]
       override spin() {
         super.spin()
         update()
@@ -86,7 +89,13 @@ export class LiveList {
     await new Listr<unknown, 'default', 'silent'>(tasks, {
       fallbackRenderer: 'silent',
       registerSignalListeners: false,
-      rendererOptions: { logger, spinner, clearOutput: true, formatOutput: 'truncate', icon: { WAITING: ' ' } },
+      rendererOptions: {
+        logger,
+        spinner,
+        clearOutput: true,
+        formatOutput: 'truncate',
+        icon: { WAITING: ' ', OUTPUT_WITH_BOTTOMBAR: ' ', COMPLETED: ' ' },
+      },
     }).run()
     capture = null
   }

@@ -7,9 +7,12 @@ export interface Stream {
   readonly columns?: number
 }
 
-/** The marks for success and failure, as words if the locale isn't UTF-8. */
-export const marks = ({ LC_ALL, LC_CTYPE, LANG }: NodeJS.ProcessEnv = process.env) =>
+export const isUtf8 = ({ LC_ALL, LC_CTYPE, LANG }: NodeJS.ProcessEnv = process.env): boolean =>
   /utf-?8/i.test(LC_ALL || LC_CTYPE || LANG || '')
+
+/** The marks for success and failure, as words if the locale isn't UTF-8. */
+export const marks = (env = process.env) =>
+  isUtf8(env)
     ? { ok: paint('ok', '✔'), failed: paint('failed', '✖') }
     : { ok: paint('ok', 'ok'), failed: paint('failed', 'FAILED') }
 

@@ -1,8 +1,9 @@
 import { closeSync } from 'node:fs'
 import { isatty } from 'node:tty'
 import { EXIT } from '../../common/errors.js'
+import { widthOf } from './look.js'
 
-/** Why a stream could not be written, when that happened first. */
+/** The first write error of each stream. */
 const failures = new Map<NodeJS.WriteStream, NodeJS.ErrnoException>()
 let isWorkDone = false
 
@@ -19,11 +20,17 @@ export const surviveLostOutput = (): void => {
   }
 }
 
-/**
- * Lets the program end with its own exit code after its terminal was closed: Node sets the terminal back to what it was
- * when it ends, and aborts where it cannot.
- */
-export const surviveLostTerminal = (): void => {
+const USUAL_ROWS = 24
+
+/** Makes stdout and stderr safe to use if they get closed, or are terminals without a size. */
+export const prepareStreams = (): void => {
+  surviveLostOutput()
+  for (const stream of [process.stdout, process.stderr].filter(({ isTTY }) => isTTY)) {
+    // listr2 and inquirer read the size themselves, and would take 0 literally.
+    const setSize = () => Object.assign(stream, { columns: widthOf(stream), rows: stream.rows || USUAL_ROWS })
+    setSize().on('resize', setSize)
+  }
+  // At exit, Node restores its terminals, and aborts if one of them is gone.
   const terminals = [0, 1, 2].filter((fd) => isatty(fd))
   if (terminals.length === 0) return
   process.on('exit', () => {
@@ -34,46 +41,37 @@ export const surviveLostTerminal = (): void => {
 /** Whether a write to the stream has failed. */
 export const isLost = (stream: NodeJS.WriteStream): boolean => failures.has(stream)
 
-/** The document that is still being written. */
-let underWay: Promise<void> = Promise.resolve()
+let writing: Promise<void> = Promise.resolve()
 
-/**
- * Writes a document to standard output; at once as far as it is taken, and the rest as it is asked for, so that it is never
- * held as a whole. `leave` waits for that.
- */
+/** Writes a document to stdout as fast as it's read, so that it's never in memory as a whole. `leave` waits for it. */
 export const writePieces = (pieces: Iterable<string>): void => {
-  underWay = writeEach(pieces)
+  writing = writeEach(pieces)
 }
 
 const writeEach = async (pieces: Iterable<string>): Promise<void> => {
   for (const piece of pieces) {
     if (isLost(process.stdout)) return
     process.stdout.write(piece)
-    if (process.stdout.writableLength > 0) await hasLeft(process.stdout)
+    if (process.stdout.writableLength > 0) await flush(process.stdout)
   }
 }
 
-/** Everything that was written to the stream has left, or is lost. */
-const hasLeft = (stream: NodeJS.WriteStream): Promise<void> =>
-  new Promise((resolve) => stream.write('', () => resolve()))
+const flush = (stream: NodeJS.WriteStream): Promise<void> => new Promise((resolve) => stream.write('', () => resolve()))
 
-/** Something was done beside answering: the exit code is that of the work, whether or not the words about it arrive. */
+/** The command has changed something, so its exit code holds even if its output is lost. */
 export const noteWorkDone = (): void => {
   isWorkDone = true
 }
 
-/**
- * Ends the program once everything that was written has left. A closed pipe isn't an error; an answer that was lost
- * in another way is no success of a command that does nothing but answer.
- */
+/** Exits when all output is written. Lost output is an error of a command that only prints, except for a closed pipe. */
 export const leave = async (): Promise<never> => {
-  await underWay
-  for (const stream of [process.stdout, process.stderr]) if (stream.writableLength > 0) await hasLeft(stream)
-  // A stream tells of its failure a moment after the write.
+  await writing
+  for (const stream of [process.stdout, process.stderr]) if (stream.writableLength > 0) await flush(stream)
+  // A stream reports its error a moment after the write.
   await new Promise((resolve) => setImmediate(resolve))
   const failure = failures.get(process.stdout)
   if (failure === undefined || failure.code === 'EPIPE') process.exit()
-  const done = isWorkDone ? '; what was asked for is done: lockstep rotate status' : ''
-  process.stderr.write(`Error: standard output cannot be written: ${failure.message}${done}\nCode: OUTPUT_UNWRITABLE\n`)
+  const done = isWorkDone ? 'The command itself ran to its end. Only its output is lost.\n' : ''
+  process.stderr.write(`Error: can't write to stdout: ${failure.message}\n${done}Code: OUTPUT_UNWRITABLE\n`)
   process.exit(process.exitCode || (isWorkDone ? EXIT.done : EXIT.unexpected))
 }

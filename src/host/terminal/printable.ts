@@ -1,15 +1,12 @@
-/** Control characters, those that change the direction or stay invisible, and halves of characters. */
-const STEERING = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Co}\p{Cs}]/gu
+/** Control characters, invisible and bidirectional formatting characters, and lone surrogates. */
+const UNPRINTABLE = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Co}\p{Cs}]/gu
 const SHORT: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t' }
 
-/**
- * `text` as one line in which nothing steers the terminal: what AWS, an HSM or a file says is shown, not obeyed. An
- * escape becomes `\x1b`, a right-to-left override `\u202e`.
- */
+/** One line with escapes such as `\x1b`, so that text from AWS, an HSM or a file can't control the terminal. */
 export const printable = (text: string): string =>
-  text.replace(STEERING, (character) => SHORT[character] ?? escaped(character.codePointAt(0) ?? 0))
+  text.replace(UNPRINTABLE, (character) => SHORT[character] ?? escaped(character.codePointAt(0) ?? 0))
 
-/** The same line by line; line ends stay. */
+/** Like `printable`, but keeps the line breaks. */
 export const printableLines = (text: string): string => text.split('\n').map(printable).join('\n')
 
 /**
@@ -17,7 +14,9 @@ export const printableLines = (text: string): string => text.split('\n').map(pri
  * @param json as `JSON.stringify` returns it
  */
 export const printableJson = (json: string): string =>
-  /[^\n -~]/.test(json) ? json.replace(STEERING, (character) => (character < ' ' ? character : utf16(character))) : json
+  /[^\n -~]/.test(json)
+    ? json.replace(UNPRINTABLE, (character) => (character < ' ' ? character : utf16(character)))
+    : json
 
 const escaped = (code: number): string => {
   if (code <= 0xff) return `\\x${code.toString(16).padStart(2, '0')}`

@@ -1,47 +1,79 @@
 import { EXIT, OperatorError } from '../../common/errors.js'
-import { printableLines } from './printable.js'
+import { paint, printableOn, widthOf } from './look.js'
 import { wrapLine } from './wrap.js'
+
+/** Questions go to stderr, so that stdout stays free for the command's result. */
+export const hasTerminal = (): boolean => process.stdin.isTTY === true && process.stderr.isTTY === true
 
 /**
  * Asks yes or no. Without a terminal, the answer is no.
- * @throws {OperatorError} `INTERRUPTED`
+ * @throws {OperatorError} `INTERRUPTED` (exit 130)
  */
 export const confirm = async (question: string): Promise<boolean> => {
-  if (!process.stdin.isTTY || !process.stderr.isTTY) return false
+  if (!hasTerminal()) return false
+  if (isDumb()) return /^y/i.test(await ask(`${question} (y/N)`, readLine(false)))
   const { default: prompt } = await import('@inquirer/confirm')
-  const message = forQuestion(question)
-  return unlessInterrupted('interrupted at the question', (context) => prompt({ message, default: false }, context))
+  return ask(question, (config, context) => prompt({ ...config, default: false }, context))
 }
 
-/** What the question adds behind its words, in columns: `[input is masked]`, `(y/N)`. */
-const BEHIND = 20
+/**
+ * Asks without showing the answer. It needs a terminal.
+ * @throws {OperatorError} `INTERRUPTED` (exit 130)
+ */
+export const askHidden = async (question: string): Promise<string> => {
+  if (isDumb()) return (await ask(question, readLine(true))) || askHidden(question)
+  const { default: password } = await import('@inquirer/password')
+  const validate = (answer: string) => answer !== '' || "It can't be empty."
+  return ask(question, (config, context) => password({ ...config, toggleMask: false, validate }, context))
+}
 
-/** Wraps a question, because inquirer would break it in the middle of a word. */
-export const forQuestion = (question: string): string =>
-  printableLines(question)
+/** It can't move the cursor, which inquirer needs. */
+const isDumb = (): boolean => process.env['TERM'] === 'dumb'
+
+const readLine =
+  (isHidden: boolean) =>
+  async ({ message }: { readonly message: string }, { output, signal }: Context): Promise<string> => {
+    const { createInterface } = await import('node:readline/promises')
+    // With `terminal`, readline takes over the echo, and has no output for it.
+    const lines = createInterface({ input: process.stdin, terminal: isHidden })
+    output.write(`? ${message} `)
+    return lines.question('', { signal }).finally(() => {
+      lines.close()
+      if (isHidden) output.write('\n')
+    })
+  }
+
+/** The columns that inquirer adds to a question, as in `[input is masked]`. */
+const SUFFIX = 20
+
+const plain = (text: string) => text
+
+/** inquirer would break a word at the end of a line, and has its own rules for marks and colors. */
+const configOf = (question: string) => ({
+  message: question
     .split('\n')
-    .flatMap((line) => wrapLine(line, (process.stderr.columns ?? Number.POSITIVE_INFINITY) - BEHIND))
-    .join('\n')
+    .flatMap((line) => wrapLine(printableOn(process.stderr, line), widthOf(process.stderr) - SUFFIX))
+    .join('\n'),
+  theme: {
+    prefix: printableOn(process.stderr, paint('heading', '?')),
+    style: { message: plain, answer: plain, help: plain, error: plain, defaultAnswer: (text: string) => `(${text})` },
+  },
+})
 
-/** What a question is asked with: on stderr, so that stdout stays free for the answer of the command. */
-interface QuestionContext {
+interface Context {
   readonly output: NodeJS.WriteStream
   readonly signal: AbortSignal
 }
 
-/**
- * Asks a question. Ctrl-C, a closed terminal and the end of input all cancel it.
- * @param words what is said of it
- * @throws {OperatorError} `INTERRUPTED` (exit 130)
- */
-export const unlessInterrupted = async <T>(
-  words: string,
-  ask: (context: QuestionContext) => Promise<T>,
+/** Ctrl-C, a closed terminal and the end of input all cancel the question. */
+const ask = async <T>(
+  question: string,
+  prompt: (config: ReturnType<typeof configOf>, context: Context) => Promise<T>,
 ): Promise<T> => {
   const interruption = new AbortController()
   const interrupt = () => interruption.abort()
-  const endOfInput = (_: unknown, key: { readonly ctrl?: boolean; readonly name?: string } | undefined) => {
-    if (key?.ctrl === true && key.name === 'd') interrupt()
+  const onKey = (_: unknown, key: { readonly ctrl?: boolean; readonly name?: string } | undefined) => {
+    if (key?.ctrl === true && (key.name === 'c' || key.name === 'd')) interrupt()
   }
   const setRawMode = process.stdin.setRawMode.bind(process.stdin)
   process.stdin.setRawMode = (mode) => {
@@ -52,17 +84,17 @@ export const unlessInterrupted = async <T>(
       return process.stdin
     }
   }
-  const events = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
-  for (const event of events) process.once(event, interrupt)
-  process.stdin.on('keypress', endOfInput).on('end', interrupt).on('error', interrupt)
+  const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
+  for (const signal of signals) process.once(signal, interrupt)
+  process.stdin.on('keypress', onKey).on('end', interrupt).on('error', interrupt)
   try {
-    return await ask({ output: process.stderr, signal: interruption.signal })
+    return await prompt(configOf(question), { output: process.stderr, signal: interruption.signal })
   } catch (error) {
-    // A terminal that is gone makes the question fail in ways of its own.
+    // If the terminal is gone, inquirer fails with various errors.
     if (!interruption.signal.aborted && (error as Error).name !== 'ExitPromptError') throw error
-    throw new OperatorError('INTERRUPTED', `${words}; nothing was done`, { exitCode: EXIT.interrupted })
+    throw new OperatorError('INTERRUPTED', 'interrupted at a prompt', { exitCode: EXIT.interrupted })
   } finally {
-    for (const event of events) process.off(event, interrupt)
-    process.stdin.off('keypress', endOfInput).off('end', interrupt).off('error', interrupt)
+    for (const signal of signals) process.off(signal, interrupt)
+    process.stdin.off('keypress', onKey).off('end', interrupt).off('error', interrupt)
   }
 }

@@ -20,7 +20,7 @@ const completed = (line: string) => {
   return [words.map(([word]) => word), pathFrom]
 }
 
-describe('what may be typed next', () => {
+describe('completion', () => {
   test.each([
     ['rot', ['rotate'], null],
     ['approv', ['approve'], null],
@@ -39,17 +39,18 @@ describe('what may be typed next', () => {
     ['approve ', [], 0],
     ['completion z', ['zsh'], null],
     ['rotate start --reason ', [], null],
+    ['rotate start --help pa', ['pace'], null],
     ['rotate nonsense ', [], null],
-  ])('lockstep %s', (line, words, pathFrom) => expect(completed(line)).toEqual([words, pathFrom]))
+  ])('Tab after "lockstep %s" offers %j', (line, words, pathFrom) => expect(completed(line)).toEqual([words, pathFrom]))
 
-  test('a flag that is given is offered again only where it may be', () => {
+  test('completion offers a typed flag again only if it is repeatable', () => {
     const [words] = completed('rotate start --plan p.json --admin a --')
     expect(words).toContain('--admin')
     expect(words).not.toContain('--plan')
   })
 })
 
-test('a family of the families file may stand for flags', async () => {
+test('completion offers the families of the families file', async () => {
   const path = join(await newFolder(), 'lockstep.yaml')
   const families = ['# by quarter', 'payments:', '  source: a', '"cards":', '  user:', '    - CU:a']
   const lines = ['version: 1', 'defaults:', '  admin: admin', 'families:', ...families.map((line) => `  ${line}`)]
@@ -62,7 +63,7 @@ test('a family of the families file may stand for flags', async () => {
   process.env['LOCKSTEP_FILE'] = path
   try {
     expect(answerCompletion(['rotate', 'start', ''], (file) => JSON.stringify(files[file]))).toBe(
-      '-\npayments\t\ncards\t\n',
+      '-\npayments\t\ncards\t',
     )
   } finally {
     if (before === undefined) delete process.env['LOCKSTEP_FILE']

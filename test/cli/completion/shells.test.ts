@@ -8,14 +8,14 @@ import { onTerminal } from '../../helpers/terminal.js'
 
 const newFolder = tempFolders()
 
-/** How each is started without what a user has set, and told of the completion. */
+/** How each shell starts without a user's settings, and loads the completion. */
 const SHELLS = [
   ['bash', ['--norc', '--noprofile'], 'source <(lockstep completion bash)'],
   ['zsh', ['-f'], 'autoload -U compinit; compinit -u; source <(lockstep completion zsh)'],
   ['fish', ['--no-config'], 'lockstep completion fish | source'],
 ] as const
 
-/** Typed with Tab where a word is begun, and what the program is given then. */
+/** What is typed, with Tabs, and the arguments that lockstep then gets. */
 const TYPED = [
   ['lockstep rot\tstar\t--admin-p\t', ['rotate', 'start', '--admin-password']],
   [
@@ -38,7 +38,7 @@ describe('a shell completes what is typed', () => {
       for (const file of ['credentials.age', 'alice key.pem', 'state/rotations/r-20260301-031500-k7q2.jsonl']) {
         writeFileSync(join(home, file), '')
       }
-      // The program itself answers the shell; what it would be run with is shown.
+      // lockstep answers the Tabs, and otherwise only prints its arguments.
       const program = join(home, 'bin/lockstep')
       writeFileSync(
         program,

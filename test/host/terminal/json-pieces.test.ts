@@ -5,7 +5,7 @@ import { jsonPieces } from '../../../src/host/terminal/json-pieces.js'
 const written = (document: object): string => [...jsonPieces(document)].join('')
 const asOne = (document: object): string => `${JSON.stringify(document, null, 2)}\n`
 
-describe('a document in pieces is the document', () => {
+describe('jsonPieces', () => {
   test.each([
     ['nothing in it', {}],
     ['an empty list, and a list of them', { none: [], nested: [[], {}, [[]]] }],
@@ -20,17 +20,17 @@ describe('a document in pieces is the document', () => {
     ['line ends and quotes in texts and names', { 'a\n"b': 'c\n  d\\', list: [{ 'e\n': ['f\n'] }] }],
     ['a list', [1, [2, [3, [{ four: 5 }]]]]],
     ['an object without a prototype', { bare: Object.assign(Object.create(null), { a: 1 }) }],
-  ])('with %s', (_, document) => {
+  ])('the pieces of a document with %s add up to JSON.stringify', (_, document) => {
     expect(written(document)).toBe(asOne(document))
   })
 
-  test('with long lists in lists and objects', () => {
+  test('the pieces of nested long arrays add up to JSON.stringify', () => {
     const long = Array.from({ length: 200 }, (_, at) => (at % 3 === 0 ? undefined : { at, list: ['\n'] }))
     const document = { long, none: undefined, in: [[long], { long, call: () => 1 }], own: { long, toJSON: () => long } }
     expect(written(document)).toBe(asOne(document))
   })
 
-  test('whatever it holds', () => {
+  test('the pieces of any document add up to JSON.stringify', () => {
     const value = fc.jsonValue({ maxDepth: 3, stringUnit: 'grapheme-ascii' })
     const list = fc.array(value, { minLength: 60, maxLength: 140 })
     const document = fc.dictionary(fc.string(), fc.oneof(value, list, fc.array(list, { maxLength: 3 })), { maxKeys: 3 })
@@ -40,7 +40,7 @@ describe('a document in pieces is the document', () => {
     )
   })
 
-  test('and no piece is much longer than a line of a list, however long that is', () => {
+  test('the pieces of a very long array stay short', () => {
     const cells = Array.from({ length: 20_000 }, (_, at) => ({ user: `CU:app_${at}`, state: 'new' }))
     const pieces = [...jsonPieces({ cells })]
     expect(pieces.join('')).toBe(asOne({ cells }))
@@ -48,6 +48,6 @@ describe('a document in pieces is the document', () => {
   })
 })
 
-test('nothing in a document steers the terminal', () => {
+test('JSON output escapes control characters', () => {
   expect(written({ name: 'a\u202eb\u009b' })).toBe('{\n  "name": "a\\u202eb\\u009b"\n}\n')
 })

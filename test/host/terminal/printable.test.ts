@@ -2,8 +2,8 @@ import { describe, expect, test } from '@jest/globals'
 import fc from 'fast-check'
 import { printable, printableJson, printableLines } from '../../../src/host/terminal/printable.js'
 
-/** What could steer a terminal, hide text or turn it round. */
-const STEERING = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Co}\p{Cs}]/u
+/** What could control a terminal, hide text or reverse it. */
+const UNPRINTABLE = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Co}\p{Cs}]/u
 
 describe('text from outside', () => {
   test.each([
@@ -14,28 +14,28 @@ describe('text from outside', () => {
     ['a\u200bb\ufeffc\u2028d', 'a\\u200bb\\ufeffc\\u2028d'],
     ['\u{e0041}\ud800', '\\u{e0041}\\ud800'],
     ['Zürich 東京 C:\\new', 'Zürich 東京 C:\\new'],
-  ])('%j is shown as %s', (text, shown) => {
+  ])('printable shows %j as %s', (text, shown) => {
     expect(printable(text)).toBe(shown)
   })
 
   const anything = fc.string({ unit: 'binary', maxLength: 60 })
 
-  test('whatever it is, nothing of it steers the terminal', () => {
+  test('no control character is left in any printable text', () => {
     fc.assert(
       fc.property(anything, (text) => {
-        expect(printable(text)).not.toMatch(STEERING)
-        expect(printableLines(text).replaceAll('\n', '')).not.toMatch(STEERING)
+        expect(printable(text)).not.toMatch(UNPRINTABLE)
+        expect(printableLines(text).replaceAll('\n', '')).not.toMatch(UNPRINTABLE)
       }),
       { numRuns: 500, seed: 1 },
     )
   })
 
-  test('as JSON it says the same, in characters that steer nothing', () => {
+  test('printable JSON has the same value, and no control character', () => {
     fc.assert(
       fc.property(anything, (text) => {
         const json = printableJson(JSON.stringify({ [text]: text }, null, 2))
         expect(JSON.parse(json)).toEqual({ [text]: text })
-        expect(json.replaceAll('\n', '')).not.toMatch(STEERING)
+        expect(json.replaceAll('\n', '')).not.toMatch(UNPRINTABLE)
       }),
       { numRuns: 500, seed: 1 },
     )

@@ -15,15 +15,15 @@ const script = `
   }`
 
 /** Runs the script in a terminal and types one answer at each question. */
-const drive = (answers: readonly string[]): Promise<string> =>
+const drive = (answers: readonly string[], name = 'xterm'): Promise<string> =>
   new Promise((resolve) => {
     const left = [...answers]
-    const terminal = spawn(process.execPath, ['--input-type=module', '-e', script], { cols: 120, rows: 30 })
+    const terminal = spawn(process.execPath, ['--input-type=module', '-e', script], { name, cols: 120, rows: 30 })
     let screen = ''
     let answered = 0
     terminal.onData((data) => {
       screen += data
-      if (screen.includes('[input is masked]', answered) && left.length > 0) {
+      if (/(CU:a|more): /.test(screen.slice(answered)) && left.length > 0) {
         answered = screen.length
         terminal.write(left.shift() as string)
       }
@@ -32,19 +32,20 @@ const drive = (answers: readonly string[]): Promise<string> =>
     terminal.onExit(() => resolve(screen))
   })
 
-test('a password typed at the prompt is not shown', async () => {
-  const screen = await drive([`${CANARY}\r`, `${CANARY}\r`])
+test.each(['xterm', 'dumb'])("a password typed at a prompt isn't shown with TERM=%s", async (name) => {
+  const screen = await drive([`${CANARY}\r`, `${CANARY}\r`], name)
+  expect(screen.includes('\u001b')).toBe(name !== 'dumb')
   expect(screen).toContain('New password of CU:a:')
   expect(screen).toContain('Once more:')
   expect(screen).toContain(`RESULT ${CANARY.length}`)
   expect(screen).not.toContain('TEST-SECRET')
 })
 
-test('Ctrl-C at the prompt ends with 130', async () => {
-  expect(await drive(['\x03'])).toContain('RESULT INTERRUPTED 130')
+test.each(['xterm', 'dumb'])('Ctrl-C at a prompt exits with 130 with TERM=%s', async (name) => {
+  expect(await drive(['\x03'], name)).toContain('RESULT INTERRUPTED 130')
 })
 
-test('without a terminal it says so instead of waiting', () => {
+test('a prompt without a terminal fails instead of waiting', () => {
   const { stdout } = spawnSync(process.execPath, ['--input-type=module', '-e', script], {
     encoding: 'utf8',
     input: `${CANARY}\n`,

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals'
-import { stopOnInterrupt } from '../../src/cli/interrupts.js'
+import { stopOnInterrupt } from '../../src/cli/graceful-stop.js'
 
 test.each<[NodeJS.Signals[], string[]]>([
   [['SIGINT'], ['stop']],

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals'
-import { withDefaults } from '../../../src/cli/options/defaults.js'
 import { flagsOf } from '../../../src/cli/options/flags.js'
+import { withDefaults } from '../../../src/cli/options/settings.js'
 
 const B = 'cluster-bbbbbbbbbbb'
 const FAMILY = {
