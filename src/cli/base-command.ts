@@ -1,7 +1,7 @@
 import { Command, type Interfaces } from '@oclif/core'
 import { type Source, setSource } from '../aws/access.js'
 import type { KnownCluster } from '../clusters/inventory.js'
-import { type ExitCode, OperatorError, usageError } from '../common/errors.js'
+import { EXIT, type ExitCode, OperatorError, usageError } from '../common/errors.js'
 import { jsonPieces } from '../host/terminal/json-pieces.js'
 import { writePieces } from '../host/terminal/output.js'
 import { printableLines } from '../host/terminal/printable.js'
@@ -9,7 +9,7 @@ import { formatFor } from '../host/terminal/wrap.js'
 import { ProblemError } from '../rotation/problem.js'
 import { type CommandLine, formatCommand } from './advice/command-line.js'
 import { type ErrorReport, exitCodeOfError, renderError, reportOf } from './error-report.js'
-import { checkFlags } from './options/check-flags.js'
+import { checkFlags, seeHelp } from './options/check-flags.js'
 import type { Settings } from './options/settings.js'
 import { isLiteralWebhook, wordsOf } from './options/typed-flags.js'
 
@@ -150,6 +150,8 @@ export abstract class BaseCommand extends Command {
       return { report, exitCode }
     }
     const report = reportOf(error, (flags) => formatCommand(this.line, this.line.command, flags))
-    return { report, exitCode: exitCodeOfError(error) }
+    const exitCode = exitCodeOfError(error)
+    const needsHelp = exitCode === EXIT.usage && report.next.length === 0
+    return { report: needsHelp ? { ...report, next: [seeHelp(this.line.command)] } : report, exitCode }
   }
 }

@@ -22,7 +22,8 @@ const pageWidth = (): number => (process.stdout.isTTY ? widthOf(process.stdout) 
  */
 export const commandPage = (command: Command.Cached, group?: string): string => {
   const name = command.id.replace(':', ' ')
-  const options = optionsOf(name)
+  const takesFamily = 'file' in command.flags && Object.keys(command.args).length > 0
+  const options = optionsOf(name).map((option) => ({ ...option, key: takesFamily && option.key === true }))
   const groups = Object.keys(HELP_GROUPS).filter((known) => options.some((option) => option.group === known))
   const groupSection = (title: string) => {
     const members = options.filter((option) => option.group === title)
@@ -41,7 +42,7 @@ export const commandPage = (command: Command.Cached, group?: string): string => 
   const [description = '', exitCodes = ''] = (command.description ?? '').split('Exit codes:\n')
   const head = [`${command.summary}\n${description}`.trim(), usageOf(name, command)]
   const codes = exitCodeLines([...exitCodes.matchAll(/^ +(\d+) +(.*)$/gm)].map(([, code, text]) => `${code} ${text}`))
-  const examples = ['EXAMPLES:', ...(command.examples ?? []).map((example) => `  ${example}`)].join('\n')
+  const examples = ['EXAMPLES', ...(command.examples ?? []).map((example) => `  ${example}`)].join('\n')
   const page = (...sections: string[]) => [...head, ...sections, codes].filter((text) => text !== '').join('\n\n')
   if (group === 'all') return page(...groups.map(groupSection), legend(options), examples)
 
@@ -119,8 +120,12 @@ const moreFlags = (name: string, options: readonly NamedOption[]): string => {
   return [`MORE FLAGS (add a group, or all: lockstep ${name} --help ${first})`, ...rows(terms)].join('\n')
 }
 
-/** On one line if they fit, otherwise on one line each. */
 const exitCodeLines = (codes: readonly string[]): string => {
-  const line = ['EXIT CODES', ...codes].join('  ')
-  return line.length <= pageWidth() ? line : ['EXIT CODES', ...codes].join('\n  ')
+  const title = 'EXIT CODES'
+  const lines = [title]
+  for (const code of codes) {
+    if (`${lines.at(-1)}  ${code}`.length > pageWidth()) lines.push(' '.repeat(title.length))
+    lines[lines.length - 1] += `  ${code}`
+  }
+  return lines.join('\n')
 }

@@ -53,22 +53,22 @@ const unknownCommand = async (argv: readonly string[], describe: Describe) => {
   const typed = isTopic ? second : first
   if (typed.startsWith('-')) return usageError('USAGE', 'the command must come before its flags', [help])
 
-  const [withTopic] = nearest(
-    `${first} ${second}`,
-    COMMANDS.filter((name) => name.includes(' ')),
-    1,
-  )
-  // `status` for `rotate status`, or `doctr` for `doctor`.
-  const [short] = nearest(
+  const similar = (word: string, names: readonly string[]) => nearest(word, names, 1)[0]
+  const topic = similar(
     first,
-    COMMANDS.map((name) => name.replace(/^rotate /, '')),
-    1,
+    COMMANDS.map((name) => name.replace(/ .*/, '')),
   )
-  const meant =
-    withTopic ?? (isTopic ? undefined : COMMANDS.find((name) => name === short || name === `rotate ${short}`))
+  const inTopic = (prefix: string, word: string) =>
+    `${prefix} ${similar(
+      word,
+      commandsIn(prefix).map((name) => name.replace(/.* /, '')),
+    )}`
+  // `user lst` for `users list`, `doctr` for `doctor`, or `status` for `rotate status`.
+  const guesses = topic === undefined ? [inTopic('rotate', first)] : [inTopic(topic, second), topic]
+  const meant = COMMANDS.find((name) => guesses.includes(name))
   const name = /^[a-z:-]+$/.test(typed) ? ` "${isTopic ? `${first} ${second}` : first}"` : ''
   if (meant === undefined) return usageError('USAGE', `unknown command${name}`, [help])
-  const rest = argv.slice(withTopic === undefined ? 1 : 2)
+  const rest = argv.slice(topic === undefined ? 1 : meant.split(' ').length)
   const checked = await checkFlags(meant, rest, describe(meant)).catch(() => null)
   const command = checked?.retyped ?? `lockstep ${meant} --help`
   return usageError('USAGE', `unknown command${name}`, [{ text: 'You may have meant', command }])

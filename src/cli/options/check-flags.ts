@@ -55,6 +55,8 @@ const similarOption = (word: string, options: readonly NamedOption[]): NamedOpti
   return typed.length > 2 ? options.find(({ name }) => name === meant) : undefined
 }
 
+export const seeHelp = (command: string) => ({ text: 'See the flags', command: `lockstep ${command} --help` })
+
 /**
  * Returns the typed flags, and the whole command if it's safe to print.
  * @throws {OperatorError} exit 2: `USAGE`, `BAD_TIME`, `LITERAL_SECRET`
@@ -68,7 +70,7 @@ export const checkFlags = async (
   const mistakes: (Mistake | null)[] = []
   for (const token of tokens) mistakes.push(await mistakeIn(token, tokens, command))
   const flags = tokens.map(({ option, value }) => ({ name: option?.name ?? '', ...(value !== undefined && { value }) }))
-  const help = { text: 'See the flags', command: `lockstep ${command} --help` }
+  const help = seeHelp(command)
   const argumentError = checkArguments(command, args, definition, help)
   // An argument after a flag may be the rest of a password with a space in it.
   const isRepeatable = argumentError === null && args.every((arg) => arg === argv[0])

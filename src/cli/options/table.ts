@@ -149,12 +149,14 @@ export const OPTIONS = {
         value: 'ID',
       },
       password: { ...SECRET, commands: ['users verify'], help: 'Password to verify by login' },
-      from: { commands: ['users sync'], help: 'Where the user is right', value: 'HSM|CLUSTER' },
+      from: { commands: ['users sync'], help: 'Where to replicate the user from', value: 'HSM|CLUSTER' },
       to: {
         commands: ['store get', 'users sync'],
         help: 'Where to copy the password',
         value: 'file:PATH|command:CMD',
-        variants: { 'users sync': { help: 'Only replicate to here', value: 'HSM|CLUSTER', multiple: true } },
+        variants: {
+          'users sync': { help: 'Where to replicate it, instead of everywhere', value: 'HSM|CLUSTER', multiple: true },
+        },
       },
       label: {
         commands: ['store get'],
@@ -170,7 +172,7 @@ export const OPTIONS = {
       },
       format: {
         commands: ['report', 'rotate plan'],
-        help: 'Format, if the extension of --out is missing',
+        help: 'By default, the extension of --out decides',
         choices: ['html', 'markdown', 'json', 'bundle'],
         variants: { 'rotate plan': { choices: ['json', 'markdown'] } },
       },
@@ -216,10 +218,9 @@ export const OPTIONS = {
     { commands: [...RUNS, 'rotate plan'], group: 'failures' },
     {
       skip: {
-        help: 'Continue without it',
+        help: 'Continue without this HSM, cluster or Region',
         value: 'HSM|CLUSTER|REGION',
         multiple: true,
-        variants: { 'rotate resume': { group: 'main' }, 'rotate rollback': { group: 'main' } },
       },
       reason: { help: 'Why you rotate, or why you skip', value: 'TEXT' },
       'create-missing': {

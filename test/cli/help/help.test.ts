@@ -33,7 +33,7 @@ test.each([
   expect((await help(`${name} --help`)).split('\n').length).toBeLessThanOrEqual(28)
   for (const columns of [60, 80, 120]) {
     // Examples are never wrapped.
-    const text = (await help(`${name} --help`, columns)).replace(/^EXAMPLES:\n( .*\n)*/m, '')
+    const text = (await help(`${name} --help`, columns)).replace(/^EXAMPLES\n( .*\n)*/m, '')
     expect(text.split('\n').filter((line) => line.length > columns)).toEqual([])
   }
   expect(await help(`${name} --help`, 0)).toBe(await help(`${name} --help`, 80))
@@ -61,6 +61,7 @@ test.each([
   ['resume payments --yes', 'unknown command "resume"', 'lockstep rotate resume payments --yes'],
   ['doctr payments', 'unknown command "doctr"', 'lockstep doctor payments'],
   ['rotate sart --new-password TEST-1', 'unknown command "rotate sart"', 'lockstep rotate start --help'],
+  ['rotate stop payments', 'unknown command "rotate stop"', 'lockstep rotate --help'],
   ['rotate TEST-1', 'unknown command', 'lockstep rotate --help'],
   ['frobnicate TEST-1', 'unknown command "frobnicate"', 'lockstep --help'],
   ['--profile prod clusters list', 'the command must come before its flags', 'lockstep --help'],

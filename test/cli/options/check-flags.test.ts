@@ -34,7 +34,7 @@ test.each([
 
 test.each([
   `rotate start payments ${PASSWORD}`,
-  `rotate start payments -- ${PASSWORD}`,
+  `rotate start payments --json -- ${PASSWORD}`,
   `rotate start --admin admin ${PASSWORD}!`,
   `rotate start --pw ${PASSWORD}`,
   `rotate start --admn ${PASSWORD}`,
@@ -43,7 +43,7 @@ test.each([
   `rotate start --dryrun ${PASSWORD}`,
   `rotate start --yes=${PASSWORD}`,
   `rotate start --new-password correct ${PASSWORD}`,
-  `rotate list ${PASSWORD}`,
+  `rotate:list ${PASSWORD}`,
   `users verify --password ${PASSWORD}`,
   `approve folder --key-passphrase ${PASSWORD}`,
   `completion ${PASSWORD}`,
