@@ -6,7 +6,7 @@ import { signInProfile } from '../aws/profiles.js'
 import type { RegionName } from '../common/ids.js'
 import { AwsCloudHsmApi } from './cloudhsm-api/aws-cloudhsm-api.js'
 import { DEFAULT_LIMITS } from './cloudhsm-api/retry.js'
-import type { ClusterRef } from './cluster.js'
+import type { Cluster, ClusterRef } from './cluster.js'
 import type { CloudHsmApi, DiscoveryScope, Place } from './discovery/ports.js'
 import { allRegionsFor, identitiesIn, scopeForClusters } from './discovery/scope.js'
 import type { KnownCluster } from './inventory.js'
@@ -67,6 +67,12 @@ export const placesFor = (
   const byProfile = places.filter((place) => place.profile === profile)
   if (byProfile.length > 0) return byProfile
   return [{ region, profile, named: true, ...(scope.roleArn && { roleArn: scope.roleArn }) }, ...places]
+}
+
+/** The account of the identity that listed a cluster. */
+export const findAccount = async (aws: Aws, cluster: Cluster): Promise<string | null> => {
+  const place = placesFor(aws.scope, { ...cluster, account: null }).find(({ roleArn }) => roleArn === cluster.roleArn)
+  return accountOf(place && (place.roleArn ?? (await aws.callerAt(place))))
 }
 
 /** Where the clusters, the store's secret and the lock table are. */

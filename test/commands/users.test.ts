@@ -17,6 +17,7 @@ const signers = [
 
 const fleet = sharedFleet({
   missing: testFamily('missing', { destination: 2, destinationFields: withoutUser }),
+  planned: testFamily('planned', { destination: 2, destinationFields: withoutUser }),
   down: testFamily('down'),
   drifted: cmuFamily('drifted', { source: 2 }),
   quorum: cmuFamily('quorum', { users: signers, destinationFields: { ...withoutUser, cloningQuorum: 2 } }),
@@ -102,4 +103,18 @@ test.each(['list', 'drift'])('users %s imports no journal, signal handling or no
   }
   expect(files).toContain(projectPath('src/users/list.ts'))
   expect([...files].filter((file) => /\/src\/.*(journal|interrupt|notif)/.test(file))).toEqual([])
+})
+
+test('the plan of users sync has a line for each cluster, the account and the next command', async () => {
+  const place = await fleet.at('planned')
+  const [source = ''] = place.clusterFlags.map((flag) => flag.split('/')[1])
+  const flags = [...place.clusterFlags, `--user=${USER}`, `--from=${source}`, ...ADMIN, '--dry-run']
+  expect((await place.run(['users', 'sync', ...flags])).stdout.trimEnd().split('\n')).toEqual([
+    'CU:app_crypto will be replicated, with its password, to 2 HSMs',
+    expect.stringMatching(/^ {2}us-east-1 {2}cluster-\w+ {2}1 HSM +source$/),
+    expect.stringMatching(/^ {2}eu-west-1 {2}cluster-\w+ {2}2 HSMs {2}will be created$/),
+    'Account  SIMULATOR 111122223333',
+    'Nothing changed. To replicate it:',
+    expect.stringMatching(/^ {2}lockstep users sync .* --yes$/),
+  ])
 })

@@ -3,6 +3,7 @@ import { explainDifference } from '../../src/cli/advice/users.js'
 import type { Settings } from '../../src/cli/options/settings.js'
 import { renderUsers } from '../../src/cli/views/users.js'
 import type { HsmUser } from '../../src/common/hsm-user.js'
+import type { ClusterId } from '../../src/common/ids.js'
 import { findDrift } from '../../src/users/drift.js'
 import { ADMIN, app, listsOf } from './lists.js'
 
@@ -60,6 +61,14 @@ test('the table of users names only the HSMs that differ', () => {
   expect(renderUsers(lists).split('\n')).toEqual([
     'USER     eu-west-1',
     'CO:boss  ID 1',
-    'CU:app   ID 3; missing on hsm-1; ID 3, 2 failed logins on hsm-4',
+    'CU:app   ID 3; missing (hsm-1); ID 3, 2 failed logins (hsm-4)',
   ])
+})
+
+test("the table of users has one column for all clusters if they don't fit side by side", () => {
+  const lists = listsOf([app()], [app()], []).map(({ target, users }, index) => {
+    return { target: { ...target, clusterId: `cluster-aaaaaaaaaa${index}` as ClusterId }, users }
+  })
+  expect(renderUsers(lists, 80).split('\n')[1]).toMatch(/^CU:app +ID 3 +ID 3 +missing$/)
+  expect(renderUsers(lists, 60).split('\n')).toEqual(['USER    STATUS', 'CU:app  ID 3; missing (hsm-3)'])
 })

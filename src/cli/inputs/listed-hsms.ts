@@ -20,7 +20,10 @@ import { namedClusters } from './find-clusters.js'
 type ListedFlags = FlagValues<'CLUSTERS' | 'AWS' | 'response-timeout'>
 
 /** Reads AWS's list of the clusters that the flags name. One that can't be used doesn't hide the others. */
-export const listedHsms = async (flags: ListedFlags, note: (text: string) => void): Promise<ListedHsms> => {
+export const listedHsms = async (
+  flags: ListedFlags,
+  note: (text: string) => void,
+): Promise<ListedHsms & { readonly clusters: readonly Cluster[] }> => {
   const refs = namedClusters(flags)
   const discovery = await discover(flags, refs)
 
@@ -61,13 +64,14 @@ export const listedHsms = async (flags: ListedFlags, note: (text: string) => voi
     responseTimeoutMs: parseResponseTimeout(flags['response-timeout']),
     onWaiting: (where, giveUpAt) => note(waitingFor(where, giveUpAt)),
   })
-  return { client, targets, problems }
+  return { client, clusters, targets, problems }
 }
 
 /** Prints the error for the HSMs that couldn't be read, and sets the exit code. With `--json` it's only returned. */
 export const reportProblems = ([first, ...others]: readonly TargetProblem[], output: Output): ErrorReport | null => {
   if (first === undefined) return null
-  const { exitCode, ...error } = errorOf(first, output.line, others)
+  const { code, message, next } = errorOf(first, output.line, others)
+  const error = { code, message, next }
   process.exitCode = EXIT.refused
   if (!output.json) output.logError(error)
   return error

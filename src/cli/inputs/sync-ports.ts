@@ -1,3 +1,6 @@
+import { formatAccount } from '../../aws/location.js'
+import { findAccount, findLocations, openAws } from '../../clusters/aws.js'
+import type { Cluster } from '../../clusters/cluster.js'
 import { EXIT, OperatorError } from '../../common/errors.js'
 import type { UserKey } from '../../common/hsm-user.js'
 import { checkStateFolder } from '../../host/folders.js'
@@ -7,8 +10,7 @@ import type { HsmClient } from '../../hsm/hsm-client.js'
 import type { Target } from '../../hsm/target.js'
 import { LoginGate } from '../../rotation/login-gate.js'
 import { secretSource } from '../../secrets/secret-source.js'
-import type { SyncPorts } from '../../users/sync.js'
-import { refuseOpenRotation } from '../../users/sync.js'
+import { refuseOpenRotation, type SyncPorts } from '../../users/sync.js'
 import { formatCommand } from '../advice/command-line.js'
 import type { Output } from '../base-command.js'
 import { stopOnInterrupt } from '../graceful-stop.js'
@@ -16,6 +18,7 @@ import type { FlagValues } from '../options/flags.js'
 import { noticeOf } from '../progress/notices.js'
 import { renderSyncPlan } from '../views/users.js'
 import { readAdmins, resolveAdmins } from './admins.js'
+import { discoveryScope } from './discovery-scope.js'
 import { namedClusters } from './find-clusters.js'
 import { rotationState } from './locks.js'
 import { openStore } from './open-store.js'
@@ -23,6 +26,7 @@ import { readApprovals } from './signing.js'
 
 interface Scope {
   readonly client: HsmClient
+  readonly clusters: readonly Cluster[]
   /** The origins and destinations. */
   readonly targets: readonly Target[]
   /** Those whose secrets may have a pending record. */
@@ -32,7 +36,7 @@ interface Scope {
 /** Fetches the secrets of `users sync`, then listens for Ctrl-C. */
 export const openSyncPorts = async (
   flags: FlagValues<'users sync'>,
-  { client, targets, users }: Scope,
+  { client, clusters: listed, targets, users }: Scope,
   output: Output,
 ): Promise<SyncPorts> => {
   const { note, line } = output
@@ -72,10 +76,23 @@ export const openSyncPorts = async (
     refuseOpenRotation: (clusterIds) => refuseOpenRotation(clusterIds, { store, journals, users, warn: note }),
     async confirm(plan) {
       if (flags.yes) return true
-      note(renderSyncPlan(plan, output.verbose).join('\n'))
+      note(renderSyncPlan(plan, await findAccounts(flags, listed), output.verbose).join('\n'))
       return canAsk() ? confirm("You won't be able to roll back. Continue?") : null
     },
   }
+}
+
+/** The AWS accounts of these clusters, as the plan names them. */
+export const findAccounts = async (
+  flags: FlagValues<'AWS' | 'CLUSTERS'>,
+  clusters: readonly Cluster[],
+): Promise<string[]> => {
+  const aws = await openAws(await discoveryScope(flags), namedClusters(flags))
+  const known = await Promise.all(
+    clusters.map(async (cluster) => ({ ...cluster, account: await findAccount(aws, cluster) })),
+  )
+  const locations = await findLocations(aws, known, { secret: null, lock: null })
+  return [...new Set(locations.clusters.map(formatAccount))]
 }
 
 /** A family has no store file before its first rotation. */

@@ -1,7 +1,8 @@
+import stringWidth from 'fast-string-width'
 import { groupBy } from '../../common/group-by.js'
 import { adminType, type HsmUser, type HsmUserRef, userKey } from '../../common/hsm-user.js'
 import { counted, cutShort } from '../../common/text.js'
-import { columns, marks, paint } from '../../host/terminal/look.js'
+import { columns, marks, paint, widthOf } from '../../host/terminal/look.js'
 import { renderTable } from '../../host/terminal/table.js'
 import type { Target, TargetId } from '../../hsm/target.js'
 import type { TargetProblem } from '../../rotation/problem.js'
@@ -20,10 +21,7 @@ interface TargetLine {
 export const countHsms = (items: readonly { readonly target: Target }[]): number =>
   items.reduce((sum, { target }) => sum + target.hsms.length, 0)
 
-const formatHsmIds = (hsms: Target['hsms']): string => {
-  const ids = hsms.map(({ hsmId }) => hsmId)
-  return cutShort(ids, ', ', 1)
-}
+const formatIds = (ids: readonly string[]): string => cutShort(ids, ', ', 1)
 
 /** One line for each cluster. Its HSMs follow if they differ, or with `--verbose`. */
 const clusterRows = (lines: readonly TargetLine[], verbose: boolean) =>
@@ -35,7 +33,7 @@ const clusterRows = (lines: readonly TargetLine[], verbose: boolean) =>
     const isAlike = groups.length === 1
     const details = verbose
       ? hsms.map(({ hsmId, eniIp, text }) => [hsmId, eniIp, isAlike ? '' : text])
-      : groups.map(([text, alike]) => [formatHsmIds(alike), text])
+      : groups.map(([text, alike]) => [formatIds(alike.map(({ hsmId }) => hsmId)), text])
     return [isAlike ? [...head, cluster[0].text] : head, ...(isAlike && !verbose ? [] : columns(details))]
   })
 
@@ -66,20 +64,25 @@ const formatUnchecked = ({ hsms }: Target, problems: readonly TargetProblem[]): 
 export const formatUserCount = ({ users }: UserList): string =>
   counted(new Set(users.map(({ name }) => name)).size, 'user')
 
-/** A row for each user and a column for each cluster. A cell names the HSMs that differ from most of the others. */
-export const renderUsers = (lists: readonly UserList[], width?: number): string => {
+/** A row for each user and a column for each cluster, or one column for all if those don't fit. */
+export const renderUsers = (lists: readonly UserList[], width = widthOf(process.stdout)): string => {
   const clusters = [...groupBy(lists, ({ target }) => target.clusterId).values()]
   const regions = clusters.map(([{ target }]) => target.region)
   const titles = new Set(regions).size === regions.length ? regions : clusters.map(([{ target }]) => target.clusterId)
-  const formatCell = (cluster: readonly UserList[], user: HsmUser) => {
-    const groups = [...groupBy(cluster, ({ users }) => formatUser(findName(users, user.name), user))]
-    groups.sort(([, first], [, second]) => second.length - first.length)
-    const isUsual = (alike: readonly UserList[]) => alike.length > (groups[1]?.[1].length ?? 0)
-    const named = (alike: readonly UserList[]) => formatHsmIds(alike.flatMap(({ target }) => target.hsms))
-    return groups.map(([text, alike]) => (isUsual(alike) ? text : `${text} on ${named(alike)}`)).join('; ')
-  }
-  const rows = distinctUsers(lists).map((user) => [userKey(user), ...clusters.map((lists) => formatCell(lists, user))])
-  return renderTable(['USER', ...titles], rows, width)
+  const rowsOf = (groups: readonly (readonly UserList[])[]) =>
+    distinctUsers(lists).map((user) => [userKey(user), ...groups.map((group) => formatCell(group, user))])
+  const table = renderTable(['USER', ...titles], rowsOf(clusters), Number.POSITIVE_INFINITY)
+  const fits = table.split('\n').every((line) => stringWidth(line) <= width)
+  return fits ? table : renderTable(['USER', 'STATUS'], rowsOf([lists]), width)
+}
+
+/** What most targets list, followed by the exceptions with their IDs. */
+const formatCell = (lists: readonly UserList[], user: HsmUser): string => {
+  const groups = [...groupBy(lists, ({ users }) => formatUser(findName(users, user.name), user))]
+  groups.sort(([, first], [, second]) => second.length - first.length)
+  const isUsual = (alike: readonly UserList[]) => alike.length > (groups[1]?.[1].length ?? 0)
+  const idsOf = (alike: readonly UserList[]) => formatIds(alike.map(({ target }) => target.id))
+  return groups.map(([text, alike]) => (isUsual(alike) ? text : `${text} (${idsOf(alike)})`)).join('; ')
 }
 
 /** CloudHSM CLI merges a cluster's HSMs into one row, and doesn't show which of them differ. */
@@ -133,11 +136,12 @@ const syncLines = (plan: SyncPlan, formatTarget: (to: SyncPlan['to'][number]) =>
   return columns(clusterRows([{ target: plan.from, text: 'source' }, ...to], verbose))
 }
 
-export const renderSyncPlan = (plan: SyncPlan, verbose: boolean): readonly string[] => {
+export const renderSyncPlan = (plan: SyncPlan, accounts: readonly string[], verbose: boolean): readonly string[] => {
   const hsms = counted(countHsms(plan.to.filter(({ obstacle }) => obstacle === null)), 'HSM')
   return [
     `${userKey(plan.user)} will be replicated, with its password, to ${hsms}`,
     ...syncLines(plan, ({ exists }) => (exists ? paint('warning', 'will be overwritten') : 'will be created'), verbose),
+    `Account  ${accounts.join(', ')}`,
   ]
 }
 

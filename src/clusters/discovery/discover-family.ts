@@ -1,5 +1,4 @@
-import { accountOf } from '../../aws/access.js'
-import { type Aws, placesFor } from '../aws.js'
+import { type Aws, findAccount } from '../aws.js'
 import { type ChosenClusters, chooseClusters, isSkipped } from '../choose-clusters.js'
 import type { ClusterRef } from '../cluster.js'
 import type { KnownCluster } from '../inventory.js'
@@ -31,8 +30,7 @@ export const discoverFamily = async (
   const chosen = chooseClusters(discovery, named, skip)
   const withAccount = async (known: KnownCluster): Promise<KnownCluster> => {
     const listed = discovery.clusters.find(({ clusterId }) => clusterId === known.clusterId)
-    const place = listed && placesFor(aws.scope, known).find(({ roleArn }) => roleArn === listed.roleArn)
-    return { ...known, account: accountOf(place && (place.roleArn ?? (await aws.callerAt(place)))) }
+    return { ...known, account: listed === undefined ? null : await findAccount(aws, listed) }
   }
   return { ...chosen, clusters: await Promise.all(chosen.clusters.map(withAccount)), discovery }
 }

@@ -5,7 +5,7 @@ import { renderNext } from '../../cli/error-report.js'
 import { familyArg } from '../../cli/families/family-arg.js'
 import { exitCodes } from '../../cli/help/exit-codes.js'
 import { listedHsms } from '../../cli/inputs/listed-hsms.js'
-import { openSyncPorts } from '../../cli/inputs/sync-ports.js'
+import { findAccounts, openSyncPorts } from '../../cli/inputs/sync-ports.js'
 import { flagsOf } from '../../cli/options/flags.js'
 import { requireFlag } from '../../cli/options/required.js'
 import { renderSyncOutcome, renderSyncPlan } from '../../cli/views/users.js'
@@ -50,7 +50,7 @@ ${exitCodes({ 0: 'done', 3: 'nothing changed', 4: 'rotation open', 5: 'in use', 
       const next = renderNext(error === null ? [verify] : [])
       this.log([...renderSyncOutcome(outcome, error === null, this.output.verbose), ...next].join('\n'))
     } else if (hasWork) {
-      this.log(renderSyncPlan(plan, this.output.verbose).join('\n'))
+      this.log(renderSyncPlan(plan, await findAccounts(flags, listed.clusters), this.output.verbose).join('\n'))
       this.log(`Nothing changed. To replicate it:\n  ${formatCommand(this.line, 'users sync', { 'dry-run': false })}`)
     }
     if (error !== null && !this.jsonEnabled()) this.output.logError(error)
