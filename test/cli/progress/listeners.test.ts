@@ -38,7 +38,7 @@ test('a --notify command gets each message, although another one fails', async (
   const listeners = await openListeners({ flags, line, json: true, note: (text) => notes.push(text) })
   await listeners.end(documentOf(play(EVENTS, listeners.onEvent), line), 4)
   expect((await linesIn(path)).map(({ event }) => event)).toEqual(['started', 'paused'])
-  expect(notes.at(-1)).toContain('command:exit 1 didn't confirm these notifications: started, paused')
+  expect(notes.at(-1)).toContain("command:exit 1 didn't confirm these notifications: started, paused")
 })
 
 test('--events - and --json exclude each other', async () => {
