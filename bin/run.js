@@ -8,4 +8,6 @@ const run = async () => {
   await start(join(__dirname, '..'))
 }
 
-if (!require(built('cli/quick-answers.cjs')).answerQuickly(process.argv.slice(2))) run()
+const argv = process.argv.slice(2)
+const completion = argv[0] === '__complete' ? require(built('cli/completion/answer.cjs')).answerCompletion : undefined
+if (!require(built('cli/quick-answers.cjs')).answerQuickly(argv, completion)) run()

@@ -22,10 +22,12 @@ const COMMON = {
   logLevel: 'warning',
 }
 
+/** See unneeded.cjs. */
+const UNNEEDED = ['tinyglobby', 'typescript', 'wsl-utils', 'ejs', 'cli-spinners', 'semver', 'minimatch']
+
 /** Files that are loaded by name keep their path below dist/app. The code they share goes to dist/app/shared. */
 const bundlePrograms = async () => {
   const commands = readdirSync(join(root, 'src/commands'), { recursive: true }).filter((file) => file.endsWith('.ts'))
-  const unneeded = join(root, 'scripts/unneeded.cjs')
   const { metafile } = await build({
     ...COMMON,
     entryPoints: [
@@ -40,7 +42,7 @@ const bundlePrograms = async () => {
     format: 'esm',
     // With ES modules, unused parts of a package are dropped and lazy imports stay lazy.
     mainFields: ['module', 'main'],
-    alias: { tinyglobby: unneeded, typescript: unneeded, 'wsl-utils': unneeded },
+    alias: Object.fromEntries(UNNEEDED.map((name) => [name, join(root, 'scripts/unneeded.cjs')])),
     // Native code can't be bundled.
     external: ['@lydell/node-pty'],
     metafile: true,
@@ -53,7 +55,7 @@ const bundlePrograms = async () => {
   write('dist/bundled.json', JSON.stringify([...new Set(folders)].sort()))
 }
 
-/** `--help`, `--version` and completion are answered by one CommonJS file, without oclif. */
+/** `--help`, `--version` and completion are answered by CommonJS files, without oclif. */
 const bundleQuickAnswers = () =>
   build({
     ...COMMON,

@@ -1,7 +1,6 @@
-// Answers `--version`, `--help` and completion without oclif, which takes several times as long to load as Node does.
+// Answers `--version` and `--help` without oclif, which takes several times as long to load as Node does.
 import { fstatSync, readFileSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
-import { answerCompletion } from './completion/answer.js'
 
 /** Reads a file of the package. */
 export type ReadFile = (path: string) => string
@@ -52,13 +51,12 @@ const isNarrow = (): boolean => fstatSync(1).isCharacterDevice() && process.stdo
 
 /**
  * Prints a quick answer. It runs from `dist/app/cli`.
+ * @param completion answers instead, for the scripts in `completions/`
  * @returns false if the whole program has to answer, to wrap the text, or to report a failed write
  */
-export const answerQuickly = (argv: string[]): boolean => {
+export const answerQuickly = (argv: string[], completion?: (argv: string[], read: ReadFile) => string): boolean => {
   const read = (path: string) => readFileSync(join(__dirname, '../../..', path), 'utf8')
-  // The scripts in `completions/` call this.
-  const answer =
-    argv[0] === '__complete' ? answerCompletion(argv.slice(1), read) : quickAnswer(normalizeArgv(argv), read)
+  const answer = completion?.(argv.slice(1), read) ?? quickAnswer(normalizeArgv(argv), read)
   try {
     if (answer === null || (answer === OVERVIEW && isNarrow())) return false
     for (let rest = Buffer.from(`${answer}\n`); rest.length > 0; ) rest = rest.subarray(writeSync(1, rest))
