@@ -1,4 +1,5 @@
-import { usageError } from '../common/errors.js'
+import { type Advice, usageError } from '../common/errors.js'
+import { shellWord } from '../common/text.js'
 
 /** The identity that signs requests. */
 export interface Identity {
@@ -68,3 +69,15 @@ export const accessTo = async (resource: AwsResource): Promise<AwsAccess & { rea
   const identity = resource.profile === null ? await source.identity(resource) : { profile: resource.profile }
   return { ...identity, region, endpointUrl: source.endpointUrl }
 }
+
+/** Advice to run the AWS CLI in the same Region and account. It has no flag for a role, so the text names it. */
+export const awsCliAdvice = (text: string, command: string, { region, profile, roleArn }: AwsAccess): Advice => ({
+  text: roleArn === undefined ? text : `${text}, with credentials for account ${accountOf(roleArn)}`,
+  command: `aws ${command} ${formatFlags({ region, profile: roleArn === undefined ? profile : null })}`,
+})
+
+/** Omits flags without a value. */
+export const formatFlags = (flags: Record<string, string | null | undefined>): string =>
+  Object.entries(flags)
+    .flatMap(([name, value]) => (value ? `--${name} ${shellWord(value)}` : []))
+    .join(' ')

@@ -31,7 +31,9 @@ export const parseLockForm = (value: string, flag = '--lock', sourceRegion?: str
   }
   const guess = sourceRegion || process.env['AWS_REGION'] || process.env['AWS_DEFAULT_REGION'] || 'us-east-1'
   throw usageError('LOCK_MALFORMED', `${flag} ${value} has no Region`, [
-    'Use dynamodb:REGION/TABLE, with the same Region on every host.',
-    { text: `If the table is in ${guess}`, flags: { lock: `dynamodb:${guess}/${text}` } },
+    {
+      text: "Name the table's Region, the same on every host, for example",
+      flags: { lock: `dynamodb:${guess}/${text}` },
+    },
   ])
 }

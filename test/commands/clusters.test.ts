@@ -110,9 +110,9 @@ test.each([
   expect(stderr).toMatch(new RegExp(`made to fail: ${kind}.*Code: ${code}`, 's'))
 })
 
-test('clusters list refuses a misspelled Region without asking AWS', async () => {
+test('clusters list refuses a malformed Region without asking AWS', async () => {
   const source = new MemoryClusterSource([a])
-  const { stderr, exitCode } = await list(source, '--region', 'us-esat-1')
+  const { stderr, exitCode } = await list(source, '--region', 'us-east1')
   expect([exitCode, stderr, source.scopes]).toEqual([2, expect.stringContaining('us-east-1'), []])
 })
 

@@ -203,7 +203,9 @@ describe('a lock in a DynamoDB table', () => {
       const error = await operatorErrorOf(() => locksOf(table, 'alpha').acquire([one], ROTATION))
       expect([error.code, error.exitCode]).toEqual(['LOCK_TABLE', 3])
       expect(error.next.at(-1)).toMatchObject({
-        command: expect.stringMatching(/^aws dynamodb create-table --table-name \S+ --region eu-west-1 .*=clusterId/),
+        command: expect.stringMatching(
+          /^aws dynamodb create-table --table-name \S+ .*=clusterId.* --region eu-west-1$/,
+        ),
       })
     }
   })

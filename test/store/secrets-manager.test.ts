@@ -74,7 +74,10 @@ test('after a rotation, applications and secretsmanager:ID#password read the new
     lockstep: expect.not.stringContaining('TEST-SECRET'),
   })
   expect(await stages()).toEqual(['AWSCURRENT', 'AWSPREVIOUS'])
-  const form = parseSecretForm(`secretsmanager:${SecretId}#password`, '--password')
+  const form = parseSecretForm(
+    `secretsmanager:${(await aws.send(new GetSecretValueCommand({ SecretId }))).ARN}#password`,
+    '--password',
+  )
   expect((await secretSource().resolve(form, { flag: '--password', what: '' })).reveal()).toBe('TEST-SECRET-new')
 })
 

@@ -1,7 +1,9 @@
 import pLimit from 'p-limit'
 import { ApiFailure } from '../../aws/failure.js'
+import { REGIONS } from '../../aws/regions.js'
 import { type OperatorError, refusal } from '../../common/errors.js'
 import { groupBy } from '../../common/group-by.js'
+import { isRegionName } from '../../common/ids.js'
 import { type Cluster, showCluster } from '../cluster.js'
 import { type BackupRecord, backupKey, backupLookup, type ClusterBackup } from '../lineage/backup.js'
 import { type Discovery, groupDiscovery } from './discovery.js'
@@ -40,6 +42,7 @@ export const discoverClusters = async ({ api, cache }: DiscoveryPorts, scope: Di
   const places = placesOf(scope, api.regions).filter(({ region }) => !scope.without?.includes(region))
   const open: Open = (place) => api.open(place, scope.endpointUrl)
   const answers = await askAll(places, open, scope)
+  answers.push(...(await askAll(newPlacesIn(answers, scope), open, scope)))
   const problems = problemsOf(answers)
   if (answers.every(({ clusters }) => clusters === null)) throw noRegionAnswered(problems)
 
@@ -47,11 +50,19 @@ export const discoverClusters = async ({ api, cache }: DiscoveryPorts, scope: Di
   const live = await followCopies(answers, clusters, open)
   const hasRestored = clusters.some(({ sourceBackupId }) => sourceBackupId !== null)
   const backups = hasRestored ? await withCached(cache, live) : live
-  const asked = places.map(({ region, profile }) => ({ region, profile }))
+  const asked = answers.map(({ place: { region, profile } }) => ({ region, profile }))
   const discovery = groupDiscovery({ clusters, backups, asked, problems })
   if (!scope.withEveryBackup) return discovery
   const listed = answers.flatMap(({ everyBackup }) => everyBackup)
   return { ...discovery, everyBackup: [...groupBy(listed, backupKey).values()].map(([first]) => first) }
+}
+
+/** A backup that was copied from a Region that is newer than lockstep reveals that Region. */
+const newPlacesIn = (answers: readonly Answer[], scope: DiscoveryScope): Place[] => {
+  const known = [...REGIONS, ...(scope.without ?? []), ...answers.map(({ place }) => place.region)]
+  const origins = answers.flatMap(({ backups }) => backups.flatMap(({ sourceRegion }) => sourceRegion ?? []))
+  const newer = origins.filter(isRegionName).filter((region) => !known.includes(region))
+  return placesOf(scope, newer).filter(({ region }) => newer.includes(region))
 }
 
 const askAll = (places: readonly Place[], open: Open, scope: DiscoveryScope): Promise<Answer[]> => {

@@ -5,12 +5,11 @@ import {
   paginateScan,
   UpdateItemCommand,
 } from '@aws-sdk/client-dynamodb'
-import { type AwsAccess, accessTo } from '../../aws/access.js'
+import { type AwsAccess, accessTo, awsCliAdvice, formatFlags } from '../../aws/access.js'
 import { clientOptions } from '../../aws/client-options.js'
 import { toFailure } from '../../aws/failure.js'
 import { type Advice, OperatorError, refusal } from '../../common/errors.js'
 import type { ClusterId } from '../../common/ids.js'
-import { shellWord } from '../../common/text.js'
 import type { ProcessIdentity } from '../../host/process-identity.js'
 import type { LockHolder } from '../cluster-lock.js'
 import type { LockForm } from '../lock-form.js'
@@ -196,22 +195,14 @@ const tableError = (error: Error, table: string, access: AwsAccess): OperatorErr
   ])
 }
 
-const createTable = (text: string, name: string, { region, profile }: AwsAccess): Advice => {
-  const flags = formatFlags({
-    'table-name': name,
-    region,
-    profile,
-    'billing-mode': 'PAY_PER_REQUEST',
-    'attribute-definitions': 'AttributeName=clusterId,AttributeType=S',
-    'key-schema': 'AttributeName=clusterId,KeyType=HASH',
-  })
-  return { text, command: `aws dynamodb create-table ${flags}` }
-}
+const SCHEMA = [
+  '--attribute-definitions AttributeName=clusterId,AttributeType=S',
+  '--key-schema AttributeName=clusterId,KeyType=HASH',
+  '--billing-mode PAY_PER_REQUEST',
+].join(' ')
 
-const formatFlags = (flags: Record<string, string | null | undefined>): string =>
-  Object.entries(flags)
-    .flatMap(([name, value]) => (value ? `--${name} ${shellWord(value)}` : []))
-    .join(' ')
+const createTable = (text: string, name: string, access: AwsAccess): Advice =>
+  awsCliAdvice(text, `dynamodb create-table --table-name ${name} ${SCHEMA}`, access)
 
 const keyOf = (clusterId: ClusterId): Item => ({ clusterId: { S: clusterId } })
 

@@ -6,9 +6,9 @@ import {
   type SecretsManagerClient,
   UpdateSecretVersionStageCommand,
 } from '@aws-sdk/client-secrets-manager'
+import { type AwsAccess, awsCliAdvice } from '../../aws/access.js'
 import { NoAccess } from '../../aws/failure.js'
 import { type Advice, type OperatorError, refusal } from '../../common/errors.js'
-import { shellWord } from '../../common/text.js'
 import type { Label } from '../store.js'
 import type { StoredValue } from './secret-value.js'
 
@@ -23,10 +23,9 @@ const TEMPORARY_LABEL = 'LOCKSTEP_NEW'
 /** The pauses before further attempts if AWS throttles, or doesn't show a write yet. */
 const RETRY_MS = [50, 200, 800, 2000]
 
-export interface Connection {
+export interface Connection extends AwsAccess {
   readonly client: SecretsManagerClient
   readonly region: string
-  readonly profile: string | null
   readonly wait: (ms: number) => Promise<unknown>
 }
 
@@ -49,8 +48,7 @@ export class AwsSecret {
 
   /** Advice to run a command of the AWS CLI on this secret. */
   advice(text: string, action: string, flag = '--secret-id'): Advice {
-    const profile = this.aws.profile === null ? '' : ` --profile ${shellWord(this.aws.profile)}`
-    return { text, command: `aws secretsmanager ${action} ${flag} ${this.id} --region ${this.aws.region}${profile}` }
+    return awsCliAdvice(text, `secretsmanager ${action} ${flag} ${this.id}`, this.aws)
   }
 
   async holders(): Promise<Holders> {

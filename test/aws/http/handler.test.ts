@@ -2,7 +2,6 @@ import { execFile } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from '@jest/globals'
 import { ApiFailure } from '../../../src/aws/failure.js'
@@ -12,9 +11,10 @@ import { secretSource } from '../../../src/secrets/secret-source.js'
 import { type AwsBehindProxy, startAwsBehindProxy } from '../../helpers/aws-behind-proxy.js'
 import { startAwsServer } from '../../helpers/aws-fixtures.js'
 import { openTable } from '../../helpers/lock-tables.js'
+import { projectPath } from '../../helpers/lockstep.js'
 import { tempFolders } from '../../helpers/temp-folder.js'
 
-const PROGRAM = fileURLToPath(new URL('../../../bin/run.js', import.meta.url))
+const PROGRAM = projectPath('bin/run.js')
 const EU = 'eu-west-1' as RegionName
 const LOGIN = 'operator:TEST-SECRET-p@ss'
 const makeFolder = tempFolders()
