@@ -31,6 +31,13 @@ test('an entry of --accounts is searched in its own Regions with its own role', 
   expect(api.opened).toEqual([{ region: 'eu-west-1', profile: 'prod', roleArn, externalId: 'x1', named: true }])
 })
 
+test('a Region that is newer than lockstep is searched if a backup was copied from it', async () => {
+  const answers = JSON.parse(JSON.stringify(fixture('two-regions-one-family')).replaceAll('us-east-1', 'us-north-9'))
+  const api = Object.assign(new FixtureApi(answers), { regions: ['eu-west-1' as RegionName] })
+  const { clusters } = await discoverClusters({ api, cache: new MemoryCache() }, everywhere)
+  expect(clusters.map(({ region }) => region)).toEqual(['eu-west-1', 'us-north-9'])
+})
+
 const find = (failures: ConstructorParameters<typeof FixtureApi>[1], scope = everywhere) =>
   discoverClusters(
     { api: new FixtureApi(fixture('two-regions-one-family'), failures), cache: new MemoryCache() },
