@@ -24,6 +24,11 @@ export const endpointOf = async (service: Service, access: AwsAccess, env = proc
   return checkEndpoint(own || endpointUrl || general || settings['endpoint_url'])
 }
 
+/** Such a variable overrides a family's `endpoint-url`, so that a rehearsal with the simulator can't reach AWS. */
+export const hasEndpointVariable = (env = process.env): boolean =>
+  Boolean(env['AWS_ENDPOINT_URL_CLOUDHSM_V2'] || env['AWS_ENDPOINT_URL']) &&
+  env['AWS_IGNORE_CONFIGURED_ENDPOINT_URLS']?.toLowerCase() !== 'true'
+
 /** The options of an SDK client that decide its endpoint. Without a custom one, the SDK applies FIPS and dual-stack. */
 export const endpointOptions = async (service: Service, access: AwsAccess, env = process.env) => {
   const endpoint = await endpointOf(service, access, env)

@@ -1,4 +1,5 @@
 import type { Interfaces } from '@oclif/core'
+import { hasEndpointVariable } from '../../aws/endpoint.js'
 import { readClusterRef } from '../../clusters/cluster.js'
 import { isUserText, parseUserRef, userKey } from '../../common/hsm-user.js'
 import { secretVariable } from '../../host/shell/secret-variables.js'
@@ -44,6 +45,7 @@ const applies = (name: string, value: string, typed: Values, family: Settings): 
   }
   // This variable contains the passphrase itself, so it isn't the flag's `env`, but it has the same precedence.
   if (name === 'store-passphrase') return !secretVariable('LOCKSTEP_STORE_PASSPHRASE')
+  if (name === 'endpoint-url') return !hasEndpointVariable()
   if (name === 'admin-password' || name === 'admin-mfa') return !namesOthers('admin')
   if (optionNamed(name)?.per !== 'USER' || typed['user'] === undefined) return true
   const user = scopeOf(value)

@@ -38,6 +38,9 @@ export abstract class ExistingRotationCommand extends BaseCommand {
     this.#journalErrors = errors
     if (state === null) return named
     takeMoreSecretVariables(state.runs.flatMap(({ invocation }) => invocation.flags))
+    // The rotation's profile stays in use, so the commands that this one prints need it too.
+    const profiles = 'profile' in given.flags ? [] : typedValues(this.earlierLine(), 'profile')
+    this.line = { ...this.line, flags: [...this.line.flags, ...profiles.flatMap((profile) => ['--profile', profile])] }
     const name = state.record.family
     // With a typed store, the command may be meant for a newer rotation that began on another host.
     const mayMeanAnother = 'store' in given.flags && sought.rotationId === null && !isOpen(state)

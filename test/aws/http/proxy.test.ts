@@ -18,7 +18,7 @@ describe('the proxy of a request', () => {
     ['in lower case before upper case', { HTTPS_PROXY: 'http://a:1', https_proxy: 'b:2' }, 'http://b:2 (https_proxy)'],
     ['none where the one in lower case is empty', { HTTPS_PROXY: 'http://a:1', https_proxy: '' }, null],
     ['not that of the other scheme, nor of all', { HTTP_PROXY: 'http://p:1', ALL_PROXY: 'http://p:1' }, null],
-  ])('is %s', (_, env, proxy) => {
+  ])('the proxy of a request is %s', (_, env, proxy) => {
     expect(chosen(`https://${HOST}`, env)).toBe(proxy)
   })
 
@@ -37,8 +37,8 @@ describe('the proxy of a request', () => {
     ['::1', 'https://[::1]:4566', true],
     ['10.0.0.0/nonsense', 'https://10.1.2.3', false],
     ['', `https://${HOST}`, false],
-  ])('NO_PROXY=%s and %s: straight %s', (noProxy, url, straight) => {
-    expect(chosen(url, { https_proxy: 'p:1', NO_PROXY: noProxy }) === null).toBe(straight)
+  ])('with NO_PROXY=%s, %s bypasses the proxy: %s', (noProxy, url, bypasses) => {
+    expect(chosen(url, { https_proxy: 'p:1', NO_PROXY: noProxy }) === null).toBe(bypasses)
   })
 
   test("a proxy URL loses its password, and an invalid one isn't repeated", () => {

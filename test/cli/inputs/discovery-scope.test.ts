@@ -96,7 +96,7 @@ describe('a cluster reference', () => {
       'my prod:eu-west-1/cluster-aaaaaaaaaaa',
       { clusterId: 'cluster-aaaaaaaaaaa', region: 'eu-west-1', profile: 'my prod' },
     ],
-  ])('%s is read', (text, expected) => {
+  ])('the cluster reference %s is read', (text, expected) => {
     expect(parseClusterRef(text)).toEqual(expected)
   })
 
@@ -107,7 +107,7 @@ describe('a cluster reference', () => {
     'prod:cluster-aaaaaaaaaaa',
     'Ireland/cluster-aaaaaaaaaaa',
     'a/b/cluster-aaaaaaaaaaa',
-  ])('%j is refused', async (text) => {
+  ])('the cluster reference %j is refused', async (text) => {
     expect(await refusalOf(() => parseClusterRef(text))).toMatchObject({
       code: 'BAD_CLUSTER_REFERENCE',
       message: `"${text}" does not name a cluster`,
