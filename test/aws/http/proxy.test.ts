@@ -14,10 +14,14 @@ const chosen = (url: string, env: NodeJS.ProcessEnv): string | null => {
 
 describe('the proxy of a request', () => {
   test.each([
-    ['by the scheme', { HTTPS_PROXY: 'http://s:1', HTTP_PROXY: 'http://p:1' }, 'http://s:1 (HTTPS_PROXY)'],
-    ['in lower case before upper case', { HTTPS_PROXY: 'http://a:1', https_proxy: 'b:2' }, 'http://b:2 (https_proxy)'],
-    ['none where the one in lower case is empty', { HTTPS_PROXY: 'http://a:1', https_proxy: '' }, null],
-    ['not that of the other scheme, nor of all', { HTTP_PROXY: 'http://p:1', ALL_PROXY: 'http://p:1' }, null],
+    ['chosen by its scheme', { HTTPS_PROXY: 'http://s:1', HTTP_PROXY: 'http://p:1' }, 'http://s:1 (HTTPS_PROXY)'],
+    [
+      'taken from the lowercase variable first',
+      { HTTPS_PROXY: 'http://a:1', https_proxy: 'b:2' },
+      'http://b:2 (https_proxy)',
+    ],
+    ['none if the lowercase variable is empty', { HTTPS_PROXY: 'http://a:1', https_proxy: '' }, null],
+    ['not taken from HTTP_PROXY or ALL_PROXY for HTTPS', { HTTP_PROXY: 'http://p:1', ALL_PROXY: 'http://p:1' }, null],
   ])('the proxy of a request is %s', (_, env, proxy) => {
     expect(chosen(`https://${HOST}`, env)).toBe(proxy)
   })

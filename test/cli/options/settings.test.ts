@@ -1,4 +1,4 @@
-import { expect, test } from '@jest/globals'
+import { expect, jest, test } from '@jest/globals'
 import { flagsOf } from '../../../src/cli/options/flags.js'
 import { withDefaults } from '../../../src/cli/options/settings.js'
 
@@ -28,4 +28,13 @@ test.each<[string, Record<string, string[]>, string, string[] | undefined]>([
   ['another user still gets a generated one', { user: ['CU:other'] }, 'new-password', ['generate']],
 ])('with a family, %s', (_, typed, flag, values) => {
   expect(withDefaults(FLAGS, typed, FAMILY)[flag]).toEqual(values)
+})
+
+test("AWS_ENDPOINT_URL overrides the family's endpoint-url", () => {
+  const family = { 'endpoint-url': 'https://vpce.example.com' }
+  const env = jest.replaceProperty(process, 'env', {})
+  expect(withDefaults(FLAGS, {}, family)).toEqual(family)
+  env.replaceValue({ AWS_ENDPOINT_URL: 'http://127.0.0.1:4566' })
+  expect(withDefaults(FLAGS, {}, family)).toEqual({})
+  env.restore()
 })
