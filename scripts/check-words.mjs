@@ -2,13 +2,13 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-/** What to write instead, and the words that it replaces. */
+/** What to write instead, and the words that it replaces. Lookbehinds exempt AWS's texts and the fleet file's names. */
 const WORDS = {
   'who does it: you, AWS, lockstep, an HSM': /\b(nobody|somebody|whoever|anybody)\b/i,
   'the standard verb': /\b(anew|stands|(go|goes|gone) on|(take|taken) along|stays? behind|all the same)\b/i,
   'the whole command': /\bthe same command again\b/i,
-  admin: /(?<!crypto |TEST-|syncUser)officer/i,
-  MFA: /second.?factor/i,
+  admin: /(?<!crypto |TEST-|syncUser|second_|extracted by another )officer/i,
+  MFA: /(?<!loginWithout|key, which is the )second.?factor/i,
   rollback: /\bway back\b/i,
   skipped: /\b(debts?|owe[ds])\b/i,
   unchanged: /\buntouched\b/i,

@@ -85,7 +85,7 @@ export class Stage {
     const { folder, fleet } = this.site
     const copy = join(fleet.dir, `moment-${this.#moments++}`)
     await cp(folder, copy, { recursive: true })
-    const restoreFleet = fleet.remember()
+    const restoreFleet = fleet.snapshot()
     return async () => {
       restoreFleet()
       for (const name of await readdir(folder)) await rm(join(folder, name), { recursive: true })

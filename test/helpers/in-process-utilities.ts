@@ -6,7 +6,7 @@ import type { ReadStream } from 'node:tty'
 import type { IPty } from '@lydell/node-pty'
 import { run as cloudhsmCli } from '../../src/simulator/cloudhsm-cli/run.js'
 import { run as managementUtility } from '../../src/simulator/cmu/run.js'
-import type { Host } from '../../src/simulator/host.js'
+import type { Host } from '../../src/simulator/utility/host.js'
 
 // An import would freeze the exports before they are replaced.
 const require = createRequire(import.meta.url)

@@ -2,9 +2,10 @@ import { createServer, type IncomingMessage } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { json } from 'node:stream/consumers'
 import { SecretsManagerClient } from '@aws-sdk/client-secrets-manager'
-import { AwsFaults } from '../../src/simulator/aws/aws-faults.js'
-import { awsEndpoint } from '../../src/simulator/aws/endpoint.js'
-import { Secrets } from '../../src/simulator/aws/secrets-manager/secrets.js'
+import { createAwsEndpoint } from '../../src/simulator/aws/endpoint.js'
+import { AwsFaults } from '../../src/simulator/aws/faults.js'
+import { Secrets } from '../../src/simulator/aws/secrets.js'
+import { Accounts } from '../../src/simulator/aws/sts-and-sns.js'
 
 /** The body of an answer. With `__type` it's an error. */
 export type Answer = Record<string, unknown>
@@ -25,12 +26,11 @@ export const REGION = 'eu-west-1'
 const KEY = 'AKIATESTTESTTESTTEST'
 
 export const startSecretsServer = async (): Promise<SecretsServer> => {
-  const simulator = awsEndpoint({
+  const simulator = createAwsEndpoint({
     clusters: () => [],
     backups: () => [],
-    accountOf: (key) => (key === KEY ? '111122223333' : null),
-    sessionKeyFor: () => null,
-    faults: new AwsFaults(),
+    accounts: new Accounts([{ account: '111122223333', accessKeyId: KEY }]),
+    awsFaults: new AwsFaults(),
     secrets: new Secrets(),
     messages: [],
   })

@@ -3,13 +3,13 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { readFault } from '../../src/simulator/cli/fault.js'
-import { askCheck, askFault, askState } from '../../src/simulator/control-client.js'
-import type { FaultReport } from '../../src/simulator/faults/catalogue.js'
-import { typedUser } from '../../src/simulator/faults/options.js'
+import { parseFault } from '../../src/simulator/cli/fault.js'
+import { requestCheck, requestFault, requestState } from '../../src/simulator/control-client.js'
+import type { FaultReport } from '../../src/simulator/faults/catalog.js'
+import { parseUser } from '../../src/simulator/faults/options.js'
 import { parseFleet, readFleet } from '../../src/simulator/fleet/read-fleet.js'
-import { type Ready, type RunningSimulator, runSimulator } from '../../src/simulator/server/run-simulator.js'
-import type { PasswordCheck, Truth } from '../../src/simulator/server/truth.js'
+import type { FleetState, PasswordCheck } from '../../src/simulator/server/control-server.js'
+import { type Ready, runSimulator } from '../../src/simulator/server/run-simulator.js'
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
 const PROGRAM = join(ROOT, 'bin/lockstep-sim.js')
@@ -22,7 +22,7 @@ export interface RunningFleet {
   /** For the product and for AWS's clients; to be merged over whatever else they need. */
   readonly env: Readonly<Record<string, string>>
   /** The truth. With `counters` also how often users logged in, and what HSMs were asked for. */
-  state(options?: { readonly counters?: boolean }): Promise<Truth>
+  state(options?: { readonly counters?: boolean }): Promise<FleetState>
   /** Which HSMs hold the password, without a login. @param user `CU:name` */
   check(user: string, password: string): Promise<PasswordCheck>
   /** As on the command line: `fault('unreachable', '--hsm', id)`. Resolves once in force. */
@@ -31,7 +31,10 @@ export interface RunningFleet {
   stop(): Promise<void>
 }
 
-export type RestorableFleet = RunningFleet & Pick<RunningSimulator, 'remember'>
+export interface RestorableFleet extends RunningFleet {
+  /** @returns a function that restores all users and secrets to their current state */
+  snapshot(): () => void
+}
 
 /** Path of a fleet in `fixtures/fleets/`. */
 export const fleetFixture = (name: string): string => join(ROOT, 'fixtures/fleets', name)
@@ -50,7 +53,7 @@ export const simulate = async (fleet: object | string): Promise<RestorableFleet>
       await running.stop()
       await rm(home, { recursive: true, force: true })
     }
-    return { ...fleetAt(dir, running.ready, stop), remember: running.remember }
+    return { ...fleetAt(dir, running.ready, stop), snapshot: () => running.simulator.snapshot() }
   } catch (error) {
     await rm(home, { recursive: true, force: true })
     throw error
@@ -91,9 +94,9 @@ const fleetAt = (dir: string, ready: Ready, stop: () => Promise<void>): RunningF
   dir,
   ready,
   env: ready.env,
-  state: ({ counters = false } = {}) => askState(dir, counters),
-  check: (user, password) => askCheck(dir, typedUser(user), password),
-  fault: async (...words) => askFault(dir, readFault(words).request),
+  state: ({ counters = false } = {}) => requestState(dir, counters),
+  check: (user, password) => requestCheck(dir, parseUser(user), password),
+  fault: async (...words) => requestFault(dir, parseFault(words).request),
   stop,
 })
 

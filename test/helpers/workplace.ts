@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { UserKey } from '../../src/common/hsm-user.js'
 import { Secret } from '../../src/common/secret.js'
-import type { Truth } from '../../src/simulator/server/truth.js'
+import type { FleetState } from '../../src/simulator/server/control-server.js'
 import { ageCipher } from '../../src/store/age.js'
 import { fileStore } from '../../src/store/file-store.js'
 import type { Label, Store, Version } from '../../src/store/store.js'
@@ -44,7 +44,7 @@ export interface Workplace {
   /** `rotate status --json`. */
   status(args?: readonly string[]): Promise<Ended>
   /** What the HSMs of this family really hold, source first. */
-  truth(options?: { readonly counters?: boolean }): Promise<Truth['hsms']>
+  truth(options?: { readonly counters?: boolean }): Promise<FleetState['hsms']>
   /** IDs of the source's HSMs and of the destination's, source first. */
   hsmIds(): Promise<{ readonly source: readonly string[]; readonly destination: readonly string[] }>
   /** Per HSM of this family, source first, whether it holds the password. */

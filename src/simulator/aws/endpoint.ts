@@ -1,110 +1,128 @@
 import { randomUUID } from 'node:crypto'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
-import { delay } from '../server/delay.js'
-import { AwsError } from './aws-error.js'
-import type { AwsFault } from './aws-faults.js'
-import { describeBackups } from './describe-backups.js'
-import { type AwsCall, describeClusters } from './describe-clusters.js'
-import { listTags } from './list-tags.js'
-import { answerSns } from './messages.js'
-import { queryError } from './query-answer.js'
-import { SECRETS_MANAGER } from './secrets-manager/operations.js'
-import { type Signer, signerOf } from './signature.js'
-import { answerSts } from './sts.js'
-import type { AwsWorld } from './world.js'
+import { delay } from '../network.js'
+import { type AwsCall, AwsError } from './call.js'
+import { CLOUDHSM, type CloudHsmState } from './cloudhsm.js'
+import type { AwsFault, AwsFaults } from './faults.js'
+import type { Secrets } from './secrets.js'
+import { SECRETS_MANAGER } from './secrets-manager.js'
+import { type Accounts, callSns, callSts, formatQueryError, type SnsMessage } from './sts-and-sns.js'
 
 const JSON_TYPE = 'application/x-amz-json-1.1'
 const XML_TYPE = 'text/xml'
-const TARGET = /^(\w+)\.(\w+)$/
-const MOST_BYTES = 1024 * 1024
+const MAX_BODY_BYTES = 1024 * 1024
+/** Source: AWS Identity and Access Management User Guide, Signature Version 4. */
+const MAX_CLOCK_SKEW_MS = 5 * 60_000
+const CREDENTIAL = /^AWS4-HMAC-SHA256 .*Credential=([^/,\s]+)\/\d{8}\/([a-z0-9-]+)\/([a-z0-9-]+)\/aws4_request/
 
-type Operations = Readonly<Record<string, (world: AwsWorld, call: AwsCall) => object>>
-
-const CLOUDHSM: Operations = {
-  DescribeClusters: describeClusters,
-  DescribeBackups: describeBackups,
-  ListTags: listTags,
+export interface AwsState extends CloudHsmState {
+  readonly accounts: Accounts
+  readonly awsFaults: AwsFaults
+  readonly secrets: Secrets
+  readonly messages: SnsMessage[]
 }
 
-/** Services that speak AWS JSON, by the first word of their targets; `signedFor`: as signatures name them. */
-const SERVICES: Readonly<Record<string, { readonly signedFor: string; readonly operations: Operations }>> = {
-  BaldrApiService: { signedFor: 'cloudhsm', operations: CLOUDHSM },
-  secretsmanager: { signedFor: 'secretsmanager', operations: SECRETS_MANAGER },
+interface CredentialScope {
+  readonly accessKeyId: string
+  readonly region: string
+  readonly service: string
 }
 
-/** One HTTP endpoint for all Regions: CloudHSM v2 and Secrets Manager in AWS JSON 1.1, STS
- * and SNS in the Query protocol. Not listening yet. */
-export const awsEndpoint = (world: AwsWorld): Server =>
-  createServer((request, response) => {
-    void answer(world, request, response)
-  })
+/** One endpoint for all Regions. CloudHSM v2 and Secrets Manager use AWS JSON 1.1; STS and SNS, the Query protocol. */
+export const createAwsEndpoint = (state: AwsState): Server =>
+  createServer((request, response) => void respond(state, request, response))
 
-const answer = async (world: AwsWorld, request: IncomingMessage, response: ServerResponse): Promise<void> => {
+const respond = async (state: AwsState, request: IncomingMessage, response: ServerResponse): Promise<void> => {
+  const { awsFaults } = state
   const requestId = randomUUID()
-  const isForm = (request.headers['content-type'] ?? '').startsWith('application/x-www-form-urlencoded')
+  const isQuery = request.headers['content-type']?.startsWith('application/x-www-form-urlencoded')
   const send = (status: number, type: string, text: string): void => {
     response.writeHead(status, {
       'content-type': type,
       'content-length': Buffer.byteLength(text),
       'x-amzn-requestid': requestId,
-      date: new Date(Date.now() + world.faults.aheadMs()).toUTCString(),
+      date: new Date(awsFaults.now()).toUTCString(),
     })
     response.end(text)
   }
   try {
-    const body = await bodyOf(request)
-    const signer = signerOf(request.headers, Date.now() + world.faults.aheadMs())
-    const delayMs = world.faults.delayMs(signer.region)
+    const body = await readBody(request)
+    const scope = readSignature(request, awsFaults.now())
+    const delayMs = awsFaults.delayMs(scope.region)
     if (delayMs > 0) await delay(delayMs)
-    const fault = isForm ? null : world.faults.strike(signer.region, actionOf(request))
+    if (isQuery) return send(200, XML_TYPE, callQueryService(state, scope, body, requestId))
+    const [, target = '', action = ''] = /^(\w+)\.(\w+)$/.exec(String(request.headers['x-amz-target'])) ?? []
+    const fault = awsFaults.trigger(scope.region, action)
     if (fault?.kind === 'aws-reset') return void request.socket.destroy()
     if (fault?.kind === 'aws-html') return send(500, 'text/html', '<html><body>Internal Server Error</body></html>')
-    if (fault) refuse(fault, signer)
-    if (isForm) {
-      const isSns = signer.service === 'sns'
-      const caller = { ...signer, account: accountFor(world, signer, isSns ? 'sns' : 'sts') }
-      const form = new URLSearchParams(body)
-      return send(200, XML_TYPE, (isSns ? answerSns : answerSts)(world, caller, form, requestId))
+    if (fault) throwFault(fault, scope.region)
+    const service = SERVICES[target]
+    const operation = service?.operations[action]
+    if (request.method !== 'POST' || !service || !operation) {
+      throw new AwsError('UnknownOperationException', `Operation ${action || '(none)'} is unknown to this simulator`)
     }
-    const text = JSON.stringify(answerJson(world, request, signer, body))
+    const caller = authenticate(state, scope, service.signingName)
+    const text = JSON.stringify(operation(state, { ...caller, input: parseInput(body) }))
     send(200, JSON_TYPE, fault?.kind === 'aws-truncated' ? text.slice(0, text.length / 2) : text)
   } catch (error) {
-    if (!(error instanceof AwsError)) return void request.socket.destroy()
-    if (isForm) send(error.status, XML_TYPE, queryError(error, requestId))
-    else send(error.status, JSON_TYPE, JSON.stringify({ __type: error.code, message: error.message }))
+    if (!(error instanceof AwsError)) request.socket.destroy()
+    else if (isQuery) send(error.httpStatus, XML_TYPE, formatQueryError(error, requestId))
+    else send(error.httpStatus, JSON_TYPE, JSON.stringify({ __type: error.code, message: error.message }))
   }
 }
 
-const actionOf = ({ headers }: IncomingMessage): string => String(headers['x-amz-target'] ?? '').split('.')[1] ?? ''
-
-const answerJson = (world: AwsWorld, request: IncomingMessage, signer: Signer, body: string): object => {
-  const [, target = '', name = ''] = TARGET.exec(String(request.headers['x-amz-target'] ?? '')) ?? []
-  const service = SERVICES[target]
-  const operation = service?.operations[name]
-  if (request.method !== 'POST' || !service || !operation) {
-    throw new AwsError('UnknownOperationException', `Operation ${name || '(none)'} is unknown to this simulator`)
-  }
-  const account = accountFor(world, signer, service.signedFor)
-  return operation(world, { account, region: signer.region, input: inputOf(body) })
+interface JsonService {
+  readonly signingName: string
+  readonly operations: Readonly<Record<string, (state: AwsState, call: AwsCall) => object>>
 }
 
-const accountFor = (world: AwsWorld, signer: Signer, service: string): string => {
-  if (signer.service !== service) {
-    throw new AwsError(
-      'InvalidSignatureException',
-      `Credential should be scoped to correct service: '${service}', not '${signer.service}'`,
-    )
-  }
-  const account = world.accountOf(signer.accessKeyId)
-  if (account === null) throw unrecognized()
-  return account
+/** By the prefix of `X-Amz-Target`. */
+const SERVICES: Readonly<Record<string, JsonService>> = {
+  BaldrApiService: { signingName: 'cloudhsm', operations: CLOUDHSM },
+  secretsmanager: { signingName: 'secretsmanager', operations: SECRETS_MANAGER },
 }
 
-const unrecognized = (): AwsError =>
+const callQueryService = (state: AwsState, scope: CredentialScope, body: string, requestId: string): string => {
+  const isSns = scope.service === 'sns'
+  const input = Object.fromEntries(new URLSearchParams(body))
+  const call = { ...authenticate(state, scope, isSns ? 'sns' : 'sts'), input }
+  return isSns ? callSns(state.messages, call, requestId) : callSts(state.accounts, call, requestId)
+}
+
+/** Checks the form and the time of the signature. It isn't recomputed, because the simulator has no secret keys. */
+const readSignature = ({ headers }: IncomingMessage, now: number): CredentialScope => {
+  const { authorization } = headers
+  if (!authorization) {
+    throw new AwsError('MissingAuthenticationTokenException', 'Request is missing Authentication Token')
+  }
+  const [, accessKeyId, region, service] = CREDENTIAL.exec(authorization) ?? []
+  if (!accessKeyId || !region || !service || !/Signature=[0-9a-f]{64}/.test(authorization)) {
+    const message = 'Authorization header is not a complete AWS4-HMAC-SHA256 signature'
+    throw new AwsError('IncompleteSignatureException', message)
+  }
+  const signedAt = String(headers['x-amz-date'] ?? '')
+  const time = Date.parse(signedAt.replace(/^(....)(..)(..)T(..)(..)(..)Z$/, '$1-$2-$3T$4:$5:$6Z'))
+  if (Math.abs(time - now) > MAX_CLOCK_SKEW_MS) {
+    throw new AwsError('InvalidSignatureException', `Signature expired: ${signedAt} is too far from now`)
+  }
+  return { accessKeyId, region, service }
+}
+
+const authenticate = ({ accounts }: AwsState, { service, ...scope }: CredentialScope, signingName: string) => {
+  if (service !== signingName) {
+    const message = `Credential should be scoped to correct service: '${signingName}', not '${service}'`
+    throw new AwsError('InvalidSignatureException', message)
+  }
+  const account = accounts.accountOf(scope.accessKeyId)
+  if (account === undefined) throw unrecognizedClient()
+  return { ...scope, account }
+}
+
+const unrecognizedClient = (): AwsError =>
   new AwsError('UnrecognizedClientException', 'The security token included in the request is invalid.')
 
-const refuse = (fault: AwsFault, { region }: Signer): void => {
-  switch (fault.kind) {
+const throwFault = ({ kind, action }: AwsFault, region: string): void => {
+  switch (kind) {
     case 'throttle':
       throw new AwsError('ThrottlingException', 'Rate exceeded')
     case 'aws-error':
@@ -114,30 +132,29 @@ const refuse = (fault: AwsFault, { region }: Signer): void => {
     case 'region-denied':
       throw new AwsError('AccessDeniedException', `An explicit deny in a policy forbids cloudhsm in ${region}`)
     case 'region-not-enabled':
-      throw unrecognized()
+      throw unrecognizedClient()
     case 'action-denied':
-      throw new AwsError('AccessDeniedException', `User is not authorized to perform: ${fault.action}`)
-    default:
+      throw new AwsError('AccessDeniedException', `User is not authorized to perform: ${action}`)
   }
 }
 
-const inputOf = (body: string): Record<string, unknown> => {
+const parseInput = (body: string): AwsCall['input'] => {
   try {
-    const input: unknown = body === '' ? {} : JSON.parse(body)
-    if (typeof input === 'object' && input !== null && !Array.isArray(input)) return input as Record<string, unknown>
+    const input: unknown = JSON.parse(body || '{}')
+    if (typeof input === 'object' && input !== null && !Array.isArray(input)) return input as AwsCall['input']
   } catch {
-    // Falls through: whatever it is, it is no JSON object.
+    // Invalid JSON gets the same error as JSON of another type.
   }
   throw new AwsError('SerializationException', 'The request body is not a JSON object')
 }
 
-const bodyOf = async (request: IncomingMessage): Promise<string> => {
+const readBody = async (request: IncomingMessage): Promise<string> => {
   const chunks: Buffer[] = []
   let size = 0
   for await (const chunk of request as AsyncIterable<Buffer>) {
     chunks.push(chunk)
     size += chunk.length
-    if (size > MOST_BYTES) throw new AwsError('RequestEntityTooLargeException', 'The request is too large', 413)
+    if (size > MAX_BODY_BYTES) throw new AwsError('RequestEntityTooLargeException', 'The request is too large', 413)
   }
   return Buffer.concat(chunks).toString()
 }

@@ -1,106 +1,53 @@
-import { askFault } from '../control-client.js'
-import {
-  FAULTS,
-  type FaultKind,
-  type FaultOption,
-  type FaultOptions,
-  type FaultRequest,
-  isFaultName,
-} from '../faults/catalogue.js'
-import { didYouMean } from '../nearest.js'
-import { usage } from '../problem.js'
-import { readOptions, required } from './options.js'
-import { print } from './print.js'
-import { resolveSecret } from './secret.js'
+import { requestFault } from '../control-client.js'
+import { didYouMean, usageError } from '../errors.js'
+import { FAULTS, type FaultDefinition, type FaultName, type FaultRequest, isFaultName } from '../faults/catalog.js'
+import { FAULT_FLAGS, type FaultFlag, type FaultOptions } from '../faults/options.js'
+import { BOOLEAN, parseFlags, print, readPassword, required } from './io.js'
 
-const TEXT = { type: 'string' } as const
-const FLAG = { type: 'boolean' } as const
 const LIST = { type: 'string', multiple: true } as const
-const OPTIONS = {
-  user: TEXT,
-  operation: TEXT,
-  nth: TEXT,
-  from: TEXT,
-  ms: TEXT,
-  count: TEXT,
-  times: TEXT,
-  action: TEXT,
-  'copy-to': TEXT,
-  state: TEXT,
-  users: TEXT,
-  password: TEXT,
-  executes: FLAG,
-  counted: FLAG,
-  'aws-too': FLAG,
-} as const satisfies Record<FaultOption, { type: 'string' | 'boolean' }>
+const SCOPE_FLAGS = { hsm: ['hsm', 'cluster', 'region'], cluster: ['cluster', 'region'], aws: ['region'] }
+const SEE_HELP = 'See all faults and their flags:\n  lockstep-sim fault --help'
 
-/** What can be named, by what is struck. */
-const PLACES: Readonly<Record<FaultKind['target'], readonly string[]>> = {
-  hsm: ['hsm', 'cluster', 'region'],
-  cluster: ['cluster', 'region'],
-  aws: ['region'],
-}
-const STRUCK = { hsm: 'HSMs', cluster: 'whole clusters', aws: 'AWS calls' } as const
-
-/** A fault command line as a request. @throws {Problem} unknown kind, or an option the kind does not take or lacks */
-export const readFault = (
-  args: readonly string[],
-): { dir: string | undefined; json: boolean; request: FaultRequest } => {
-  const { positionals, values } = readOptions(
-    args,
-    { dir: TEXT, hsm: LIST, cluster: LIST, region: LIST, off: FLAG, json: FLAG, ...OPTIONS } as const,
-    true,
-  )
-  const [kind, ...others] = positionals
-  if (kind === undefined) throw usage('which fault?', `one of: ${Object.keys(FAULTS).join(', ')}`)
-  if (!isFaultName(kind)) {
-    const names = Object.keys(FAULTS)
-    throw usage(`unknown fault "${kind}"`, ...didYouMean(kind, names), `one of: ${names.join(', ')}`)
-  }
-  if (others.length > 0) throw usage(`unexpected argument "${others[0]}"`)
-  const { dir, hsm = [], cluster = [], region = [], json = false, off = false, ...options } = values
-  refuseWrongPlaces(kind, FAULTS[kind], { hsm, cluster, region }, off)
-  refuseWrongOptions(kind, FAULTS[kind], options, off)
-  if (options.password !== undefined) options.password = resolveSecret('--password', options.password)
-  return { dir, json, request: { kind, off, hsms: hsm, clusters: cluster, regions: region, options } }
-}
-
-const refuseWrongPlaces = (
-  kind: string,
-  { place, target }: FaultKind,
-  named: Readonly<Record<string, readonly string[]>>,
-  off: boolean,
-): void => {
-  const given = Object.keys(named).filter((name) => named[name]?.length)
-  const possible = place === 'none' ? [] : PLACES[target]
-  const stray = given.find((name) => !possible.includes(name))
-  if (stray !== undefined) throw usage(`fault ${kind} takes no --${stray}`, `it strikes ${STRUCK[target]}`)
-  // It ends everywhere where nothing is named.
-  if (place !== 'needed' || off || given.length > 0) return
-  throw usage(`fault ${kind} needs ${possible.map((name) => `--${name}`).join(' or ')}`)
-}
-
-const refuseWrongOptions = (
-  kind: string,
-  { needs = [], takes }: FaultKind,
-  options: FaultOptions,
-  off: boolean,
-): void => {
-  const stray = (Object.keys(options) as FaultOption[]).find((name) => !takes.includes(name))
-  const list = takes.map((name) => `--${name}`).join(', ') || 'none'
-  if (stray !== undefined) throw usage(`fault ${kind} takes no --${stray}`, `its options: ${list}`)
-  const lacking = needs.find((name) => options[name] === undefined)
-  // Switching off by kind alone is enough, except where users are told apart.
-  if (lacking !== undefined && (!off || lacking === 'user')) {
-    throw usage(`fault ${kind} needs --${lacking}`, `its options: ${list}`)
-  }
-}
-
-/** `fault`: switches one on, or off. */
 export const fault = async (args: readonly string[]): Promise<number> => {
-  const { dir, json, request } = readFault(args)
-  const report = await askFault(required(dir, 'dir'), request)
-  const what = `${report.kind} ${report.off ? 'off' : 'on'}`
-  await print(json ? `${JSON.stringify(report)}\n` : `${[what, ...report.hsms].join(' ')}\n`)
+  const { dir, json, request } = parseFault(args)
+  const report = await requestFault(required(dir, 'dir'), request)
+  await print(json ? JSON.stringify(report) : [report.kind, report.off ? 'off' : 'on', ...report.hsms].join(' '))
   return 0
+}
+
+/** Checks which flags are present. The running simulator checks their values. */
+export const parseFault = (args: readonly string[]) => {
+  const flags = { hsm: LIST, cluster: LIST, region: LIST, off: BOOLEAN, ...FAULT_FLAGS }
+  const { positionals, values } = parseFlags(args, flags, true)
+  const [kind, extra] = positionals
+  if (kind === undefined) throw usageError('missing fault name', SEE_HELP)
+  if (!isFaultName(kind))
+    throw usageError(`unknown fault "${kind}"`, ...didYouMean(kind, Object.keys(FAULTS)), SEE_HELP)
+  if (extra !== undefined) throw usageError(`unexpected argument "${extra}"`, SEE_HELP)
+  const { dir, hsm = [], cluster = [], region = [], json = false, off = false, ...options } = values
+  checkScope(kind, { hsm, cluster, region }, off)
+  checkOptions(kind, options, off)
+  if (options.password !== undefined) options.password = readPassword(options.password)
+  const request: FaultRequest = { kind, off, hsms: hsm, clusters: cluster, regions: region, options }
+  return { dir, json, request }
+}
+
+const checkScope = (kind: FaultName, values: Readonly<Record<string, readonly string[]>>, off: boolean): void => {
+  const { scope, target }: FaultDefinition = FAULTS[kind]
+  const given = Object.keys(values).filter((flag) => values[flag]?.length)
+  const allowed = scope === 'global' ? [] : SCOPE_FLAGS[target]
+  const unsupported = given.find((flag) => !allowed.includes(flag))
+  if (unsupported) throw usageError(`fault ${kind} doesn't accept --${unsupported}`, SEE_HELP)
+  if (scope === 'required' && !off && given.length === 0) {
+    throw usageError(`fault ${kind} needs ${allowed.map((flag) => `--${flag}`).join(' or ')}`, SEE_HELP)
+  }
+}
+
+const checkOptions = (kind: FaultName, options: FaultOptions, off: boolean): void => {
+  const { required = [], optional = [] }: FaultDefinition = FAULTS[kind]
+  const unsupported = (Object.keys(options) as FaultFlag[]).find((flag) => ![...required, ...optional].includes(flag))
+  if (unsupported) throw usageError(`fault ${kind} doesn't accept --${unsupported}`, SEE_HELP)
+  const missing = required.find((flag) => options[flag] === undefined)
+  // Of the required flags, --off needs only --user.
+  if (missing && (!off || missing === 'user')) throw usageError(`fault ${kind} needs --${missing}`, SEE_HELP)
 }

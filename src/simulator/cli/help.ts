@@ -1,54 +1,74 @@
-import { FAULTS, type FaultKind, type FaultOption } from '../faults/catalogue.js'
-import { OPERATIONS } from '../hsm/requests.js'
+import { FAULTS, type FaultDefinition } from '../faults/catalog.js'
+import { FAULT_FLAGS, type FaultFlag } from '../faults/options.js'
+import { OPERATIONS } from '../hsm/protocol.js'
 
-const VALUES: Partial<Record<FaultOption, string>> = {
-  user: 'CU:NAME',
-  operation: 'OP',
-  nth: 'N',
-  ms: 'MS',
-  count: 'N',
-  times: 'N',
-  'copy-to': 'REGION',
-  state: 'STATE',
-  users: 'sibling|original',
-  password: 'SECRET',
+export const HELP = `Simulate AWS and the HSMs of CloudHSM clusters, for tests and game days.
+
+  lockstep-sim COMMAND --dir DIR [FLAGS] [--json]
+
+COMMANDS
+  start                 Run a fleet and print a line of JSON when it's ready
+    --fleet FILE        Fleet file (default: two hsm2m.medium clones)
+    --ends-with-stdin   Stop when standard input closes
+  env                   Print the variables that point a shell at the simulator
+    --wait              Wait up to 30 s for the simulator to start
+    --shell NAME        sh (default), bash, zsh or fish
+  state                 Show the users on every HSM
+    --counters          Add counts of logins and operations to the JSON
+  check                 Show which HSMs have a password, without logging in
+    --user CU:NAME      User to check
+    --password SECRET   env:NAME, file:PATH or command:CMD
+  fault NAME            Turn a fault on or off: lockstep-sim fault --help
+
+EXAMPLE
+  lockstep-sim start --dir sim > sim.log &
+  eval "$(lockstep-sim env --dir sim --wait)"
+
+EXIT CODES  0 done  1 unexpected error  2 invalid input  3 refused
+            6 check found an HSM without the password`
+
+const formatFlag = (flag: FaultFlag): string => {
+  const definition = FAULT_FLAGS[flag]
+  return 'value' in definition ? `--${flag} ${definition.value}` : `--${flag}`
 }
-const shown = (option: FaultOption): string => `--${option}${VALUES[option] ? ` ${VALUES[option]}` : ''}`
 
-/** Where it has to be said; HSMs can always be chosen. */
-const placeOf = ({ place, target }: FaultKind): readonly string[] => {
-  if (target === 'hsm' || place === 'none') return []
-  const where = target === 'cluster' ? '--cluster ID' : '--region REGION'
-  return [place === 'needed' ? where : `[${where}]`]
-}
+const formatFaults = (target: FaultDefinition['target']): string =>
+  Object.entries<FaultDefinition>(FAULTS)
+    .filter(([, fault]) => fault.target === target)
+    .flatMap(([name, { summary, scope, required = [], optional = [] }]) => {
+      const flags = [
+        ...(target === 'aws' && scope === 'required' ? ['--region REGION'] : []),
+        ...required.map(formatFlag),
+        ...optional.map((flag) => `[${formatFlag(flag)}]`),
+      ]
+      return [`  ${name.padEnd(20)} ${summary}`, ...(flags.length > 0 ? [`      ${flags.join(' ')}`] : [])]
+    })
+    .join('\n')
 
-const kinds = (Object.entries(FAULTS) as [string, FaultKind][])
-  .map(([name, kind]) => {
-    const { does, needs = [], takes } = kind
-    const options = takes.map((option) => (needs.includes(option) ? shown(option) : `[${shown(option)}]`))
-    return `  ${[name, ...placeOf(kind), ...options].join(' ')}\n      ${does}`
-  })
-  .join('\n')
+export const faultHelp = (): string => `Turn a fault on, or off with --off.
 
-export const HELP = `Simulates AWS and the HSMs of CloudHSM clusters: for tests and for game days.
+  lockstep-sim fault NAME --dir DIR [FLAGS] [--off] [--json]
 
-  lockstep-sim start [--fleet FILE] --dir DIR [--ends-with-stdin]
-      runs in the foreground; prints one line of JSON when ready. Without FILE it has two clones of hsm2m.medium
-  lockstep-sim env --dir DIR [--wait] [--shell sh|bash|zsh|fish] [--json]
-      what a shell has to run to work with it: eval "$(lockstep-sim env --dir DIR)"; in fish: … --shell fish | source
-      --wait is for one that was started in the line before
-  lockstep-sim state --dir DIR [--json] [--counters]
-      what the HSMs really hold
-  lockstep-sim check --dir DIR --user CU:NAME --password SECRET [--json]
-      which HSMs hold a password; no login is counted
-  lockstep-sim fault --dir DIR KIND [--hsm ID]... [--cluster ID]... [--region REGION]... [--off] [options] [--json]
-      switches a fault on or off, at all that is named; where nothing has to be, everywhere
+HSM FAULTS (every HSM, or choose with --hsm, --cluster, --region)
+${formatFaults('hsm')}
 
-SECRET is env:NAME, file:PATH or command:CMD. OP is one of ${OPERATIONS.join(', ')}.
+CLUSTER FAULTS (choose with --cluster or --region)
+${formatFaults('cluster')}
 
-Exit codes: 0 done; 1 unexpected failure; 2 wrong usage or fleet file; 3 refused (nothing runs in DIR, say);
-6 check: not every HSM holds the password.
+AWS FAULTS (every Region, or choose with --region)
+${formatFaults('aws')}
 
-Faults:
-${kinds}
-`
+FLAGS
+  --hsm, --cluster, --region   Can be repeated and combined
+  --nth N                      Affect only the Nth matching call to each HSM
+  --from N                     Affect the Nth and all later calls
+  --times N                    End the fault after N calls
+  --executes                   Complete the call before the connection drops
+  --counted                    Count each refusal as a failed login
+  --users original             Start with the users of the fleet file
+  --aws-too                    Make AWS report the new HSM ID
+  --password SECRET            env:NAME, file:PATH or command:CMD
+  --operation OP               Default: every operation that changes users
+${OPERATIONS.join(', ').replace(/(.{1,72})(?: |$)/g, '      $1\n')}
+EXAMPLE
+  lockstep-sim fault unreachable --dir sim --region eu-west-1`

@@ -1,45 +1,26 @@
-import { Problem, usage } from '../problem.js'
-import { print } from './print.js'
+import { suggestNames, toSimulatorError, usageError } from '../errors.js'
+import { check, env, start, state } from './commands.js'
+import { fault } from './fault.js'
+import { faultHelp, HELP } from './help.js'
+import { print } from './io.js'
 
-type Subcommand = (args: readonly string[]) => Promise<number>
-
-/** Loaded one at a time: each starts with what it needs and no more. */
-const SUBCOMMANDS: Readonly<Record<string, () => Promise<Subcommand>>> = {
-  start: async () => (await import('./start.js')).start,
-  env: async () => (await import('./env.js')).env,
-  state: async () => (await import('./state.js')).state,
-  check: async () => (await import('./check.js')).check,
-  fault: async () => (await import('./fault.js')).fault,
-}
+const COMMANDS = new Map(Object.entries({ start, env, state, check, fault }))
 
 /** The program `lockstep-sim`. @returns its exit code */
 export const main = async (argv: readonly string[]): Promise<number> => {
   const [name, ...args] = argv
   try {
     if (name === undefined || name === 'help' || argv.includes('--help') || argv.includes('-h')) {
-      await print((await import('./help.js')).HELP)
+      await print((name === 'help' ? args[0] : name) === 'fault' ? faultHelp() : HELP)
       return name === undefined ? 2 : 0
     }
-    const load = Object.hasOwn(SUBCOMMANDS, name) ? SUBCOMMANDS[name] : undefined
-    if (!load) {
-      const names = Object.keys(SUBCOMMANDS)
-      const { didYouMean } = await import('../nearest.js')
-      throw usage(`unknown command "${name}"`, ...didYouMean(name, names), `one of: ${names.join(', ')}`)
-    }
-    const subcommand = await load()
-    return await subcommand(args)
+    const command = COMMANDS.get(name)
+    if (!command) throw usageError(`unknown command "${name}"`, ...suggestNames(name, [...COMMANDS.keys()]))
+    return await command(args)
   } catch (error) {
-    return report(error, argv.includes('--json'))
+    const { code, exitCode, message, suggestions } = toSimulatorError(error)
+    if (argv.includes('--json')) process.stdout.write(`${JSON.stringify({ error: { code, message, suggestions } })}\n`)
+    else process.stderr.write(`${[`Error: ${message}`, ...suggestions, `Code: ${code}`].join('\n')}\n`)
+    return exitCode
   }
-}
-
-const report = (error: unknown, json: boolean): number => {
-  const { code, exitCode, message, suggestions } =
-    error instanceof Problem ? error : new Problem('UNEXPECTED', (error as Error).message, [], 1)
-  if (json) process.stdout.write(`${JSON.stringify({ error: { code, message, suggestions } })}\n`)
-  else {
-    const hints = suggestions.length > 0 ? ['Try this:', ...suggestions.map((suggestion) => `  * ${suggestion}`)] : []
-    process.stderr.write(`${[`Error: ${message}`, `Code: ${code}`, ...hints].join('\n')}\n`)
-  }
-  return exitCode
 }

@@ -1,136 +1,157 @@
-import { Shown, UsageError } from './answer.js'
-import { ASSUMED } from './assumed-texts.js'
-import type { CliCommand, Option, Values } from './command.js'
-import { commandHelp, groupHelp } from './help.js'
-import { atLeast, type CliSettings, SINCE } from './settings.js'
+import { type Feature, type Settings, supports } from './config.js'
+import { PlainOutput } from './errors.js'
+import { ASSUMED } from './texts.js'
 
-const PROGRAM = 'cloudhsm-cli'
+// Errors and help have the format of the argument parser that the real program appears to use.
+
+export interface Option {
+  readonly name: string
+  /** The placeholder in the help. An option without one takes no value. */
+  readonly value?: string
+  readonly required?: boolean
+  readonly choices?: readonly string[]
+  readonly about: string
+}
+
+export interface Syntax {
+  /** For example `user list`. */
+  readonly name: string
+  readonly about: string
+  readonly options: readonly Option[]
+  readonly feature?: Feature
+}
+
+/** The typed options by name. An option without a value has an empty string. */
+export type Values = Readonly<Record<string, string>>
+
 const CONFIG: Option = { name: 'config', value: 'CONFIG', about: 'Path of the configuration file' }
 
-/** The words of one command, understood. */
-export interface Parsed {
-  readonly command: CliCommand
-  readonly values: Values
-}
-
-/**
- * Finds the command the words name and reads its options. The texts of mistakes have the form of the real program's
- * argument parser.
- * @param commands what can be typed here
- * @throws {UsageError}
- * @throws {Shown} help or the version was asked for
- */
-export const parseCommand = (
-  words: readonly string[],
-  commands: readonly CliCommand[],
-  settings: CliSettings,
-): Parsed => {
-  const known = commands.filter(({ since }) => since === undefined || atLeast(settings, since))
-  const values = new Map<string, string>()
+/** @throws {PlainOutput} for a usage error, the help or the version */
+export const parseCommand = <T extends Syntax>(args: readonly string[], commands: readonly T[], settings: Settings) => {
+  const available = commands.filter(({ feature }) => feature === undefined || supports(settings, feature))
+  const find = (path: readonly string[]) => available.find(({ name }) => name === path.join(' '))
+  const values: Record<string, string> = {}
   const path: string[] = []
-  const rest = [...words]
+  const rest = [...args]
   for (;;) {
-    const command = known.find((entry) => entry.path.join(' ') === path.join(' '))
+    const found = find(path)
+    if (found) {
+      const command = takeSubcommand(commandsBelow(path, available), found, rest) ?? found
+      readOptions(command, rest, values, settings)
+      return { command, values: values as Values }
+    }
     const word = rest.shift()
-    if (command) {
-      if (word !== undefined) rest.unshift(word)
-      const narrower = narrowed(command, rest, known)
-      readOptions(narrower, rest, values, settings)
-      return { command: narrower, values }
+    if (word === undefined) throw new PlainOutput(groupHelp(path, available), 2)
+    if (word === '--help' || word === '-h') throw new PlainOutput(groupHelp(path, available), 0)
+    if (word === 'help') {
+      const topic = find([...path, ...rest])
+      throw new PlainOutput(topic ? commandHelp(topic, settings) : groupHelp([...path, ...rest], available), 0)
     }
-    if (word === undefined) throw new UsageError(groupHelp(PROGRAM, path, known))
-    if (word === '--help' || word === '-h') throw new Shown(groupHelp(PROGRAM, path, known))
-    if (word === 'help') throw new Shown(helpAbout([...path, ...rest], known, settings))
     if ((word === '--version' || word === '-V') && path.length === 0) {
-      throw new Shown(ASSUMED.version(settings.cliVersion))
+      throw new PlainOutput(ASSUMED.version(settings.cliVersion), 0)
     }
-    if (word.startsWith('-')) {
-      if (
-        !readOption(
-          [CONFIG].filter(() => settings.cliConfigOption),
-          word,
-          rest,
-          values,
-        )
-      ) {
-        throw unexpected(word, path)
-      }
-      continue
-    }
-    path.push(word)
-    if (!known.some((entry) => path.every((part, at) => entry.path[at] === part))) {
-      throw new UsageError(
-        `error: unrecognized subcommand '${word}'\n\nUsage: ${[PROGRAM, ...path.slice(0, -1)].join(' ')} <COMMAND>\n\nFor more information, try '--help'.\n`,
-      )
-    }
+    if (word.startsWith('-')) readOption(path, settings.cliConfigOption ? [CONFIG] : [], word, rest, values)
+    else if (commandsBelow([...path, word], available).length > 0) path.push(word)
+    else throw usageError(`unrecognized subcommand '${word}'\n\n${usage(...path, '<COMMAND>')}`)
   }
 }
 
-/** A command may have one below it, whose name follows its own options: `login --username … mfa-token-sign --token …`. */
-const narrowed = (command: CliCommand, rest: string[], known: readonly CliCommand[]): CliCommand => {
-  const below = known.filter(
-    ({ path }) => path.length > command.path.length && command.path.every((part, at) => path[at] === part),
-  )
-  for (const one of below) {
-    const at = rest.indexOf(one.path.at(-1) ?? '')
-    // The value of an option is no command.
-    if (at < 0 || (at > 0 && rest[at - 1]?.startsWith('--') && !rest[at - 1]?.includes('='))) continue
-    rest.splice(at, 1)
-    return one
+const wordsOf = ({ name }: Syntax): string[] => name.split(' ')
+
+const commandsBelow = <T extends Syntax>(path: readonly string[], commands: readonly T[]): T[] =>
+  commands.filter((command) => path.every((word, index) => wordsOf(command)[index] === word))
+
+/** A subcommand can follow its parent's options: `login --username … mfa-token-sign --token …`. */
+const takeSubcommand = <T extends Syntax>(candidates: readonly T[], parent: T, rest: string[]): T | undefined => {
+  for (const command of candidates) {
+    const index = rest.indexOf(wordsOf(command).at(-1) ?? '')
+    const isOptionValue = /^--[^=]*$/.test(rest[index - 1] ?? '')
+    if (command === parent || index < 0 || isOptionValue) continue
+    rest.splice(index, 1)
+    return command
   }
-  return command
+  return undefined
 }
 
-const helpAbout = (path: readonly string[], known: readonly CliCommand[], settings: CliSettings): string => {
-  const command = known.find((entry) => entry.path.join(' ') === path.join(' '))
-  return command ? commandHelp(PROGRAM, command, optionsOf(command, settings)) : groupHelp(PROGRAM, path, known)
-}
-
-/** The command's options in this version, with those that all commands have. */
-const optionsOf = (command: CliCommand, settings: CliSettings): readonly Option[] => [
-  ...command.options.filter(({ name }) => name !== 'cluster-id' || atLeast(settings, SINCE.multiCluster)),
+const optionsOf = ({ options }: Syntax, settings: Settings): readonly Option[] => [
+  ...options.filter(({ name }) => name !== 'cluster-id' || supports(settings, 'multiCluster')),
   ...(settings.cliConfigOption ? [CONFIG] : []),
 ]
 
-const readOptions = (command: CliCommand, rest: string[], values: Map<string, string>, settings: CliSettings): void => {
+const readOptions = (command: Syntax, rest: string[], values: Record<string, string>, settings: Settings): void => {
   const options = optionsOf(command, settings)
   for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
-    if (word === '--help' || word === '-h') throw new Shown(commandHelp(PROGRAM, command, options))
-    if (!readOption(options, word, rest, values)) throw unexpected(word, command.path)
+    if (word === '--help' || word === '-h') throw new PlainOutput(commandHelp(command, settings), 0)
+    readOption([command.name], options, word, rest, values)
   }
-  const missing = options.filter(({ name, required }) => required && !values.has(name))
+  const missing = options.filter(({ name, required }) => required && !(name in values))
   if (missing.length === 0) return
-  const list = missing.map(({ name, value }) => `  --${name} <${value}>\n`).join('')
-  throw new UsageError(
-    `error: the following required arguments were not provided:\n${list}\n${usageOf(command)}\n\nFor more information, try '--help'.\n`,
-  )
+  const list = missing.map((option) => `  ${formatOption(option)}\n`).join('')
+  throw usageError(`the following required arguments were not provided:\n${list}\n${usage(command.name, '[OPTIONS]')}`)
 }
 
-/** Reads one option, as `--name value` or `--name=value`. @returns false where there is none of that name */
-const readOption = (options: readonly Option[], word: string, rest: string[], values: Map<string, string>): boolean => {
-  const [, name = '', , given] = /^--([a-z-]+)(=(.*))?$/s.exec(word) ?? []
-  const option = options.find((entry) => entry.name === name)
-  if (!option) return false
-  if (values.has(name)) {
-    throw mistake(`the argument '--${name}${option.value ? ` <${option.value}>` : ''}' cannot be used multiple times`)
+/** Reads `--name`, `--name value` or `--name=value`. */
+const readOption = (
+  path: readonly string[],
+  options: readonly Option[],
+  word: string,
+  rest: string[],
+  values: Record<string, string>,
+): void => {
+  const [, name, inlineValue] = /^--([a-z-]+)(?:=(.*))?$/s.exec(word) ?? []
+  const option = options.find((option) => option.name === name)
+  if (!option) throw usageError(`unexpected argument '${word}' found\n\n${usage(...path, '[OPTIONS]')}`)
+  const label = formatOption(option)
+  if (option.name in values) throw usageError(`the argument '${label}' cannot be used multiple times`)
+  const value = option.value === undefined ? '' : (inlineValue ?? rest.shift())
+  if (value === undefined) throw usageError(`a value is required for '${label}' but none was supplied`)
+  if (option.choices && !option.choices.includes(value)) {
+    throw usageError(`invalid value '${value}' for '${label}'\n  [possible values: ${option.choices.join(', ')}]`)
   }
-  if (option.value === undefined) {
-    values.set(name, '')
-    return true
-  }
-  const value = given ?? rest.shift()
-  const shown = `--${name} <${option.value}>`
-  if (value === undefined) throw mistake(`a value is required for '${shown}' but none was supplied`)
-  if (option.possible && !option.possible.includes(value)) {
-    throw mistake(`invalid value '${value}' for '${shown}'\n  [possible values: ${option.possible.join(', ')}]`)
-  }
-  values.set(name, value)
-  return true
+  values[option.name] = value
 }
 
-const usageOf = (command: CliCommand): string => `Usage: ${[PROGRAM, ...command.path].join(' ')} [OPTIONS]`
-const mistake = (text: string): UsageError => new UsageError(`error: ${text}\n\nFor more information, try '--help'.\n`)
-const unexpected = (word: string, path: readonly string[]): UsageError =>
-  new UsageError(
-    `error: unexpected argument '${word}' found\n\nUsage: ${[PROGRAM, ...path].join(' ')} [OPTIONS]\n\nFor more information, try '--help'.\n`,
-  )
+const usage = (...words: readonly string[]): string => `Usage: ${['cloudhsm-cli', ...words].join(' ')}`
+
+const usageError = (text: string): Error =>
+  new PlainOutput(`error: ${text}\n\nFor more information, try '--help'.\n`, 2)
+
+const formatOption = ({ name, value }: Option): string => (value === undefined ? `--${name}` : `--${name} <${value}>`)
+
+const commandHelp = (command: Syntax, settings: Settings): string => {
+  const options = optionsOf(command, settings)
+  const required = options.filter((option) => option.required).map(formatOption)
+  const lines = options.map((option) => `      ${formatOption(option).padEnd(48)} ${option.about}`)
+  const heading = `${command.about}\n\n${usage(command.name, '[OPTIONS]', ...required)}`
+  return `${heading}\n\nOptions:\n${lines.join('\n')}\n  -h, --help${' '.repeat(43)} Print help\n`
+}
+
+const groupHelp = (path: readonly string[], commands: readonly Syntax[]): string => {
+  const words = new Set(commandsBelow(path, commands).map((command) => wordsOf(command)[path.length] ?? ''))
+  const about = (word: string): string => commands.find(({ name }) => name === [...path, word].join(' '))?.about ?? ''
+  const lines = [...words, 'help'].map((word) => `  ${word.padEnd(20)} ${about(word)}`.trimEnd())
+  return `${usage(...path, '<COMMAND>')}\n\nCommands:\n${lines.join('\n')}\n\nOptions:\n  -h, --help\n`
+}
+
+/** Splits a line like a shell, with `'`, `"` and `\`. @throws {PlainOutput} if a quote isn't closed */
+export const splitWords = (line: string): readonly string[] => {
+  const words: string[] = []
+  let word: string | null = null
+  let quote: string | null = null
+  for (let index = 0; index < line.length; index += 1) {
+    const character = line.charAt(index)
+    if (character === quote) quote = null
+    else if (quote === null && (character === '"' || character === "'")) {
+      quote = character
+      word ??= ''
+    } else if (quote === null && /\s/.test(character)) {
+      if (word !== null) words.push(word)
+      word = null
+    } else {
+      if (character === '\\' && quote !== "'" && index + 1 < line.length) index += 1
+      word = (word ?? '') + line.charAt(index)
+    }
+  }
+  if (quote !== null) throw new PlainOutput('error: a quote is not closed\n', 2)
+  return word === null ? words : [...words, word]
+}

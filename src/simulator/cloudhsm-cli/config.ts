@@ -1,60 +1,78 @@
 import { existsSync, readFileSync } from 'node:fs'
-import { PlainError } from './answer.js'
-import { ASSUMED } from './assumed-texts.js'
-import { atLeast, type CliSettings, SINCE } from './settings.js'
-import { TEXTS, UNCONFIGURED } from './texts.js'
+import { CLIENT_PORT } from '../hsm/protocol.js'
+import type { Switches } from '../switches.js'
+import type { Host } from '../utility/host.js'
+import type { HsmAddress } from '../utility/hsm-connection.js'
+import { fatal } from './errors.js'
+import { ASSUMED, TEXTS, UNCONFIGURED_HOSTNAME } from './texts.js'
 
-/** One element of `clusters`. Unknown keys are ignored. */
+/** What the simulator writes for the wrapper script. */
+export interface Settings extends Switches {
+  /** Takes the place of `/opt/cloudhsm/etc/cloudhsm-cli.cfg`. */
+  readonly cliConfigPath: string
+}
+
+/** Overrides `cliConfigPath`. */
+export const CONFIG_VARIABLE = 'LOCKSTEP_SIM_CLOUDHSM_CLI_CONFIG'
+
+export const readSettings = (path: string, { env }: Host): Settings => {
+  const settings = JSON.parse(readFileSync(path, 'utf8')) as Settings
+  return { ...settings, cliConfigPath: env[CONFIG_VARIABLE] || settings.cliConfigPath }
+}
+
+/** The first version with each feature. Source: AWS CloudHSM User Guide, client version history. */
+const SINCE = { quorum: '5.8.0', multiCluster: '5.12.0', userReplicate: '5.15.0' }
+export type Feature = keyof typeof SINCE
+
+export const supports = ({ cliVersion }: Settings, feature: Feature): boolean => {
+  const required = SINCE[feature].split('.').map(Number)
+  const differences = cliVersion.split('.').map((part, index) => Number(part) - (required[index] ?? 0))
+  return (differences.find((difference) => difference !== 0) ?? 0) >= 0
+}
+
 export interface ConfiguredCluster {
-  /** Absent where the file was written from an address. */
+  /** Null if the config was created from an IP address. */
   readonly clusterId: string | null
-  /** Only those that are switched on. */
-  readonly servers: readonly { readonly hostname: string; readonly port: number }[]
+  /** Only the enabled ones. */
+  readonly servers: readonly HsmAddress[]
 }
 
 /**
- * Reads the program's configuration: JSON with `clusters[].cluster.{cluster_id,hsm_ca_file,servers[]}`.
- * @throws {PlainError} it cannot be read, is malformed, or is that of a package never configured
+ * Reads `clusters[].cluster.{cluster_id,hsm_ca_file,servers[]}` and ignores unknown keys.
+ * @throws {PlainOutput} if the file is unreadable or invalid, or has no address yet
  */
-export const readConfig = (path: string, settings: CliSettings): readonly ConfiguredCluster[] => {
-  let text: string
+export const readConfig = (path: string, settings: Settings): readonly ConfiguredCluster[] => {
+  let clusters: unknown
   try {
-    text = readFileSync(path, 'utf8')
-  } catch {
-    throw new PlainError(ASSUMED.configMissing(path))
-  }
-  let document: { clusters?: unknown } | null
-  try {
-    document = JSON.parse(text) as { clusters?: unknown } | null
+    clusters = JSON.parse(readFileSync(path, 'utf8'))?.clusters
   } catch (error) {
-    throw new PlainError(ASSUMED.configMalformed((error as Error).message))
+    throw error instanceof SyntaxError ? malformed(error.message) : fatal(ASSUMED.configMissing(path))
   }
-  const clusters = document?.clusters
   if (!Array.isArray(clusters) || clusters.length === 0) throw malformed('no clusters')
-  if (clusters.length > 1 && !atLeast(settings, SINCE.multiCluster)) throw new PlainError(ASSUMED.multiClusterTooOld)
-  return clusters.map((entry: unknown, index) => clusterAt(entry, index, settings))
+  if (clusters.length > 1 && !supports(settings, 'multiCluster')) throw fatal(ASSUMED.multiClusterTooOld)
+  return clusters.map((entry: unknown, index) => readCluster(entry, `clusters[${index}]`, settings))
 }
 
-const clusterAt = (entry: unknown, index: number, settings: CliSettings): ConfiguredCluster => {
+const readCluster = (entry: unknown, path: string, settings: Settings): ConfiguredCluster => {
   const { cluster, type } = (entry ?? {}) as { cluster?: Record<string, unknown>; type?: unknown }
-  if (type !== 'hsm1' && type !== 'hsm2m') throw malformed(`clusters[${index}].type`)
-  const { cluster_id: id, hsm_ca_file: anchor, servers } = cluster ?? {}
-  if (id !== undefined && typeof id !== 'string') throw malformed(`clusters[${index}].cluster.cluster_id`)
-  if (!Array.isArray(servers) || servers.length === 0) throw malformed(`clusters[${index}].cluster.servers`)
-  if (settings.ownerCertificateChecked && !(typeof anchor === 'string' && existsSync(anchor))) {
-    throw new PlainError(TEXTS.fileMissing('hsm_ca_file'))
+  if (type !== 'hsm1' && type !== 'hsm2m') throw malformed(`${path}.type`)
+  const { cluster_id: id, hsm_ca_file: caFile, servers } = cluster ?? {}
+  if (id !== undefined && typeof id !== 'string') throw malformed(`${path}.cluster.cluster_id`)
+  if (!Array.isArray(servers) || servers.length === 0) throw malformed(`${path}.cluster.servers`)
+  if (settings.ownerCertificateChecked && !(typeof caFile === 'string' && existsSync(caFile))) {
+    throw fatal(TEXTS.fileMissing('hsm_ca_file'))
   }
   return {
     clusterId: id ?? null,
     servers: servers.flatMap((server: Record<string, unknown> | null) => {
-      const { enable, hostname, port = 2223 } = server ?? {}
-      if (typeof hostname !== 'string' || hostname === '' || hostname === UNCONFIGURED) {
-        throw new PlainError(TEXTS.hostnameInvalid)
+      const { enable, hostname, port = CLIENT_PORT } = server ?? {}
+      if (typeof hostname !== 'string' || hostname === '' || hostname === UNCONFIGURED_HOSTNAME) {
+        throw fatal(TEXTS.hostnameInvalid)
       }
-      if (typeof port !== 'number') throw malformed(`clusters[${index}].cluster.servers: port`)
+      if (typeof port !== 'number') throw malformed(`${path}.cluster.servers: port`)
       return enable === false ? [] : [{ hostname, port }]
     }),
   }
 }
 
-const malformed = (problem: string): PlainError => new PlainError(ASSUMED.configMalformed(problem))
+const malformed = (reason: string): Error => fatal(ASSUMED.configMalformed(reason))

@@ -1,5 +1,4 @@
-import { keepIgnoringSignals, ownProcess } from '../host.js'
+import { runAsProcess } from '../utility/host.js'
 import { run } from './run.js'
 
-keepIgnoringSignals()
-await run(ownProcess, process.argv.slice(2))
+await runAsProcess(run)

@@ -1,122 +1,117 @@
-import type { Host } from '../host.js'
-import { Terminal } from '../terminal.js'
-import { filesBelow } from '../working-files.js'
-import { type Answer, failed, PlainError, Shown, shownAnswer, UsageError } from './answer.js'
-import type { CliCommand, Values } from './command.js'
-import { type Parsed, parseCommand } from './command-line.js'
-import { COMMANDS } from './commands/index.js'
-import { CLUSTER_ID } from './commands/options.js'
-import { readConfig } from './config.js'
-import { lineFrom } from './connection.js'
-import { answerOf, runInteractive } from './interactive.js'
-import { credentialsFrom } from './log-in.js'
+import { flushAndExit, type Host } from '../utility/host.js'
+import { Terminal } from '../utility/terminal.js'
+import { isRole, type Login } from './cluster-connection.js'
+import { parseCommand, splitWords, type Values } from './command-line.js'
+import { INTERACTIVE, INTERACTIVE_COMMANDS, SHELL_COMMANDS } from './commands/index.js'
+import { readConfig, readSettings, type Settings } from './config.js'
+import { CommandFailed, PlainOutput } from './errors.js'
 import { LogNoise } from './log-noise.js'
-import { Program } from './program.js'
-import { PasswordPrompt } from './secrets.js'
-import { type CliSettings, readSettings } from './settings.js'
-
-/** Exit codes. None is documented; 2 is usual for the real program's argument parser. */
-const EXIT_CODE = { done: 0, failed: 1, usage: 2 } as const
-
-/** Represents the word `interactive`; never run as a command. */
-const INTERACTIVE: CliCommand = {
-  path: ['interactive'],
-  about: 'Start in interactive mode',
-  options: [CLUSTER_ID],
-  run: async () => failed(''),
-}
+import { type Command, Program } from './program.js'
+import { Prompts } from './prompts.js'
+import { ASSUMED } from './texts.js'
 
 /**
- * The program `cloudhsm-cli`. Its wrapper passes the simulator's settings first; what follows are the real program's
- * arguments. Uses nothing but Node's own modules, so that it starts at once.
+ * The program `cloudhsm-cli`. Its wrapper passes the settings file before the real program's arguments.
+ * It imports only Node's own modules, so that it starts quickly.
  */
-export const run = async (host: Host, [settingsPath = '', ...words]: readonly string[]): Promise<void> => {
-  const code = await exitCodeOf(host, readSettings(settingsPath, host.env), words)
-  // Once everything printed has been handed over.
-  host.stdout.write('', () => host.exit(code))
-}
-
-/** What the real program says without connecting anywhere; null where these words want more of it. */
-export const saidAtOnce = (words: readonly string[], settings: CliSettings): string | null => {
+export const run = async (host: Host, [settingsPath = '', ...args]: readonly string[]): Promise<void> => {
+  const settings = readSettings(settingsPath, host)
   try {
-    parseCommand(words, [INTERACTIVE, ...COMMANDS], settings)
+    const { command, values } = parseCommand(args, SHELL_COMMANDS, settings)
+    const mode = command === INTERACTIVE ? runInteractive : runSingleCommand
+    flushAndExit(host, await mode(host, settings, values, command))
   } catch (error) {
-    if (error instanceof Shown) return error.message
+    if (!(error instanceof PlainOutput)) throw error
+    host[error.exitCode === 0 ? 'stdout' : 'stderr'].write(error.message)
+    flushAndExit(host, error.exitCode)
   }
-  return null
 }
 
-const exitCodeOf = async (host: Host, settings: CliSettings, words: readonly string[]): Promise<number> => {
+/** Empty if the arguments ask for neither. */
+export const helpOrVersion = (args: readonly string[], settings: Settings): string => {
   try {
-    const parsed = parseCommand(words, [INTERACTIVE, ...COMMANDS], settings)
-    return parsed.command === INTERACTIVE
-      ? await interactive(host, settings, parsed.values)
-      : await single(host, settings, parsed)
+    parseCommand(args, SHELL_COMMANDS, settings)
   } catch (error) {
-    if (error instanceof Shown) {
-      host.stdout.write(error.message)
-      return EXIT_CODE.done
+    if (error instanceof PlainOutput && error.exitCode === 0) return error.message
+  }
+  return ''
+}
+
+/** Runs until `quit` or the end of the input, even if a command fails. */
+const runInteractive = async (host: Host, settings: Settings, values: Values): Promise<number> => {
+  const clusters = readConfig(values['config'] ?? settings.cliConfigPath, settings)
+  const noise = new LogNoise(settings.cliLogNoise)
+  const addNoise = (text: string): string => noise.insertInto(text)
+  const terminal = new Terminal(host, addNoise)
+  const program = new Program(host, settings, clusters, new Prompts(host, settings.cliPromptStream, terminal, addNoise))
+  program.defaultClusterId = values['cluster-id']
+  await program.connect()
+  while (!program.hasQuit) {
+    const line = await readLine(terminal, program.prompt)
+    if (line === null) break
+    await runLine(program, terminal, line)
+  }
+  program.close()
+  return 0
+}
+
+/** A line that ends with `\` continues on the next one. */
+const readLine = async (terminal: Terminal, prompt: string): Promise<string | null> => {
+  let line = await terminal.ask(prompt)
+  while (line?.endsWith('\\')) {
+    const next = await terminal.ask(ASSUMED.continuation)
+    line = next === null ? line.slice(0, -1) : `${line.slice(0, -1)} ${next}`
+  }
+  return line
+}
+
+const runLine = async (program: Program, terminal: Terminal, line: string): Promise<void> => {
+  try {
+    const words = splitWords(line)
+    if (words.length === 0) return
+    const { command, values } = parseCommand(words, INTERACTIVE_COMMANDS, program.settings)
+    const { json } = await toResponse(() => command.run(program, values))
+    if (!program.hasQuit) terminal.print(json)
+  } catch (error) {
+    if (!(error instanceof PlainOutput)) throw error
+    if (error.exitCode === 0) terminal.print(error.message)
+    else program.host.stderr.write(error.message)
+  }
+}
+
+const runSingleCommand = async (host: Host, settings: Settings, values: Values, command: Command): Promise<number> => {
+  const clusters = readConfig(values['config'] ?? settings.cliConfigPath, settings)
+  const program = new Program(host, settings, clusters, new Prompts(host, settings.cliPromptStream))
+  if (settings.cliLogNoise > 0) host.stderr.write(new LogNoise(settings.cliLogNoise).insertInto('\n'))
+  const { errorCode, json } = await toResponse(() => {
+    if (!command.name.startsWith('login')) {
+      program.logins = { source: readLogin(host, ''), destination: readLogin(host, 'DESTINATION_') }
     }
-    if (error instanceof UsageError) {
-      host.stderr.write(error.message)
-      return EXIT_CODE.usage
-    }
-    if (error instanceof PlainError) {
-      host.stderr.write(error.shown)
-      return EXIT_CODE.failed
-    }
+    return command.run(program, values).finally(() => program.close())
+  })
+  host.stdout.write(json)
+  return settings.cliExitStatus === 'zero' ? 0 : errorCode
+}
+
+/** @throws {CommandFailed} if only one of the two variables is set, or one is invalid */
+const readLogin = ({ env }: Host, prefix: string): Login | undefined => {
+  const [roleName, pinName] = [`${prefix}CLOUDHSM_ROLE`, `${prefix}CLOUDHSM_PIN`]
+  const [role, pin] = [env[roleName], env[pinName]]
+  if (role === undefined && pin === undefined) return undefined
+  if (!isRole(role)) throw new CommandFailed(ASSUMED.wrongRoleVariable(roleName))
+  const [, username, password] = /^([^:]+):([^:]*)$/.exec(pin ?? '') ?? []
+  if (username === undefined || password === undefined) throw new CommandFailed(ASSUMED.wrongPinVariable(pinName))
+  return { role, username, password }
+}
+
+const toResponse = async (runCommand: () => Promise<unknown>) => {
+  const response = (errorCode: number, data: unknown) => {
+    return { errorCode, json: `${JSON.stringify({ error_code: errorCode, data }, null, 2)}\n` }
+  }
+  try {
+    return response(0, await runCommand())
+  } catch (error) {
+    if (error instanceof CommandFailed) return response(1, error.message)
     throw error
   }
-}
-
-const interactive = async (host: Host, settings: CliSettings, values: Values): Promise<number> => {
-  const clusters = readConfig(values.get('config') ?? settings.cliConfigPath, settings)
-  const defaultClusterId = values.get('cluster-id') ?? null
-  const noise = new LogNoise(settings.cliLogNoise)
-  const withNoise = (text: string): string => noise.into(text)
-  const terminal = new Terminal(host, withNoise)
-  const passwords = new PasswordPrompt(host, settings.cliPromptStream, terminal, withNoise)
-  const program = new Program({
-    settings,
-    clusters,
-    passwords,
-    lineTo: lineFrom(host),
-    files: filesBelow(host.cwd),
-    defaultClusterId,
-    environment: null,
-  })
-  await program.connect(null)
-  await runInteractive(program, terminal)
-  program.close()
-  return EXIT_CODE.done
-}
-
-const single = async (host: Host, settings: CliSettings, { command, values }: Parsed): Promise<number> => {
-  const clusters = readConfig(values.get('config') ?? settings.cliConfigPath, settings)
-  const passwords = new PasswordPrompt(host, settings.cliPromptStream, null)
-  if (settings.cliLogNoise > 0) host.stderr.write(new LogNoise(settings.cliLogNoise).into('\n'))
-  const answer = await answerOf(
-    (async (): Promise<Answer> => {
-      const environment =
-        command.path[0] === 'login'
-          ? { own: null, destination: null }
-          : { own: credentialsFrom(host.env, ''), destination: credentialsFrom(host.env, 'DESTINATION_') }
-      const program = new Program({
-        settings,
-        clusters,
-        passwords,
-        lineTo: lineFrom(host),
-        files: filesBelow(host.cwd),
-        defaultClusterId: null,
-        environment,
-      })
-      try {
-        return await command.run(program, values)
-      } finally {
-        program.close()
-      }
-    })(),
-  )
-  host.stdout.write(shownAnswer(answer))
-  return settings.cliExitStatus === 'zero' ? EXIT_CODE.done : answer.error_code
 }

@@ -1,9 +1,11 @@
 /**
- * What CloudHSM CLI prints and some page or measurement shows. Its counterpart is `assumed-texts.ts`.
- * Sources: AWS CloudHSM User Guide, pages `cloudhsm_cli-*` and `troubleshoot-sdk5-*`; public measurements on hsm2m.medium.
+ * Texts of CloudHSM CLI that have a source: the AWS CloudHSM User Guide (`cloudhsm_cli-*`, `troubleshoot-sdk5-*`) or
+ * published output of hsm2m.medium.
  */
 export const TEXTS = {
   prompt: 'aws-cloudhsm > ',
+  /** Only if the config has several clusters. */
+  loggedInPrompt: (username: string, clusterId: string): string => `${username}@${clusterId} > `,
   enterPassword: 'Enter password:',
   confirmPassword: 'Confirm password:',
   signedTokenFile: 'Enter signed token file path (press enter if same as the unsigned token file):',
@@ -11,8 +13,6 @@ export const TEXTS = {
   tokensDeleted: 'Deletion of quorum token(s) successful',
   quorumFailed: 'Quorum Failed',
   badApproval: 'Invalid username-signature pair for quorum authorization',
-  tooFewApprovals: (current: number, needed: number): string =>
-    `Too few quorum approvals: currently ${current} approvals, but ${needed} approvals required`,
   logoutSuccessful: 'Logout successful',
   userReplicated: 'Successfully replicated user',
   noSuchUser: 'Specified user does not exist',
@@ -30,8 +30,41 @@ export const TEXTS = {
     `Could not read configuration-referenced file ${key} at location : No such file or directory`,
 } as const
 
-/** The prompt of a logged-in user, if the file has several clusters. */
-export const loggedInPrompt = (username: string, clusterId: string): string => `${username}@${clusterId} > `
+/** Texts without a source. If you have output of the real program, correct them here. */
+export const ASSUMED = {
+  version: (version: string): string => `cloudhsm-cli ${version}\n`,
+  continuation: '> ',
+  passwordsDiffer: 'Passwords do not match',
+  noTerminal: 'No terminal to ask for a password',
+  inputEnded: 'Input ended while a password was asked',
+  loginFailed: 'Authentication failed',
+  mfaMissing: 'A signed token is required to log in',
+  tokenExists: 'A token of this user is active for this service',
+  tokensFull: 'No room for another token',
+  tokenUnwritable: (path: string): string => `Could not write token file at location ${path}`,
+  tokenUnreadable: (path: string): string => `Could not read token file at location ${path}`,
+  alreadyLoggedIn: 'A user is already logged in',
+  notLoggedIn: 'No user is logged in',
+  adminNeeded: 'An Admin must be logged in to perform this operation',
+  loginNeeded: 'A user must be logged in to perform this operation',
+  wrongRoleVariable: (name: string): string => `${name} must be admin or crypto-user`,
+  wrongPinVariable: (name: string): string => `${name} must be <username>:<password>`,
+  invalidUsername: (character: string): string => `Invalid character '${character}'`,
+  usernameLength: 'Username must have 1 to 31 characters',
+  passwordLength: 'Password must have 8 to 32 characters',
+  passwordColon: "Password must not contain ':'",
+  full: 'No room for another user',
+  limitedWrite: 'User management is not available while the cluster is in limited-write mode',
+  /** By analogy with the replicate commands. */
+  changeFailed: (command: string, failures: number, connections: number): string =>
+    `${command} failed on ${failures} of ${connections} connections`,
+  configMissing: (path: string): string => `Could not read configuration file at location ${path}`,
+  configMalformed: (reason: string): string => `Could not parse configuration file: ${reason}`,
+  unknownCluster: (id: string): string => `Cluster ${id} is not in the configuration file`,
+  sameCluster: 'Source and destination cluster are the same',
+  multiClusterTooOld: 'Only one cluster is supported',
+  notSimulated: 'This command is not available in the simulator',
+} as const
 
-/** Address in the configuration of a package that was installed and never configured. */
-export const UNCONFIGURED = '%%HSM_IP_ADDRESS%%'
+/** The address in the config that AWS's package installs. */
+export const UNCONFIGURED_HOSTNAME = '%%HSM_IP_ADDRESS%%'

@@ -1,64 +1,69 @@
-import { digestOf } from '../hsm/signature.js'
-import { CommandFailed } from './answer.js'
-import { ASSUMED } from './assumed-texts.js'
-import type { ClusterConnection } from './connection.js'
-import { refusalsIn, refuseBusy } from './outcome.js'
+import { hash } from 'node:crypto'
+import { readHostFile, writeHostFile } from '../utility/host.js'
+import { type ClusterConnection, isRole, ROLE_TYPES } from './cluster-connection.js'
+import { CommandFailed } from './errors.js'
 import type { Program } from './program.js'
-import { TEXTS } from './texts.js'
+import { checkNotBusy, failureFor, refusalsIn, successesIn } from './replies.js'
+import { ASSUMED, TEXTS } from './texts.js'
 
-const VERSION = '2.0'
+// The files that admins sign. Source: AWS CloudHSM User Guide, `quorum-auth-chsm-cli-admin`,
+// `cloudhsm_cli-login-mfa-token-sign` and `reference-mfa-cloudhsm-cli`.
 
-const writeFile = ({ files }: Program, path: string, document: object): void => {
-  try {
-    files.write(path, `${JSON.stringify(document, null, 2)}\n`)
-  } catch {
-    throw new CommandFailed(ASSUMED.tokenUnwritable(path))
-  }
+interface QuorumFile {
+  readonly approval_data?: string
+  readonly signatures?: readonly { readonly username: string; readonly role: string; readonly signature: string }[]
 }
 
-/** @throws {CommandFailed} it cannot be read, or is no JSON */
-export const readTokenFile = <T>({ files }: Program, path: string): Partial<T> => {
+interface MfaFile {
+  readonly tokens?: readonly { readonly unsigned: string; readonly signed: string }[]
+}
+
+/** @throws {CommandFailed} if reading or parsing fails */
+export const readFile = <T>({ host }: Program, path: string, parse: (text: string) => T): T => {
   try {
-    return JSON.parse(files.read(path).toString('utf8')) as Partial<T>
+    return parse(readHostFile(host, path).toString())
   } catch {
     throw new CommandFailed(ASSUMED.tokenUnreadable(path))
   }
 }
 
-/** What a quorum token is written as. Source: AWS CloudHSM User Guide, `quorum-auth-chsm-cli-admin`. */
-export interface QuorumFile {
-  readonly approval_data: string
-  readonly signatures: readonly { readonly username: string; readonly role: string; readonly signature: string }[]
+const writeTokenFile = ({ host }: Program, path: string, content: object): void => {
+  try {
+    writeHostFile(host, path, `${JSON.stringify({ version: '2.0', ...content }, null, 2)}\n`)
+  } catch {
+    throw new CommandFailed(ASSUMED.tokenUnwritable(path))
+  }
 }
 
-/** @param records what each HSM handed out, base64 */
+/** @param records one from each HSM, in base64 */
 export const writeQuorumFile = (program: Program, path: string, service: string, records: readonly string[]): void => {
   const data = Buffer.concat(records.map((record) => Buffer.from(record, 'base64')))
-  writeFile(program, path, {
-    version: VERSION,
-    service,
-    approval_data: data.toString('base64'),
-    token: digestOf(data).toString('base64'),
-    signatures: [],
-  })
+  const token = hash('sha256', data, 'base64')
+  writeTokenFile(program, path, { service, approval_data: data.toString('base64'), token, signatures: [] })
 }
 
-/**
- * Has a second factor signed: writes a digest for each HSM, asks where the signed ones are, and reads them. Source: AWS
- * CloudHSM User Guide, `cloudhsm_cli-login-mfa-token-sign`, `reference-mfa-cloudhsm-cli`.
- * @returns a signature for each HSM
- */
-export const signedFactor = async (
-  program: Program,
-  cluster: ClusterConnection,
-  path: string,
-): Promise<readonly string[]> => {
-  const replies = await cluster.ask<{ digest: string }>({ op: 'challenge' })
-  refuseBusy(replies)
+/** Sends the signatures in the file of `--approval`, if there is one. @throws {CommandFailed} if all HSMs refuse */
+export const submitApproval = async (program: Program, cluster: ClusterConnection, path?: string): Promise<void> => {
+  if (path === undefined) return
+  const { approval_data: data = '', signatures = [] } = readFile<QuorumFile>(program, path, JSON.parse)
+  const approvals = signatures.map(({ username, role, signature }) => {
+    if (!isRole(role)) throw new CommandFailed(ASSUMED.tokenUnreadable(path))
+    return { type: ROLE_TYPES[role][0], name: username, signature }
+  })
+  const replies = await cluster.send({ op: 'approve', data, approvals })
+  // Some refusals are fine: an HSM that has already done the operation no longer has the token.
+  const [refusal] = refusalsIn(replies)
+  if (refusal && !replies.some(({ ok }) => ok)) throw failureFor(refusal)
+}
+
+/** Writes a digest for each HSM, asks for the signed file, and returns a signature for each HSM. */
+export const askMfaSignatures = async (program: Program, cluster: ClusterConnection, path: string) => {
+  const replies = await cluster.send<{ digest: string }>({ op: 'challenge' })
+  checkNotBusy(replies)
   if (refusalsIn(replies).length > 0) throw new CommandFailed(TEXTS.disconnected)
-  const digests = replies.flatMap((reply) => (reply.ok ? [reply.digest] : []))
-  writeFile(program, path, { version: VERSION, tokens: digests.map((unsigned) => ({ unsigned, signed: '' })) })
-  const typed = (await program.passwords.ask(TEXTS.signedTokenFile)).trim()
-  const { tokens = [] } = readTokenFile<{ tokens: { unsigned: string; signed: string }[] }>(program, typed || path)
+  const digests = successesIn(replies).map(({ digest }) => digest)
+  writeTokenFile(program, path, { tokens: digests.map((unsigned) => ({ unsigned, signed: '' })) })
+  const signedPath = (await program.prompts.path(TEXTS.signedTokenFile)) || path
+  const { tokens = [] } = readFile<MfaFile>(program, signedPath, JSON.parse)
   return digests.map((digest) => tokens.find(({ unsigned }) => unsigned === digest)?.signed ?? '')
 }

@@ -1,37 +1,47 @@
-import type { Host } from '../host.js'
-import { Terminal } from '../terminal.js'
-import { filesBelow } from '../working-files.js'
-import { ASSUMED, EXIT_CODE } from './assumed-texts.js'
-import { ConfigError, type ConfiguredServer, readConfig } from './config.js'
-import { connectServers } from './connect-servers.js'
-import { runSession, UtilitySession } from './session.js'
-import { readSettings } from './settings.js'
+import { readFileSync } from 'node:fs'
+import type { Switches } from '../switches.js'
+import { flushAndExit, type Host } from '../utility/host.js'
+import { Terminal } from '../utility/terminal.js'
+import { findCommands } from './commands/index.js'
+import { Program, syntaxOf } from './program.js'
+import { connectServers, readServers } from './servers.js'
+import { ASSUMED, prompt } from './texts.js'
 
 /**
- * The program `cloudhsm_mgmt_util`. Its wrapper passes the simulator's settings first; what follows is the real
- * program's one argument, the configuration file. Uses nothing but Node's own modules, so that it starts at once.
+ * The program `cloudhsm_mgmt_util`. Its wrapper passes the settings file before the real program's argument.
+ * It imports only Node's own modules, so that it starts quickly. Its exit codes are assumed.
  */
-export const run = async (host: Host, [settingsPath = '', configPath, ...others]: readonly string[]): Promise<void> => {
+export const run = async (host: Host, [settingsPath = '', configPath, ...extra]: readonly string[]): Promise<void> => {
   const terminal = new Terminal(host)
-  const settings = readSettings(settingsPath)
-  if (configPath === undefined || others.length > 0) {
-    terminal.print(ASSUMED.syntax('cloudhsm_mgmt_util'))
-    return terminal.exit(EXIT_CODE.failed)
+  const settings = JSON.parse(readFileSync(settingsPath, 'utf8')) as Switches
+  const servers =
+    configPath === undefined || extra.length > 0
+      ? ASSUMED.usage('cloudhsm_mgmt_util <configuration file>')
+      : readServers(configPath)
+  if (typeof servers === 'string') {
+    terminal.print(servers)
+    return flushAndExit(host, 1)
   }
-  const configured = configuredServers(terminal, configPath)
-  if (!configured) return terminal.exit(EXIT_CODE.failed)
-  const servers = await connectServers(terminal, settings, configured, host)
-  if (!servers) return terminal.exit(EXIT_CODE.failed)
-  await runSession(new UtilitySession(terminal, settings, servers, filesBelow(host.cwd)))
-  terminal.exit(EXIT_CODE.done)
+  if (!(await connectServers(host, settings, servers))) return flushAndExit(host, 1)
+  const program = new Program(host, terminal, settings, servers)
+  while (!program.hasQuit) {
+    const line = await terminal.ask(prompt(settings, program.selected?.id))
+    if (line === null) break
+    const [word, ...args] = line.trim().split(/\s+/)
+    if (word) await runCommand(program, word, args)
+  }
+  flushAndExit(host, 0)
 }
 
-const configuredServers = (terminal: Terminal, path: string): readonly ConfiguredServer[] | null => {
-  try {
-    return readConfig(path)
-  } catch (error) {
-    if (!(error instanceof ConfigError)) throw error
-    terminal.print(error.missing ? ASSUMED.configMissing(path) : ASSUMED.configMalformed(path, error.message))
-    return null
-  }
+const runCommand = async (program: Program, word: string, args: readonly string[]): Promise<void> => {
+  const matches = findCommands(word)
+  const names = matches.map(({ name }) => name)
+  const [command] = matches
+  if (!command) return program.print(ASSUMED.unknownCommand(word))
+  if (matches.length > 1) return program.print(ASSUMED.ambiguousCommand(word, names))
+  const { name, mode, argumentCount: [min, max] = [0, 0] } = command
+  if (!command.run) return program.print(ASSUMED.notSimulated(name))
+  if (mode && mode !== (program.selected ? 'server' : 'global')) return program.print(ASSUMED.wrongMode(name, mode))
+  if (args.length < min || args.length > max) return program.print(ASSUMED.usage(syntaxOf(command)))
+  await command.run(program, args)
 }

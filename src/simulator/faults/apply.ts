@@ -1,43 +1,84 @@
-import type { AwsFault } from '../aws/aws-faults.js'
-import type { Appliance } from '../server/appliance.js'
+import { SimulatorError, suggestNames } from '../errors.js'
+import type { FleetCluster } from '../fleet/fleet.js'
+import type { HsmServer } from '../server/hsm-server.js'
 import type { Simulator } from '../server/simulator.js'
-import { FAULTS, type FaultReport, type FaultRequest } from './catalogue.js'
-import { switchClusterFault } from './cluster-faults.js'
-import { switchHsmFault } from './hsm-faults.js'
-import { numberOf } from './options.js'
-import { clustersAt, hsmsAt } from './places.js'
+import { FAULTS, type FaultOf, type FaultReport, type FaultRequest } from './catalog.js'
+import { CLUSTER_FAULTS } from './cluster-faults.js'
+import { HSM_FAULTS } from './hsm-faults.js'
+import { numberOption, parseUser } from './options.js'
 
-/** Switches a fault on or off; resolves once it is in force. @throws {Problem} bad options, unknown HSM or cluster */
+/**
+ * Turns a fault on or off, and resolves once that is in effect.
+ * @throws {SimulatorError} for an invalid option, or an unknown HSM, cluster, Region or user
+ */
 export const applyFault = async (simulator: Simulator, request: FaultRequest): Promise<FaultReport> => {
-  const { kind, off, options } = request
-  const report = (struck: readonly Appliance[]): FaultReport => ({ kind, off, hsms: struck.map(({ hsmId }) => hsmId) })
-  switch (FAULTS[kind].target) {
-    case 'aws':
-      switchAwsFault(simulator, kind as AwsFault['kind'], request)
-      return report([])
-    case 'cluster': {
-      const clusterIds = clustersAt(simulator, request)
-      const struck = await Promise.all(clusterIds.map((id) => switchClusterFault(simulator, kind, id, options, !off)))
-      return report(struck.flat())
-    }
-    case 'hsm': {
-      const struck = hsmsAt(simulator, request)
-      await switchHsmFault(kind, struck, options, !off)
-      return report(struck)
-    }
-  }
+  const { kind, off } = request
+  const apply = { hsm: applyToHsms, cluster: applyToClusters, aws: applyToAws }[FAULTS[kind].target]
+  const affected = await apply(simulator, request)
+  return { kind, off, hsms: affected.map(({ hsmId }) => hsmId) }
 }
 
-/** Without a Region it strikes, or leaves, all of them. */
-const switchAwsFault = (
-  simulator: Simulator,
-  kind: AwsFault['kind'],
-  { off, options, regions }: FaultRequest,
-): void => {
-  clustersAt(simulator, { clusters: [], regions })
-  const [times, ms] = [numberOf(options, 'times'), numberOf(options, 'ms', 0) ?? 0]
-  for (const region of regions.length === 0 ? [null] : regions) {
-    if (off) simulator.awsFaults.remove(kind, region)
-    else simulator.awsFaults.add({ kind, region, action: options.action ?? null, times, ms })
+type Apply = (simulator: Simulator, request: FaultRequest) => Promise<readonly HsmServer[]>
+
+const applyToHsms: Apply = async (simulator, request) => {
+  const { kind, off, options } = request
+  const servers = selectHsms(simulator, request)
+  if (!off && options.user !== undefined) {
+    const user = parseUser(options.user)
+    if (!servers.some(({ hsm }) => hsm.find(user))) {
+      throw new SimulatorError('USER_NOT_FOUND', `none of the HSMs has the user ${options.user}`)
+    }
   }
+  await Promise.all(servers.map((server) => HSM_FAULTS[kind as FaultOf<'hsm'>](server, options, !off)))
+  return servers
+}
+
+const applyToClusters: Apply = async (simulator, request) => {
+  const toggle = CLUSTER_FAULTS[request.kind as FaultOf<'cluster'>]
+  const clusters = selectClusters(simulator, request)
+  return (
+    await Promise.all(clusters.map((cluster) => toggle(simulator, cluster, request.options, !request.off)))
+  ).flat()
+}
+
+const applyToAws: Apply = async ({ awsFaults, fleet }, { off, options, regions, ...request }) => {
+  const kind = request.kind as FaultOf<'aws'>
+  checkNames('Region', regions, regionsOf(fleet.clusters))
+  const times = numberOption(options, 'times')
+  const ms = numberOption(options, 'ms', 0) ?? 0
+  for (const region of regions.length === 0 ? [null] : regions) {
+    if (off) awsFaults.remove(kind, region)
+    else awsFaults.add({ kind, region, action: options.action ?? null, times, ms })
+  }
+  return []
+}
+
+const isEverywhere = ({ hsms, clusters, regions }: FaultRequest): boolean =>
+  hsms.length + clusters.length + regions.length === 0
+
+const selectHsms = (simulator: Simulator, request: FaultRequest): readonly HsmServer[] => {
+  const idsOf = ({ hsmId, originalId }: HsmServer): string[] => [hsmId, originalId]
+  checkNames('HSM', request.hsms, simulator.servers.flatMap(idsOf))
+  const clusters = selectClusters(simulator, request)
+  return simulator.servers.filter(
+    (server) => clusters.includes(server.cluster) || idsOf(server).some((id) => request.hsms.includes(id)),
+  )
+}
+
+const selectClusters = ({ fleet }: Simulator, request: FaultRequest): readonly FleetCluster[] => {
+  const { clusters, regions } = request
+  const clusterIds = fleet.clusters.map(({ clusterId }) => clusterId)
+  checkNames('cluster', clusters, clusterIds)
+  checkNames('Region', regions, regionsOf(fleet.clusters))
+  if (isEverywhere(request)) return fleet.clusters
+  return fleet.clusters.filter(({ clusterId, region }) => clusters.includes(clusterId) || regions.includes(region))
+}
+
+const regionsOf = (clusters: readonly FleetCluster[]): string[] => clusters.map(({ region }) => region)
+
+const checkNames = (noun: 'HSM' | 'cluster' | 'Region', names: readonly string[], known: readonly string[]): void => {
+  const name = names.find((name) => !known.includes(name))
+  if (name === undefined) return
+  const suggestions = suggestNames(name, [...new Set(known)])
+  throw new SimulatorError(`${noun.toUpperCase()}_NOT_FOUND`, `no ${noun} ${name} in this fleet`, suggestions)
 }

@@ -1,85 +1,65 @@
-import type { Appliance } from '../server/appliance.js'
+import type { FleetCluster } from '../fleet/fleet.js'
+import type { HsmServer } from '../server/hsm-server.js'
 import type { Simulator } from '../server/simulator.js'
-import type { FaultName, FaultOptions } from './catalogue.js'
-import { lineFault } from './hsm-faults.js'
-import { numberOf, usersFrom } from './options.js'
+import type { FaultOf } from './catalog.js'
+import { HSM_FAULTS } from './hsm-faults.js'
+import { type FaultOptions, numberOption, usersOption } from './options.js'
 
-/** Switches one kind of fault on or off at one cluster. @returns the HSMs concerned */
-type ClusterSwitch = (
+/** Turns a fault on or off for one cluster. @returns the affected HSMs */
+type Toggle = (
   simulator: Simulator,
-  clusterId: string,
+  cluster: FleetCluster,
   options: FaultOptions,
   on: boolean,
-) => readonly Appliance[] | Promise<readonly Appliance[]>
+) => Promise<readonly HsmServer[]>
 
-/** HSMs that a fault added, so that `--off` removes them again. */
-const added = new WeakSet<Appliance>()
-/** HSMs that are joining, so that `--off` lets them begin. */
-const joining = new WeakSet<Appliance>()
+/** The HSMs that these two faults created, for `--off`. */
+const added = new WeakSet<HsmServer>()
+const joining = new WeakSet<HsmServer>()
 
-const hsmsOf = ({ appliances }: Simulator, clusterId: string): readonly Appliance[] =>
-  appliances.filter((appliance) => appliance.clusterId === clusterId)
-
-const reportState = ({ clusterStates }: Simulator, clusterId: string, state: string | null): void => {
-  if (state === null) clusterStates.delete(clusterId)
-  else clusterStates.set(clusterId, state)
-}
-
-const SWITCHES: Partial<Record<FaultName, ClusterSwitch>> = {
-  'cluster-state': (simulator, clusterId, { state = 'ACTIVE' }, on) => {
-    reportState(simulator, clusterId, on ? state : null)
+export const CLUSTER_FAULTS: Record<FaultOf<'cluster'>, Toggle> = {
+  'cluster-state': async ({ clusterStates }, cluster, { state = 'ACTIVE' }, on) => {
+    clusterStates.set(cluster, on ? state : cluster.state)
     return []
   },
-  'limited-write': (simulator, clusterId, _options, on) => {
-    reportState(simulator, clusterId, on ? 'MODIFY_IN_PROGRESS' : null)
-    const struck = hsmsOf(simulator, clusterId)
-    for (const { hsm } of struck) hsm.conditions.limitedWrite = on
-    return struck
+  'limited-write': async (simulator, cluster, _options, on) => {
+    simulator.clusterStates.set(cluster, on ? 'MODIFY_IN_PROGRESS' : cluster.state)
+    const servers = simulator.serversOf(cluster)
+    for (const { hsm } of servers) hsm.conditions.limitedWrite = on
+    return servers
   },
-  partial: async (simulator, clusterId, options, on) => {
-    const all = hsmsOf(simulator, clusterId)
-    const struck = on ? all.slice(0, numberOf(options, 'count') ?? 0) : all
-    await Promise.all(struck.map((appliance) => lineFault('refuse')(appliance, options, on)))
-    return struck
+  partial: async (simulator, cluster, options, on) => {
+    const all = simulator.serversOf(cluster)
+    const servers = on ? all.slice(0, numberOption(options, 'count') ?? 0) : all
+    for (const server of servers) HSM_FAULTS.refuse(server, options, on)
+    return servers
   },
-  added: async (simulator, clusterId, options, on) => {
-    if (on) {
-      const appliance = await simulator.addHsm(clusterId, usersFrom(options) ?? simulator.fleet.behaviour.addedHsmUsers)
-      added.add(appliance)
-      return [appliance]
-    }
-    const leaving = hsmsOf(simulator, clusterId).filter((appliance) => added.has(appliance))
-    for (const appliance of leaving) simulator.appliances.splice(simulator.appliances.indexOf(appliance), 1)
-    await Promise.all(leaving.map((appliance) => appliance.detach()))
-    return leaving
-  },
-  'backed-up': (simulator, clusterId, options, on) => {
-    if (on) simulator.backUp(clusterId, (numberOf(options, 'ms') ?? 0) / 1000, options['copy-to'] ?? null)
-    else simulator.forgetBackups(clusterId)
+  'backed-up': async (simulator, cluster, options, on) => {
+    if (on) simulator.createBackup(cluster, (numberOption(options, 'ms') ?? 0) / 1000, options['copy-to'])
+    else simulator.deleteCreatedBackups(cluster)
     return []
   },
-  joining: async (simulator, clusterId, _options, on) => {
+  added: async (simulator, cluster, options, on) => {
     if (on) {
-      // It has the users of this moment and no connections: what others do to users now does not reach it.
-      const appliance = await simulator.addHsm(clusterId, 'sibling', 'CREATE_IN_PROGRESS')
-      joining.add(appliance)
-      return [appliance]
+      const server = await simulator.addHsm(cluster, usersOption(options) ?? simulator.fleet.switches.addedHsmUsers)
+      added.add(server)
+      return [server]
     }
-    const complete = hsmsOf(simulator, clusterId).filter((appliance) => joining.delete(appliance))
-    for (const appliance of complete) appliance.state = 'ACTIVE'
-    await Promise.all(complete.map((appliance) => appliance.attach()))
-    return complete
+    const servers = simulator.serversOf(cluster).filter((server) => added.has(server))
+    for (const server of servers) simulator.servers.splice(simulator.servers.indexOf(server), 1)
+    await Promise.all(servers.map((server) => server.stop()))
+    return servers
+  },
+  joining: async (simulator, cluster, _options, on) => {
+    if (on) {
+      // It accepts no connections yet, so it misses every change until --off.
+      const server = await simulator.addHsm(cluster, 'sibling', 'CREATE_IN_PROGRESS')
+      joining.add(server)
+      return [server]
+    }
+    const servers = simulator.serversOf(cluster).filter((server) => joining.delete(server))
+    for (const server of servers) server.state = 'ACTIVE'
+    await Promise.all(servers.map((server) => server.start()))
+    return servers
   },
 }
-
-/**
- * Switches a fault of a cluster.
- * @throws {Problem} a bad option
- */
-export const switchClusterFault = async (
-  simulator: Simulator,
-  kind: FaultName,
-  clusterId: string,
-  options: FaultOptions,
-  on: boolean,
-): Promise<readonly Appliance[]> => (await SWITCHES[kind]?.(simulator, clusterId, options, on)) ?? []

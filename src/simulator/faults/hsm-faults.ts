@@ -1,170 +1,129 @@
 import { randomBytes } from 'node:crypto'
-import { deriveId } from '../fleet/identifiers.js'
-import { SERVICE } from '../hsm/hsm.js'
-import type { MaskingKey } from '../hsm/masked-object.js'
-import { type StoredPassword, storePassword } from '../hsm/password.js'
-import type { User } from '../hsm/user.js'
-import { Problem } from '../problem.js'
-import type { Appliance } from '../server/appliance.js'
-import type { LineFault } from '../server/line-faults.js'
-import type { FaultName, FaultOptions } from './catalogue.js'
-import { numberOf, operationOf, type TypedUser, typedUser, usersFrom } from './options.js'
+import { deriveId } from '../fleet/ids.js'
+import { SERVICE } from '../hsm/protocol.js'
+import { hashPassword, keyOf, type User } from '../hsm/user.js'
+import type { ConnectionFault } from '../server/connection-faults.js'
+import type { HsmServer } from '../server/hsm-server.js'
+import type { FaultOf } from './catalog.js'
+import { type FaultOptions, numberOption, operationOption, parseUser, usersOption } from './options.js'
 
-/** Switches one kind of fault on or off at one HSM. */
-export type Switch = (appliance: Appliance, options: FaultOptions, on: boolean) => void | Promise<void>
+/** Turns a fault on or off for one HSM. */
+type Toggle = (server: HsmServer, options: FaultOptions, on: boolean) => unknown
 
-export const lineFault =
-  (kind: LineFault['kind']): Switch =>
-  (appliance, options, on) => {
-    const operation = operationOf(options)
-    const user = options.user === undefined ? null : typedUser(options.user).key
-    if (!on) return appliance.faults.remove(kind, operation, user)
-    appliance.faults.add({
+const LEFT_TOKEN_SECONDS = 600
+
+const connectionFault =
+  (kind: ConnectionFault['kind']): Toggle =>
+  ({ faults }, options, on) => {
+    const operation = operationOption(options)
+    const user = options.user === undefined ? null : keyOf(parseUser(options.user))
+    if (!on) return faults.remove(kind, operation, user)
+    faults.add({
       kind,
       operation,
       user,
-      nth: numberOf(options, 'nth'),
-      from: numberOf(options, 'from'),
-      ms: numberOf(options, 'ms', 0) ?? 0,
+      nth: numberOption(options, 'nth'),
+      from: numberOption(options, 'from'),
+      ms: numberOption(options, 'ms', 0) ?? 0,
       executes: options.executes ?? false,
       counted: options.counted ?? false,
     })
   }
 
-const condition =
-  (name: 'full' | 'syncRefuses'): Switch =>
-  ({ hsm }, _options, on) => {
-    hsm.conditions[name] = on
+/** Skips HSMs that don't have the user of `--user`. */
+const userFault =
+  (toggle: (server: HsmServer, user: User, options: FaultOptions, on: boolean) => void): Toggle =>
+  (server, options, on) => {
+    const user = server.hsm.find(parseUser(options.user))
+    if (user) toggle(server, user, options, on)
   }
 
-/** What a fault took away, per HSM, to be brought back by `--off`. */
-const removedUsers = new WeakMap<Appliance, Map<string, User>>()
-const lastPasswords = new WeakMap<Appliance, Map<string, StoredPassword | null>>()
-const ownKeys = new WeakMap<Appliance, Map<string, Pick<User, 'quorumKey' | 'mfaKey'>>>()
-const familyKeys = new WeakMap<Appliance, MaskingKey>()
+/** Users as they were before a fault changed them, for `--off`. The key is the fault's name and the user. */
+const savedUsers = new WeakMap<HsmServer, Map<string, User>>()
 
-const shelf = <T>(shelves: WeakMap<Appliance, Map<string, T>>, appliance: Appliance): Map<string, T> => {
-  const map = shelves.get(appliance) ?? new Map<string, T>()
-  shelves.set(appliance, map)
-  return map
+const savedAt = (server: HsmServer): Map<string, User> => {
+  const saved = savedUsers.get(server) ?? new Map<string, User>()
+  savedUsers.set(server, saved)
+  return saved
 }
 
-/** How long an abandoned token is valid. */
-const LEFT_SECONDS = 600
-
-const wanted = (options: FaultOptions): TypedUser => typedUser(options.user ?? '')
-
-/** By kind. Those that name a user pass over HSMs that do not have it. */
-const SWITCHES: Partial<Record<FaultName, Switch>> = {
-  unreachable: (appliance, _options, on) => (on ? appliance.detach() : appliance.attach()),
-  silent: lineFault('silent'),
-  slow: lineFault('slow'),
-  limited: lineFault('limited'),
-  'refuse-login': lineFault('refuse-login'),
-  refuse: lineFault('refuse'),
-  drop: lineFault('drop'),
-  'die-after': lineFault('die-after'),
-  late: lineFault('late'),
+export const HSM_FAULTS: Record<FaultOf<'hsm'>, Toggle> = {
+  unreachable: (server, _options, on) => (on ? server.stop() : server.start()),
+  silent: connectionFault('silent'),
+  slow: connectionFault('slow'),
+  limited: connectionFault('limited'),
+  'refuse-login': connectionFault('refuse-login'),
+  refuse: connectionFault('refuse'),
+  drop: connectionFault('drop'),
+  'die-after': connectionFault('die-after'),
+  late: connectionFault('late'),
+  busy: ({ hsm }, options, on) => {
+    hsm.conditions.busyRequests = on ? (numberOption(options, 'times') ?? Number.POSITIVE_INFINITY) : 0
+  },
+  full: ({ hsm }, _options, on) => {
+    hsm.conditions.full = on
+  },
+  'sync-refuse': ({ hsm }, _options, on) => {
+    hsm.conditions.refusesOverwrite = on
+  },
+  'wrong-masking-key': ({ hsm }, _options, on) => {
+    hsm.conditions.wrongMaskingKey = on ? randomBytes(32) : null
+  },
   quorum: ({ hsm }, options, on) => {
-    hsm.conditions.quorum = on ? (numberOf(options, 'count', 2) ?? 2) : 0
+    hsm.conditions.quorum = on ? (numberOption(options, 'count', 2) ?? 2) : 0
   },
   'tokens-expire': ({ hsm }, options, on) => {
-    const ms = numberOf(options, 'ms', 0)
+    const ms = numberOption(options, 'ms', 0)
     hsm.conditions.tokenSeconds = on && ms !== null ? ms / 1000 : null
     if (on) hsm.tokens.remove(() => true)
   },
-  'left-token': ({ hsm }, options, on) => {
-    const { type, name } = wanted(options)
-    const owner = hsm.find(type, name)
-    if (!owner) return
-    if (on) hsm.tokens.make({ user: null, sdk5: true, challenge: null }, owner, SERVICE.userManagement, LEFT_SECONDS)
-    else hsm.tokens.remove((token) => token.owner === owner)
+  'left-token': userFault(({ hsm }, user, _options, on) => {
+    const closedSession = { user: null, sdk5: true, challenge: null }
+    if (on) hsm.tokens.create(closedSession, user, SERVICE.userManagement, LEFT_TOKEN_SECONDS)
+    else hsm.tokens.remove(({ owner }) => owner === user)
+  }),
+  failures: userFault(({ hsm }, user, options, on) => {
+    hsm.setFailures(user, on ? (numberOption(options, 'count', 0) ?? 0) : 0)
+  }),
+  'other-key': userFault((server, user, _options, on) => {
+    const key = `other-key ${keyOf(user)}`
+    if (on) savedAt(server).set(key, { ...user })
+    const { quorumKey, mfaKey }: Partial<User> = on ? {} : (savedAt(server).get(key) ?? user)
+    Object.assign(user, { quorumKey, mfaKey })
+  }),
+  'set-password': userFault((server, user, { password = '' }, on) => {
+    const key = `set-password ${keyOf(user)}`
+    if (on) savedAt(server).set(key, { ...user })
+    user.password = on ? hashPassword(password) : (savedAt(server).get(key)?.password ?? user.password)
+  }),
+  'missing-user': (server, options, on) => {
+    const name = parseUser(options.user)
+    const key = `missing-user ${keyOf(name)}`
+    const [present, removed] = [server.hsm.find(name), savedAt(server).get(key)]
+    if (on && present) {
+      savedAt(server).set(key, present)
+      server.hsm.remove(present)
+    } else if (!on && !present && removed) server.hsm.put(removed)
   },
-  'other-key': (appliance, options, on) => {
-    const { type, name, key } = wanted(options)
-    const user = appliance.hsm.find(type, name)
-    if (!user) return
-    const own = shelf(ownKeys, appliance)
-    if (on) own.set(key, { quorumKey: user.quorumKey, mfaKey: user.mfaKey })
-    Object.assign(user, on ? { quorumKey: undefined, mfaKey: undefined } : own.get(key))
-  },
-  busy: ({ hsm }, options, on) => {
-    hsm.conditions.busy = on ? (numberOf(options, 'times') ?? Number.POSITIVE_INFINITY) : 0
-  },
-  full: condition('full'),
-  'sync-refuse': condition('syncRefuses'),
   'logged-in': ({ hsm }, options, on) => {
-    const { type, name, key } = wanted(options)
-    const sessions = hsm.conditions.sessionsElsewhere
-    if (!on) sessions.delete(key)
-    else if (hsm.find(type, name)) sessions.set(key, (sessions.get(key) ?? 0) + 1)
+    const user = parseUser(options.user)
+    const sessions = hsm.conditions.applicationSessions
+    if (!on) sessions.delete(keyOf(user))
+    else if (hsm.find(user)) sessions.set(keyOf(user), (sessions.get(keyOf(user)) ?? 0) + 1)
   },
   'stale-clients': ({ hsm }, options, on) => {
-    const { type, name, key } = wanted(options)
-    const known = hsm.find(type, name)?.password
-    if (on && known) hsm.conditions.staleClients.set(key, known)
-    else hsm.conditions.staleClients.delete(key)
+    const user = parseUser(options.user)
+    const password = hsm.find(user)?.password
+    if (on && password) hsm.conditions.staleClients.set(keyOf(user), password)
+    else hsm.conditions.staleClients.delete(keyOf(user))
   },
-  'missing-user': (appliance, options, on) => {
-    const { type, name, key } = wanted(options)
-    const removed = shelf(removedUsers, appliance)
-    const user = on ? appliance.hsm.find(type, name) : removed.get(key)
-    if (!user) return
-    if (on) {
-      removed.set(key, user)
-      appliance.hsm.remove(user)
-    } else if (!appliance.hsm.find(type, name)) appliance.hsm.put(user)
+  degraded: (server, { state = 'DEGRADED' }, on) => {
+    server.state = on ? state : 'ACTIVE'
   },
-  failures: ({ hsm }, options, on) => {
-    const { type, name } = wanted(options)
-    const user = hsm.find(type, name)
-    if (!user) return
-    hsm.setFailures(user, on ? (numberOf(options, 'count', 0) ?? 0) : 0)
+  replaced: (server, options, on) => {
+    server.hsmId = on ? deriveId('hsm', server.hsmId, 'replaced') : server.originalId
+    if (!on || options['aws-too']) server.reportedId = server.hsmId
+    if (on && usersOption(options) === 'original') server.hsm.replaceUsers(server.hsm.originalUsers)
+    server.closeConnections()
   },
-  'set-password': (appliance, options, on) => {
-    const { type, name, key } = wanted(options)
-    const user = appliance.hsm.find(type, name)
-    if (!user) return
-    const last = shelf(lastPasswords, appliance)
-    if (on) {
-      last.set(key, user.password)
-      user.password = storePassword(options.password ?? '')
-    } else user.password = last.get(key) ?? user.password
-  },
-  'wrong-masking-key': (appliance, _options, on) => {
-    const own = familyKeys.get(appliance) ?? appliance.hsm.maskingKey
-    familyKeys.set(appliance, own)
-    appliance.hsm.maskingKey = on ? randomBytes(32) : own
-  },
-  degraded: (appliance, { state }, on) => {
-    appliance.state = on ? (state ?? 'DEGRADED') : 'ACTIVE'
-  },
-  replaced: (appliance, options, on) => {
-    appliance.hsmId = on ? deriveId('hsm', appliance.hsmId, 'replaced') : appliance.slot
-    if (!on || options['aws-too']) appliance.reportedId = appliance.hsmId
-    if (on && usersFrom(options) === 'original') appliance.hsm.replaceUsers(appliance.original)
-    // The one that was there takes its connections along.
-    appliance.cut()
-  },
-}
-
-/**
- * Switches a fault of HSMs.
- * @throws {Problem} a bad option, or a user that none of the HSMs has
- */
-export const switchHsmFault = async (
-  kind: FaultName,
-  appliances: readonly Appliance[],
-  options: FaultOptions,
-  on: boolean,
-): Promise<void> => {
-  const flip = SWITCHES[kind]
-  if (!flip) throw new Problem('UNKNOWN_FAULT', `fault ${kind} does not strike HSMs`)
-  if (on && options.user !== undefined) refuseUnknownUser(appliances, typedUser(options.user))
-  await Promise.all(appliances.map((appliance) => flip(appliance, options, on)))
-}
-
-const refuseUnknownUser = (appliances: readonly Appliance[], { type, name }: TypedUser): void => {
-  if (appliances.some(({ hsm }) => hsm.find(type, name))) return
-  throw new Problem('USER_NOT_FOUND', `none of the HSMs has a user ${type}:${name}`)
 }

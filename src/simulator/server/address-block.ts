@@ -1,54 +1,48 @@
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import { createServer, type Server } from 'node:net'
-import { listen, stopListening } from './listen.js'
+import { listen, stopListening } from '../network.js'
 
-/** Port on a block's first address whose listener holds the block; the control channel answers there. */
-const CLAIM_PORT = 2220
+/** A listener on this port of a block's first address claims the block. */
+export const CONTROL_PORT = 2220
 const FIRST_OFFSET = 10
-const PER_BLOCK = 240
-const SPARE = 8
-const ATTEMPTS = 200
+const HSMS_PER_BLOCK = 240
+/** For HSMs that faults add. */
+const SPARE_ADDRESSES = 8
+const MAX_ATTEMPTS = 200
 
-/** Addresses of the 127/8 block that belong to one simulator as long as it runs. */
+/** Loopback addresses that belong to one running simulator. */
 export interface AddressBlock {
-  /** Where the AWS endpoint and the control channel listen. */
+  /** The address of the AWS endpoint and the control server. */
   readonly host: string
-  /** Holds the claim; closing it gives the block back. */
-  readonly claims: readonly Server[]
-  /** Address of the HSM at this position of the fleet, from 0; null beyond the block's end. */
-  address(index: number): string | null
+  /** Null beyond the end of the block. */
+  address(hsmIndex: number): string | null
+  release(): Promise<unknown>
 }
 
-/**
- * Takes the first free block, beginning at one that follows from `seed`.
- * @param count HSMs; a few spare addresses are added for those that faults bring
- * @param control creates the listener that holds the first address
- */
-export const claimBlock = async (seed: string, count: number, control: () => Server): Promise<AddressBlock> => {
-  const blocks = Math.ceil((count + SPARE) / PER_BLOCK)
-  const start = createHash('sha256').update(seed).digest().readUInt16BE(0)
-  for (let attempt = 0; attempt < ATTEMPTS; attempt += 1) {
+/** Claims the first free /24 blocks, starting at one that is derived from `seed`. */
+export const claimBlock = async (seed: string, hsmCount: number, control: () => Server): Promise<AddressBlock> => {
+  const blocks = Math.ceil((hsmCount + SPARE_ADDRESSES) / HSMS_PER_BLOCK)
+  const start = hash('sha256', seed, 'buffer').readUInt16BE(0)
+  for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt += 1) {
     const base = (start + attempt * blocks) % (224 * 256 - blocks)
-    // 127.0 to 127.15 are left to others: resolvers and package managers use some of them.
+    // Skips 127.0 to 127.15, because resolvers and package managers use some of those addresses.
     const prefix = (block: number): string => `127.${16 + ((base + block) >> 8)}.${(base + block) & 255}`
     const claims: Server[] = []
+    const release = () => Promise.all(claims.map(stopListening))
     try {
       for (let block = 0; block < blocks; block += 1) {
-        claims.push(await listen(block === 0 ? control() : createServer(), `${prefix(block)}.1`, CLAIM_PORT))
+        claims.push(await listen(block === 0 ? control() : createServer(), `${prefix(block)}.1`, CONTROL_PORT))
       }
     } catch (error) {
-      await Promise.all(claims.map(stopListening))
+      await release()
       if ((error as NodeJS.ErrnoException).code === 'EADDRINUSE') continue
       throw error
     }
-    return {
-      host: `${prefix(0)}.1`,
-      claims,
-      address: (index) =>
-        index < blocks * PER_BLOCK
-          ? `${prefix(Math.floor(index / PER_BLOCK))}.${FIRST_OFFSET + (index % PER_BLOCK)}`
-          : null,
+    const address = (index: number): string | null => {
+      const block = Math.floor(index / HSMS_PER_BLOCK)
+      return block < blocks ? `${prefix(block)}.${FIRST_OFFSET + (index % HSMS_PER_BLOCK)}` : null
     }
+    return { host: `${prefix(0)}.1`, address, release }
   }
-  throw new Error(`no free block of loopback addresses after ${ATTEMPTS} attempts`)
+  throw new Error(`no free block of loopback addresses after ${MAX_ATTEMPTS} attempts`)
 }

@@ -40,7 +40,7 @@ const fleet = {
     {
       name: 'many',
       users: [],
-      // Thirty clusters with a backup each: more than one page of clusters.
+      // Thirty clusters don't fit on one page.
       clusters: [...letters].map((letter) => ({
         clusterId: `cluster-many${letter.repeat(7)}`,
         region: 'us-west-2',
@@ -84,8 +84,8 @@ const refusal = async (call: Promise<unknown>): Promise<string> => {
   return 'answered'
 }
 
-describe('DescribeClusters, asked by the AWS client', () => {
-  test('shows the clusters of the Region the request was signed for', async () => {
+describe('DescribeClusters', () => {
+  test('DescribeClusters lists the clusters of the Region in the signature', async () => {
     const { Clusters } = await client('us-east-1').send(new DescribeClustersCommand({}))
     expect(Clusters).toHaveLength(1)
     const [cluster] = Clusters ?? []
@@ -104,7 +104,7 @@ describe('DescribeClusters, asked by the AWS client', () => {
     )
   })
 
-  test('a clone shows its source backup and the same certificate', async () => {
+  test("DescribeClusters shows a clone's source backup and its source's certificate", async () => {
     const [source] = (await client('us-east-1').send(new DescribeClustersCommand({}))).Clusters ?? []
     const [clone] = (await client('eu-west-1').send(new DescribeClustersCommand({}))).Clusters ?? []
     expect(clone?.SourceBackupId).toMatch(/^backup-[2-7a-z]{11}$/)
@@ -114,7 +114,7 @@ describe('DescribeClusters, asked by the AWS client', () => {
     )
   })
 
-  test('gives pages, of the size asked for and of 25 at most', async () => {
+  test('DescribeClusters returns pages of the requested size, and of 25 by default', async () => {
     const sizes = async (pageSize?: number): Promise<number[]> => {
       const pages: number[] = []
       const input = { client: client('us-west-2'), ...(pageSize && { pageSize }) }
@@ -130,7 +130,7 @@ describe('DescribeClusters, asked by the AWS client', () => {
     expect(backups).toEqual([20, 10])
   })
 
-  test('takes a token only for the query it was given for', async () => {
+  test('DescribeClusters rejects the NextToken of another query', async () => {
     const first = await client('us-west-2').send(new DescribeClustersCommand({ MaxResults: 5 }))
     const NextToken = first.NextToken ?? ''
     expect(NextToken).not.toBe('')
@@ -145,7 +145,7 @@ describe('DescribeClusters, asked by the AWS client', () => {
     expect(await refusal(made)).toBe('CloudHsmInvalidRequestException: Invalid NextToken')
   })
 
-  test('filters, and refuses filters and page sizes it does not know', async () => {
+  test('DescribeClusters applies filters, and rejects invalid filters and page sizes', async () => {
     const wanted = `cluster-many${'c'.repeat(7)}`
     const ask = (input: DescribeClustersCommandInput) => client('us-west-2').send(new DescribeClustersCommand(input))
     expect((await ask({ Filters: { clusterIds: [wanted] } })).Clusters?.map(({ ClusterId }) => ClusterId)).toEqual([
@@ -160,14 +160,14 @@ describe('DescribeClusters, asked by the AWS client', () => {
     expect(await refusal(ask({ MaxResults: 26 }))).toBe(`${invalid}MaxResults must be between 1 and 25`)
   })
 
-  test('a Region without clusters is empty, not an error', async () => {
+  test('DescribeClusters returns an empty list for a Region without clusters', async () => {
     const { Clusters, NextToken } = await client('sa-east-1').send(new DescribeClustersCommand({}))
     expect([Clusters, NextToken]).toEqual([[], undefined])
   })
 })
 
 describe('DescribeBackups', () => {
-  test('follows a clone back to its source over the copy', async () => {
+  test('DescribeBackups links a clone to its source through the copied backup', async () => {
     const [clone] = (await client('eu-west-1').send(new DescribeClustersCommand({}))).Clusters ?? []
     const { Backups } = await client('eu-west-1').send(
       new DescribeBackupsCommand({ Filters: { backupIds: [clone?.SourceBackupId ?? ''] } }),
@@ -192,14 +192,14 @@ describe('DescribeBackups', () => {
     expect(copies.Backups?.map(({ BackupId }) => BackupId)).toEqual([clone?.SourceBackupId])
   })
 
-  test('a backup of another account is seen only as a shared one', async () => {
+  test("DescribeBackups lists another account's backup only with Shared", async () => {
     const other = client('eu-west-2', otherAccount())
     const [clone] = (await other.send(new DescribeClustersCommand({}))).Clusters ?? []
     expect(clone?.ClusterId).toBe('cluster-ccccccccccc')
     expect(clone?.Certificates?.ClusterCertificate).toBeUndefined()
     const input = { Filters: { backupIds: [clone?.SourceBackupId ?? ''] } }
     expect((await other.send(new DescribeBackupsCommand(input))).Backups).toEqual([])
-    // The installed client does not know the field, yet sends it.
+    // The installed SDK has no type for this field, but sends it.
     const shared = { ...input, Shared: true } as DescribeBackupsCommandInput
     const { Backups } = await other.send(new DescribeBackupsCommand(shared))
     expect(Backups?.[0]).toMatchObject({ SourceCluster: 'cluster-aaaaaaaaaaa', SourceRegion: 'us-east-1' })
@@ -207,7 +207,7 @@ describe('DescribeBackups', () => {
   })
 })
 
-test('ListTags gives the tags of an own cluster only', async () => {
+test("ListTags returns tags only for a cluster of the caller's account", async () => {
   const ask = (ResourceId: string) => client('us-east-1').send(new ListTagsCommand({ ResourceId }))
   expect((await ask('cluster-aaaaaaaaaaa')).TagList).toEqual([{ Key: 'stage', Value: 'production' }])
   expect(await refusal(ask('cluster-bbbbbbbbbbb'))).toBe(
@@ -216,7 +216,7 @@ test('ListTags gives the tags of an own cluster only', async () => {
 })
 
 describe('credentials', () => {
-  test('a role of an account the fleet does not have cannot be assumed', async () => {
+  test("AssumeRole is denied for an account that isn't in the fleet", async () => {
     const credentials = fromTemporaryCredentials({
       masterCredentials: keys(),
       params: { RoleArn: 'arn:aws:iam::999999999999:role/audit', RoleSessionName: 'test' },
@@ -227,7 +227,7 @@ describe('credentials', () => {
     )
   })
 
-  test('keys nobody has are not recognised', async () => {
+  test('a request with an unknown access key is rejected', async () => {
     const stranger = client('us-east-1', { accessKeyId: 'AKIAQQQQQQQQQQQQQQQQ', secretAccessKey: 'x' })
     expect(await refusal(stranger.send(new DescribeClustersCommand({})))).toMatch(/^UnrecognizedClientException: /)
   })
@@ -236,11 +236,11 @@ describe('credentials', () => {
     ['unsigned', {}, 'MissingAuthenticationTokenException'],
     ['signed in another way', { authorization: 'Basic eDp5' }, 'IncompleteSignatureException'],
     ['signed for another service', { authorization: signature('s3') }, 'InvalidSignatureException'],
-  ])('a request %s is refused', async (_, headers, code) => {
+  ])('a request %s is rejected', async (_, headers, code) => {
     expect(await post(headers, '{}')).toEqual({ status: 400, code })
   })
 
-  test('an operation it does not have, and a body that is no JSON, are refused', async () => {
+  test('a request with an unknown operation or invalid JSON is rejected', async () => {
     const authorization = signature('cloudhsm')
     expect(await post({ authorization, 'x-amz-target': 'BaldrApiService.DeleteCluster' }, '{}')).toEqual({
       status: 400,
@@ -250,7 +250,7 @@ describe('credentials', () => {
   })
 })
 
-/** A header of the right form; the simulator reads the scope and does not recompute the signature. */
+/** A well-formed header. The simulator reads the scope and doesn't recompute the signature. */
 function signature(service: string): string {
   const scope = `AKIAKFJKNDQ2CP2USMX5/20260101/us-east-1/${service}/aws4_request`
   return `AWS4-HMAC-SHA256 Credential=${scope}, SignedHeaders=host, Signature=${'0'.repeat(64)}`
@@ -266,14 +266,14 @@ const post = async (headers: Record<string, string>, body: string): Promise<{ st
   return { status: response.status, code: __type }
 }
 
-describe('faults of AWS', () => {
+describe('AWS faults', () => {
   const ask = (region = 'us-east-1') => client(region).send(new DescribeClustersCommand({}))
 
   test.each([
     ['throttle', 'ThrottlingException: Rate exceeded'],
     ['aws-error', 'CloudHsmInternalFailureException: The service is unavailable'],
     ['expired-credentials', 'ExpiredTokenException: The security token included in the request is expired'],
-  ])('%s strikes as often as it is told to', async (kind, message) => {
+  ])('%s with --times fails that many calls', async (kind, message) => {
     await sim.fault(kind, '--times', '2')
     expect([await refusal(ask()), await refusal(ask()), await refusal(ask())]).toEqual([message, message, 'answered'])
   })
@@ -281,7 +281,7 @@ describe('faults of AWS', () => {
   test.each([
     ['region-denied', 'AccessDeniedException: '],
     ['region-not-enabled', 'UnrecognizedClientException: '],
-  ])('%s concerns one Region until it is switched off', async (kind, message) => {
+  ])('%s affects one Region until --off', async (kind, message) => {
     await sim.fault(kind, '--region', 'eu-west-1')
     expect(await refusal(ask('eu-west-1'))).toContain(message)
     expect(await refusal(ask('us-east-1'))).toBe('answered')
@@ -289,13 +289,13 @@ describe('faults of AWS', () => {
     expect(await refusal(ask('eu-west-1'))).toBe('answered')
   })
 
-  test.each(['aws-html', 'aws-truncated', 'aws-reset'])('%s leaves the client without an answer', async (kind) => {
+  test.each(['aws-html', 'aws-truncated', 'aws-reset'])('%s makes a call of the SDK fail', async (kind) => {
     await sim.fault(kind, '--times', '1')
     expect(await refusal(ask())).not.toBe('answered')
     expect(await refusal(ask())).toBe('answered')
   })
 
-  test('aws-delay makes calls wait', async () => {
+  test('aws-delay delays a call by --ms', async () => {
     await sim.fault('aws-delay', '--ms', '80', '--region', 'eu-west-1')
     const started = performance.now()
     await ask('eu-west-1')
@@ -303,7 +303,7 @@ describe('faults of AWS', () => {
     await sim.fault('aws-delay', '--off')
   })
 
-  test('a cluster can be reported in any state, and gain an HSM', async () => {
+  test('DescribeClusters reflects the faults cluster-state and added', async () => {
     const cluster = ['--cluster', 'cluster-bbbbbbbbbbb']
     await sim.fault('cluster-state', ...cluster, '--state', 'UPDATE_IN_PROGRESS')
     expect((await ask('eu-west-1')).Clusters?.[0]?.State).toBe('UPDATE_IN_PROGRESS')
@@ -315,7 +315,7 @@ describe('faults of AWS', () => {
     expect((await ask('eu-west-1')).Clusters?.[0]?.Hsms).toHaveLength(2)
   })
 
-  test('an HSM can be reported degraded, and a replaced one under its new ID or, at first, its old one', async () => {
+  test("DescribeClusters reflects degraded, and shows a replaced HSM's new ID only with --aws-too", async () => {
     const [hsm] = (await sim.state()).hsms.filter(({ clusterId }) => clusterId === 'cluster-bbbbbbbbbbb')
     const chosen = ['--hsm', hsm?.hsmId ?? '']
     const reported = async () => (await ask('eu-west-1')).Clusters?.[0]?.Hsms?.[0]

@@ -12,10 +12,10 @@ import { type SecretsServer, startSecretsServer } from '../../helpers/secrets-se
 const ID = 'hsm/payments'
 const [T1, T2, T3] = ['1', '2', '3'].map((digit) => digit.repeat(32)) as [string, string, string]
 
-describe('the Secrets Manager of the simulator, asked by the client of AWS', () => {
+describe('the simulated Secrets Manager', () => {
   let server: SecretsServer
   let region = 0
-  /** A Region of its own, so that tests do not see each other's secrets. */
+  /** Each test gets its own Region, so that it doesn't see the secrets of other tests. */
   const fresh = (): SecretsManagerClient => {
     region += 1
     return server.client(`eu-west-${region}`)
@@ -41,7 +41,7 @@ describe('the Secrets Manager of the simulator, asked by the client of AWS', () 
       }),
     )
 
-  test('a secret is found by name, by ARN and by the ARN without its ending, in its own Region alone', async () => {
+  test('a secret is found by name, ARN or partial ARN, but only in its Region', async () => {
     const client = fresh()
     const { ARN } = await client.send(new CreateSecretCommand({ Name: ID, SecretString: 'one' }))
     for (const SecretId of [ID, ARN, ARN?.slice(0, -7)]) {
@@ -55,7 +55,7 @@ describe('the Secrets Manager of the simulator, asked by the client of AWS', () 
     })
   })
 
-  test('the first version of an empty secret becomes current whatever label was asked', async () => {
+  test("a secret's first version gets AWSCURRENT, whatever label is requested", async () => {
     const client = fresh()
     await client.send(new CreateSecretCommand({ Name: ID }))
     expect(await labels(client)).toEqual({})
@@ -66,7 +66,7 @@ describe('the Secrets Manager of the simulator, asked by the client of AWS', () 
     expect(await labels(client)).toEqual({ [T1]: ['AWSPENDING', 'AWSCURRENT'] })
   })
 
-  test('a token repeated with the same value does nothing, with another one it is refused', async () => {
+  test('PutSecretValue with a repeated token does nothing, or fails if the value differs', async () => {
     const client = fresh()
     await client.send(new CreateSecretCommand({ Name: ID, SecretString: 'zero', ClientRequestToken: T1 }))
     await put(client, T2, 'one', 'AWSPENDING')
@@ -75,7 +75,7 @@ describe('the Secrets Manager of the simulator, asked by the client of AWS', () 
     await expect(put(client, T2, 'two', 'AWSPENDING')).rejects.toMatchObject({ name: 'ResourceExistsException' })
   })
 
-  test('AWSCURRENT is moved by naming where it stands, and AWSPREVIOUS follows it', async () => {
+  test('moving AWSCURRENT requires the version that has it, which then gets AWSPREVIOUS', async () => {
     const client = fresh()
     await client.send(new CreateSecretCommand({ Name: ID, SecretString: 'one', ClientRequestToken: T1 }))
     await put(client, T2, 'two', 'AWSPENDING')
@@ -96,7 +96,7 @@ describe('the Secrets Manager of the simulator, asked by the client of AWS', () 
     await expect(client.send(both)).rejects.toMatchObject({ name: 'ResourceNotFoundException' })
   })
 
-  test('a value longer than AWS takes is refused', async () => {
+  test("PutSecretValue rejects a value that exceeds AWS's limit", async () => {
     const client = fresh()
     await client.send(new CreateSecretCommand({ Name: ID }))
     await expect(put(client, T1, 'x'.repeat(65_537), 'AWSPENDING')).rejects.toMatchObject({

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
-import { FAULTS } from '../../../src/simulator/faults/catalogue.js'
+import { FAULTS } from '../../../src/simulator/faults/catalog.js'
 import { fleetFixture, type RunningFleet, startSimulator } from '../../helpers/simulator.js'
 
 const PROGRAM = fileURLToPath(new URL('../../../../bin/lockstep-sim.js', import.meta.url))
@@ -40,7 +40,7 @@ afterAll(async () => {
 })
 
 describe('start', () => {
-  test('prints one line with all that clients need', () => {
+  test('start prints a ready line with the endpoint, the utilities and the environment', () => {
     expect(sim.ready).toEqual({
       ready: true,
       endpoint: expect.stringMatching(/^http:\/\/127\.\d+\.\d+\.1:\d+$/),
@@ -62,7 +62,7 @@ describe('start', () => {
     })
   })
 
-  test('two of one fleet run side by side, alike but for their addresses', async () => {
+  test('two simulators of one fleet have the same IDs, but separate addresses and state', async () => {
     const other = await startSimulator(fleetFixture('two-regions.yaml'))
     const [mine, theirs] = [await sim.state(), await other.state()]
     expect(theirs.hsms.map(({ hsmId }) => hsmId)).toEqual(mine.hsms.map(({ hsmId }) => hsmId))
@@ -73,16 +73,16 @@ describe('start', () => {
     await other.stop()
   })
 
-  test('refuses a folder where another one lives', async () => {
+  test('start fails if a simulator is already running in the folder', async () => {
     const { code, stderr } = await run(['start', '--fleet', fleetFixture('two-hsms.yaml'), '--dir', sim.dir])
     expect(code).toBe(3)
     expect(stderr).toBe(
-      `Error: another simulator runs in ${sim.dir}\nCode: ALREADY_RUNNING\nTry this:\n  * give another folder with --dir\n`,
+      `Error: a simulator is already running in ${sim.dir}\nStop it, or choose another folder with --dir.\nCode: ALREADY_RUNNING\n`,
     )
     expect((await sim.state()).hsms).toHaveLength(5)
   })
 
-  test('names the place where a fleet file is wrong', async () => {
+  test('start names the position of an error in the fleet file', async () => {
     const fleet = join(home, 'bad.yaml')
     await writeFile(fleet, 'version: 1\nfamilies:\n  - name: x\n    clusters:\n      - {region: us-east-1, hsm: 3}\n')
     const { code, stdout } = await run(['start', '--fleet', fleet, '--dir', join(home, 'bad'), '--json'])
@@ -96,7 +96,7 @@ describe('start', () => {
     })
   })
 
-  test('refuses an address that is taken', async () => {
+  test("start fails if an HSM's address is in use", async () => {
     const [hsm] = (await sim.state()).hsms
     const fleet = join(home, 'taken.json')
     const clusters = [{ clusterId: 'cluster-aaaaaaaaaaa', region: 'us-east-1', hsms: [{ eniIp: hsm?.eniIp }] }]
@@ -106,7 +106,11 @@ describe('start', () => {
     expect(stderr).toContain('Code: ADDRESS_IN_USE\n')
   })
 
-  test.each(['SIGTERM', 'SIGINT', 'SIGHUP'] as const)('ends at %s and leaves nothing in its folder', async (signal) => {
+  test.each([
+    'SIGTERM',
+    'SIGINT',
+    'SIGHUP',
+  ] as const)('start exits at %s and leaves its folder empty', async (signal) => {
     const dir = join(home, signal)
     const child = spawn(process.execPath, [PROGRAM, 'start', '--fleet', fleetFixture('two-hsms.yaml'), '--dir', dir], {
       stdio: ['pipe', 'pipe', 'inherit'],
@@ -119,7 +123,7 @@ describe('start', () => {
     expect(await readdir(dir)).toEqual([])
   })
 
-  test('with --ends-with-stdin ends when who started it is gone', async () => {
+  test('start with --ends-with-stdin exits when standard input closes', async () => {
     const args = ['start', '--fleet', fleetFixture('two-hsms.yaml'), '--dir', join(home, 'stdin'), '--ends-with-stdin']
     const child = spawn(process.execPath, [PROGRAM, ...args], { stdio: ['pipe', 'pipe', 'inherit'] })
     await new Promise((resolve) => child.stdout.once('data', resolve))
@@ -130,7 +134,7 @@ describe('start', () => {
 })
 
 describe('state and check', () => {
-  test('state --json is the truth, and the same as long as nothing changes', async () => {
+  test("state --json lists the users of every HSM, and doesn't change between calls", async () => {
     const [first, second] = [
       await run(['state', '--dir', sim.dir, '--json']),
       await run(['state', '--dir', sim.dir, '--json']),
@@ -149,7 +153,7 @@ describe('state and check', () => {
     })
   })
 
-  test('check ends with 0 when every HSM holds the password and with 6 otherwise', async () => {
+  test('check exits with 0 if every HSM has the password, and with 6 otherwise', async () => {
     const check = (user: string, value: string) =>
       run(['check', '--dir', sim.dir, '--user', user, '--password', 'env:VALUE', '--json'], { VALUE: value })
     const right = await check('CU:app_crypto', 'TEST-old-1')
@@ -157,11 +161,11 @@ describe('state and check', () => {
     expect(JSON.parse(right.stdout).hsms.map(({ match }: { match: boolean }) => match)).toEqual(Array(5).fill(true))
     const wrong = await check('CU:app_crypto', 'TEST-wrong-1')
     expect([wrong.code, JSON.parse(wrong.stdout).hsms[0].match]).toEqual([6, false])
-    const nobody = await check('CU:nobody', 'TEST-old-1')
-    expect([nobody.code, JSON.parse(nobody.stdout).hsms[0].match]).toEqual([6, null])
+    const missing = await check('CU:unknown', 'TEST-old-1')
+    expect([missing.code, JSON.parse(missing.stdout).hsms[0].match]).toEqual([6, null])
   })
 
-  test('a literal password is refused and not repeated', async () => {
+  test('check rejects a literal password without printing it', async () => {
     const { code, stderr, stdout } = await run([
       'check',
       '--dir',
@@ -172,28 +176,30 @@ describe('state and check', () => {
       'TEST-literal-1',
     ])
     expect(code).toBe(2)
-    expect(stderr).toContain('Error: --password takes no literal value\n')
+    expect(stderr).toContain("Error: --password doesn't accept the password itself\n")
     expect(stderr + stdout).not.toContain('TEST-literal-1')
   })
 
-  test('people get a table', async () => {
-    const { stdout } = await run(['state', '--dir', sim.dir])
-    expect(stdout.split('\n')[0]?.split(/\s{2,}/)).toEqual([
-      'region',
-      'cluster',
-      'HSM',
-      'address',
-      'id',
-      'user',
-      'failures',
-      'sessions',
+  test('state without --json shows a table of users for each HSM', async () => {
+    const sections = (await run(['state', '--dir', sim.dir])).stdout.split('\n\n')
+    expect(sections).toHaveLength(5)
+    expect(sections[0]?.split('\n').slice(0, 3)).toEqual([
+      expect.stringMatching(/^us-east-1 {2}cluster-aaaaaaaaaaa {2}hsm-\w+ {2}127\./),
+      expect.stringMatching(/^ {2}ID +USER +FAILED LOGINS +SESSIONS$/),
+      expect.stringMatching(/^ {2}1 +CO:admin +0 +0$/),
     ])
-    expect(stdout.trim().split('\n')).toHaveLength(1 + 5 * 5)
+  })
+
+  test('check without --json starts with the number of HSMs that have the password', async () => {
+    const args = ['check', '--dir', sim.dir, '--user', 'CU:app_crypto', '--password', 'env:VALUE']
+    const lines = (await run(args, { VALUE: 'TEST-wrong-1' })).stdout.split('\n')
+    expect(lines[0]).toBe('CU:app_crypto has this password on 0 of 5 HSMs')
+    expect(lines[2]).toMatch(/^cluster-aaaaaaaaaaa +hsm-\w+ +another password$/)
   })
 })
 
 describe('env', () => {
-  test('a shell that runs what it prints finds everything of the ready line, and the programs', async () => {
+  test('env sets the variables of the ready line, and puts the utilities on the PATH', async () => {
     const { stdout, code } = await run(['env', '--dir', sim.dir])
     expect(code).toBe(0)
     const shown = ['AWS_PROFILE', ...Object.keys(sim.ready.env)].map((name) => `"$${name}"`).join(' ')
@@ -204,7 +210,7 @@ describe('env', () => {
     expect(shell.stdout.trimEnd().split('\n')).toEqual(['', ...Object.values(sim.ready.env), sim.ready.cloudhsmCli])
   })
 
-  test('fish has words of its own', async () => {
+  test('env --shell fish prints fish syntax', async () => {
     const { stdout } = await run(['env', '--dir', sim.dir, '--shell', 'fish'])
     expect(stdout.split('\n')).toEqual([
       'set -e AWS_PROFILE',
@@ -217,37 +223,39 @@ describe('env', () => {
     ])
   })
 
-  test('nothing is printed where no simulator runs', async () => {
+  test('env without a running simulator prints only an error', async () => {
     const { code, stderr, stdout } = await run(['env', '--dir', home])
     expect([code, stdout]).toEqual([3, ''])
-    expect(stderr).toContain(`Error: no simulator runs in ${home}\n`)
+    expect(stderr).toBe(
+      `Error: no simulator is running in ${home}\nStart one:\n  lockstep-sim start --dir ${home}\nCode: NOT_RUNNING\n`,
+    )
   })
 })
 
-describe('what is typed wrongly', () => {
+describe('invalid input', () => {
   test.each<[string, readonly string[], number, string]>([
-    ['no such command', ['begin'], 2, 'unknown command "begin"'],
-    ['no folder', ['state'], 2, 'missing option --dir'],
-    ['nothing there', ['state', '--dir', '/nonexistent'], 3, 'no simulator runs in /nonexistent'],
-    ['no such option', ['state', '--folder', 'x'], 2, "Unknown option '--folder'"],
-    ['no fault', ['fault', '--dir', 'x'], 2, 'which fault?'],
-    ['no such fault', ['fault', '--dir', 'x', 'rain'], 2, 'unknown fault "rain"'],
+    ['an unknown command', ['begin'], 2, 'unknown command "begin"'],
+    ['a missing --dir', ['state'], 2, 'missing flag --dir'],
+    ['a folder without a simulator', ['state', '--dir', '/nonexistent'], 3, 'no simulator is running in /nonexistent'],
+    ['an unknown flag', ['state', '--folder', 'x'], 2, "unknown flag '--folder'"],
+    ['a missing fault name', ['fault', '--dir', 'x'], 2, 'missing fault name'],
+    ['an unknown fault', ['fault', '--dir', 'x', 'rain'], 2, 'unknown fault "rain"'],
+    ['a flag of another fault', ['fault', '--dir', 'x', 'silent', '--ms', '5'], 2, "fault silent doesn't accept --ms"],
+    ['a missing flag of a fault', ['fault', '--dir', 'x', 'slow'], 2, 'fault slow needs --ms'],
     [
-      'an option the fault does not take',
-      ['fault', '--dir', 'x', 'silent', '--ms', '5'],
+      'a cluster fault without a cluster',
+      ['fault', '--dir', 'x', 'added'],
       2,
-      'fault silent takes no --ms',
+      'fault added needs --cluster or --region',
     ],
-    ['an option the fault needs', ['fault', '--dir', 'x', 'slow'], 2, 'fault slow needs --ms'],
-    ['no place where one is needed', ['fault', '--dir', 'x', 'added'], 2, 'fault added needs --cluster or --region'],
-    ['no such shell', ['env', '--dir', 'x', '--shell', 'csh'], 2, 'unknown shell "csh"'],
+    ['an unknown shell', ['env', '--dir', 'x', '--shell', 'csh'], 2, 'unknown shell "csh"'],
     [
-      'an HSM for a fault of AWS',
+      '--hsm on an AWS fault',
       ['fault', '--dir', 'x', 'throttle', '--hsm', 'hsm-a'],
       2,
-      'fault throttle takes no --hsm',
+      "fault throttle doesn't accept --hsm",
     ],
-  ])('%s', async (_, args, code, message) => {
+  ])('lockstep-sim reports %s as a JSON error', async (_, args, code, message) => {
     const ended = await run([...args, '--json'])
     expect(ended.code).toBe(code)
     expect(JSON.parse(ended.stdout)).toEqual({
@@ -257,30 +265,35 @@ describe('what is typed wrongly', () => {
 
   test.each<[string, readonly string[], string]>([
     ['an unknown HSM', ['silent', '--hsm', 'hsm-nowhere2222'], 'no HSM hsm-nowhere2222 in this fleet'],
-    ['an unknown user', ['logged-in', '--user', 'CU:nobody'], 'none of the HSMs has a user CU:nobody'],
+    ['an unknown user', ['logged-in', '--user', 'CU:unknown'], 'none of the HSMs has the user CU:unknown'],
     ['an unknown cluster', ['added', '--cluster', 'cluster-x'], 'no cluster cluster-x in this fleet'],
     ['an unknown operation', ['refuse', '--operation', 'dance'], 'unknown operation "dance"'],
-    ['a bad number', ['slow', '--ms', 'long'], '--ms must be a whole number from 0, not "long"'],
-    ['a bad user', ['logged-in', '--user', 'joe'], '"joe" is no user'],
-  ])('%s is found by the running simulator, and changes nothing', async (_, args, message) => {
+    ['a bad number', ['slow', '--ms', 'long'], '--ms must be a whole number of at least 0, not "long"'],
+    ['a bad user', ['logged-in', '--user', 'joe'], 'invalid user "joe"'],
+  ])('a fault with %s fails and changes nothing', async (_, args, message) => {
     const before = await sim.state()
     await expect(sim.fault(...args)).rejects.toThrow(message)
     expect(await sim.state()).toEqual(before)
   })
 
   test.each<[readonly string[], string]>([
-    [['fualt'], 'did you mean fault?'],
-    [['fault', 'unreachabel'], 'did you mean unreachable?'],
-    [['fault', 'silent', '--region', 'eu-wset-1'], 'did you mean eu-west-1?'],
-    [['fault', 'throttle', '--region', 'us-east1'], 'did you mean us-east-1?'],
-    [['fault', 'added', '--cluster', 'cluster-bbbbbbbbbb'], 'did you mean cluster-bbbbbbbbbbb?'],
-  ])('%j: the name that was probably meant', async ([command = '', ...args], suggestion) => {
+    [['fualt'], 'Did you mean fault?'],
+    [['fault', 'unreachabel'], 'Did you mean unreachable?'],
+    [['fault', 'silent', '--region', 'eu-wset-1'], 'Did you mean eu-west-1?'],
+    [['fault', 'throttle', '--region', 'us-east1'], 'Did you mean us-east-1?'],
+    [['fault', 'added', '--cluster', 'cluster-bbbbbbbbbb'], 'Did you mean cluster-bbbbbbbbbbb?'],
+  ])('the typo in %j gets a suggestion', async ([command = '', ...args], suggestion) => {
     const { stdout } = await run([command, ...args, '--dir', sim.dir, '--json'])
     expect(JSON.parse(stdout).error.suggestions[0]).toBe(suggestion)
   })
 
-  test('--help names every fault', async () => {
-    const { code, stdout } = await run(['--help'])
+  test.each([['--help'], ['fault --help']])('%s fits 80 columns', async (args) => {
+    const { stdout } = await run(args.split(' '))
+    expect(stdout.split('\n').filter((line) => line.length > 80)).toEqual([])
+  })
+
+  test('fault --help lists every fault', async () => {
+    const { code, stdout } = await run(['fault', '--help'])
     expect(code).toBe(0)
     const named = stdout.split('\n').map((line) => /^ {2}([a-z-]+)/.exec(line)?.[1])
     expect(named).toEqual(expect.arrayContaining(Object.keys(FAULTS)))

@@ -5,7 +5,7 @@ import {
   ADMIN,
   B,
   CLI_PROMPT,
-  CliBench,
+  CliRunner,
   changeTo,
   cliFleet,
   replicate,
@@ -14,10 +14,10 @@ import {
 } from '../support/cloudhsm-cli.js'
 import { TypedSession, writeConfig } from '../support/typed-session.js'
 
-let bench: CliBench | null = null
+let cli: CliRunner | null = null
 afterEach(async () => {
-  await bench?.stop()
-  bench = null
+  await cli?.stop()
+  cli = null
 })
 
 const start = async (
@@ -28,34 +28,34 @@ const start = async (
     types,
     more,
   }: { clusters?: string[]; listed?: number; types?: string[]; more?: object[] } = {},
-): Promise<CliBench> => {
+): Promise<CliRunner> => {
   const sim = await simulate(cliFleet(behaviour, more, types))
-  bench = new CliBench(sim, await writeCliConfig(sim, clusters, listed))
-  return bench
+  cli = new CliRunner(sim, await writeCliConfig(sim, clusters, listed))
+  return cli
 }
 
-describe('what nobody has published is a switch', () => {
+describe('switches of CloudHSM CLI', () => {
   test.each([
     ['refuse', 1, [true, true, true, false, false]],
     ['ignore', 0, [true, true, true, false, false]],
     ['overwrite', 0, [true, true, true, true, true]],
-  ])('userReplicateExisting %s', async (userReplicateExisting, code, holding) => {
-    const { holding: held, run } = bound(await start({ userReplicateExisting }))
+  ])('userReplicateExisting %s decides what user replicate does to an existing user', async (userReplicateExisting, code, matches) => {
+    const { matches: held, run } = bound(await start({ userReplicateExisting }))
     await run(changeTo('TEST-new-12'))
     expect((await run(replicate())).answer?.error_code).toBe(code)
-    expect(await held('CU:app_crypto', 'TEST-new-12')).toEqual(holding)
+    expect(await held('CU:app_crypto', 'TEST-new-12')).toEqual(matches)
   })
 
-  test('cliExitStatus zero hides failures from the exit code', async () => {
+  test('with cliExitStatus zero, a failed command exits with 0', async () => {
     const { run } = bound(await start({ cliExitStatus: 'zero' }))
-    const { answer, code } = await run(changeTo('TEST-new-12', 'nobody'))
+    const { answer, code } = await run(changeTo('TEST-new-12', 'unknown'))
     expect([code, answer?.error_code]).toEqual([0, 1])
   })
 
-  test('without discovery only the HSMs of the file are seen', async () => {
-    const { holding, run } = bound(await start({ cliDiscovery: false }, { listed: 1 }))
+  test('with cliDiscovery off, only the HSMs in the config are used', async () => {
+    const { matches, run } = bound(await start({ cliDiscovery: false }, { listed: 1 }))
     await run(changeTo('TEST-new-12'))
-    expect(await holding('CU:app_crypto', 'TEST-new-12')).toEqual([true, false, false, false, false])
+    expect(await matches('CU:app_crypto', 'TEST-new-12')).toEqual([true, false, false, false, false])
     const { answer } = await run(`cluster hsm-info --cluster-id ${A}`)
     expect((answer?.data as { hsms: object[] }).hsms).toHaveLength(1)
   })
@@ -63,7 +63,7 @@ describe('what nobody has published is a switch', () => {
   test.each([
     ['skip', { code: 0 }],
     ['fail', { code: 1, stdout: '', stderr: 'Error: "Failed to initialize hsm1 context"\n' }],
-  ])('cliUnreachable %s', async (cliUnreachable, expected) => {
+  ])('cliUnreachable %s decides whether CloudHSM CLI starts without an HSM', async (cliUnreachable, expected) => {
     const { sim, run } = bound(await start({ cliUnreachable }))
     const [hsm] = (await sim.state()).hsms
     await sim.fault('unreachable', '--hsm', hsm?.hsmId ?? '')
@@ -73,7 +73,7 @@ describe('what nobody has published is a switch', () => {
   test.each([
     ['failure', 1],
     ['success', 0],
-  ])('cliLoginRefusedByOne %s', async (cliLoginRefusedByOne, code) => {
+  ])('cliLoginRefusedByOne %s decides the result of a login that one HSM rejects', async (cliLoginRefusedByOne, code) => {
     const { sim, run } = bound(await start({ cliLoginRefusedByOne }))
     const [hsm] = (await sim.state()).hsms
     await sim.fault('refuse-login', '--hsm', hsm?.hsmId ?? '')
@@ -84,7 +84,7 @@ describe('what nobody has published is a switch', () => {
   test.each([
     ['left-out', 2],
     ['listed', 3],
-  ])('cliLostInHsmInfo %s', async (cliLostInHsmInfo, shown) => {
+  ])('cliLostInHsmInfo %s decides whether cluster hsm-info lists a lost HSM', async (cliLostInHsmInfo, shown) => {
     const { sim, open } = bound(await start({ cliLostInHsmInfo }))
     const [lost] = (await sim.state()).hsms
     await sim.fault('drop', '--operation', 'login', '--hsm', lost?.hsmId ?? '')
@@ -95,7 +95,7 @@ describe('what nobody has published is a switch', () => {
     expect(info.match(/"serial-number"/g)).toHaveLength(shown)
   })
 
-  test('cliReadingLogsIn false leaves a wrong PIN unused by user list', async () => {
+  test('with cliReadingLogsIn off, user list ignores a wrong PIN', async () => {
     const { run } = bound(await start({ cliReadingLogsIn: false }))
     expect((await run(`user list --cluster-id ${A}`, { ...ADMIN, CLOUDHSM_PIN: 'admin:TEST-wrong-1' })).code).toBe(0)
   })
@@ -103,7 +103,7 @@ describe('what nobody has published is a switch', () => {
   test.each([
     [true, 1],
     [false, 0],
-  ])('quorumGatesOwnPassword %s', async (quorumGatesOwnPassword, code) => {
+  ])('quorumGatesOwnPassword %s decides whether changing your own password needs approvals', async (quorumGatesOwnPassword, code) => {
     const { sim, run } = bound(await start({ quorumGatesOwnPassword }))
     await sim.fault('quorum')
     const own = { CLOUDHSM_ROLE: 'crypto-user', CLOUDHSM_PIN: 'app_crypto:TEST-old-1' }
@@ -114,7 +114,7 @@ describe('what nobody has published is a switch', () => {
   test.each([
     'stdout',
     'stderr',
-  ] as const)('cliPromptStream %s also asks without a terminal', async (cliPromptStream) => {
+  ] as const)('cliPromptStream %s asks for a password without a terminal', async (cliPromptStream) => {
     const { config, sim } = await start({ cliPromptStream })
     const args = ['login', '--username', 'admin', '--role', 'admin', '--cluster-id', A, '--config', config]
     const ran = await runProgram(sim.ready.cloudhsmCli, args, {}, 'TEST-officer-1\n')
@@ -122,55 +122,55 @@ describe('what nobody has published is a switch', () => {
     expect(ran[cliPromptStream]).toMatch(/^Enter password:\n/)
   })
 
-  test('cliConfigOption false knows no --config', async () => {
+  test('with cliConfigOption off, --config is an unknown option', async () => {
     const { run } = bound(await start({ cliConfigOption: false }))
     expect(await run('user list')).toMatchObject({ code: 2, stderr: expect.stringContaining("'--config'") })
   })
 
-  test('an HSM that is silent fails after cliTimeoutMs', async () => {
+  test('a command to a silent HSM fails after cliTimeoutMs', async () => {
     const { sim, run } = bound(await start({ cliTimeoutMs: 300 }))
     const [hsm] = (await sim.state()).hsms
     await sim.fault('die-after', '--hsm', hsm?.hsmId ?? '', '--operation', 'change')
     expect((await run(changeTo('TEST-new-12'))).answer?.data).toMatch(/failed on 1 of 3 connections$/)
   })
 
-  test('before 5.15 there is no user replicate, before 5.12 no second cluster', async () => {
+  test('cliVersion removes user replicate before 5.15, and multiple clusters before 5.12', async () => {
     const older = bound(await start({ cliVersion: '5.14.0' }))
     expect(await older.run('--version')).toMatchObject({ code: 0, stdout: expect.stringContaining('5.14.0') })
     expect(await older.run(replicate())).toMatchObject({
       code: 2,
       stderr: expect.stringContaining("error: unrecognized subcommand 'replicate'"),
     })
-    await bench?.stop()
+    await cli?.stop()
     const oldest = bound(await start({ cliVersion: '5.11.0' }))
     expect(await oldest.run('user list')).toMatchObject({ code: 1, stdout: '' })
     expect(await oldest.run(`user list --cluster-id ${A}`)).toMatchObject({ code: 2 })
   })
 })
 
-describe('kinds of HSMs and users', () => {
-  test('an HSM that joins comes with the passwords from before, and no listing shows it', async () => {
-    const { holding, run, sim } = bound(await start({}))
+describe('HSM types and MFA', () => {
+  test("a joining HSM misses a password change, and user list doesn't show that", async () => {
+    const { matches, run, sim } = bound(await start({}))
     await sim.fault('joining', '--cluster', B)
     const info = await run(`cluster hsm-info --cluster-id ${B}`, {})
     expect((info.answer?.data as { hsms: object[] }).hsms).toHaveLength(2)
     expect((await run(changeTo('TEST-joined-1').replace(A, B))).code).toBe(0)
     await sim.fault('joining', '--cluster', B, '--off')
-    expect(await holding('CU:app_crypto', 'TEST-joined-1')).toEqual([false, false, false, true, true, false])
+    expect(await matches('CU:app_crypto', 'TEST-joined-1')).toEqual([false, false, false, true, true, false])
     const { users } = (await run(`user list --cluster-id ${B}`, {})).answer?.data as {
       users: Record<string, unknown>[]
     }
     expect(users.map((user) => user['cluster-coverage'])).toEqual(['full', 'full', 'full', 'full'])
   })
 
-  test('an hsm1.medium takes users from its kind alone, an hsm2m.medium from both', async () => {
+  test('user replicate works from hsm1.medium to hsm2m.medium, but not in reverse', async () => {
     const { run } = bound(await start({}, { types: ['hsm1.medium', 'hsm2m.medium'] }))
     expect((await run(replicate('app_crypto', 'crypto-user', A, B))).answer?.error_code).toBe(0)
     const back = await run(replicate('app_crypto', 'crypto-user', B, A))
     expect(back.answer).toEqual({ error_code: 1, data: 'User replicate failed on 3 of 3 connections' })
   })
 
-  test('the older utility gets no connection to an hsm2m.medium, on its own port or the other', async () => {
+  test("CMU can't connect to an hsm2m.medium on either port", async () => {
     const { sim } = await start({})
     const [hsm] = (await sim.state()).hsms
     for (const port of [2225, 2223]) {
@@ -181,7 +181,7 @@ describe('kinds of HSMs and users', () => {
     }
   })
 
-  test('a user with a second factor is shown and cannot log in with its password alone', async () => {
+  test("a user with MFA is listed with it, and can't log in with only its password", async () => {
     const mfa = { type: 'CU', name: 'with_factor', password: 'TEST-factor-1', twoFactor: true }
     const { sim, run } = bound(await start({}, { more: [mfa] }))
     const own = { CLOUDHSM_ROLE: 'crypto-user', CLOUDHSM_PIN: 'with_factor:TEST-factor-1' }
@@ -193,9 +193,9 @@ describe('kinds of HSMs and users', () => {
   })
 })
 
-const bound = (running: CliBench) => ({
+const bound = (running: CliRunner) => ({
   sim: running.sim,
   run: running.run.bind(running),
   open: running.open.bind(running),
-  holding: running.holding.bind(running),
+  matches: running.matches.bind(running),
 })

@@ -49,18 +49,18 @@ const opened = async (behaviour: object): Promise<TypedSession> => {
   return session
 }
 
-describe('where transcripts differ a switch decides', () => {
+describe('switches of CMU', () => {
   test.each([
     ['compact', 'aws-cloudhsm>', 'server0>'],
     ['spaced', 'aws-cloudhsm> ', 'server 0> '],
     ['wide', 'aws-cloudhsm >', 'server 0 >'],
-  ])('promptStyle %s', async (promptStyle, global, server) => {
+  ])('promptStyle %s sets the prompts of both modes', async (promptStyle, global, server) => {
     const session = await opened({ promptStyle })
     expect(session.transcript.split('\n').at(-1)).toBe(global)
     expect((await session.run('server 0')).split('\n').at(-1)).toBe(server)
   })
 
-  test('banner, mode text and lines of success', async () => {
+  test("switches change CMU's banner, mode text and success lines", async () => {
     const session = await opened({ ignoringE2eLine: true, e2eLines: false, modeText: 'E2E', successLines: false })
     expect(session.transcript).toMatch(
       /^Ignoring E2E enable flag in the configuration file\r\nConnecting to the server/,
@@ -73,7 +73,7 @@ describe('where transcripts differ a switch decides', () => {
     expect(await session.run('server 1')).toBe("server 1\n\nServer is in 'E2E' mode...\nserver1>")
   })
 
-  test('caution block, createUser and syncUser in other words', async () => {
+  test('switches change the wording of the caution, createUser and syncUser', async () => {
     const session = await opened({
       cautionWording: 'cav',
       cautionBlankLine: true,
@@ -89,7 +89,7 @@ describe('where transcripts differ a switch decides', () => {
     expect(await session.run('syncUser 3 1')).toContain('InsertMaskedObject: 0x0 !\nUser sync Success\n')
   })
 
-  test('syncUser can refuse without a word of why', async () => {
+  test('with syncRefusalLine off, syncUser fails without a reason', async () => {
     const session = await opened({ syncUserExisting: 'refuse', syncRefusalLine: false })
     await session.login('CO', 'admin', 'TEST-officer-1')
     await session.run('server 0')
@@ -104,7 +104,7 @@ describe('where transcripts differ a switch decides', () => {
       'same',
       'InsertMaskedObject: 0xe0 !\nHSM Error: masked object was extracted by another officer\nsyncUser failed\n',
     ],
-  ])('syncUserOfficers %s: two officers, each logged in on one server', async (syncUserOfficers, inserted) => {
+  ])('syncUserOfficers %s decides whether syncUser works between two different admins', async (syncUserOfficers, inserted) => {
     const { addresses, sim } = await start({ syncUserOfficers }, { families: TWO_OFFICERS })
     const session = await TypedSession.open(sim, addresses)
     sessions.push(session)
@@ -123,7 +123,7 @@ describe('where transcripts differ a switch decides', () => {
     expect(await session.run('syncUser 3 1')).toBe(`syncUser 3 1\nExtractMaskedObject: 0x0 !\n${inserted}server0>`)
   })
 
-  test('an unreachable server can be passed over at the start', async () => {
+  test('with unreachableEndsUtility off, CMU starts despite an unreachable server', async () => {
     const { addresses, sim } = await start({ unreachableEndsUtility: false })
     await sim.fault('unreachable', '--hsm', (await sim.state()).hsms[0]?.hsmId ?? '')
     const session = await TypedSession.open(sim, addresses)
@@ -136,7 +136,7 @@ describe('where transcripts differ a switch decides', () => {
     )
   })
 
-  test('the owner certificate can be looked for', async () => {
+  test('with ownerCertificateChecked, a missing certificate leads to limited commands mode', async () => {
     const { addresses, sim } = await start({ ownerCertificateChecked: true })
     const config = await writeConfig(sim.dir, addresses, (entry, index) =>
       index === 0 ? entry : { ...entry, e2e_encryption: { enable: 'yes', owner_cert_path: sim.ready.control } },
@@ -152,8 +152,8 @@ describe('where transcripts differ a switch decides', () => {
   })
 })
 
-describe('time', () => {
-  test('an HSM does one thing at a time, each taking as long as the fleet says', async () => {
+describe('latency', () => {
+  test("an HSM runs one operation at a time, with the fleet's latency", async () => {
     const { addresses, sim } = await start({}, { latencyMs: { default: 0, list: 40 } })
     const [first, second] = await Promise.all([0, 1].map(() => TypedSession.open(sim, addresses.slice(0, 1))))
     if (!first || !second) throw new Error('no sessions')
@@ -163,7 +163,7 @@ describe('time', () => {
     expect(performance.now() - started).toBeGreaterThanOrEqual(79)
   })
 
-  test('a busy HSM does not keep another from answering', async () => {
+  test("a slow HSM doesn't delay another one", async () => {
     const { addresses, sim } = await start({})
     const [busy, free] = await Promise.all(addresses.map((address) => TypedSession.open(sim, [address])))
     if (!busy || !free) throw new Error('no sessions')

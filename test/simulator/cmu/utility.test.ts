@@ -9,7 +9,7 @@ const users = [
   { type: 'CU', name: 'app_crypto', password: 'TEST-old-1' },
   { type: 'CU', name: 'app_batch', password: 'TEST-old-2' },
 ]
-// Each test takes a pair of HSMs of its own, so that none sees what another changed.
+// Each test gets its own pair of HSMs, so that it doesn't see the changes of other tests.
 const PAIRS = 20
 const fleet = {
   version: 1,
@@ -49,14 +49,14 @@ const pair = (): [string, string] => {
 }
 
 const usersAt = async (address: string) => (await sim.state()).hsms.find(({ eniIp }) => eniIp === address)?.users ?? []
-const holds = async (address: string, user: string, password: string): Promise<boolean | null | undefined> => {
+const hasPassword = async (address: string, user: string, password: string): Promise<boolean | null | undefined> => {
   const [check, state] = await Promise.all([sim.check(user, password), sim.state()])
   const { hsmId } = state.hsms.find(({ eniIp }) => eniIp === address) ?? {}
   return check.hsms.find((entry) => entry.hsmId === hsmId)?.match
 }
 
-describe('the utility on a terminal', () => {
-  test('greets, connects in the order of the file and numbers the servers', async () => {
+describe('CMU on a terminal', () => {
+  test('CMU prints its banner, and connects to and numbers the servers in config order', async () => {
     const [a, b] = pair()
     const session = await TypedSession.open(sim, [a, b])
     expect(session.transcript.replaceAll('\r\n', '\n')).toBe(`Connecting to the server(s), it may take time
@@ -75,7 +75,7 @@ aws-cloudhsm>`)
     expect(session.transcript).toMatch(/aws-cloudhsm>quit\r\n\r\ndisconnecting from servers, please wait\.\.\.\r\n$/)
   })
 
-  test('echoes what is typed but never a hidden password, however it is cut up', async () => {
+  test('CMU echoes input, but not a hidden password that arrives in pieces', async () => {
     const session = await TypedSession.open(sim, pair())
     session.write('loginHSM CO ad')
     await session.expect(/loginHSM CO ad$/)
@@ -88,7 +88,7 @@ aws-cloudhsm>`)
     expect(await session.quit()).toBe(0)
   })
 
-  test('keeps what is typed ahead, and takes it as answers', async () => {
+  test('CMU uses input that was typed ahead as answers', async () => {
     const session = await TypedSession.open(sim, pair())
     await session.login('CO', 'admin', 'TEST-officer-1')
     const text = await session.run(
@@ -99,7 +99,7 @@ aws-cloudhsm>`)
     expect(await session.quit()).toBe(0)
   })
 
-  test('erases a character and a line', async () => {
+  test('CMU erases a character at Backspace and the line at Ctrl-U', async () => {
     const session = await TypedSession.open(sim, pair())
     expect(await session.run('server 9\u007f0', /server0>$/)).toContain("Server is in 'E2' mode...")
     session.write('rubbish\u0015exit\r')
@@ -107,7 +107,7 @@ aws-cloudhsm>`)
     expect(await session.quit()).toBe(0)
   })
 
-  test('ends at the end of input and when interrupted', async () => {
+  test('CMU exits at Ctrl-D and at Ctrl-C', async () => {
     const addresses = pair()
     const [first, second] = await Promise.all([TypedSession.open(sim, addresses), TypedSession.open(sim, addresses)])
     first.write('\u0004')
@@ -115,21 +115,21 @@ aws-cloudhsm>`)
     expect(await Promise.all([first.ended, second.ended])).toEqual([0, 130])
   })
 
-  test('has HSMs count what they are busy with', async () => {
+  test('state with counters shows the operations that CMU sent', async () => {
     const [a, b] = pair()
     const session = await TypedSession.open(sim, [a])
     await session.run('listUsers')
     await session.login('CU', 'app_crypto', 'TEST-wrong-1')
     const { hsms } = await sim.state({ counters: true })
     const counts = [a, b].map((address) => hsms.find(({ eniIp }) => eniIp === address)?.operations)
-    // Whatever else on this machine tries a port of loopback is counted as a connection too.
+    // A port scan by another process on this host also counts as a connection.
     expect(counts[0]).toEqual({ connect: expect.any(Number), list: 1, login: 1 })
     expect(counts[1]).not.toHaveProperty('list')
   })
 })
 
-describe('commands', () => {
-  test('listUsers needs no login and shows a table per server', async () => {
+describe('CMU commands', () => {
+  test('listUsers shows a table per server without a login', async () => {
     const [a, b] = pair()
     const session = await TypedSession.open(sim, [a, b])
     const text = await session.run('listU')
@@ -153,7 +153,7 @@ describe('commands', () => {
     await session.quit()
   })
 
-  test('info tells the HSM ID and who is logged in', async () => {
+  test('info shows the HSM ID and the logged-in user', async () => {
     const [a, b] = pair()
     const { hsmId } = (await sim.state()).hsms.find(({ eniIp }) => eniIp === b) ?? {}
     const session = await TypedSession.open(sim, [a, b])
@@ -180,15 +180,15 @@ describe('commands', () => {
     expect(one).toBe('y\nChanging password for app_crypto(CU) on 1 nodes\nchangePswd success\nserver1>')
     expect(session.transcript).not.toContain('TEST-new')
     expect(session.transcript).toContain('cluster. AWS does NOT synchronize these changes automatically with the \r\n')
-    expect([await holds(a, 'CU:app_crypto', 'TEST-new-1'), await holds(b, 'CU:app_crypto', 'TEST-new-2')]).toEqual([
-      true,
-      true,
-    ])
+    expect([
+      await hasPassword(a, 'CU:app_crypto', 'TEST-new-1'),
+      await hasPassword(b, 'CU:app_crypto', 'TEST-new-2'),
+    ]).toEqual([true, true])
     await session.run('exit', /aws-cloudhsm>$/)
     await session.quit()
   })
 
-  test('changePswd does nothing after n, nor when the passwords differ', async () => {
+  test('changePswd changes nothing after n, or if the passwords differ', async () => {
     const [a, b] = pair()
     const session = await TypedSession.open(sim, [a, b])
     await session.login('CO', 'admin', 'TEST-officer-1')
@@ -197,11 +197,11 @@ describe('commands', () => {
     await session.run('changePswd CU app_crypto -hpswd', /Enter new password: $/)
     await session.run('TEST-new-1', /Re-enter new password: $/)
     expect(await session.run('TEST-new-2')).toContain('Passwords do not match\n')
-    expect(await holds(a, 'CU:app_crypto', 'TEST-old-1')).toBe(true)
+    expect(await hasPassword(a, 'CU:app_crypto', 'TEST-old-1')).toBe(true)
     await session.quit()
   })
 
-  test('after a failure R repeats, I goes on, A stops with the earlier servers changed', async () => {
+  test('after changePswd fails, R retries, I skips the server and A stops without a rollback', async () => {
     const [a, b] = pair()
     const ids = (await sim.state()).hsms.filter(({ eniIp }) => eniIp === a || eniIp === b).map(({ hsmId }) => hsmId)
     const session = await TypedSession.open(sim, [a, b])
@@ -213,23 +213,23 @@ describe('commands', () => {
     expect(first).toContain(`changePswd success on server 0(${a})\n${failure}`)
     expect(await session.run('R', menu)).toBe(`R\n${failure}`)
     expect(await session.run('A')).toBe('A\naws-cloudhsm>')
-    expect([await holds(a, 'CU:app_crypto', 'TEST-new-1'), await holds(b, 'CU:app_crypto', 'TEST-old-1')]).toEqual([
-      true,
-      true,
-    ])
-    // The other way round: the first fails and is passed over.
+    expect([
+      await hasPassword(a, 'CU:app_crypto', 'TEST-new-1'),
+      await hasPassword(b, 'CU:app_crypto', 'TEST-old-1'),
+    ]).toEqual([true, true])
+    // Now the first server fails and is skipped.
     await sim.fault('logged-in', '--user', 'CU:app_crypto', '--hsm', `${ids[1]}`, '--off')
     await sim.fault('logged-in', '--user', 'CU:app_crypto', '--hsm', `${ids[0]}`)
     await session.change('CU', 'app_crypto', 'TEST-new-2', menu)
     expect(await session.run('I')).toBe(`I\nchangePswd success on server 1(${b})\naws-cloudhsm>`)
-    expect([await holds(a, 'CU:app_crypto', 'TEST-new-1'), await holds(b, 'CU:app_crypto', 'TEST-new-2')]).toEqual([
-      true,
-      true,
-    ])
+    expect([
+      await hasPassword(a, 'CU:app_crypto', 'TEST-new-1'),
+      await hasPassword(b, 'CU:app_crypto', 'TEST-new-2'),
+    ]).toEqual([true, true])
     await session.quit()
   })
 
-  test('deleteUser asks nothing, and B brings the user back where it was deleted', async () => {
+  test("deleteUser doesn't ask for confirmation, and B restores the user after a failure", async () => {
     const [a, b] = pair()
     const { hsmId } = (await sim.state()).hsms.find(({ eniIp }) => eniIp === b) ?? {}
     const session = await TypedSession.open(sim, [a, b])
@@ -246,7 +246,7 @@ describe('commands', () => {
     await session.quit()
   })
 
-  test('createUser creates, and refuses a name that is taken', async () => {
+  test('createUser creates a user, and fails if the name is taken', async () => {
     const [a, b] = pair()
     const session = await TypedSession.open(sim, [a, b])
     await session.login('CO', 'admin', 'TEST-officer-1')
@@ -258,7 +258,7 @@ describe('commands', () => {
     await session.quit()
   })
 
-  test('syncUser carries the password to one server', async () => {
+  test('syncUser copies the password to one server', async () => {
     const [a, b] = pair()
     const session = await TypedSession.open(sim, [a, b])
     await session.login('CO', 'admin', 'TEST-officer-1')
@@ -267,14 +267,14 @@ describe('commands', () => {
     expect(await session.run('syncUser 4 1', /server0>$/)).toBe(
       'syncUser 4 1\nExtractMaskedObject: 0x0 !\nInsertMaskedObject: 0x0 !\nsyncUser success\nserver0>',
     )
-    expect(await holds(b, 'CU:app_crypto', 'TEST-new-1')).toBe(true)
+    expect(await hasPassword(b, 'CU:app_crypto', 'TEST-new-1')).toBe(true)
     expect(await session.run('syncUser 77 1', /server0>$/)).toBe(
       'syncUser 77 1\nExtractMaskedObject: 0xce !\nsyncUser failed\nserver0>',
     )
     await session.kill()
   })
 
-  test('names can be shortened as long as they mean one command, and have their modes', async () => {
+  test('CMU accepts an unambiguous abbreviation, and rejects a command in the wrong mode', async () => {
     const session = await TypedSession.open(sim, pair())
     expect(await session.run('li')).toContain('li: ambiguous command, could be listTokens, listUsers, listAttributes\n')
     expect(await session.run('nonsense')).toContain('nonsense: command not found')
@@ -287,7 +287,7 @@ describe('commands', () => {
   })
 })
 
-describe('the utility without a terminal', () => {
+describe('CMU without a terminal', () => {
   const piped = (config: string, input: string): Promise<{ output: string; code: number | null }> =>
     new Promise((resolve) => {
       const child = spawn(sim.ready.managementUtility, [config], { env: {}, stdio: ['pipe', 'pipe', 'inherit'] })
@@ -299,7 +299,7 @@ describe('the utility without a terminal', () => {
       child.stdin.end(input)
     })
 
-  test('takes commands from a here-document', async () => {
+  test('CMU reads commands from a pipe', async () => {
     const [a, b] = pair()
     const { code, output } = await piped(
       await writeConfig(sim.dir, [a, b]),
@@ -310,7 +310,7 @@ describe('the utility without a terminal', () => {
     expect(output).toMatch(/aws-cloudhsm>\ndisconnecting from servers, please wait\.\.\.\n$/)
   })
 
-  test('refuses a missing and a malformed configuration before any prompt', async () => {
+  test('CMU exits before the first prompt if its config is missing or invalid', async () => {
     expect(await piped('/nonexistent.cfg', '')).toEqual({
       code: 1,
       output: 'Failed to open the configuration file /nonexistent.cfg\n',
@@ -322,7 +322,7 @@ describe('the utility without a terminal', () => {
     })
   })
 
-  test('passes over entries that are switched off', async () => {
+  test('CMU skips disabled servers in its config', async () => {
     const [a, b] = [addresses[0] ?? '', addresses[1] ?? '']
     const config = await writeConfig(sim.dir, [a, b], (entry, index) => ({
       ...entry,

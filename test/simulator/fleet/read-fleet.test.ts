@@ -6,7 +6,7 @@ import type { Fleet, FleetCluster } from '../../../src/simulator/fleet/fleet.js'
 import { parseFleet, readFleet } from '../../../src/simulator/fleet/read-fleet.js'
 import { fleetFixture } from '../../helpers/simulator.js'
 
-const problem = (fleet: object | string): string => {
+const errorOf = (fleet: object | string): string => {
   try {
     parseFleet(typeof fleet === 'string' ? fleet : JSON.stringify(fleet))
   } catch (error) {
@@ -27,19 +27,19 @@ const withCluster = (change: object): object => ({
 })
 const withUser = (user: object): object => ({ version: 1, families: [{ ...family, users: [user] }] })
 
-describe('a malformed fleet file names the place', () => {
+describe('invalid fleet files', () => {
   test.each<[string, object | string, string]>([
-    ['no YAML', 'families: [', 'FleetError: not YAML or JSON: '],
+    ['invalid YAML', 'families: [', 'FleetError: not YAML or JSON: '],
     ['another version', { version: 2, families: [family] }, 'FleetError: version: must be 1'],
     [
       'an unknown key',
       { version: 1, families: [family], latency: 5 },
-      'FleetError: unknown key "latency"; known are version, families',
+      'FleetError: unknown key "latency"; valid keys: version, families',
     ],
     [
       'an unknown switch',
       { version: 1, families: [family], behaviour: { sync: 'no' } },
-      'FleetError: behaviour: unknown key "sync"; known are syncUserExisting',
+      'FleetError: behaviour: unknown key "sync"; valid keys: syncUserExisting',
     ],
     [
       'a bad switch',
@@ -64,23 +64,27 @@ describe('a malformed fleet file names the place', () => {
     [
       'an address outside loopback',
       withCluster({ hsms: [{ eniIp: '10.0.0.1' }] }),
-      'FleetError: families[0].clusters[0].hsms[0].eniIp: must be an address of the 127/8 block',
+      'FleetError: families[0].clusters[0].hsms[0].eniIp: must be an address in 127.0.0.0/8',
     ],
-    ['no count', withCluster({ hsms: 'many' }), 'FleetError: families[0].clusters[0].hsms: must be a number from 0'],
+    [
+      'text as the HSM count',
+      withCluster({ hsms: 'many' }),
+      'FleetError: families[0].clusters[0].hsms: must be a number from 0',
+    ],
     [
       'an unknown key of an HSM',
       withCluster({ hsms: [{ address: 'x' }] }),
-      'FleetError: families[0].clusters[0].hsms[0]: unknown key "address"; known are hsmId, eniIp, state, users',
+      'FleetError: families[0].clusters[0].hsms[0]: unknown key "address"; valid keys: hsmId, eniIp, state, users',
     ],
     [
-      'no such source',
+      'an unknown source',
       withCluster({ clonedFrom: 'cluster-bbbbbbbbbbb' }),
       'FleetError: families[0].clusters[0].clonedFrom: no cluster cluster-bbbbbbbbbbb in this fleet',
     ],
     [
       'a clone of itself',
       withCluster({ clonedFrom: 'cluster-aaaaaaaaaaa' }),
-      'FleetError: families[0].clusters[0].clonedFrom: leads back to the cluster itself',
+      'FleetError: families[0].clusters[0].clonedFrom: forms a cycle',
     ],
     [
       'a user without a password',
@@ -112,7 +116,7 @@ describe('a malformed fleet file names the place', () => {
           },
         ],
       },
-      'FleetError: families[0].users[2]: another user has ID 1 already',
+      'FleetError: families[0].users[2]: another user already has ID 1',
     ],
     [
       'a cluster twice',
@@ -127,21 +131,21 @@ describe('a malformed fleet file names the place', () => {
     [
       'an HSM twice',
       withCluster({ hsms: [{ hsmId: 'hsm-aaaaaaaaaaa' }, { hsmId: 'hsm-aaaaaaaaaaa' }] }),
-      'FleetError: families: hsm-aaaaaaaaaaa is given to two HSMs',
+      'FleetError: families: hsm-aaaaaaaaaaa is used by two HSMs',
     ],
-  ])('%s', (_, fleet, message) => {
-    expect(problem(fleet)).toMatch(new RegExp(`^${message.replace(/[[\]().]/g, '\\$&')}`))
+  ])('a fleet file with %s is rejected with the position', (_, fleet, message) => {
+    expect(errorOf(fleet)).toMatch(new RegExp(`^${message.replace(/[[\]().]/g, '\\$&')}`))
   })
 
-  test('a clone of a cluster of another family', () => {
+  test("a fleet file is rejected if a clone's source is in another family", () => {
     const clone = { clusterId: 'cluster-ccccccccccc', region: 'eu-west-1', hsms: 1, clonedFrom: 'cluster-aaaaaaaaaaa' }
-    expect(problem({ version: 1, families: [family, { ...family, name: 'ledger', clusters: [clone] }] })).toBe(
-      'FleetError: families[1].clusters[0].clonedFrom: cluster-aaaaaaaaaaa belongs to family "payments", a clone to its source\'s family',
+    expect(errorOf({ version: 1, families: [family, { ...family, name: 'billing', clusters: [clone] }] })).toBe(
+      'FleetError: families[1].clusters[0].clonedFrom: cluster-aaaaaaaaaaa is in another family, "payments"',
     )
   })
 
-  test('a missing file is named', () => {
-    expect(() => readFleet('/nonexistent/fleet.yaml')).toThrow('cannot read fleet file /nonexistent/fleet.yaml: ENOENT')
+  test("a missing fleet file is reported with the system's error code", () => {
+    expect(() => readFleet('/nonexistent/fleet.yaml')).toThrow("can't read the fleet file (ENOENT)")
   })
 })
 
@@ -151,17 +155,17 @@ const clusterOf = (fleet: Fleet, clusterId: string): FleetCluster => {
   return found
 }
 
-describe('a fleet', () => {
+describe('valid fleet files', () => {
   const fleet = readFleet(fleetFixture('two-regions.yaml'))
   const [source, clone] = [clusterOf(fleet, 'cluster-aaaaaaaaaaa'), clusterOf(fleet, 'cluster-bbbbbbbbbbb')]
 
-  test('reads the same every time, with IDs the API could have given', () => {
+  test("a fleet has the same IDs every time, in AWS's format", () => {
     expect(readFleet(fleetFixture('two-regions.yaml'))).toEqual(fleet)
     for (const { hsmId } of source.hsms) expect(hsmId).toMatch(/^hsm-[2-7a-z]{11}$/)
     expect(new Set([...source.hsms, ...clone.hsms].map(({ hsmId }) => hsmId)).size).toBe(5)
   })
 
-  test('numbers users alike on every HSM, the service user second', () => {
+  test('users have the same IDs on every HSM, with the appliance user second', () => {
     for (const { users } of [...source.hsms, ...clone.hsms]) {
       expect(users.map(({ id, name, type }) => `${id} ${type}:${name}`)).toEqual([
         '1 CO:admin',
@@ -173,7 +177,7 @@ describe('a fleet', () => {
     }
   })
 
-  test('traces a clone to its source by a backup and its copy', () => {
+  test('a clone is linked to its source by a backup and its copy', () => {
     const copy = fleet.backups.find(({ backupId }) => backupId === clone.sourceBackupId)
     expect(copy).toMatchObject({ region: 'eu-west-1', clusterId: source.clusterId, copy: { region: 'us-east-1' } })
     const original = fleet.backups.find(({ backupId }) => backupId === copy?.copy?.backupId)
@@ -182,7 +186,7 @@ describe('a fleet', () => {
     expect(source.sourceBackupId).toBeNull()
   })
 
-  test('shows one certificate per family, a real one', () => {
+  test('each family has its own valid certificate', () => {
     const certificate = new X509Certificate(source.certificate ?? '')
     expect(certificate.subject).toBe('CN=payments cluster')
     expect(certificate.verify(certificate.publicKey)).toBe(true)
@@ -192,7 +196,7 @@ describe('a fleet', () => {
     expect(new Set(fingerprints).size).toBe(2)
   })
 
-  test('lets single HSMs differ', () => {
+  test('the users of a cluster or an HSM override those of the family', () => {
     const drifted = readFleet(fleetFixture('drifted.yaml'))
     const [without, other] = clusterOf(drifted, 'cluster-bbbbbbbbbbb').hsms
     expect(without?.users.map(({ name }) => name)).toEqual(['admin', 'app_user', 'app_crypto'])
@@ -207,7 +211,7 @@ describe('a fleet', () => {
     expect(drifted.backups.some(({ backupId }) => backupId === lost)).toBe(false)
   })
 
-  test.each(readdirSync(dirname(fleetFixture('x'))))('%s is good', (name) => {
+  test.each(readdirSync(dirname(fleetFixture('x'))))('the fixture %s is valid', (name) => {
     expect(readFleet(fleetFixture(name)).clusters.length).toBeGreaterThan(0)
   })
 })

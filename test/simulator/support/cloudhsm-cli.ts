@@ -4,10 +4,10 @@ import { playWithPipes } from '../../helpers/in-process-utilities.js'
 import type { RunningFleet } from '../../helpers/simulator.js'
 import { TypedSession } from './typed-session.js'
 
-/** The prompt of CloudHSM CLI at the end of what was printed. */
+/** The prompt of CloudHSM CLI at the end of the output. */
 export const CLI_PROMPT = /(?:^|\n)(aws-cloudhsm|\w+@cluster-\w+) > $/
 
-/** The officer of every fleet here, in both clusters. */
+/** The admin's login for both clusters. */
 export const ADMIN = {
   CLOUDHSM_ROLE: 'admin',
   CLOUDHSM_PIN: 'admin:TEST-officer-1',
@@ -15,7 +15,7 @@ export const ADMIN = {
   DESTINATION_CLOUDHSM_PIN: 'admin:TEST-officer-1',
 }
 
-/** A family of one or two clusters, `cluster-aaaaaaaaaaa` and its clone `cluster-bbbbbbbbbbb`. */
+/** B is a clone of A. */
 export const A = 'cluster-aaaaaaaaaaa'
 export const B = 'cluster-bbbbbbbbbbb'
 export const cliFleet = (
@@ -44,10 +44,7 @@ export const cliFleet = (
 
 let files = 0
 
-/**
- * A configuration of CloudHSM CLI for these clusters.
- * @param listed how many HSMs of each it names
- */
+/** @param listed how many HSMs of each cluster the config names */
 export const writeCliConfig = async (
   sim: RunningFleet,
   clusterIds: readonly string[],
@@ -71,22 +68,21 @@ export const writeCliConfig = async (
   return path
 }
 
-/** What a program did. */
-export interface Ran {
+export interface ProgramResult {
   readonly code: number | null
   readonly stdout: string
   readonly stderr: string
-  /** The answer on standard output, null where there is none. */
+  /** The JSON on standard output, if there is any. */
   readonly answer: { readonly error_code: number; readonly data: unknown } | null
 }
 
-/** Runs a program of the simulator without a terminal, in this process, and waits for its end. */
+/** Runs a simulated utility in this process, without a terminal. */
 export const runProgram = (
   program: string,
   args: readonly string[],
   env: Readonly<Record<string, string>> = {},
   input = '',
-): Promise<Ran> =>
+): Promise<ProgramResult> =>
   new Promise((resolve, reject) => {
     const played = playWithPipes(program, args, env)
     if (played === null) return reject(new Error(`${program} is no program of the simulator`))
@@ -98,14 +94,14 @@ export const runProgram = (
       stderr += text
     })
     played.events.on('close', (code) => {
-      const json = stdout.startsWith('{') ? (JSON.parse(stdout) as Ran['answer']) : null
+      const json = stdout.startsWith('{') ? (JSON.parse(stdout) as ProgramResult['answer']) : null
       resolve({ code, stdout, stderr, answer: json })
     })
     played.stdin.end(input)
   })
 
-/** A simulator whose CloudHSM CLI is typed at or run for single commands. */
-export class CliBench {
+/** Runs CloudHSM CLI against one simulator. */
+export class CliRunner {
   readonly #sessions: TypedSession[] = []
 
   constructor(
@@ -113,27 +109,27 @@ export class CliBench {
     readonly config: string,
   ) {}
 
-  /** One command in single command mode, as the officer unless told otherwise. */
-  run(line: string, env: Readonly<Record<string, string>> = ADMIN): Promise<Ran> {
+  /** Uses single command mode. */
+  run(line: string, env: Readonly<Record<string, string>> = ADMIN): Promise<ProgramResult> {
     return runProgram(this.sim.ready.cloudhsmCli, [...line.split(' '), '--config', this.config], env)
   }
 
-  /** Interactive mode in a pseudo-terminal, at its first prompt. */
+  /** Starts interactive mode and waits for its first prompt. */
   async open(...args: readonly string[]): Promise<TypedSession> {
     const session = this.type('interactive', '--config', this.config, ...args)
     await session.expect(CLI_PROMPT)
     return session
   }
 
-  /** The program in a pseudo-terminal, from its start. */
+  /** Starts the program on a terminal. */
   type(...args: readonly string[]): TypedSession {
     const session = new TypedSession(this.sim.ready.cloudhsmCli, args, ADMIN)
     this.#sessions.push(session)
     return session
   }
 
-  /** Which HSMs hold the password, cluster A before B. */
-  async holding(user: string, password: string): Promise<(boolean | null)[]> {
+  /** Whether each HSM has the password, cluster A first. */
+  async matches(user: string, password: string): Promise<(boolean | null)[]> {
     return (await this.sim.check(user, password)).hsms.map(({ match }) => match)
   }
 

@@ -3,14 +3,14 @@ import { join } from 'node:path'
 import { inTerminal, type PlayedTerminal } from '../../helpers/in-process-utilities.js'
 import type { RunningFleet } from '../../helpers/simulator.js'
 
-const PATIENCE_MS = 20_000
+const TIMEOUT_MS = 20_000
 
-/** Any main prompt at the end of what was printed. */
+/** CMU's prompt, in either mode, at the end of the output. */
 export const PROMPT = /(?:^|\n)(aws-cloudhsm|server ?\d+) ?>\s*$/
 
 let files = 0
 
-/** A configuration of the utility that lists these addresses in this order. */
+/** Writes a CMU config with these addresses. */
 export const writeConfig = async (
   dir: string,
   hostnames: readonly string[],
@@ -41,23 +41,19 @@ export const writeConfig = async (
   return path
 }
 
-/**
- * A program in a pseudo-terminal, typed at by a test; the simulator's own ones run in this process. Shares nothing with the
- * product's own driver.
- */
+/** A utility on a terminal that a test types at. It shares no code with lockstep's own driver. */
 export class TypedSession {
   readonly #pty: PlayedTerminal
   readonly ended: Promise<number>
-  #heard = ''
-  /** Everything printed so far. */
+  #output = ''
   transcript = ''
   #wake: () => void = () => undefined
 
   constructor(program: string, args: readonly string[], env: Readonly<Record<string, string>> = {}) {
-    // A bare environment, as the product gives its children.
+    // lockstep also gives its child processes a minimal environment.
     this.#pty = inTerminal(program, args, { TERM: 'dumb', ...env })
     this.#pty.onData((chunk) => {
-      this.#heard += chunk
+      this.#output += chunk
       this.transcript += chunk
       this.#wake()
     })
@@ -66,18 +62,18 @@ export class TypedSession {
     })
   }
 
-  /** Starts the management utility on these addresses and waits for the first prompt. */
+  /** Starts CMU and waits for its first prompt. */
   static async open(sim: RunningFleet, hostnames: readonly string[]): Promise<TypedSession> {
     const session = new TypedSession(sim.ready.managementUtility, [await writeConfig(sim.dir, hostnames)])
     await session.expect(PROMPT)
     return session
   }
 
-  /** Waits until what was printed since the last `type` matches. @returns that text, with LF line ends */
+  /** Waits until the output since the last input matches. @returns that output, with LF line endings */
   async expect(pattern: RegExp): Promise<string> {
-    const deadline = Date.now() + PATIENCE_MS
+    const deadline = Date.now() + TIMEOUT_MS
     for (;;) {
-      const text = this.#heard.replaceAll('\r\n', '\n')
+      const text = this.#output.replaceAll('\r\n', '\n')
       if (pattern.test(text)) return text
       const rest = deadline - Date.now()
       if (rest <= 0) throw new Error(`waited for ${pattern}, got: ${text}`)
@@ -90,25 +86,23 @@ export class TypedSession {
     }
   }
 
-  /** Types a text as it is. */
   write(text: string): void {
-    this.#heard = ''
+    this.#output = ''
     this.#pty.write(text)
   }
 
-  /** Types a line and waits for `pattern`. @returns what was printed since, the echo of the line included */
+  /** Types a line and waits for `pattern`. @returns the output, including the echo */
   async run(line: string, pattern: RegExp = PROMPT): Promise<string> {
     this.write(`${line}\r`)
     return this.expect(pattern)
   }
 
-  /** Logs in with a hidden password. */
   async login(type: string, name: string, password: string): Promise<string> {
     await this.run(`loginHSM ${type} ${name} -hpswd`, /Enter password:$/)
     return this.run(password)
   }
 
-  /** Changes a password, given hidden, and says yes. */
+  /** Enters the password at the hidden prompts, and confirms. */
   async change(type: string, name: string, password: string, pattern: RegExp = PROMPT): Promise<string> {
     await this.run(`changePswd ${type} ${name} -hpswd`, /Enter new password: $/)
     await this.run(password, /Re-enter new password: $/)
@@ -121,7 +115,6 @@ export class TypedSession {
     return this.ended
   }
 
-  /** Ends it without a word. */
   async kill(): Promise<void> {
     this.#pty.kill('SIGKILL')
     await this.ended

@@ -1,47 +1,46 @@
-import { failed } from '../answer.js'
-import { ASSUMED } from '../assumed-texts.js'
-import type { CliCommand } from '../command.js'
-import { SINCE } from '../settings.js'
-import { hsmInfo, listQuorumValues } from './hsm-info.js'
-import { login, loginWithFactor, logout, quit } from './login.js'
-import { deleteTokens, generateToken, listTokens } from './quorum.js'
-import { changeFactor, changePassword, createUser, deleteUser } from './user-change.js'
-import { userList } from './user-list.js'
-import { replicateUser } from './user-replicate.js'
+import { CommandFailed } from '../errors.js'
+import type { Command } from '../program.js'
+import { ASSUMED } from '../texts.js'
+import { changeMfa, changePassword, createUser, deleteUser } from './change-users.js'
+import { listUsers, replicateUser } from './list-and-replicate.js'
+import { CLUSTER_ID } from './options.js'
+import { deleteTokens, generateToken, listQuorumValues, listTokens } from './quorum.js'
+import { hsmInfo, login, loginWithMfa, logout, quit } from './session.js'
 
-/** Commands of the real program that are known by name alone. */
-const notImitated = (...path: readonly string[]): CliCommand => ({
-  path,
+const notSimulated = (name: string): Command => ({
+  name,
   about: 'Not available in the simulator',
   options: [],
-  run: async () => failed(ASSUMED.notImitated),
+  run: () => Promise.reject(new CommandFailed(ASSUMED.notSimulated)),
 })
 
-/** What can be typed in either mode. */
-export const COMMANDS: readonly CliCommand[] = [
+const COMMANDS: readonly Command[] = [
   login,
-  loginWithFactor,
+  loginWithMfa,
   logout,
-  userList,
+  listUsers,
   createUser,
   changePassword,
   deleteUser,
   replicateUser,
-  changeFactor,
-  notImitated('user', 'change-quorum'),
+  changeMfa,
+  notSimulated('user change-quorum'),
   hsmInfo,
-  notImitated('cluster', 'activate'),
-  notImitated('cluster', 'mtls'),
+  notSimulated('cluster activate'),
+  notSimulated('cluster mtls'),
   listQuorumValues,
   generateToken,
   listTokens,
   deleteTokens,
-  notImitated('quorum', 'token-sign', 'list-timeouts'),
-  notImitated('quorum', 'token-sign', 'set-quorum-value'),
-  notImitated('quorum', 'token-sign', 'set-timeout'),
-  { ...notImitated('key', 'replicate'), since: SINCE.multiCluster },
-  notImitated('key', 'list'),
+  notSimulated('quorum token-sign list-timeouts'),
+  notSimulated('quorum token-sign set-quorum-value'),
+  notSimulated('quorum token-sign set-timeout'),
+  { ...notSimulated('key replicate'), feature: 'multiCluster' },
+  notSimulated('key list'),
 ]
 
-/** What can be typed at the prompt. */
-export const TYPED_COMMANDS: readonly CliCommand[] = [...COMMANDS, quit]
+/** Selects interactive mode. Its `run` is never called. */
+export const INTERACTIVE = { ...notSimulated('interactive'), about: 'Start in interactive mode', options: [CLUSTER_ID] }
+
+export const SHELL_COMMANDS: readonly Command[] = [INTERACTIVE, ...COMMANDS]
+export const INTERACTIVE_COMMANDS: readonly Command[] = [...COMMANDS, quit]

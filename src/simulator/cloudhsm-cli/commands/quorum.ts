@@ -1,123 +1,84 @@
-import type { Approval } from '../../hsm/hsm.js'
-import type { ShownToken } from '../../hsm/requests.js'
-import { CommandFailed, done } from '../answer.js'
-import { ASSUMED } from '../assumed-texts.js'
-import type { CliCommand, Values } from '../command.js'
-import type { ClusterConnection } from '../connection.js'
-import { expectAll, reasonFor, refusalsIn, refuseBusy } from '../outcome.js'
-import type { Program } from '../program.js'
-import { typesOf } from '../roles.js'
+import { type ListedToken, SERVICE } from '../../hsm/protocol.js'
+import type { Command } from '../program.js'
+import { checkAllSucceeded, checkNotBusy, successesIn } from '../replies.js'
 import { TEXTS } from '../texts.js'
-import { type QuorumFile, readTokenFile, writeQuorumFile } from '../token-files.js'
-import { CLUSTER_ID, TOKEN } from './options.js'
+import { writeQuorumFile } from '../token-files.js'
+import { CLUSTER_ID, required, TOKEN } from './options.js'
 
-/** The services of an HSM, and how token files name them. Only these two are imitated. */
+/** The simulated values of `--service`, with the HSM's number and the name in a token file. */
 const SERVICES = {
-  user: { number: 3, name: 'user-management' },
+  user: { number: SERVICE.userManagement, name: 'user-management' },
   quorum: { number: 4, name: 'quorum-management' },
-} as const
+}
 
-/** `quorum token-sign generate`. */
-export const generateToken: CliCommand = {
-  path: ['quorum', 'token-sign', 'generate'],
-  about: 'Generate a token',
-  options: [
-    CLUSTER_ID,
-    {
-      name: 'service',
-      value: 'SERVICE',
-      required: true,
-      possible: Object.keys(SERVICES),
-      about: 'Service the token will be used for',
-    },
-    TOKEN,
-  ],
+export const listQuorumValues: Command = {
+  name: 'quorum token-sign list-quorum-values',
+  about: 'List the quorum values set in your cluster',
+  options: [CLUSTER_ID],
   run: async (program, values) => {
-    const cluster = await program.loggedIn(values.get('cluster-id') ?? null)
-    const { number, name } = SERVICES[values.get('service') as keyof typeof SERVICES]
-    const path = values.get('token') ?? ''
-    const replies = await cluster.ask<{ record: string }>({ op: 'token', service: number })
-    if (refusalsIn(replies).length > 0) {
-      // None of it counts where some HSM has none.
-      if (refusalsIn(replies).length < replies.length) await cluster.ask({ op: 'delete-tokens', scope: 'user' })
-      expectAll(replies, () => TEXTS.quorumFailed)
-    }
-    writeQuorumFile(
-      program,
-      path,
-      name,
-      replies.flatMap((reply) => (reply.ok ? [reply.record] : [])),
-    )
-    return done({ [program.settings.cliTokenPath]: path })
+    const cluster = await program.connectToRead(values['cluster-id'])
+    const replies = await cluster.send<{ value: number }>({ op: 'quorum', service: SERVICE.userManagement })
+    checkNotBusy(replies)
+    checkAllSucceeded(replies, () => TEXTS.disconnected)
+    return { user: successesIn(replies)[0]?.value || 1, quorum: 1 }
   },
 }
 
-/** `quorum token-sign list`. */
-export const listTokens: CliCommand = {
-  path: ['quorum', 'token-sign', 'list'],
+export const generateToken: Command = {
+  name: 'quorum token-sign generate',
+  about: 'Generate a token',
+  options: [CLUSTER_ID, required('service', 'Service the token will be used for', Object.keys(SERVICES)), TOKEN],
+  run: async (program, { 'cluster-id': clusterId, service, token: path = '' }) => {
+    const cluster = await program.connectLoggedIn(clusterId)
+    const { number, name } = SERVICES[service as keyof typeof SERVICES]
+    const replies = await cluster.send<{ record: string }>({ op: 'token', service: number })
+    const records = successesIn(replies).map(({ record }) => record)
+    // A token that only some HSMs have is useless.
+    if (records.length > 0 && records.length < replies.length)
+      await cluster.send({ op: 'delete-tokens', scope: 'user' })
+    checkAllSucceeded(replies, () => TEXTS.quorumFailed)
+    writeQuorumFile(program, path, name, records)
+    return { [program.settings.cliTokenPath]: path }
+  },
+}
+
+export const listTokens: Command = {
+  name: 'quorum token-sign list',
   about: 'List the token-sign tokens in your cluster',
   options: [CLUSTER_ID],
   run: async (program, values) => {
-    const cluster = await program.loggedIn(values.get('cluster-id') ?? null)
-    const replies = await cluster.ask<{ tokens: readonly ShownToken[] }>({ op: 'tokens' })
-    refuseBusy(replies)
-    const lists = replies.flatMap((reply) => (reply.ok ? [reply.tokens] : []))
-    const number = (value: number) => (program.settings.cliTokenNumbers === 'plain' ? value : { value })
-    const keys = [...new Set(lists.flat().map(({ user, service }) => `${service} ${user}`))]
-    const tokens = keys.map((key) => {
-      const same = lists.flat().filter(({ user, service }) => `${service} ${user}` === key)
-      const least = (of: (token: ShownToken) => number) => Math.min(...same.map(of))
+    const cluster = await program.connectLoggedIn(values['cluster-id'])
+    const replies = await cluster.send<{ tokens: readonly ListedToken[] }>({ op: 'tokens' })
+    checkNotBusy(replies)
+    const lists = successesIn(replies).map(({ tokens }) => tokens)
+    const distinct = new Map(lists.flat().map((token) => [`${token.service} ${token.user}`, token]))
+    const tokens = [...distinct.values()].map(({ user, service }) => {
+      const copies = lists.flat().filter((token) => token.user === user && token.service === service)
+      const lowest = (field: (token: ListedToken) => number) => {
+        const value = Math.min(...copies.map(field))
+        return program.settings.cliTokenNumbers === 'plain' ? value : { value }
+      }
       return {
-        username: same[0]?.user.toLowerCase(),
-        service: Object.entries(SERVICES).find(([, { number }]) => number === same[0]?.service)?.[0] ?? 'unknown',
-        'approvals-required': number(least(({ needed }) => needed)),
-        'number-of-approvals': number(least(({ approvers }) => approvers.length)),
-        'token-timeout-seconds': number(least(({ seconds }) => seconds)),
-        'cluster-coverage': same.length >= lists.length ? 'full' : 'inconsistent',
+        username: user.toLowerCase(),
+        service: Object.entries(SERVICES).find(([, { number }]) => number === service)?.[0] ?? 'unknown',
+        'approvals-required': lowest((token) => token.required),
+        'number-of-approvals': lowest((token) => token.approvers.length),
+        'token-timeout-seconds': lowest((token) => token.secondsLeft),
+        'cluster-coverage': copies.length >= lists.length ? 'full' : 'inconsistent',
       }
     })
-    return done({ tokens })
+    return { tokens }
   },
 }
 
-/** `quorum token-sign delete`. */
-export const deleteTokens: CliCommand = {
-  path: ['quorum', 'token-sign', 'delete'],
+export const deleteTokens: Command = {
+  name: 'quorum token-sign delete',
   about: 'Delete one or more Quorum Tokens',
-  options: [
-    CLUSTER_ID,
-    {
-      name: 'scope',
-      value: 'SCOPE',
-      required: true,
-      possible: ['user', 'all'],
-      about: 'Which token(s) will be deleted',
-    },
-  ],
+  options: [CLUSTER_ID, required('scope', 'Which token(s) will be deleted', ['user', 'all'])],
   run: async (program, values) => {
-    const cluster = await program.loggedIn(values.get('cluster-id') ?? null)
-    const scope = values.get('scope') === 'all' ? 'all' : 'user'
-    expectAll(await cluster.ask({ op: 'delete-tokens', scope }), () => TEXTS.quorumFailed)
-    return done(TEXTS.tokensDeleted)
+    const cluster = await program.connectLoggedIn(values['cluster-id'])
+    const scope = values['scope'] === 'all' ? 'all' : 'user'
+    checkAllSucceeded(await cluster.send({ op: 'delete-tokens', scope }), () => TEXTS.quorumFailed)
+    return TEXTS.tokensDeleted
   },
-}
-
-/**
- * Hands the HSMs the approvals of a token file, where one is given with a command.
- * @throws {CommandFailed} they do not take them
- */
-export const handInApproval = async (program: Program, cluster: ClusterConnection, values: Values): Promise<void> => {
-  const path = values.get('approval')
-  if (path === undefined) return
-  const { approval_data: data = '', signatures = [] } = readTokenFile<QuorumFile>(program, path)
-  const approvals = signatures.map(({ username, role, signature }): Approval => {
-    if (role !== 'admin' && role !== 'crypto-user') throw new CommandFailed(ASSUMED.tokenUnreadable(path))
-    return { type: typesOf(role)[0] ?? '', name: username, signature }
-  })
-  const replies = await cluster.ask({ op: 'approve', data, approvals })
-  // Those that have done what it was for know it no more.
-  const [refused] = refusalsIn(replies)
-  if (refused !== undefined && refusalsIn(replies).length === replies.length) {
-    throw new CommandFailed(reasonFor(refused))
-  }
 }

@@ -1,42 +1,22 @@
-import { ASSUMED } from '../assumed-texts.js'
-import type { Command } from '../command.js'
-import { changePassword, createUser } from './change-password.js'
-import { deleteUser } from './delete-user.js'
-import { enableE2e, getHsmInfo, getMValue, info } from './information.js'
-import { listUsers } from './list-users.js'
-import { loginHsm, logoutHsm } from './login.js'
-import { enterServer, exitServer, quit } from './modes.js'
-import { syncUser } from './sync-user.js'
-import { approveToken, deleteToken, getToken, listTokens } from './tokens.js'
+import { type Command, syntaxOf } from '../program.js'
+import { ASSUMED } from '../texts.js'
+import { changePassword, createUser, deleteUser, syncUser } from './change-users.js'
+import { getHsmInfo, info, listUsers } from './information.js'
+import { approveToken, deleteToken, getMValue, getToken, listTokens } from './quorum.js'
+import { enableE2e, enterServer, exitServer, login, logout, quit } from './session.js'
 
-/** `help [command]`; the real text is not known. */
+/** The real text isn't known. */
 const help: Command = {
   name: 'help',
-  mode: 'any',
-  syntax: 'help [command]',
-  arguments: [0, 1],
-  run: (session, [word]) => {
-    const shown = word === undefined ? COMMANDS.filter(({ run }) => run) : findCommand(word)
-    if (shown.length === 0) return session.print(ASSUMED.unknownCommand(word ?? ''))
-    session.print(`${shown.map(({ name, syntax }) => (word === undefined ? `  ${name}` : syntax)).join('\n')}\n`)
+  syntax: '[command]',
+  argumentCount: [0, 1],
+  run: (program, [word]) => {
+    const lines = word ? findCommands(word).map(syntaxOf) : SIMULATED.map(({ name }) => `  ${name}`)
+    program.print(lines.length > 0 ? `${lines.join('\n')}\n` : ASSUMED.unknownCommand(word ?? ''))
   },
 }
 
-/** Commands of the real utility that have no part in managing users here. They count when a name is abbreviated. */
-const OTHERS: readonly Command[] = [
-  'findAllKeys',
-  'getAttribute',
-  'getCert',
-  'getKeyInfo',
-  'listAttributes',
-  'registerQuorumPubKey',
-  'setAttribute',
-  'setMValue',
-  'shareKey',
-  'syncKey',
-].map((name) => ({ name, mode: 'any', syntax: name, arguments: [0, 10] }))
-
-const COMMANDS: readonly Command[] = [
+const SIMULATED: readonly Command[] = [
   approveToken,
   changePassword,
   createUser,
@@ -51,16 +31,30 @@ const COMMANDS: readonly Command[] = [
   info,
   listTokens,
   listUsers,
-  loginHsm,
-  logoutHsm,
+  login,
+  logout,
   quit,
   enterServer,
   syncUser,
-  ...OTHERS,
 ]
 
-/** Commands `word` can mean: the one of that name, or all it is a beginning of. */
-export const findCommand = (word: string): readonly Command[] => {
+const NOT_SIMULATED = [
+  'findAllKeys',
+  'getAttribute',
+  'getCert',
+  'getKeyInfo',
+  'listAttributes',
+  'registerQuorumPubKey',
+  'setAttribute',
+  'setMValue',
+  'shareKey',
+  'syncKey',
+]
+
+const COMMANDS: readonly Command[] = [...SIMULATED, ...NOT_SIMULATED.map((name) => ({ name }))]
+
+/** The command with this name, or all that start with it. */
+export const findCommands = (word: string): readonly Command[] => {
   const exact = COMMANDS.filter(({ name }) => name === word)
   return exact.length > 0 ? exact : COMMANDS.filter(({ name }) => name.startsWith(word))
 }

@@ -1,0 +1,21 @@
+/** One authenticated call to an AWS service. */
+export interface AwsCall {
+  readonly account: string
+  readonly region: string
+  readonly accessKeyId: string
+  /** The JSON body, or the form fields of the Query protocol. */
+  readonly input: Readonly<Record<string, unknown>>
+}
+
+/** An error response. */
+export class AwsError extends Error {
+  override readonly name = 'AwsError'
+
+  constructor(
+    readonly code: string,
+    message: string,
+    readonly httpStatus = 400,
+  ) {
+    super(message)
+  }
+}

@@ -1,0 +1,128 @@
+import type { FleetBackup, FleetCluster } from '../fleet/fleet.js'
+import { deriveHexId } from '../fleet/ids.js'
+import { type AwsCall, AwsError } from './call.js'
+import { applyFilters, invalidRequest, paginate } from './filters-and-pages.js'
+
+// Source: the service model of the CloudHSM v2 API, 2017-04-28. Undefined fields aren't sent.
+
+/** A cluster as AWS reports it now. */
+export interface ReportedCluster extends Omit<FleetCluster, 'hsms'> {
+  /** Seconds since 1970. */
+  readonly hsmTypeRollbackExpiration: number | null
+  readonly hsms: readonly {
+    readonly hsmId: string
+    readonly ipv4: string | null
+    readonly ipv6: string | null
+    readonly hsmType: string
+    readonly state: string
+  }[]
+}
+
+export interface CloudHsmState {
+  clusters(): readonly ReportedCluster[]
+  backups(): readonly FleetBackup[]
+}
+
+const CLUSTER_ID = /^cluster-[2-7a-zA-Z]{11,16}$/
+const BACKUP_ID = /^backup-[2-7a-zA-Z]{11,16}$/
+const STATE = /^[A-Z_]+$/
+
+type Owner = Pick<AwsCall, 'account' | 'region'>
+
+const ownedBy = <T extends Owner>(caller: Owner, resources: readonly T[]): T[] =>
+  resources.filter(({ account, region }) => account === caller.account && region === caller.region)
+
+const describeClusters = (state: CloudHsmState, call: AwsCall): object => {
+  const clusters = applyFilters(ownedBy(call, state.clusters()), call, {
+    clusterIds: [CLUSTER_ID, ({ clusterId }) => clusterId],
+    vpcIds: [/^vpc-[0-9a-fA-F]+$/, vpcOf],
+    states: [STATE, (cluster) => cluster.state],
+  })
+  const { page, NextToken } = paginate(clusters, call, 'clusters', 25)
+  return { Clusters: page.map(toClusterRecord), NextToken }
+}
+
+/** Lists the caller's own backups or, with `Shared`, those that other accounts share with it. */
+const describeBackups = (state: CloudHsmState, call: AwsCall): object => {
+  const shared = call.input['Shared'] === true
+  const order = call.input['SortAscending'] === true ? 1 : -1
+  const visible = shared
+    ? state.backups().filter(({ region, sharedWith }) => region === call.region && sharedWith.includes(call.account))
+    : ownedBy(call, state.backups())
+  const backups = applyFilters(visible, call, {
+    backupIds: [BACKUP_ID, ({ backupId }) => backupId],
+    sourceBackupIds: [BACKUP_ID, ({ copy }) => copy?.backupId],
+    clusterIds: [CLUSTER_ID, ({ clusterId }) => clusterId],
+    states: [STATE, () => 'READY'],
+    neverExpires: [/^(true|false)$/, () => 'false'],
+  }).sort((a, b) => (a.createdAt - b.createdAt) * order)
+  const { page, NextToken } = paginate(backups, call, ['backups', shared, order], 50)
+  return { Backups: page.map(toBackupRecord), NextToken }
+}
+
+const listTags = (state: CloudHsmState, call: AwsCall): object => {
+  const id = String(call.input['ResourceId'])
+  if (!CLUSTER_ID.test(id) && !BACKUP_ID.test(id)) throw invalidRequest(`Invalid ResourceId: ${id}`)
+  const cluster = ownedBy(call, state.clusters()).find(({ clusterId }) => clusterId === id)
+  const backup = ownedBy(call, state.backups()).find(({ backupId }) => backupId === id)
+  if (!cluster && !backup) throw new AwsError('CloudHsmResourceNotFoundException', `Resource ${id} was not found`)
+  const { page, NextToken } = paginate(toTagList(cluster?.tags ?? {}), call, ['tags', id], 100)
+  return { TagList: page, NextToken }
+}
+
+export const CLOUDHSM = { DescribeClusters: describeClusters, DescribeBackups: describeBackups, ListTags: listTags }
+
+const vpcOf = ({ account, region }: Owner): string => deriveHexId('vpc', account, region)
+
+const toTagList = (tags: FleetCluster['tags']) => Object.entries(tags).map(([Key, Value]) => ({ Key, Value }))
+
+const toClusterRecord = (cluster: ReportedCluster): object => {
+  const { account, clusterId, region } = cluster
+  const zone = (index: number): string => `${region}${'abc'[index % 3]}`
+  const subnet = (index: number): string => deriveHexId('subnet', account, zone(index))
+  return {
+    BackupPolicy: 'DEFAULT',
+    BackupRetentionPolicy: { Type: 'DAYS', Value: '90' },
+    ClusterId: clusterId,
+    CreateTimestamp: cluster.createdAt,
+    HsmType: cluster.hsmType,
+    HsmTypeRollbackExpiration: cluster.hsmTypeRollbackExpiration ?? undefined,
+    ...(cluster.mode !== null && { Mode: cluster.mode, NetworkType: cluster.networkType }),
+    Hsms: cluster.hsms.map(({ ipv4, ipv6, hsmId, hsmType, state }, index) => ({
+      AvailabilityZone: zone(index),
+      ClusterId: clusterId,
+      SubnetId: subnet(index),
+      EniId: deriveHexId('eni', clusterId, ipv4 ?? ipv6 ?? ''),
+      EniIp: ipv4 ?? undefined,
+      EniIpV6: ipv6 ?? undefined,
+      HsmId: hsmId,
+      HsmType: hsmType,
+      State: state,
+    })),
+    SecurityGroup: deriveHexId('sg', clusterId),
+    SourceBackupId: cluster.sourceBackupId ?? undefined,
+    State: cluster.state,
+    SubnetMapping: Object.fromEntries([0, 1, 2].map((index) => [zone(index), subnet(index)])),
+    VpcId: vpcOf(cluster),
+    Certificates: { ClusterCertificate: cluster.certificate ?? undefined },
+    TagList: toTagList(cluster.tags),
+  }
+}
+
+const toBackupRecord = (backup: FleetBackup): object => ({
+  BackupId: backup.backupId,
+  BackupArn: `arn:aws:cloudhsm:${backup.region}:${backup.account}:backup/${backup.backupId}`,
+  BackupState: 'READY',
+  ClusterId: backup.clusterId,
+  CreateTimestamp: backup.createdAt,
+  ...(backup.copy && {
+    CopyTimestamp: backup.copy.copiedAt,
+    SourceRegion: backup.copy.region,
+    SourceBackup: backup.copy.backupId,
+    SourceCluster: backup.clusterId,
+  }),
+  NeverExpires: false,
+  TagList: [],
+  HsmType: backup.hsmType,
+  Mode: backup.mode ?? undefined,
+})

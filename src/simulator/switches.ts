@@ -1,0 +1,61 @@
+import * as z from 'zod'
+
+export const milliseconds = z.number().min(0).max(3_600_000)
+
+/**
+ * The fleet file's `behaviour`: what AWS doesn't publish about real HSMs and utilities. README.md explains each switch.
+ * The utilities import only the type, so that they start without loading zod.
+ */
+export const SWITCHES = {
+  // HSMs
+  syncUserExisting: z.enum(['overwrite', 'refuse', 'ignore']).default('overwrite'),
+  syncUserMatches: z.enum(['id', 'name']).default('id'),
+  syncUserOntoLoggedIn: z.enum(['deny', 'allow']).default('deny'),
+  syncResetsFailures: z.boolean().default(false),
+  userReplicateExisting: z.enum(['overwrite', 'refuse', 'ignore']).default('overwrite'),
+  loginResetsFailures: z.boolean().default(true),
+  loginWithoutSecondFactor: z.enum(['refuse', 'count', 'accept']).default('refuse'),
+  quorumGatesOwnPassword: z.boolean().default(false),
+  quorumGatesReplicate: z.boolean().default(true),
+  changeDropsRegistrations: z.boolean().default(true),
+  tokenSeconds: z.number().min(0).max(86_400).default(600),
+  addedHsmUsers: z.enum(['sibling', 'original']).default('sibling'),
+
+  // Both utilities
+  ownerCertificateChecked: z.boolean().default(false),
+
+  // CloudHSM CLI
+  cliVersion: z
+    .string()
+    .regex(/^\d+\.\d+\.\d+$/, 'must be a version such as 5.17.1')
+    .default('5.17.1'),
+  cliExitStatus: z.enum(['error-code', 'zero']).default('error-code'),
+  cliPromptStream: z.enum(['terminal', 'stdout', 'stderr']).default('terminal'),
+  cliConfigOption: z.boolean().default(true),
+  cliDiscovery: z.boolean().default(true),
+  cliUnreachable: z.enum(['skip', 'fail']).default('skip'),
+  cliLoginRefusedByOne: z.enum(['failure', 'success']).default('failure'),
+  cliLostInHsmInfo: z.enum(['left-out', 'listed']).default('left-out'),
+  cliReadingLogsIn: z.boolean().default(true),
+  cliTokenPath: z.enum(['filepath', 'path']).default('filepath'),
+  cliTokenNumbers: z.enum(['plain', 'wrapped']).default('wrapped'),
+  cliLogNoise: z.int().min(0).default(0),
+  cliTimeoutMs: milliseconds.default(87_200),
+
+  // CMU
+  unreachableEndsUtility: z.boolean().default(true),
+  connectTimeoutMs: milliseconds.default(120_000),
+  promptStyle: z.enum(['compact', 'spaced', 'wide']).default('compact'),
+  successLines: z.boolean().default(true),
+  e2eLines: z.boolean().default(true),
+  ignoringE2eLine: z.boolean().default(false),
+  modeText: z.enum(['E2', 'E2E']).default('E2'),
+  cautionWording: z.enum(['aws', 'cav']).default('aws'),
+  cautionBlankLine: z.boolean().default(false),
+  createUserWording: z.enum(['command', 'sentence']).default('command'),
+  syncUserWording: z.enum(['aws', 'sibling']).default('aws'),
+  syncRefusalLine: z.boolean().default(true),
+  syncUserOfficers: z.enum(['any', 'same']).default('any'),
+}
+
+export type Switches = Readonly<z.infer<z.ZodObject<typeof SWITCHES>>>

@@ -1,0 +1,113 @@
+import type { ReadStream } from 'node:tty'
+import { flushAndExit, type Host } from './host.js'
+
+/** Assumed: AWS documents no exit code for Ctrl-C. */
+const INTERRUPTED = 130
+const CTRL_C = '\u0003'
+const CTRL_D = '\u0004'
+const CTRL_U = '\u0015'
+const BACKSPACE = ['\u007f', '\b']
+
+/**
+ * Reads lines from a terminal or a pipe, and keeps input that is typed ahead. On a terminal, it does its own echo, so
+ * that it can hide passwords.
+ */
+export class Terminal {
+  readonly #lines: string[] = []
+  #partial = ''
+  #ended = false
+  #hidden = false
+  #wake = (): void => undefined
+
+  /**
+   * @param decorate changes each text before it's printed
+   * @param input standard input, or the controlling terminal
+   */
+  constructor(
+    private readonly host: Host,
+    private readonly decorate = (text: string): string => text,
+    input: ReadStream = host.stdin,
+  ) {
+    if (input.isTTY) input.setRawMode(true)
+    input.setEncoding('utf8')
+    input.on('data', (chunk: string) => (input.isTTY ? this.#onKeys(chunk) : this.#onPipedText(chunk)))
+    input.on('end', () => this.#end())
+    // Reading from a terminal that was closed is an error.
+    input.on('error', () => this.#end())
+    host.stdout.on('error', () => host.exit(1))
+  }
+
+  print(text: string): void {
+    this.host.stdout.write(this.decorate(text))
+  }
+
+  /** @returns null at the end of the input */
+  ask(prompt: string): Promise<string | null> {
+    this.print(prompt)
+    return this.#nextLine()
+  }
+
+  /** Like `ask`, but without echo. */
+  async askHidden(prompt: string, print = (text: string): void => this.print(text)): Promise<string | null> {
+    // Set before the prompt, so that an immediate answer isn't echoed.
+    this.#hidden = true
+    print(prompt)
+    const line = await this.#nextLine()
+    this.#hidden = false
+    print('\n')
+    return line
+  }
+
+  async #nextLine(): Promise<string | null> {
+    while (this.#lines.length === 0 && !this.#ended) {
+      await new Promise<void>((resolve) => {
+        this.#wake = resolve
+      })
+    }
+    return this.#lines.shift() ?? null
+  }
+
+  #onKeys(keys: string): void {
+    for (const key of keys) {
+      if (key === CTRL_C) flushAndExit(this.host, INTERRUPTED)
+      else if (key === CTRL_D) {
+        if (this.#partial === '') this.#end()
+      } else if (BACKSPACE.includes(key)) {
+        if (this.#partial !== '') this.#echo('\b \b')
+        this.#partial = this.#partial.slice(0, -1)
+      } else if (key === CTRL_U) {
+        this.#echo('\b \b'.repeat(this.#partial.length))
+        this.#partial = ''
+      } else if (key === '\r' || key === '\n') {
+        this.#echo('\n')
+        this.#finishLine()
+      } else {
+        this.#partial += key
+        this.#echo(key)
+      }
+    }
+  }
+
+  #onPipedText(text: string): void {
+    const lines = (this.#partial + text).split(/\r?\n/)
+    this.#partial = lines.pop() ?? ''
+    this.#lines.push(...lines)
+    this.#wake()
+  }
+
+  #finishLine(): void {
+    this.#lines.push(this.#partial)
+    this.#partial = ''
+    this.#wake()
+  }
+
+  #echo(text: string): void {
+    if (!this.#hidden) this.print(text)
+  }
+
+  #end(): void {
+    if (this.#partial !== '') this.#finishLine()
+    this.#ended = true
+    this.#wake()
+  }
+}
