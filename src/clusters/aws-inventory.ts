@@ -10,17 +10,17 @@ import type { Inventory, KnownCluster, Listing } from './inventory.js'
 
 const DELETED: Listing = { kind: 'listed', state: 'DELETED', hsms: [] }
 
-/** @param discovery was just made, and answers the first call: a silent Region isn't waited for twice */
+/** @param discovery answers the first call, so that a Region that didn't answer isn't waited for twice */
 export const awsInventory = (aws: Aws, discovery: Discovery | null = null): Inventory => {
   let unused = discovery
   return {
     async list(clusters) {
-      const [fresh, ask] = [unused, askingOnce(aws)]
+      const [fresh, describe] = [unused, cachedDescribe(aws)]
       unused = null
       const answers = await Promise.all(
         clusters.map(async (known) => ({
           known,
-          found: (fresh && discovered(fresh, known)) ?? (await lookUp(aws, ask, known)),
+          found: (fresh && discovered(fresh, known)) ?? (await lookUp(aws, describe, known)),
         })),
       )
       requireDistinctAddresses(answers.flatMap(({ found }) => ('kind' in found ? [] : [found])))
@@ -46,12 +46,12 @@ const discovered = (discovery: Discovery, { clusterId, region }: KnownCluster): 
   return found ?? (problem && noAnswer(problem.error, problem.advice))
 }
 
-type Ask = (place: Place) => Promise<readonly Cluster[] | ApiFailure>
+type Describe = (place: Place) => Promise<readonly Cluster[] | ApiFailure>
 
 /** Clusters in one place share a request. */
-const askingOnce = ({ api, scope }: Aws): Ask => {
-  const answers = new Map<string, ReturnType<Ask>>()
-  const describe: Ask = async (place) => {
+const cachedDescribe = ({ api, scope }: Aws): Describe => {
+  const answers = new Map<string, ReturnType<Describe>>()
+  const describe: Describe = async (place) => {
     try {
       const region = await api.open(place, scope.endpointUrl)
       return await region.describeClusters().finally(() => region.close())
@@ -68,13 +68,14 @@ const askingOnce = ({ api, scope }: Aws): Ask => {
   }
 }
 
-const lookUp = async (aws: Aws, ask: Ask, known: KnownCluster): Promise<Cluster | Listing> => {
+const lookUp = async (aws: Aws, describe: Describe, known: KnownCluster): Promise<Cluster | Listing> => {
   const places = placesFor(aws.scope, known)
-  const answers = await Promise.all(places.map(ask))
+  const answers = await Promise.all(places.map(describe))
   const listed = answers.flatMap((answer) => (answer instanceof ApiFailure ? [] : answer))
   const found = listed.find(({ clusterId }) => clusterId === known.clusterId)
   if (found !== undefined) return found
 
+  // A missing cluster is deleted only if its own account answered.
   const answering = places.filter((_, index) => !(answers[index] instanceof ApiFailure))
   const callers = await Promise.all(answering.map((place) => place.roleArn ?? aws.callerAt(place)))
   if (known.account !== null && callers.map(accountOf).includes(known.account)) return DELETED

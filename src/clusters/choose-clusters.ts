@@ -1,12 +1,16 @@
+import { type Aws, findAccount } from './aws.js'
 import { type Cluster, type ClusterRef, readClusterRef } from './cluster.js'
+import { discoverClusters } from './discovery/discover-clusters.js'
 import type { Discovery } from './discovery/discovery.js'
 import { findCluster, lookForCluster } from './discovery/find-cluster.js'
+import type { BackupRecordCache } from './discovery/ports.js'
 import { gapsIn } from './discovery/region-problems.js'
+import { scopeForClusters } from './discovery/scope.js'
 import type { KnownCluster } from './inventory.js'
 import { checkClones, otherClones } from './lineage/verdict.js'
 
-/** The clusters of a rotation that is about to start. They have no accounts yet. */
-export interface ChosenClusters {
+/** The clusters of a rotation that is about to start. */
+interface ChosenClusters {
   /** The named ones in their order, then their other clones. */
   readonly clusters: readonly KnownCluster[]
   /** The named ones that AWS listed and that aren't skipped. */
@@ -20,12 +24,39 @@ export interface ChosenClusters {
 export const isSkipped = (cluster: Pick<ClusterRef, 'clusterId' | 'region'>, skip: readonly string[]): boolean =>
   skip.some((value) => value === cluster.region || readClusterRef(value)?.clusterId === cluster.clusterId)
 
+/** How much longer than the Regions of the named clusters the others may take. They could only show more clones. */
+const GRACE_MS = 3_000
+
+/**
+ * Asks AWS for the clusters of a new rotation. It doesn't ask a Region whose named clusters are all skipped.
+ * @throws {OperatorError} those of `discoverClusters`, `findCluster` and `checkClones`
+ */
+export const discoverFamily = async (
+  aws: Aws,
+  cache: BackupRecordCache,
+  named: readonly ClusterRef[],
+  skip: readonly string[],
+): Promise<ChosenClusters & { readonly discovery: Discovery }> => {
+  const wanted = named.filter((ref) => !isSkipped(ref, skip))
+  const needed = wanted.flatMap(({ region }) => region ?? [])
+  const without = named.flatMap(({ region }) => region ?? []).filter((region) => !needed.includes(region))
+  const urgency = needed.length === wanted.length && { needed: { regions: needed, graceMs: GRACE_MS } }
+  const scope = { ...scopeForClusters(aws.scope, named), without, ...urgency }
+
+  const discovery = await discoverClusters({ api: aws.api, cache }, scope)
+  const chosen = chooseClusters(discovery, named, skip)
+  const withAccount = async (known: KnownCluster): Promise<KnownCluster> => {
+    const listed = discovery.clusters.find(({ clusterId }) => clusterId === known.clusterId)
+    return { ...known, account: listed === undefined ? null : await findAccount(aws, listed) }
+  }
+  return { ...chosen, clusters: await Promise.all(chosen.clusters.map(withAccount)), discovery }
+}
+
 /**
  * Finds the named clusters and their clones. A cluster that isn't usable, or whose Region didn't answer, is included:
  * the rotation refuses it unless it's skipped.
- * @throws {OperatorError} those of `findCluster` and `checkClones`
  */
-export const chooseClusters = (
+const chooseClusters = (
   discovery: Discovery,
   named: readonly ClusterRef[],
   skip: readonly string[],
@@ -48,7 +79,10 @@ export const chooseClusters = (
     clusters: [...clusters, ...clones, ...unansweredClones].map(knownOf),
     listed,
     forgotten: clones.filter((clone) => !isSkipped(clone, skip)).map(knownOf),
-    warnings: gapsIn(discovery).map((gap) => `Can't check for more clones: ${gap}`),
+    warnings: [
+      ...gapsIn(discovery).map((gap) => `Can't check for more clones: ${gap}`),
+      ...(discovery.searchedOnly ? [`Searched only ${discovery.searchedOnly.join(', ')} for more clones.`] : []),
+    ],
   }
 }
 

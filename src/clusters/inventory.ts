@@ -1,7 +1,7 @@
 import type { ClusterId, HsmId, RegionName } from '../common/ids.js'
 import type { Hsm } from './cluster.js'
 
-/** A cluster of a rotation, and how to find it again on any machine. */
+/** A cluster of a rotation, and how to find it again on any host. */
 export interface KnownCluster {
   readonly clusterId: ClusterId
   readonly region: RegionName

@@ -12,7 +12,7 @@ const known = ({ clusterId, region, profile }: Cluster): KnownCluster => ({
 const listingOf = async (aws: MemoryAws, cluster: KnownCluster) =>
   (await awsInventory(aws).list([cluster])).get(cluster.clusterId)
 
-test('only the first call is answered from the discovery, and the next asks each Region once', async () => {
+test('the inventory answers its first call from the discovery, and then asks each Region once', async () => {
   const neighbor = clusterOf('c', a.region, [hsmOf('c', 2)])
   const aws = new MemoryAws([{ ...a, hsms: [] }, b, neighbor])
   const inventory = awsInventory(aws, discoveryOf([a, b, neighbor]))
@@ -33,7 +33,7 @@ test.each([
   expect(await listingOf(aws, { ...known(b), account })).toEqual(listing)
 })
 
-test("a cluster in a Region that fails isn't taken for deleted", async () => {
+test("a cluster in a Region that fails isn't reported as deleted", async () => {
   const aws = new MemoryAws([a, b], { 'eu-west-1': 'fails' })
   expect(await listingOf(aws, known(b))).toEqual({ kind: 'no-answer', detail: 'connection refused' })
 })
@@ -44,7 +44,7 @@ test.each(['prod', 'standby'])('a cluster recorded with profile prod is found by
   expect(await listingOf(aws, { ...known(b), profile: 'prod' })).toMatchObject({ state: 'ACTIVE' })
 })
 
-test('two HSMs with the same address are refused', async () => {
+test('the inventory refuses two HSMs with the same address', async () => {
   const twin = { ...b, hsms: [hsmOf('b', 2, { eniIp: a.hsms[0]?.eniIp ?? null })] }
   const listing = awsInventory(new MemoryAws([a, twin])).list([a, b].map(known))
   await expect(listing).rejects.toMatchObject({ code: 'DUPLICATE_ADDRESS' })

@@ -88,10 +88,15 @@ test("clusters list names a Region that isn't enabled, and exits with 6 only if 
   const source = aws('three-regions-mixed', { 'ap-east-1': 'not-enabled' })
   expect(await list(source)).toEqual({
     exitCode: 0,
-    stdout: expect.stringContaining('Not enabled: ap-east-1.'),
+    stdout: expect.stringContaining('Not enabled for these credentials: ap-east-1.'),
     stderr: '',
   })
   expect((await list(source, '--region=ap-east-1', '--region=us-east-1')).exitCode).toBe(6)
+})
+
+test('clusters list exits with 6 if a Region that every account has rejects the credentials', async () => {
+  const { exitCode, stderr } = await list(aws('three-regions-mixed', { 'us-east-1': 'not-enabled' }))
+  expect([exitCode, stderr]).toEqual([6, expect.stringContaining('us-east-1 rejected the credentials')])
 })
 
 test("clusters list exits with 6 if AWS's records conflict", async () => {

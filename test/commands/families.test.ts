@@ -64,6 +64,16 @@ test('families init keeps the role and what a typed path means, but not --region
   expect(family?.settings).not.toHaveProperty('region')
 })
 
+test('families init writes a single profile once, and several before each cluster', async () => {
+  await init([{ ...a, profile: 'prod' }], ['--profile=prod'])
+  expect(await readFamilies(path)).toMatchObject([
+    { settings: { source: `us-east-1/${a.clusterId}`, profile: ['prod'] } },
+  ])
+  path += '2'
+  await init([{ ...a, profile: 'prod' }], ['--profile=prod', '--profile=standby'])
+  expect(await readFamilies(path)).toMatchObject([{ settings: { source: `prod:us-east-1/${a.clusterId}` } }])
+})
+
 test("families init names a clone without HSMs and a Region that didn't answer", async () => {
   const failure = { kind: 'unreachable', operation: 'DescribeClusters', error: 'timed out', named: false } as const
   const { stdout, stderr } = await init(

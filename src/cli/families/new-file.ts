@@ -1,7 +1,7 @@
 import { lstat } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { stringify } from 'yaml'
-import { type Cluster, isDeleted, originalFirst, refOf, showClusterRef } from '../../clusters/cluster.js'
+import { type Cluster, isDeleted, originalFirst, refOf, showCluster, showClusterRef } from '../../clusters/cluster.js'
 import type { Discovery } from '../../clusters/discovery/discovery.js'
 import { type Advice, type OperatorError, usageError } from '../../common/errors.js'
 import { formatFileError } from '../../host/files/file-error.js'
@@ -93,9 +93,12 @@ const unwritable = (path: string, error: unknown): OperatorError =>
   ])
 
 const formatFile = (path: string, families: readonly NewFamily[], settings: Settings): string => {
-  const { user, admin = 'admin', store } = settings
+  const { user, admin = 'admin', store, profile = [], accounts } = settings
+  const hasOneProfile = [profile].flat().length === 1 && accounts === undefined
   const familyLines = ({ name, clusters }: NewFamily) => {
-    const [source, ...destinations] = clusters.map(refOf).map(showClusterRef)
+    const [source, ...destinations] = clusters.map((cluster) =>
+      hasOneProfile ? showCluster(cluster) : showClusterRef(refOf(cluster)),
+    )
     return [
       `  ${yamlOf(name)}:`,
       commented(`    source: ${yamlOf(source)}`, 'changed first'),

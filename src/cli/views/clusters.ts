@@ -69,17 +69,12 @@ const formatEvidence = (evidence: readonly CloneEvidence[], clusterCount: number
     return isClear ? detail : `${ids.join(', ')}: ${detail}`
   })
 
-/** Which Regions were searched. A short list is the operator's choice, so it's spelled out. */
-export const renderSearched = ({ asked, problems }: Discovery): string[] => {
-  const failed = problems.filter(({ operation }) => operation === 'DescribeClusters')
-  const answered = asked.filter(
-    (place) => !failed.some(({ region, profile }) => region === place.region && profile === place.profile),
-  )
-  const unique = (places: readonly { region: string }[]) => [...new Set(places.map(({ region }) => region))].sort()
-  const regions = unique(answered.length > 0 ? answered : asked)
-  const notEnabled = unique(failed.filter((problem) => !isGap(problem)))
-  const searched = regions.length > 6 ? counted(regions.length, 'Region') : `only ${regions.join(', ')}`
-  return [`Searched ${searched}.${notEnabled.length > 0 ? ` Not enabled: ${cutShort(notEnabled)}.` : ''}`]
+/** Which Regions were searched, so that the others aren't taken for empty. */
+export const renderSearched = ({ asked, searchedOnly, problems }: Discovery): string => {
+  const regionsOf = (places: readonly { region: string }[]) => [...new Set(places.map(({ region }) => region))]
+  const searched = searchedOnly ? `only ${searchedOnly.join(', ')}` : counted(regionsOf(asked).length, 'Region')
+  const optIn = regionsOf(problems.filter((problem) => !isGap(problem)))
+  return `Searched ${searched}.${optIn.length > 0 ? ` Not enabled for these credentials: ${cutShort(optIn)}.` : ''}`
 }
 
 /** For stderr: what AWS didn't answer, and what to do about it. */

@@ -1,6 +1,6 @@
 import pLimit from 'p-limit'
 import { ApiFailure } from '../../aws/failure.js'
-import { REGIONS } from '../../aws/regions.js'
+import { hasCloudHsm, partitionOf, REGIONS } from '../../aws/regions.js'
 import { type OperatorError, refusal } from '../../common/errors.js'
 import { groupBy } from '../../common/group-by.js'
 import { isRegionName } from '../../common/ids.js'
@@ -39,7 +39,8 @@ const MAX_COPIES = 4
  * @throws {OperatorError} `NO_CREDENTIALS`; `DISCOVERY_FAILED` if no Region answered
  */
 export const discoverClusters = async ({ api, cache }: DiscoveryPorts, scope: DiscoveryScope): Promise<Discovery> => {
-  const places = placesOf(scope, api.regions).filter(({ region }) => !scope.without?.includes(region))
+  const inScope = placesOf(scope, api.regions)
+  const places = inScope.filter(({ region }) => !scope.without?.includes(region))
   const open: Open = (place) => api.open(place, scope.endpointUrl)
   const answers = await askAll(places, open, scope)
   answers.push(...(await askAll(newPlacesIn(answers, scope), open, scope)))
@@ -51,7 +52,7 @@ export const discoverClusters = async ({ api, cache }: DiscoveryPorts, scope: Di
   const hasRestored = clusters.some(({ sourceBackupId }) => sourceBackupId !== null)
   const backups = hasRestored ? await withCached(cache, live) : live
   const asked = answers.map(({ place: { region, profile } }) => ({ region, profile }))
-  const discovery = groupDiscovery({ clusters, backups, asked, problems })
+  const discovery = groupDiscovery({ clusters, backups, asked, problems, ...narrowing(inScope) })
   if (!scope.withEveryBackup) return discovery
   const listed = answers.flatMap(({ everyBackup }) => everyBackup)
   return { ...discovery, everyBackup: [...groupBy(listed, backupKey).values()].map(([first]) => first) }
@@ -63,6 +64,13 @@ const newPlacesIn = (answers: readonly Answer[], scope: DiscoveryScope): Place[]
   const origins = answers.flatMap(({ backups }) => backups.flatMap(({ sourceRegion }) => sourceRegion ?? []))
   const newer = origins.filter(isRegionName).filter((region) => !known.includes(region))
   return placesOf(scope, newer).filter(({ region }) => newer.includes(region))
+}
+
+const narrowing = (places: readonly Place[]): Pick<Discovery, 'searchedOnly'> => {
+  const regions = [...new Set(places.map(({ region }) => region))].sort()
+  const partitions = regions.map(partitionOf)
+  const possible = REGIONS.filter((region) => hasCloudHsm(region) && partitions.includes(partitionOf(region)))
+  return possible.every((region) => regions.includes(region)) ? {} : { searchedOnly: regions }
 }
 
 const askAll = (places: readonly Place[], open: Open, scope: DiscoveryScope): Promise<Answer[]> => {

@@ -22,8 +22,9 @@ interface WithProblems {
   readonly problems: readonly DiscoveryProblem[]
 }
 
-/** Whether part of the answer is missing. A Region that isn't enabled counts only if the operator named it. */
-export const isGap = ({ kind, named }: DiscoveryProblem): boolean => kind !== 'not-enabled' || named
+/** Whether part of the answer is missing. An opt-in Region that isn't enabled counts only if it was named. */
+export const isGap = ({ kind, named, region }: DiscoveryProblem): boolean =>
+  kind !== 'not-enabled' || named || ALWAYS_ENABLED.test(region)
 
 /** The problems of the Regions whose clusters aren't known, or of `only` that Region. */
 export const unansweredIn = ({ problems }: WithProblems, only?: string): readonly DiscoveryProblem[] =>

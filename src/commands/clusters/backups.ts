@@ -38,7 +38,7 @@ ${exitCodes({ 0: 'none found', 3: "can't check", 6: 'some found, or incomplete' 
     const scope = scopeForClusters(await discoveryScope(flags), clusters.map(refOf))
     const discovery = await clusterSource.discover({ ...scope, withEveryBackup: true })
     const backups = listBackups(discovery, passwordChangeOf(rotation, all.slice(all.indexOf(rotation) + 1)))
-    this.log([...renderSearched(discovery), ...renderBackups(rotationId, backups)].join('\n'))
+    this.log([renderSearched(discovery), ...renderBackups(rotationId, backups)].join('\n'))
     for (const text of renderProblems(discovery)) this.note(text)
     if (backups.some(({ password }) => password !== 'new') || discovery.problems.some(isGap)) {
       process.exitCode = EXIT.differences

@@ -22,7 +22,7 @@ ${exitCodes({ 0: 'complete', 3: 'no Region answered', 6: 'incomplete or conflict
     const { flags } = await this.parse(ClustersList)
     const discovery = await discover(flags)
     const { clusters, families, backups, problems, conflicts, asked } = discovery
-    this.log([...renderClusters(discovery, this.output.verbose), ...renderSearched(discovery)].join('\n'))
+    this.log([...renderClusters(discovery, this.output.verbose), renderSearched(discovery)].join('\n'))
     for (const text of renderProblems(discovery)) this.note(text)
     this.log(this.#nextStep(clusters.length))
     if (problems.some(isGap) || conflicts.length > 0) process.exitCode = EXIT.differences
@@ -34,7 +34,9 @@ ${exitCodes({ 0: 'complete', 3: 'no Region answered', 6: 'incomplete or conflict
   }
 
   #nextStep(clusterCount: number): string {
-    if (clusterCount === 0) return 'If they are in another account, add --profile NAME or --role-arn ARN.'
+    if (clusterCount === 0) {
+      return 'For another account, add --profile NAME. See your default account:\n  aws sts get-caller-identity'
+    }
     return existsSync(process.env['LOCKSTEP_FILE'] || FAMILIES_FILE)
       ? 'See the families that you have set up:\n  lockstep families list'
       : `Write them to ${FAMILIES_FILE}:\n  ${formatCommand(this.line, 'families init')}`

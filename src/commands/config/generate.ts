@@ -5,6 +5,7 @@ import { exitCodes } from '../../cli/help/exit-codes.js'
 import { discover } from '../../cli/inputs/discovery-scope.js'
 import { namedClusters } from '../../cli/inputs/find-clusters.js'
 import { flagsOf } from '../../cli/options/flags.js'
+import { renderSearched } from '../../cli/views/clusters.js'
 import { renderConfigResult } from '../../cli/views/config.js'
 import { openConfigFile } from '../../client-config/config-file.js'
 import { generateConfig } from '../../client-config/generate.js'
@@ -32,7 +33,8 @@ ${exitCodes({ 0: 'written or up to date', 3: 'nothing written', 6: '--check foun
     if (path === '-' && check) throw usageError('USAGE', '--check needs a file', toFile)
     const file = path === '-' ? null : await openConfigFile(path)
     const request = { named, existing: file?.config ?? null, utility, skipInactive: flags['skip-inactive'] }
-    const { config, ...found } = generateConfig(await discover(flags, named), request)
+    const discovery = await discover(flags, named)
+    const { config, ...found } = generateConfig(discovery, request)
     for (const warning of found.warnings) this.note(`Warning: ${warning}`)
 
     const diff = file?.diff(config) ?? ''
@@ -43,6 +45,7 @@ ${exitCodes({ 0: 'written or up to date', 3: 'nothing written', 6: '--check foun
       this.logRaw(JSON.stringify(config.document, null, 4))
       return result
     }
+    if (discovery.searchedOnly) this.log(renderSearched(discovery))
     if (file.config !== null && diff !== '') this.logRaw(diff.replaceAll('\t', '  '))
     const writeCommand = formatCommand(this.line, 'config generate', { check: false })
     this.log(renderConfigResult(result, file.config === null, writeCommand))

@@ -37,12 +37,12 @@ ${exitCodes({ 0: 'written', 2: "can't write it", 3: 'no clusters found' })}`
     for (const text of renderProblems(discovery)) this.note(text)
     if (first === undefined) {
       const list = { text: 'See what AWS lists', command: formatCommand(this.line, 'clusters list') }
-      throw refusal('NO_CLUSTERS', 'found no cluster that has an HSM', [...searched, list])
+      throw refusal('NO_CLUSTERS', 'found no cluster that has an HSM', [searched, list])
     }
     const schema = await writeNewFile(path, families, settings)
     noteWorkDone()
     const empty = discovery.clusters.filter((cluster) => !hasHsms(cluster) && !isDeleted(cluster))
-    const notes = [...empty.map((cluster) => `${showCluster(cluster)} has no HSMs, and isn't included.`), ...searched]
+    const notes = [...empty.map((cluster) => `${showCluster(cluster)} has no HSMs, and isn't included.`), searched]
     const next = firstSteps(path, first.name, flags.user !== undefined)
     this.log(renderNewFile(path, families, notes, next))
     const written = families.map(({ name, clusters }) => ({ name, clusters: clusters.map(showCluster) }))

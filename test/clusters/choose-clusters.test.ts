@@ -1,10 +1,10 @@
 import { afterEach, expect, jest, test } from '@jest/globals'
-import { awsInventory } from '../../../src/clusters/aws-inventory.js'
-import type { Cluster } from '../../../src/clusters/cluster.js'
-import { discoverFamily } from '../../../src/clusters/discovery/discover-family.js'
-import type { Sha256 } from '../../../src/common/ids.js'
-import { MemoryCache, ref } from '../../helpers/aws-fixtures.js'
-import { ACCOUNT, clusterOf, hsmOf, MemoryAws, twoClones } from '../../helpers/clusters.js'
+import { awsInventory } from '../../src/clusters/aws-inventory.js'
+import { discoverFamily } from '../../src/clusters/choose-clusters.js'
+import type { Cluster } from '../../src/clusters/cluster.js'
+import type { Sha256 } from '../../src/common/ids.js'
+import { MemoryCache, ref } from '../helpers/aws-fixtures.js'
+import { ACCOUNT, clusterOf, hsmOf, MemoryAws, twoClones } from '../helpers/clusters.js'
 
 const { a, b } = twoClones()
 const c = clusterOf('c', 'ap-south-1', [hsmOf('c', 2)])
@@ -22,7 +22,12 @@ afterEach(() => {
 test('the named clusters keep their order, and get their Region, account and HSMs', async () => {
   const found = await discover(new MemoryAws([a, b]), [b.clusterId, A])
   expect(hsmCounts(found)).toEqual(['eu-west-1 2', 'us-east-1 3'])
-  expect(found).toMatchObject({ clusters: [{ account: ACCOUNT }, { account: ACCOUNT }], warnings: [] })
+  expect(found).toMatchObject({ clusters: [{ account: ACCOUNT }, { account: ACCOUNT }] })
+})
+
+test('a search for clones that excludes Regions names those that it covers', async () => {
+  const { warnings } = await discover(new MemoryAws([a, b]), [A, B])
+  expect(warnings).toEqual(['Searched only ap-south-1, eu-west-1, us-east-1 for more clones.'])
 })
 
 test.each<[string, Partial<Cluster>]>([
@@ -58,10 +63,10 @@ test("a named cluster in a Region that fails is passed on, and the Region isn't 
   expect(aws.asked).toEqual([])
 })
 
-test('a silent Region without a named cluster costs 3 seconds and a warning', async () => {
+test('a Region that hangs and has no named cluster costs 3 seconds and a warning', async () => {
   jest.useFakeTimers()
   const found = discover(new MemoryAws([a, b], { 'ap-south-1': 'hangs' }), [A, B], [C])
   await jest.advanceTimersByTimeAsync(3_000)
-  expect((await found).warnings).toEqual([expect.stringContaining('ap-south-1')])
+  expect((await found).warnings).toContainEqual(expect.stringContaining("ap-south-1 didn't answer"))
   expect(hsmCounts(await found)).toEqual(['us-east-1 3', 'eu-west-1 2', 'ap-south-1 0'])
 })
