@@ -34,7 +34,10 @@ export interface Output {
   readonly describe: (error: Error) => Promise<{ readonly report: ErrorReport; readonly exitCode: ExitCode }>
 }
 
-/** What every command shares: families, `--json` on stdout, notes on stderr, errors without a stack. */
+/**
+ * What every command shares: families, `--json` on stdout, notes on stderr, errors without a stack.
+ * Help shows a command's `summary`, `description`, `examples` and `exitCodes`.
+ */
 export abstract class BaseCommand extends Command {
   static override enableJsonFlag = true
 

@@ -3,9 +3,8 @@ import { readRequest, signRequest } from '../approvals/approve.js'
 import { codeOf, formatFacts } from '../approvals/signing-request.js'
 import { formatCommand } from '../cli/advice/command-line.js'
 import { BaseCommand } from '../cli/base-command.js'
-import { exitCodes } from '../cli/help/exit-codes.js'
 import { flagsOf } from '../cli/options/flags.js'
-import { requireFlag } from '../cli/options/required.js'
+import { requireFlags } from '../cli/options/required.js'
 import { marks, paint } from '../host/terminal/look.js'
 import { confirm } from '../host/terminal/question.js'
 import { parseSecretForm } from '../secrets/secret-form.js'
@@ -13,9 +12,8 @@ import { secretSource } from '../secrets/secret-source.js'
 
 export default class Approve extends BaseCommand {
   static override summary = 'Sign a request for a quorum or MFA.'
-  static override description = `Shows the signing request and asks before it signs. It needs no network.
-
-${exitCodes({ 0: 'signed', 3: 'not signed' })}`
+  static override description = 'Shows the signing request and asks before it signs. It needs no network.'
+  static exitCodes = { 0: 'signed', 3: 'not signed' }
   static override examples = ['lockstep approve . --as alice --key alice.key']
   static override args = { dir: Args.string({ description: 'Folder that contains REQUEST.txt', required: true }) }
   static override flags = flagsOf('approve')
@@ -24,8 +22,8 @@ ${exitCodes({ 0: 'signed', 3: 'not signed' })}`
     const { args, flags } = await this.parse(Approve)
     // Printed commands repeat the argument.
     this.line = { ...this.line, family: args.dir }
-    const name = requireFlag(flags.as, '--as', '--as NAME')
-    const key = requireFlag(flags.key, '--key', '--key FILE')
+    requireFlags(flags, 'as', 'key')
+    const { as: name, key } = flags
     const passphrase = parseSecretForm(flags['key-passphrase'], '--key-passphrase')
     const use = { flag: '--key-passphrase', what: `passphrase of the key of ${name}` }
     const request = await readRequest(args.dir, new Date(), (folder) =>

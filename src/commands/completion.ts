@@ -2,16 +2,14 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Args } from '@oclif/core'
 import { BaseCommand } from '../cli/base-command.js'
-import { exitCodes } from '../cli/help/exit-codes.js'
 import { flagsOf } from '../cli/options/flags.js'
 
 const SHELLS = ['bash', 'zsh', 'fish']
 
 export default class Completion extends BaseCommand {
   static override summary = "Print the script for your shell's Tab completion."
-  static override description = `Load it in your shell's startup file. It needs no update when lockstep has one.
-
-${exitCodes({ 0: 'printed' })}`
+  static override description = "Load it in your shell's startup file. It needs no update when lockstep has one."
+  static exitCodes = { 0: 'printed' }
   static override examples = ['source <(lockstep completion bash)', 'lockstep completion fish | source']
   static override args = {
     shell: Args.string({ description: 'bash, zsh or fish', options: SHELLS, required: true }),

@@ -1,7 +1,6 @@
 import { BaseCommand } from '../cli/base-command.js'
 import { nextSteps } from '../cli/error-report.js'
 import { familyArg } from '../cli/families/family-arg.js'
-import { exitCodes, paragraph } from '../cli/help/exit-codes.js'
 import { discoveryScope } from '../cli/inputs/discovery-scope.js'
 import { readJob } from '../cli/inputs/doctor-job.js'
 import { flagsOf } from '../cli/options/flags.js'
@@ -13,16 +12,10 @@ import type { Job } from '../doctor/job.js'
 
 export default class Doctor extends BaseCommand {
   static override summary = 'Check this host, AWS access and every HSM.'
-  static override description = `${paragraph(
-    'Checks what the family or the flags name; without them, only this host and its AWS credentials. It changes nothing and',
-    "logs in to no HSM, so it can't check passwords.",
-  )}
-
-${exitCodes({ 0: 'no check failed', 2: 'a flag is wrong', 6: 'a check failed' })}`
-  static override examples = [
-    '<%= config.bin %> <%= command.id %> payments',
-    '<%= config.bin %> <%= command.id %> payments --print-policy',
-  ]
+  static override description = `It changes nothing and doesn't log in, so it can't check passwords.
+Without FAMILY, it checks only this host and your AWS credentials.`
+  static exitCodes = { 0: 'no problems', 6: 'a check failed' }
+  static override examples = ['lockstep doctor payments', 'lockstep doctor payments --print-policy']
   static override args = familyArg
   static override flags = flagsOf('doctor')
 
@@ -33,7 +26,7 @@ ${exitCodes({ 0: 'no check failed', 2: 'a flag is wrong', 6: 'a check failed' })
     const { runChecks } = await import('../doctor/run-checks.js')
     const checks = await runChecks(job)
     const ok = checks.every(({ status }) => status !== 'failure')
-    if (!ok) process.exitCode = EXIT.differences
+    if (!ok) process.exitCode = EXIT.issues
     this.log(renderDoctor(checks, process.stdout.columns))
     return { ok, checks: checks.map(({ next, ...check }) => ({ ...check, next: nextSteps(next) })) }
   }

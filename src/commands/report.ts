@@ -1,7 +1,6 @@
 import { usesSimulator } from '../aws/endpoint.js'
 import { documentOf, headlineOf } from '../cli/advice/advise.js'
 import { familyArg } from '../cli/families/family-arg.js'
-import { exitCodes } from '../cli/help/exit-codes.js'
 import { flagsOf } from '../cli/options/flags.js'
 import { ExistingRotationCommand } from '../cli/rotate/existing-rotation-command.js'
 import { usageError } from '../common/errors.js'
@@ -15,9 +14,8 @@ import { journalDirectory } from '../rotation/journal/journal-directory.js'
 export default class Report extends ExistingRotationCommand {
   static override summary = 'Write the report of a rotation, for an auditor or a ticket.'
   static override description = `Prints Markdown. With --out, the file's extension sets the format:
-.html, .md, .json, or .tar for an evidence bundle with the journal.
-
-${exitCodes({ 0: 'written', 3: 'no such rotation' })}`
+.html, .md, .json, or .tar for an evidence bundle with the journal.`
+  static exitCodes = { 0: 'written', 3: 'no such rotation' }
   static override examples = [
     'lockstep report payments --out report.html',
     'lockstep report payments --out evidence.tar',

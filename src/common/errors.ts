@@ -6,7 +6,7 @@ export const EXIT = {
   refused: 3,
   paused: 4,
   locked: 5,
-  differences: 6,
+  issues: 6,
   interrupted: 130,
 } as const
 

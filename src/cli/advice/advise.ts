@@ -1,19 +1,16 @@
-import { EXIT, type ExitCode } from '../../common/errors.js'
+import type { ExitCode } from '../../common/errors.js'
 import { groupBy } from '../../common/group-by.js'
 import type { Where } from '../../hsm/target.js'
 import type { Problem } from '../../rotation/problem.js'
 import type { Summary } from '../../rotation/summary.js'
 import type { ErrorReport, NextStep } from '../error-report.js'
 import type { CommandLine } from './command-line.js'
-import { RUN_ROWS } from './run-rows.js'
-import { type Row, type Rows, Situation, step } from './situation.js'
+import { exitCodeOfProblem, exitCodeOfRotation } from './exit-code.js'
+import { Situation, step } from './situation.js'
+import { rowOf } from './table.js'
 import { TARGET_ROWS } from './target-rows.js'
-import { ADMIN_ROWS, USER_ROWS } from './user-rows.js'
 
 export type { CommandLine }
-
-/** The one table of advice. Screens, JSON, notifications, reports and `docs/scripts.md` all use it. */
-export const ADVICE: Rows<Problem> = { ...TARGET_ROWS, ...ADMIN_ROWS, ...USER_ROWS, ...RUN_ROWS }
 
 /** The first line of `message` is a fragment; sentences may follow. */
 export interface Advice extends ErrorReport {
@@ -24,8 +21,6 @@ export interface Advice extends ErrorReport {
 export interface RotationDocument extends Omit<Summary, 'problems'> {
   readonly error: ErrorReport | null
 }
-
-const rowOf = (problem: Problem) => ADVICE[problem.code] as Row<Problem>
 
 /**
  * The message and the next commands for a rotation's first problem. Null if it has none.
@@ -46,23 +41,6 @@ export const errorOf = (problem: Problem, line: CommandLine, others: readonly Pr
 export const documentOf = (summary: Summary, line: CommandLine): RotationDocument => {
   const { problems, ...facts } = summary
   return { ...facts, error: problems[0] === undefined ? null : explain(problems[0], new Situation(summary, line)) }
-}
-
-/** 0 if done, 3 if refused, 4 if paused, 6 if it ended with issues, unless the problem has an exit code of its own. */
-export const exitCodeOfRotation = ({
-  outcome,
-  problems: [problem],
-}: Pick<Summary, 'outcome' | 'problems'>): ExitCode => {
-  const isOpen = outcome === 'running' || outcome === 'paused'
-  if (problem === undefined) return isOpen ? EXIT.paused : EXIT.done
-  if (outcome === 'completed' || outcome === 'rolled-back') return EXIT.differences
-  return exitCodeOfProblem(problem, isOpen)
-}
-
-const exitCodeOfProblem = (problem: Problem, isOpen: boolean): ExitCode => {
-  if (problem.code === 'EXTERNAL' && (!isOpen || problem.cause.exitCode === EXIT.locked)) return problem.cause.exitCode
-  if (problem.code === 'INTERRUPTED' && !isOpen) return EXIT.interrupted
-  return rowOf(problem).exitCode ?? (isOpen ? EXIT.paused : EXIT.refused)
 }
 
 /** The first line of a problem's message. */

@@ -39,9 +39,9 @@ export const commandPage = (command: Command.Cached, group?: string): string => 
     throw usageError('USAGE', `${name} has no group of flags "${group}"`, next)
   }
 
-  const [description = '', exitCodes = ''] = (command.description ?? '').split('Exit codes:\n')
-  const head = [`${command.summary}\n${description}`.trim(), usageOf(name, command)]
-  const codes = exitCodeLines([...exitCodes.matchAll(/^ +(\d+) +(.*)$/gm)].map(([, code, text]) => `${code} ${text}`))
+  const { summary, description = '', exitCodes = {} } = command
+  const head = [`${summary}\n${description}`.trim(), usageOf(name, command)]
+  const codes = exitCodeLines(Object.entries(exitCodes as object).map((entry) => entry.join(' ')))
   const examples = ['EXAMPLES', ...(command.examples ?? []).map((example) => `  ${example}`)].join('\n')
   const page = (...sections: string[]) => [...head, ...sections, codes].filter((text) => text !== '').join('\n\n')
   if (group === 'all') return page(...groups.map(groupSection), legend(options), examples)

@@ -9,7 +9,7 @@ import { requireTypable } from '../../secrets/password.js'
 import type { SecretForm } from '../../secrets/secret-form.js'
 import type { SecretSource } from '../../secrets/secret-source.js'
 import type { SomeFlagValues } from '../options/flags.js'
-import { requireFlag } from '../options/required.js'
+import { requireFlags, requireValueFor } from '../options/required.js'
 import { parseClusterAdmin, parseClusterSecret } from '../options/values.js'
 
 /** The admin of one cluster, and where the password comes from. */
@@ -34,18 +34,19 @@ export const readAdmins = (
   skipped: readonly ClusterRef[] = [],
 ): readonly ClusterAdmin[] => {
   const all = [...clusters, ...skipped]
-  const names = requireFlag(flags.admin, '--admin', '--admin admin').map(parseClusterAdmin)
+  if (!canAsk()) requireFlags(flags, 'admin', 'admin-password')
+  requireFlags(flags, 'admin')
+  const names = flags.admin.map(parseClusterAdmin)
   const secrets = (flags['admin-password'] ?? []).map((text) => parseClusterSecret(text, '--admin-password'))
   const [users, forms] = [byCluster('--admin', names, all), byCluster('--admin-password', secrets, all)]
   return clusters.map((cluster) => {
     const { clusterId } = cluster
     const user = users.get(clusterId) ?? users.get(null)
     const form = forms.get(clusterId) ?? forms.get(null) ?? (canAsk() ? { kind: 'prompt' as const } : undefined)
-    const [which, scope] = secrets.length === 0 ? ['', ''] : [` for ${clusterId}`, `${clusterId}=`]
     return {
       cluster,
-      user: requireFlag(user, `--admin for ${clusterId}`, `--admin ${clusterId}=NAME`),
-      form: requireFlag(form, `--admin-password${which}`, `--admin-password ${scope}env:NAME`),
+      user: requireValueFor(user, 'admin', clusterId),
+      form: requireValueFor(form, 'admin-password', clusterId),
       ownPassword: forms.has(clusterId),
     }
   })
@@ -67,7 +68,7 @@ export const resolveAdmins = async (admins: readonly ClusterAdmin[], source: Sec
       logins.set(cluster.clusterId, { user, password })
     }
   }
-  return (clusterId) => requireFlag(logins.get(clusterId), `--admin for ${clusterId}`, `--admin ${clusterId}=NAME`)
+  return (clusterId) => requireValueFor(logins.get(clusterId), 'admin', clusterId)
 }
 
 /** Whether two references can mean the same cluster. If both have a Region or a profile, they must agree. */

@@ -1,7 +1,7 @@
 import type { ClusterRef } from '../../clusters/cluster.js'
 import { usageError } from '../../common/errors.js'
 import type { SomeFlagValues } from '../options/flags.js'
-import { requireFlag } from '../options/required.js'
+import { requireFlags } from '../options/required.js'
 import { parseClusterRef } from '../options/values.js'
 
 /** @throws {OperatorError} exit 2: `BAD_CLUSTER_REFERENCE`, `DUPLICATE_CLUSTER` */
@@ -17,6 +17,6 @@ export const parseClusterRefs = (texts: readonly string[]): readonly ClusterRef[
  * @throws {OperatorError} exit 2: `FLAG_MISSING`, and those of `parseClusterRefs`
  */
 export const namedClusters = (flags: SomeFlagValues<'source' | 'destination'>): readonly ClusterRef[] => {
-  const source = requireFlag(flags.source, '--source', '--source us-east-1/cluster-aaaaaaaaaaa')
-  return parseClusterRefs([source, ...(flags.destination ?? [])])
+  requireFlags(flags, 'source')
+  return parseClusterRefs([flags.source, ...(flags.destination ?? [])])
 }

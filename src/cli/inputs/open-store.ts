@@ -13,7 +13,7 @@ import type { StoreKeys } from '../../store/age.js'
 import type { Store } from '../../store/store.js'
 import { parseStoreForm } from '../../store/store-form.js'
 import type { SomeFlagValues } from '../options/flags.js'
-import { requireFlag } from '../options/required.js'
+import { requireFlags } from '../options/required.js'
 
 export type StoreFlags = SomeFlagValues<'STORE' | 'AWS'>
 
@@ -33,7 +33,8 @@ const PROMPT_ATTEMPTS = 3
 
 /** Opens the store of `--store` and reads it once, so that a wrong name or key is found at once. It writes nothing. */
 export const openStore = async (flags: StoreFlags, use: StoreUse): Promise<Store> => {
-  const form = parseStoreForm(requireFlag(flags.store, '--store', '--store file:/path/to/passwords.age'))
+  requireFlags(flags, 'store')
+  const form = parseStoreForm(flags.store)
   if (form.kind === 'file') return openFile(absolutePath(form.path), flags, use)
   if (flags['store-passphrase'] ?? flags['store-identity'] ?? flags['store-recipient']) {
     throw usageError('STORE_KEYS', `a ${form.kind} store doesn't take a passphrase or keys`, [

@@ -108,5 +108,5 @@ const exitNow = ({ logError, line }: Output): never => {
     message,
     next: [{ text: 'To finish, run', command: formatCommand(line, line.command) }],
   })
-  return process.exit(EXIT.differences)
+  return process.exit(EXIT.issues)
 }

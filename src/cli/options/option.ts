@@ -33,6 +33,8 @@ export interface Option {
   /** Makes the value an integer. */
   readonly range?: readonly [min: number, max: number]
   readonly default?: string | number
+  /** For the error that says the flag is missing. Without one, it's `prompt`. */
+  readonly example?: string
   readonly multiple?: boolean
   /** A value with `CLUSTER=` or `USER=` before it overrides the family's value for that one only. */
   readonly per?: 'CLUSTER' | 'USER'

@@ -1,36 +1,35 @@
 import { usageError } from '../../common/errors.js'
+import { formatList } from '../../common/text.js'
 import { FAMILY_NAMES } from '../families/family-arg.js'
+import { optionNamed } from './table.js'
 
-/** A flag a command cannot do without, asked for in our own words. */
-export const requireFlag = <T>(value: T | undefined, flag: string, example: string): T => {
-  if (value !== undefined) return value
-  throw missing([[flag, example]])
+/**
+ * Names all missing flags at once, and the command with their examples from the table.
+ * @throws {OperatorError} `FLAG_MISSING` (exit 2)
+ */
+export function requireFlags<Flags extends object, Name extends keyof Flags & string>(
+  flags: Flags,
+  ...names: readonly Name[]
+): asserts flags is Flags & { readonly [N in Name]-?: NonNullable<Flags[N]> } {
+  const missing: readonly string[] = names.filter((name) => flags[name] === undefined)
+  if (missing.length === 0) return
+  const isOne = missing.length === 1
+  const examples = Object.fromEntries(missing.map((name) => [name, optionNamed(name)?.example ?? 'prompt']))
+  const message = `${formatList(missing.map((name) => `--${name}`))} ${isOne ? 'is' : 'are'} missing`
+  const add = `${isOne ? 'it' : 'them'}, for example`
+  const next = missing.includes('source')
+    ? [FAMILY_NAMES, { text: `Or add ${add}`, flags: examples }]
+    : [{ text: `Add ${add}`, flags: examples }]
+  throw usageError('FLAG_MISSING', message, next)
 }
 
 /**
- * Flags a command cannot do without, all that are missing at once.
- * @param examples how each is given, by its name
+ * For a flag that has values for other clusters or users.
+ * @param scope the cluster or user that needs one
  * @throws {OperatorError} `FLAG_MISSING` (exit 2)
  */
-export const requireFlags = (
-  flags: Readonly<Record<string, unknown>>,
-  examples: Readonly<Record<string, string>>,
-): void => {
-  const absent = Object.entries(examples).filter(([name]) => flags[name] === undefined)
-  if (absent.length === 0) return
-  throw missing(absent.map(([name, example]) => [`--${name}`, `--${name} ${example}`]))
-}
-
-const missing = (flags: readonly (readonly [flag: string, example: string])[]) => {
-  const names = flags.map(([flag]) => flag)
-  const [last, ...others] = names.toReversed()
-  const message =
-    others.length === 0 ? `${last} is missing` : `${others.toReversed().join(', ')} and ${last} are missing`
-  const examples = flags.map(([, example]) => example).join(' ')
-  const advice = examples.startsWith('-') ? `Add it, for example: ${examples}` : examples
-  return usageError(
-    'FLAG_MISSING',
-    message,
-    names.includes('--source') ? [FAMILY_NAMES, `Or add ${examples}`] : [advice],
-  )
+export const requireValueFor = <T>(value: T | undefined, name: string, scope: string): T => {
+  if (value !== undefined) return value
+  const next = [`Add it, for example --${name} ${scope}=${optionNamed(name)?.example}.`]
+  throw usageError('FLAG_MISSING', `--${name} for ${scope} is missing`, next)
 }

@@ -41,6 +41,7 @@ export const OPTIONS = {
       source: {
         ...CLUSTER,
         help: 'First cluster, as REGION/CLUSTER-ID',
+        example: 'us-east-1/cluster-aaaaaaaaaaa',
         variants: { 'rotate start': { help: 'Cluster to change first, as REGION/CLUSTER-ID' } },
       },
       destination: {
@@ -67,6 +68,7 @@ export const OPTIONS = {
     {
       user: {
         help: 'User whose password changes',
+        example: 'CU:app_crypto',
         value: 'CU:NAME',
         multiple: true,
         key: true,
@@ -85,6 +87,7 @@ export const OPTIONS = {
       admin: {
         commands: [...WRITES, 'doctor', 'rotate plan', 'families init'],
         help: 'HSM admin who makes the change',
+        example: 'admin',
         value: 'NAME',
         per: 'CLUSTER',
         multiple: true,
@@ -94,6 +97,7 @@ export const OPTIONS = {
       },
       'admin-password': {
         help: "That admin's password",
+        example: 'env:ADMIN_PASSWORD',
         value: 'SECRET',
         per: 'CLUSTER',
         multiple: true,
@@ -108,6 +112,7 @@ export const OPTIONS = {
       'new-password': {
         commands: [...FORWARD, 'doctor'],
         help: 'New password, or "generate"',
+        example: 'generate',
         value: 'SECRET|generate|current|store:VERSION',
         per: 'USER',
         multiple: true,
@@ -131,6 +136,7 @@ export const OPTIONS = {
         commands: [...ON_STORE, 'rotate plan', 'families init'],
         group: 'main',
         help: 'Where to keep the passwords',
+        example: 'file:passwords.age',
         value: 'STORE',
         key: true,
         parser: stores('parseStoreForm'),
@@ -149,10 +155,16 @@ export const OPTIONS = {
         value: 'ID',
       },
       password: { ...SECRET, commands: ['users verify'], help: 'Password to verify by login' },
-      from: { commands: ['users sync'], help: 'Where to replicate the user from', value: 'HSM|CLUSTER' },
+      from: {
+        commands: ['users sync'],
+        help: 'Where to replicate the user from',
+        example: 'cluster-aaaaaaaaaaa',
+        value: 'HSM|CLUSTER',
+      },
       to: {
         commands: ['store get', 'users sync'],
         help: 'Where to copy the password',
+        example: 'file:app-password',
         value: 'file:PATH|command:CMD',
         variants: {
           'users sync': { help: 'Where to replicate it, instead of everywhere', value: 'HSM|CLUSTER', multiple: true },
@@ -168,6 +180,7 @@ export const OPTIONS = {
       out: {
         commands: ['rotate plan', 'config generate', 'report'],
         help: 'File to write, or - for stdout',
+        example: 'merged.cfg',
         value: 'FILE',
       },
       format: {
@@ -188,8 +201,12 @@ export const OPTIONS = {
   SIGNER: section(
     { commands: ['approve'], group: 'main' },
     {
-      as: { help: 'Your name, as the operator knows it', value: 'NAME' },
-      key: { help: 'Your private key in PEM, or a command that signs a 32-byte digest', value: 'FILE|command:CMD' },
+      as: { help: 'Your name, as the operator knows it', example: 'alice', value: 'NAME' },
+      key: {
+        help: 'Your private key in PEM, or a command that signs a 32-byte digest',
+        example: 'alice.key',
+        value: 'FILE|command:CMD',
+      },
       'key-passphrase': { ...SECRET, help: 'Passphrase of the key file', default: 'prompt' },
     },
   ),

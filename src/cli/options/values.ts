@@ -1,28 +1,27 @@
 import { type ClusterRef, readClusterRef } from '../../clusters/cluster.js'
 import { usageError } from '../../common/errors.js'
-import type { HsmUserRef } from '../../common/hsm-user.js'
-import { parseAdmin } from '../../common/hsm-user.js'
+import { type HsmUserRef, parseAdmin } from '../../common/hsm-user.js'
 import { isRotationId, type RotationId } from '../../common/ids.js'
+import { formatList } from '../../common/text.js'
 import { parseSecretForm, readSecretForm } from '../../secrets/secret-form.js'
 
 /** @throws {OperatorError} exit 2: `BAD_CLUSTER_REFERENCE` */
 export const parseClusterRef = (text: string): ClusterRef => {
   const ref = readClusterRef(text)
   if (ref !== null) return ref
-  throw usageError('BAD_CLUSTER_REFERENCE', `"${text}" does not name a cluster`, [
-    ...slipIn(text),
-    'write cluster-id, region/cluster-id or profile:region/cluster-id, e.g. eu-west-1/cluster-abcdefghijk',
-    'lockstep clusters list',
+  throw usageError('BAD_CLUSTER_REFERENCE', `"${text}" isn't a cluster`, [
+    explainClusterId(text) ?? 'Use REGION/CLUSTER-ID, PROFILE:REGION/CLUSTER-ID or the ID alone.',
+    { text: 'See your clusters', command: 'lockstep clusters list' },
   ])
 }
 
 /** Why a text that looks like a cluster ID isn't one. Source: CloudHSM v2 API model. */
-const slipIn = (text: string): string[] => {
+const explainClusterId = (text: string): string | null => {
   const id = /(?:^|\/)cluster-([^/]*)$/.exec(text)?.[1]
-  if (id === undefined) return []
-  const strange = [...new Set(id.replace(/[2-7a-zA-Z]/g, ''))]
-  if (strange.length > 0) return [`no cluster ID has ${strange.map((one) => `"${one}"`).join(' or ')} in it`]
-  return id.length < 11 || id.length > 16 ? [`${id.length} characters follow "cluster-", and 11 are usual`] : []
+  if (id === undefined) return null
+  const invalid = [...new Set(id.replace(/[2-7a-zA-Z]/g, ''))].map((character) => `"${character}"`)
+  if (invalid.length > 0) return `A cluster ID never contains ${formatList(invalid, 'or')}.`
+  return id.length < 11 || id.length > 16 ? `An ID has 11 to 16 characters after "cluster-", not ${id.length}.` : null
 }
 
 /** Parses `[CLUSTER=]NAME`. */
@@ -39,10 +38,12 @@ export const parseClusterSecret = (text: string, flag: string) => {
   return cluster && value ? { cluster, value } : { cluster: null, value: parseSecretForm(text, flag) }
 }
 
+export const FIND_ROTATION = { text: 'See the rotations of this host', command: 'lockstep rotate list' }
+
 /** @throws {OperatorError} `ROTATION_MALFORMED` (exit 2) */
 export const parseRotationId = (text: string): RotationId => {
   if (isRotationId(text)) return text
-  throw usageError('ROTATION_MALFORMED', `"${text}" is not the ID of a rotation`, ['lockstep rotate list'])
+  throw usageError('ROTATION_MALFORMED', `"${text}" isn't a rotation ID`, [FIND_ROTATION])
 }
 
 const UNIT_MS: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 }

@@ -52,7 +52,7 @@ export class Notifier {
 
     const problem = error?.message.split('\n')[0]
     const headline = 'outcome' in document ? headlineOfRotation(document) : `Error: ${problem}`
-    const issue = exitCode === EXIT.differences ? `. With issues: ${problem}` : ''
+    const issue = exitCode === EXIT.issues ? `. With issues: ${problem}` : ''
     const command = error?.next.find((next) => next.command !== null)
     const next = command === undefined ? '' : `. ${command.text}: ${command.command}`
     this.#notify(outcome, `${headline}${issue}${next}`, document, { exitCode })

@@ -37,12 +37,11 @@ export interface NewRotation {
 
 /**
  * Checks the flags. It calls neither AWS nor an HSM.
- * @param required more flags that must be set, each with an example
  * @throws {OperatorError} exit 2
  */
-export const readNewRotation = async (flags: NewRotationFlags, run: Run, required = {}): Promise<NewRotation> => {
-  requireFlags(flags, { source: 'us-east-1/cluster-aaaaaaaaaaa', user: 'CU:app_crypto', ...required })
-  const users = (flags.user ?? []).map(parseUserRef)
+export const readNewRotation = async (flags: NewRotationFlags, run: Run): Promise<NewRotation> => {
+  requireFlags(flags, 'source', 'user')
+  const users = flags.user.map(parseUserRef)
   const twice = users.find((user, index) => users.findIndex((other) => sameUser(other, user)) < index)
   if (twice !== undefined) throw usageError('FLAG_TWICE', `--user names ${userKey(twice)} twice`)
   readLock(flags)

@@ -13,7 +13,7 @@ import type { Output } from '../base-command.js'
 import { openStore } from '../inputs/open-store.js'
 import { readNewPasswords, readPasswords, resolveNewPasswords, resolvePasswords } from '../inputs/passwords.js'
 import type { FlagValues } from '../options/flags.js'
-import { requireFlag } from '../options/required.js'
+import { requireFlags, requireValueFor } from '../options/required.js'
 import type { Run } from '../progress/with-progress.js'
 import { renderPlan } from '../views/plan.js'
 import { ask, askToTakeOver, readAdminsAndApprovers, writingPorts } from './change-inputs.js'
@@ -21,8 +21,6 @@ import { invocationOf, readRunOptions } from './engine-inputs.js'
 import { discoverRotation, type NewRotation, planOnly, readNewRotation } from './plan-rotation.js'
 
 type StartFlags = FlagValues<'rotate start'>
-
-const REQUIRED = { admin: 'admin', 'new-password': 'generate', store: 'file:passwords.age' }
 
 /** `rotate start`, from its flags to the engine. A dry run without an admin or a store only plans. */
 export const runStart = async (
@@ -48,7 +46,9 @@ export const runStart = async (
   }
 
   const complete = flags['dry-run'] ? { ...flags, 'new-password': flags['new-password'] ?? ['generate'] } : flags
-  const rotation = await readNewRotation(complete, run, REQUIRED)
+  const unprompted = canAsk() ? [] : (['admin-password'] as const)
+  requireFlags(complete, 'source', 'user', 'admin', ...unprompted, 'new-password', 'store')
+  const rotation = await readNewRotation(complete, run)
   const { admins, store, ...passwords } = await readSecrets(complete, rotation, run)
   const { request, ports, utility, identities, locations, warningsFor } = await discoverRotation(flags, rotation, run)
   const invocation = invocationOf(flags, run, {
@@ -80,7 +80,7 @@ const readSecrets = async (flags: StartFlags, { named, users, options }: NewRota
   const typedForms = readPasswords('--current-password', flags['current-password'], users)
   const newForms = readNewPasswords(flags['new-password'], users)
   for (const user of users.map(userKey)) {
-    requireFlag(newForms.get(user), `--new-password for ${user}`, `--new-password ${user}=generate`)
+    requireValueFor(newForms.get(user), 'new-password', user)
   }
   const { skip } = options
   const secrets = secretSource()

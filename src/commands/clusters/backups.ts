@@ -1,6 +1,5 @@
 import { BaseCommand } from '../../cli/base-command.js'
 import { familyArg } from '../../cli/families/family-arg.js'
-import { exitCodes } from '../../cli/help/exit-codes.js'
 import { discoveryScope } from '../../cli/inputs/discovery-scope.js'
 import { soughtBy } from '../../cli/inputs/sought-rotation.js'
 import { flagsOf } from '../../cli/options/flags.js'
@@ -16,9 +15,8 @@ import { journalDirectory } from '../../rotation/journal/journal-directory.js'
 
 export default class ClustersBackups extends BaseCommand {
   static override summary = 'List the backups that still have an old password.'
-  static override description = `Compares them with the last completed rotation on this host, or with --rotation.
-
-${exitCodes({ 0: 'none found', 3: "can't check", 6: 'some found, or incomplete' })}`
+  static override description = 'Compares them with the last completed rotation on this host, or with --rotation.'
+  static exitCodes = { 0: 'none found', 3: "can't check", 6: 'some found, or incomplete' }
   static override examples = ['lockstep clusters backups payments']
   static override args = familyArg
   static override flags = flagsOf('clusters backups')
@@ -41,7 +39,7 @@ ${exitCodes({ 0: 'none found', 3: "can't check", 6: 'some found, or incomplete' 
     this.log([renderSearched(discovery), ...renderBackups(rotationId, backups)].join('\n'))
     for (const text of renderProblems(discovery)) this.note(text)
     if (backups.some(({ password }) => password !== 'new') || discovery.problems.some(isGap)) {
-      process.exitCode = EXIT.differences
+      process.exitCode = EXIT.issues
     }
     return { rotationId, users, backups, problems: discovery.problems }
   }

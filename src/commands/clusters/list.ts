@@ -2,7 +2,6 @@ import { existsSync } from 'node:fs'
 import { formatCommand } from '../../cli/advice/command-line.js'
 import { BaseCommand } from '../../cli/base-command.js'
 import { FAMILIES_FILE } from '../../cli/families/family-arg.js'
-import { exitCodes } from '../../cli/help/exit-codes.js'
 import { discover } from '../../cli/inputs/discovery-scope.js'
 import { flagsOf } from '../../cli/options/flags.js'
 import { renderClusters, renderProblems, renderSearched } from '../../cli/views/clusters.js'
@@ -12,9 +11,8 @@ import { EXIT } from '../../common/errors.js'
 
 export default class ClustersList extends BaseCommand {
   static override summary = 'Find your clusters and their clones.'
-  static override description = `Searches all Regions, and names those that don't answer.
-
-${exitCodes({ 0: 'complete', 3: 'no Region answered', 6: 'incomplete or conflicting' })}`
+  static override description = "Searches all Regions, and names those that don't answer."
+  static exitCodes = { 0: 'complete', 3: 'no Region answered', 6: 'incomplete or conflicting' }
   static override examples = ['lockstep clusters list', 'lockstep clusters list --profile prod --profile standby']
   static override flags = flagsOf('clusters list')
 
@@ -25,7 +23,7 @@ ${exitCodes({ 0: 'complete', 3: 'no Region answered', 6: 'incomplete or conflict
     this.log([...renderClusters(discovery, this.output.verbose), renderSearched(discovery)].join('\n'))
     for (const text of renderProblems(discovery)) this.note(text)
     this.log(this.#nextStep(clusters.length))
-    if (problems.some(isGap) || conflicts.length > 0) process.exitCode = EXIT.differences
+    if (problems.some(isGap) || conflicts.length > 0) process.exitCode = EXIT.issues
     const listed = clusters.map(({ certificate: _, ...cluster }) => ({
       ...cluster,
       family: familyOf(discovery, cluster.clusterId)?.family,

@@ -1,7 +1,6 @@
 import { Args } from '@oclif/core'
 import { formatCommand } from '../../cli/advice/command-line.js'
 import { BaseCommand, type Given } from '../../cli/base-command.js'
-import { exitCodes } from '../../cli/help/exit-codes.js'
 import { discover } from '../../cli/inputs/discovery-scope.js'
 import { parseClusterRefs } from '../../cli/inputs/find-clusters.js'
 import { clusterTextsOf } from '../../cli/inputs/sought-rotation.js'
@@ -16,14 +15,13 @@ const EXIT_CODES = {
   clone: EXIT.done,
   'probably-clone': EXIT.done,
   unknown: EXIT.refused,
-  'not-a-clone': EXIT.differences,
+  'not-a-clone': EXIT.issues,
 }
 
 export default class ClustersVerify extends BaseCommand {
   static override summary = 'Check that clusters are clones, and show why.'
-  static override description = `Compares their cluster certificates and the backups they were created from.
-
-${exitCodes({ 0: 'clones', 3: "can't verify", 6: 'not clones' })}`
+  static override description = 'Compares their cluster certificates and the backups they were created from.'
+  static exitCodes = { 0: 'clones', 3: "can't verify", 6: 'not clones' }
   static override examples = [
     'lockstep clusters verify payments',
     'lockstep clusters verify cluster-aaaaaaaaaaa cluster-bbbbbbbbbbb',

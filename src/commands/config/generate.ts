@@ -1,10 +1,10 @@
 import { formatCommand } from '../../cli/advice/command-line.js'
 import { BaseCommand } from '../../cli/base-command.js'
 import { familyArg } from '../../cli/families/family-arg.js'
-import { exitCodes } from '../../cli/help/exit-codes.js'
 import { discover } from '../../cli/inputs/discovery-scope.js'
 import { namedClusters } from '../../cli/inputs/find-clusters.js'
 import { flagsOf } from '../../cli/options/flags.js'
+import { requireFlags } from '../../cli/options/required.js'
 import { renderSearched } from '../../cli/views/clusters.js'
 import { renderConfigResult } from '../../cli/views/config.js'
 import { openConfigFile } from '../../client-config/config-file.js'
@@ -14,9 +14,8 @@ import { noteWorkDone } from '../../host/terminal/output.js'
 
 export default class ConfigGenerate extends BaseCommand {
   static override summary = 'Write the merged client config of cloned clusters.'
-  static override description = `An existing file keeps its settings; its HSMs are updated.
-
-${exitCodes({ 0: 'written or up to date', 3: 'nothing written', 6: '--check found differences' })}`
+  static override description = 'An existing file keeps its settings; its HSMs are updated.'
+  static exitCodes = { 0: 'written or up to date', 3: 'nothing written', 6: '--check found differences' }
   static override examples = [
     'lockstep config generate payments --out merged.cfg',
     'lockstep config generate payments --out /opt/cloudhsm/etc/cloudhsm-cli.cfg --check',
@@ -26,10 +25,10 @@ ${exitCodes({ 0: 'written or up to date', 3: 'nothing written', 6: '--check foun
 
   async run() {
     const { flags } = await this.parse(ConfigGenerate)
+    requireFlags(flags, 'source', 'out')
     const named = namedClusters(flags)
     const { out: path, check, utility } = flags
     const toFile = [{ text: 'Name the file', flags: { out: 'merged.cfg' } }]
-    if (path === undefined) throw usageError('FLAG_MISSING', '--out is missing', toFile)
     if (path === '-' && check) throw usageError('USAGE', '--check needs a file', toFile)
     const file = path === '-' ? null : await openConfigFile(path)
     const request = { named, existing: file?.config ?? null, utility, skipInactive: flags['skip-inactive'] }
@@ -40,7 +39,7 @@ ${exitCodes({ 0: 'written or up to date', 3: 'nothing written', 6: '--check foun
     const diff = file?.diff(config) ?? ''
     const result = { path, ...config, ...found, diff, changed: diff !== '' && !check }
     if (result.changed) await file?.write(config).then(noteWorkDone)
-    else if (diff !== '') process.exitCode = EXIT.differences
+    else if (diff !== '') process.exitCode = EXIT.issues
     if (file === null) {
       this.logRaw(JSON.stringify(config.document, null, 4))
       return result

@@ -2,7 +2,6 @@ import { Args } from '@oclif/core'
 import { formatCommand } from '../../cli/advice/command-line.js'
 import { BaseCommand } from '../../cli/base-command.js'
 import { FAMILIES_FILE } from '../../cli/families/family-arg.js'
-import { exitCodes } from '../../cli/help/exit-codes.js'
 import { discover } from '../../cli/inputs/discovery-scope.js'
 import { flagsOf } from '../../cli/options/flags.js'
 import type { Settings } from '../../cli/options/settings.js'
@@ -14,9 +13,8 @@ import { noteWorkDone } from '../../host/terminal/output.js'
 
 export default class FamiliesInit extends BaseCommand {
   static override summary = 'Write lockstep.yaml from the clusters that AWS lists.'
-  static override description = `Each group of clones becomes a family. An existing file is never replaced.
-
-${exitCodes({ 0: 'written', 2: "can't write it", 3: 'no clusters found' })}`
+  static override description = 'Each group of clones becomes a family. An existing file is never replaced.'
+  static exitCodes = { 0: 'written', 2: "can't write it", 3: 'no clusters found' }
   static override examples = ['lockstep families init', 'lockstep families init payments --user CU:app_crypto']
   static override args = {
     name: Args.string({ description: 'Name for the family, instead of main', ignoreStdin: true }),

@@ -1,7 +1,6 @@
 import { BaseCommand } from '../../cli/base-command.js'
 import { listFamily } from '../../cli/families/due.js'
 import { FAMILIES_FILE } from '../../cli/families/family-arg.js'
-import { exitCodes } from '../../cli/help/exit-codes.js'
 import { soughtBy } from '../../cli/inputs/sought-rotation.js'
 import { flagsOf } from '../../cli/options/flags.js'
 import { renderFamilies } from '../../cli/views/families.js'
@@ -11,9 +10,8 @@ import { journalDirectory } from '../../rotation/journal/journal-directory.js'
 
 export default class FamiliesList extends BaseCommand {
   static override summary = 'List the families in lockstep.yaml, and what is due.'
-  static override description = `Checks the file, and compares "every" with the rotations on this host.
-
-${exitCodes({ 0: 'nothing due', 2: 'file missing or wrong', 6: 'something due' })}`
+  static override description = `Checks the file, and compares "every" with the rotations on this host.`
+  static exitCodes = { 0: 'nothing due', 2: 'file missing or wrong', 6: 'something due' }
   static override examples = ['lockstep families list', 'lockstep families list --due --json']
   static override flags = flagsOf('families list')
 
@@ -30,7 +28,7 @@ ${exitCodes({ 0: 'nothing due', 2: 'file missing or wrong', 6: 'something due' }
     const due = all.filter(({ next }) => next.length > 0)
     const shown = flags.due ? due : all
     this.log(renderFamilies(shown))
-    if (due.length > 0) process.exitCode = EXIT.differences
+    if (due.length > 0) process.exitCode = EXIT.issues
     return { path, families: shown }
   }
 }

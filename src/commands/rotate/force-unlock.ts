@@ -1,20 +1,17 @@
 import { hostname } from 'node:os'
 import { BaseCommand } from '../../cli/base-command.js'
-import { exitCodes } from '../../cli/help/exit-codes.js'
 import { readLock, rotationLocks } from '../../cli/inputs/locks.js'
 import { flagsOf } from '../../cli/options/flags.js'
-import { requireFlag } from '../../cli/options/required.js'
-import { parseRotationId } from '../../cli/options/values.js'
-import { refusal } from '../../common/errors.js'
+import { FIND_ROTATION, parseRotationId } from '../../cli/options/values.js'
+import { refusal, usageError } from '../../common/errors.js'
 import type { ClusterId, RotationId } from '../../common/ids.js'
 import { confirm } from '../../host/terminal/question.js'
 import { lockedBy } from '../../locks/cluster-lock.js'
 
 export default class RotateForceUnlock extends BaseCommand {
   static override summary = 'Remove the locks that a killed rotation left in the lock table.'
-  static override description = `Use it if you can't wait the few minutes until they expire.
-
-${exitCodes({ 0: 'unlocked', 3: 'declined', 5: 'still running' })}`
+  static override description = "Use it if you can't wait the few minutes until they expire."
+  static exitCodes = { 0: 'unlocked', 3: 'declined', 5: 'still running' }
   static override examples = [
     'lockstep rotate force-unlock --rotation r-20260301-031500-k7q2 --lock dynamodb:us-east-1/hsm-rotations',
   ]
@@ -22,7 +19,8 @@ ${exitCodes({ 0: 'unlocked', 3: 'declined', 5: 'still running' })}`
 
   async run(): Promise<{ rotationId: RotationId; removed: readonly ClusterId[] }> {
     const { flags } = await this.parse(RotateForceUnlock)
-    const rotationId = parseRotationId(requireFlag(flags.rotation, '--rotation', 'lockstep rotate list'))
+    if (flags.rotation === undefined) throw usageError('FLAG_MISSING', '--rotation is missing', [FIND_ROTATION])
+    const rotationId = parseRotationId(flags.rotation)
     const locks = await (await rotationLocks(flags)).find(rotationId)
 
     const running = locks.find(({ process, holder }) => process === 'runs' && holder.host === hostname())

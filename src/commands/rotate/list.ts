@@ -1,6 +1,5 @@
 import { BaseCommand } from '../../cli/base-command.js'
 import { reportOf } from '../../cli/error-report.js'
-import { exitCodes } from '../../cli/help/exit-codes.js'
 import { rotationLocks } from '../../cli/inputs/locks.js'
 import { flagsOf } from '../../cli/options/flags.js'
 import { EXIT, OperatorError } from '../../common/errors.js'
@@ -11,9 +10,8 @@ import { type Summary, summarize } from '../../rotation/summary.js'
 
 export default class RotateList extends BaseCommand {
   static override summary = 'List the rotations that ran on this host.'
-  static override description = `Reads this host's journals, so it doesn't show what other hosts did.
-
-${exitCodes({ 0: 'listed', 6: 'a journal is unreadable' })}`
+  static override description = "Reads this host's journals, so it doesn't show what other hosts did."
+  static exitCodes = { 0: 'listed', 6: 'a journal is unreadable' }
   static override examples = ['lockstep rotate list']
   static override flags = flagsOf('rotate list')
 
@@ -46,7 +44,7 @@ ${exitCodes({ 0: 'listed', 6: 'a journal is unreadable' })}`
       )
     }
     for (const { error } of unreadable) this.note(`Warning: ${error.message}`)
-    if (unreadable.length > 0) process.exitCode = EXIT.differences
+    if (unreadable.length > 0) process.exitCode = EXIT.issues
     return { rotations, unreadable }
   }
 }

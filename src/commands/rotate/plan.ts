@@ -1,6 +1,5 @@
 import { BaseCommand } from '../../cli/base-command.js'
 import { familyArg } from '../../cli/families/family-arg.js'
-import { exitCodes } from '../../cli/help/exit-codes.js'
 import { flagsOf } from '../../cli/options/flags.js'
 import { parseClusterAdmin } from '../../cli/options/values.js'
 import { withProgress } from '../../cli/progress/with-progress.js'
@@ -13,9 +12,8 @@ import { summarize } from '../../rotation/summary.js'
 
 export default class RotatePlan extends BaseCommand {
   static override summary = 'Show what a rotation would do, or save it for review.'
-  static override description = `Needs no password. rotate start --plan FILE carries out a saved plan.
-
-${exitCodes({ 0: 'planned', 3: "couldn't start" })}`
+  static override description = 'Needs no password. rotate start --plan FILE carries out a saved plan.'
+  static exitCodes = { 0: 'planned', 3: "couldn't start" }
   static override examples = [
     'lockstep rotate plan payments --out plan.json',
     'lockstep rotate plan payments --out runbook.md',

@@ -1,6 +1,5 @@
 import { BaseCommand } from '../../cli/base-command.js'
 import { familyArg } from '../../cli/families/family-arg.js'
-import { exitCodes } from '../../cli/help/exit-codes.js'
 import { flagsOf } from '../../cli/options/flags.js'
 import { withProgress } from '../../cli/progress/with-progress.js'
 import { runStart } from '../../cli/rotate/start-rotation.js'
@@ -9,9 +8,8 @@ import { summarize } from '../../rotation/summary.js'
 
 export default class RotateStart extends BaseCommand {
   static override summary = 'Change the password of HSM users on every HSM of cloned clusters.'
-  static override description = `Runs all checks, shows the plan and asks before it changes anything.
-
-${exitCodes({ 0: 'done', 3: 'nothing changed', 4: 'paused', 5: 'in use', 6: 'done with issues' })}`
+  static override description = 'Runs all checks, shows the plan and asks before it changes anything.'
+  static exitCodes = { 0: 'done', 3: 'nothing changed', 4: 'paused', 5: 'in use', 6: 'done with issues' }
   static override examples = ['lockstep rotate start payments --current-password prompt']
   static override args = familyArg
   static override flags = flagsOf('rotate start')

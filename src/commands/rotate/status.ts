@@ -1,15 +1,13 @@
 import { formatCommand } from '../../cli/advice/command-line.js'
 import { familyArg } from '../../cli/families/family-arg.js'
-import { exitCodes } from '../../cli/help/exit-codes.js'
 import { flagsOf } from '../../cli/options/flags.js'
 import { ExistingRotationCommand } from '../../cli/rotate/existing-rotation-command.js'
 import { showRotation } from '../../cli/rotate/show-rotation.js'
 
 export default class RotateStatus extends ExistingRotationCommand {
   static override summary = 'Show which HSM has which password. It changes nothing.'
-  static override description = `Reads this host's journal, and the store if that needs no prompt.
-
-${exitCodes({ 0: 'done', 3: 'no rotation', 4: 'running or paused', 6: 'done with issues' })}`
+  static override description = "Reads this host's journal, and the store if that needs no prompt."
+  static exitCodes = { 0: 'done', 3: 'no rotation', 4: 'running or paused', 6: 'done with issues' }
   static override examples = ['lockstep rotate status', 'lockstep rotate status payments --watch']
   static override args = familyArg
   static override flags = flagsOf('rotate status')

@@ -1,9 +1,8 @@
 import { BaseCommand } from '../../cli/base-command.js'
 import { familyArg } from '../../cli/families/family-arg.js'
-import { exitCodes } from '../../cli/help/exit-codes.js'
 import { openStore } from '../../cli/inputs/open-store.js'
 import { flagsOf } from '../../cli/options/flags.js'
-import { requireFlag } from '../../cli/options/required.js'
+import { requireFlags } from '../../cli/options/required.js'
 import { parseClusterRef } from '../../cli/options/values.js'
 import { parseUserRef, userKey } from '../../common/hsm-user.js'
 import { noteWorkDone } from '../../host/terminal/output.js'
@@ -11,9 +10,8 @@ import { copyPassword, findPassword, onlyUser, parseDestination } from '../../st
 
 export default class StoreGet extends BaseCommand {
   static override summary = 'Copy a password from the store to a file or a command.'
-  static override description = `It's never printed. A file gets mode 0600 and no newline; a command gets it on stdin.
-
-${exitCodes({ 0: 'copied', 3: 'not copied' })}`
+  static override description = "It's never printed. A file gets mode 0600 and no newline; a command gets it on stdin."
+  static exitCodes = { 0: 'copied', 3: 'not copied' }
   static override examples = [
     'lockstep store get payments --to file:app-password',
     'lockstep store get payments --label pending --to command:./start-app',
@@ -23,8 +21,8 @@ ${exitCodes({ 0: 'copied', 3: 'not copied' })}`
 
   async run(): Promise<object> {
     const { args, flags } = await this.parse(StoreGet)
-    const { label } = flags
-    const to = requireFlag(flags.to, '--to', '--to file:PATH')
+    requireFlags(flags, 'store', 'to')
+    const { label, to } = flags
     const destination = parseDestination(to)
     const clusters = this.#setting('source', 'destination').map(parseClusterRef)
     const users = (flags.user ? [flags.user] : this.#setting('user')).map((text) => userKey(parseUserRef(text)))

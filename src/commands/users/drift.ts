@@ -3,7 +3,6 @@ import { explainDifference, passwordStep } from '../../cli/advice/users.js'
 import { BaseCommand } from '../../cli/base-command.js'
 import { renderNext } from '../../cli/error-report.js'
 import { familyArg } from '../../cli/families/family-arg.js'
-import { exitCodes } from '../../cli/help/exit-codes.js'
 import { listedHsms, reportProblems } from '../../cli/inputs/listed-hsms.js'
 import { flagsOf } from '../../cli/options/flags.js'
 import { formatUserCount, renderClusters, renderNoDrift } from '../../cli/views/users.js'
@@ -21,9 +20,8 @@ const SHOWN = 10
 export default class UsersDrift extends BaseCommand {
   static override summary = 'Find users that differ between HSMs, and show how to fix them.'
   static override description = `Finds users that are missing or locked, or differ in role, MFA or quorum key.
-Needs no login, so it doesn't compare passwords.
-
-${exitCodes({ 0: 'no differences', 3: "some didn't answer", 6: 'differences' })}`
+Needs no login, so it doesn't compare passwords.`
+  static exitCodes = { 0: 'no differences', 3: "some didn't answer", 6: 'differences' }
   static override examples = ['lockstep users drift payments']
   static override args = familyArg
   static override flags = flagsOf('users drift')
@@ -42,7 +40,7 @@ ${exitCodes({ 0: 'no differences', 3: "some didn't answer", 6: 'differences' })}
       where: difference.targets.map(whereOf),
       ...explainDifference(difference, lists, context),
     }))
-    if (found.length > 0) process.exitCode = EXIT.differences
+    if (found.length > 0) process.exitCode = EXIT.issues
 
     if (lists.length > 0) {
       const shown = verbose ? differences : differences.slice(0, SHOWN)

@@ -1,7 +1,6 @@
 import { formatCommand } from '../../cli/advice/command-line.js'
 import { BaseCommand } from '../../cli/base-command.js'
 import { familyArg } from '../../cli/families/family-arg.js'
-import { exitCodes } from '../../cli/help/exit-codes.js'
 import { listedHsms, reportProblems } from '../../cli/inputs/listed-hsms.js'
 import { flagsOf } from '../../cli/options/flags.js'
 import { countHsms, formatUserCount, renderClusters, renderUsers } from '../../cli/views/users.js'
@@ -12,9 +11,8 @@ import { listUsers } from '../../users/list.js'
 
 export default class UsersList extends BaseCommand {
   static override summary = 'Show the users of all clusters side by side.'
-  static override description = `Needs no login and changes nothing.
-
-${exitCodes({ 0: 'every HSM answered', 3: "some didn't answer" })}`
+  static override description = 'Needs no login and changes nothing.'
+  static exitCodes = { 0: 'every HSM answered', 3: "some didn't answer" }
   static override examples = ['lockstep users list payments']
   static override args = familyArg
   static override flags = flagsOf('users list')

@@ -3,11 +3,10 @@ import { explainObstacles, familyUsers, verifyStep } from '../../cli/advice/user
 import { BaseCommand } from '../../cli/base-command.js'
 import { renderNext } from '../../cli/error-report.js'
 import { familyArg } from '../../cli/families/family-arg.js'
-import { exitCodes } from '../../cli/help/exit-codes.js'
 import { listedHsms } from '../../cli/inputs/listed-hsms.js'
 import { findAccounts, openSyncPorts } from '../../cli/inputs/sync-ports.js'
 import { flagsOf } from '../../cli/options/flags.js'
-import { requireFlag } from '../../cli/options/required.js'
+import { requireFlags } from '../../cli/options/required.js'
 import { renderSyncOutcome, renderSyncPlan } from '../../cli/views/users.js'
 import { EXIT } from '../../common/errors.js'
 import { parseUserRef, userKey } from '../../common/hsm-user.js'
@@ -19,19 +18,18 @@ import { chooseTargets } from '../../users/sync-plan.js'
 export default class UsersSync extends BaseCommand {
   static override summary = 'Replicate one user, with its password, to other HSMs.'
   static override description = `Runs user replicate (creates missing users) or CMU's syncUser (also overwrites).
-It doesn't verify the password or update the store.
-
-${exitCodes({ 0: 'done', 3: 'nothing changed', 4: 'rotation open', 5: 'in use', 6: 'partly done' })}`
+It doesn't verify the password or update the store.`
+  static exitCodes = { 0: 'done', 3: 'nothing changed', 4: 'rotation open', 5: 'in use', 6: 'partly done' }
   static override examples = ['lockstep users sync payments --user CU:app --from cluster-aaaaaaaaaaa']
   static override args = familyArg
   static override flags = flagsOf('users sync')
 
   async run() {
     const { flags } = await this.parse(UsersSync)
-    const user = parseUserRef(requireFlag(flags.user, '--user', '--user CU:app_crypto'))
-    const from = requireFlag(flags.from, '--from', '--from cluster-aaaaaaaaaaa')
+    requireFlags(flags, 'source', 'user', 'from')
+    const user = parseUserRef(flags.user)
     const listed = await listedHsms(flags, this.output.note)
-    const { origins, destinations } = chooseTargets({ from, to: flags.to }, listed)
+    const { origins, destinations } = chooseTargets(flags, listed)
     const users = (this.family?.['user'] === undefined ? [user] : familyUsers(this.family)).map(userKey)
     const scope = { ...listed, targets: [...origins, ...destinations], users }
     const ports = await openSyncPorts(flags, scope, this.output)
@@ -42,7 +40,7 @@ ${exitCodes({ 0: 'done', 3: 'nothing changed', 4: 'rotation open', 5: 'in use', 
     const hasWork = plan.to.some(({ obstacle }) => obstacle === null)
     const obstacles = explainObstacles(plan, flags.to !== undefined, context)
     const error = outcome.error === null ? obstacles : (await this.output.describe(outcome.error)).report
-    if (error !== null) process.exitCode = hasWork ? EXIT.differences : EXIT.refused
+    if (error !== null) process.exitCode = hasWork ? EXIT.issues : EXIT.refused
 
     if (written.size > 0) {
       noteWorkDone()

@@ -2,11 +2,10 @@ import { adviseOnVerdicts } from '../../cli/advice/users.js'
 import { BaseCommand } from '../../cli/base-command.js'
 import { renderNext } from '../../cli/error-report.js'
 import { familyArg } from '../../cli/families/family-arg.js'
-import { exitCodes } from '../../cli/help/exit-codes.js'
 import { listedHsms, reportProblems } from '../../cli/inputs/listed-hsms.js'
 import { rotationState } from '../../cli/inputs/locks.js'
 import { flagsOf } from '../../cli/options/flags.js'
-import { requireFlag } from '../../cli/options/required.js'
+import { requireFlags } from '../../cli/options/required.js'
 import { renderVerdicts } from '../../cli/views/users.js'
 import { EXIT } from '../../common/errors.js'
 import { parseUserRef, userKey } from '../../common/hsm-user.js'
@@ -21,9 +20,8 @@ import { verifyPassword } from '../../users/verify.js'
 export default class UsersVerify extends BaseCommand {
   static override summary = 'Log in with a password to see which HSMs accept it.'
   static override description = `A wrong password counts as one failed login on each HSM.
-Skips a user that has MFA or is close to being locked.
-
-${exitCodes({ 0: 'all accept it', 3: "some didn't answer", 6: 'not verified everywhere' })}`
+Skips a user that has MFA or is close to being locked.`
+  static exitCodes = { 0: 'all accept it', 3: "some didn't answer", 6: 'not verified everywhere' }
   static override examples = ['lockstep users verify payments --user CU:app_crypto --password prompt']
   static override args = familyArg
   static override flags = flagsOf('users verify')
@@ -31,8 +29,9 @@ ${exitCodes({ 0: 'all accept it', 3: "some didn't answer", 6: 'not verified ever
   async run() {
     const { flags } = await this.parse(UsersVerify)
     const { note, verbose } = this.output
-    const user = parseUserRef(requireFlag(flags.user, '--user', '--user CU:app_crypto'))
-    const form = parseSecretForm(requireFlag(flags.password, '--password', '--password prompt'), '--password')
+    requireFlags(flags, 'source', 'user', 'password')
+    const user = parseUserRef(flags.user)
+    const form = parseSecretForm(flags.password, '--password')
     const hsms = await listedHsms(flags, note)
     await checkStateFolder()
     const { failedLogins, clock } = await rotationState(flags, hsms.client.utility, note)
@@ -44,7 +43,7 @@ ${exitCodes({ 0: 'all accept it', 3: "some didn't answer", 6: 'not verified ever
     const verdicts = await verifyPassword(hsms, { user, password }, gate)
     const { results } = verdicts
     const next = adviseOnVerdicts(user, results, { line: this.line, family: this.family, utility: hsms.client.utility })
-    if (results.some(({ result }) => result !== 'accepted')) process.exitCode = EXIT.differences
+    if (results.some(({ result }) => result !== 'accepted')) process.exitCode = EXIT.issues
 
     if (results.length > 0) this.log([...renderVerdicts(user, verdicts, verbose), ...renderNext(next)].join('\n'))
     const logins = results.map(({ target, ...verdict }) => ({ ...whereOf(target), ...verdict }))

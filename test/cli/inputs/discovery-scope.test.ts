@@ -110,7 +110,7 @@ describe('a cluster reference', () => {
   ])('the cluster reference %j is refused', async (text) => {
     expect(await refusalOf(() => parseClusterRef(text))).toMatchObject({
       code: 'BAD_CLUSTER_REFERENCE',
-      message: `"${text}" does not name a cluster`,
+      message: `"${text}" isn't a cluster`,
       exitCode: 2,
     })
   })
