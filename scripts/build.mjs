@@ -23,7 +23,7 @@ const COMMON = {
 }
 
 /** See unneeded.cjs. */
-const UNNEEDED = ['tinyglobby', 'typescript', 'wsl-utils', 'ejs', 'cli-spinners', 'semver', 'minimatch']
+const UNNEEDED = ['tinyglobby', 'typescript', 'wsl-utils', 'ejs', 'semver', 'minimatch']
 
 /** Files that are loaded by name keep their path below dist/app. The code they share goes to dist/app/shared. */
 const bundlePrograms = async () => {

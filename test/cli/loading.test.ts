@@ -16,7 +16,7 @@ beforeAll(async () => {
   const family = Object.fromEntries(flags.map((flag) => flag.slice(2).split('=')))
   await site.write('lockstep.yaml', JSON.stringify({ version: 1, families: { payments: family } }))
 })
-afterAll(() => site[Symbol.asyncDispose]())
+afterAll(async () => site[Symbol.asyncDispose]())
 
 test.each([
   ['users drift payments', []],

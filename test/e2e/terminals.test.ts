@@ -9,7 +9,7 @@ beforeAll(async () => {
   site = await openSite()
   await site.start()
 })
-afterAll(() => site[Symbol.asyncDispose]())
+afterAll(async () => site[Symbol.asyncDispose]())
 
 /** Runs a rotation on a terminal, in a shell that calls it as `"$@"`. */
 const rotate = async (shell: string) => {
