@@ -87,7 +87,7 @@ test('Ctrl-C at the question exits with 130, and a terminal that closes later pa
 test('Ctrl-C for a whole pipeline ends its reader, reaches no utility, and pauses the rotation', async () => {
   await using site = await openSite()
   // bash survives, as an interactive one does.
-  const interrupt = `'--before-change=trap "" INT; kill -INT 0'`
+  const interrupt = '"--before-change=trap \'\' INT; kill -INT -$$"'
   const line = `trap : INT; ${startIn(site, `${interrupt} 2>&1 | tee; echo $PIPESTATUS`)}`
   const output = await bash(line, environmentOf(site))
   expect(output.split('\n').at(-1)).toBe('4')

@@ -49,10 +49,16 @@ test("Ctrl-C in preflight doesn't wait for a silent HSM, and leaves nothing", as
 
 test("SIGTERM to every process while the utility starts doesn't blame the utility", async () => {
   await using site = await openSite()
-  const script = '#!/bin/sh\nkill -TERM $(cat "$(dirname "$0")/pid"); sleep 0.2; exit 143'
-  const utility = await site.write('utility', script)
+  const script = [
+    '#!/bin/sh',
+    `cd '${site.folder}'`,
+    'until grep -q preflight events; do sleep 0.05; done',
+    'kill -TERM $(cat pid); exit 143',
+  ]
+  const utility = await site.write('utility', script.join('\n'))
   await chmod(utility, 0o755)
-  const started = await site.start([WRITE_PID], { ownProcess: true, env: { LOCKSTEP_CLOUDHSM_CLI: utility } })
+  const options = { ownProcess: true, env: { LOCKSTEP_CLOUDHSM_CLI: utility } }
+  const started = await site.start([WRITE_PID, '--events=events'], options)
   expect(endOf(started)).toBe('130 refused INTERRUPTED')
 })
 
