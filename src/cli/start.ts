@@ -42,7 +42,10 @@ const run = async (argv: readonly string[], root: string): Promise<void> => {
   process.env['OCLIF_DISABLE_ENGINE_WARNING'] ??= '1'
   // Otherwise oclif looks up the account's shell, which fails in a container whose user has no name.
   process.env['SHELL'] ??= '/bin/sh'
-  process.env['HOME'] ||= (await import('../host/folders.js')).homeFolder()
+  const { checkWorkingFolder, homeFolder } = await import('../host/folders.js')
+  checkWorkingFolder()
+  // oclif and the AWS SDK fail without one.
+  process.env['HOME'] ||= homeFolder()
   // The SDK's notice about future Node versions is of no use during a rotation.
   process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true'
   const { default: oclif } = await import('@oclif/core')

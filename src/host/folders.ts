@@ -17,6 +17,15 @@ export const homeFolder = (): string => {
   }
 }
 
+/** @throws {OperatorError} `WORKING_FOLDER_MISSING` */
+export const checkWorkingFolder = (): void => {
+  try {
+    process.cwd()
+  } catch {
+    throw refusal('WORKING_FOLDER_MISSING', 'the working folder was deleted', ['Change to a folder that exists.'])
+  }
+}
+
 /** A shell doesn't expand `~/` after `file:`. */
 export const absolutePath = (path: string): string =>
   path.startsWith('~/') ? join(homeFolder(), path.slice(2)) : resolve(path)

@@ -1,14 +1,14 @@
 import { GetSecretValueCommand } from '@aws-sdk/client-secrets-manager'
 import { NoAccess } from '../aws/failure.js'
 import { connectToSecret } from '../aws/secrets-manager.js'
-import { type Advice, OperatorError, refusal } from '../common/errors.js'
+import { type Advice, refusal } from '../common/errors.js'
 import type { Secret } from '../common/secret.js'
 import { secretIn } from './read-secret.js'
 import type { SecretUse } from './secret-form.js'
 
 /**
- * The current value of a secret, or one key of it where the value is a JSON object.
- * @throws {OperatorError} `SECRETS_MANAGER` (exit 3); never with the value
+ * The current value of a secret, or one key of its JSON.
+ * @throws {OperatorError} `SECRETS_MANAGER`, which never has the value
  */
 export const fromSecretsManager = async (
   id: string,
@@ -16,70 +16,41 @@ export const fromSecretsManager = async (
   use: SecretUse,
   env: NodeJS.ProcessEnv,
 ): Promise<Secret> => {
-  const value = await fetchValue(id, use, env)
-  const text = key === null ? plainText(value, id, use) : member(value, id, key, use)
-  const secret = secretIn(text, use)
-  if (secret === null) throw unusable(id, use, key === null ? 'is empty' : `has nothing under the key "${key}"`)
+  const unusable = (reason: string, ...advice: Advice[]) =>
+    refusal('SECRETS_MANAGER', `can't read ${use.flag}: the secret ${id} ${reason}`, advice)
+
+  const { id: SecretId, client, region } = await connectToSecret(id, env)
+  const { SecretString } = await client
+    .send(new GetSecretValueCommand({ SecretId }))
+    .catch((error: Error) => Promise.reject(unusable(...explain(error, region))))
+    .finally(() => client.destroy())
+  if (SecretString === undefined) throw unusable('is binary')
+
+  // A value that was uploaded from Windows may have a byte order mark.
+  const value = SecretString.replace(/^\ufeff/, '')
+  const json = parseObject(value)
+  if (key === null && json !== null) throw unusable('is JSON', `Name the key of the ${use.what}: ${id}#KEY.`)
+  if (key !== null && json === null) throw unusable(`isn't JSON, so it has no key "${key}"`)
+  const text = key === null ? value : json?.[key]
+  const secret = typeof text === 'string' ? secretIn(text, use) : null
+  if (secret === null) throw unusable(key === null ? 'is empty' : `has no text under the key "${key}"`)
   return secret
 }
 
-const fetchValue = async (id: string, use: SecretUse, env: NodeJS.ProcessEnv): Promise<string> => {
-  const { id: SecretId, client, region } = await connectToSecret(id, env)
-  try {
-    const { SecretString: text } = await client.send(new GetSecretValueCommand({ SecretId }))
-    if (text === undefined) throw unusable(id, use, 'is binary, not text')
-    // As a file of Windows brings it along.
-    return text.replace(/^\ufeff/, '')
-  } catch (error) {
-    if (error instanceof OperatorError) throw error
-    if (error instanceof NoAccess) throw unusable(id, use, `could not be asked for: ${error.message}`, ...error.advice)
-    const { name, message } = error as Error
-    const { why, advice } = REASONS[name] ?? { why: `could not be read: ${name}: ${message}`, advice: [] }
-    throw unusable(id, use, `${why} (Region ${region})`, ...advice)
-  } finally {
-    client.destroy()
+const explain = (error: Error, region: string): [reason: string, ...advice: Advice[]] => {
+  if (error instanceof NoAccess) return [`can't be requested\n${error.message}`, ...error.advice]
+  if (error.name === 'ResourceNotFoundException') {
+    return [`isn't in ${region}`, 'Check its name and account. For another Region, use its ARN.']
   }
+  const reason = `wasn't returned by ${region}\n${error.name}: ${error.message}`
+  if (error.name !== 'AccessDeniedException') return [reason]
+  return [reason, 'Allow secretsmanager:GetSecretValue on it. With your own KMS key, also allow kms:Decrypt.']
 }
 
-const REASONS: Readonly<Record<string, { why: string; advice: readonly string[] }>> = {
-  ResourceNotFoundException: { why: 'does not exist', advice: ['compare name and Region; an ARN names both'] },
-  AccessDeniedException: {
-    why: 'may not be read with these AWS credentials',
-    advice: ['allow secretsmanager:GetSecretValue, and kms:Decrypt for a key of your own'],
-  },
-}
-
-const plainText = (value: string, id: string, use: SecretUse): string => {
-  if (objectIn(value) === null) return value
-  throw unusable(id, use, 'is a JSON object', `name one of its keys: ${use.flag} secretsmanager:${id}#KEY`)
-}
-
-const member = (value: string, id: string, key: string, use: SecretUse): string => {
-  const found = objectIn(value)
-  if (found === null) throw unusable(id, use, `is no JSON object, so it has no key "${key}"`)
-  const text = Object.hasOwn(found, key) ? found[key] : undefined
-  if (typeof text === 'string') return text
-  throw unusable(
-    id,
-    use,
-    text === undefined ? `has no key "${key}"` : `has something else than text under the key "${key}"`,
-  )
-}
-
-const objectIn = (value: string): Record<string, unknown> | null => {
+const parseObject = (text: string): Readonly<Record<string, unknown>> | null => {
   try {
-    const parsed: unknown = JSON.parse(value)
-    return typeof parsed === 'object' && parsed !== null && !Array.isArray(parsed)
-      ? (parsed as Record<string, unknown>)
-      : null
+    return /^\s*\{/.test(text) ? JSON.parse(text) : null
   } catch {
     return null
   }
 }
-
-const unusable = (id: string, use: SecretUse, why: string, ...advice: Advice[]): OperatorError =>
-  refusal(
-    'SECRETS_MANAGER',
-    `${use.flag} takes the ${use.what} from the secret ${id} in AWS Secrets Manager, which ${why}`,
-    advice,
-  )

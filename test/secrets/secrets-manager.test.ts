@@ -7,7 +7,7 @@ import { secretSource } from '../../src/secrets/secret-source.js'
 import { operatorErrorOf, shownParts } from '../helpers/errors.js'
 
 const CANARY = 'TEST-SECRET-manager'
-const use = { flag: '--officer-password', what: 'password of CO:admin' }
+const use = { flag: '--admin-password', what: 'password of CO:admin' }
 const secrets: Readonly<Record<string, object>> = {
   plain: { SecretString: CANARY },
   json: { SecretString: JSON.stringify({ password: CANARY, port: 2225, empty: '' }) },
@@ -56,12 +56,12 @@ const resolve = (text: string) =>
   }).resolve(parseSecretForm(`secretsmanager:${text}`, use.flag), use)
 
 describe('a secret from AWS Secrets Manager', () => {
-  test('is its value, or one key of it', async () => {
+  test('secretsmanager:ID returns the value, or one key of it', async () => {
     expect((await resolve('plain')).reveal()).toBe(CANARY)
     expect((await resolve('json#password')).reveal()).toBe(CANARY)
   })
 
-  test("is asked for in the Region of its ARN, otherwise in the source's", async () => {
+  test("a secret is read in the Region of its ARN, otherwise in the source's", async () => {
     asked.splice(0)
     const arn = 'arn:aws:secretsmanager:eu-west-1:111122223333:secret:hsm-AbCdEf'
     await resolve('plain')
@@ -73,22 +73,20 @@ describe('a secret from AWS Secrets Manager', () => {
   })
 
   test.each([
-    ['missing', 'does not exist (Region us-east-1)'],
-    ['denied', 'may not be read with these AWS credentials (Region us-east-1)'],
-    ['binary', 'is binary, not text'],
-    ['json', 'is a JSON object'],
-    ['json#other', 'has no key "other"'],
-    ['json#toString', 'has no key "toString"'],
-    ['json#port', 'has something else than text under the key "port"'],
-    ['json#empty', 'has nothing under the key "empty"'],
-    ['plain#password', 'is no JSON object, so it has no key "password"'],
-  ])('%s is refused with the reason and without the value', async (text, what) => {
+    ['missing', "isn't in us-east-1"],
+    ['denied', "wasn't returned by us-east-1\nAccessDeniedException: no"],
+    ['binary', 'is binary'],
+    ['json', 'is JSON'],
+    ['json#other', 'has no text under the key "other"'],
+    ['json#toString', 'has no text under the key "toString"'],
+    ['json#port', 'has no text under the key "port"'],
+    ['json#empty', 'has no text under the key "empty"'],
+    ['plain#password', 'isn\'t JSON, so it has no key "password"'],
+  ])('secretsmanager:%s is refused with the reason and without the value', async (text, what) => {
     const error = await operatorErrorOf(() => resolve(text))
     expect([error.code, error.exitCode]).toEqual(['SECRETS_MANAGER', 3])
     const id = text.replace(/#.*/, '')
-    expect(error.message).toBe(
-      `--officer-password takes the password of CO:admin from the secret ${id} in AWS Secrets Manager, which ${what}`,
-    )
+    expect(error.message).toBe(`can't read --admin-password: the secret ${id} ${what}`)
     expect(shownParts(error)).not.toContain('TEST-SECRET')
   })
 })

@@ -194,7 +194,7 @@ test('a rotation succeeds if AWS throttles more often than the SDK retries', asy
 test('runs that end before they move a label leave one temporary label, which the next run removes', async () => {
   intercept('UpdateSecretVersionStage', async () => ({ __type: 'AccessDeniedException' }))
   for (const name of ['a', 'b', 'c']) {
-    await expect(open().put(APP, 'pending', versionOf(name), null)).rejects.toThrow('access denied')
+    await expect(open().put(APP, 'pending', versionOf(name), null)).rejects.toThrow('Access denied')
   }
   expect(await stages()).toEqual(['AWSCURRENT', 'LOCKSTEP_NEW'])
   server.intercept = null
@@ -221,14 +221,14 @@ test.each([
 ])('a secret described with %j is refused with the command that fixes it', async (details, command) => {
   intercept('DescribeSecret', async (pass) => ({ ...(await pass()), ...details }))
   const { next } = await operatorErrorOf(() => open().checkWritable([APP]))
-  expect(next.join()).toContain(`aws secretsmanager ${command} ${SecretId} --region eu-west-1`)
+  expect(JSON.stringify(next)).toContain(`aws secretsmanager ${command} ${SecretId} --region eu-west-1`)
 })
 
 test('a command of the AWS CLI is advised with the profile, so that it reaches the same account', () => {
   const connection = { client: aws, region: 'eu-west-1', profile: 'prod', wait: async () => {} }
-  expect(new AwsSecret('hsm', connection).advice('create it', 'create-secret', '--name')).toContain(
-    'aws secretsmanager create-secret --name hsm --region eu-west-1 --profile prod',
-  )
+  expect(new AwsSecret('hsm', connection).advice('Create it', 'create-secret', '--name')).toMatchObject({
+    command: 'aws secretsmanager create-secret --name hsm --region eu-west-1 --profile prod',
+  })
 })
 
 test("the store's description names the secret's Region and account", async () => {

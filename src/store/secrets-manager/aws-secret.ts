@@ -171,7 +171,7 @@ export class AwsSecret {
     const secret = `the secret ${this.id} (${this.aws.region})`
     const code = action === 'read' ? 'STORE_UNREADABLE' : 'STORE_UNWRITABLE'
     const failure = (reason: string, ...advice: Advice[]) =>
-      refusal(code, `can't ${action} ${secret}: ${reason}`, advice)
+      refusal(code, `can't ${action} ${secret}\n${reason}`, advice)
     if (error instanceof NoAccess) return failure(message, ...error.advice)
     if (name === 'ResourceNotFoundException' && action === 'read') {
       const advice = this.id.startsWith('arn:') ? 'Check the ARN.' : this.advice('Create it', 'create-secret', '--name')
@@ -179,7 +179,7 @@ export class AwsSecret {
     }
     if (name === 'AccessDeniedException') {
       return failure(
-        'access denied',
+        `Access denied: ${message}`,
         'Allow secretsmanager:DescribeSecret, GetSecretValue, PutSecretValue and UpdateSecretVersionStage on it.',
         'With your own KMS key, also allow kms:Decrypt and kms:GenerateDataKey.',
       )

@@ -41,7 +41,7 @@ const FILES: readonly (readonly [string, () => Promise<ReadFile>, readonly strin
       await writeFile(path, 'accounts:\n  - {profile: prod, regions: [eu-west-1]}\n')
       return { path, reads: [() => readAccounts(path)] }
     },
-    ['BAD_ACCOUNTS'],
+    ['BAD_ACCOUNTS', 'ACCOUNTS_UNREADABLE'],
   ],
 ]
 
