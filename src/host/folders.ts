@@ -65,12 +65,19 @@ export const makeTempFolder = (prefix: string): string => {
     return mkdtempSync(join(tmpdir(), prefix))
   } catch (error) {
     try {
-      mkdirSync(stateDirectory(), { recursive: true, mode: 0o700 })
+      makeFolder(stateDirectory())
       return mkdtempSync(join(stateDirectory(), prefix))
     } catch {
       throw tempUnwritable(error)
     }
   }
+}
+
+/** Node's own `recursive` never returns below `/proc`. */
+const makeFolder = (path: string): void => {
+  if (existsSync(path)) return
+  makeFolder(dirname(path))
+  mkdirSync(path, { mode: 0o700 })
 }
 
 export const tempUnwritable = (error: unknown): OperatorError =>
