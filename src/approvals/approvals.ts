@@ -23,8 +23,9 @@ export interface Approvals {
   /** The MFA of `subject.user`; undefined without a signer. Its `sign` throws `NotApproved`. */
   mfa(subject: Subject): Pick<Mfa, 'publicKey' | 'sign'> | undefined
   /**
-   * Runs `write` once `needed` admins have approved it, or at once if `needed` is less than 2. An approval that the HSMs
-   * didn't use, because the user was logged in for example, serves for the next call. One that expired is requested again.
+   * Runs `write` once `needed` admins have approved it, or at once if `needed` is less than 2. An approval that the
+   * HSMs didn't use, because the user was logged in for example, serves for the next call. One that expired is
+   * requested again.
    * After a `quorum` refusal it reads the quorum again and repeats `write`, and returns the third such refusal.
    * @throws {NotApproved}
    */

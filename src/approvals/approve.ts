@@ -42,7 +42,8 @@ type ApproveCommand = (folder: string) => string
 
 /**
  * Reads a signing request that can still be signed, and checks that its three files agree.
- * @throws {OperatorError} `REQUEST_UNREADABLE` (exit 2); `REQUEST_CLOSED`, `REQUEST_MODIFIED`, `REQUEST_EXPIRED` (exit 3)
+ * @throws {OperatorError} `REQUEST_UNREADABLE` (exit 2); `REQUEST_CLOSED`, `REQUEST_MODIFIED`, `REQUEST_EXPIRED` (exit
+ * 3)
  */
 export const readRequest = async (
   folder: string,
@@ -103,7 +104,8 @@ export interface LocalSigner {
 /**
  * Asks, signs, and writes `NAME.sig` to the request's folder.
  * @returns the name as the request spells it, and the path of the signature
- * @throws {OperatorError} `NOT_ASKED`, `DECLINED`, `SIGNER_FAILED`, `REQUEST_UNWRITABLE` (exit 3), and those of `readPrivateKey`
+ * @throws {OperatorError} `NOT_ASKED`, `DECLINED`, `SIGNER_FAILED`, `REQUEST_UNWRITABLE` (exit 3), and those of
+ * `readPrivateKey`
  */
 export const signRequest = async (folder: string, request: SigningRequest, signer: LocalSigner) => {
   const name = request.signers.find((candidate) => sameName(candidate, signer.name))

@@ -34,8 +34,8 @@ export const distinctUsers = (lists: readonly UserList[]): readonly HsmUser[] =>
 
 /**
  * Compares each user with the first target that has it. Passwords aren't listed, so they aren't compared.
- * The order is the one in which AWS recommends fixing them (User Guide, `troubleshoot-sdk5-inconsistent-value`): admins first,
- * and then role, coverage, lock and MFA.
+ * The order is the one in which AWS recommends fixing them (User Guide, `troubleshoot-sdk5-inconsistent-value`): admins
+ * first, and then role, coverage, lock and MFA.
  */
 export const findDrift = (lists: readonly UserList[], lockoutLimit: number): readonly Difference[] =>
   distinctUsers(lists)

@@ -31,7 +31,8 @@ export interface SyncOutcome {
 }
 
 /**
- * Replicates one user, with whatever password it has, to the destinations without an obstacle. Stops at the first failure.
+ * Replicates one user, with whatever password it has, to the destinations without an obstacle. Stops at the first
+ * failure.
  * @throws {ProblemError | OperatorError} only if nothing was changed
  */
 export const syncUser = async (choice: SyncChoice, dryRun: boolean, ports: SyncPorts): Promise<SyncOutcome> => {

@@ -21,8 +21,8 @@ import { CliSession } from './session.js'
 const OWN_OUTPUT = /^\s*error:|"error_code"|panicked at/im
 
 /**
- * Runs `cloudhsm-cli`, one process for each session. A process outlives lockstep until its command has finished. Then it
- * reads the end of its input and exits.
+ * Runs `cloudhsm-cli`, one process for each session. A process outlives lockstep until its command has finished. Then
+ * it reads the end of its input and exits.
  */
 export const cliClient = async (env: NodeJS.ProcessEnv, timeouts: Timeouts): Promise<HsmClient> => {
   const inspected = inspectCli(env, timeouts.connectMs)

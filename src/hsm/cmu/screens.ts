@@ -44,7 +44,9 @@ const CONNECTED = /^\s*Connected to server '[^']*': hostname '([^']*)', port \d+
 const FAILED = /^\s*Connection to server ([^\s(]+)\s*(?:\(([^)]*)\))? on port \d+ failed/gm
 const LIMITED = /limited commands mode|E2E Session failed|Enabling E2E failed/
 
-/** Source: AWS CloudHSM User Guide, getting started; an older page for the failure; public transcripts for limited mode. */
+/**
+ * Source: AWS CloudHSM User Guide, getting started; an older page for the failure; public transcripts for limited mode.
+ */
 export const parseBanner = (text: string): Banner => {
   const addresses = (pattern: RegExp) => [...text.matchAll(pattern)].map((match) => match[2] ?? match[1] ?? '')
   const connected = addresses(CONNECTED)

@@ -3,7 +3,10 @@ import type { HsmId } from '../../common/ids.js'
 import { sha256 } from '../../common/sha256.js'
 import { type ApproverSignature, NotUnderstood, type UnsignedToken } from '../hsm-client.js'
 
-/** A quorum token holds a record for each HSM, and is signed as a whole. Source: AWS CloudHSM User Guide, quorum authentication. */
+/**
+ * A quorum token holds a record for each HSM, and is signed as a whole.
+ * Source: AWS CloudHSM User Guide, quorum authentication.
+ */
 export const readQuorumToken = (file: Uint8Array): UnsignedToken => ({
   file,
   digests: [{ hsmId: null, digest: sha256(file) }],
@@ -79,7 +82,8 @@ export const SERVICE = { change: 3, replicate: 2 } as const
 const LINE = /^\s*MValue of service (\d+)\[\w*\] on server (\d+) : \[(\d+)\]\s*$/gm
 
 /**
- * Reads the reply of `getMValue <service>`: approvals needed, by server ID. A server without a readable line is left out.
+ * Reads the reply of `getMValue <service>`: approvals needed, by server ID. A server without a readable line is left
+ * out.
  * Source: AWS CloudHSM User Guide, quorum authentication, `getMValue`.
  */
 export const parseMValue = (text: string, service: number): ReadonlyMap<number, number> =>

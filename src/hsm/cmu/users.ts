@@ -13,8 +13,9 @@ const COUNT = /^Number of users found ?: ?(\d+)$/
 const TYPES: readonly string[] = ['CO', 'CU', 'AU', 'PCO', 'PRECO']
 
 /**
- * Reads the reply of `listUsers` as it arrives, because 28 HSMs with 1,024 users each are megabytes. Column offsets differ
- * between versions, and names have no blanks. Names keep control characters, so two that look alike are two users.
+ * Reads the reply of `listUsers` as it arrives, because 28 HSMs with 1,024 users each are megabytes. Column offsets
+ * differ between versions, and names have no blanks. Names keep control characters, so two that look alike are two
+ * users.
  * Source: AWS CloudHSM User Guide, `listUsers`; public transcripts.
  */
 export class UserListings {
