@@ -76,8 +76,8 @@ test('an error of AWS reaches the terminal escaped, and gets no line of its own'
 
 test.each([
   ['a file name', ['users', 'list', 'payments', `--file=${HOSTILE}`]],
-  ['an unknown command', ['rotate', HOSTILE]],
-  ['an unknown flag', ['users', 'list', `--${HOSTILE}`]],
+  ['a wrong value', ['users', 'list', `--utility=${HOSTILE}`]],
+  ['an unknown group of flags', ['users', 'list', '--help', HOSTILE]],
 ])('%s reaches the terminal escaped', async (_what, args) => {
   await using site = await openSite()
   expect(await screenOf(site, args)).toContain('\\x1b')

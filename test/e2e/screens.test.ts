@@ -23,7 +23,7 @@ test('the operator and a watcher see the running step on a terminal, and only fi
   )
   await run.until(/✔ Checks .*Rollback +possible.*SIMULATOR.*\(y\/N\)/s)
   run.type('y\r')
-  const running = /Source +\S+ +cluster-\S+ +changing\n {2}Canary +eu-west-1\n {2}Finish\n\n› 0 of 4 HSMs/
+  const running = /Source +\S+ +cluster-\S+ +changing\n {2}Canary +eu-west-1\n {2}Finish\n\n {2}0 of 4 HSMs/
   await run.until(running)
   const watch = lockstepOnScreen(['rotate', 'status', '--watch'], terminal)
   await watch.until(running)
