@@ -17,7 +17,7 @@ export const timed = async (file: string, args: readonly string[], env: Readonly
   return { seconds: (performance.now() - startedAt) / 1000, stderr }
 }
 
-/** Runs the subjects in turn, so that a slow moment of the machine hits all alike. @returns the median of each */
+/** Alternates the subjects, so that load on the machine affects all equally. @returns the median of each */
 export const medians = async <Name extends string>(
   rounds: number,
   subjects: Readonly<Record<Name, () => Promise<{ readonly seconds: number }>>>,

@@ -17,7 +17,7 @@ import { atLeast, atMost, LOCKSTEP, medians, print, projectPath, timed } from '.
 
 export const LATENCY_MS = 20
 
-/** The operations of an HSM that lockstep and the script must ask for equally often. */
+/** lockstep and the script must send these operations equally often. */
 const COMPARED = ['list', 'quorum', 'change', 'extract', 'insert'] as const
 
 type Rotate = (env: Readonly<Record<string, string>>) => ReturnType<typeof timed>

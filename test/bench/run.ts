@@ -1,5 +1,5 @@
 // npm run bench -- [--quick] [--utility-start SECONDS] [start-up] [rotation] [scale]
-// Prints each figure next to its bar. A missed bar doesn't fail the run, because timings depend on the machine.
+// Prints each figure next to its target. A miss doesn't fail the run, because timings depend on the machine.
 import { spawnSync } from 'node:child_process'
 import { availableParallelism, loadavg, tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -44,7 +44,7 @@ const rotation = async (): Promise<void> => {
   row('utility, HSMs x users', 'lockstep   script  speed relative to the script')
   for (const utility of UTILITIES) {
     for (const size of quick ? all.slice(0, 1) : all) {
-      // A long rotation evens out the machine's slow moments by itself.
+      // A long rotation averages out the machine's load by itself.
       await compareRotations({ utility, ...size }, quick || size.users === largest.users ? 1 : 3)
     }
   }

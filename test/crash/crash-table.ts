@@ -20,12 +20,12 @@ const { values, positionals } = parseArgs({
 const share = shareIn(values.share)
 const [word = ''] = positionals
 
-/** Runs the command once, and names the points at which it can be killed. */
+/** Runs the command once, and lists the points at which it can be killed. */
 const killPoints = async (stage: Stage, command: Command): Promise<string[]> => {
   const earlier = (await stage.events()).length
   requireEnd(await stage.run(command, 'A'), '0')
   const events = (await stage.events()).slice(earlier)
-  // A start keeps its lines until preflight is over, and writes them at once. Nothing happens between them.
+  // A start buffers its entries until the preflight ends, and writes them together.
   const first = events.findIndex(({ type }) => type === 'plan') + 1
   const lines = events.map((_, index) => index + 1).filter((line) => line === 1 || line > first)
   return [...lines.flatMap((line) => [`before ${line}`, `after ${line}`]), 'inside write']
@@ -35,24 +35,24 @@ const judgeRow = async (name: string, variant: Variant, command: Command) => {
   const stage = await Stage.open(variant)
   await using _site = stage.site
   const row = { name, kills: 0, continued: 0, failed: 0 }
-  const note = async (what: string, judging: Promise<string[]>) => {
-    const wrong = await judging.catch((error: Error) => [error.message])
-    if (wrong.length > 0) process.stderr.write(`FAILED ${name} ${what}: ${wrong.join('; ')}\n`)
-    if (wrong.length > 0) row.failed += 1
+  const note = async (what: string, check: Promise<string[]>) => {
+    const violations = await check.catch((error: Error) => [error.message])
+    if (violations.length > 0) process.stderr.write(`FAILED ${name} ${what}: ${violations.join('; ')}\n`)
+    if (violations.length > 0) row.failed += 1
   }
 
   await stage.prepare(command)
-  const toPrepared = await stage.remember()
+  const restorePrepared = await stage.snapshot()
   for (const point of shared(await killPoints(stage, command), share)) {
-    await toPrepared()
+    await restorePrepared()
     await note(
       point,
       stage.kill(command, point).then(() => judgeMoment(stage)),
     )
     row.kills += 1
-    const toKilled = await stage.remember()
+    const restoreKilled = await stage.snapshot()
     for (const [next, machine] of CONTINUATIONS) {
-      await toKilled()
+      await restoreKilled()
       await note(`${point}, then ${next} on ${machine}`, judgeContinuation(stage, next, machine))
       row.continued += 1
     }
@@ -61,7 +61,7 @@ const judgeRow = async (name: string, variant: Variant, command: Command) => {
 }
 
 const startedAt = Date.now()
-// A lane often waits for a process, so it uses less than a core.
+// A row often waits for a process, so it uses less than a core.
 const limit = pLimit(2 * availableParallelism())
 const rows = await Promise.all(
   VARIANTS.flatMap((variant) => variant.killed.map((command) => ({ variant, command })))
@@ -71,7 +71,7 @@ const rows = await Promise.all(
 )
 
 const sum = (key: 'kills' | 'continued' | 'failed') => rows.reduce((total, row) => total + row[key], 0)
-const total = { name: 'in all', kills: sum('kills'), continued: sum('continued'), failed: sum('failed') }
+const total = { name: 'total', kills: sum('kills'), continued: sum('continued'), failed: sum('failed') }
 for (const [name, ...counts] of [['', 'kills', 'continued', 'failed'], ...[...rows, total].map(Object.values)]) {
   process.stdout.write(`${name.padEnd(40)}${counts.map((count) => `${count}`.padStart(11)).join('')}\n`)
 }

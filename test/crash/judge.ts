@@ -11,9 +11,9 @@ export const CONTINUATIONS = [
   ['rollback', 'B'],
 ] as const
 
-/** What the HSMs and the store really have, in the words `old` and `new`. */
-const look = async (stage: Stage) => {
-  const lookAt = async (user: string) => {
+/** The passwords on the HSMs and in the store, as `old`, `new` or `other`. */
+const readPasswords = async (stage: Stage) => {
+  const readUser = async (user: string) => {
     const labels = await stage.stored(user)
     const words = { [NEW_PASSWORD]: 'new', [user === BATCH_USER ? OLD_BATCH_PASSWORD : OLD_PASSWORD]: 'old' }
     const [pending, current, previous] = [labels.pending, labels.current, labels.previous].map(
@@ -22,7 +22,7 @@ const look = async (stage: Stage) => {
     const onHsms = [...(await stage.site.passwordsByHsm(user)).values()]
     return { user, onHsms, pending, current, previous, record: labels.pending?.record as { direction?: string } }
   }
-  const users = await Promise.all(stage.variant.users.map(lookAt))
+  const users = await Promise.all(stage.variant.users.map(readUser))
   const everywhere = (password: string) => users.every(({ onHsms }) => onHsms.every((word) => word === password))
   return {
     users,
@@ -35,22 +35,23 @@ const look = async (stage: Stage) => {
 
 /**
  * Checks what must be true at any moment.
- * @param machines where `status` is asked
- * @returns what isn't true
+ * @param machines where `status` runs
+ * @returns the violations
  */
 export const judgeMoment = async (stage: Stage, machines: readonly Machine[] = ['A', 'B']): Promise<string[]> => {
-  const { users, everywhere, isOpen, isPromoted } = await look(stage)
-  const wrong: string[] = []
+  const { users, everywhere, isOpen, isPromoted } = await readPasswords(stage)
+  const violations: string[] = []
   for (const { user, onHsms, pending, current, previous } of isOpen || !everywhere('old') ? users : []) {
     const lost = onHsms.filter((password) => ![pending, current, previous].includes(password))
-    if (lost.length > 0) wrong.push(`the store lacks the ${lost[0]} password of ${user}`)
+    if (lost.length > 0) violations.push(`the store lacks the ${lost[0]} password of ${user}`)
   }
-  if (isPromoted && !everywhere('new')) wrong.push('the new password is current, but not on every HSM')
+  if (isPromoted && !everywhere('new')) violations.push('the new password is current, but not on every HSM')
 
   for (const hsm of await stage.site.truth()) {
-    for (const { name } of hsm.users.filter(({ locked }) => locked)) wrong.push(`${name} is locked on ${hsm.hsmId}`)
+    for (const { name } of hsm.users.filter(({ locked }) => locked))
+      violations.push(`${name} is locked on ${hsm.hsmId}`)
   }
-  for (const clusterId of (await stage.site.kept()).locks) wrong.push(`${clusterId} is still in use`)
+  for (const clusterId of (await stage.site.kept()).locks) violations.push(`${clusterId} is still in use`)
 
   for (const machine of machines) {
     const status = await stage.run('status', machine)
@@ -63,26 +64,27 @@ export const judgeMoment = async (stage: Stage, machines: readonly Machine[] = [
     if (outcome === undefined && (isOpen || isPromoted)) claims.push(endOf(status))
     if (outcome === 'paused' && rollback.possible === isPromoted) claims.push(`rollback possible: ${isPromoted}`)
     if (journalCheck === 'modified') claims.push('the journal was modified')
-    wrong.push(...claims.map((claim) => `status on ${machine}: ${claim}`))
+    violations.push(...claims.map((claim) => `status on ${machine}: ${claim}`))
   }
-  return wrong
+  return violations
 }
 
-/** Continues after a kill. @returns what didn't end as promised */
+/** Continues after a kill. @returns the violations */
 export const judgeContinuation = async (
   stage: Stage,
   command: 'resume' | 'rollback',
   machine: Machine,
 ): Promise<string[]> => {
-  const before = await look(stage)
+  const before = await readPasswords(stage)
   const ended = await stage.run(command, machine)
-  const wrong = await falseClaims(stage.site, ended)
+  const violations = await falseClaims(stage.site, ended)
   const expectEnd = async (end: string, allowed: RegExp, password: string) => {
-    if (!allowed.test(end)) wrong.push(`ended with ${end}`)
-    const { users, everywhere, isOpen } = await look(stage)
-    if (!everywhere(password)) wrong.push(`not every HSM has the ${password} password`)
-    if (isOpen) wrong.push('a password is still pending')
-    if (users.some(({ current }) => (current ?? 'old') !== password)) wrong.push(`the ${password} one isn't current`)
+    if (!allowed.test(end)) violations.push(`ended with ${end}`)
+    const { users, everywhere, isOpen } = await readPasswords(stage)
+    if (!everywhere(password)) violations.push(`not every HSM has the ${password} password`)
+    if (isOpen) violations.push('a password is still pending')
+    if (users.some(({ current }) => (current ?? 'old') !== password))
+      violations.push(`the ${password} one isn't current`)
   }
 
   if (!before.isOpen && !before.isPromoted) {
@@ -93,5 +95,5 @@ export const judgeContinuation = async (
     await expectEnd(endOf(ended), /^6 completed ROLLBACK_TOO_LATE$/, 'new')
   } else if (before.isTurnedBack || command === 'rollback') await expectEnd(endOf(ended), /^0 rolled-back$/, 'old')
   else await expectEnd(endOf(ended), /^0 completed$/, 'new')
-  return [...wrong, ...(await judgeMoment(stage, [machine === 'A' ? 'B' : 'A']))]
+  return [...violations, ...(await judgeMoment(stage, [machine === 'A' ? 'B' : 'A']))]
 }

@@ -20,9 +20,9 @@ const SECRET_ID = 'hsm/{user}'
 const WRITING = ['--admin=admin', '--admin-password=env:ADMIN', '--yes', '--response-timeout=3600']
 const HUNG_AFTER_MS = 90_000
 
-/** A site on which one variant is rotated, and which can be put back to an earlier moment. */
+/** A site that runs one variant, and can be restored to a snapshot. */
 export class Stage {
-  #moments = 0
+  #snapshots = 0
 
   private constructor(
     readonly variant: Variant,
@@ -49,20 +49,21 @@ export class Stage {
     return site.run(args, { env, hungAfterMs: HUNG_AFTER_MS })
   }
 
-  /** Kills a command, and waits until its utilities have ended too. So no command is on its way to an HSM afterward. */
+  /** Kills a command, and waits for its utilities to exit, so that no request can still reach an HSM. */
   async kill(command: Command, point: string): Promise<void> {
     const ended = await this.run(command, 'A', [], this.site.crashAt(point))
-    if (ended.exitCode !== null) throw new Error(`it ended by itself: ${ended.exitCode} ${ended.stdout}`)
+    if (ended.exitCode !== null)
+      throw new Error(`the command exited before the kill: ${ended.exitCode} ${ended.stdout}`)
     await until(async () => !isAnyProcessUsing(this.site.fleet.dir))
   }
 
-  /** Gets to where `command` has the most to do. */
+  /** Prepares the state in which `command` has the most work. */
   async prepare(command: Command): Promise<void> {
     if (command === 'resume') await this.kill('start', 'before answer')
     if (command === 'rollback') requireEnd(await this.run('start', 'A', ['--pause-before=finalize']), '4 paused')
   }
 
-  /** The events in machine A's journals. A torn line is left out. */
+  /** The events in machine A's journals, without an incomplete last line. */
   async events(): Promise<readonly RotationEvent[]> {
     const folder = join(this.site.stateDir, 'rotations')
     const names = await readdir(folder).catch(() => [])
@@ -80,10 +81,10 @@ export class Stage {
     return (await site.store()).read(user as UserKey)
   }
 
-  /** @returns what puts the HSMs, the store and both machines back to this moment */
-  async remember(): Promise<() => Promise<void>> {
+  /** @returns a function that restores the HSMs, the store and both machines to their current state */
+  async snapshot(): Promise<() => Promise<void>> {
     const { folder, fleet } = this.site
-    const copy = join(fleet.dir, `moment-${this.#moments++}`)
+    const copy = join(fleet.dir, `snapshot-${this.#snapshots++}`)
     await cp(folder, copy, { recursive: true })
     const restoreFleet = fleet.snapshot()
     return async () => {

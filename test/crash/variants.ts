@@ -16,7 +16,7 @@ export interface Variant {
 const PLAIN = { site: {}, users: [USER], store: 'file', killed: ['start', 'resume', 'rollback'] } as const
 const TWO_USERS = { ...PLAIN, users: [USER, BATCH_USER], killed: ['start', 'rollback'] } as const
 
-/** The slowest come first, so that all lanes end at about the same time. */
+/** The slowest come first, so that parallel rows end at about the same time. */
 export const VARIANTS: readonly Variant[] = [
   {
     ...TWO_USERS,

@@ -10,7 +10,7 @@ import {
   scriptedUtility,
   untilPasswordPrompt,
 } from '../helpers/scripted-utility.js'
-import { canaryWatch, secretSearch } from '../helpers/secret-search.js'
+import { secretFinder, secretSearch } from '../helpers/secret-search.js'
 import { EU_1, endOf, openSite, USER } from '../helpers/site.js'
 import { lockstepOnTerminal } from '../helpers/terminal.js'
 
@@ -77,7 +77,7 @@ test.each([
 ])('a start is refused with %j, because Node would write passwords out', async (debugging) => {
   await using site = await openSite({ users })
   const { exitCode, stdout, stderr } = await site.start([], { env: { ...PASSWORDS, ...debugging }, ownProcess: true })
-  expect([exitCode, canaryWatch(SECRETS)(stdout + stderr)]).toEqual([2, []])
+  expect([exitCode, secretFinder(SECRETS)(stdout + stderr)]).toEqual([2, []])
 })
 
 test.each<[string, (hsm: ScriptedHsm) => ScriptStep[]]>([
@@ -98,7 +98,7 @@ test.each<[string, (hsm: ScriptedHsm) => ScriptStep[]]>([
   const verify = ['users', 'verify', ...site.clusterFlags, `--user=${USER}`, '--password=env:OLD', '--json']
   const { stdout, stderr } = await site.run(verify, { env, ownProcess: true })
   expect(stdout).toContain('[secret]')
-  expect(canaryWatch(SECRETS)(stdout + stderr)).toEqual([])
+  expect(secretFinder(SECRETS)(stdout + stderr)).toEqual([])
 })
 
 test("a password that is typed at a prompt doesn't reach the screen", async () => {
@@ -108,11 +108,11 @@ test("a password that is typed at a prompt doesn't reach the screen", async () =
     { env: { ...site.env, DEBUG: '*' }, cwd: site.folder },
     [[/app_crypto:/, OLD]],
   )
-  expect([exitCode, canaryWatch(SECRETS)(screen)]).toEqual([0, []])
+  expect([exitCode, secretFinder(SECRETS)(screen)]).toEqual([0, []])
 })
 
 test('the search finds a secret however it is written', () => {
-  const find = canaryWatch([NEW])
+  const find = secretFinder([NEW])
   const forms = [
     Buffer.from(`x${NEW}y`).toString('base64'),
     Buffer.from(NEW).toString('hex').toUpperCase(),

@@ -6,23 +6,23 @@ import { type AddressInfo, connect } from 'node:net'
 import { join } from 'node:path'
 import { generate } from 'selfsigned'
 
-/** Keys that AWS behind the proxy hands out to who signs in. */
+/** The access key that SSO and STS return. */
 export const SESSION_KEY = 'ASIATESTTESTTESTTEST'
 
-/** What the services of AWS answer, by the first word of their host name. */
+/** The response of each service, by the first label of its host name. */
 export type Services = Readonly<
   Record<string, (body: string, request: IncomingMessage) => { status?: number; body: string }>
 >
 
-/** AWS's own host names over TLS, reached through a forward proxy alone: nothing else resolves them. */
+/** AWS's real host names over TLS. Only the forward proxy resolves them. */
 export interface AwsBehindProxy extends AsyncDisposable {
-  /** Of the proxy. */
+  /** The proxy's port. */
   readonly port: number
-  /** The authority behind the certificate of AWS, PEM. */
+  /** The CA of the AWS certificate, in PEM. */
   readonly caFile: string
   /** Lines such as `CONNECT sts.eu-west-1.amazonaws.com:443`, in order. */
   readonly asked: string[]
-  /** What the proxy answers in place of letting a request through; null: it does. */
+  /** If set, the proxy responds with this status instead of forwarding. */
   refuseWith: number | null
 }
 
@@ -54,8 +54,8 @@ const ANSWERS: Services = {
 }
 
 /**
- * @param folder for the certificate
- * @param login `USER:PASSWORD` that the proxy wants
+ * @param folder for the CA file
+ * @param login the `USER:PASSWORD` that the proxy requires
  */
 export const startAwsBehindProxy = async (
   folder: string,
@@ -79,8 +79,8 @@ export const startAwsBehindProxy = async (
     let body = ''
     for await (const chunk of request) body += chunk
     const service = request.headers.host?.split('.')[0] ?? ''
-    const said = ({ ...ANSWERS, ...services }[service] ?? (() => ({ status: 404, body: '{}' })))(body, request)
-    response.writeHead(said.status ?? 200).end(said.body)
+    const result = ({ ...ANSWERS, ...services }[service] ?? (() => ({ status: 404, body: '{}' })))(body, request)
+    response.writeHead(result.status ?? 200).end(result.body)
   }
   const aws = createTlsServer(
     { key: own.private, cert: own.cert },
@@ -113,11 +113,11 @@ export const startAwsBehindProxy = async (
       socket.write('HTTP/1.1 200 Connection established\r\n\r\n')
       tunnel.pipe(socket).pipe(tunnel)
     })
-    for (const [one, other] of [
+    for (const [from, to] of [
       [socket, tunnel],
       [tunnel, socket],
     ] as const) {
-      one.on('error', () => other.destroy()).on('close', () => other.destroy())
+      from.on('error', () => to.destroy()).on('close', () => to.destroy())
     }
   })
   proxy.listen(0, '127.0.0.1')

@@ -24,7 +24,7 @@ import type { RegionName } from '../../src/common/ids.js'
 type RawCluster = AwsCluster & { Mode?: string }
 type RawBackup = AwsBackup & { BackupArn?: string }
 
-/** What one Region answers. */
+/** The responses of one Region. */
 export interface RegionAnswers {
   Clusters: RawCluster[]
   Backups: RawBackup[]
@@ -32,7 +32,7 @@ export interface RegionAnswers {
 
 const root = join(fileURLToPath(import.meta.url), '../../../../fixtures/aws')
 
-/** The answers of a case of `fixtures/aws`, by Region; each call reads them again. */
+/** Reads a case of `fixtures/aws`, by Region. Each call returns a new copy. */
 export const fixture = (name: string): Record<string, RegionAnswers> =>
   Object.fromEntries(
     readdirSync(join(root, name)).map((file) => [
@@ -41,7 +41,7 @@ export const fixture = (name: string): Record<string, RegionAnswers> =>
     ]),
   )
 
-/** An API that answers from `answers`, and fails where `failures` says so. */
+/** `failures` and `backupFailures` make calls fail, by Region. */
 export class FixtureApi implements CloudHsmApi {
   readonly regions: readonly RegionName[]
   readonly opened: Place[] = []
@@ -82,7 +82,6 @@ export class FixtureApi implements CloudHsmApi {
   }
 }
 
-/** A cache in memory. */
 export class MemoryCache implements BackupRecordCache {
   constructor(readonly records: BackupRecord[] = []) {}
 
@@ -98,7 +97,7 @@ export class MemoryCache implements BackupRecordCache {
 /** Every Region, default credentials. */
 export const everywhere: DiscoveryScope = { regions: [], profiles: [], targets: [] }
 
-/** What discovery makes of a case of `fixtures/aws`, after `change` has edited its answers. */
+/** Runs discovery on a case of `fixtures/aws`, after `change` has edited it. */
 export const discovered = (
   name: string,
   change: (answers: Record<string, RegionAnswers>) => void = () => undefined,
@@ -108,14 +107,14 @@ export const discovered = (
   return discoverClusters({ api: new FixtureApi(answers), cache: new MemoryCache() }, everywhere)
 }
 
-/** A reference that is known to be well formed. */
+/** Parses a cluster reference that the test knows is valid. */
 export const ref = (text: string): ClusterRef => {
   const read = readClusterRef(text)
   if (read === null) throw new Error(`not a cluster reference: ${text}`)
   return read
 }
 
-/** The refusal `act` ends with: code, exit code and message. */
+/** The fields of the `OperatorError` that `act` throws. */
 export const refusalOf = async (
   act: () => unknown,
 ): Promise<{ code: string; exitCode: number; message: string; next: readonly Advice[] }> => {
@@ -129,7 +128,7 @@ export const refusalOf = async (
   throw new Error('nothing was refused')
 }
 
-/** An endpoint on loopback that answers for several Regions, told apart by the signature's scope. */
+/** A loopback endpoint for several Regions. The signature selects the Region. */
 export interface AwsServer extends AsyncDisposable {
   readonly url: string
 }

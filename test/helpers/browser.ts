@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process'
 
 const NAMES = ['chromium', 'chromium-browser', 'google-chrome', 'google-chrome-stable']
 
-/** A Chromium to look at pages with: that of `LOCKSTEP_TEST_BROWSER`, or one on the PATH; null where there is none. Nothing is fetched. */
+/** `LOCKSTEP_TEST_BROWSER`, or a Chromium on the PATH, or null. Nothing is downloaded. */
 export const browserPath = (): string | null => {
   const named = process.env['LOCKSTEP_TEST_BROWSER']
   if (named) return named

@@ -7,7 +7,7 @@ import type { CloudHsmApi, ClusterSource, DiscoveryScope } from '../../src/clust
 import type { ClusterId, EniIp, HsmId, RegionName, Sha256 } from '../../src/common/ids.js'
 import { everywhere } from './aws-fixtures.js'
 
-/** An HSM that can be used. @param at tells it from the others of its cluster */
+/** An active HSM. @param at its number in the cluster */
 export const hsmOf = (letter: string, at: number, change: Partial<Hsm> = {}): Hsm => ({
   hsmId: `hsm-${letter.repeat(10)}${at}` as HsmId,
   hsmType: null,
@@ -18,7 +18,7 @@ export const hsmOf = (letter: string, at: number, change: Partial<Hsm> = {}): Hs
   ...change,
 })
 
-/** A cluster named after a letter, of the one clone family these helpers know. */
+/** A cluster named after a letter. All of them are clones. */
 export const clusterOf = (
   letter: string,
   region: string,
@@ -54,7 +54,7 @@ export const twoClones = (hsmType = 'hsm2m.medium'): { a: Cluster; b: Cluster } 
   ),
 })
 
-/** What AWS knows, if these are all clusters there are. */
+/** The discovery of an account with only these clusters. */
 export const discoveryOf = (clusters: readonly Cluster[], problems: Discovery['problems'] = []): Discovery =>
   groupDiscovery({
     clusters,
@@ -63,7 +63,7 @@ export const discoveryOf = (clusters: readonly Cluster[], problems: Discovery['p
     asked: clusters.map(({ region, profile }) => ({ region, profile })),
   })
 
-/** AWS with these clusters, read at each call; remembers where it was asked. */
+/** Returns the current `clusters` at each call, and records the scopes. */
 export class MemoryClusterSource implements ClusterSource {
   readonly scopes: DiscoveryScope[] = []
 

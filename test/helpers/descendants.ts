@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs'
 
-/** What other processes of this machine can see of a process. */
+/** What other processes on this host can see of a process. */
 export interface VisibleProcess {
   readonly pid: number
   readonly cmdline: string
@@ -11,14 +11,14 @@ const read = (path: string): string => {
   try {
     return readFileSync(path, 'latin1')
   } catch {
-    // It ended in this very moment.
+    // The process has just exited.
     return ''
   }
 }
 
 /**
- * The processes below `pid`, without itself and without a copy of it that has not become another program yet: between
- * fork and exec a process shows the arguments and the environment of the one it came from.
+ * The descendants of `pid`. It omits forks that haven't called exec yet, because they still show the arguments and
+ * the environment of their parent.
  */
 export const descendantsOf = (pid: number): VisibleProcess[] => {
   const parents = new Map<number, number>()
@@ -32,7 +32,7 @@ export const descendantsOf = (pid: number): VisibleProcess[] => {
   }
   const own = read(`/proc/${pid}/cmdline`)
   return [...parents.keys()].filter(isBelow).flatMap((child) => {
-    // In this order: arguments that are new prove that the environment is new too.
+    // Read in this order: if the arguments are new, the environment is new too.
     const cmdline = read(`/proc/${child}/cmdline`)
     const environ = read(`/proc/${child}/environ`)
     return cmdline === own ? [] : [{ pid: child, cmdline, environ }]

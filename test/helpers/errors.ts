@@ -1,6 +1,6 @@
 import { OperatorError } from '../../src/common/errors.js'
 
-/** The `OperatorError` that `work` ends with; fails the test when it ends otherwise. */
+/** The `OperatorError` that `work` throws. Any other result fails the test. */
 export const operatorErrorOf = async (work: () => unknown): Promise<OperatorError> => {
   try {
     await work()
@@ -11,6 +11,6 @@ export const operatorErrorOf = async (work: () => unknown): Promise<OperatorErro
   throw new Error('an OperatorError was expected, and nothing was thrown')
 }
 
-/** Everything of an error that could reach a person or a log. */
+/** Every part of an error that could reach a screen or a log. */
 export const shownParts = (error: OperatorError): string =>
   JSON.stringify([error.message, error.code, error.next, String(error.cause ?? ''), error.stack])

@@ -12,7 +12,7 @@ import type { Problem } from '../../src/rotation/problem.js'
 import { applyEntry, type RotationState } from '../../src/rotation/state.js'
 import { type Summary, summarize } from '../../src/rotation/summary.js'
 
-// Hand-made events of a rotation, for tests of what is shown.
+// Handwritten events of a rotation, for tests of views.
 
 const cluster = (region: string, letter: string) =>
   ({

@@ -1,30 +1,28 @@
-/** A clone family in the fleet of a test: a source in us-east-1 and a destination in eu-west-1. */
+/** Cloned clusters for a test: a source in us-east-1 and a destination in eu-west-1. */
 export interface TestFamily {
   readonly source: string
   readonly destination: string
-  /** A second destination, where there is one. */
+  /** An optional second destination. */
   readonly third?: string
   /** Its entry in a fleet file. */
   readonly spec: object
 }
 
 export interface FamilyOptions {
-  /** HSMs of the source: how many (1 unless given), or a list as in a fleet file. */
+  /** A number of HSMs (default: 1), or a list as in a fleet file. */
   readonly source?: number | readonly object[]
   readonly destination?: number | readonly object[]
-  /** They are added to the two admins and two crypto users, or replace one of them. */
+  /** Added to the two admins and two crypto users. A user with the same name replaces the default. */
   readonly users?: readonly { readonly name: string }[]
   /** Whether the destination was made from the source's backup. */
   readonly cloned?: boolean
-  /** Written over the entry of the cluster. */
+  /** Overrides fields of the cluster in the fleet file. */
   readonly destinationFields?: object
-  /** Written over the source's entry. */
   readonly sourceFields?: object
-  /** HSMs of a second destination in ap-south-1; without it there is none. */
+  /** Adds a second destination in ap-south-1, with these HSMs. */
   readonly third?: number | readonly object[]
-  /** Written over its entry. */
   readonly thirdFields?: object
-  /** Of every cluster; `hsm2m.medium` unless given. */
+  /** For all clusters. Default: `hsm2m.medium`. */
   readonly hsmType?: string
 }
 
@@ -40,8 +38,8 @@ const USERS = [
 ]
 
 /**
- * A family of its own for one test, so that tests share a simulator without disturbing each other.
- * @param name up to eleven letters, part of the cluster IDs
+ * Give each test its own family, so that tests can share a simulator.
+ * @param name at most 11 letters; becomes part of the cluster IDs
  */
 export const testFamily = (name: string, options: FamilyOptions = {}): TestFamily => {
   const { source = 1, destination = 1, users: others = [], cloned = true } = options
@@ -76,7 +74,7 @@ const usersWith = (others: readonly { readonly name: string }[]) => [
   ...others,
 ]
 
-/** A fleet of families. @param settings written beside them, e.g. `behaviour` */
+/** @param settings top-level keys of the fleet file, for example `behaviour` */
 export const fleetOf = (families: readonly Pick<TestFamily, 'spec'>[], settings: object = {}): object => ({
   version: 1,
   families: families.map(({ spec }) => spec),

@@ -6,12 +6,12 @@ import type { Workplace } from './workplace.js'
 const TIMEOUT_MS = 50_000
 
 /** Polls until the result is truthy. */
-export const until = async <T>(look: () => Promise<T>): Promise<T> => {
+export const until = async <T>(condition: () => Promise<T>): Promise<T> => {
   for (const deadline = Date.now() + TIMEOUT_MS; Date.now() < deadline; await sleep(20)) {
-    const seen = await look()
-    if (seen) return seen
+    const result = await condition()
+    if (result) return result
   }
-  throw new Error(`never came true: ${look}`)
+  throw new Error(`timed out waiting for: ${condition}`)
 }
 
 export interface Hold {

@@ -24,14 +24,14 @@ const PROGRAMS: Readonly<Record<string, Program>> = {
   'cloudhsm-cli': cloudhsmCli,
 }
 
-/** No process has such a number: Linux counts to 2²². */
+/** Above Linux's highest process ID, which is 2²². */
 let lastPid = 2 ** 23
 
-/** Those that run, by the number they take for that of their process, and what ends each. */
-const playing = new Map<number, () => void>()
+/** The function that kills each running utility, by its fake process ID. */
+const running = new Map<number, () => void>()
 
-/** The program that a wrapper of the simulator starts, with the settings it passes; null for any other file. */
-const behind = (file: string): ((host: Host, args: readonly string[]) => Promise<void>) | null => {
+/** The utility that a simulator's wrapper script starts, or null for any other file. */
+const utilityBehind = (file: string): ((host: Host, args: readonly string[]) => Promise<void>) | null => {
   if (!/\/(?:cloudhsm_mgmt_util|cloudhsm-cli)$/.test(file)) return null
   const [, name = '', settings] =
     /\/simulator\/([\w-]+)\/main\.js' '([^']+)' "\$@"\n$/.exec(readFileSync(file, 'utf8')) ?? []
@@ -39,7 +39,6 @@ const behind = (file: string): ((host: Host, args: readonly string[]) => Promise
   return program === undefined || settings === undefined ? null : (host, args) => program(host, [settings, ...args])
 }
 
-/** A stream that calls `print`. */
 const output = (print: (text: string) => void): Writable =>
   new Writable({
     decodeStrings: false,
@@ -49,7 +48,7 @@ const output = (print: (text: string) => void): Writable =>
     },
   })
 
-/** Lets a program run. @returns the number of its process, as it seems */
+/** Starts a utility. @returns its fake process ID */
 const play = (
   program: Program,
   args: readonly string[],
@@ -62,12 +61,12 @@ const play = (
   const pid = lastPid
   const killed = new AbortController()
   const exit = (exitCode: number) => {
-    if (!playing.delete(pid)) return
+    if (!running.delete(pid)) return
     killed.abort()
     input.destroy()
     setImmediate(onEnd, exitCode)
   }
-  playing.set(pid, () => exit(137))
+  running.set(pid, () => exit(137))
   const stdin = Object.assign(input, { isTTY: isTerminal, setRawMode: () => input }) as unknown as ReadStream
   const openTerminal = () => {
     if (!isTerminal) throw new Error('no terminal')
@@ -78,7 +77,7 @@ const play = (
     try {
       await program({ cwd, env, stdin, stdout, stderr, killed: killed.signal, exit, openTerminal }, args)
     } catch (error) {
-      if (playing.has(pid)) stderr.write(`${(error as Error).stack}\n`, () => exit(1))
+      if (running.has(pid)) stderr.write(`${(error as Error).stack}\n`, () => exit(1))
     }
   })
   return pid
@@ -87,10 +86,9 @@ const play = (
 export type PlayedTerminal = Pick<IPty, 'pid' | 'write' | 'onData' | 'onExit' | 'kill'>
 
 /**
- * A utility of the simulator in this process, which takes itself for a program in a terminal: a start of Node takes longer
- * than most conversations.
- * @param file as the ready line of the simulator names it
- * @returns null where it is another program
+ * Runs a simulated utility in this process, on a fake terminal. Starting Node takes longer than most sessions.
+ * @param file a path from the simulator's ready line
+ * @returns null for any other program
  */
 export const playInTerminal = (
   file: string,
@@ -98,7 +96,7 @@ export const playInTerminal = (
   env: Environment,
   cwd = process.cwd(),
 ): PlayedTerminal | null => {
-  const program = behind(file)
+  const program = utilityBehind(file)
   if (program === null) return null
   const events = new EventEmitter()
   const input = new PassThrough()
@@ -107,36 +105,35 @@ export const playInTerminal = (
   const pid = play(program, args, { cwd, env, input, stdout: screen, stderr: screen }, true, end)
   const on =
     <T>(name: string) =>
-    (listener: (told: T) => void) => {
+    (listener: (value: T) => void) => {
       events.on(name, listener)
       return { dispose: () => events.off(name, listener) }
     }
   return {
     pid,
     write: (text) => input.write(text),
-    kill: () => playing.get(pid)?.(),
+    kill: () => running.get(pid)?.(),
     onData: on<string>('data'),
     onExit: on('exit'),
   }
 }
 
-/** The same, but another program really runs in a terminal. */
+/** Like `playInTerminal`, but starts any other program on a real pseudo-terminal. */
 export const inTerminal = (file: string, args: readonly string[], env: Environment): PlayedTerminal =>
   playInTerminal(file, args, env) ?? require('@lydell/node-pty').spawn(file, args, { cols: 240, rows: 50, env })
 
-/** A program without a terminal. */
 export interface PlayedProgram {
   readonly pid: number
   readonly stdin: PassThrough
   readonly stdout: PassThrough
   readonly stderr: PassThrough
-  /** Tells `close` as a child process does. */
+  /** Emits `close`, like a child process. */
   readonly events: EventEmitter
 }
 
-/** The same without a terminal. */
+/** Like `playInTerminal`, but with pipes. */
 export const playWithPipes = (file: string, args: readonly string[], env: Environment): PlayedProgram | null => {
-  const program = behind(file)
+  const program = utilityBehind(file)
   if (program === null) return null
   const events = new EventEmitter()
   const [stdin, stdout, stderr] = [new PassThrough(), new PassThrough(), new PassThrough()]
@@ -149,21 +146,20 @@ export const playWithPipes = (file: string, args: readonly string[], env: Enviro
 }
 
 /**
- * From now on the utilities of simulators are played in this process where the product starts them; to be called before the
- * product is loaded.
- * @returns what ends that
+ * Makes lockstep start simulated utilities in this process. Call it before lockstep is loaded.
+ * @returns a function that undoes this
  */
 export const playUtilities = (): (() => void) => {
   const pty = require('@lydell/node-pty')
   const { spawn: spawnInTerminal } = pty
-  pty.spawn = (shell: string, words: readonly string[], options: PlayedOptions) => {
-    // -c, a script that runs what follows, and that.
-    const [, , file = '', ...args] = words
-    return playInTerminal(file, args, options.env, options.cwd) ?? spawnInTerminal(shell, words, options)
+  pty.spawn = (shell: string, shellArgs: readonly string[], options: PlayedOptions) => {
+    // The arguments are -c, a script, and the command that the script runs.
+    const [, , file = '', ...args] = shellArgs
+    return playInTerminal(file, args, options.env, options.cwd) ?? spawnInTerminal(shell, shellArgs, options)
   }
   const kill = process.kill.bind(process)
   process.kill = (pid, signal) => {
-    const end = playing.get(Math.abs(pid))
+    const end = running.get(Math.abs(pid))
     if (end === undefined) return kill(pid, signal)
     if (signal !== 0) end()
     return true
@@ -175,7 +171,7 @@ export const playUtilities = (): (() => void) => {
   }
 }
 
-/** As when the terminals they run in are closed. */
+/** Kills all of them, as closing their terminals would. */
 export const endPlayed = (): void => {
-  for (const end of playing.values()) end()
+  for (const end of running.values()) end()
 }

@@ -9,21 +9,21 @@ import { parseLockForm } from '../../src/locks/lock-form.js'
 export const openTable = (table: string, env: NodeJS.ProcessEnv): LockTable =>
   new LockTable(parseLockForm(`dynamodb:${table}`), env)
 
-/** A DynamoDB on loopback for one file of tests. */
+/** A DynamoDB on loopback for one test file. */
 export interface LockTables {
-  /** What the product reads. */
+  /** Points lockstep at it. */
   readonly env: Readonly<Record<string, string>>
   /** Creates a table with this key, and returns `REGION/TABLE`. */
   create(key?: string): Promise<string>
 }
 
-/** Starts it before the first test of a file and stops it after the last one; meanwhile the environment leads there. */
+/** Runs for all tests of a file, and sets `process.env` for that time. */
 export const lockTables = (): LockTables => {
   const saved = { ...process.env }
   let running: Awaited<ReturnType<typeof startLockTables>>
   beforeAll(async () => {
     running = await startLockTables()
-    // The SDK's own chain reads its credentials here; nothing else in this process does.
+    // The SDK's default credential chain reads only `process.env`.
     Object.assign(process.env, running.env)
   })
   afterAll(async () => {
@@ -38,7 +38,7 @@ export const lockTables = (): LockTables => {
   }
 }
 
-/** A DynamoDB that ends when a test wants it to. */
+/** For a test that stops DynamoDB itself. */
 export const startLockTables = async (): Promise<LockTables & { stop(): Promise<void> }> => {
   const server = dynalite({ createTableMs: 0, deleteTableMs: 0 })
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))

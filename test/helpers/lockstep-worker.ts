@@ -3,9 +3,8 @@ import { endPlayed, playUtilities } from './in-process-utilities.js'
 import { projectPath } from './lockstep.js'
 
 /**
- * A program of its own that runs one command of the product after another, each as if it had a process to itself, with the
- * simulated utilities in it: most of what a command costs is starting and loading all these. Takes a `Task` from its parent
- * and answers with how it ended.
+ * This worker runs one lockstep command after another, with the simulated utilities in its own process. That saves the
+ * startup time, which is most of a command's cost. The parent sends a `Task` and gets the exit code and the output.
  */
 export interface Task {
   readonly args: readonly string[]
@@ -13,12 +12,12 @@ export interface Task {
   readonly cwd: string
 }
 
-/** Ends a command where it would have ended its process. */
-class Left {}
+/** Thrown instead of exiting the process. */
+class ProcessExit {}
 
 playUtilities()
 await import(projectPath('test/support/skip-waits.mjs'))
-// As `bin/built.js` has it.
+// The same as in `bin/built.js`.
 Object.assign(globalThis, { require: createRequire(import.meta.url) })
 const entry = projectPath('bin/run.js')
 const { start } = (await import(projectPath('dist/app/cli/start.js'))) as typeof import('../../src/cli/start.js')
@@ -32,9 +31,9 @@ for (const name of ['stdout', 'stderr'] as const) {
     return true
   }
 }
-// What a command had begun when it left ends here too, sooner or later.
+// Work that a command left running also throws `ProcessExit` eventually.
 process.on('uncaughtException', (error) => {
-  if (!(error instanceof Left)) throw error
+  if (!(error instanceof ProcessExit)) throw error
 })
 
 const run = async ({ args, env, cwd }: Task): Promise<number> => {
@@ -47,20 +46,20 @@ const run = async ({ args, env, cwd }: Task): Promise<number> => {
   const exitCode = await new Promise<number>((resolve, reject) => {
     process.exit = (code = process.exitCode ?? 0) => {
       resolve(Number(code))
-      throw new Left()
+      throw new ProcessExit()
     }
     start(projectPath()).catch((error) => {
-      if (!(error instanceof Left)) reject(error)
+      if (!(error instanceof ProcessExit)) reject(error)
     })
   })
   for (const atExit of process.listeners('exit')) atExit(exitCode)
-  // What was left in the middle goes with the terminal it ran in.
+  // A real process would take its terminals with it.
   endPlayed()
   return exitCode
 }
 
-const leave = process.exit.bind(process)
-process.on('disconnect', () => leave(0))
+const exit = process.exit.bind(process)
+process.on('disconnect', () => exit(0))
 process.on('message', async (task: Task) => {
   const exitCode = await run(task)
   process.send?.({ ...written, exitCode })

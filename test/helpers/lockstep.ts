@@ -6,7 +6,7 @@ import type { Task } from './lockstep-worker.js'
 
 const PROGRAM = fileURLToPath(new URL('../../../bin/run.js', import.meta.url))
 
-/** How a run of the program ended. */
+/** The result of a run. */
 export interface Ended {
   readonly exitCode: number | null
   readonly stdout: string
@@ -15,22 +15,21 @@ export interface Ended {
    * stdout as one JSON document.
    * @throws {SyntaxError} if stdout has anything else
    */
-  // biome-ignore lint/suspicious/noExplicitAny: a test states what it expects of the document
+  // biome-ignore lint/suspicious/noExplicitAny: each test asserts the shape that it expects
   readonly json: any
 }
 
 export interface LockstepOptions {
-  /** The whole environment beside `PATH`; nothing else is inherited. */
+  /** The whole environment, except `PATH`. Nothing else is inherited. */
   readonly env?: Readonly<Record<string, string>>
-  /** Written to its stdin, which then ends; without it stdin is empty from the start. */
+  /** Default: empty. */
   readonly stdin?: string
-  /** Where it runs. */
   readonly cwd?: string
-  /** Told everything on stderr so far, whenever there is more, and the process ID. */
+  /** Called with all of stderr so far, whenever there is more. */
   readonly onStderr?: (text: string, pid: number) => void
-  /** Whether it must not share its process with other commands. */
+  /** Starts a new process instead of using a worker. */
   readonly ownProcess?: boolean
-  /** When it counts as hung, in milliseconds; a test has its own limit. */
+  /** Kills the worker after this time. For scripts, which have no test timeout. */
   readonly hungAfterMs?: number
 }
 
@@ -43,7 +42,7 @@ export const endedWith = ({ exitCode, stdout, stderr }: Omit<Ended, 'json'>): En
   },
 })
 
-/** Runs `bin/run.js` as a program of its own, without a terminal. */
+/** Runs `bin/run.js` in a new process, without a terminal. */
 export const lockstep = (
   args: readonly string[],
   { env = {}, stdin, cwd, onStderr }: LockstepOptions = {},
@@ -68,56 +67,51 @@ export const lockstep = (
     child.stdin.on('error', () => undefined).end(stdin)
   })
 
-/** Path of a file of the project. */
 export const projectPath = (...parts: string[]): string => join(PROGRAM, '../..', ...parts)
 
-const KEPT = Symbol.for('lockstep: kept programs')
-/** Modules of Node are one for all files of tests that a worker runs, and so is what is kept at one. */
-const worker = childProcess as { [KEPT]?: ChildProcess[] }
-worker[KEPT] ??= []
-/** Programs that wait for a command. */
-const idle = worker[KEPT]
+const WORKERS = Symbol.for('lockstep: workers')
+/** Jest shares Node's modules between test files, so a property on one outlives the file. */
+const shared = childProcess as { [WORKERS]?: ChildProcess[] }
+shared[WORKERS] ??= []
+/** Workers that wait for a command. */
+const idle = shared[WORKERS]
 
-const begin = async (): Promise<ChildProcess> => {
+const startWorker = async (): Promise<ChildProcess> => {
   const child = childProcess.fork(projectPath('dist/test/helpers/lockstep-worker.js'), {
     env: { PATH: process.env['PATH'] },
     execArgv: process.execArgv.filter((flag) => flag === '--no-opt'),
     stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
   })
-  await heard(child)
+  await nextMessage(child)
   return child
 }
 
-/** What it says next. */
-const heard = (child: ChildProcess): Promise<Omit<Ended, 'json'>> =>
+const nextMessage = (child: ChildProcess): Promise<Omit<Ended, 'json'>> =>
   new Promise((resolve, reject) => {
     child.removeAllListeners()
     child.on('message', resolve as (message: unknown) => void)
-    child.on('exit', (code, signal) => reject(new Error(`the kept program ended with ${signal ?? code}`)))
+    child.on('exit', (code, signal) => reject(new Error(`the worker exited with ${signal ?? code}`)))
   })
 
-/** Whether it keeps this process from ending. */
-const hold = (child: ChildProcess, holds: boolean): void => {
-  for (const handle of [child, child.channel]) holds ? handle?.ref() : handle?.unref()
+/** Sets whether the worker keeps this process alive. */
+const keepAlive = (child: ChildProcess, isBusy: boolean): void => {
+  for (const handle of [child, child.channel]) isBusy ? handle?.ref() : handle?.unref()
 }
 
-/**
- * As `lockstep`, but in a program that was loaded once for many commands, with the simulated utilities in it; in a process of
- * its own if the test interacts with it.
- */
+/** Like `lockstep`, but reuses a `lockstep-worker.ts`, unless the test interacts with the process. */
 export const keptLockstep = async (args: readonly string[], options: LockstepOptions = {}): Promise<Ended> => {
   const { env = {}, cwd = tmpdir(), stdin, onStderr, ownProcess = false, hungAfterMs } = options
-  const isSpokenTo = stdin !== undefined || onStderr !== undefined
-  if (ownProcess || isSpokenTo || env['NODE_OPTIONS'] !== undefined) return lockstep(args, options)
-  const child = idle.pop() ?? (await begin())
-  hold(child, true)
+  const isInteractive = stdin !== undefined || onStderr !== undefined
+  if (ownProcess || isInteractive || env['NODE_OPTIONS'] !== undefined) return lockstep(args, options)
+  const child = idle.pop() ?? (await startWorker())
+  keepAlive(child, true)
   const task: Task = { args, env: { PATH: process.env['PATH'], ...env }, cwd }
   const timer = hungAfterMs === undefined ? undefined : setTimeout(() => child.kill('SIGKILL'), hungAfterMs)
   child.send(task)
-  const ended = await heard(child)
+  const ended = await nextMessage(child)
   clearTimeout(timer)
   child.removeAllListeners()
-  hold(child, false)
+  keepAlive(child, false)
   idle.push(child)
   return endedWith(ended)
 }

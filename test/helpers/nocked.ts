@@ -1,7 +1,7 @@
 import { afterAll, afterEach, beforeAll } from '@jest/globals'
 import nock from 'nock'
 
-/** Answers in the place of AWS, for this file: what no answer was prepared for is refused. */
+/** Lets nock intercept HTTP for this test file. Other requests fail, except to loopback. */
 export const nocked = (): void => {
   beforeAll(() => {
     if (!nock.isActive()) nock.activate()

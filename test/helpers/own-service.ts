@@ -4,19 +4,19 @@ import { namesListenedOn } from '../../src/host/abstract-socket.js'
 import { labelsIn } from '../../src/locks/machine-locks.js'
 
 /**
- * Endpoint of a simulator that is not there. Locks are one for the whole machine, and other files of tests lock clusters of the
- * same IDs at the same time.
+ * A unique simulator endpoint at which nothing listens. Locks are shared by the whole host, and other test files lock
+ * the same cluster IDs at the same time.
  */
 export const ownService = (): string =>
   `http://127.${randomInt(16, 256)}.${randomInt(256)}.${randomInt(1, 255)}:${randomInt(1024, 65_536)}`
 
-/** A rotation that no other test has. */
+/** A unique rotation ID. */
 export const ownRotation = (): RotationId =>
   `r-20260301-031500-${randomInt(36 ** 4)
     .toString(36)
     .padStart(4, '0')}` as RotationId
 
-/** Clusters reported by this service that are in use. */
+/** The clusters of this endpoint that are in use. */
 export const lockedAt = async (endpointUrl: string): Promise<readonly ClusterId[]> => {
   const { host } = new URL(endpointUrl)
   return labelsIn(await namesListenedOn()).flatMap(({ name, clusterId }) =>

@@ -1,7 +1,6 @@
 import { createServer, type IncomingHttpHeaders } from 'node:http'
 import type { AddressInfo } from 'node:net'
 
-/** A request as it arrived. */
 export interface Received {
   readonly method: string
   readonly path: string
@@ -9,13 +8,13 @@ export interface Received {
   readonly body: Buffer
 }
 
-/** Somebody on loopback who takes what is sent to it. */
+/** An HTTP server on loopback that records its requests. */
 export interface Receiver extends AsyncDisposable {
   readonly url: string
   readonly received: Received[]
 }
 
-/** @param statusFor the HTTP status that a request is answered with, once that is known; null: never any */
+/** @param statusFor returns the HTTP status for a request, or null to never respond */
 export const startReceiver = async (
   statusFor: (request: Received, count: number) => number | null | Promise<number> = () => 200,
 ): Promise<Receiver> => {
@@ -24,9 +23,9 @@ export const startReceiver = async (
     const chunks: Buffer[] = []
     for await (const chunk of request) chunks.push(chunk)
     const { method = '', url: path = '', headers } = request
-    const one = { method, path, headers, body: Buffer.concat(chunks) }
-    received.push(one)
-    const status = await statusFor(one, received.length)
+    const entry = { method, path, headers, body: Buffer.concat(chunks) }
+    received.push(entry)
+    const status = await statusFor(entry, received.length)
     if (status !== null) response.writeHead(status, { 'content-type': 'application/json' }).end('{}')
   })
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))

@@ -1,7 +1,7 @@
 import { createPrivateKey, generateKeyPairSync, type KeyObject } from 'node:crypto'
 import { checkSignatures } from '../../src/approvals/signature.js'
 
-/** A pair of keys as people have them in files, made for this run of the tests. */
+/** An RSA key pair that is generated for this test run. */
 export interface KeyPair {
   /** PEM. */
   readonly publicKey: string
@@ -11,7 +11,7 @@ export interface KeyPair {
 
 const made = new Map<string, KeyPair>()
 
-/** The same pair for each test of a file. */
+/** A name gets the same pair in every test of a file. */
 export const keysOf = (name: string): KeyPair => {
   const known = made.get(name)
   if (known !== undefined) return known

@@ -8,14 +8,13 @@ import type { ClusterSource } from '../../src/clusters/discovery/ports.js'
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '../../..')
 
-/** How a command ended. */
 export interface Ended {
   readonly stdout: string
   readonly stderr: string
   readonly exitCode: number
 }
 
-/** The commands as they were compiled: they share their modules with the test, which those in `dist/app` do not. */
+/** Loads commands from `dist/src`. Unlike the bundle in `dist/app`, they share their modules with the test. */
 const compiledCommands = async (): Promise<Config> => {
   const config = (await Config.load({ root })) as Config
   for (const command of config.commands) {
@@ -28,12 +27,12 @@ const compiledCommands = async (): Promise<Config> => {
   return config
 }
 
-/** Runs one command in this process, with `source` in the place of AWS. */
+/** Runs one command in this process. `source` replaces AWS. */
 export const run = async (argv: readonly string[], source?: ClusterSource): Promise<Ended> => {
   const replaced = source && jest.spyOn(clusterSource, 'discover').mockImplementation((scope) => source.discover(scope))
   try {
     process.exitCode = undefined
-    // in test mode oclif warns of a command line that did not parse, some ticks later and so in the next test's stderr
+    // In test mode, oclif warns about a parse error some ticks later, which would end up in the next test's stderr.
     const { stdout, stderr, error } = await runCommand([...argv], await compiledCommands(), {
       testNodeEnv: 'production',
     })

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import type { UtilityName } from '../../src/clusters/utility.js'
 import { projectPath } from './lockstep.js'
 
-/** What the scripted utility does next; see `fixtures/utilities/scripted.mjs`. */
+/** See `fixtures/utilities/scripted.mjs`. */
 export type ScriptStep = {
   say?: string
   bytes?: string
@@ -33,17 +33,16 @@ export const scriptedUtility = async (folder: string, utility: UtilityName = 'cm
   return path
 }
 
-/** An HSM that a scripted utility speaks of. */
 export interface ScriptedHsm {
   readonly hsmId: string
   readonly eniIp: string
 }
 
-/** How a utility says what tests want it to say. */
+/** Steps that imitate one utility. */
 export interface UtilityScript {
-  /** It connects to this one HSM and says which it is. */
+  /** Connects to this one HSM and identifies it. */
   opening(server: ScriptedHsm): ScriptStep[]
-  /** It lists these crypto users. */
+  /** Lists these crypto users. */
   listing(server: ScriptedHsm, names: readonly string[]): ScriptStep[]
 }
 
@@ -104,7 +103,7 @@ export const untilPasswordPrompt = (server: ScriptedHsm): ScriptStep[] => [
   { say: 'Enter password:' },
 ]
 
-/** CloudHSM CLI fails a login for a reason that says nothing about the password. It prints byte by byte. */
+/** CloudHSM CLI fails a login for a reason other than the password. It prints byte by byte. */
 export const failedLogin = (server: ScriptedHsm, reason: string): ScriptStep[] => [
   { split: `\n${cliAnswer(`Login failed on 1 of 1 connections: ${reason}`, 1)}` },
   ...hsmInfo(server),

@@ -4,10 +4,10 @@ import { stripVTControlCharacters } from 'node:util'
 import { descendantsOf } from './descendants.js'
 import type { LockstepOptions } from './lockstep.js'
 
-/** Any piece of a canary of this length counts: an echo may be cut, a line wrapped. */
-const PIECE = 8
+/** Any piece of this length counts as a leak, because an echo can be cut and a line can wrap. */
+const PIECE_LENGTH = 8
 
-/** A secret as it may be written. Encodings whose ends depend on their neighbours are looked for without those. */
+/** The encodings of a secret. Base64 omits the ends, which depend on the surrounding bytes. */
 const formsOf = (secret: string): string[] => {
   const bytes = Buffer.from(secret)
   const hex = bytes.toString('hex')
@@ -37,17 +37,16 @@ const formsOf = (secret: string): string[] => {
 }
 
 /**
- * Finds secrets in any text: as they are, in other encodings, split by line ends, terminal sequences and control
- * characters, and in pieces.
- * @returns the forms that were found; empty where all is well
+ * Finds secrets in a text, even if they are encoded, partial, or split by control characters or escape sequences.
+ * @returns the forms that were found
  */
-export const canaryWatch = (secrets: readonly string[]): ((text: string) => string[]) => {
+export const secretFinder = (secrets: readonly string[]): ((text: string) => string[]) => {
   const forms = [...new Set(secrets.flatMap(formsOf))]
   const pieces = secrets.flatMap((secret) =>
-    Array.from({ length: secret.length - PIECE + 1 }, (_, at) => secret.slice(at, at + PIECE)),
+    Array.from({ length: secret.length - PIECE_LENGTH + 1 }, (_, at) => secret.slice(at, at + PIECE_LENGTH)),
   )
   return (text) => {
-    // biome-ignore lint/suspicious/noControlCharactersInRegex: what splits a secret is taken away
+    // biome-ignore lint/suspicious/noControlCharactersInRegex: removes characters that can split a secret
     const joined = stripVTControlCharacters(text).replace(/[\u0000-\u001f\u007f]/g, '')
     return [
       ...forms.filter((form) => text.includes(form) || joined.includes(form)),
@@ -56,47 +55,44 @@ export const canaryWatch = (secrets: readonly string[]): ((text: string) => stri
   }
 }
 
-/** How often it is looked, in milliseconds: a child lives for some hundred. */
-const EVERY_MS = 80
+/** A child process lives for a few hundred milliseconds. */
+const INTERVAL_MS = 80
 
-/** Looks for secrets wherever other users and programs of the machine could see them. */
+/** Searches everywhere that other users and programs on the host could see a secret. */
 export interface SecretSearch {
-  /** Command lines of the children that were seen, their parts separated by blanks. */
+  /** The command lines of the child processes that were seen. */
   readonly programs: ReadonlySet<string>
   readonly files: ReadonlySet<string>
   /** What was found, and where. */
   readonly leaks: ReadonlySet<string>
   /** The forms of secrets in a text. */
   inText(text: string): string[]
-  /** Looks again and again at the children of a run and at every file, until the run is over. */
+  /** Repeatedly searches the run's child processes and all files, until the run ends. */
   during<T>(run: (watch: Required<Pick<LockstepOptions, 'onStderr'>>) => Promise<T>): Promise<T>
-  /** Looks at every file now. */
+  /** Searches all files now. */
   inFiles(): void
 }
 
-/**
- * @param folders whose files are looked at
- * @param isGiven files that may hold secrets: an operator wrote them there
- */
+/** @param mayHaveSecrets whether the operator put secrets in this file on purpose */
 export const secretSearch = (
   secrets: readonly string[],
   folders: readonly string[],
-  isGiven: (path: string) => boolean = () => false,
+  mayHaveSecrets: (path: string) => boolean = () => false,
 ): SecretSearch => {
-  const inText = canaryWatch(secrets)
+  const inText = secretFinder(secrets)
   const [programs, files, leaks] = [new Set<string>(), new Set<string>(), new Set<string>()]
-  /** What was looked at last, by place: most of it stays as it is, and the search takes longer than reading. */
+  /** The last text of each location. Most don't change, and searching takes longer than reading. */
   const known = new Map<string, string>()
-  const lookAt = (place: string, text: string): void => {
-    if (known.get(place) === text) return
-    known.set(place, text)
-    for (const leak of inText(text)) leaks.add(`${leak} in ${place}`)
+  const search = (location: string, text: string): void => {
+    if (known.get(location) === text) return
+    known.set(location, text)
+    for (const leak of inText(text)) leaks.add(`${leak} in ${location}`)
   }
   const inFiles = (): void => {
     for (const path of folders.flatMap(filesBelow)) {
-      if (isGiven(path)) continue
+      if (mayHaveSecrets(path)) continue
       files.add(path)
-      lookAt(
+      search(
         path,
         unlessGone(() => readFileSync(path, 'latin1'), ''),
       )
@@ -105,7 +101,7 @@ export const secretSearch = (
   const inChildrenOf = (pid: number): void => {
     for (const { cmdline, environ } of descendantsOf(pid)) {
       programs.add(cmdline.replaceAll('\0', ' '))
-      lookAt(cmdline, cmdline + environ)
+      search(cmdline, cmdline + environ)
     }
   }
   return {
@@ -116,12 +112,12 @@ export const secretSearch = (
     inFiles,
     during: async (run) => {
       let pid = 0
-      const look = () => {
+      const scan = () => {
         if (pid === 0) return
         inChildrenOf(pid)
         inFiles()
       }
-      const timer = setInterval(look, EVERY_MS)
+      const timer = setInterval(scan, INTERVAL_MS)
       try {
         return await run({
           onStderr: (_text, of) => {
@@ -142,10 +138,10 @@ const filesBelow = (folder: string): string[] =>
     return entry.isDirectory() ? filesBelow(path) : entry.isFile() ? [path] : []
   })
 
-/** Files come and go while this looks. */
-const unlessGone = <T>(look: () => T, otherwise: T): T => {
+/** Files can be deleted during the search. */
+const unlessGone = <T>(scan: () => T, otherwise: T): T => {
   try {
-    return look()
+    return scan()
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return otherwise
     throw error

@@ -7,10 +7,10 @@ import { AwsFaults } from '../../src/simulator/aws/faults.js'
 import { Secrets } from '../../src/simulator/aws/secrets.js'
 import { Accounts } from '../../src/simulator/aws/sts-and-sns.js'
 
-/** The body of an answer. With `__type` it's an error. */
+/** A response body. With `__type`, it's an error. */
 export type Answer = Record<string, unknown>
 
-/** Answers a call in the simulator's place. `pass` has the simulator carry it out. */
+/** Responds instead of the simulator. `pass` forwards the call to it. */
 export type Interceptor = (call: string, input: Answer, pass: () => Promise<Answer>) => Promise<Answer>
 
 /** The simulator's AWS endpoint without HSMs. */

@@ -3,19 +3,16 @@ import { fleetOf, type TestFamily } from './families.js'
 import { type RunningFleet, simulate } from './simulator.js'
 import { type Workplace, workplace } from './workplace.js'
 
-/** One simulator for all tests of a file; each test works on a family of its own. */
+/** One simulator for all tests of a file. Each test uses its own family. */
 export interface SharedFleet<Name extends string> {
-  /** A new workplace for a family; gone after the last test of the file. */
+  /** A new workplace for a family. It's removed after the file's last test. */
   at(name: Name): Promise<Workplace>
   fault: RunningFleet['fault']
-  /** Only inside of tests and hooks. */
+  /** Available only inside tests and hooks. */
   readonly running: RunningFleet
 }
 
-/**
- * Starts the simulator before the tests of this file and stops it after them.
- * @param settings of the fleet file, beside the families
- */
+/** @param settings top-level keys of the fleet file, for example `behaviour` */
 export const sharedFleet = <Name extends string>(
   families: Readonly<Record<Name, TestFamily>>,
   settings: object = {},

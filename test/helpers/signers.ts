@@ -19,7 +19,7 @@ export const QUORUM_AND_MFA = {
   ],
 }
 
-/** Where the simulator in `dir` keeps the keys of its users. */
+/** The path of a key that the simulator in `dir` generated. */
 export const keyOf = (dir: string, name: string, kind: 'key' | 'pem' = 'key'): string =>
   join(dir, 'keys', `${name}.${kind}`)
 
@@ -41,14 +41,14 @@ export const signingFlags = (
 ]
 
 export interface People {
-  /** What was signed, in order: `alice set-password`. */
+  /** For example `alice set-password`, in order. */
   readonly signed: readonly string[]
   leave(): Promise<void>
 }
 
 /**
- * People who sign the requests that appear in `folder`, as many of them as are needed.
- * @param dir of the simulator that has their keys
+ * Simulates approvers who sign each request that appears in `folder`.
+ * @param dir the folder of the simulator that has their keys
  */
 export const peopleAt = async (
   folder: string,
@@ -58,9 +58,9 @@ export const peopleAt = async (
   await mkdir(folder, { recursive: true })
   const signed: string[] = []
   const seen = new Set<string>()
-  let hasLeft = false
+  let isStopped = false
   const work = (async () => {
-    while (!hasLeft) {
+    while (!isStopped) {
       for (const request of await requestsIn(folder)) {
         if (seen.has(request)) continue
         seen.add(request)
@@ -76,7 +76,7 @@ export const peopleAt = async (
   return {
     signed,
     leave: async () => {
-      hasLeft = true
+      isStopped = true
       await work
     },
   }

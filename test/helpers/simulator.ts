@@ -14,20 +14,18 @@ import { type Ready, runSimulator } from '../../src/simulator/server/run-simulat
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
 const PROGRAM = join(ROOT, 'bin/lockstep-sim.js')
 
-/** A simulator for one test or one file of tests. */
 export interface RunningFleet {
-  /** Its own folder below the system's; gone after `stop`. */
+  /** A temporary folder that `stop` removes. */
   readonly dir: string
   readonly ready: Ready
-  /** For the product and for AWS's clients; to be merged over whatever else they need. */
+  /** For lockstep and for AWS's clients. */
   readonly env: Readonly<Record<string, string>>
-  /** The truth. With `counters` also how often users logged in, and what HSMs were asked for. */
+  /** The same as `lockstep-sim state --json`. */
   state(options?: { readonly counters?: boolean }): Promise<FleetState>
-  /** Which HSMs hold the password, without a login. @param user `CU:name` */
+  /** The same as `lockstep-sim check --json`. @param user `CU:name` */
   check(user: string, password: string): Promise<PasswordCheck>
-  /** As on the command line: `fault('unreachable', '--hsm', id)`. Resolves once in force. */
+  /** Takes the arguments of `lockstep-sim fault`: `fault('unreachable', '--hsm', id)`. */
   fault(...args: readonly string[]): Promise<FaultReport>
-  /** Ends it and removes the folder. */
   stop(): Promise<void>
 }
 
@@ -41,7 +39,7 @@ export const fleetFixture = (name: string): string => join(ROOT, 'fixtures/fleet
 
 /**
  * Runs a simulator in this process.
- * @param fleet a fleet as an object, or the path of a fleet file
+ * @param fleet an object, or the path of a fleet file
  */
 export const simulate = async (fleet: object | string): Promise<RestorableFleet> => {
   const home = await mkdtemp(join(tmpdir(), 'lockstep-sim-'))
@@ -60,10 +58,7 @@ export const simulate = async (fleet: object | string): Promise<RestorableFleet>
   }
 }
 
-/**
- * Starts `bin/lockstep-sim.js` and waits for its ready line. It ends with this process, whatever happens.
- * @param fleet as for `simulate`
- */
+/** Like `simulate`, but starts `bin/lockstep-sim.js`. The simulator never outlives this process. */
 export const startSimulator = async (fleet: object | string): Promise<RunningFleet> => {
   const home = await mkdtemp(join(tmpdir(), 'lockstep-sim-'))
   const dir = join(home, 'sim')

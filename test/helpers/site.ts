@@ -18,12 +18,12 @@ export interface SiteOptions extends FamilyOptions {
   readonly fleet?: object
 }
 
-/** A workplace with a simulator of its own. */
+/** A workplace with its own simulator. */
 export interface Site extends Workplace, AsyncDisposable {
   readonly fleet: RestorableFleet
   /** Options that run a command on a machine that shares only the store. */
   readonly machineB: LockstepOptions
-  /** Takes the words of `lockstep-sim fault`. @returns a function that ends the fault */
+  /** Takes the arguments of `lockstep-sim fault`. @returns a function that ends the fault */
   fault(words: string): Promise<() => Promise<unknown>>
   /** Which password each HSM really has: `old`, `new`, `other` or `missing`. */
   passwordsByHsm(user?: string): Promise<ReadonlyMap<string, string>>
@@ -82,11 +82,11 @@ export const openSite = async ({ utility, fleet: settings, ...options }: SiteOpt
   }
 }
 
-/** The exit code, the outcome and the error's code, as far as there are any: `4 paused HSM_UNREACHABLE`. */
+/** The exit code, and the outcome and error code if there are any: `4 paused HSM_UNREACHABLE`. */
 export const endOf = ({ exitCode, json }: Ended): string =>
   [exitCode, json.outcome, json.error?.code].filter((word) => word !== undefined).join(' ')
 
-/** What a command's JSON says about the HSMs that isn't true. */
+/** The statements about HSMs in a command's JSON that are false. */
 export const falseClaims = async (site: Site, { json }: Ended): Promise<string[]> => {
   const claims: string[] = []
   for (const { user, hsmIds, state } of json.hsmUsers ?? []) {

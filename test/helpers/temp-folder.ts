@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll } from '@jest/globals'
 
-/** Makes folders that are gone after the last test of the file. */
+/** Returns a function that creates folders. They are removed after the file's last test. */
 export const tempFolders = (): (() => Promise<string>) => {
   const made: string[] = []
   afterAll(async () => {

@@ -2,36 +2,32 @@ import { spawn } from '@lydell/node-pty'
 import headless from '@xterm/headless'
 import { projectPath } from './lockstep.js'
 
-/** How a run on a terminal ended: everything that reached the screen, byte for byte. */
+/** `screen` is the raw output, including escape sequences. */
 export interface EndedOnTerminal {
   readonly exitCode: number
   readonly screen: string
 }
 
-interface Place {
-  /** The whole environment beside `PATH` and `TERM`. */
+interface TerminalOptions {
+  /** The whole environment, except `PATH` and `TERM`. */
   readonly env: Readonly<Record<string, string>>
   readonly cwd: string
 }
 
-/** What is typed, and Enter, once such words are on the screen; null closes the terminal. */
+/** Types the text and Enter once the output matches. Null closes the terminal. */
 type Answer = readonly [RegExp, string | null]
 
-/**
- * Runs `bin/run.js` in a pseudo-terminal, as an operator does.
- * @param answers in this order
- */
+/** Runs `bin/run.js` on a pseudo-terminal, and gives the answers in order. */
 export const lockstepOnTerminal = (
   args: readonly string[],
-  place: Place,
+  options: TerminalOptions,
   answers: readonly Answer[] = [],
-): Promise<EndedOnTerminal> => onTerminal(process.execPath, [projectPath('bin/run.js'), ...args], place, answers)
+): Promise<EndedOnTerminal> => onTerminal(process.execPath, [projectPath('bin/run.js'), ...args], options, answers)
 
-/** Runs any program so. */
 export const onTerminal = (
   program: string,
   args: readonly string[],
-  { env, cwd }: Place,
+  { env, cwd }: TerminalOptions,
   answers: readonly Answer[] = [],
 ): Promise<EndedOnTerminal> =>
   new Promise((resolve) => {
@@ -52,17 +48,16 @@ export const onTerminal = (
       left.shift()
       seen = screen.length
       if (next[1] !== null) pty.write(`${next[1]}\r`)
-      // Its types do not know of it.
+      // The package's types lack `destroy`.
       else (pty as unknown as { destroy(): void }).destroy()
     })
     pty.onExit(({ exitCode }) => resolve({ exitCode, screen }))
   })
 
-/** A program on a terminal, as a person sees it. */
+/** The rendered screen of a program, as a person sees it. */
 export interface Screen {
-  /** What it shows. */
   text(): string
-  /** Waits until it shows that. @returns all that it shows then */
+  /** Waits until the screen matches. @returns the whole screen */
   until(shown: RegExp): Promise<string>
   type(text: string): void
   /** Resolves with the exit code, once everything is on the screen. */
@@ -99,20 +94,20 @@ export const lockstepOnScreen = (
   }
   pty.onData((piece) =>
     terminal.write(piece, () => {
-      for (const look of waiting) look()
+      for (const check of waiting) check()
     }),
   )
   return {
     text,
     until: (shown) =>
       new Promise((resolve) => {
-        const look = () => {
+        const check = () => {
           if (!shown.test(text())) return
-          waiting.delete(look)
+          waiting.delete(check)
           resolve(text())
         }
-        waiting.add(look)
-        look()
+        waiting.add(check)
+        check()
       }),
     type: (typed) => pty.write(typed),
     ended: new Promise((resolve) => {
@@ -121,7 +116,7 @@ export const lockstepOnScreen = (
   }
 }
 
-/** Does something while this process takes its streams for a terminal of that width. */
+/** Makes this process's streams check like a terminal of this width during `work`. */
 export const asTerminal = async <T>(columns: number, work: () => Promise<T>): Promise<T> => {
   const streams = [process.stdin, process.stdout, process.stderr]
   const before = streams.map((stream) => ({ isTTY: stream.isTTY, columns: (stream as { columns?: number }).columns }))

@@ -16,25 +16,24 @@ import { STORE_IDENTITY, STORE_RECIPIENT } from './stores.js'
 
 export const NEW_PASSWORD = 'TEST-new-1'
 
-/** A folder from which one operator works on one family: state directory, temporary folder, store and environment. */
+/** One operator's folder for one family, with a state folder, a temporary folder, a store and an environment. */
 export interface Workplace {
   readonly folder: string
   readonly stateDir: string
-  /** What the program leaves in it is a leak. */
+  /** `remove` throws if lockstep left anything in it. */
   readonly tempDir: string
   readonly storePath: string
   /** Flags that name and open the store. */
   readonly storeFlags: readonly string[]
-  /** Flags that name admin and store, as `resume` and `rollback` want them. */
+  /** The flags for the admin and the store, which `resume` and `rollback` need. */
   readonly againFlags: readonly string[]
   /** Flags that name the clusters. */
   readonly clusterFlags: readonly string[]
   readonly env: Readonly<Record<string, string>>
-  /** Writes a file into the folder, which is also where the program runs. @returns its path */
+  /** Writes a file into the folder, in which lockstep also runs. @returns its path */
   write(name: string, text: string): Promise<string>
-  /** Any command. */
   run(args: readonly string[], options?: LockstepOptions): Promise<Ended>
-  /** `rotate start` of `CU:app_crypto` from `OLD_PASSWORD` to `NEW_PASSWORD`, with `--yes --json` and what is given here. */
+  /** Runs `rotate start --yes --json` for `CU:app_crypto`, from `OLD_PASSWORD` to `NEW_PASSWORD`. */
   start(args?: readonly string[], options?: LockstepOptions): Promise<Ended>
   /** The same without `--current-password`: the old password is in the store, or unknown. */
   startWithoutOld(args?: readonly string[], options?: LockstepOptions): Promise<Ended>
@@ -43,21 +42,19 @@ export interface Workplace {
   rollback(args?: readonly string[], options?: LockstepOptions): Promise<Ended>
   /** `rotate status --json`. */
   status(args?: readonly string[]): Promise<Ended>
-  /** What the HSMs of this family really hold, source first. */
+  /** The simulator's state of this family's HSMs, source first. */
   truth(options?: { readonly counters?: boolean }): Promise<FleetState['hsms']>
-  /** IDs of the source's HSMs and of the destination's, source first. */
   hsmIds(): Promise<{ readonly source: readonly string[]; readonly destination: readonly string[] }>
-  /** Per HSM of this family, source first, whether it holds the password. */
+  /** Whether each HSM of this family has the password, source first. */
   holds(user: string, password: string): Promise<readonly (boolean | null)[]>
   store(): Promise<Store>
-  /** @param user `CU:app_crypto` unless given */
+  /** @param user default: `CU:app_crypto` */
   stored(label: Label, user?: string): Promise<Version | null>
-  /** What was begun: journals, whether the store's file exists, clusters that are in use. */
+  /** What lockstep has created: journals, the store file and locks. */
   kept(): Promise<{ readonly rotations: string[]; readonly store: boolean; readonly locks: string[] }>
   remove(): Promise<void>
 }
 
-/** @param fleet where the family's HSMs are */
 export const workplace = async (fleet: RunningFleet, family: TestFamily): Promise<Workplace> => {
   const folder = await mkdtemp(join(tmpdir(), 'lockstep-e2e-'))
   const [stateDir, tempDir] = [join(folder, 'state'), join(folder, 'temp')]
@@ -90,12 +87,12 @@ export const workplace = async (fleet: RunningFleet, family: TestFamily): Promis
   ]
   const run = (args: readonly string[], options: LockstepOptions = {}) =>
     keptLockstep(args, { cwd: folder, ...options, env: { ...env, ...options.env } })
-  const named = (args: readonly string[], flag: string) =>
+  const hasFlag = (args: readonly string[], flag: string) =>
     args.some((arg) => arg === flag || arg.startsWith(`${flag}=`))
-  /** Those that are not given here. */
-  const again = (args: readonly string[]) => unnamed(againFlags, args)
-  const unnamed = (flags: readonly string[], args: readonly string[]) =>
-    flags.filter((flag) => !named(args, flag.split('=')[0] ?? ''))
+  /** Defaults apply only to flags that the test doesn't set. */
+  const adminAndStore = (args: readonly string[]) => withoutGiven(againFlags, args)
+  const withoutGiven = (flags: readonly string[], args: readonly string[]) =>
+    flags.filter((flag) => !hasFlag(args, flag.split('=')[0] ?? ''))
   // As in the client config: source first, then by HSM ID.
   const ofFamily = <T extends { readonly clusterId: string; readonly hsmId: string }>(hsms: readonly T[]): T[] =>
     clusterIds.flatMap((id) =>
@@ -109,10 +106,10 @@ export const workplace = async (fleet: RunningFleet, family: TestFamily): Promis
       [
         'rotate',
         'start',
-        ...(named(args, '--plan') ? [] : unnamed(clusterFlags, args)),
-        ...(named(args, '--user') || named(args, '--plan') ? [] : ['--user=CU:app_crypto']),
-        ...(named(args, '--new-password') ? [] : ['--new-password=env:NEW']),
-        ...again(args),
+        ...(hasFlag(args, '--plan') ? [] : withoutGiven(clusterFlags, args)),
+        ...(hasFlag(args, '--user') || hasFlag(args, '--plan') ? [] : ['--user=CU:app_crypto']),
+        ...(hasFlag(args, '--new-password') ? [] : ['--new-password=env:NEW']),
+        ...adminAndStore(args),
         '--yes',
         '--json',
         ...args,
@@ -134,10 +131,10 @@ export const workplace = async (fleet: RunningFleet, family: TestFamily): Promis
     },
     run,
     start: (args = [], options) =>
-      startWithoutOld([...unnamed(['--current-password=env:OLD'], args), ...args], options),
+      startWithoutOld([...withoutGiven(['--current-password=env:OLD'], args), ...args], options),
     startWithoutOld,
-    resume: (args = [], options) => run(['rotate', 'resume', ...again(args), '--json', ...args], options),
-    rollback: (args = [], options) => run(['rotate', 'rollback', ...again(args), '--json', ...args], options),
+    resume: (args = [], options) => run(['rotate', 'resume', ...adminAndStore(args), '--json', ...args], options),
+    rollback: (args = [], options) => run(['rotate', 'rollback', ...adminAndStore(args), '--json', ...args], options),
     status: (args = []) => run(['rotate', 'status', '--json', ...args]),
     truth,
     hsmIds: async () => {

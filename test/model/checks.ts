@@ -14,7 +14,7 @@ export interface Model {
 export const within = ({ scenario }: Model, target: number, hsms: readonly number[]) =>
   hsms.filter((hsm) => at(scenario.targets, target).includes(hsm))
 
-/** A machine claims that every HSM has the password that it should have. */
+/** Checks a machine's claim that every HSM has the right password. */
 export const checkClaim = (
   model: Model,
   state: State,
@@ -30,7 +30,7 @@ export const checkClaim = (
       const { password } = back ? current : (pending ?? current)
       const isWrong = (hsm: number) => {
         const actual = at(at(state.passwords, user), hsm)
-        // Of a target that it never wrote, a rollback only claims that it doesn't have the new password.
+        // For a target that it never wrote to, a rollback claims only that it doesn't have the new password.
         if (back && !record.written.includes(target)) return !record.repeat && actual % 10 === record.id
         return actual !== password && !state.excused[hsm]
       }

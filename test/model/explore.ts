@@ -5,7 +5,7 @@ import { nextSteps } from '../../src/rotation/next-step.js'
 import { checkState, type Model } from './checks.js'
 import type { Scenario } from './scenarios.js'
 import { clone, initialState, type State } from './state.js'
-import { finish, happenings, healed } from './world.js'
+import { finish, healed, nextEvents } from './world.js'
 
 interface Node {
   /** Dropped once it's explored; a trace needs only the labels. */
@@ -46,11 +46,11 @@ export const explore = (scenario: Scenario, without?: string) => {
     node.state = null
     checkState(model, state)
     collect(node)
-    const calm = healed(state)
-    for (const machine of state.record && isNew(calm) ? [0, 1] : []) {
-      for (const command of ['resume', 'rollback'] as const) collect(node, finish(model, calm, machine, command))
+    const faultless = healed(state)
+    for (const machine of state.record && isNew(faultless) ? [0, 1] : []) {
+      for (const command of ['resume', 'rollback'] as const) collect(node, finish(model, faultless, machine, command))
     }
-    return happenings(model, state).flatMap(({ label, cost, change }) => {
+    return nextEvents(model, state).flatMap(({ label, cost, change }) => {
       const next = clone(state)
       if (cost) next[cost]--
       const line = change(next)

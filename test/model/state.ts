@@ -25,7 +25,7 @@ export interface Process {
   phase: 'begin' | 'own' | 'work'
   /** It waits for the answer to a write. */
   busy: boolean
-  /** The HSMs on AWS's list, and those in its session, when it last looked. */
+  /** The HSMs on AWS's list and in its session, as it last read them. */
   listed: number[]
   session: number[]
   /** The pending version and the rotation of the current one, as it read them. */
@@ -43,7 +43,7 @@ export interface Journal {
   progress: Progress[][]
 }
 
-/** A write on its way to the HSMs. `machine` is null if its process was killed. */
+/** A write that hasn't reached the HSMs yet. `machine` is null if its process was killed. */
 export interface Command {
   machine: number | null
   user: number
@@ -54,7 +54,7 @@ export interface Command {
 
 /** The whole world as plain data: HSMs, the store and two machines. */
 export interface State {
-  /** How many can still come. */
+  /** How many can still happen. */
   faults: number
   commands: number
   rotations: number
@@ -70,7 +70,7 @@ export interface State {
   processes: (Process | null)[]
   journals: (Journal | null)[]
   sent: Command[]
-  /** By HSM: it was skipped, or people changed it after the owner's last login there. */
+  /** By HSM: it was skipped, or was changed by hand after the owner's last login there. */
   excused: boolean[]
 }
 

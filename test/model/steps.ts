@@ -21,7 +21,7 @@ export const step = (model: Model, state: State, machine: number, hookFails = fa
 const neededOn = (model: Model, state: State, machine: number, target: number) =>
   less(within(model, target, at(state.processes, machine).listed), at(state.journals, machine).record.skipped)
 
-/** The model has no pace and no `--before-change`, and takes the first of the steps that may run side by side. */
+/** The model has no pace and no `--before-change`, and takes the first of the steps that may run in parallel. */
 export const nextStep = (model: Model, state: State, machine: number): Step => {
   const { record, progress } = at(state.journals, machine)
   const { waited, refreshed, ranAfterHook } = at(state.processes, machine)
@@ -105,7 +105,7 @@ const send = (model: Model, state: State, machine: number, { user, target }: Tar
     model.violations.add('a group is written before the one before it is verified')
   }
 
-  // Both come before the command is sent: the journal's line, and the target in the record.
+  // The journal entry and the target in the record are both written before the command is sent.
   Object.assign(at(at(progress, target), user), { reached: [], verified: false })
   if (!record.written.includes(target)) record.written.push(target)
   if (state.record?.owner === machine && model.without !== 'written') state.record.written = [...record.written]
@@ -160,7 +160,7 @@ export const land = (model: Model, state: State, index: number, arrival: Arrival
   if (returns) for (const hsm of hsms) if (state.hsms[hsm] === 'silent') state.hsms[hsm] = 'up'
   if (arrival !== 'works') state.faults--
   process.busy = false
-  // The utility says "success" although an HSM was silent. A login that proves one HSM wouldn't find it.
+  // The utility reports success although an HSM was silent. A login that verifies only one HSM would miss that.
   const reached = model.without === 'hsm-info' ? needed : answering()
 
   if (!inUse) progress.needsWrite = false

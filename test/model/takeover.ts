@@ -1,7 +1,7 @@
 import { checkClaim, type Model } from './checks.js'
 import { at, clone, isPromoted, type Journal, less, listed, type ModelRecord, type State, up } from './state.js'
 
-// How `start.ts` and `resume.ts` come to own the record. Both phases return false if the process ends there.
+// How `start.ts` and `resume.ts` take ownership of the record. Both phases return false if the process ends there.
 
 const versionOf = (state: State) => JSON.stringify([state.record, at(state.store, 0).pending])
 

@@ -2,22 +2,22 @@ import type { Model } from './checks.js'
 import { at, clone, isPromoted, newProcess, type State, stop } from './state.js'
 import { type Arrival, land, nextStep, step } from './steps.js'
 
-/** Something that can happen. It changes a copy of the state, and returns the line for a trace unless it has a label. */
-export interface Happening {
+/** An event. It changes a copy of the state, and returns the line for a trace unless it has a label. */
+export interface ModelEvent {
   readonly label?: string
   readonly cost?: 'faults' | 'commands'
   readonly change: (state: State) => unknown
 }
 
 /** Everything that can happen next. */
-export const happenings = (model: Model, state: State): readonly Happening[] =>
+export const nextEvents = (model: Model, state: State): readonly ModelEvent[] =>
   [
     ...[0, 1].flatMap((machine) => onMachine(model, state, machine)),
     ...arrivals(model, state),
     ...onHsms(model, state),
   ].filter(({ cost }) => cost === undefined || state[cost] > 0)
 
-const onMachine = (model: Model, state: State, machine: number): Happening[] => {
+const onMachine = (model: Model, state: State, machine: number): ModelEvent[] => {
   const { scenario } = model
   const process = state.processes[machine]
   const name = `M${machine + 1}`
@@ -26,7 +26,7 @@ const onMachine = (model: Model, state: State, machine: number): Happening[] => 
       stop(next, machine)
       for (const command of next.sent) if (command.machine === machine) command.machine = null
     }
-    const found: Happening[] = [{ label: `${name} is killed`, cost: 'faults', change: kill }]
+    const found: ModelEvent[] = [{ label: `${name} is killed`, cost: 'faults', change: kill }]
     if (process.busy) return found
     found.unshift({ change: (next) => step(model, next, machine) })
     if (scenario.hookFails && process.phase === 'work' && nextStep(model, state, machine).step === 'runAfterHook') {
@@ -53,7 +53,7 @@ const onMachine = (model: Model, state: State, machine: number): Happening[] => 
   }))
 }
 
-const arrivals = (model: Model, state: State): Happening[] =>
+const arrivals = (model: Model, state: State): ModelEvent[] =>
   state.sent.flatMap(({ machine }, index) => {
     const ways: Arrival[] = machine === null ? ['lands late', 'is lost'] : ['works']
     if (machine !== null && state.faults > 0) {
@@ -63,9 +63,9 @@ const arrivals = (model: Model, state: State): Happening[] =>
     return ways.map((way) => ({ change: (next: State) => land(model, next, index, way) }))
   })
 
-const onHsms = ({ scenario }: Model, state: State): Happening[] => {
-  const found: Happening[] = []
-  const add = (isPossible: boolean, label: string, change: Happening['change'], isFault = true) => {
+const onHsms = ({ scenario }: Model, state: State): ModelEvent[] => {
+  const found: ModelEvent[] = []
+  const add = (isPossible: boolean, label: string, change: ModelEvent['change'], isFault = true) => {
     if (isPossible) found.push({ label, change, ...(isFault && { cost: 'faults' }) })
   }
   const become = (hsm: number, value: State['hsms'][number]) => (next: State) => next.hsms.fill(value, hsm, hsm + 1)

@@ -17,5 +17,5 @@ export const wasAccepted = ({ calls }: Process, hsm: Hsm, user: string, password
       call.target?.hsms.some(({ hsmId }) => hsmId === hsm.id),
   )
 
-/** A process may be frozen between a listing and its command. It can't know what people change meanwhile. */
+/** A process can be frozen between reading AWS's list and sending a command, and can't know what changed meanwhile. */
 export const hasSlept = ({ calls }: Process): boolean => calls.some(({ fault }) => fault === 'sleep')

@@ -31,7 +31,7 @@ const failures =
     if (account !== undefined) account.failures = Math.max(account.failures, count)
   }
 
-/** Conditions that can stay for good. The operator then has to skip the HSM. */
+/** Conditions that can be permanent. The operator then has to skip the HSM. */
 export const OUTAGES = {
   silent: network('silent'),
   unreachable: network('unreachable'),
@@ -86,7 +86,7 @@ export const CHANGES = {
   moved: (hsm) => {
     hsm.address = `${hsm.address}0` as EniIp
   },
-  // An application logs out only when the operator is told to stop it.
+  // The application logs out only when the advice says to stop it.
   'logged-in': (hsm, _, user) => void hsm.logins.set('application', user),
   locked: failures(LOCKS_AT),
   'nearly-locked': failures(LOCKS_AT - 2),
@@ -111,5 +111,5 @@ export const CHANGES = {
 
 export type ChangeName = keyof typeof CHANGES
 
-/** These describe how a run finds the world. During one, no engine could notice them in time. */
+/** These happen only between runs. During a run, no engine could detect them in time. */
 export const ONLY_BETWEEN_RUNS: readonly ChangeName[] = ['nearly-locked', 'other-user-id', 'journals-lost']

@@ -10,14 +10,14 @@ import { isWrite } from './calls.js'
 import { directionOf, type Rotation } from './rotations.js'
 import { has, type Witness } from './witness.js'
 
-/** The store took the record without an answer, and then couldn't be read. The next command finds the record. */
+/** The write of the record got no response, and the next read failed. The next command finds the record. */
 const cannotKnowItBegan = (start: Process): boolean =>
   start.callsOf('store.put').some(fails) && start.callsOf('store.read').some(fails)
 
-/** Compares what commands and `status` say with what the witness has seen. */
+/** Compares the output of commands and of `status` with what the witness has seen. */
 export class Claims {
-  /** Who said what about a rollback since the store last changed. */
-  #promises: { readonly by: string; readonly possible: boolean | null; readonly version: number }[] = []
+  /** What each command reported about a rollback since the store last changed. */
+  #promises: { readonly command: string; readonly possible: boolean | null; readonly version: number }[] = []
 
   constructor(
     private readonly witness: Witness,
@@ -32,7 +32,7 @@ export class Claims {
     if (owner === undefined) return
     for (const machine of [world.A, world.B]) {
       await this.#checkStatus(machine, true)
-      // Without the store, a machine can't know what another one has done.
+      // Without the store, a machine can't know what the other one has done.
       if (machine.name === owner.host) await this.#checkStatus(machine, false)
     }
   }
@@ -40,35 +40,36 @@ export class Claims {
   #checkCommand(process: Process): void {
     const { witness } = this
     const { summary, calls } = process
-    const by = process.commandLine.split(' ')[0] ?? ''
-    if (process.resources.size > 0) witness.report(`${by} leaves a session, a journal or a lock open`)
+    const command = process.commandLine.split(' ')[0] ?? ''
+    if (process.resources.size > 0) witness.report(`${command} leaves a session, a journal or a lock open`)
     if (
       this.searchesPasswords &&
       JSON.stringify([summary, process.events, witness.world.record]).includes(PASSWORD_MARK)
     ) {
-      witness.report(`${by} shows a password`)
+      witness.report(`${command} shows a password`)
     }
     const rotation = witness.rotations.get(summary.rotationId)
     if (summary.outcome === 'refused' || summary.outcome === 'planned') {
       const hasBegun = calls.some(isWrite) || (rotation !== undefined && !cannotKnowItBegan(process))
-      if (hasBegun) witness.report(`${by} says ${summary.outcome}, and has begun`)
+      if (hasBegun) witness.report(`${command} says ${summary.outcome}, but has begun`)
       return
     }
-    if (rotation === undefined) throw new Error(`${by} says ${summary.outcome} of a rotation that never began`)
-    // A process that slept speaks of the last time that it looked at the store.
-    const looked = calls.findLast(({ name, result }) => name.startsWith('store.') && result !== undefined)?.index
+    if (rotation === undefined) throw new Error(`${command} says ${summary.outcome} of a rotation that never began`)
+    // A process that slept reports the store as it last read it.
+    const lastRead = calls.findLast(({ name, result }) => name.startsWith('store.') && result !== undefined)?.index
     const isStale = witness.world.processes.some(
       (other) =>
-        other !== process && (other.calls.at(-1)?.index ?? 0) > (looked ?? calls[0]?.index ?? Number.POSITIVE_INFINITY),
+        other !== process &&
+        (other.calls.at(-1)?.index ?? 0) > (lastRead ?? calls[0]?.index ?? Number.POSITIVE_INFINITY),
     )
     if (isStale || rotation !== witness.rotation) return
-    if (by === 'rollback') this.#checkRollback(process)
-    this.#checkSummary(by, summary, rotation, true)
+    if (command === 'rollback') this.#checkRollback(process)
+    this.#checkSummary(command, summary, rotation, true)
   }
 
   async #checkStatus(machine: Machine, store: boolean): Promise<void> {
     const rotation = this.witness.rotation as Rotation
-    const by = store ? 'status' : 'status without the store'
+    const command = store ? 'status' : 'status without the store'
     const summary = await machine.status({ store }).catch((error) => {
       if (!(error instanceof ProblemError && error.problem.code === 'NO_ROTATION')) throw error
       if (store) this.witness.report(`status on ${machine.name} finds no rotation`)
@@ -76,36 +77,37 @@ export class Claims {
     })
     if (summary === null) return
     const isOpen = summary.outcome === 'running' || summary.outcome === 'paused'
-    if (store && isOpen && this.witness.world.record === null) this.witness.report(`${by} says open, after the end`)
+    if (store && isOpen && this.witness.world.record === null)
+      this.witness.report(`${command} says open, after the end`)
     if (summary.problems.some(({ code }) => code === 'JOURNAL_MODIFIED' || code === 'RECORD_MISSING')) {
-      this.witness.report(`${by} raises a false alarm`)
+      this.witness.report(`${command} raises a false alarm`)
     }
-    this.#checkSummary(by, summary, rotation, store)
+    this.#checkSummary(command, summary, rotation, store)
   }
 
-  /** @param knowsStore whether it had the chance to see the store as it is */
-  #checkSummary(by: string, summary: Summary, rotation: Rotation, knowsStore: boolean): void {
+  /** @param knowsStore whether the command could read the current store */
+  #checkSummary(command: string, summary: Summary, rotation: Rotation, knowsStore: boolean): void {
     const { witness } = this
     const { world } = witness
     const { outcome } = summary
     const start = world.processes.find(({ rotationId }) => rotationId === summary.rotationId) as Process
     if (outcome === 'planned' || (outcome === 'refused' && (knowsStore || !cannotKnowItBegan(start)))) {
-      witness.report(`${by} says ${outcome} of a rotation that began`)
+      witness.report(`${command} says ${outcome} of a rotation that began`)
     }
     if (outcome === 'completed' || outcome === 'rolled-back') {
-      // The witness has looked at the HSMs at that moment.
+      // The witness checked the HSMs when the rotation ended.
       const hasEnded = rotation.decided !== null || world.record === null || rotation.hook !== null
-      const truth = directionOf(rotation) === 'back' ? 'rolled-back' : 'completed'
-      if (!hasEnded || outcome !== truth) witness.report(`${by} says ${outcome}, which is false`)
+      const actual = directionOf(rotation) === 'back' ? 'rolled-back' : 'completed'
+      if (!hasEnded || outcome !== actual) witness.report(`${command} says ${outcome}, which is false`)
       const isClean = world.record === null && rotation.record.skipped.length === 0
-      if (exitCodeOfRotation(summary) === 0 && !isClean) witness.report(`${by} exits with 0, and there are issues`)
+      if (exitCodeOfRotation(summary) === 0 && !isClean) witness.report(`${command} exits with 0, but there are issues`)
     }
     for (const row of summary.hsmUsers) {
       const wrong = row.hsmIds.find((hsmId) => !this.#isTrue(row, world.hsm(hsmId), rotation))
-      if (wrong !== undefined) witness.report(`${by} says ${row.state} of ${wrong}, which is false`)
+      if (wrong !== undefined) witness.report(`${command} says ${row.state} of ${wrong}, which is false`)
     }
     if (knowsStore && summary.rollback.reason !== 'ended') {
-      this.#promises.push({ by, possible: summary.rollback.possible, version: world.storeVersion })
+      this.#promises.push({ command, possible: summary.rollback.possible, version: world.storeVersion })
     }
   }
 
@@ -115,7 +117,7 @@ export class Claims {
     const { world } = this.witness
     if (row.state === 'unknown' || hsm.state === 'DELETED') return true
     if (row.state === 'unchanged') return account?.setBy !== rotation.record.rotationId
-    // CloudHSM CLI only shows that some HSM of a cluster lacks the user. A person may have created it since.
+    // CloudHSM CLI shows only that the user is missing on some HSM. An admin may have created it since.
     if (row.state === 'missing') {
       const hsms = world.utility === 'cmu' ? [hsm] : hsm.cluster.all
       return hsms.some(({ accounts }) => (accounts.get(user)?.password ?? 'by-hand') === 'by-hand')
@@ -127,16 +129,16 @@ export class Claims {
   /** `rollback.possible` has to be what the next rollback finds. */
   #checkRollback(process: Process): void {
     const { outcome, codes, storeVersion, world, calls } = process
-    // A run that woke beside the rollback may have promoted the password first.
+    // A run that woke during the rollback may have promoted the password first.
     const isRace = (call: Call) => MOVES_LABEL.includes(call.name) && call.index > (calls[0]?.index ?? 0)
     if (world.processes.some((other) => other !== process && other.calls.some(isRace))) return
     const isRefused = codes.includes('CANNOT_ROLL_BACK') || codes.includes('ROLLBACK_TOO_LATE')
-    const broken = this.#promises.find(
+    const falsePromise = this.#promises.find(
       ({ possible, version }) =>
         version === storeVersion && (possible ? isRefused : possible === false && outcome === 'rolled-back'),
     )
-    if (broken !== undefined)
-      this.witness.report(`${broken.by} said ${broken.possible} of a rollback that is ${outcome}`)
+    if (falsePromise !== undefined)
+      this.witness.report(`${falsePromise.command} said ${falsePromise.possible} of a rollback that is ${outcome}`)
     this.#promises = []
   }
 }

@@ -4,12 +4,12 @@ import type { Process } from '../world/process.js'
 import { hasSlept, isWrite, wasAccepted } from './calls.js'
 import { isSkipped, type Rotation } from './rotations.js'
 
-/** How long a target may take to answer, and still keep its place in a `resume`. */
+/** In a `resume`, a target that responds within this time keeps its position. */
 const GRACE_MS = 5000
 
 /**
- * The source goes alone, then the canary, then one Region at a time or all at once.
- * @returns the cluster or HSM that had to be verified before this write, and isn't
+ * The order is source, canary, then one Region at a time or all at once.
+ * @returns a cluster or HSM that should have been verified before this write, but isn't
  */
 export const unverifiedBefore = (process: Process, rotation: Rotation, target: Target): string | undefined => {
   const { world, calls } = process
@@ -18,12 +18,12 @@ export const unverifiedBefore = (process: Process, rotation: Rotation, target: T
 
   if (process.commandLine.startsWith('start')) {
     const clusters = [...new Set(hsms.map(({ cluster }) => cluster))]
-    const place = clusters.findIndex(({ id }) => id === target.clusterId)
-    const open = clusters.slice(0, Math.min(place, 2)).find((cluster) => !cluster.hsms.some(isVerified))
-    if (open !== undefined) return open.id
+    const position = clusters.findIndex(({ id }) => id === target.clusterId)
+    const unverified = clusters.slice(0, Math.min(position, 2)).find((cluster) => !cluster.hsms.some(isVerified))
+    if (unverified !== undefined) return unverified.id
   }
 
-  // `resume` takes all targets that didn't answer at first together, at the end. A sleep may make any of them late.
+  // `resume` handles the targets that didn't respond in time last. A sleep can make any target late.
   if (!process.commandLine.startsWith('start') && hasSlept(process)) return undefined
   const graceEnds = (calls.find(({ name }) => name === 'inventory')?.at ?? 0) + GRACE_MS
   const reads = calls.filter((call) => call.target?.id === target.id && !isWrite(call))

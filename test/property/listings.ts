@@ -10,7 +10,7 @@ interface Listing {
 
 const textOf = ({ hsms }: Cluster): string => hsms.map(({ id, state, address }) => id + state + address).join()
 
-/** What AWS has told each process. */
+/** The HSMs that AWS listed for each process. */
 export class Listings {
   readonly #byProcess = new Map<Process, Listing[]>()
 

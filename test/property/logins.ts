@@ -4,7 +4,7 @@ import type { Machine } from '../world/machine.js'
 import type { Call } from '../world/process.js'
 import { hasSlept, isLate } from './calls.js'
 
-/** A run adds at most one failed login between two writes, and no run causes the failure before the one that locks. */
+/** Checks that a run adds at most one failed login between two writes, and never the last one before a lockout. */
 export class Logins {
   /** `pid hsm user`: a login of this process has failed there, and it hasn't written since. */
   readonly #failed = new Set<string>()
@@ -15,7 +15,7 @@ export class Logins {
     for (const { hsmId } of target?.hsms ?? []) this.#failed.delete(`${process.pid} ${hsmId} ${user}`)
   }
 
-  /** Call it when a login has reached an HSM. Returns what is wrong with it. */
+  /** Call it when a login has reached an HSM. Returns a violation, or null. */
   check(call: Call, hsm: Hsm, hsmsHaveChanged: boolean): string | null {
     const { process, user = '' } = call
     const account = hsm.accounts.get(user)
@@ -26,12 +26,12 @@ export class Logins {
     if (account.failures === 0) return null
 
     const key = `${process.pid} ${hsm.id} ${user}`
-    // If an HSM is moved or deleted during the admin's login, that gets no answer, and the cluster is opened again.
+    // If an HSM moves or is deleted during the admin's login, there is no response, and lockstep reconnects.
     const isRepeated = this.#failed.has(key) && !(user === 'admin' && hsmsHaveChanged)
     if (isRepeated) return `two logins of ${user} fail on ${hsm.id} without a write between them`
     this.#failed.add(key)
 
-    // CMU shows the count. If it's above the limit, an application locked the user after lockstep had looked.
+    // CMU shows the count. If it's above the limit, an application locked the user after lockstep read it.
     const seesCount = process.world.utility === 'cmu' && account.failures <= LOCKS_AT && !hasSlept(process)
     const known = seesCount ? account.failures : causes.filter((machine) => machine === process.machine).length
     const limit = Number(flagsOf(process.commandLine).get('lockout-limit')?.at(-1) ?? LOCKS_AT)

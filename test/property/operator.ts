@@ -5,7 +5,7 @@ import type { Process } from '../world/process.js'
 import type { World } from '../world/world.js'
 import { hasSlept } from './calls.js'
 
-/** All that the operator reads. The commands are those that the world can run. */
+/** What the simulated operator reads: the code, and the commands that the world can run. */
 export interface Advice {
   readonly code: string
   readonly commands: readonly string[]
@@ -29,7 +29,7 @@ const adviceOf = (summary: Summary, command: string, flags: readonly string[]): 
 export const readAdvice = async (process: Process): Promise<Advice | null> => {
   const { world, machine, commandLine } = process
   const [command = '', ...flags] = commandLine.split(' ')
-  // A process that slept may speak of an earlier rotation.
+  // A process that slept may report on an earlier rotation.
   const isOutdated = world.record !== null && process.rotationId !== world.rotationId && hasSlept(process)
   if (process.state === 'ended' && !isOutdated) {
     const advice = adviceOf(process.summary, command, flags)
@@ -43,8 +43,8 @@ export const readAdvice = async (process: Process): Promise<Advice | null> => {
   return status.outcome === 'running' ? { code: 'RUNNING', commands: ['resume'] } : adviceOf(status, 'status', flags)
 }
 
-/** Does by hand what a code asks for. */
-export const mend = (world: World, { code, commands }: Advice): void => {
+/** Makes the manual fix that the advice asks for. */
+export const fixByHand = (world: World, { code, commands }: Advice): void => {
   const mustCreate =
     code === 'USER_NOT_FOUND' || (code === 'USER_MISSING' && !commands[0]?.includes('--create-missing'))
   for (const hsm of world.hsms) {

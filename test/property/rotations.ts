@@ -4,7 +4,7 @@ import type { World } from '../world/world.js'
 
 /** What the witness has seen of one rotation in the store. */
 export interface Rotation {
-  /** The last one that the store had. */
+  /** The last one in the store. */
   record: PendingRecord
   /** By user: the store's current password when the rotation began, and its last pending one. */
   readonly old: Map<string, string | null>
@@ -19,7 +19,7 @@ export interface Rotation {
   readonly ownedUntil: Map<number, number>
 }
 
-/** Call it after each change of the store. Returns the rotation whose record is there. */
+/** Call it after each change of the store. Returns the rotation whose record is in the store. */
 export const follow = (world: World, rotations: Map<string, Rotation>): Rotation | undefined => {
   for (const { ownedUntil } of rotations.values()) {
     for (const [pid, until] of ownedUntil) if (until > world.time.ms) ownedUntil.set(pid, world.time.ms)
@@ -43,7 +43,7 @@ export const follow = (world: World, rotations: Map<string, Rotation>): Rotation
   if (record.finishing) rotation.decided ??= record.direction
   for (const user of world.users) {
     const { pending, current, previous } = world.stored(user)
-    // A rotation to the current password sets that one, also if another became current while its start was frozen.
+    // `--new-password current` sets the current password, even if that changed while the start was frozen.
     if (pending !== null) rotation.new.set(user, record.repeat ? current : pending)
     if (rotation.old.has(user)) continue
     rotation.old.set(user, current)
@@ -54,7 +54,7 @@ export const follow = (world: World, rotations: Map<string, Rotation>): Rotation
 
 export const directionOf = ({ decided, record }: Rotation): 'forward' | 'back' => decided ?? record.direction
 
-/** The password that a user is to have at the end. */
+/** The password that the user should have at the end. */
 export const wantedOf = (rotation: Rotation, user: string): string | null | undefined =>
   (directionOf(rotation) === 'back' ? rotation.old : rotation.new).get(user)
 

@@ -1,6 +1,6 @@
 import { parseArgs } from 'node:util'
 import { shareIn } from '../helpers/share.js'
-import { scenesOf, storiesOf } from './small-scope.js'
+import { scenariosOf, storiesOf } from './small-scope.js'
 import type { Story } from './story.js'
 import { Tally, utilitiesOf } from './tally.js'
 
@@ -9,7 +9,7 @@ import { Tally, utilitiesOf } from './tally.js'
 //   --pairs          a second fault at every call of the next command; takes hours without --share
 //   --share K/N      every Nth first fault, from the Kth
 //   --utility NAME   only this one
-//   --only WORDS     only the scenes whose name has these words
+//   --only WORDS     only the scenarios whose name contains these words
 //   --story JSON     only this story, as it was printed
 
 const text = { type: 'string' } as const
@@ -18,19 +18,19 @@ const { values } = parseArgs({
 })
 const { part, of } = shareIn(values.share ?? '1/1')
 const tally = new Tally()
-const tell = (story: Story) => tally.tell(story, () => `npm run small-scope -- --story '${JSON.stringify(story)}'`)
+const run = (story: Story) => tally.run(story, () => `npm run small-scope -- --story '${JSON.stringify(story)}'`)
 
-if (values.story !== undefined) await tell(JSON.parse(values.story))
+if (values.story !== undefined) await run(JSON.parse(values.story))
 else {
-  const options = { pairs: values.pairs, isOurs: (index: number) => index % of === part % of }
-  for (const scene of utilitiesOf(values.utility).flatMap(scenesOf)) {
-    if (!scene.name.includes(values.only ?? '')) continue
+  const options = { pairs: values.pairs, isSelected: (index: number) => index % of === part % of }
+  for (const scenario of utilitiesOf(values.utility).flatMap(scenariosOf)) {
+    if (!scenario.name.includes(values.only ?? '')) continue
     let stories = 0
-    for await (const story of storiesOf(scene, options)) {
-      await tell(story)
+    for await (const story of storiesOf(scenario, options)) {
+      await run(story)
       stories += 1
     }
-    process.stdout.write(`${scene.setup.utility}, ${scene.name}: ${stories} stories\n`)
+    process.stdout.write(`${scenario.setup.utility}, ${scenario.name}: ${stories} stories\n`)
   }
 }
 process.exitCode = tally.print()

@@ -2,18 +2,18 @@ import type { UtilityName } from '../../src/clusters/utility.js'
 import { CALL_FAULTS, type Call, HSM_FAULTS, PROCESS_FAULTS } from '../world/process.js'
 import type { Setup } from '../world/world.js'
 import { CHANGES, type ChangeName, ONLY_BETWEEN_RUNS, OUTAGES } from './changes.js'
-import type { Event, Story, Trouble, Turn } from './story.js'
-import { tell } from './tell.js'
+import { runStory } from './run-story.js'
+import type { Event, Injection, Story, Turn } from './story.js'
 
-/** Commands in a small fleet. The last one meets the faults. */
-export interface Scene {
+/** Commands in a small fleet. The faults hit the last one. */
+export interface Scenario {
   readonly name: string
   readonly setup: Setup
   readonly commands: readonly string[]
 }
 
 const PAUSED = 'start --pause-before finalize'
-const SCENES: readonly Scene[] = [
+const SCENARIOS: readonly Scenario[] = [
   { name: 'start, 1 HSM', setup: { clusters: [1] }, commands: ['start'] },
   { name: 'start, 1+1 HSMs', setup: { clusters: [1, 1] }, commands: ['start'] },
   { name: 'start, 1+2 HSMs', setup: { clusters: [1, 2] }, commands: ['start'] },
@@ -31,21 +31,21 @@ const REACTIONS = (['A', 'B'] as const).flatMap((machine) =>
   ['resume', 'rollback'].map((command): Turn => ({ machine, command })),
 )
 
-export const scenesOf = (utility: UtilityName): readonly Scene[] =>
-  SCENES.map((scene) => ({ ...scene, setup: { ...scene.setup, utility } }))
+export const scenariosOf = (utility: UtilityName): readonly Scenario[] =>
+  SCENARIOS.map((scenario) => ({ ...scenario, setup: { ...scenario.setup, utility } }))
 
 const storyOf = (setup: Setup, turns: readonly Turn[]): Story => ({ seed: 1, setup, rotations: [turns] })
 
 /** Every fault at every call of the last turn. With `events`, also every change of the world. */
 async function* faulted(setup: Setup, turns: readonly Turn[], events: readonly Event[]): AsyncGenerator<Turn[]> {
-  const { world } = await tell(storyOf(setup, turns))
+  const { world } = await runStory(storyOf(setup, turns))
   const calls: readonly Call[] = world.processes[turns.length - 1]?.calls ?? []
   for (const [index, { target, name }] of calls.entries()) {
     const isHsm = target !== undefined && name !== 'sign'
-    // The world looks the same at all calls between two that see it.
+    // Only these calls can see a change of the world.
     const changes = isHsm || name === 'inventory' ? events : []
-    const troubles: Trouble['what'][] = [...PROCESS_FAULTS, ...CALL_FAULTS, ...(isHsm ? HSM_FAULTS : []), ...changes]
-    for (const what of troubles) {
+    const faults: Injection['what'][] = [...PROCESS_FAULTS, ...CALL_FAULTS, ...(isHsm ? HSM_FAULTS : []), ...changes]
+    for (const what of faults) {
       if (what === 'kill-late' && !isHsm) continue
       yield [...turns.slice(0, -1), { ...(turns.at(-1) as Turn), during: [{ at: '', nth: index + 1, what }] }]
     }
@@ -57,22 +57,22 @@ const eventsOf = ({ clusters = [] }: Setup): readonly Event[] =>
     .filter((change) => !ONLY_BETWEEN_RUNS.includes(change))
     .flatMap((change): Event[] => {
       if (clusters.length === 1) return [{ change, hsm: 'a1' }]
-      const forGood = change in OUTAGES ? [{ change, hsm: 'b1', lasts: 'for good' } as const] : []
-      return [{ change, hsm: 'a1' }, { change, hsm: 'b1' }, ...forGood]
+      const permanent = change in OUTAGES ? [{ change, hsm: 'b1', lasts: 'for good' } as const] : []
+      return [{ change, hsm: 'a1' }, { change, hsm: 'b1' }, ...permanent]
     })
 
 /**
- * Every single fault of a scene, with each reaction of the operator. With `pairs`, the reaction meets every fault too.
- * @param isOurs whether to tell the stories of the first fault with this index
+ * Every single fault of a scenario, with each reaction of the operator. With `pairs`, every fault hits the reaction too.
+ * @param isSelected whether to include the first fault with this index
  */
 export async function* storiesOf(
-  { setup, commands }: Scene,
-  { pairs, isOurs }: { pairs: boolean; isOurs: (index: number) => boolean },
+  { setup, commands }: Scenario,
+  { pairs, isSelected }: { pairs: boolean; isSelected: (index: number) => boolean },
 ): AsyncGenerator<Story> {
-  const calm = commands.map((command): Turn => ({ machine: 'A', command }))
+  const withoutFaults = commands.map((command): Turn => ({ machine: 'A', command }))
   let index = 0
-  for await (const turns of faulted(setup, calm, eventsOf(setup))) {
-    if (!isOurs(index++)) continue
+  for await (const turns of faulted(setup, withoutFaults, eventsOf(setup))) {
+    if (!isSelected(index++)) continue
     for (const reaction of REACTIONS) {
       if (!pairs) yield storyOf(setup, [...turns, reaction])
       else for await (const twice of faulted(setup, [...turns, reaction], [])) yield storyOf(setup, twice)

@@ -1,15 +1,15 @@
 import { randomInt } from 'node:crypto'
 import { parseArgs } from 'node:util'
+import { formatStory, runStory } from './run-story.js'
 import { randomStory } from './story.js'
 import { Tally, utilitiesOf } from './tally.js'
-import { formatTold, tell } from './tell.js'
 
-// `npm run soak [-- options]` tells random stories.
+// `npm run soak [-- options]` runs random stories.
 //
 //   --utility NAME   only this one
-//   --cases N        so many for each utility (default 10000)
+//   --cases N        stories for each utility (default 10000)
 //   --seed N         the seed of the first story; each further one adds 1 (default: random)
-//   --show           prints the first story, also if nothing goes wrong
+//   --show           prints the first story, even if it passes
 
 const text = { type: 'string' } as const
 const { values } = parseArgs({ options: { utility: text, cases: text, seed: text, show: { type: 'boolean' } } })
@@ -20,13 +20,13 @@ if (!Number.isInteger(first) || !(cases >= 1)) throw new Error('--seed and --cas
 const tally = new Tally()
 for (const utility of utilitiesOf(values.utility)) {
   const story = randomStory(utility, first)
-  if (values.show) process.stdout.write(`${formatTold(story, await tell(story))}\n`)
-  const began = Date.now()
+  if (values.show) process.stdout.write(`${formatStory(story, await runStory(story))}\n`)
+  const startedAt = Date.now()
   for (let seed = first; seed < first + cases; seed += 1) {
-    await tally.tell(randomStory(utility, seed), () => `npm run soak -- --utility ${utility} --seed ${seed} --cases 1`)
+    await tally.run(randomStory(utility, seed), () => `npm run soak -- --utility ${utility} --seed ${seed} --cases 1`)
   }
   process.stdout.write(
-    `${utility}: ${cases} stories from seed ${first} in ${Math.round((Date.now() - began) / 1000)} s\n`,
+    `${utility}: ${cases} stories from seed ${first} in ${Math.round((Date.now() - startedAt) / 1000)} s\n`,
   )
 }
 process.exitCode = tally.print()

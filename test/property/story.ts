@@ -3,7 +3,7 @@ import { CALL_FAULTS, type Fault, HSM_FAULTS, PROCESS_FAULTS } from '../world/pr
 import type { Setup, World } from '../world/world.js'
 import { CHANGES, type ChangeName, ONLY_BETWEEN_RUNS, OUTAGES } from './changes.js'
 
-/** A change of the world at one HSM. It lasts for some seconds, until the faults are over, or for good. */
+/** A change of the world at one HSM. It lasts for some seconds, until the faults are over, or permanently. */
 export interface Event {
   readonly change: ChangeName
   readonly hsm: string
@@ -11,20 +11,20 @@ export interface Event {
   readonly lasts?: number | 'for good'
 }
 
-/** A fault or an event at the nth call that has these words. */
-export interface Trouble {
+/** A fault or an event at the nth call that matches the words in `at`. */
+export interface Injection {
   readonly at: string
   readonly nth: number
   readonly what: Fault | Event
 }
 
-/** One command, and what goes wrong around it. */
+/** One command, with the faults before and during it. */
 export interface Turn {
   readonly machine: 'A' | 'B'
   /** Without it, the operator follows one piece of advice. */
   readonly command?: string
   readonly before?: readonly Event[]
-  readonly during?: readonly Trouble[]
+  readonly during?: readonly Injection[]
 }
 
 /** After the turns of each rotation, the faults are over, and the operator follows the advice to the end. */
@@ -63,9 +63,9 @@ export class Random {
 
 const FLEETS = [[1], [2], [1, 1], [1, 1], [2, 1], [2, 1], [1, 2], [2, 2], [1, 1, 1], [1, 1, 2], [1, 1, 1, 1]]
 
-/** Calls, and how many of each a run makes at most, roughly. */
-const HSM_PLACES = { open: 6, listUsers: 3, login: 10, logout: 3, setPassword: 3, replicate: 2 }
-const OTHER_PLACES = {
+/** Calls, and roughly how many of each a run makes at most. */
+const HSM_CALL_COUNTS = { open: 6, listUsers: 3, login: 10, logout: 3, setPassword: 3, replicate: 2 }
+const OTHER_CALL_COUNTS = {
   ...{ '': 120, 'store.read': 20, 'store.put': 6, 'store.promote': 2, 'store.discard': 2, 'store.archive': 1 },
   ...{ 'journal.append': 40, 'failedLogins.update': 12, 'lock.check': 3, inventory: 2, sign: 3 },
   ...{ confirm: 1, 'before-change': 1, 'after-change': 1 },
@@ -73,7 +73,7 @@ const OTHER_PLACES = {
 
 const START_FLAGS = [
   ...['--rollout all-at-once', '--bake-time 30s', '--wait-for-drain 30s', '--create-missing', '--no-rollback'],
-  ...['source', 'canary', 'rollout', 'finalize'].map((stage) => `--pause-before ${stage}`),
+  ...['source', 'canary', 'rollout', 'finalize'].map((step) => `--pause-before ${step}`),
   ...['--current-password prompt', '--current-password env:wrong', '--new-password current'],
 ]
 
@@ -82,7 +82,7 @@ export const randomStory = (utility: UtilityName, seed: number): Story => {
   const clusters = random.pick(FLEETS)
   const users = random.oneIn(4) ? ['app', 'batch'] : ['app']
   const hsms = clusters.flatMap((size, index) => ['1', '2'].slice(0, size).map((nth) => `${'abcd'[index]}${nth}`))
-  // If every cluster were lost for good, nothing could be finished.
+  // If every cluster were lost permanently, no rotation could finish.
   const spared = random.pick(hsms)[0]
 
   const event = (changes: readonly ChangeName[]): Event => {
@@ -93,17 +93,17 @@ export const randomStory = (utility: UtilityName, seed: number): Story => {
   }
   const anyChange = Object.keys(CHANGES) as ChangeName[]
   const duringRun = anyChange.filter((change) => !ONLY_BETWEEN_RUNS.includes(change))
-  const trouble = (): Trouble => {
+  const injection = (): Injection => {
     const isHsm = random.oneIn(2)
-    const [at, most] = random.pick(Object.entries(isHsm ? HSM_PLACES : OTHER_PLACES))
+    const [at, maxCalls] = random.pick(Object.entries(isHsm ? HSM_CALL_COUNTS : OTHER_CALL_COUNTS))
     const faults = [...PROCESS_FAULTS, 'sleep' as const, ...CALL_FAULTS, ...(isHsm ? HSM_FAULTS : [])]
-    return { at, nth: 1 + random.below(most), what: random.oneIn(3) ? event(duringRun) : random.pick(faults) }
+    return { at, nth: 1 + random.below(maxCalls), what: random.oneIn(3) ? event(duringRun) : random.pick(faults) }
   }
   const turn = (command: string | undefined): Turn => ({
     machine: random.pick(['A', 'B'] as const),
     ...(command && { command }),
     before: random.times([0, 0, 0, 1, 1, 2], () => event(anyChange)),
-    during: random.times([0, 1, 1, 2, 2, 3], trouble),
+    during: random.times([0, 1, 1, 2, 2, 3], injection),
   })
   const start = () => ['start', ...new Set(random.times([0, 0, 1, 2], () => random.pick(START_FLAGS)))].join(' ')
   const unadvised = ['resume', 'rollback', 'rollback', 'resume --new-password generate', 'start']

@@ -12,13 +12,13 @@ import { directionOf, follow, isSkipped, type Rotation, wantedOf } from './rotat
 /** A command may be sent for this long after the record was read. */
 const RECORD_IS_FRESH_MS = 5000
 
-/** Watches what lockstep does to the HSMs and the store. It never asks the engine what it knows. */
+/** Watches what lockstep does to the HSMs and the store. It never reads the engine's own state. */
 export class Witness implements Observer {
   readonly violations: string[] = []
   readonly rotations = new Map<string, Rotation>()
   readonly #logins = new Logins()
   readonly #listings = new Listings()
-  /** `user password`, for all that the store has had. */
+  /** `user password`, for every password that was ever in the store. */
   readonly #stored = new Set<string>()
   /** Writes that change a user who has MFA. */
   readonly #mustKeepMfa = new Set<Call>()
@@ -48,7 +48,7 @@ export class Witness implements Observer {
     if (!isWrite(call)) return
     const target = call.target as Target
     const hsms = target.hsms.map(({ hsmId }) => this.world.hsm(hsmId))
-    this.report(this.#faultOfPassword(call, hsms[0] as Hsm) ?? this.#faultOfWrite(call, target, hsms))
+    this.report(this.#passwordViolation(call, hsms[0] as Hsm) ?? this.#writeViolation(call, target, hsms))
     this.#logins.wrote(call)
     const hasMfa = hsms.some(({ accounts }) => accounts.get(call.user ?? '')?.mfa)
     if (hasMfa && call.name !== 'createUser') this.#mustKeepMfa.add(call)
@@ -74,15 +74,15 @@ export class Witness implements Observer {
     if (this.world.time.ms >= since + RESPONSE_TIMEOUT_MS) this.report(`a run waits twice for ${silent}`)
   }
 
-  /** After an outage has ended or begun, a wait is for another one. */
+  /** After an outage starts or ends, another wait is legitimate. */
   forgetWaits(): void {
     this.#waits.clear()
   }
 
-  #faultOfPassword({ name, process, user = '', password, detail = '' }: Call, hsm: Hsm): string | null {
+  #passwordViolation({ name, process, user = '', password, detail = '' }: Call, hsm: Hsm): string | null {
     if (name === 'replicate') {
       const origin = this.world.hsm(detail).accounts.get(user)
-      // syncUser copies whatever its origin has, and a person may have changed that since the login there.
+      // syncUser copies whatever its source has, and an admin may have changed that since the login there.
       if (!origin?.setBy) return null
       const isOther = [...hsm.accounts].some(([other, { id }]) => (id === origin.id) !== (other === user))
       if (isOther && !hasSlept(process)) return `syncUser names an ID that is another user on ${hsm.id}`
@@ -95,9 +95,9 @@ export class Witness implements Observer {
     if (ownedUntil + RECORD_IS_FRESH_MS < at) this.report(`${name} by a run that doesn't own the record`)
   }
 
-  #faultOfWrite({ process }: Call, target: Target, hsms: readonly Hsm[]): string | null {
+  #writeViolation({ process }: Call, target: Target, hsms: readonly Hsm[]): string | null {
     const rotation = this.#open
-    // If it has only just lost the record, that is another run's.
+    // A run that has just lost the record can't know that yet.
     if (rotation?.record.owner.pid !== process.pid) return null
 
     const { record } = rotation
@@ -108,7 +108,7 @@ export class Witness implements Observer {
     if (!process.calls.some(({ name, result }) => name === 'before-change' && result === 'done')) {
       return 'a run writes before --before-change'
     }
-    // If HSMs come or go during a run, the groups are formed again, and the witness can't tell how.
+    // If HSMs are added or deleted during a run, the groups change in a way that the witness can't predict.
     if (record.direction === 'back' || this.#listings.hasChanged(process)) return null
     const open = unverifiedBefore(process, rotation, target)
     return open === undefined ? null : `${target.id} is written before ${open} is verified`
@@ -133,7 +133,7 @@ export class Witness implements Observer {
     if (rotation.decided === null) this.#checkHsms(process, rotation, '--after-change runs')
     const completed = rotation.record.skipped.length > 0 ? 'completed-with-issues' : 'completed'
     const outcome = directionOf(rotation) === 'back' ? 'rolled-back' : completed
-    if (detail !== outcome) this.report(`--after-change is told ${detail} instead of ${outcome}`)
+    if (detail !== outcome) this.report(`--after-change gets ${detail} instead of ${outcome}`)
     if (fault !== 'no-answer') rotation.hook = detail
   }
 
@@ -163,7 +163,7 @@ export class Witness implements Observer {
   }
 
   #checkOldPassword(process: Process, rotation: Rotation): void {
-    // A start may be frozen after its preflight while a whole other rotation skips an HSM. No login of its own can tell.
+    // A start can be frozen after its preflight while another whole rotation skips an HSM. It can't detect that.
     const others = hasSlept(process) ? [...this.rotations.values()].filter((other) => other !== rotation) : []
     for (const [hsm, user] of this.#hsmUsers(rotation)) {
       if (others.some(({ record }) => isSkipped(record, hsm))) continue
@@ -181,7 +181,7 @@ export class Witness implements Observer {
     for (const [hsm, user] of this.#hsmUsers(rotation)) {
       if (has(process, hsm, user, wantedOf(rotation, user)) || this.#isUnlisted(process, hsm, lastLogin)) continue
       const isOurs = hsm.accounts.get(user)?.setBy === record.rotationId
-      // A rollback leaves a cluster alone that the rotation never wrote to.
+      // A rollback doesn't change a cluster that the rotation never wrote to.
       if (directionOf(rotation) === 'back' && !record.written.includes(hsm.cluster.id) && !isOurs) continue
       this.report(`${when}, and ${hsm.id} has the wrong password of ${user}`)
     }
@@ -190,8 +190,8 @@ export class Witness implements Observer {
   #checkEnd(rotation: Rotation): void {
     const { world } = this
     if (rotation.hook === null) this.report('the rotation ends, and --after-change never succeeded')
-    const isUnderWay = (call: Call) => isWrite(call) && isLate(call) && call.at + RESPONSE_TIMEOUT_MS > world.time.ms
-    if (world.processes.some(({ calls }) => calls.some(isUnderWay))) {
+    const isInFlight = (call: Call) => isWrite(call) && isLate(call) && call.at + RESPONSE_TIMEOUT_MS > world.time.ms
+    if (world.processes.some(({ calls }) => calls.some(isInFlight))) {
       this.report('the rotation ends while a command may still overwrite the next one')
     }
     const promotes = directionOf(rotation) === 'forward' && !rotation.record.repeat
@@ -208,14 +208,14 @@ export class Witness implements Observer {
     return hsms.flatMap((hsm) => this.world.users.map((user) => [hsm, user] as const))
   }
 
-  /** No engine can know what AWS adds after the list was read last. That has to be after the given call. */
+  /** No engine can know what AWS adds after the last listing. That listing must come after the given call. */
   #isUnlisted(process: Process, hsm: Hsm, after?: Call): boolean {
     const listing = this.#listings.last(process, hsm.cluster)
     return listing !== undefined && !listing.hsms.includes(hsm) && listing.call.index > (after?.index ?? -1)
   }
 }
 
-/** Whether an HSM has a password. No engine can know what a person changes after its last login there. */
+/** Whether an HSM has a password. No engine can know about a manual change after its last login there. */
 export const has = (process: Process, hsm: Hsm, user: string, password: unknown): boolean => {
   const account = hsm.accounts.get(user)
   return account?.password === password || (!account?.setBy && wasAccepted(process, hsm, user, password))

@@ -1,11 +1,11 @@
 import net from 'node:net'
 import { afterEach } from '@jest/globals'
 
-// A proxy that the machine needs for npm leads to no endpoint of a test.
+// A proxy that the host needs for npm can't reach a test's endpoints.
 for (const name of Object.keys(process.env)) if (/^(https?|no)_proxy$/i.test(name)) delete process.env[name]
 
-// Loopback stays open: the simulator and its clients talk over it. Everything else is refused. Modules of Node are one for
-// all files that a worker runs.
+// Blocks all connections except to loopback. The symbol prevents a second patch, because Jest shares Node's modules
+// between test files.
 const REFUSES = Symbol.for('lockstep: refuses to leave this machine')
 const { connect } = net.Socket.prototype
 if (!connect[REFUSES]) {

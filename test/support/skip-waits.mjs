@@ -1,5 +1,5 @@
-// With SKIP_LONG_WAITS in the environment, a wait of more than 100 s ends at once. Only the wait for an earlier command to
-// run out is that long. So a test can keep the default --response-timeout, which no busy machine reaches.
+// With SKIP_LONG_WAITS set, a wait of more than 100 s ends at once. Only the wait for an earlier command to expire is
+// that long. So a test can keep the default --response-timeout, which even a busy machine doesn't reach.
 import { syncBuiltinESMExports } from 'node:module'
 import timers from 'node:timers/promises'
 

@@ -1,7 +1,7 @@
 import type { Listing } from '../../src/clusters/inventory.js'
 import type { ClusterId, EniIp, HsmId, RegionName } from '../../src/common/ids.js'
 
-/** The failed login that locks a user. */
+/** The number of failed logins that locks a user. */
 export const LOCKS_AT = 5
 
 /** One user on one HSM. */
@@ -18,9 +18,9 @@ export class Hsm {
   state: 'ACTIVE' | 'CREATE_IN_PROGRESS' | 'DEGRADED' | 'DELETED' = 'ACTIVE'
   /** `unreachable` refuses connections; `silent` accepts them and never answers. */
   network: 'up' | 'silent' | 'unreachable' = 'up'
-  /** It answers a password change with success, and keeps the password. */
+  /** It reports success for a password change, but keeps the old password. */
   ignoresChanges = false
-  /** Who is logged in, as which user: an application, or a session of lockstep. */
+  /** The user that each client is logged in as. A client is an application or a session of lockstep. */
   readonly logins = new Map<'application' | object, string>()
 
   constructor(

@@ -8,7 +8,7 @@ import { runCommand } from './command.js'
 import { Process } from './process.js'
 import type { World } from './world.js'
 
-/** A host with a state folder of its own. */
+/** A host with its own state folder. */
 export class Machine {
   journals = plainJournals()
   failedLogins = memoryFailedLogins()

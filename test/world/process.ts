@@ -18,7 +18,7 @@ export type CallName = (typeof HSM_CALLS)[number] | (typeof OTHER_CALLS)[number]
 export interface Call {
   readonly process: Process
   readonly name: CallName
-  /** Its place among the calls of all processes. */
+  /** Its position among the calls of all processes. */
   readonly index: number
   /** Milliseconds since 1970. */
   readonly at: number
@@ -68,10 +68,10 @@ const MAX_CALLS = 5000
 
 type End = { readonly summary: Summary } | { readonly error: unknown }
 
-/** A new one each time, so that what waits for it can be collected. */
+/** A new promise each time, so that its waiters can be garbage collected. */
 export const never = () => new Promise<never>(() => {})
 
-/** One run of lockstep. Every call of a port goes through it, and meets its fault here. */
+/** One run of lockstep. Every call of a port goes through it, and faults are applied here. */
 export class Process {
   state: 'running' | 'asleep' | 'killed' | 'ended' = 'running'
   readonly calls: Call[] = []
@@ -82,7 +82,7 @@ export class Process {
   readonly pid: number
   /** `World.storeVersion` when it began. */
   readonly storeVersion: number
-  /** The rotation that it works on, once it has said so. */
+  /** The rotation that it works on, once it has reported that. */
   rotationId: string | null = null
   #end: End | null = null
   #sleepers: (() => void)[] = []
@@ -159,7 +159,7 @@ export class Process {
     return fails(call) ? fail() : (result as T)
   }
 
-  /** Records a call, and applies a fault that concerns the process. Returns null if the process doesn't get to make it. */
+  /** Records a call, and applies a process fault. Returns null if the fault prevents the call. */
   begin(name: CallName, subject: Subject): Call | null {
     if (this.calls.length === MAX_CALLS) this.#finish({ error: new Error('the command never ends') })
     if (this.state === 'killed' || this.calls.length === MAX_CALLS) return null

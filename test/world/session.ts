@@ -114,7 +114,7 @@ export class Session implements HsmSession {
     })
   }
 
-  /** `syncUser` goes by the user's ID, whatever name that has on either HSM. */
+  /** `syncUser` selects by user ID, whatever name that ID has on either HSM. */
   async replicate(from: Target, target: Target, user: HsmUser, options: CommandOptions): Promise<Answer> {
     const { world } = this.process
     this.#requireAdmin(from)
@@ -224,7 +224,7 @@ export class Session implements HsmSession {
     return fault === 'no-answer' ? { kind: 'unknown', text: 'no clear answer' } : answer
   }
 
-  /** What `cluster hsm-info` finds out: null if every HSM is there, otherwise those that refuse connections. */
+  /** The result of `cluster hsm-info`: null if every HSM is connected, otherwise those that refuse connections. */
   #lostOf(target: Target): readonly Hsm['id'][] | null {
     const lost = [...(this.#connected.get(target.id) ?? [])].filter(
       (connection) => !isConnected(connection) && !target.ignored.includes(connection[0].id),

@@ -25,7 +25,7 @@ export interface Setup {
   readonly mfa?: readonly string[]
 }
 
-/** Sees all that happens, when it happens. */
+/** Is notified of everything, as it happens. */
 export interface Observer {
   sent(call: Call): void
   /** `hsms` are those that a command reached. */
@@ -149,7 +149,7 @@ export class World {
     this.log.push({ at: this.time.ms, text })
   }
 
-  /** What has happened, for people. Of the calls that change nothing, it has those that met a fault. */
+  /** A readable log. It omits calls that change nothing, unless they had a fault. */
   trace(): string {
     const lines = this.log.flatMap((entry) => {
       const time = ((entry.at - BEGINNING) / 1000).toFixed(1).padStart(7)

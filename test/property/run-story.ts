@@ -4,34 +4,35 @@ import type { Process } from '../world/process.js'
 import { World } from '../world/world.js'
 import { CHANGES } from './changes.js'
 import { Claims } from './claims.js'
-import { type Advice, mend, readAdvice } from './operator.js'
+import { type Advice, fixByHand, readAdvice } from './operator.js'
 import { type Event, Random, type Story, type Turn } from './story.js'
 import { Witness } from './witness.js'
 
-/** Once the faults are over, so many commands have to be enough. */
-const PATIENCE = 16
+/** After the faults are over, the advice must end the rotation within this many commands. */
+const MAX_COMMANDS = 16
 
-export interface Told {
+export interface StoryResult {
   readonly world: World
   /** Empty if lockstep kept its promises. */
   readonly violations: readonly string[]
 }
 
-/** Runs a story until it ends, or until the first command after which something is wrong. */
-export const tell = async (story: Story): Promise<Told> => {
-  const telling = new Telling(story)
-  const { world, witness } = telling
+/** Runs a story to its end, or to the first violation. */
+export const runStory = async (story: Story): Promise<StoryResult> => {
+  const runner = new StoryRunner(story)
+  const { world, witness } = runner
   try {
-    for (const turns of story.rotations) if (witness.violations.length === 0) await telling.rotate(turns)
+    for (const turns of story.rotations) if (witness.violations.length === 0) await runner.rotate(turns)
   } catch (error) {
     witness.report(`an error is thrown: ${error instanceof Error ? error.stack : error}`)
   }
   return { world, violations: witness.violations }
 }
 
-export const formatTold = (story: Story, { world }: Told): string => `${JSON.stringify(story.setup)}\n${world.trace()}`
+export const formatStory = (story: Story, { world }: StoryResult): string =>
+  `${JSON.stringify(story.setup)}\n${world.trace()}`
 
-class Telling {
+class StoryRunner {
   readonly world: World
   readonly witness: Witness
   readonly #claims: Claims
@@ -64,17 +65,17 @@ class Telling {
       const command = advised ?? turn.command ?? (commands.length > 0 ? random.pick(commands) : undefined)
       advised = undefined
       if (command === undefined || (this.world.rotationId === null && !command.startsWith('start'))) continue
-      await this.#take(turn, command)
+      await this.#runTurn(turn, command)
       if (this.witness.violations.length > 0) return
     }
     await this.#finish()
   }
 
-  async #take({ machine, before = [], during = [] }: Turn, command: string): Promise<void> {
+  async #runTurn({ machine, before = [], during = [] }: Turn, command: string): Promise<void> {
     const { world } = this
-    for (const event of before) this.#happen(event)
+    for (const event of before) this.#applyEvent(event)
     for (const { at, nth, what } of during) {
-      world.at(at, typeof what === 'string' ? what : () => this.#happen(what), { nth })
+      world.at(at, typeof what === 'string' ? what : () => this.#applyEvent(what), { nth })
     }
     for (const sleeper of this.#open) {
       if (this.#random.oneIn(2)) world.at('', () => this.#wake(sleeper), { nth: 1 + this.#random.below(100) })
@@ -83,7 +84,7 @@ class Telling {
     world.clearFaults()
   }
 
-  /** The faults are over, except for those that stay. The advice has to lead to an end. */
+  /** Ends all faults except the permanent ones, and checks that following the advice ends the rotation. */
   async #finish(): Promise<void> {
     const { world, witness } = this
     world.note('the faults are over')
@@ -100,31 +101,31 @@ class Telling {
         ['completed', 'rolled-back'].includes(this.#last?.outcome ?? '')
       if (world.record === null && (hasEnded || this.#advice === null)) return
       const { code, commands: offered } = this.#advice ?? { code: 'no advice', commands: [] }
-      mend(world, { code, commands: offered })
-      const choices = this.#sensible(offered)
+      fixByHand(world, { code, commands: offered })
+      const choices = this.#usefulCommands(offered)
       const times = tried.get(code) ?? 0
       tried.set(code, times + 1)
       const command =
         choices[times % choices.length] ?? (code === 'USER_NOT_FOUND' ? this.#last?.commandLine : undefined)
-      if (command === undefined || commands === PATIENCE) return witness.report(`the operator is stuck at ${code}`)
+      if (command === undefined || commands === MAX_COMMANDS) return witness.report(`the operator is stuck at ${code}`)
       await this.#run(this.#random.pick(['A', 'B'] as const), command)
     }
   }
 
-  /** Skipping what works, or giving up the direction, would hide that the first advice leads nowhere. */
-  #sensible(offered: readonly string[]): readonly string[] {
+  /** Skipping a working cluster, or switching to a rollback, would hide that the first advice doesn't work. */
+  #usefulCommands(offered: readonly string[]): readonly string[] {
     const [retry = ''] = offered
     const { clusters, record } = this.world
     const skips = [...skipsOf(retry), ...(record?.skipped.map(({ clusterId }) => clusterId) ?? [])]
     const isBroken = (cluster: Cluster) => this.#conditions.some(({ hsm }) => hsm.cluster === cluster)
-    // The operator skipped the one cluster that works during an outage that is over now.
+    // The operator skipped the only working cluster, during an outage that has ended since.
     const isHopeless = clusters.every((cluster) => isBroken(cluster) || skips.some((skip) => belongs(skip, cluster)))
     const skipsBroken = (command: string) =>
       skipsOf(command).every(
         (skip) => skips.includes(skip) || clusters.some((cluster) => belongs(skip, cluster) && isBroken(cluster)),
       )
-    const isRetreat = (command: string) => command.startsWith('rollback') && !retry.startsWith('rollback')
-    const choices = offered.filter((command) => skipsBroken(command) && (isHopeless || !isRetreat(command)))
+    const isSwitchToRollback = (command: string) => command.startsWith('rollback') && !retry.startsWith('rollback')
+    const choices = offered.filter((command) => skipsBroken(command) && (isHopeless || !isSwitchToRollback(command)))
     return isHopeless && retry.startsWith('start') ? [...choices, retry.replace(/ --skip \S+/g, '')] : choices
   }
 
@@ -163,7 +164,7 @@ class Telling {
     return sleeper.wake()
   }
 
-  #happen(event: Event): void {
+  #applyEvent(event: Event): void {
     const { world } = this
     const { change, user = 'app', lasts } = event
     const hsm = world.hsm(event.hsm)
