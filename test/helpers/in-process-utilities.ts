@@ -90,7 +90,7 @@ export type PlayedTerminal = Pick<IPty, 'pid' | 'write' | 'onData' | 'onExit' | 
  * @param file a path from the simulator's ready line
  * @returns null for any other program
  */
-export const playInTerminal = (
+const playInTerminal = (
   file: string,
   args: readonly string[],
   env: Environment,

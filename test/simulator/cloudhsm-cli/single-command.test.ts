@@ -220,7 +220,7 @@ describe('errors', () => {
   test.each([
     ['user lst', "error: unrecognized subcommand 'lst'"],
     ['user list --frobnicate', "error: unexpected argument '--frobnicate' found"],
-    ['login --username admin --role officer', "invalid value 'officer' for '--role <ROLE>'"],
+    ['login --username admin --role operator', "invalid value 'operator' for '--role <ROLE>'"],
     ['login --username admin', '--role <ROLE>'],
   ])('"%s" is a usage error', async (line, text) => {
     expect(await cli.run(line)).toMatchObject({ code: 2, stdout: '', stderr: expect.stringContaining(text) })

@@ -18,7 +18,7 @@ const fleet = (behaviour: object, more: object = {}): object => ({
   ...more,
 })
 
-const TWO_OFFICERS = [
+const TWO_ADMINS = [
   {
     name: 'payments',
     users: [
@@ -105,7 +105,7 @@ describe('switches of CMU', () => {
       'InsertMaskedObject: 0xe0 !\nHSM Error: masked object was extracted by another officer\nsyncUser failed\n',
     ],
   ])('syncUserOfficers %s decides whether syncUser works between two different admins', async (syncUserOfficers, inserted) => {
-    const { addresses, sim } = await start({ syncUserOfficers }, { families: TWO_OFFICERS })
+    const { addresses, sim } = await start({ syncUserOfficers }, { families: TWO_ADMINS })
     const session = await TypedSession.open(sim, addresses)
     sessions.push(session)
     const logins: string[] = []
