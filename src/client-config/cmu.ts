@@ -20,7 +20,7 @@ export const CMU_PORT = 2225
  * What AWS's configure tool writes on Linux, for one server. The keys come from files that it wrote.
  * Source of the paths: AWS CloudHSM User Guide, `cloudhsm_mgmt_util-getting-started`.
  */
-export const AWS_DEFAULTS: CmuConfigDocument = {
+export const CMU_DEFAULTS: CmuConfigDocument = {
   scard: { certificate: 'cert-sc', enable: 'no', pkey: 'pkey-sc', port: CMU_PORT },
   servers: [
     {
@@ -40,7 +40,7 @@ export const AWS_DEFAULTS: CmuConfigDocument = {
 }
 
 /** A client config for a session with exactly these HSMs, at the addresses that lockstep knows them by. */
-export const deriveSessionConfig = (base: CmuConfigDocument, hsms: readonly HsmAddresses[]): CmuConfigDocument => ({
+export const cmuSessionConfig = (base: CmuConfigDocument, hsms: readonly HsmAddresses[]): CmuConfigDocument => ({
   ...base,
   servers: hsms.map(
     (hsm) => base.servers.find(({ hostname }) => hostname === hsm.eniIp) ?? newServer(hsm, base.servers[0]),
@@ -50,7 +50,7 @@ export const deriveSessionConfig = (base: CmuConfigDocument, hsms: readonly HsmA
 /** CMU's file names no clusters, so it lists exactly these HSMs. A new HSM gets the settings of its cluster. */
 export const updatedCmuConfig = (
   hsmsByCluster: ReadonlyMap<ClusterId, readonly HsmAddresses[]>,
-  existing = AWS_DEFAULTS,
+  existing = CMU_DEFAULTS,
 ): CmuConfigDocument => {
   const serverOf = (hsms: readonly HsmAddresses[]) =>
     existing.servers.find(({ hostname }) => hsms.some((hsm) => hasAddress(hsm, hostname)))

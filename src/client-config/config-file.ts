@@ -11,22 +11,22 @@ import type { CmuConfigDocument } from './cmu.js'
 import { cliSchema, cmuSchema } from './schemas.js'
 
 /** A client config, in the format of its utility. */
-export type UtilityConfig =
+export type ClientConfig =
   | { readonly utility: 'cmu'; readonly document: CmuConfigDocument }
   | { readonly utility: 'cloudhsm-cli'; readonly document: CliConfigDocument }
 
 /** The file that `config generate` writes. */
 interface ConfigFile {
   /** Null if the file is missing or empty. */
-  readonly config: UtilityConfig | null
+  readonly config: ClientConfig | null
   /** What `write` would change, as a unified diff. Empty if at most the layout differs. */
-  diff(config: UtilityConfig): string
+  diff(config: ClientConfig): string
   /** Replaces the file atomically. Keeps its owner, mode and indentation. */
-  write(config: UtilityConfig): Promise<void>
+  write(config: ClientConfig): Promise<void>
 }
 
 /** @throws {OperatorError} `CONFIG_UNREADABLE`, `CONFIG_MALFORMED` (exit 2) */
-export const readConfig = async (path: string): Promise<UtilityConfig> => parseConfig(path, await textOf(path))
+export const readConfig = async (path: string): Promise<ClientConfig> => parseConfig(path, await textOf(path))
 
 /** @throws {OperatorError} those of `readConfig`; `OUT_UNWRITABLE` (exit 2) if the file isn't a client config */
 export const openConfigFile = async (path: string): Promise<ConfigFile> => {
@@ -35,7 +35,7 @@ export const openConfigFile = async (path: string): Promise<ConfigFile> => {
   const text = stats === null ? '' : await textOf(path)
   const config = text === '' ? null : parseConfig(path, text)
   const indent = /^[ \t]+(?=\S)/m.exec(text)?.[0] ?? 4
-  const render = ({ document }: UtilityConfig) => {
+  const render = ({ document }: ClientConfig) => {
     const rendered = `${JSON.stringify(document, null, indent)}\n`
     // Another cluster in the file may already have the address of a new HSM.
     parseConfig(`${path}, if updated,`, rendered)
@@ -59,10 +59,10 @@ const textOf = (path: string): Promise<string> =>
     ])
   })
 
-const parseConfig = (path: string, text: string): UtilityConfig => {
+const parseConfig = (path: string, text: string): ClientConfig => {
   const utility = /"clusters"\s*:/.test(text) ? 'cloudhsm-cli' : 'cmu'
   const result = parseDocument(text, utility === 'cmu' ? cmuSchema : cliSchema)
-  if ('value' in result) return { utility, document: result.value } as UtilityConfig
+  if ('value' in result) return { utility, document: result.value } as ClientConfig
   throw usageError('CONFIG_MALFORMED', `${path} isn't a valid client config`, [
     `It ${result.fault}.`,
     'Correct the file, or move it away and generate a new one.',

@@ -18,12 +18,12 @@ import type { ClusterId } from '../common/ids.js'
 import { counted } from '../common/text.js'
 import { updatedCliConfig } from './cloudhsm-cli.js'
 import { updatedCmuConfig } from './cmu.js'
-import type { UtilityConfig } from './config-file.js'
+import type { ClientConfig } from './config-file.js'
 
 interface GenerateRequest {
   /** The source first. */
   readonly named: readonly ClusterRef[]
-  readonly existing: UtilityConfig | null
+  readonly existing: ClientConfig | null
   readonly utility: UtilityChoice
   readonly skipInactive: boolean
 }
@@ -85,9 +85,9 @@ export const generateConfig = (discovery: Discovery, { named, existing, ...reque
 }
 
 const updatedConfig = (
-  base: UtilityConfig | { readonly utility: UtilityName; readonly document?: never },
+  base: ClientConfig | { readonly utility: UtilityName; readonly document?: never },
   hsms: ReadonlyMap<ClusterId, readonly HsmAddresses[]>,
-): UtilityConfig =>
+): ClientConfig =>
   base.utility === 'cmu'
     ? { utility: 'cmu', document: updatedCmuConfig(hsms, base.document) }
     : { utility: 'cloudhsm-cli', document: updatedCliConfig(hsms, base.document) }
@@ -105,7 +105,7 @@ const inactiveHsms = (cluster: Cluster) =>
     .filter(({ hsmId }) => !activeHsms(cluster).some((active) => active.hsmId === hsmId))
     .map(({ hsmId, state }) => ({ hsmId, state, clusterId: cluster.clusterId, region: cluster.region }))
 
-const fileWarnings = (config: UtilityConfig, clusters: readonly Cluster[]): string[] =>
+const fileWarnings = (config: ClientConfig, clusters: readonly Cluster[]): string[] =>
   (config.utility === 'cmu' ? [] : config.document.clusters).flatMap(({ cluster: { cluster_id: id, servers } }) => [
     ...(clusters.some(({ clusterId }) => clusterId === id)
       ? []

@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto'
 import { usesSimulator } from '../aws/endpoint.js'
 import { CLI_DEFAULTS } from '../client-config/cloudhsm-cli.js'
-import type { UtilityConfig } from '../client-config/config-file.js'
+import type { ClientConfig } from '../client-config/config-file.js'
 import { type Cluster, showCluster } from '../clusters/cluster.js'
 import { groupBy } from '../common/group-by.js'
 import { readText } from '../host/files/decode-text.js'
@@ -37,7 +37,7 @@ export const checkCertificates: Check = async ({ scope }, shared) => {
 }
 
 /** Both utilities have the same default. Source: AWS CloudHSM User Guide, `activate-cluster`. */
-const caFileOf = (config: UtilityConfig | null, { clusterId }: Partial<Cluster> = {}): string => {
+const caFileOf = (config: ClientConfig | null, { clusterId }: Partial<Cluster> = {}): string => {
   if (config?.utility === 'cmu') {
     const [server] = config.document.servers as readonly { e2e_encryption?: { owner_cert_path?: string } }[]
     return server?.e2e_encryption?.owner_cert_path ?? CLI_DEFAULTS.hsmCaFile

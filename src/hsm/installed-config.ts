@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs'
-import type { UtilityConfig } from '../client-config/config-file.js'
+import type { ClientConfig } from '../client-config/config-file.js'
 import type { UtilityName } from '../clusters/utility.js'
 import { usageError } from '../common/errors.js'
 
@@ -32,7 +32,7 @@ export const installedConfig = async <Utility extends UtilityName>(utility: Util
   if (path === LOCATIONS[utility].config && !existsSync(path)) return null
   const { readConfig } = await import('../client-config/config-file.js')
   const config = await readConfig(path)
-  if (config.utility === utility) return config as Extract<UtilityConfig, { utility: Utility }>
+  if (config.utility === utility) return config as Extract<ClientConfig, { utility: Utility }>
   throw usageError('CONFIG_OF_OTHER_UTILITY', `${path} is a client config of ${config.utility}, not of ${utility}`, [
     `Set ${LOCATIONS[utility].configVariable} to the client config of ${utility}.`,
   ])

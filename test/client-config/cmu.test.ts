@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals'
-import { deriveSessionConfig, updatedCmuConfig } from '../../src/client-config/cmu.js'
+import { cmuSessionConfig, updatedCmuConfig } from '../../src/client-config/cmu.js'
 import type { ClusterId, EniIp } from '../../src/common/ids.js'
 
 const hsms = (...addresses: string[]) => addresses.map((address) => ({ eniIp: address as EniIp }))
@@ -8,7 +8,7 @@ const second = { hostname: '10.2.0.2', name: 'second', port: 2 }
 const base = { scard: { enable: 'no' }, servers: [first, second] }
 
 test("a CMU session lists only its HSMs, in its order, and a new one gets the first server's settings", () => {
-  expect(deriveSessionConfig(base, hsms('10.2.0.2', '10.2.0.3'))).toEqual({
+  expect(cmuSessionConfig(base, hsms('10.2.0.2', '10.2.0.3'))).toEqual({
     scard: base.scard,
     servers: [second, { hostname: '10.2.0.3', name: '10.2.0.3', port: 1 }],
   })

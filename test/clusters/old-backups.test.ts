@@ -1,4 +1,5 @@
 import { expect, test } from '@jest/globals'
+import { renderBackups } from '../../src/cli/views/clusters.js'
 import type { KnownCluster } from '../../src/clusters/inventory.js'
 import type { ClusterBackup } from '../../src/clusters/lineage/backup.js'
 import { listBackups } from '../../src/clusters/old-backups.js'
@@ -41,4 +42,10 @@ test('a backup gets a delete command only if its Region has a ready backup of it
 
 test("a backup of an unrelated cluster isn't listed", () => {
   expect(listed([backupOf(A, march(1), { clusterId: 'cluster-unrelated' })], rotated(2))).toEqual([])
+})
+
+test("clusters backups doesn't claim that there are none if a Region didn't list them", () => {
+  const denied = { kind: 'denied', operation: 'DescribeBackups', error: 'no', named: false } as const
+  const discovery = discoveryOf([], [{ region: 'eu-west-1', profile: null, ...denied }])
+  expect(renderBackups('r-1', [], discovery)[0]).toMatch(/^Can't check all backups/)
 })

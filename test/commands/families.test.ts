@@ -39,7 +39,10 @@ test('families init with a name and a user writes all that a rotation needs, and
     },
   ])
   expect(commandsIn(stdout)).toEqual(['doctor payments'])
-  expect(commandsIn(await readFile(path, 'utf8'))).toEqual(['doctor payments', 'rotate start payments'])
+  expect(commandsIn(await readFile(path, 'utf8'))).toEqual([
+    'doctor payments',
+    'rotate start payments --current-password prompt',
+  ])
 })
 
 test('families init without a user leaves one line to uncomment, and says how to find the user', async () => {

@@ -12,8 +12,6 @@ export const familyArg = {
 
 export const FAMILY_NAME = /^[\w-]+$/
 
-export const FAMILY_NAMES = { text: 'Name a family. To see them', command: 'lockstep families list' }
-
 /** The default of `--file`. */
 export const FAMILIES_FILE = 'lockstep.yaml'
 

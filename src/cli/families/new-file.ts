@@ -123,7 +123,8 @@ const formatFile = (path: string, families: readonly NewFamily[], settings: Sett
     commented('  every: 90d', 'when lockstep families list shows it as due'),
     ...AWS_KEYS.filter((key) => settings[key] !== undefined).map((key) => `  ${key}: ${yamlOf(settings[key])}`),
     '# Check everything, then change the password:',
-    ...['doctor', 'rotate start'].map((command) => `#   ${commandWithFile(`${command} ${families[0]?.name}`, path)}`),
+    `#   ${commandWithFile(`doctor ${families[0]?.name}`, path)}`,
+    `#   ${commandWithFile(`rotate start ${families[0]?.name} --current-password prompt`, path)}`,
     '',
   ].join('\n')
 }

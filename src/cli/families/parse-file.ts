@@ -108,6 +108,7 @@ const wrongValue = (issue: z.core.$ZodIssue): Omit<Mistake, 'line'> => {
     return { message: `${key} can't be "${input}"`, next: [`Use ${issue.values.join(' or ')}.`] }
   if (code === 'too_small') return { message: `${key} must be at least ${issue.minimum}, not ${input}` }
   if (code === 'too_big') return { message: `${key} must be at most ${issue.maximum}, not ${input}` }
+  if (key === 'every') return { message: 'every must be a time with a unit, such as 90d' }
   const expected = code === 'invalid_type' ? EXPECTED[issue.expected] : undefined
   if (Array.isArray(input) && expected !== undefined) return { message: `${key} takes one value, not a list` }
   return { message: `${key} ${expected ?? 'must have indented keys below it'}` }

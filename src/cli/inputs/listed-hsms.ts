@@ -15,7 +15,7 @@ import type { FlagValues } from '../options/flags.js'
 import { parseResponseTimeout } from '../options/values.js'
 import { waitingFor } from '../progress/notices.js'
 import { discover } from './discovery-scope.js'
-import { namedClusters } from './find-clusters.js'
+import { namedClusters } from './named-clusters.js'
 
 type ListedFlags = FlagValues<'CLUSTERS' | 'AWS' | 'response-timeout'>
 

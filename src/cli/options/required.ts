@@ -1,6 +1,5 @@
 import { usageError } from '../../common/errors.js'
 import { formatList } from '../../common/text.js'
-import { FAMILY_NAMES } from '../families/family-arg.js'
 import { optionNamed } from './table.js'
 
 /**
@@ -18,7 +17,10 @@ export function requireFlags<Flags extends object, Name extends keyof Flags & st
   const message = `${formatList(missing.map((name) => `--${name}`))} ${isOne ? 'is' : 'are'} missing`
   const add = `${isOne ? 'it' : 'them'}, for example`
   const next = missing.includes('source')
-    ? [FAMILY_NAMES, { text: `Or add ${add}`, flags: examples }]
+    ? [
+        { text: 'Name a family. To see them', command: 'lockstep families list' },
+        { text: `Or add ${add}`, flags: examples },
+      ]
     : [{ text: `Add ${add}`, flags: examples }]
   throw usageError('FLAG_MISSING', message, next)
 }

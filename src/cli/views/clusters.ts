@@ -118,10 +118,15 @@ export const renderVerdict = (clusters: readonly Cluster[], answer: CloneVerdict
 const MAX_DELETE_COMMANDS = 10
 
 /** `clusters backups`: the backups that may have the old password, and what to do about them. */
-export const renderBackups = (rotationId: string, backups: readonly ListedBackup[]): string[] => {
+export const renderBackups = (rotationId: string, backups: readonly ListedBackup[], discovery: Discovery): string[] => {
   const outdated = backups.filter(({ password }) => password !== 'new')
   const all = counted(backups.length, 'backup')
-  if (outdated.length === 0) return [`Found no backup with the password from before ${rotationId} (${all} checked)`]
+  if (outdated.length === 0) {
+    const heading = discovery.problems.some(isGap)
+      ? `Can't check all backups for a password from before ${rotationId}`
+      : `Found no backup with a password from before ${rotationId}`
+    return [`${heading} (${all} checked)`, renderSearched(discovery)]
+  }
 
   const rows = outdated.map(({ region, backupId, createdAt, state, password }) => [
     region,
@@ -134,6 +139,7 @@ export const renderBackups = (rotationId: string, backups: readonly ListedBackup
   return [
     `${outdated.length} of ${all} may have a password from before ${rotationId}`,
     renderTable(['REGION', 'BACKUP', 'CREATED (UTC)', 'PASSWORD'], rows),
+    renderSearched(discovery),
     'A restored backup brings back its passwords. If you restore one, rotate again.',
     commands.length === 0
       ? 'Keep them until their Region has a backup with the new password.'

@@ -38,16 +38,16 @@ export const gapsIn = (discovery: WithProblems, only?: string): string[] =>
 
 /**
  * One line for each cause, such as `eu-west-1 (profile prod) denied cloudhsm:DescribeClusters: AccessDenied…`.
- * @param shown how many Regions a line names
+ * @param shown how many Regions a line names. Those that the operator named come first.
  */
-export const formatProblems = (problems: readonly DiscoveryProblem[], shown = problems.length): string[] => {
+export const formatProblems = (problems: readonly DiscoveryProblem[], shown = 8): string[] => {
   // AWS's message may name the Region.
   const causeOf = ({ region, profile, roleArn, operation, kind, error }: DiscoveryProblem) =>
     [profile, roleArn, operation, kind, error.replaceAll(region, '')].join()
   return [...groupBy(problems, causeOf).values()].map((alike) => {
     const [problem] = alike
     const { profile, roleArn, operation, kind, error } = problem
-    const regions = alike.map(({ region }) => region)
+    const regions = alike.toSorted((a, b) => Number(b.named) - Number(a.named)).map(({ region }) => region)
     const identity = [profile && `profile ${profile}`, roleArn].filter(Boolean).join(', ')
     const failure = operation === 'DescribeBackups' ? "didn't list backups" : FAILURES[kind]
     const outcome = lacksPermission(problem) ? `denied cloudhsm:${operation}` : failure

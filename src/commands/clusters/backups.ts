@@ -3,7 +3,7 @@ import { familyArg } from '../../cli/families/family-arg.js'
 import { discoveryScope } from '../../cli/inputs/discovery-scope.js'
 import { soughtBy } from '../../cli/inputs/sought-rotation.js'
 import { flagsOf } from '../../cli/options/flags.js'
-import { renderBackups, renderProblems, renderSearched } from '../../cli/views/clusters.js'
+import { renderBackups, renderProblems } from '../../cli/views/clusters.js'
 import { refOf } from '../../clusters/cluster.js'
 import { clusterSource } from '../../clusters/discovery/cluster-source.js'
 import { isGap } from '../../clusters/discovery/region-problems.js'
@@ -36,7 +36,7 @@ export default class ClustersBackups extends BaseCommand {
     const scope = scopeForClusters(await discoveryScope(flags), clusters.map(refOf))
     const discovery = await clusterSource.discover({ ...scope, withEveryBackup: true })
     const backups = listBackups(discovery, passwordChangeOf(rotation, all.slice(all.indexOf(rotation) + 1)))
-    this.log([renderSearched(discovery), ...renderBackups(rotationId, backups)].join('\n'))
+    this.log(renderBackups(rotationId, backups, discovery).join('\n'))
     for (const text of renderProblems(discovery)) this.note(text)
     if (backups.some(({ password }) => password !== 'new') || discovery.problems.some(isGap)) {
       process.exitCode = EXIT.issues

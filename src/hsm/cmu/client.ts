@@ -1,4 +1,4 @@
-import { AWS_DEFAULTS, CMU_PORT, deriveSessionConfig } from '../../client-config/cmu.js'
+import { CMU_DEFAULTS, CMU_PORT, cmuSessionConfig } from '../../client-config/cmu.js'
 import { Dialog, type Timeouts } from '../dialog.js'
 import { type HsmClient, HsmFailure } from '../hsm-client.js'
 import { installedConfig } from '../installed-config.js'
@@ -15,7 +15,7 @@ const OWN_OUTPUT = /Connect(?:ing|ed|ion) to (?:the )?server|aws-cloudhsm ?>/
 
 /** Runs `cloudhsm_mgmt_util`, one process for each session. */
 export const cmuClient = async (env: NodeJS.ProcessEnv, timeouts: Timeouts): Promise<HsmClient> => {
-  const installed = (await installedConfig('cmu', env))?.document ?? AWS_DEFAULTS
+  const installed = (await installedConfig('cmu', env))?.document ?? CMU_DEFAULTS
   return {
     utility: 'cmu',
     responseTimeoutMs: timeouts.responseMs,
@@ -24,7 +24,7 @@ export const cmuClient = async (env: NodeJS.ProcessEnv, timeouts: Timeouts): Pro
       const program = await findProgram('cmu', env)
       const folder = new SessionFolder()
       const hsms = targets.flatMap((target) => target.hsms)
-      const config = folder.write('session.cfg', JSON.stringify(deriveSessionConfig(installed, hsms), null, 2))
+      const config = folder.write('session.cfg', JSON.stringify(cmuSessionConfig(installed, hsms), null, 2))
       // SIGHUP has to end it when lockstep is killed, because it isn't known to exit at the end of its input.
       const terminal = startInTerminal(program, { args: [config], cwd: folder.path, ignoredSignals: ['INT', 'TERM'] })
       const driver = new TerminalDriver(terminal, { findPrompt })

@@ -98,6 +98,7 @@ test.each([
   ['    store: [a, b]', '5: store takes one value, not a list'],
   ['    rollout: fast', `5: rollout can't be "fast" Use one-region-at-a-time or all-at-once.`],
   ['    lockout-limit: 900', '5: lockout-limit must be at most 50, not 900'],
+  ['    every: 90', '5: every must be a time with a unit'],
   ['    create-missing: yes', '5: create-missing must be true or false'],
   [`    destination:\n      - ${CLONE}\n      - nowhere`, '7: "nowhere" '],
   ['  other:\n    user: CU:app', '5: families.other.source is missing'],

@@ -46,3 +46,10 @@ test("Regions that failed alike share a line, even if AWS's message names the Re
     "sa-east-1 didn't answer: TEST",
   ])
 })
+
+test('a long list of failed Regions is cut, but keeps those that the operator named', () => {
+  const others = Array.from({ length: 20 }, (_, index) => problem(`ap-east-${index}`, { named: false }))
+  expect(formatProblems([...others, problem('us-east-1', {})])).toEqual([
+    expect.stringMatching(/^us-east-1, .* and 13 more /),
+  ])
+})
