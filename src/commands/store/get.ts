@@ -14,7 +14,7 @@ export default class StoreGet extends BaseCommand {
   static exitCodes = { 0: 'copied', 3: 'not copied' }
   static override examples = [
     'lockstep store get payments --to file:app-password',
-    'lockstep store get payments --label pending --to command:./start-app',
+    'lockstep store get payments --to command:./start-app',
   ]
   static override args = familyArg
   static override flags = flagsOf('store get')

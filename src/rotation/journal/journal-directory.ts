@@ -2,6 +2,7 @@ import { mkdir, open, readdir, rename, truncate } from 'node:fs/promises'
 import { join } from 'node:path'
 import { OperatorError, refusal } from '../../common/errors.js'
 import { isRotationId, type RotationId } from '../../common/ids.js'
+import { formatFileError } from '../../host/files/file-error.js'
 import { syncFolder } from '../../host/files/write-atomically.js'
 import { stateDirectory } from '../../host/folders.js'
 import { EMPTY, parseLine } from './chain.js'
@@ -80,10 +81,10 @@ const prepare = async (path: string): Promise<JournalEnd> => {
 }
 
 const ifMissing = <T>(path: string, error: unknown, fallback: T): T => {
-  const { code, syscall, message } = error as NodeJS.ErrnoException
+  const { code, syscall } = error as NodeJS.ErrnoException
   if (syscall === undefined) throw error
   if (code === 'ENOENT') return fallback
-  throw refusal('JOURNAL_UNREADABLE', `can't read ${path}: ${message}`, [
+  throw refusal('JOURNAL_UNREADABLE', `can't read a journal: ${path} ${formatFileError(error)}`, [
     'Make it readable for this user, or set LOCKSTEP_STATE_DIR to the folder that has your journals.',
   ])
 }

@@ -1,5 +1,6 @@
 import type { FileHandle } from 'node:fs/promises'
 import { type OperatorError, refusal } from '../../common/errors.js'
+import { formatFileError } from '../../host/files/file-error.js'
 import type { Entry } from '../events.js'
 import { formatLine } from './chain.js'
 import type { Checkpoint, Journal } from './journal.js'
@@ -66,6 +67,6 @@ export class JournalFile implements Journal {
 }
 
 export const unwritable = (path: string, error: unknown): OperatorError =>
-  refusal('JOURNAL_UNWRITABLE', `can't write the journal ${path}: ${(error as Error).message}`, [
+  refusal('JOURNAL_UNWRITABLE', `can't write the journal: ${path} ${formatFileError(error)}`, [
     'Free some space, or set LOCKSTEP_STATE_DIR to a folder that you can write to.',
   ])
