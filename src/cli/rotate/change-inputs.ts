@@ -36,7 +36,7 @@ export const writingPorts = async (flags: RunFlags, utility: UtilityName, { list
   await checkStateFolder()
   return {
     ...(await rotationState(flags, utility, (text) => listeners.say(text))),
-    hooks: hookCommands(flags),
+    hooks: hookCommands(flags, listeners.beforeQuestion),
   }
 }
 

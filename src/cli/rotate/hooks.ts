@@ -5,12 +5,19 @@ import type { HookOutcome, RotationPorts } from '../../rotation/ports.js'
 
 type HookName = keyof RotationPorts['hooks']
 
-/** Runs `--before-change` and `--after-change` in a shell. Their output goes to stderr unchanged. */
-export const hookCommands = (flags: { readonly [Name in HookName]?: string | undefined }): RotationPorts['hooks'] => {
+/**
+ * Runs `--before-change` and `--after-change` in a shell. Their output goes to stderr unchanged.
+ * @param freeTerminal stops the progress display, which would draw over a hook's output and prompts
+ */
+export const hookCommands = (
+  flags: { readonly [Name in HookName]?: string | undefined },
+  freeTerminal: () => Promise<void>,
+): RotationPorts['hooks'] => {
   const hook = (name: HookName) => {
     const command = flags[name]
     if (!command) return {}
     const runHook = async (record: PendingRecord, outcome?: HookOutcome) => {
+      await freeTerminal()
       const variables = { ...variablesOf(record, outcome), LOCKSTEP_HOOK: name }
       return (await runShell(command, { variables, showOutput: true, mayPrompt: true })).error
     }

@@ -1,4 +1,4 @@
-import { readFile } from 'node:fs/promises'
+import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
 import { hookCommands } from '../../../src/cli/rotate/hooks.js'
@@ -15,7 +15,7 @@ const record = {
 test('a hook gets the rotation and our environment', async () => {
   const out = join(await newFolder(), 'env')
   process.env['KUBECONFIG'] = 'kube'
-  const hooks = hookCommands({ 'after-change': `/usr/bin/env > ${out}` })
+  const hooks = hookCommands({ 'after-change': `/usr/bin/env > ${out}` }, async () => {})
   expect(await hooks['after-change']?.(record, 'rolled-back')).toBeNull()
   expect((await readFile(out, 'utf8')).match(/^(KUBECONFIG|LOCKSTEP_(?!STATE|TEST)).*/gm)?.sort()).toEqual([
     'KUBECONFIG=kube',
@@ -33,5 +33,11 @@ test.each([
   ['exit 7', 'exited with code 7'],
   ['kill -TERM $$', 'was killed by SIGTERM'],
 ])('the hook "%s" fails with "%s"', async (command, reason) => {
-  expect(await hookCommands({ 'before-change': command })['before-change']?.(record)).toBe(reason)
+  expect(await hookCommands({ 'before-change': command }, async () => {})['before-change']?.(record)).toBe(reason)
+})
+
+test('a hook runs only after the progress display has freed the terminal', async () => {
+  const freed = join(await newFolder(), 'freed')
+  const hooks = hookCommands({ 'before-change': `test -e ${freed}` }, () => writeFile(freed, ''))
+  expect(await hooks['before-change']?.(record)).toBeNull()
 })

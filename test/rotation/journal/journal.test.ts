@@ -106,7 +106,7 @@ describe('a journal file', () => {
     const file = {
       stat: async () => ({ size: disk.size }),
       appendFile: async (data: string | Uint8Array) => {
-        if (disk.isFull) throw new Error('no space left')
+        if (disk.isFull) throw Object.assign(new Error('no space left'), { code: 'ENOSPC' })
         disk.size += data.length
         disk.calls.push('write')
       },
