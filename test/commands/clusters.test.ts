@@ -84,6 +84,11 @@ test.each([[[]], [['--json']]])('clusters list %j names a denied Region on stder
   expect(stderr).toContain('Incomplete: us-east-1 denied cloudhsm:DescribeClusters: made to fail: denied\nAllow')
 })
 
+test("clusters list doesn't rule out clones in a Region that didn't answer", async () => {
+  const { stdout } = await list(aws('two-regions-one-family', { 'eu-west-1': 'unreachable' }))
+  expect(stdout).toMatch(/^No clone found in the Regions that answered\n/)
+})
+
 test("clusters list names a Region that isn't enabled, and exits with 6 only if you asked for it", async () => {
   const source = aws('three-regions-mixed', { 'ap-east-1': 'not-enabled' })
   expect(await list(source)).toEqual({

@@ -1,6 +1,6 @@
 import { activeHsms, addressOf, type Cluster, isDeleted, originalFirst, showCluster } from '../../clusters/cluster.js'
 import type { Discovery } from '../../clusters/discovery/discovery.js'
-import { formatProblems, isGap, problemAdvice } from '../../clusters/discovery/region-problems.js'
+import { formatProblems, isGap, problemAdvice, unansweredIn } from '../../clusters/discovery/region-problems.js'
 import type { CloneEvidence } from '../../clusters/lineage/evidence.js'
 import { formatConflict } from '../../clusters/lineage/group.js'
 import type { CloneVerdict } from '../../clusters/lineage/verdict.js'
@@ -14,7 +14,8 @@ import { nextSteps, renderNext } from '../error-report.js'
 
 /** `clusters list`: each group of clones, then the clusters without clones. */
 export const renderClusters = (discovery: Discovery, verbose: boolean): string[] => {
-  if (discovery.clusters.length === 0) return ['No clusters found']
+  const limit = unansweredIn(discovery).length > 0 ? ' in the Regions that answered' : ''
+  if (discovery.clusters.length === 0) return [`No clusters found${limit}`]
   const groups = discovery.families.map(({ clusterIds, evidence }) => ({
     members: discovery.clusters.filter(({ clusterId }) => clusterIds.includes(clusterId)).sort(originalFirst),
     evidence,
@@ -29,7 +30,7 @@ export const renderClusters = (discovery: Discovery, verbose: boolean): string[]
     ...groups
       .filter(({ members }) => members.length > 1)
       .flatMap(({ members, evidence }) => section(`${members.length} clones of each other`, members, evidence)),
-    ...(single.length === 0 ? [] : section('No clone found', single)),
+    ...(single.length === 0 ? [] : section(`No clone found${limit}`, single)),
     ...migrationWarnings(discovery.clusters, new Date()),
   ]
 }
