@@ -22,8 +22,8 @@ CONFIG FILES FOR AWS'S TOOLS
   lockstep config generate FAMILY   Merged client config of cloned clusters
 
 ALL COMMANDS (add --help)
-  rotate, users, clusters, families, config, store, approve, report,
-  doctor, completion`
+  rotate, users, clusters, families, config,
+  store, approve, report, doctor, completion`
 
 const OVERVIEW_WIDTH = 77
 

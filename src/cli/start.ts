@@ -38,8 +38,6 @@ const run = async (argv: readonly string[], root: string): Promise<void> => {
     return
   }
   refuseDiagnostics()
-  // package.json requires a newer Node than oclif does, whose own check would load semver at every start.
-  process.env['OCLIF_DISABLE_ENGINE_WARNING'] ??= '1'
   // Otherwise oclif looks up the account's shell, which fails in a container whose user has no name.
   process.env['SHELL'] ??= '/bin/sh'
   const { checkWorkingFolder, homeFolder } = await import('../host/folders.js')

@@ -2,9 +2,9 @@ import { stripVTControlCharacters } from 'node:util'
 import stringWidth from 'fast-string-width'
 import { printableOn, type Stream, widthOf } from './look.js'
 
-/** What is never split, so that you can paste it: a command, a flag with its placeholder, a word. */
+/** What is never split, so that you can paste it: a command, a flag with its value, a word. */
 const UNBREAKABLE =
-  /\b(?:lockstep (?:rotate|users|clusters|families|config|store|approve|report|doctor) |aws [a-z])(?:\S| (?! ))*|--[a-z][\w-]* [A-Z]\S*|\S+/g
+  /\b(?:lockstep (?:rotate|users|clusters|families|config|store|approve|report|doctor) |aws [a-z])(?:\S| (?! ))*|--[a-z][\w-]* (?:[A-Z]|\w+:)\S+|\S+/g
 
 /** Splits a line between words. What is too long for any line is left to the terminal, which copies it in one piece. */
 export const wrapLine = (text: string, width: number): readonly string[] => {
