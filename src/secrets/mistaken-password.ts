@@ -49,7 +49,7 @@ const PLAIN = '(?:(?:[A-Z]{2,}(?![A-Z])|[A-Z]?[a-z]{2,}(?![a-z]))[-_]?)+[0-9]*|[
  */
 const FORMS: readonly (Mistake & { readonly form: RegExp })[] = [
   { reason: 'is a key or a certificate in PEM format', advice: ONLY_PASSWORD, form: /^-----BEGIN [A-Z ]+-----/m },
-  { reason: 'is an age identity', advice: 'Use it with --store-identity.', form: /^AGE-SECRET-KEY-1/m },
+  { reason: 'is an age identity', advice: 'Use it with --store-identity.', form: /^AGE-SECRET-KEY-/m },
   {
     reason: 'has the form KEY=value',
     advice: 'Load the env file, then use env:KEY.',
