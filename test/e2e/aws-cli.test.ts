@@ -6,12 +6,12 @@ import { type RunningFleet, simulate } from '../helpers/simulator.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 
 const installed = spawnSync('aws', ['--version']).status === 0
-if (!installed) process.stderr.write('skipped: the aws command line is not installed, so nothing here was checked\n')
+if (!installed) process.stderr.write("The AWS CLI isn't installed, so these tests were skipped\n")
 
 const folder = tempFolders()
 const run = promisify(execFile)
 
-;(installed ? describe : describe.skip)("AWS's own command line against the simulator", () => {
+;(installed ? describe : describe.skip)('the AWS CLI against the simulator', () => {
   const families = ['one', 'two'].map((name) => testFamily(name))
   let fleet: RunningFleet
   let home: string
@@ -21,10 +21,9 @@ const run = promisify(execFile)
   })
   afterAll(() => fleet.stop())
 
-  const aws = async (...args: string[]) => ask('cloudhsmv2', ...args)
-  const ask = async (...args: string[]) => {
+  const aws = async (...args: string[]) => {
     const { AWS_ENDPOINT_URL: endpoint = '', ...env } = fleet.env
-    const { stdout } = await run('aws', [...args, '--endpoint-url', endpoint, '--output', 'json'], {
+    const { stdout } = await run('aws', ['cloudhsmv2', ...args, '--endpoint-url', endpoint, '--output', 'json'], {
       env: { PATH: process.env['PATH'], HOME: home, ...env },
     })
     return JSON.parse(stdout)

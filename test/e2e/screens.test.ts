@@ -1,10 +1,14 @@
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
-import { testFamily } from '../helpers/families.js'
+import { OLD_PASSWORD, testFamily } from '../helpers/families.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
 import { lockstepOnScreen } from '../helpers/terminal.js'
+import { NEW_PASSWORD } from '../helpers/workplace.js'
 
 const fleet = sharedFleet({
   drawn: testFamily('drawn', { source: 2, destination: 2 }),
+  copied: testFamily('copied', { source: 1, destination: 1 }),
   piped: testFamily('piped', { source: 1, destination: 1 }),
 })
 
@@ -48,4 +52,16 @@ test('--events - has stdout to itself, and ends with the document', async () => 
     .map((line) => JSON.parse(line).event)
   expect(events.at(-1)).toMatchObject({ type: 'ended', exitCode: 4, document: { outcome: 'paused' } })
   expect([exitCode, stderr]).toEqual([4, expect.stringContaining('lockstep rotate resume')])
+})
+
+test('the store get commands of a pause and of a rollback copy the passwords that they name', async () => {
+  const place = await fleet.at('copied')
+  const paste = async ({ stdout }: { stdout: string }, file: string) => {
+    const [, command = ''] = /^ {2}lockstep (store get .*)$/m.exec(stdout) ?? []
+    await place.run(command.split(' '))
+    return readFile(join(place.folder, file), 'utf8')
+  }
+  await place.start(['--pause-before=canary'])
+  expect(await paste(await place.run(['rotate', 'status']), 'new-password')).toBe(NEW_PASSWORD)
+  expect(await paste(await place.run(['rotate', 'rollback', ...place.againFlags]), 'old-password')).toBe(OLD_PASSWORD)
 })

@@ -6,7 +6,7 @@ import { NEW_PASSWORD } from '../helpers/workplace.js'
 
 const SecretId = 'hsm/app_crypto'
 
-test('an application reads the old password from Secrets Manager until another machine has finished', async () => {
+test('an application reads the old password from Secrets Manager until another host has finished', async () => {
   await using site = await openSite({ fleet: { secrets: [SecretId] } })
   const client = new SecretsManagerClient({
     region: 'us-east-1',

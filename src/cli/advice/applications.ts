@@ -56,11 +56,12 @@ export const adviseApplications = (summary: Summary, line: CommandLine, settings
     if (byNeed.has('unknown') || label !== '') return [...keeps, copy(`${needs}${label}${forEach}`, flags)]
     return [copy(`${needs}${byNeed.has('old') ? ', others the old one' : ''}${forEach}`, flags)]
   }
-  if (!isSecret) return [...keeps, copy(`${needs}${forEach}`, { to: 'file:app-password' })]
+  // Another host may have caught up since.
+  const untilCaughtUp = `${applications('old')} keep the old password${isSecret ? ', not AWSCURRENT,' : ''} until you catch up.`
+  const others = outcome === 'completed' && !repeat && byNeed.has('old') ? [step(untilCaughtUp)] : keeps
+  if (!isSecret) return [...others, copy(`${needs}${forEach}`, { to: 'file:app-password' })]
   return [
-    ...(byNeed.has('old')
-      ? [step(`${applications('old')} keep the old password: they must not read AWSCURRENT.`)]
-      : []),
+    ...others,
     step(`${needs}. AWSCURRENT has it now.`),
     copy(`For those that don't read Secrets Manager${forEach && ', run for each user'}`, { to: 'file:app-password' }),
   ]

@@ -24,12 +24,13 @@ export const typedValues = (line: CommandLine, flag: string): readonly string[] 
 
 /** A command that can be pasted, with the family and those typed flags that it accepts. */
 export const formatCommand = (line: CommandLine, command: string, changes: FlagChanges = {}): string => {
-  // A command that takes only one user or admin gets it from `changes`.
-  const isAccepted = (name: string) =>
-    optionsOf(command).some((option) => option.name === name && option.multiple !== false)
-  const repeated = flagsIn(line.flags)
-    .filter(({ name }) => !(name in changes) && !NEVER_REPEATED.includes(name))
-    .filter(({ name }) => command === line.command || (isAccepted(name) && !ONE_COMMAND.includes(name)))
+  const carriesOver = ({ name }: TypedFlag): boolean => {
+    const option = optionsOf(command).find((option) => option.name === name)
+    if (option === undefined || name in changes || NEVER_REPEATED.includes(name)) return false
+    // Another command that takes only one user or admin gets it from `changes`.
+    return command === line.command || (option.multiple !== false && !ONE_COMMAND.includes(name))
+  }
+  const repeated = flagsIn(line.flags).filter(carriesOver)
   const changed = Object.entries(changes).flatMap(([name, change]): TypedFlag[] => {
     if (typeof change === 'boolean') return change ? [{ name }] : []
     return [change].flat().map((value) => ({ name, value }))

@@ -10,7 +10,7 @@ import { Progress } from './progress.js'
 /** Shows a run's progress on stderr. */
 export interface Display {
   onEvent(entry: Entry, state: RotationState): void
-  say(text: string): void
+  note(text: string): void
   /** Frees the terminal until the next entry. */
   pause(): Promise<void>
   /** Like `pause`, but at once, for a program that is about to exit. */
@@ -44,7 +44,7 @@ export const plainDisplay = (write: (text: string) => void, now = () => new Date
         if (!isRepeated) print(entry.at, line.step, line.text)
       }
     },
-    say: (text) => (progress.current === null ? write(text) : print(now().toISOString(), progress.current.step, text)),
+    note: (text) => (progress.current === null ? write(text) : print(now().toISOString(), progress.current.step, text)),
     pause: async () => {},
     release: () => {},
   }
@@ -68,7 +68,7 @@ export const terminalDisplay = (write: (text: string) => void): Display => {
       }
       if (progress.current !== before) void list.redraw()
     },
-    say: (text) => list.print(text),
+    note: (text) => list.print(text),
     pause: () => {
       isPaused = true
       return list.redraw()

@@ -16,7 +16,7 @@ export interface Listeners {
   onEvent(entry: Entry, state: RotationState): void
   onWaiting(where: Where, giveUpAt: Date): void
   /** Prints a line on stderr without disturbing the progress. */
-  say(text: string): void
+  note(text: string): void
   /** Frees the terminal until the next entry. Call it before you print or ask anything. */
   beforeQuestion(): Promise<void>
   /** Frees the terminal, sends the last event and notification, and waits briefly for them. Later calls send nothing. */
@@ -42,8 +42,8 @@ export const openListeners = async ({ flags, line, json, note }: Options): Promi
   }
   const isTerminal = process.stdout.isTTY && process.stderr.isTTY && process.env['TERM'] !== 'dumb'
   const display = isTerminal && !json && flags.events !== '-' ? terminalDisplay(note) : plainDisplay(note)
-  const outboxes = await openOutboxes(flags, display.say)
-  let events = await openEvents(flags.events, display.say)
+  const outboxes = await openOutboxes(flags, display.note)
+  let events = await openEvents(flags.events, display.note)
   let notifier =
     outboxes.length === 0
       ? null
@@ -53,7 +53,7 @@ export const openListeners = async ({ flags, line, json, note }: Options): Promi
 
   const printed = new Set<string>()
   const printOnce = (text: string) => {
-    if (!printed.has(text)) display.say(text)
+    if (!printed.has(text)) display.note(text)
     printed.add(text)
   }
   const safely = (what: string, work: () => void) => {
@@ -76,7 +76,7 @@ export const openListeners = async ({ flags, line, json, note }: Options): Promi
       safely('--notify', () => notifier?.onEvent(entry, state))
     },
     onWaiting: (where, giveUpAt) => printOnce(waitingFor(where, giveUpAt)),
-    say: display.say,
+    note: display.note,
     beforeQuestion: display.pause,
     end: async (document, exitCode) => {
       safely('--notify', () => notifier?.end(document, exitCode))
@@ -92,19 +92,19 @@ export const openListeners = async ({ flags, line, json, note }: Options): Promi
   }
 }
 
-const openEvents = async (path: string | undefined, say: (text: string) => void): Promise<EventLog | null> => {
+const openEvents = async (path: string | undefined, note: (text: string) => void): Promise<EventLog | null> => {
   if (path === undefined) return null
   const { openEventLog } = await import('./event-log.js')
-  return openEventLog(path, (reason) => say(`Can't write --events ${path} any more: ${reason}. The run continues.`))
+  return openEventLog(path, (reason) => note(`Can't write --events ${path} any more: ${reason}. The run continues.`))
 }
 
-const openOutboxes = async (flags: Options['flags'], say: (text: string) => void): Promise<readonly Outbox[]> => {
+const openOutboxes = async (flags: Options['flags'], note: (text: string) => void): Promise<readonly Outbox[]> => {
   const notifying = readNotifying(flags)
   if (notifying.forms.length === 0 || flags['dry-run']) return []
   const [{ openReceivers }, { Outbox }] = await Promise.all([
     import('../../notifications/open-receivers.js'),
     import('../../notifications/outbox.js'),
   ])
-  const targets = await openReceivers(notifying, (name, { message }) => say(`Can't notify ${name}: ${message}`))
-  return targets.map((target) => new Outbox(target, say))
+  const targets = await openReceivers(notifying, (name, { message }) => note(`Can't notify ${name}: ${message}`))
+  return targets.map((target) => new Outbox(target, note))
 }

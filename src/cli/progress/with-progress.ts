@@ -36,7 +36,7 @@ export const withProgress = async (
   const leave = () => exitNow(screen, flags, listeners, state)
   leaveOnInterrupt(leave)
   const begin: Run['begin'] = () => ({
-    signal: stopOnInterrupt(() => listeners.say(STOPPING), leave),
+    signal: stopOnInterrupt(() => listeners.note(STOPPING), leave),
     onEvent: (entry, latest) => {
       state = latest
       listeners.onEvent(entry, latest)

@@ -35,7 +35,7 @@ export const readAdminsAndApprovers = async (
 export const writingPorts = async (flags: RunFlags, utility: UtilityName, { listeners }: Run) => {
   await checkStateFolder()
   return {
-    ...(await rotationState(flags, utility, (text) => listeners.say(text))),
+    ...(await rotationState(flags, utility, (text) => listeners.note(text))),
     hooks: hookCommands(flags, listeners.beforeQuestion),
   }
 }
@@ -48,7 +48,7 @@ export const ask = async (flags: RunFlags, question: string): Promise<boolean | 
 
 export const askToTakeOver = async (flags: RunFlags, { pid, user, host, since }: Owner, { listeners }: Run) => {
   if (!flags.yes && !canAsk()) return null
-  listeners.say(
+  listeners.note(
     `Process ${pid} of ${user}@${host} has had this rotation since ${formatTime(since)}, and may still be running.`,
   )
   await listeners.beforeQuestion()

@@ -86,5 +86,5 @@ export const invocationOf = (
 export const awsFor = async (flags: RunFlags, clusters: readonly ClusterRef[], { listeners }: Run): Promise<Aws> =>
   openAws(await discoveryScope(flags), clusters, (region, giveUpAt) => {
     if (!clusters.some((cluster) => cluster.region === region)) return
-    listeners.say(`No answer yet from AWS in ${region}. Giving up at ${formatTime(giveUpAt.toISOString())}`)
+    listeners.note(`No answer yet from AWS in ${region}. Giving up at ${formatTime(giveUpAt.toISOString())}`)
   })

@@ -90,7 +90,7 @@ const readSecrets = async (flags: StartFlags, { named, users, options }: NewRota
     family: run.line.family,
     users: users.map(userKey),
     mayCreate: true,
-    note: (text) => run.listeners.say(text),
+    note: (text) => run.listeners.note(text),
   })
   // The family's setting is outdated after the first rotation, so only a typed flag overrides the store.
   const forms = new Map(typedForms.forms)

@@ -19,11 +19,14 @@ const STATES: Readonly<Record<PasswordState, readonly [words: string, style: Sty
 }
 
 /** One line for each cluster. Its HSMs follow if their passwords differ, or with `--verbose`. */
-export const clusterPasswords = (summary: Summary, verbose: boolean, width: number): readonly string[] =>
-  columns(summary.clusters.flatMap((cluster) => rowsOfCluster(summary, cluster, verbose))).map((line) =>
-    // The last column moves down in one piece.
-    stringWidth(line) > width ? line.replace(/^(.*\S) {2,}/, '$1\n      ') : line,
-  )
+export const clusterPasswords = (summary: Summary, verbose: boolean, width: number): readonly string[] => {
+  const rows = summary.clusters.flatMap((cluster) => rowsOfCluster(summary, cluster, verbose))
+  const fits = (line: string) => stringWidth(line) <= width
+  if (columns(rows).every(fits)) return columns(rows)
+  // The number of HSMs is dropped first. Then the last column moves down in one piece.
+  const narrow = columns(rows.map((row) => (typeof row === 'string' ? row : row.toSpliced(2, 1))))
+  return narrow.map((line) => (fits(line) ? line : line.replace(/^(.*\S) {2,}/, '$1\n      ')))
+}
 
 const rowsOfCluster = (summary: Summary, { region, clusterId, hsms }: Cluster, verbose: boolean) => {
   const rows = summary.hsmUsers.filter((row) => row.clusterId === clusterId)
@@ -64,7 +67,10 @@ const formatPassword = (summary: Summary, rows: readonly HsmUserRow[], isSkipped
 const formatState = ({ outcome, repeat, clusters }: Summary, state: PasswordState, isSkipped: boolean): string => {
   const hasEnded = outcome === 'completed' || outcome === 'rolled-back'
   // The store knows how the rotation ended, but this host's journal doesn't have the logins.
-  if (hasEnded && state === 'unknown' && !isSkipped) return paint('detail', 'verified by an earlier run')
+  if (hasEnded && state === 'unknown' && !isSkipped) {
+    const password = outcome === 'completed' ? 'new' : 'old'
+    return paint(password, `${repeat ? "store's" : password} password, set by another run`)
+  }
   if (outcome === 'completed' && clusters.every((cluster) => cluster.new === cluster.hsms)) {
     return paint('new', 'login succeeded')
   }

@@ -39,9 +39,8 @@ export default class RotateList extends BaseCommand {
     }
     const paused = rotations.findLast(({ outcome }) => outcome === 'paused')
     if (paused !== undefined) {
-      this.log(
-        `This is what this host knows. Another host may have finished since. To check:\n  lockstep rotate status --rotation ${paused.rotationId}`,
-      )
+      const command = `lockstep rotate status --rotation ${paused.rotationId}`
+      this.log(`This is what this host knows. Another host may have finished since. To check:\n  ${command}`)
     }
     for (const { error } of unreadable) this.note(`Warning: ${error.message}`)
     if (unreadable.length > 0) process.exitCode = EXIT.issues

@@ -125,3 +125,9 @@ test('a start that failed while it wrote to the store claims only that no HSM wa
   const cause = { code: 'STORE_UNWRITABLE', message: 'no answer', next: [], exitCode: 3 } as const
   expect(screenOf(...begun().slice(0, 2), stopped({ code: 'EXTERNAL', cause }))[1]).toBe('No HSM was changed.')
 })
+
+test("a running rotation's status command has none of the start's flags that status lacks", () => {
+  const summary = { ...play(begun()), outcome: 'running', problems: [] } as const
+  const line = lineOf('rotate status', '--bake-time 5m --profile prod')
+  expect(renderRotation(summary, { line })).toContain('\n  lockstep rotate status payments --profile prod --watch\n')
+})

@@ -118,7 +118,7 @@ export const RUN_SCENES: readonly Scene[] = [
       const hold = holdBeforeChange(site)
       const first = site.start([hold.flag])
       await hold.reached()
-      // Locks are for one endpoint, so another name for it makes another machine.
+      // Locks are for one endpoint, so another name for it acts as another host.
       const endpoint = site.fleet.ready.endpoint.replace(/\/\/([\d.]+)/, '//[::ffff:$1]')
       const env = { ...site.machineB.env, AWS_ENDPOINT_URL: endpoint }
       await site.resume(['--yes'], { env })

@@ -1,0 +1,18 @@
+import { expect, test } from '@jest/globals'
+import { clusterPasswords } from '../../../src/cli/views/cluster-passwords.js'
+import { begun, change, EU, finished, play, stopped, US, unreachable } from '../../helpers/events.js'
+
+test('a narrow terminal drops the number of HSMs, and never splits what is known about a cluster', () => {
+  const summary = play([...begun(), ...change(US), { type: 'problem', problem: unreachable(EU) }])
+  expect(clusterPasswords(summary, false, 40)).toEqual([
+    '  us-east-1  cluster-a  new password',
+    "  eu-west-1  cluster-b\n      unchanged, doesn't answer",
+  ])
+})
+
+test("a rotation that another host completed doesn't claim a login", () => {
+  const summary = play([...begun({ written: [US.clusterId, EU.clusterId] }), finished('completed'), stopped()])
+  expect(clusterPasswords(summary, false, 80)[0]).toBe(
+    '  us-east-1  cluster-a  2 HSMs  new password, set by another run',
+  )
+})
