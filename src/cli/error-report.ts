@@ -17,7 +17,7 @@ export interface ErrorReport {
 /** An error's own exit code. Otherwise it's 2 for an error of oclif's parser, and 1 for a bug. */
 export const exitCodeOfError = (error: Error): ExitCode => {
   if (error instanceof OperatorError) return error.exitCode
-  return 'oclif' in error ? EXIT.usage : EXIT.unexpected
+  return (error as { oclif?: { exit?: unknown } }).oclif?.exit === EXIT.usage ? EXIT.usage : EXIT.unexpected
 }
 
 export const reportOf = (error: Error, retyped?: (flags: FlagChanges) => string): ErrorReport => {
@@ -31,18 +31,9 @@ export const reportOf = (error: Error, retyped?: (flags: FlagChanges) => string)
 /** @param retyped returns the typed command with other flags */
 export const nextSteps = (advice: readonly Advice[], retyped?: (flags: FlagChanges) => string): NextStep[] =>
   advice.map((step) => {
-    if (typeof step === 'string') return nextStepOf(step)
+    if (typeof step === 'string') return { text: step, command: null }
     return { text: step.text, command: 'command' in step ? step.command : (retyped?.(step.flags) ?? null) }
   })
-
-/** A suggestion is a sentence, a `lockstep` command, or any command followed by three spaces and what it does. */
-const nextStepOf = (suggestion: string): NextStep => {
-  const [first = '', text] = suggestion.split(/ {3,}/)
-  if (first.startsWith('-')) return { text: text === undefined ? first : `${first}: ${text}`, command: null }
-  if (text !== undefined) return { text: `${text.charAt(0).toUpperCase()}${text.slice(1)}`, command: first }
-  const isCommand = /^lockstep (?:rotate|users|clusters|families|config|store|approve|report|doctor|completion|--)/
-  return isCommand.test(first) ? { text: 'Run', command: first } : { text: first, command: null }
-}
 
 export const renderError = ({ code, message, next }: ErrorReport): string =>
   [

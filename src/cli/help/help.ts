@@ -53,23 +53,22 @@ const unknownCommand = async (argv: readonly string[], describe: Describe) => {
   const typed = isTopic ? second : first
   if (typed.startsWith('-')) return usageError('USAGE', 'the command must come before its flags', [help])
 
-  const similar = (word: string, names: readonly string[]) => nearest(word, names, 1)[0]
-  const topic = similar(
-    first,
-    COMMANDS.map((name) => name.replace(/ .*/, '')),
-  )
-  const inTopic = (prefix: string, word: string) =>
-    `${prefix} ${similar(
-      word,
-      commandsIn(prefix).map((name) => name.replace(/.* /, '')),
-    )}`
-  // `user lst` for `users list`, `doctr` for `doctor`, or `status` for `rotate status`.
-  const guesses = topic === undefined ? [inTopic('rotate', first)] : [inTopic(topic, second), topic]
-  const meant = COMMANDS.find((name) => guesses.includes(name))
+  const { meant, rest } = guessCommand(argv)
   const name = /^[a-z:-]+$/.test(typed) ? ` "${isTopic ? `${first} ${second}` : first}"` : ''
   if (meant === undefined) return usageError('USAGE', `unknown command${name}`, [help])
-  const rest = argv.slice(topic === undefined ? 1 : meant.split(' ').length)
   const checked = await checkFlags(meant, rest, describe(meant)).catch(() => null)
   const command = checked?.retyped ?? `lockstep ${meant} --help`
   return usageError('USAGE', `unknown command${name}`, [{ text: 'You may have meant', command }])
+}
+
+const TOPICS = COMMANDS.map((name) => name.replace(/ .*/, ''))
+
+/** `users list` for `user lst`, `doctor` for `doctr`, and `rotate status` for `status`. */
+const guessCommand = (argv: readonly string[]) => {
+  const [similarTopic] = nearest(argv[0] ?? '', TOPICS)
+  const [topic, words] = similarTopic === undefined ? ['rotate', argv] : [similarTopic, argv.slice(1)]
+  const names = commandsIn(topic).map((name) => name.slice(topic.length + 1))
+  if (names.length === 0) return { meant: topic, rest: words }
+  const [name] = nearest(words[0] ?? '', names)
+  return { meant: name && `${topic} ${name}`, rest: words.slice(1) }
 }

@@ -13,8 +13,8 @@ type Definition = Command.Class | Command.Cached
 interface Mistake {
   readonly code?: string
   readonly message: string
-  /** Flags that could take its place. Each becomes a command to paste. */
-  readonly fixes?: readonly TypedFlag[]
+  /** Flags that could take its place, or null to drop it. Each becomes a command to paste. */
+  readonly fixes?: readonly (TypedFlag | null)[]
   /** Introduces the fixes. */
   readonly text?: string
   /** A sentence for when there's no command to paste. */
@@ -85,10 +85,8 @@ export const checkFlags = async (
   const isFixable = isRepeatable && mistakes.every((other) => other === null || other.fixes?.length)
   if (!isFixable) throw usageError(code, message, [...hints, help])
   const next = fixes.map((fix) => {
-    const fixed = flags.map((flag, index) =>
-      mistakes[index] === mistake ? fix : (mistakes[index]?.fixes?.[0] ?? flag),
-    )
-    return { text, command: retype(fixed) }
+    const fixed = mistakes.map((found, index) => (found === mistake ? fix : found ? found.fixes?.[0] : flags[index]))
+    return { text, command: retype(fixed.flatMap((flag) => flag ?? [])) }
   })
   throw usageError(code, message, code === 'LITERAL_SECRET' ? [...next, ...hints] : next)
 }
@@ -120,7 +118,7 @@ const mistakeIn = async (token: Token, tokens: readonly Token[], command: string
   if (option === undefined) {
     return { message: `${command} has no ${/^(--[a-z-]+|-[a-zA-Z])$/.test(word) ? `flag ${word}` : 'such flag'}` }
   }
-  const { name, choices, multiple, exclusive = [] } = option
+  const { name, choices, multiple } = option
   const takesValue = (option.value ?? choices) !== undefined
   if (!token.isKnown) {
     const isHarmless =
@@ -128,17 +126,19 @@ const mistakeIn = async (token: Token, tokens: readonly Token[], command: string
     const fixes = isHarmless ? [{ name, ...(value !== undefined && { value }) }] : []
     return { message: `${command} has no flag ${word}`, fixes, hint: `Did you mean --${name}?` }
   }
-  if (!takesValue) return value === undefined ? null : { message: `${word} takes no value` }
+  if (!takesValue) {
+    return value === undefined ? null : { message: `${word} takes no value`, fixes: value === 'true' ? [{ name }] : [] }
+  }
   if (value === undefined) {
     return { message: `${word} needs a value`, hint: `Add ${formatList(choices ?? formsOf(option), 'or')} after it.` }
   }
   const mistake = await mistakeInValue(option, value)
   if (mistake !== null) return mistake
-  const others = tokens.flatMap((other) => (other === token || !other.isKnown ? [] : (other.option?.name ?? [])))
-  if (!multiple && others.includes(name)) return { message: `${word} can be used only once` }
-  const excluded = exclusive.filter((other) => others.includes(other)).map((other) => `--${other}`)
-  if (excluded.length === 0) return null
-  return { message: `${word} can't be used with ${formatList(excluded, 'or')}`, hint: 'Remove one or the other.' }
+  const others = tokens.flatMap((other) => (other !== token && other.isKnown && other.option) || [])
+  if (!multiple && others.includes(option)) return { message: `${word} can be used only once` }
+  const rival = others.find(({ exclusive }) => exclusive?.includes(name))
+  if (rival === undefined) return null
+  return { message: `${word} can't be used with --${rival.name}`, fixes: [null], text: `To use --${rival.name}` }
 }
 
 const formsOf = ({ value = '' }: NamedOption) => value.split('|').flatMap((form) => VALUE_FORMS[form] ?? form)

@@ -19,7 +19,7 @@ export const VALUE_FORMS: Readonly<Record<string, readonly string[]>> = {
   SECRET: ['prompt', 'env:NAME', 'file:PATH', 'command:CMD', 'secretsmanager:ID[#KEY]'],
   STORE: ['file:PATH', 'secretsmanager:ID', 'command:CMD'],
   SIGNER: ['dir:DIR', 'command:CMD'],
-  TIME: ['90s', '10m', '2h', 'the like'],
+  TIME: ['90s', '10m', '1h', 'the like'],
 }
 
 /** One flag in the table. With neither `value` nor `choices` it's a switch. */

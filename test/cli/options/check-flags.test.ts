@@ -19,7 +19,7 @@ test.each([
   ['--store --yes', '--store needs a value', [HELP]],
   ['--yes=false', '--yes takes no value', [HELP]],
   ['--ticket a --ticket b', '--ticket can be used only once', [HELP]],
-  ['--plan p.json --user CU:app', "--plan can't be used with --user", [HELP]],
+  ['--plan p.json --user CU:app', "--user can't be used with --plan", [`${START} --plan p.json`]],
   ['--rollout all', '--rollout doesn\'t accept "all"', [`${START} --rollout all-at-once`]],
   ['--lockout-limit 2', '--lockout-limit "2" isn\'t a whole number from 3 to 50', [HELP]],
   ['--response-timeout 2min', '--response-timeout "2min" isn\'t a time', [`${START} --response-timeout 2m`]],
