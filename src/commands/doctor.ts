@@ -1,14 +1,13 @@
 import { BaseCommand } from '../cli/base-command.js'
-import { nextSteps } from '../cli/error-report.js'
 import { familyArg } from '../cli/families/family-arg.js'
-import { discoveryScope } from '../cli/inputs/discovery-scope.js'
 import { readJob } from '../cli/inputs/doctor-job.js'
 import { flagsOf } from '../cli/options/flags.js'
-import { renderDoctor } from '../cli/views/doctor.js'
-import { allRegionsFor, placesOf, scopeForClusters } from '../clusters/discovery/scope.js'
+import { renderDoctor, stepsOf } from '../cli/views/doctor.js'
 import { EXIT } from '../common/errors.js'
 import type { AccessPolicy } from '../doctor/access-policy.js'
 import type { Job } from '../doctor/job.js'
+
+const NEEDED_TO_START = ['source', 'user', 'admin', 'new-password', 'store'] as const
 
 export default class Doctor extends BaseCommand {
   static override summary = 'Check this host, AWS access and every HSM.'
@@ -21,25 +20,25 @@ Without FAMILY, it checks only this host and your AWS credentials.`
 
   async run(): Promise<object> {
     const { flags } = await this.parse(Doctor)
-    const job = readJob(flags, await discoveryScope(flags), this.line)
+    const job = await readJob(flags, this.output)
     if (flags['print-policy']) return this.#printPolicy(job)
+
     const { runChecks } = await import('../doctor/run-checks.js')
-    const checks = await runChecks(job)
+    const diagnosis = await runChecks(job)
+    const { checks, locations } = diagnosis
     const ok = checks.every(({ status }) => status !== 'failure')
     if (!ok) process.exitCode = EXIT.issues
-    this.log(renderDoctor(checks, process.stdout.columns))
-    return { ok, checks: checks.map(({ next, ...check }) => ({ ...check, next: nextSteps(next) })) }
+    const missing = NEEDED_TO_START.filter((flag) => flags[flag] === undefined)
+    this.log(renderDoctor(diagnosis, { ...this.output, store: flags.store ?? '', missing }))
+    return { ok, locations, checks: checks.map((check) => ({ ...check, next: stepsOf(check, this.line) })) }
   }
 
   async #printPolicy(job: Job): Promise<AccessPolicy> {
     const { leastPolicy } = await import('../doctor/access-policy.js')
-    const scope = scopeForClusters(job.scope, job.clusters)
-    const places = placesOf(scope, await allRegionsFor(scope))
-    const policy = leastPolicy(job, places, this.line.family)
-    if (places.some(({ roleArn }) => roleArn !== undefined)) {
-      this.note('The assumed role needs its own policy. To print it, run this without --role-arn and --accounts.')
-    }
-    if (job.store?.form.kind === 'secretsmanager') {
+    const policy = await leastPolicy(job, this.line.family)
+    const has = (id: string) => policy.Statement.some(({ Sid }) => Sid === id)
+    if (has('AssumeRoles')) this.note('Give AssumeRoles to your own identity, and the other statements to each role.')
+    if (has('StorePasswords') || has('ReadPasswords')) {
       this.note('If a secret has a customer managed key, also allow kms:Decrypt and kms:GenerateDataKey on the key.')
     }
     if (!this.jsonEnabled()) this.logJson(policy)

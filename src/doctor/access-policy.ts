@@ -1,37 +1,38 @@
-import type { Place } from '../clusters/discovery/ports.js'
-import { defaultRegion } from './aws-checks.js'
+import { type AwsResource, accessTo, accountOf, parseResource } from '../aws/access.js'
+import { partitionOf } from '../aws/regions.js'
+import { allRegionsFor, placesOf, scopeForClusters } from '../clusters/discovery/scope.js'
 import type { Job } from './job.js'
 
 /** An IAM policy document. */
 export interface AccessPolicy {
   readonly Version: '2012-10-17'
-  readonly Statement: readonly object[]
+  readonly Statement: readonly { readonly Sid: string }[]
 }
 
 const STORE_ACTIONS = ['DescribeSecret', 'GetSecretValue', 'PutSecretValue', 'UpdateSecretVersionStage']
 
 /**
- * The least that the caller needs. An assumed role finds the clusters, and with `--role-arn` reaches the store, so it needs
- * its own policy. Sources: AWS Service Authorization Reference (the CloudHSM calls have no resource-level permissions);
- * AWS Secrets Manager User Guide, "Limiting access to specific secrets".
- * @param places where, and as whom, clusters are looked for
+ * The least that a job needs. Sources: AWS Service Authorization Reference (the CloudHSM calls have no resource-level
+ * permissions); AWS Secrets Manager User Guide, "Limiting access to specific secrets".
+ * @throws {OperatorError} `REGION_UNKNOWN`, `IDENTITY_UNKNOWN` (exit 2)
  */
-export const leastPolicy = (job: Job, places: readonly Place[], family: string | null): AccessPolicy => {
-  const direct = places.filter(({ roleArn }) => roleArn === undefined)
-  const regions = [...new Set(direct.map(({ region }) => region))].sort()
-  const inRegions = direct.every(({ named }) => named) && {
+export const leastPolicy = async (job: Job, family: string | null): Promise<AccessPolicy> => {
+  const scope = scopeForClusters(job.scope, job.clusters)
+  const places = placesOf(scope, await allRegionsFor(scope))
+  const regions = [...new Set(places.map(({ region }) => region))].sort()
+  // Without --region, lockstep searches every Region for clones.
+  const inRegions = places.every(({ named }) => named) && {
     Condition: { StringEquals: { 'aws:RequestedRegion': regions } },
   }
-  const anywhere = direct.length > 0 ? ['*'] : []
   const roles = places.flatMap(({ roleArn }) => roleArn ?? [])
-  const secrets = job.secrets.flatMap(({ form }) => (form.kind === 'secretsmanager' ? secretArn(form.id) : []))
-  const tables = job.lock === null ? [] : [arnOf('dynamodb', 'table/', job.lock.table)]
-  const topics = job.notifying.forms.flatMap((form) => (form.kind === 'sns' ? form.arn : []))
+  const secrets = job.secrets.flatMap(({ form }) => (form.kind === 'secretsmanager' ? form.id : []))
+  const tables = job.lock === null ? [] : [await arnOf('dynamodb', 'table/', job.lock)]
+  const topics = job.notifying.forms.flatMap((form) => (form.kind === 'sns' ? parseResource(form.arn).id : []))
   const statements = [
-    { ...allow('FindClusters', 'cloudhsm', ['DescribeClusters', 'DescribeBackups'], anywhere), ...inRegions },
     allow('AssumeRoles', 'sts', ['AssumeRole'], roles),
-    allow('StorePasswords', 'secretsmanager', STORE_ACTIONS, storeArns(job, family)),
-    allow('ReadPasswords', 'secretsmanager', ['GetSecretValue'], secrets),
+    { ...allow('FindClusters', 'cloudhsm', ['DescribeClusters', 'DescribeBackups'], ['*']), ...inRegions },
+    allow('StorePasswords', 'secretsmanager', STORE_ACTIONS, await secretArns(storeSecrets(job, family))),
+    allow('ReadPasswords', 'secretsmanager', ['GetSecretValue'], await secretArns(secrets)),
     allow('ShareLocks', 'dynamodb', ['GetItem', 'UpdateItem', 'Scan'], tables),
     allow('Notify', 'sns', ['Publish'], topics),
   ]
@@ -45,21 +46,24 @@ const allow = (Sid: string, service: string, actions: readonly string[], resourc
   Resource: [...new Set(resources)],
 })
 
-const storeArns = ({ store, users, clusters, scope }: Job, family: string | null): readonly string[] => {
-  if (store?.form.kind !== 'secretsmanager' || scope.roleArn !== undefined) return []
+const storeSecrets = ({ store, users }: Job, family: string | null): readonly string[] => {
+  if (store?.form.kind !== 'secretsmanager') return []
   const id = store.form.id.replaceAll('{family}', family ?? '*')
   const names = users.length === 0 ? ['*'] : users.map((user) => user.replace(/^\w+:/, '').toLowerCase())
-  const region = clusters[0]?.region ?? (scope.regions.length === 1 ? scope.regions[0] : undefined)
-  // Without a Region in the flags, the source may turn out to be anywhere.
-  const fallback = clusters.length > 0 ? null : defaultRegion()
-  return names.map((name) => secretArn(id.replaceAll('{user}', name), region ?? fallback))
+  return names.map((name) => id.replaceAll('{user}', name))
 }
 
-/** AWS adds a hyphen and six characters to the name. */
-const secretArn = (id: string, region = defaultRegion()): string =>
-  /^arn:.*-\w{6}$/.test(id) ? id : arnOf('secretsmanager', 'secret:', `${id}-??????`, region)
+/** AWS adds a hyphen and six characters to a secret's name. An ARN that ends like that may or may not have them. */
+const secretArns = async (ids: readonly string[]): Promise<readonly string[]> => {
+  const arns = ids.map(async (id) => {
+    const arn = await arnOf('secretsmanager', 'secret:', parseResource(id))
+    return [...(id.startsWith('arn:') && /-[A-Za-z0-9]{6}$/.test(arn) ? [arn] : []), `${arn}-??????`]
+  })
+  return (await Promise.all(arns)).flat()
+}
 
-const arnOf = (service: string, prefix: string, name: string, region = defaultRegion()): string => {
-  const partition = region?.startsWith('us-gov-') ? 'aws-us-gov' : region?.startsWith('cn-') ? 'aws-cn' : 'aws'
-  return name.startsWith('arn:') ? name : `arn:${partition}:${service}:${region ?? '*'}:*:${prefix}${name}`
+const arnOf = async (service: string, prefix: string, resource: AwsResource): Promise<string> => {
+  if (resource.id.startsWith('arn:')) return resource.id
+  const { region, roleArn } = await accessTo(resource)
+  return `arn:${partitionOf(region)}:${service}:${region}:${accountOf(roleArn) ?? '*'}:${prefix}${resource.id}`
 }

@@ -1,13 +1,11 @@
 import type { AwsAccess } from '../aws/access.js'
 import { callerOf, sessionOf } from '../aws/caller.js'
 import { clockAhead } from '../aws/clock.js'
-import { type DiscoveryProblem, isGap, problemAdvice } from '../clusters/discovery/region-problems.js'
-import { identitiesIn, scopeForClusters } from '../clusters/discovery/scope.js'
+import { ApiFailure } from '../aws/failure.js'
+import { formatProblems, isGap, problemAdvice } from '../clusters/discovery/region-problems.js'
 import { groupBy } from '../common/group-by.js'
-import type { RegionName } from '../common/ids.js'
-import { cutShort } from '../common/text.js'
-import { type Finding, failedBy, failure, ok, skipped, warning } from './finding.js'
-import type { Check, Job } from './job.js'
+import { type Finding, failedBy, failure, notChecked, ok, warning } from './finding.js'
+import { type Check, identitiesOf, mainIdentity } from './job.js'
 
 /** `Date` headers have whole seconds, and an answer takes time. */
 const TOLERATED_S = 5
@@ -16,81 +14,82 @@ const REJECTED_S = 5 * 60
 /** A rotation needs AWS until its last step. */
 const ENOUGH_MS = 30 * 60_000
 
-export const defaultRegion = (): RegionName | null =>
-  (process.env['AWS_REGION'] || process.env['AWS_DEFAULT_REGION'] || null) as RegionName | null
-
 export const checkClock: Check = async (job) => {
-  const ahead = Math.round((await clockAhead(identitiesOf(job)[0] ?? { profile: null })) / 1000)
-  const seconds = Math.abs(ahead)
-  if (seconds <= TOLERATED_S) return [ok('clock', 'agrees with AWS')]
-  const message = `is ${seconds} s ${ahead > 0 ? 'behind' : 'ahead of'} AWS, which allows ${REJECTED_S} s`
-  return [
-    (seconds < REJECTED_S ? warning : failure)('clock', message, 'sudo timedatectl set-ntp true   synchronize it'),
-  ]
+  const aheadMs = await clockAhead(mainIdentity(job)).catch((error: Error) => error)
+  if (aheadMs instanceof Error) {
+    // Without clusters, no other check reports that CloudHSM's API is unreachable.
+    return [job.clusters.length === 0 ? failedBy('AWS', aheadMs) : notChecked(`the clock: ${aheadMs.message}`)]
+  }
+  const seconds = Math.abs(Math.round(aheadMs / 1000))
+  if (seconds <= TOLERATED_S) return [ok("the clock agrees with AWS's")]
+  const message = `the clock is ${seconds} s ${aheadMs > 0 ? 'behind' : 'ahead of'} AWS, which allows ${REJECTED_S} s`
+  const fix = { text: 'Synchronize it', command: 'sudo timedatectl set-ntp true' }
+  return [(seconds < REJECTED_S ? warning : failure)(message, fix)]
 }
 
-export const identitiesOf = ({ scope, clusters }: Job): readonly AwsAccess[] =>
-  identitiesIn(scopeForClusters(scope, clusters)).map((identity) => ({
-    ...identity,
-    region: clusters[0]?.region ?? scope.regions[0],
-    endpointUrl: scope.endpointUrl,
-  }))
-
-export const checkCredentials: Check = (job) =>
-  Promise.all(
-    identitiesOf(job).map(async (identity) => {
-      const through = [identity.profile && `profile ${identity.profile}`, identity.roleArn].filter(Boolean).join(', ')
-      const subject = through === '' ? 'AWS credentials' : `AWS credentials (${through})`
-      try {
-        const { endsAt, isRenewed } = await sessionOf(identity)
-        const leftMs = endsAt === null || isRenewed ? ENOUGH_MS : endsAt.getTime() - Date.now()
-        const renew = 'Renew them, or use a --profile that renews itself.'
-        if (leftMs < 0) return failure(subject, `expired at ${endsAt?.toISOString()}`, renew)
-        const arn = await callerOf(identity)
-        if (leftMs >= ENOUGH_MS) return ok(subject, arn)
-        return warning(subject, `expire in ${Math.floor(leftMs / 60_000)} min (${arn})`, renew)
-      } catch (error) {
-        return failedBy(subject, error)
-      }
-    }),
+export const checkCredentials: Check = async (job, shared) => {
+  const checks = identitiesOf(job).map((identity) => {
+    return checkIdentity(identity).catch((error) => failedBy(nameOf(identity), error))
+  })
+  // The next check reports that, in the words of a start.
+  const hasNone = await shared.discovery.then(
+    () => false,
+    ({ code }) => code === 'NO_CREDENTIALS',
   )
+  return hasNone ? [] : Promise.all(checks)
+}
+
+const nameOf = ({ profile, roleArn }: AwsAccess): string => {
+  const name = [profile && `profile ${profile}`, roleArn].filter(Boolean).join(', ')
+  return name === '' ? 'AWS credentials' : `AWS credentials (${name})`
+}
+
+const checkIdentity = async (identity: AwsAccess): Promise<Finding> => {
+  const subject = nameOf(identity)
+  const renew = 'Renew them, or use a --profile that renews itself.'
+  const { endsAt, isRenewed } = await sessionOf(identity)
+  const leftMs = endsAt === null || isRenewed ? ENOUGH_MS : endsAt.getTime() - Date.now()
+  if (leftMs < 0) return failure(`${subject} expired at ${endsAt?.toISOString()}`, renew)
+  if (leftMs < ENOUGH_MS) return warning(`${subject} expire in ${Math.floor(leftMs / 60_000)} min`, renew)
+  try {
+    return ok(`${subject} belong to ${await callerOf(identity)}`)
+  } catch (error) {
+    // A rotation works without a route to STS.
+    if (!(error instanceof ApiFailure) || error.kind !== 'unreachable') throw error
+    return notChecked(`the account of the ${subject}: ${error.message}`)
+  }
+}
 
 export const checkPermissions: Check = async (_, shared) => {
   const discovery = await shared.discovery
   if (discovery === null) return []
   const gaps = discovery.problems.filter(isGap)
-  if (gaps.length === 0) return [ok('CloudHSM API', 'answers every call')]
-  const alike = groupBy(gaps, ({ operation, profile, named, error }) => [operation, profile, named, error].join())
-  return [...alike.values()].map(unanswered)
-}
-
-const unanswered = (problems: readonly [DiscoveryProblem, ...DiscoveryProblem[]]): Finding => {
-  const [{ operation, profile, named, error }] = problems
-  const where = `${cutShort(problems.map(({ region }) => region))}${profile === null ? '' : ` (profile ${profile})`}`
+  if (gaps.length === 0) return [ok('AWS lists the clusters and their backups')]
   // Equal certificates can identify a clone without its backup.
-  return (named && operation === 'DescribeClusters' ? failure : warning)(
-    `cloudhsm:${operation}`,
-    `failed in ${where}: ${error}`,
-    ...problemAdvice(problems),
-    'To see the IAM policy that this job needs, add --print-policy.',
-  )
+  const byEffect = groupBy(gaps, ({ named, operation }) => named && operation === 'DescribeClusters')
+  return [...byEffect].map(([stopsStart, problems]) => {
+    const policy = { text: 'To see the IAM policy that you need', flags: { 'print-policy': true } }
+    const advice = [...problemAdvice(problems), ...(problems.some(({ kind }) => kind === 'denied') ? [policy] : [])]
+    return (stopsStart ? failure : warning)(formatProblems(problems, 3).join('\n'), ...advice)
+  })
 }
 
 export const checkLock: Check = async ({ lock, clusters }) => {
-  if (lock === null) return [skipped('lock', "without --lock, other hosts don't see this host's locks")]
+  if (lock === null) return []
   const { checkLockTable } = await import('../locks/dynamodb/lock-table.js')
   const clusterIds = clusters.map(({ clusterId }) => clusterId)
   await checkLockTable(lock, clusterIds)
-  return [ok(`dynamodb:${lock.table}`, 'can be read and written')]
+  return [ok(`can read and write the lock table ${lock.table}`)]
 }
 
 /** Sends no notification. A rotation doesn't depend on them, so a problem is only a warning. */
 export const checkNotify: Check = async ({ notifying }) => {
   if (notifying.forms.length === 0) return []
   const { checkReceivers } = await import('../notifications/open-receivers.js')
-  const reached = await checkReceivers(notifying)
-  if (reached.length === 0) return [skipped('notify', "doctor doesn't run commands")]
-  return reached.map(({ name, error }) =>
-    error === null ? ok(name, 'is reachable') : warning(name, error.message, ...error.next),
+  const results = await checkReceivers(notifying)
+  const findings = results.map(({ name, error }) =>
+    error === null ? ok(`reached ${name}`) : warning(error.message, ...error.next),
   )
+  if (results.length === notifying.forms.length) return findings
+  return [...findings, notChecked("--notify, because doctor doesn't run its command")]
 }

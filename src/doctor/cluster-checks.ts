@@ -1,108 +1,68 @@
+import { usesSimulator } from '../aws/endpoint.js'
 import { CLI_PORT } from '../client-config/cloudhsm-cli.js'
 import { CMU_PORT } from '../client-config/cmu.js'
-import {
-  activeHsms,
-  type Cluster,
-  requireDistinctAddresses,
-  secondAddress,
-  showCluster,
-  showClusterRef,
-} from '../clusters/cluster.js'
-import { findCluster } from '../clusters/discovery/find-cluster.js'
-import { outOfSupport } from '../clusters/utility.js'
+import { activeHsms, type Cluster, showCluster } from '../clusters/cluster.js'
+import { unansweredIn } from '../clusters/discovery/region-problems.js'
+import { outOfSupport, type UtilityName } from '../clusters/utility.js'
 import { counted } from '../common/text.js'
-import { type HsmClient, HsmFailure } from '../hsm/hsm-client.js'
-import { installedConfig } from '../hsm/installed-config.js'
 import { whyNoConnection } from '../hsm/reachability.js'
-import { targetsOf } from '../hsm/target.js'
-import { type Finding, failedBy, failure, ok, skipped, warning } from './finding.js'
-import { type Check, orNull } from './job.js'
+import { type Finding, failedBy, failure, notChecked, ok, warning } from './finding.js'
+import { type Check, explained, mainIdentity, orNull, type Shared } from './job.js'
 
-export const checkUtility: Check = async (_, shared) => {
-  const { client, version } = await shared.client
-  const name = client.utility === 'cmu' ? 'cloudhsm_mgmt_util' : 'cloudhsm-cli'
-  const unsupported = outOfSupport(client.utility, version, new Date())
-  if (unsupported === null) return [ok(name, version === null ? 'is installed' : `version ${version} runs`)]
-  const advice = client.utility === 'cmu' ? 'Migrate to hsm2m.medium.' : 'Install the latest CloudHSM CLI.'
-  return [warning(name, unsupported, advice)]
+export const formatUtility = (utility: UtilityName | null, version: string | null): string =>
+  [utility === 'cmu' ? 'CMU' : 'CloudHSM CLI', version].filter(Boolean).join(' ')
+
+export const checkUtility: Check = async (job, shared) => {
+  const [utility, version] = [await shared.utility, await shared.version]
+  const unsupported = outOfSupport(utility, version, new Date())
+  // You can't update the simulator's utilities.
+  if (unsupported === null || (await usesSimulator(mainIdentity(job)))) {
+    return [ok(`${formatUtility(utility, version)} is installed`)]
+  }
+  return [warning(unsupported, utility === 'cmu' ? 'Migrate to hsm2m.medium.' : 'Install the latest CloudHSM CLI.')]
 }
 
-export const checkClientConfig: Check = async (_, shared) => {
-  const utility = await orNull(shared.utility)
-  const config = utility === null ? null : await installedConfig(utility)
-  return [config === null ? skipped('client config', 'this host has none') : ok('client config', 'is valid')]
-}
-
+/** Connects to each HSM's port. If that works, it runs the checks of a plan. */
 export const checkClusters: Check = async (job, shared) => {
-  if (job.clusters.length === 0) return [skipped('clusters', 'no FAMILY or --source is given')]
-  const discovery = await orNull(shared.discovery)
-  if (discovery === null) return [skipped('clusters', "AWS didn't answer")]
-  const findings = job.clusters.map((ref) => {
-    try {
-      return checkState(findCluster(discovery, ref))
-    } catch (error) {
-      return failedBy(showClusterRef(ref), error)
-    }
-  })
-  try {
-    requireDistinctAddresses(await shared.clusters)
-  } catch (error) {
-    findings.push(failedBy('addresses', error))
-  }
-  return findings
-}
-
-const checkState = (cluster: Cluster): Finding => {
-  const { hsms, hsmType, state, clusterId } = cluster
-  const subject = showCluster(cluster)
-  const wait = (ids: readonly string[]) => `Wait, or rotate with ${ids.map((id) => `--skip ${id}`).join(' ')}.`
-  const active = activeHsms(cluster).map(({ hsmId }) => hsmId)
-  const others = hsms.filter(({ hsmId }) => !active.includes(hsmId))
-  if (others.length > 0) {
-    const states = others.map((hsm) => `${hsm.hsmId} is ${hsm.state === 'ACTIVE' ? 'without an address' : hsm.state}`)
-    return failure(subject, states.join(', '), wait(others.map(({ hsmId }) => hsmId)))
-  }
-  if (state !== 'ACTIVE') return failure(subject, `is ${state}`, wait([clusterId]))
-  if (hsms.length === 0) return failure(subject, 'has no HSMs', `Add one, or rotate with --skip ${clusterId}.`)
-  return ok(subject, `is ACTIVE with ${counted(hsms.length, 'HSM')} (${hsmType})`)
-}
-
-/** Connects to each HSM's port, and then with the utility, as a rotation would. */
-export const checkReach: Check = async (_, shared) => {
-  const port = (await orNull(shared.utility)) === 'cmu' ? CMU_PORT : CLI_PORT
-  const opened = await orNull(shared.client)
+  if (job.clusters.length === 0) return []
+  const utility = await orNull(shared.utility)
   const clusters = (await shared.clusters).filter((cluster) => activeHsms(cluster).length > 0)
-  return Promise.all(
-    clusters.map(async (cluster) => {
-      const finding = await checkPort(cluster, port)
-      return finding.status === 'ok' && opened !== null ? checkSession(cluster, opened.client) : finding
-    }),
+  const ports = await Promise.all(
+    clusters.map((cluster) => checkPort(cluster, utility === 'cmu' ? CMU_PORT : CLI_PORT)),
+  )
+  const problem = ports.some(({ status }) => status !== 'ok') ? 'an HSM is unreachable' : await whyNoPlan(shared)
+  if (problem !== null) return [...ports, notChecked(`the HSMs' users and the clones, because ${problem}`)]
+
+  const unsupported = outOfSupport(await shared.utility, await shared.version, new Date())
+  return job.plan().then(
+    (warnings) => [
+      ...ports,
+      ok('every HSM answers, and lockstep found no other clones'),
+      ...warnings.filter((text) => text !== unsupported).map((text) => warning(text)),
+    ],
+    (error: unknown) => [...ports, failedBy('the clusters', explained(job, error))],
+  )
+}
+
+const whyNoPlan = async (shared: Shared): Promise<string | null> => {
+  const discovery = await orNull(shared.discovery)
+  if (discovery === null || unansweredIn(discovery).some(({ named }) => named)) return "AWS didn't list the clusters"
+  return shared.version.then(
+    () => null,
+    () => "the utility can't be used",
   )
 }
 
 const checkPort = async (cluster: Cluster, port: number): Promise<Finding> => {
   const hsms = activeHsms(cluster)
   const errors = await Promise.all(hsms.map(({ address }) => whyNoConnection(address, port)))
-  const lost = hsms.flatMap((hsm, at) => (errors[at] === null ? [] : [{ ...hsm, error: errors[at] }]))
-  if (lost.length === 0) return ok(showCluster(cluster), `reached ${counted(hsms.length, 'HSM')} on port ${port}`)
-  const names = lost.map(({ hsmId, address, error }) => `${hsmId} (${address}, ${error})`)
-  return failure(
-    showCluster(cluster),
-    `can't reach ${names.join(', ')} on port ${port}`,
-    `nc -vz ${lost[0]?.address} ${port}   allow TCP ${port} from this host in the cluster's security group, then test it`,
-  )
-}
-
-const checkSession = async (cluster: Cluster, client: HsmClient): Promise<Finding> => {
-  const { clusterId, region } = cluster
-  const hsms = activeHsms(cluster).map((hsm) => ({ hsmId: hsm.hsmId, eniIp: hsm.address, ...secondAddress(hsm) }))
-  const ignored = cluster.hsms.map(({ hsmId }) => hsmId).filter((id) => !hsms.some(({ hsmId }) => hsmId === id))
-  const targets = targetsOf(client.utility, { clusterId, region, hsms, ignored })
-  try {
-    await (await client.open(targets, new AbortController().signal)).close()
-    return ok(showCluster(cluster), `${client.utility} connected to ${counted(hsms.length, 'HSM')}`)
-  } catch (error) {
-    if (!(error instanceof HsmFailure)) return failedBy(showCluster(cluster), error)
-    return failure(showCluster(cluster), error.message, 'Check the CA certificate and the client config.')
-  }
+  const unreachable = hsms.flatMap((hsm, index) => (errors[index] === null ? [] : [{ ...hsm, error: errors[index] }]))
+  const [name, all] = [showCluster(cluster), counted(hsms.length, 'HSM')]
+  const [first] = unreachable
+  if (first === undefined) return ok(`${name}: reached ${all} on port ${port}`)
+  const details = unreachable.map(({ hsmId, address, error }) => `${hsmId} (${address}): ${error}`)
+  return failure([`${name}: can't reach ${unreachable.length} of ${all} on port ${port}`, ...details].join('\n'), {
+    text: `Allow TCP ${port} from this host in the cluster's security group, then test it`,
+    command: `nc -vz ${first.address} ${port}`,
+  })
 }

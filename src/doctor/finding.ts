@@ -1,44 +1,37 @@
 import { ApiFailure } from '../aws/failure.js'
-import type { Advice } from '../common/errors.js'
-import { OperatorError } from '../common/errors.js'
+import { type Advice, OperatorError } from '../common/errors.js'
 
 /** One result of a check. */
 export interface Finding {
-  /** `skipped`: it couldn't be checked, or there is nothing to check. */
-  readonly status: 'ok' | 'warning' | 'failure' | 'skipped'
-  /** What was checked: a program, a file, a cluster. */
-  readonly subject: string
+  readonly status: 'ok' | 'warning' | 'failure' | 'not-checked'
+  /** The first line names what was checked. Details may follow. */
   readonly message: string
   readonly next: readonly Advice[]
-  /** The error that a rotation would stop with, if it's known. */
+  /** The code that a rotation would stop with, if it's known. */
   readonly code?: string
 }
 
 const finding =
   (status: Finding['status']) =>
-  (subject: string, message: string, ...next: readonly Advice[]): Finding => ({
-    status,
-    subject,
-    message,
-    next,
-  })
+  (message: string, ...next: readonly Advice[]): Finding => ({ status, message, next })
 
 export const ok = finding('ok')
 export const warning = finding('warning')
 export const failure = finding('failure')
-export const skipped = finding('skipped')
+/** The message continues "Not checked: ". */
+export const notChecked = finding('not-checked')
 
+/** @param subject names what failed, unless the error is an `OperatorError` */
 export const failedBy = (subject: string, error: unknown): Finding => {
-  if (error instanceof OperatorError) {
-    return { ...failure(subject, error.message, ...error.next), code: error.code }
-  }
+  if (error instanceof OperatorError) return { ...failure(error.message, ...error.next), code: error.code }
   if (error instanceof ApiFailure) {
-    return failure(subject, error.message, ...(error.advice.length > 0 ? error.advice : [adviceOn(error)]))
+    return failure(`${subject}: ${error.message}`, ...(error.advice.length > 0 ? error.advice : [adviceOn(error)]))
   }
-  return failure(subject, `couldn't be checked: ${error}`, 'This is a bug in lockstep. Please report it.')
+  return failure(`can't check ${subject}: ${error}`, 'This is a bug in lockstep. Please report it.')
 }
 
-const adviceOn = ({ kind }: ApiFailure): string => {
+const adviceOn = ({ kind }: ApiFailure): Advice => {
   if (kind === 'unreachable') return 'Give this host a route to AWS, a VPC endpoint, or HTTPS_PROXY.'
-  return kind === 'failed' ? 'Try again in a minute.' : 'aws sts get-caller-identity   test your AWS credentials'
+  if (kind === 'failed') return 'Try again in a minute.'
+  return { text: 'Test your AWS credentials', command: 'aws sts get-caller-identity' }
 }

@@ -1,34 +1,51 @@
+import type { AwsAccess } from '../aws/access.js'
 import type { Cluster, ClusterRef } from '../clusters/cluster.js'
 import { clusterSource } from '../clusters/discovery/cluster-source.js'
 import type { Discovery } from '../clusters/discovery/discovery.js'
 import { lookForCluster } from '../clusters/discovery/find-cluster.js'
 import type { DiscoveryScope } from '../clusters/discovery/ports.js'
-import { scopeForClusters } from '../clusters/discovery/scope.js'
+import { identitiesIn, scopeForClusters } from '../clusters/discovery/scope.js'
 import { chooseUtility, type UtilityChoice, type UtilityName } from '../clusters/utility.js'
+import type { OperatorError } from '../common/errors.js'
 import type { UserKey } from '../common/hsm-user.js'
-import type { HsmClient } from '../hsm/hsm-client.js'
+import type { Secret } from '../common/secret.js'
 import { openClient } from '../hsm/open-client.js'
 import type { LockForm } from '../locks/lock-form.js'
 import type { Notifying } from '../notifications/notify-form.js'
+import type { NewPassword } from '../rotation/passwords.js'
+import { type Problem, ProblemError } from '../rotation/problem.js'
 import type { SecretForm, SecretUse } from '../secrets/secret-form.js'
 import type { Store } from '../store/store.js'
 import type { StoreForm } from '../store/store-form.js'
 import type { Finding } from './finding.js'
 
-/** What the host has to do. What the flags don't name isn't checked. */
+/** What this host has to do, as far as the family and the flags say. */
 export interface Job {
   /** The source first. */
   readonly clusters: readonly ClusterRef[]
   readonly scope: DiscoveryScope
   readonly utility: UtilityChoice
   readonly users: readonly UserKey[]
-  readonly secrets: readonly { readonly form: SecretForm; readonly use: SecretUse }[]
-  /** `open` returns null if it would have to prompt for a key. */
+  readonly secrets: readonly JobSecret[]
+  /** Only `current` and `store:VERSION` are real. The others are generated stand-ins. */
+  readonly newPasswords: ReadonlyMap<UserKey, NewPassword>
+  /** `open` returns null if a rotation would prompt for the key. */
   readonly store: { readonly form: StoreForm; readonly open: () => Promise<Store | null> } | null
   readonly lock: LockForm | null
   readonly notifying: Notifying
-  /** A command for this rotation that can be pasted, with the family and flags that doctor got. */
-  readonly commandFor: (command: 'rotate status' | 'rotate resume', rotationId: string) => string
+  /** Runs the checks of `rotate plan`. It returns their warnings, and throws what would stop a start. */
+  readonly plan: () => Promise<readonly string[]>
+  /** The error that `rotate start` shows for a problem. */
+  readonly explain: (problem: Problem) => OperatorError
+}
+
+export interface JobSecret {
+  readonly form: SecretForm
+  readonly use: SecretUse
+  /** Throws if a rotation would refuse the value. */
+  readonly validate?: (secret: Secret) => void
+  /** The users whose current password in the store makes this secret unnecessary. */
+  readonly unlessStored?: readonly UserKey[]
 }
 
 /** What several checks need. One check reports each rejection; the others use `orNull`. */
@@ -38,17 +55,29 @@ export interface Shared {
   /** The job's clusters that AWS lists. Never rejects. */
   readonly clusters: Promise<readonly Cluster[]>
   readonly utility: Promise<UtilityName>
-  readonly client: Promise<{ readonly client: HsmClient; readonly version: string | null }>
+  /** Resolves to null if the utility doesn't report its version. */
+  readonly version: Promise<string | null>
   readonly store: Promise<Store | null>
 }
 
 /** What it throws is a failure of this check only. */
 export type Check = (job: Job, shared: Shared) => Promise<readonly Finding[]>
 
-/** Shorter than the limit of a check, so that the HSM is named. */
-const RESPONSE_TIMEOUT_MS = 20_000
-
 export const orNull = <T>(promise: Promise<T>): Promise<T | null> => promise.catch(() => null)
+
+/** The identities that find the clusters, in the source's Region. */
+export const identitiesOf = ({ scope, clusters }: Job): readonly AwsAccess[] =>
+  identitiesIn(scopeForClusters(scope, clusters)).map((identity) => ({
+    ...identity,
+    region: clusters[0]?.region ?? scope.regions[0],
+    endpointUrl: scope.endpointUrl,
+  }))
+
+/** Gives a `ProblemError` the words of `rotate start`. */
+export const explained = (job: Job, error: unknown): unknown =>
+  error instanceof ProblemError ? job.explain(error.problem) : error
+
+export const mainIdentity = (job: Job): AwsAccess => identitiesOf(job)[0] ?? { profile: null }
 
 export const startShared = (job: Job): Shared => {
   const discovery = discover(job)
@@ -60,17 +89,14 @@ export const startShared = (job: Job): Shared => {
     if (listed.length > 0) return chooseUtility(job.utility, listed).utility
     return job.utility === 'auto' ? 'cloudhsm-cli' : job.utility
   })
-  const client = utility.then(async (name) => {
-    const opened = await openClient({ utility: name, responseTimeoutMs: RESPONSE_TIMEOUT_MS })
-    return { client: opened, version: await opened.version() }
-  })
-  const shared = { discovery, clusters, utility, client, store: job.store?.open() ?? Promise.resolve(null) }
+  const version = utility.then(async (name) => (await openClient({ utility: name })).version())
+  const shared = { discovery, clusters, utility, version, store: job.store?.open() ?? Promise.resolve(null) }
   // A check may await one only after it has been rejected.
   void Promise.allSettled(Object.values(shared))
   return shared
 }
 
-/** Asks only in the clusters' Regions, if they are all known. */
+/** Searches only the clusters' Regions, if they are all known. */
 const discover = async ({ clusters, scope }: Job): Promise<Discovery | null> => {
   if (clusters.length === 0 && scope.regions.length === 0) return null
   const own = clusters.flatMap(({ region }) => region ?? [])

@@ -1,77 +1,83 @@
+import { OperatorError } from '../common/errors.js'
 import { absolutePath } from '../host/folders.js'
 import { canAsk } from '../host/terminal/prompt.js'
+import { isSought, readRotations } from '../rotation/history.js'
 import { journalDirectory } from '../rotation/journal/journal-directory.js'
-import type { PendingRecord } from '../rotation/pending-record.js'
-import { findRecords } from '../rotation/record-store.js'
-import { readState } from '../rotation/status.js'
+import { readPasswords } from '../rotation/passwords.js'
 import { summarize } from '../rotation/summary.js'
 import { secretSource } from '../secrets/secret-source.js'
 import { checkStoreFile } from '../store/file-store.js'
-import { type Finding, failedBy, failure, ok, skipped, warning } from './finding.js'
-import { type Check, type Job, orNull } from './job.js'
+import type { Store } from '../store/store.js'
+import { type Finding, failedBy, notChecked, ok, warning } from './finding.js'
+import { type Check, type JobSecret, orNull } from './job.js'
 
-/** Fetches each SECRET and forgets it. Doesn't prompt or run commands. */
-export const checkSecrets: Check = ({ secrets }) => Promise.all(secrets.map(checkSecret))
+/** Fetches each secret and forgets it. It doesn't prompt or run commands. */
+export const checkSecrets: Check = ({ secrets }, shared) =>
+  Promise.all(
+    secrets.map(async (secret) => {
+      if (secret.unlessStored === undefined) return checkSecret(secret)
+      const store = await orNull(shared.store)
+      if (await hasPasswords(store, secret.unlessStored)) return ok(`the store has the ${secret.use.what}`)
+      const finding = await checkSecret(secret)
+      // The store may have the password.
+      return store === null && finding.status === 'failure' ? { ...finding, status: 'warning' as const } : finding
+    }),
+  )
 
-const checkSecret = async ({ form, use }: Job['secrets'][number]): Promise<Finding> => {
-  const { flag, what } = use
-  if (form.kind === 'command') return skipped(flag, `the ${what} comes from a command, which doctor doesn't run`)
-  if (form.kind === 'prompt') {
-    if (canAsk()) return ok(flag, `will prompt for the ${what}`)
-    return failure(flag, `can't prompt for the ${what} without a terminal`, 'Use env:NAME, file:PATH or command:CMD.')
-  }
-  let finding = ok(flag, `found the ${what}`)
+const hasPasswords = async (store: Store | null, users: NonNullable<JobSecret['unlessStored']>): Promise<boolean> => {
+  const labels = store && (await orNull(Promise.all(users.map((user) => store.read(user)))))
+  return labels?.every(({ current }) => current?.password) ?? false
+}
+
+const checkSecret = async ({ form, use, validate }: JobSecret): Promise<Finding> => {
+  if (form.kind === 'command') return notChecked(`the ${use.what}, because doctor doesn't run its command`)
+  if (form.kind === 'prompt' && canAsk()) return ok(`a rotation will prompt for the ${use.what}`)
+  let finding = ok(`found the ${use.what}`)
   const warn = (text: string) => {
-    finding = warning(flag, text.replace(/^Warning: /, ''))
+    finding = warning(text.replace(/^Warning: /, ''))
   }
   try {
-    await secretSource({ warn, mayAsk: () => false }).resolve(form, use)
+    const secret = await secretSource({ warn, mayAsk: () => false }).resolve(form, use)
+    validate?.(secret)
     return finding
   } catch (error) {
-    const failed = failedBy(flag, error)
-    const willPrompt = canAsk() && (failed.code === 'SECRET_VARIABLE' || failed.code === 'SECRET_FILE')
-    return willPrompt ? { ...failed, status: 'warning', message: `${failed.message}; a rotation will prompt` } : failed
+    const isMissing = error instanceof OperatorError && ['SECRET_VARIABLE', 'SECRET_FILE'].includes(error.code)
+    if (isMissing && canAsk()) return warning(error.message, 'A rotation will prompt for it instead.')
+    return failedBy(use.flag, error)
   }
 }
 
+/** Reads the store as a start does, which also finds open rotations. */
 export const checkStore: Check = async (job, shared) => {
-  if (job.store === null) return [skipped('store', 'no --store is given')]
+  if (job.store === null) return []
   const store = await shared.store
-  if (store !== null) {
-    await store.checkWritable(job.users)
-    return [ok(store.description, `can be read and written${store.onThisMachine ? '; back it up' : ''}`)]
+  if (store === null) {
+    if (job.store.form.kind === 'file') await checkStoreFile(absolutePath(job.store.form.path))
+    return [notChecked("what the store contains, because doctor doesn't prompt for its key")]
   }
-  if (job.store.form.kind === 'file') await checkStoreFile(absolutePath(job.store.form.path))
-  return [skipped('store', "is writable, but wasn't opened, because doctor doesn't prompt for its key")]
+  const passwords = await readPasswords(store, job, { newPasswords: job.newPasswords, typedPasswords: new Map() })
+  const findings = [ok(`can read the store ${store.description}`)]
+  const unknown = passwords.find(({ old }) => old === null)
+  if (unknown !== undefined && !job.secrets.some(({ use }) => use.flag === '--current-password')) {
+    const finding = failedBy('the store', job.explain({ code: 'OLD_PASSWORD_UNKNOWN', user: unknown.user }))
+    // On a terminal, a start asks whether to continue.
+    findings.push(canAsk() ? { ...finding, status: 'warning' } : finding)
+  }
+  return findings
 }
 
-/** Finds open rotations in the store, and in this host's journals. */
-export const checkRotations: Check = async (job, shared) => {
-  const journals = journalDirectory()
+/** Another host may have ended a paused rotation, so its journal counts only if the store can't be read. */
+export const checkJournals: Check = async (job, shared) => {
   const findings: Finding[] = []
-  const store = await orNull(shared.store)
-  const records = store === null ? [] : [...((await orNull(findRecords(store, job.users))) ?? [])]
-  const inStore = new Set(records.map(({ rotationId }) => rotationId))
-  for (const rotationId of await journals.list()) {
-    try {
-      const state = await readState(journals, rotationId)
-      if (state !== null && !inStore.has(rotationId) && summarize(state).outcome === 'paused')
-        records.push(state.record)
-    } catch (error) {
-      findings.push({ ...failedBy(rotationId, error), status: 'warning' })
-    }
+  const warn = (text: string) => findings.push(warning(text.replace(/^Warning: /, '')))
+  const rotations = await readRotations(journalDirectory(), warn)
+  if ((await orNull(shared.store)) !== null) return findings
+  const sought = { rotationId: null, clusterIds: job.clusters.map(({ clusterId }) => clusterId), users: [] }
+  for (const state of rotations.filter(({ record }) => isSought(sought, record))) {
+    const { outcome, rotationId, users } = summarize(state)
+    if (outcome !== 'paused' || users[0] === undefined) continue
+    const error = job.explain({ code: 'ROTATION_IN_PROGRESS', rotationId, user: users[0] })
+    findings.push({ ...failedBy(rotationId, error), status: 'warning' })
   }
-  for (const { rotationId, users } of records.filter((record) => isOnClusters(record, job))) {
-    const status = `${job.commandFor('rotate status', rotationId)}   see where it is`
-    const resume = `${job.commandFor('rotate resume', rotationId)}   if it's paused, continue it`
-    findings.push(
-      inStore.has(rotationId)
-        ? warning(rotationId, `is still open for ${users.join(', ')}, so a new rotation can't start`, status, resume)
-        : warning(rotationId, "hasn't ended, according to this host's journal", status),
-    )
-  }
-  return findings.length > 0 ? findings : [ok('rotations', 'found none that is open')]
+  return findings
 }
-
-const isOnClusters = (record: PendingRecord, { clusters }: Job): boolean =>
-  clusters.length === 0 || clusters.some((ref) => record.clusters.some(({ clusterId }) => clusterId === ref.clusterId))

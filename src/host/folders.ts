@@ -74,7 +74,7 @@ export const makeTempFolder = (prefix: string): string => {
 }
 
 /** Node's own `recursive` never returns below `/proc`. */
-const makeFolder = (path: string): void => {
+export const makeFolder = (path: string): void => {
   if (existsSync(path)) return
   makeFolder(dirname(path))
   mkdirSync(path, { mode: 0o700 })

@@ -23,13 +23,15 @@ export interface UserPasswords {
   readonly restores: string | null
 }
 
+type Scope = Pick<PendingRecord, 'users'> & Parameters<typeof clusterIdsOf>[0]
+
 /**
  * Reads the store before a start.
  * @throws {ProblemError} `ROTATION_IN_PROGRESS`, `STORE_OF_OTHER_CLUSTERS`, `PASSWORD_NOT_IN_STORE`, `NEW_PASSWORD_MISSING`
  */
 export const readPasswords = async (
   store: Store,
-  record: PendingRecord,
+  record: Scope,
   given: { newPasswords: ReadonlyMap<UserKey, NewPassword>; typedPasswords: ReadonlyMap<UserKey, Secret> },
 ): Promise<readonly UserPasswords[]> => {
   await requireFreeClusters(store, record)
@@ -38,7 +40,8 @@ export const readPasswords = async (
     const labels = await store.read(user)
     await requireNoPending(store, user, labels)
     const clusters = labels.current?.clusters ?? []
-    if (clusters.length > 0 && !clusters.some((clusterId) => clusterIdsOf(record).includes(clusterId))) {
+    const ours = clusterIdsOf(record)
+    if (clusters.length > 0 && ours.length > 0 && !clusters.some((clusterId) => ours.includes(clusterId))) {
       throw new ProblemError({ code: 'STORE_OF_OTHER_CLUSTERS', user, clusters })
     }
     const { next, restores } = await resolveNew(store, user, labels, given.newPasswords.get(user))
@@ -55,7 +58,7 @@ const inProgress = (other: PendingRecord | null, user: UserKey) =>
   new ProblemError({ code: 'ROTATION_IN_PROGRESS', rotationId: other?.rotationId ?? null, user })
 
 /** Rotations of other users count too, as far as the store can list them. */
-const requireFreeClusters = async (store: Store, record: PendingRecord): Promise<void> => {
+const requireFreeClusters = async (store: Store, record: Scope): Promise<void> => {
   const ours = clusterIdsOf(record)
   const open = (await findRecords(store, [])).find((other) => clusterIdsOf(other).some((id) => ours.includes(id)))
   if (open !== undefined) throw inProgress(open, open.users[0] as UserKey)

@@ -1,10 +1,10 @@
 import type { Approvals } from '../approvals/approvals.js'
 import { OperatorError } from '../common/errors.js'
+import type { ClusterId } from '../common/ids.js'
 import type { HeldLock } from '../locks/cluster-lock.js'
 import { Fleet } from './fleet.js'
 import { LoginGate } from './login-gate.js'
 import type { Owner } from './owner.js'
-import type { PendingRecord } from './pending-record.js'
 import type { RotationPorts, RunOptions } from './ports.js'
 import { type Problem, ProblemError } from './problem.js'
 import { Recorder } from './recorder.js'
@@ -96,7 +96,7 @@ export const withRun = async (
   }
 }
 
-export const clusterIdsOf = ({ clusters }: Pick<PendingRecord, 'clusters'>) =>
+export const clusterIdsOf = ({ clusters }: { readonly clusters: readonly { readonly clusterId: ClusterId }[] }) =>
   clusters.map(({ clusterId }) => clusterId)
 
 /** @throws the error itself if it's a bug */

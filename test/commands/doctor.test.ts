@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals'
 import { generate } from 'selfsigned'
 import type { NextStep } from '../../src/cli/error-report.js'
-import type { Checked, CheckId } from '../../src/doctor/run-checks.js'
+import type { Checked } from '../../src/doctor/run-checks.js'
 import { clusterCertificate } from '../../src/simulator/fleet/cluster-certificate.js'
 import { testFamily } from '../helpers/families.js'
 import { startLockTables } from '../helpers/lock-tables.js'
@@ -41,10 +41,10 @@ const doctor = async (args: readonly string[] = [], env: Record<string, string> 
   const checks = json.checks as readonly (Omit<Checked, 'next'> & { next: NextStep[] })[]
   const fails = checks.some(({ status }) => status === 'failure')
   expect([exitCode, json.ok]).toEqual(fails ? [6, false] : [0, true])
-  const of = (id: CheckId) => checks.filter((check) => check.id === id)
-  /** The status of each finding, with its code or else its subject. */
-  const brief = (id: CheckId) => of(id).map(({ status, code, subject }) => `${status} ${code ?? subject}`)
-  return { checks, of, brief }
+  const of = (id: string) => checks.filter((check) => check.id === id)
+  /** The status of each finding, with its code if it has one. */
+  const brief = (id: string) => of(id).map(({ status, code }) => `${status} ${code ?? ''}`.trim())
+  return { checks, of, brief, locations: json.locations }
 }
 
 const saying = (status: Checked['status'], text: string) => ({ status, message: expect.stringContaining(text) })
@@ -61,19 +61,59 @@ const program = async (script: string) => {
   return { LOCKSTEP_CLOUDHSM_CLI: path, LOCKSTEP_CMU: path }
 }
 
+const startFlags = (at = place) => [
+  ...at.clusterFlags.filter((flag) => !flag.startsWith('--region')),
+  ...at.againFlags,
+  '--user=CU:app_crypto',
+  '--new-password=generate',
+  '--current-password=env:OLD',
+]
+
 test('a host that is ready passes every check, and doctor leaves nothing behind', async () => {
-  const flags = [
-    ...place.clusterFlags,
-    ...place.againFlags,
-    '--new-password=generate',
-    `--lock=dynamodb:${await tables.create()}`,
-    '--notify=sns:arn:aws:sns:eu-west-1:111122223333:hsm',
-  ]
-  const { checks, of } = await doctor(flags, await trusting(await place.write('ca.crt', clusterCertificate('well'))))
-  expect(checks.filter(({ status }) => status !== 'ok')).toMatchObject([{ id: 'terminal', status: 'skipped' }])
-  expect(new Set(checks.map(({ id }) => id)).size).toBe(16)
-  expect(of('reach')).toMatchObject([saying('ok', 'connected to 2 HSMs'), saying('ok', 'connected to 1 HSM')])
+  const table = await tables.create()
+  const flags = [...startFlags(), `--lock=dynamodb:${table}`, '--notify=sns:arn:aws:sns:eu-west-1:111122223333:hsm']
+  const { checks, locations } = await doctor(
+    flags,
+    await trusting(await place.write('ca.crt', clusterCertificate('well'))),
+  )
+  expect(checks.filter(({ status }) => status !== 'ok')).toEqual([])
+  expect(new Set(checks.map(({ group }) => group)).size).toBe(6)
+  expect(locations).toMatchObject({ clusters: [{ isSimulator: true }, { isSimulator: true }], lock: { table } })
   expect(await place.kept()).toEqual({ rotations: [], store: false, locks: [] })
+})
+
+test('if doctor says ready, it shows no single check, and the command that it prints starts', async () => {
+  const { stdout } = await place.run(['doctor', ...startFlags()], { env: { LC_ALL: 'C' } })
+  expect(stdout).toMatch(
+    /^ok this host {2}ok secrets {2}ok CloudHSM CLI 5.99.0 {2}ok AWS {2}ok clusters\nAccount +SIMULATOR/,
+  )
+  const [, command = ''] = /\n\n.*\nReady to rotate.*\n {2}lockstep (.*)\n$/.exec(stdout) ?? []
+  expect((await place.run([...command.split(' '), '--dry-run'])).exitCode).toBe(0)
+})
+
+test("without the flags that a start needs, doctor names them and doesn't say ready", async () => {
+  const { stdout } = await place.run(['doctor', ...place.clusterFlags, '--user=CU:app_crypto'])
+  expect(stdout).toMatch(/No problems found. A rotation also needs --admin, --new-password,? and --store.\n$/)
+})
+
+test.each<[string, () => readonly string[], Record<string, string>]>([
+  ['a clone that is not listed', () => startFlags().filter((flag) => !flag.startsWith('--destination')), {}],
+  ['a user that no HSM has', () => startFlags().map((flag) => flag.replace('CU:app_crypto', 'CU:app_cripto')), {}],
+  ['an unknown old password', () => startFlags().slice(0, -1), {}],
+  [
+    'a new password that is too short',
+    () => startFlags().map((flag) => flag.replace('=generate', '=env:SHORT')),
+    { SHORT: 'abc' },
+  ],
+  ['no AWS credentials', startFlags, { AWS_ACCESS_KEY_ID: '', AWS_EC2_METADATA_DISABLED: 'true' }],
+  ['a state folder that is read-only', startFlags, { LOCKSTEP_STATE_DIR: '/proc/lockstep' }],
+  ['no utility', startFlags, { LOCKSTEP_CLOUDHSM_CLI: '/none' }],
+])('with %s, doctor reports one problem, in the words of a start', async (_, flags, env) => {
+  const { error } = (await place.run(['rotate', 'start', ...flags(), '--yes', '--json'], { env })).json
+  const { checks } = await doctor(flags(), env)
+  expect(checks.filter(({ status }) => status === 'failure')).toMatchObject([
+    { code: error.code, message: error.message },
+  ])
 })
 
 test('on a terminal, SSH without tmux and a missing password are warnings', async () => {
@@ -81,98 +121,95 @@ test('on a terminal, SSH without tmux and a missing password are warnings', asyn
     cwd: place.folder,
     env: { ...place.env, SSH_CONNECTION: '192.0.2.1 1 192.0.2.2 22', NO_COLOR: '1' },
   })
-  expect(screen).toMatch(/warning +terminal: .*\s+Work in tmux:\s+tmux new/)
-  expect(screen).toContain('No problems found. 2 warnings.')
+  expect(screen).toMatch(/! a rotation pauses .*\s+Work in tmux:\s+tmux new.*\s+! .*NOT_THERE/)
+  expect(screen).toContain('No problems found.')
   expect(exitCode).toBe(0)
 })
 
-test('misspelled and conflicting variables are reported', async () => {
-  const { brief } = await doctor(place.clusterFlags.slice(0, 2).concat('--lock=dynamodb:none'), {
+test('misspelled and conflicting variables are warnings', async () => {
+  const { of } = await doctor(['--lock=dynamodb:us-east-1/none'], {
     LOCKSTEP_STATEDIR: '/srv/state',
     LOCKSTEP_STATE_DIR: 'state',
-    LOCKSTEP_LOCK: 'dynamodb:hsm',
-    AWS_PROFILE: 'prod',
-    LOCKSTEP_REGIONS: 'us-east-1',
+    LOCKSTEP_LOCK: 'dynamodb:us-east-1/hsm',
   })
-  expect(brief('environment')).toEqual([
-    'warning LOCKSTEP_STATEDIR',
-    'warning LOCKSTEP_STATE_DIR',
-    'warning LOCKSTEP_LOCK',
-    'warning AWS_PROFILE',
-    'failure LOCKSTEP_REGIONS',
-  ])
+  const names = ['LOCKSTEP_STATEDIR', 'LOCKSTEP_STATE_DIR', 'LOCKSTEP_LOCK']
+  expect(of('environment')).toMatchObject(names.map((name) => saying('warning', name)))
 })
 
 test("folders that other users can use are warnings, and those that can't be written are failures", async () => {
   const shared = join(place.folder, 'shared')
   await mkdir(shared)
   await chmod(shared, 0o777)
-  const open = await doctor(['--store=file:shared/passwords.age'], { LOCKSTEP_STATE_DIR: shared })
-  const commands = open.of('folders').flatMap(({ next }) => next.map(({ command }) => command))
+  const { checks } = await doctor(['--store=file:shared/passwords.age'], { LOCKSTEP_STATE_DIR: shared })
+  const commands = checks.flatMap(({ next }) => next.flatMap(({ command }) => command ?? []))
   expect(commands).toEqual([`chmod 700 ${shared}`, `chmod go-w ${shared}`])
-  const closed = await doctor([], { LOCKSTEP_STATE_DIR: '/proc/lockstep', TMPDIR: '/proc' })
-  expect(closed.brief('folders')).toEqual(['failure /proc/lockstep', 'failure /proc'])
+  const { brief } = await doctor([], { LOCKSTEP_STATE_DIR: '/proc/lockstep', TMPDIR: '/proc' })
+  expect([...brief('state'), ...brief('temp')]).toEqual(['failure STATE_UNWRITABLE', 'failure TEMP_UNWRITABLE'])
 })
 
-test('each SECRET is fetched, unless it needs a prompt or a command', async () => {
+test('each SECRET is fetched, unless it needs a command', async () => {
   await chmod(await place.write('admin.txt', 'TEST-admin-1'), 0o644)
   const { brief } = await doctor([
+    '--user=CU:app_crypto',
     '--admin-password=file:admin.txt',
     '--current-password=env:NOT_THERE',
     '--new-password=CU:app_crypto=prompt',
     '--new-password=command:exit 1',
   ])
-  expect(brief('secrets')).toEqual([
-    'warning --admin-password',
-    'failure SECRET_VARIABLE',
-    'failure --new-password',
-    'skipped --new-password',
-  ])
+  expect(brief('secrets')).toEqual(['warning', 'failure SECRET_VARIABLE', 'failure NO_TERMINAL', 'not-checked'])
 })
 
 test.each([
-  [['--store=file:none/passwords.age'], 'store', 'failure STORE_UNWRITABLE'],
-  [['--store=file:passwords.age', '--store-passphrase=prompt'], 'store', 'skipped store'],
-  [['--store=secretsmanager:hsm/none'], 'store', 'failure STORE_MISSING'],
-  [['--lock=dynamodb:none'], 'lock', 'failure LOCK_TABLE'],
-  [['--notify=webhook:http://127.0.0.1:9'], 'notify', 'warning webhook:http://127.0.0.1:9'],
+  [['--store=file:none/passwords.age', '--store-passphrase=env:ADMIN'], 'store', 'failure STORE_UNWRITABLE'],
+  [['--store=file:passwords.age', '--store-passphrase=prompt'], 'store', 'failure STORE_KEYS'],
+  [['--store=secretsmanager:hsm/none', '--region=us-east-1'], 'store', 'failure STORE_MISSING'],
+  [['--lock=dynamodb:us-east-1/none'], 'lock', 'failure LOCK_TABLE'],
+  [['--notify=webhook:http://127.0.0.1:9'], 'notify', 'warning'],
+  [['--notify=command:true'], 'notify', 'not-checked'],
 ] as const)('with %j, the check "%s" finds: %s', async (flags, id, finding) => {
   expect((await doctor(flags)).brief(id)).toEqual([finding])
 })
 
-test('a broken journal is a warning', async () => {
+test("a journal that can't be read is a warning", async () => {
   const at = await fleet.at('well')
   await mkdir(join(at.stateDir, 'rotations'), { recursive: true, mode: 0o700 })
   await at.write('state/rotations/r-20260301-031500-k7q2.jsonl', 'no journal\nat all\n')
-  expect((await doctor([], {}, at)).brief('rotations')).toEqual(['warning JOURNAL_BROKEN'])
+  expect((await doctor([], {}, at)).of('journals')).toMatchObject([saying('warning', 'r-20260301-031500-k7q2')])
 })
 
 test('an open rotation is found in the journal or the store, with a command that completes it', async () => {
   const at = await fleet.at('late')
-  const open = [`warning ${(await at.start(['--pause-before=canary'])).json.rotationId}`]
-  expect((await doctor(at.clusterFlags, {}, at)).brief('rotations')).toEqual(open)
-  expect((await doctor(place.clusterFlags, {}, at)).brief('rotations')).toEqual(['ok rotations'])
+  await at.start(['--pause-before=canary'])
+  expect((await doctor(at.clusterFlags, {}, at)).brief('journals')).toEqual(['warning ROTATION_IN_PROGRESS'])
+  expect((await doctor(place.clusterFlags, {}, at)).brief('journals')).toEqual([])
   const flags = [...at.clusterFlags, ...at.againFlags]
   const otherHost = await doctor(flags, { LOCKSTEP_STATE_DIR: join(at.folder, 'other') }, at)
-  expect(otherHost.brief('rotations')).toEqual(open)
-  const resume = otherHost.of('rotations')[0]?.next.at(-1)?.command ?? ''
+  expect(otherHost.brief('store')).toEqual(['failure ROTATION_IN_PROGRESS'])
+  const resume = otherHost.of('store')[0]?.next[0]?.command ?? ''
   expect((await at.run(resume.split(' ').slice(1))).exitCode).toBe(0)
-  expect((await doctor(flags, {}, at)).brief('rotations')).toEqual(['ok rotations'])
+  expect((await doctor(flags, {}, at)).brief('store')).toEqual(['ok'])
 })
 
 test.each([
   ['cloudhsm-cli', 'echo "error while loading shared libraries: libssl.so.3"; exit 127', 'failure UTILITY_CANNOT_RUN'],
   ['cloudhsm-cli', 'echo 5.11.0', 'failure CLI_TOO_OLD'],
-  ['cloudhsm-cli', 'echo 5.14.0 --config', 'warning cloudhsm-cli'],
-  ['cmu', 'exit 1', 'warning cloudhsm_mgmt_util'],
 ])('a %s that does `%s` is a %s', async (utility, script, finding) => {
   expect((await doctor([`--utility=${utility}`], await program(script))).brief('utility')).toEqual([finding])
 })
 
-test('a missing utility and a missing client config are failures', async () => {
-  expect((await doctor([], { LOCKSTEP_CLOUDHSM_CLI: '/none' })).brief('utility')).toEqual(['failure UTILITY_NOT_FOUND'])
+test.each([
+  'cloudhsm-cli',
+  'cmu',
+])('a %s that is out of support is a warning, except on the simulator', async (name) => {
+  const env = await program('echo 5.14.0 --config')
+  const elsewhere = { ...env, AWS_ENDPOINT_URL: 'http://0.0.0.0:9' }
+  expect((await doctor([`--utility=${name}`], elsewhere)).brief('utility')).toEqual(['warning'])
+  expect((await doctor([`--utility=${name}`], env)).brief('utility')).toEqual(['ok'])
+})
+
+test('a missing client config is a failure', async () => {
   const { brief } = await doctor([], { LOCKSTEP_CLOUDHSM_CLI_CONFIG: 'none.cfg' })
-  expect(brief('config')).toEqual(['failure CONFIG_UNREADABLE'])
+  expect(brief('utility')).toEqual(['failure CONFIG_UNREADABLE'])
 })
 
 test("a utility that can read only its own client config fails if that doesn't list the HSMs", async () => {
@@ -180,7 +217,7 @@ test("a utility that can read only its own client config fails if that doesn't l
     ...(await program("echo 'Usage: cloudhsm-cli interactive'")),
     ...(await trusting('ca.crt')),
   })
-  expect(brief('reach')).toEqual(['failure CLI_CONFIG_DIFFERS', 'failure CLI_CONFIG_DIFFERS'])
+  expect(brief('clusters').at(-1)).toBe('failure CLI_CONFIG_DIFFERS')
 })
 
 const issued = async (from: string, until: string) => {
@@ -189,7 +226,7 @@ const issued = async (from: string, until: string) => {
 }
 
 test.each([
-  ['contains no certificate', async () => 'nothing'],
+  ['contains no PEM certificate', async () => 'nothing'],
   ['expired on 2021-01-01', () => issued('2020-01-01', '2021-01-01')],
   ["isn't valid before 2090-01-01", () => issued('2090-01-01', '2091-01-01')],
   [`didn't issue the certificate of ${SOURCE}`, async () => clusterCertificate('late')],
@@ -199,8 +236,8 @@ test.each([
 })
 
 test.each([
-  ['60000', 'warning clock'],
-  ['540000', 'failure clock'],
+  ['60000', 'warning'],
+  ['540000', 'failure'],
 ])('a clock that is %s ms behind AWS is a %s', async (ms, finding) => {
   await fault('aws-clock', '--ms', ms)
   expect((await doctor()).brief('clock')).toEqual([finding])
@@ -216,54 +253,64 @@ test.each([
   ['expire soon', expiringIn(20), 'warning'],
   ['last long enough', expiringIn(90), 'ok'],
 ])('AWS credentials that %s are reported as such', async (_, env, status) => {
-  expect((await doctor([], env)).brief('credentials')).toEqual([`${status} AWS credentials`])
+  expect((await doctor([], env)).brief('credentials')).toEqual([status])
 })
 
-test('denied calls are named, and the cluster that AWS shows is still checked', async () => {
+test('denied calls are named, the cluster that AWS shows is still reached, and the rest is not checked', async () => {
   await fault('action-denied', '--action', 'DescribeBackups')
   await fault('region-denied', '--region', 'us-east-1')
-  const { brief } = await doctor(place.clusterFlags)
-  expect(brief('permissions')).toEqual(['warning cloudhsm:DescribeBackups', 'failure cloudhsm:DescribeClusters'])
-  expect(brief('reach')).toEqual([`ok ${DESTINATION}`])
+  const { of } = await doctor(place.clusterFlags)
+  expect(of('permissions')).toMatchObject([
+    saying('warning', 'cloudhsm:DescribeBackups'),
+    saying('failure', 'cloudhsm:DescribeClusters'),
+  ])
+  expect(of('clusters')).toMatchObject([saying('ok', DESTINATION), { status: 'not-checked' }])
 })
 
-test("HSMs and clusters that aren't ACTIVE, or don't exist, are failures", async () => {
+test("an HSM that isn't ACTIVE is a failure", async () => {
   const [hsmId = ''] = (await place.hsmIds()).source
   await fault('degraded', '--hsm', hsmId)
-  await fault('cluster-state', '--cluster', DESTINATION.split('/')[1] ?? '', '--state', 'DEGRADED')
-  const { of } = await doctor([...place.clusterFlags, '--destination=eu-west-1/cluster-nowherenone'])
-  expect(of('cluster')).toMatchObject([
-    saying('failure', `${hsmId} is DEGRADED`),
-    saying('failure', 'is DEGRADED'),
-    { status: 'failure', code: 'CLUSTER_NOT_FOUND' },
-  ])
+  expect((await doctor(place.clusterFlags)).of('clusters').at(-1)).toMatchObject(saying('failure', hsmId))
 })
 
-test('an HSM that refuses connections is named', async () => {
+test('an HSM that refuses connections is named, with a command that tests its port', async () => {
   const [, hsmId = ''] = (await place.hsmIds()).source
   await fault('unreachable', '--hsm', hsmId)
-  expect((await doctor(place.clusterFlags)).of('reach')).toMatchObject([saying('failure', hsmId), { status: 'ok' }])
+  const { stdout } = await place.run(['doctor', ...place.clusterFlags])
+  expect(stdout).toMatch(
+    new RegExp(`1 of 2 HSMs on port 2223\\n {2}${hsmId} \\((.*)\\).*\\n.*\\n {4}nc -vz \\1 2223\\n`),
+  )
+  expect(stdout).toMatch(/\nNot ready: 1 problem. All \d+ checks: lockstep doctor .* --verbose\n$/)
 })
 
+const statements = async (...flags: string[]) => {
+  const env = { AWS_ENDPOINT_URL: 'http://127.0.0.1:9', AWS_REGION: 'us-west-2' }
+  return (await place.run(['doctor', '--print-policy', ...flags], { env })).json.Statement
+}
+
 test('--print-policy allows only what the flags need, and calls no AWS service', async () => {
-  const statements = async (...flags: string[]) => {
-    const env = { AWS_ENDPOINT_URL: 'http://127.0.0.1:9' }
-    return (await place.run(['doctor', '--print-policy', ...flags], { env })).json.Statement
-  }
   const topic = 'arn:aws:sns:eu-west-1:111122223333:hsm'
-  const store = '--store=secretsmanager:hsm/{user}'
-  expect(
-    await statements('--region=eu-west-1', store, '--user=CU:App', '--lock=dynamodb:locks', `--notify=sns:${topic}`),
-  ).toMatchObject([
+  const flags = ['--store=secretsmanager:hsm/{user}', '--user=CU:App', '--lock=dynamodb:us-east-1/locks']
+  expect(await statements('--region=eu-west-1', ...flags, `--notify=sns:${topic}?profile=ops`)).toMatchObject([
     { Resource: ['*'], Condition: { StringEquals: { 'aws:RequestedRegion': ['eu-west-1'] } } },
     { Sid: 'StorePasswords', Resource: ['arn:aws:secretsmanager:eu-west-1:*:secret:hsm/app-??????'] },
     { Sid: 'ShareLocks', Resource: ['arn:aws:dynamodb:us-east-1:*:table/locks'] },
     { Action: ['sns:Publish'], Resource: [topic] },
   ])
-  const role = 'arn:aws:iam::111122223333:role/Hsm'
-  const secret = 'arn:aws:secretsmanager:eu-west-1:111122223333:secret:admin-AbCdEf'
-  expect(await statements(`--role-arn=${role}`, store, `--admin-password=secretsmanager:${secret}#password`)).toEqual([
-    { Sid: 'AssumeRoles', Effect: 'Allow', Action: ['sts:AssumeRole'], Resource: [role] },
-    { Sid: 'ReadPasswords', Effect: 'Allow', Action: ['secretsmanager:GetSecretValue'], Resource: [secret] },
+})
+
+test("--print-policy in GovCloud uses that partition, the source's Region and the role's account", async () => {
+  const role = 'arn:aws-us-gov:iam::111122223333:role/Hsm'
+  const secret = 'arn:aws-us-gov:secretsmanager:us-gov-east-1:444455556666:secret:admin-AbCdEf'
+  const flags = [
+    `--role-arn=${role}`,
+    '--store=secretsmanager:hsm',
+    `--admin-password=secretsmanager:${secret}#password`,
+  ]
+  expect(await statements('--source=us-gov-west-1/cluster-aaaaaaaaaaa', ...flags)).toMatchObject([
+    { Sid: 'AssumeRoles', Resource: [role] },
+    { Sid: 'FindClusters' },
+    { Sid: 'StorePasswords', Resource: ['arn:aws-us-gov:secretsmanager:us-gov-west-1:111122223333:secret:hsm-??????'] },
+    { Sid: 'ReadPasswords', Resource: [secret, `${secret}-??????`] },
   ])
 })

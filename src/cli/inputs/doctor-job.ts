@@ -1,79 +1,133 @@
-import type { DiscoveryScope } from '../../clusters/discovery/ports.js'
-import { OperatorError } from '../../common/errors.js'
-import { parseUserRef, userKey } from '../../common/hsm-user.js'
-import type { Job } from '../../doctor/job.js'
+import { type Advice, OperatorError } from '../../common/errors.js'
+import { type HsmUserRef, parseUserRef, type UserKey, userKey } from '../../common/hsm-user.js'
+import type { Job, JobSecret } from '../../doctor/job.js'
 import { secretVariable } from '../../host/shell/secret-variables.js'
-import { parseLockForm } from '../../locks/lock-form.js'
+import { canAsk } from '../../host/terminal/prompt.js'
 import { readNotifying } from '../../notifications/notify-form.js'
-import { parseNewPassword, parseUserSecret, type SecretForm } from '../../secrets/secret-form.js'
+import { summarize } from '../../rotation/summary.js'
+import { generatePassword, requireNewPassword, requireTypable } from '../../secrets/password.js'
+import { parseNewPassword, parseUserSecret } from '../../secrets/secret-form.js'
 import { secretSource } from '../../secrets/secret-source.js'
 import { parseStoreForm } from '../../store/store-form.js'
-import { type CommandLine, formatCommand } from '../advice/command-line.js'
-import type { FlagValues, SomeFlagValues } from '../options/flags.js'
+import { advise, errorOf } from '../advice/advise.js'
+import type { Output } from '../base-command.js'
+import type { ErrorReport } from '../error-report.js'
+import type { FlagValues } from '../options/flags.js'
 import { parseClusterRef, parseClusterSecret } from '../options/values.js'
+import { openListeners } from '../progress/listeners.js'
+import { planOnly } from '../rotate/plan-rotation.js'
 import { readAdmins } from './admins.js'
+import { discoveryScope } from './discovery-scope.js'
+import { readLock } from './locks.js'
 import { openStore } from './open-store.js'
+import { readNewPasswords, readPasswords } from './passwords.js'
 
-type JobFlags = FlagValues<'utility'> &
-  SomeFlagValues<'source' | 'destination' | 'user' | 'ADMIN' | 'PASSWORDS' | 'STORE' | 'NOTIFICATIONS' | 'AWS' | 'lock'>
+type Flags = FlagValues<'doctor'>
 
 /** @throws {OperatorError} exit 2 */
-export const readJob = (flags: JobFlags, scope: DiscoveryScope, line: CommandLine): Job => {
+export const readJob = async (flags: Flags, output: Output): Promise<Job> => {
+  const { line } = output
   const clusters = [flags.source ?? [], flags.destination ?? []].flat().map(parseClusterRef)
-  const users = (flags.user ?? []).map((text) => userKey(parseUserRef(text)))
+  const userRefs = (flags.user ?? []).map(parseUserRef)
+  const users = userRefs.map(userKey)
+  // These calls refuse the flags that a start would refuse.
   if (flags.admin !== undefined && clusters.length > 0) {
     readAdmins({ ...flags, 'admin-password': flags['admin-password'] ?? ['prompt'] }, clusters)
   }
-  const open = () =>
-    openStore(flags, {
-      family: line.family,
-      users,
-      mayCreate: true,
-      mayPrompt: false,
-      secrets: secretSource({ mayAsk: () => false }),
-      note: () => undefined,
-    }).catch((error: unknown) => {
-      if (error instanceof OperatorError && error.code === 'STORE_KEYS' && wouldPrompt(flags)) return null
-      throw error
-    })
+  readPasswords('--current-password', flags['current-password'], userRefs)
+  const forms = readNewPasswords(flags['new-password'] ?? ['generate'], userRefs)
+  const newPasswords = [...forms].map(([user, form]) => {
+    return [user, form.kind === 'store' ? form : form.kind === 'current' ? form.kind : generatePassword()] as const
+  })
+  const start = { ...output, line: { ...line, command: 'rotate start' } }
   return {
     clusters,
-    scope,
+    scope: await discoveryScope(flags),
     utility: flags.utility,
     users,
-    secrets: secretsOf(flags),
-    store: flags.store === undefined ? null : { form: parseStoreForm(flags.store), open },
-    lock: flags.lock ? parseLockForm(flags.lock) : null,
-    // Reaching a webhook needs no signing key.
-    notifying: { ...readNotifying(flags), key: null },
-    commandFor: (command, rotation) => formatCommand(line, command, line.family === null ? { rotation } : {}),
+    secrets: secretsOf(flags, users, line.flags.includes('--current-password')),
+    newPasswords: new Map(newPasswords),
+    store:
+      flags.store === undefined
+        ? null
+        : { form: parseStoreForm(flags.store), open: () => open(flags, users, line.family) },
+    lock: readLock(flags),
+    notifying: readNotifying(flags),
+    plan: () => plan(flags, start),
+    explain: (problem) => toError(errorOf(problem, start.line)),
   }
 }
 
-const wouldPrompt = (flags: JobFlags): boolean => {
+const open = async (flags: Flags, users: readonly UserKey[], family: string | null) => {
   const key = flags['store-identity'] ?? flags['store-passphrase']
-  return key === undefined ? !secretVariable('LOCKSTEP_STORE_PASSPHRASE') : key === 'prompt'
+  const wouldPrompt = key === undefined ? !secretVariable('LOCKSTEP_STORE_PASSPHRASE') : key === 'prompt'
+  const secrets = secretSource({ mayAsk: () => false })
+  try {
+    return await openStore(flags, { family, users, mayCreate: true, mayPrompt: false, secrets, note: () => undefined })
+  } catch (error) {
+    if (error instanceof OperatorError && error.code === 'STORE_KEYS' && wouldPrompt && canAsk()) return null
+    throw error
+  }
 }
 
-const secretsOf = (flags: JobFlags): Job['secrets'] => {
-  const secrets: Job['secrets'][number][] = []
-  const add = (flag: string, what: string, form: SecretForm) =>
-    secrets.push({ form, use: { flag, what, ofUser: flag.endsWith('-password') } })
-  for (const text of flags['admin-password'] ?? (flags.admin === undefined ? [] : ['prompt'])) {
-    add('--admin-password', "admin's password", parseClusterSecret(text, '--admin-password').value)
+/** Shorter than a rotation's, so that you don't wait minutes for an HSM that doesn't respond. */
+const RESPONSE_TIMEOUT = '20s'
+
+const plan = async (flags: Flags, { line, note }: Output): Promise<readonly string[]> => {
+  const listeners = await openListeners({ flags: {}, line, json: true, note })
+  const begin = () => ({ signal: new AbortController().signal, onEvent: () => undefined })
+  // Without a login or a write, the rollout and the lockout limit have no effect.
+  const unused = { rollout: 'all-at-once', 'lockout-limit': 5 } as const
+  const all = {
+    ...flags,
+    ...unused,
+    user: flags.user ?? [],
+    'response-timeout': flags['response-timeout'] ?? RESPONSE_TIMEOUT,
   }
-  for (const text of flags['current-password'] ?? []) {
-    add('--current-password', 'current password', parseUserSecret(text, '--current-password').form)
+  const { state, warnings } = await planOnly(all, { line, listeners, begin }, '')
+  const advice = advise(summarize(state), line)
+  if (advice !== null) throw toError(advice)
+  return warnings.map((warning) => warning.replace(/^Warning: /, ''))
+}
+
+const toError = ({ code, message, next }: ErrorReport): OperatorError => {
+  const advice = next.map(({ text, command }): Advice => (command === null ? text : { text, command }))
+  return new OperatorError(code, message, { next: advice })
+}
+
+/** @param overridesStore whether `--current-password` was typed; the family's setting counts only if the store has none */
+const secretsOf = (flags: Flags, users: readonly UserKey[], overridesStore: boolean): readonly JobSecret[] => {
+  const admin = (flags['admin-password'] ?? (flags.admin === undefined ? [] : ['prompt'])).map((text): JobSecret => {
+    const use = { flag: '--admin-password', what: "admin's password", ofUser: true }
+    const validate: JobSecret['validate'] = (password) => requireTypable(password, 'the admin')
+    return { form: parseClusterSecret(text, use.flag).value, use, validate }
+  })
+  const ofUsers = (kind: 'current' | 'new', user: HsmUserRef | null, check: typeof requireTypable) => {
+    const names = (user === null ? users : [userKey(user)]).join(', ') || 'the user'
+    const validate: JobSecret['validate'] = (password) => check(password, names)
+    return { use: { flag: `--${kind}-password`, what: `${kind} password of ${names}`, ofUser: true }, validate }
   }
-  for (const text of flags['new-password'] ?? []) {
-    const { form } = parseNewPassword(text, '--new-password')
-    if (form.kind === 'generate' || form.kind === 'current' || form.kind === 'store') continue
-    add('--new-password', 'new password', form)
-  }
+  const current = (flags['current-password'] ?? []).map((text): JobSecret => {
+    const { form, user } = parseUserSecret(text, '--current-password')
+    const isFallback = !overridesStore && flags.store !== undefined && users.length > 0
+    return {
+      form,
+      ...ofUsers('current', user, requireTypable),
+      ...(isFallback && { unlessStored: user ? [userKey(user)] : users }),
+    }
+  })
+  const next = (flags['new-password'] ?? []).flatMap((text): JobSecret[] => {
+    const { form, user } = parseNewPassword(text, '--new-password')
+    if (form.kind === 'generate' || form.kind === 'current' || form.kind === 'store') return []
+    return [{ form, ...ofUsers('new', user, requireNewPassword) }]
+  })
   const { forms, key } = readNotifying(flags)
-  if (key !== null) add('--notify-secret', 'key that signs notifications', key)
-  for (const form of forms) {
-    if (form.kind === 'webhook' && !(form.url instanceof URL)) add('--notify', 'URL of a webhook', form.url)
-  }
-  return secrets
+  const urls = forms.flatMap((form) => (form.kind === 'webhook' && !(form.url instanceof URL) ? [form.url] : []))
+  return [
+    ...admin,
+    ...current,
+    ...next,
+    ...(key === null ? [] : [{ form: key, use: { flag: '--notify-secret', what: 'key that signs notifications' } }]),
+    ...urls.map((form) => ({ form, use: { flag: '--notify', what: 'URL of a webhook' } })),
+  ]
 }

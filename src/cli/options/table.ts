@@ -241,7 +241,7 @@ export const OPTIONS = {
       },
       reason: { help: 'Why you rotate, or why you skip', value: 'TEXT' },
       'create-missing': {
-        commands: [...FORWARD, 'rotate plan'],
+        commands: [...FORWARD, 'rotate plan', 'doctor'],
         help: "Create the user on HSMs that don't have it",
         key: true,
       },
@@ -336,6 +336,7 @@ export const OPTIONS = {
     {
       'response-timeout': {
         ...TIME,
+        commands: [...ON_HSMS, 'doctor'],
         help: 'How long to wait for an HSM (default: 3m, with cmu 30s)',
         parser: values('parseResponseTimeout'),
       },

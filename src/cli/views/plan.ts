@@ -35,19 +35,25 @@ export const renderPlan = (plan: Plan, context: PlanContext): string => {
       return [[String(index + 1), some[0].region, clusterId, counted(endpoints.length, 'HSM')], ...details]
     }),
   )
-  const facts = Object.entries({ ...exceptionsOf(plan, context), ...placesOf(context) }).flatMap(([label, lines]) =>
-    lines.map((line, index) => `${(index === 0 ? label : '').padEnd(9)}  ${line}`),
-  )
   return [
     `${formatUsers(users)} ${users.length === 1 ? 'gets' : 'get'} ${password} on ${counted(hsms, 'HSM')}:`,
     ...columns(order),
     '',
-    ...facts,
+    ...factLines(exceptionsOf(plan, context)),
+    ...renderLocations(context),
   ].join('\n')
 }
 
 /** Lines by label. A label without lines isn't shown. */
 type Facts = Record<string, readonly string[]>
+
+const factLines = (facts: Facts): readonly string[] =>
+  Object.entries(facts).flatMap(([label, lines]) =>
+    lines.map((line, index) => `${(index === 0 ? label : '').padEnd(9)}  ${line}`),
+  )
+
+/** Where the clusters, the store and the lock table are. */
+export const renderLocations = (context: PlanContext): readonly string[] => factLines(placesOf(context))
 
 const exceptionsOf = (plan: Plan, { bakeMs = 0, verbose }: PlanContext): Facts => {
   const list = (some: readonly { where: Where }[]) => cutShort(some.map(({ where }) => formatWhere(where)))

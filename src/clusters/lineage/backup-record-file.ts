@@ -1,7 +1,8 @@
-import { mkdir, readFile } from 'node:fs/promises'
+import { readFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import * as z from 'zod'
 import { writeAtomically } from '../../host/files/write-atomically.js'
+import { makeFolder } from '../../host/folders.js'
 import type { BackupRecordCache } from '../discovery/ports.js'
 import { type BackupRecord, backupKey } from './backup.js'
 
@@ -38,9 +39,12 @@ export class BackupRecordFile implements BackupRecordCache {
     for (const record of records) after.set(backupKey(record), formatLine(record))
     if ([...after].every(([key, text]) => before.get(key) === text)) return
     const text = [...after.values()].sort().join('')
-    await mkdir(dirname(this.#path), { recursive: true, mode: 0o700 })
-      .then(() => writeAtomically(this.#path, text, { mode: 0o600 }))
-      .catch(() => undefined)
+    try {
+      makeFolder(dirname(this.#path))
+      await writeAtomically(this.#path, text, { mode: 0o600 })
+    } catch {
+      // It's only a cache.
+    }
   }
 }
 
