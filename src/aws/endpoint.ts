@@ -3,7 +3,7 @@ import type { AwsAccess } from './access.js'
 import { readProfiles, selectedProfile, settingsOf } from './profiles.js'
 
 /** As a `services` section of the AWS config file names them. */
-export type Service = 'cloudhsm_v2' | 'secrets_manager' | 'dynamodb' | 'sns' | 'sts'
+export type Service = 'cloudhsm_v2' | 'secrets_manager' | 'dynamodb' | 'sns' | 'sts' | 'account'
 
 /**
  * The custom endpoint of a service, in the AWS CLI's order. The SDK would ignore `--profile` here.

@@ -53,7 +53,7 @@ export const openAws = async (
     callers.set(key, caller)
     return Promise.race([caller, sleep(CALLER_MS, null, { ref: false })])
   }
-  return { api: { regions: api.regions, open }, scope, callerAt }
+  return { api: { regions: api.regions, open, enabledRegions: api.enabledRegions }, scope, callerAt }
 }
 
 /** The identities that may list a cluster, in its Region. Another host may know the account by another profile. */

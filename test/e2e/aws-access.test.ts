@@ -4,7 +4,10 @@ import { ADMIN_PASSWORD, testFamily } from '../helpers/families.js'
 import { lockTables } from '../helpers/lock-tables.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
 
-const fleet = sharedFleet({ access: testFamily('access') })
+const fleet = sharedFleet({
+  access: testFamily('access'),
+  newer: testFamily('newer', { third: 1, thirdFields: { region: 'ap-north-7' } }),
+})
 const tables = lockTables()
 
 test("--profile alone reaches the store, a password's secret, the lock table and SNS, and the report says where", async () => {
@@ -41,4 +44,9 @@ test("--profile alone reaches the store, a password's secret, the lock table and
     store: { ...location, region: 'us-east-1' },
     lock: { ...location, table },
   })
+})
+
+test('clusters list finds a clone in a Region that AWS has and lockstep has never heard of', async () => {
+  const { json } = await (await fleet.at('newer')).run(['clusters', 'list', '--json'])
+  expect(json['clusters']).toContainEqual(expect.objectContaining({ region: 'ap-north-7' }))
 })

@@ -46,6 +46,7 @@ export class FixtureApi implements CloudHsmApi {
   readonly regions: readonly RegionName[]
   readonly opened: Place[] = []
   readonly askedBackups: string[] = []
+  readonly enabledRegions = async () => []
 
   constructor(
     private readonly answers: Record<string, RegionAnswers>,

@@ -96,6 +96,7 @@ export class MemoryAws implements Aws {
 
   readonly api: CloudHsmApi = {
     regions: ['us-east-1', 'eu-west-1', 'ap-south-1'] as RegionName[],
+    enabledRegions: async () => [],
     open: async ({ region, profile }) => ({
       describeClusters: async () => {
         this.asked.push(region)

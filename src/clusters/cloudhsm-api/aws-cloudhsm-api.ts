@@ -1,5 +1,6 @@
 import { CloudHSMV2Client, DescribeBackupsCommand, DescribeClustersCommand } from '@aws-sdk/client-cloudhsm-v2'
 import { clientOptions } from '../../aws/client-options.js'
+import { listEnabledRegions } from '../../aws/enabled-regions.js'
 import { ApiFailure, toFailure } from '../../aws/failure.js'
 import { hasCloudHsm } from '../../aws/regions.js'
 import { credentialsFor } from '../../aws/sign-in/credentials.js'
@@ -27,16 +28,24 @@ export class AwsCloudHsmApi implements CloudHsmApi {
 
   async open(place: Place, endpointUrl?: string): Promise<PlaceApi> {
     const access = { ...place, endpointUrl }
-    // A Region that wasn't named may not be enabled, and its STS would refuse the sign-in.
-    const signIn = credentialsFor({ ...access, region: place.named ? place.region : undefined })
     // This comes first, so that a slow sign-in doesn't use up the Region's time.
-    await signIn().catch((error: unknown) => {
+    await signIn(place, endpointUrl).catch((error: unknown) => {
       throw error instanceof OperatorError ? error : signInFailure(place, error)
     })
     const client = new CloudHSMV2Client(await clientOptions('cloudhsm_v2', access, { maxAttempts: 1 }))
     return new RegionApi(client, place, this.#limits)
   }
+
+  enabledRegions(place: Place, endpointUrl?: string): Promise<readonly RegionName[]> {
+    return signIn(place, endpointUrl)
+      .then(() => listEnabledRegions({ ...place, endpointUrl }))
+      .catch(() => [])
+  }
 }
+
+/** A Region that wasn't named may not be enabled, and its STS would refuse the sign-in. */
+const signIn = (place: Place, endpointUrl?: string) =>
+  credentialsFor({ ...place, endpointUrl, region: place.named ? place.region : undefined })()
 
 const signInFailure = ({ profile, roleArn }: Place, error: unknown): ApiFailure => {
   const { kind, message, advice } = toFailure(error)

@@ -3,7 +3,7 @@ import { ApiFailure } from '../../aws/failure.js'
 import { hasCloudHsm, partitionOf, REGIONS } from '../../aws/regions.js'
 import { type OperatorError, refusal } from '../../common/errors.js'
 import { groupBy } from '../../common/group-by.js'
-import { isRegionName } from '../../common/ids.js'
+import { isRegionName, type RegionName } from '../../common/ids.js'
 import { type Cluster, showCluster } from '../cluster.js'
 import { type BackupRecord, backupKey, backupLookup, type ClusterBackup } from '../lineage/backup.js'
 import { type Discovery, groupDiscovery } from './discovery.js'
@@ -42,8 +42,13 @@ export const discoverClusters = async ({ api, cache }: DiscoveryPorts, scope: Di
   const inScope = placesOf(scope, api.regions)
   const places = inScope.filter(({ region }) => !scope.without?.includes(region))
   const open: Open = (place) => api.open(place, scope.endpointUrl)
-  const answers = await askAll(places, open, scope)
-  answers.push(...(await askAll(newPlacesIn(answers, scope), open, scope)))
+  const narrowed = narrowing(inScope)
+  const identities = narrowed.searchedOnly ? [] : [...groupBy(places, identityKey).values()]
+  const [answers, ...enabled] = await Promise.all([
+    askAll(places, open, scope),
+    ...identities.map(([place]) => api.enabledRegions(place, scope.endpointUrl)),
+  ])
+  answers.push(...(await askAll(newPlaces(answers, enabled.flat(), scope), open, scope)))
   const problems = problemsOf(answers)
   if (answers.every(({ clusters }) => clusters === null)) throw noRegionAnswered(problems)
 
@@ -52,17 +57,17 @@ export const discoverClusters = async ({ api, cache }: DiscoveryPorts, scope: Di
   const hasRestored = clusters.some(({ sourceBackupId }) => sourceBackupId !== null)
   const backups = hasRestored ? await withCached(cache, live) : live
   const asked = answers.map(({ place: { region, profile } }) => ({ region, profile }))
-  const discovery = groupDiscovery({ clusters, backups, asked, problems, ...narrowing(inScope) })
+  const discovery = groupDiscovery({ clusters, backups, asked, problems, ...narrowed })
   if (!scope.withEveryBackup) return discovery
   const listed = answers.flatMap(({ everyBackup }) => everyBackup)
   return { ...discovery, everyBackup: [...groupBy(listed, backupKey).values()].map(([first]) => first) }
 }
 
-/** A backup that was copied from a Region that is newer than lockstep reveals that Region. */
-const newPlacesIn = (answers: readonly Answer[], scope: DiscoveryScope): Place[] => {
+/** Regions that are newer than lockstep: those that AWS lists as enabled, and those that a backup was copied from. */
+const newPlaces = (answers: readonly Answer[], enabled: readonly RegionName[], scope: DiscoveryScope): Place[] => {
   const known = [...REGIONS, ...(scope.without ?? []), ...answers.map(({ place }) => place.region)]
   const origins = answers.flatMap(({ backups }) => backups.flatMap(({ sourceRegion }) => sourceRegion ?? []))
-  const newer = origins.filter(isRegionName).filter((region) => !known.includes(region))
+  const newer = [...enabled, ...origins.filter(isRegionName)].filter((region) => !known.includes(region))
   return placesOf(scope, newer).filter(({ region }) => newer.includes(region))
 }
 

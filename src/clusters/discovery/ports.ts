@@ -61,6 +61,8 @@ export interface CloudHsmApi {
    * @throws {ApiFailure}
    */
   open(place: Place, endpointUrl?: string): Promise<PlaceApi>
+  /** The Regions that the place's account has enabled. Empty if AWS doesn't say: the permission is optional. */
+  enabledRegions(place: Place, endpointUrl?: string): Promise<readonly RegionName[]>
 }
 
 /** Backup records of earlier runs. When a backup expires, AWS forgets where its clone came from. */

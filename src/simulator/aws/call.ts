@@ -19,3 +19,8 @@ export class AwsError extends Error {
     super(message)
   }
 }
+
+export const partitionOf = (region: string): string => {
+  if (region.startsWith('us-gov-')) return 'aws-us-gov'
+  return region.startsWith('cn-') ? 'aws-cn' : 'aws'
+}

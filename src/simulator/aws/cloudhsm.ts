@@ -1,6 +1,6 @@
 import type { FleetBackup, FleetCluster } from '../fleet/fleet.js'
 import { deriveHexId } from '../fleet/ids.js'
-import { type AwsCall, AwsError } from './call.js'
+import { type AwsCall, AwsError, partitionOf } from './call.js'
 import { applyFilters, invalidRequest, paginate } from './filters-and-pages.js'
 
 // Source: the service model of the CloudHSM v2 API, 2017-04-28. Undefined fields aren't sent.
@@ -72,6 +72,12 @@ const listTags = (state: CloudHsmState, call: AwsCall): object => {
 
 export const CLOUDHSM = { DescribeClusters: describeClusters, DescribeBackups: describeBackups, ListTags: listTags }
 
+/** `ListRegions` of AWS Account Management. Only the Regions with a cluster of the caller count as enabled. */
+export const listRegions = (state: CloudHsmState, caller: Owner): object => {
+  const regions = state.clusters().flatMap(({ account, region }) => (account === caller.account ? region : []))
+  return { Regions: [...new Set(regions)].map((RegionName) => ({ RegionName, RegionOptStatus: 'ENABLED' })) }
+}
+
 const vpcOf = ({ account, region }: Owner): string => deriveHexId('vpc', account, region)
 
 const toTagList = (tags: FleetCluster['tags']) => Object.entries(tags).map(([Key, Value]) => ({ Key, Value }))
@@ -111,7 +117,7 @@ const toClusterRecord = (cluster: ReportedCluster): object => {
 
 const toBackupRecord = (backup: FleetBackup): object => ({
   BackupId: backup.backupId,
-  BackupArn: `arn:aws:cloudhsm:${backup.region}:${backup.account}:backup/${backup.backupId}`,
+  BackupArn: `arn:${partitionOf(backup.region)}:cloudhsm:${backup.region}:${backup.account}:backup/${backup.backupId}`,
   BackupState: 'READY',
   ClusterId: backup.clusterId,
   CreateTimestamp: backup.createdAt,

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import { delay } from '../network.js'
 import { type AwsCall, AwsError } from './call.js'
-import { CLOUDHSM, type CloudHsmState } from './cloudhsm.js'
+import { CLOUDHSM, type CloudHsmState, listRegions } from './cloudhsm.js'
 import type { AwsFault, AwsFaults } from './faults.js'
 import type { Secrets } from './secrets.js'
 import { SECRETS_MANAGER } from './secrets-manager.js'
@@ -51,6 +51,9 @@ const respond = async (state: AwsState, request: IncomingMessage, response: Serv
     const delayMs = awsFaults.delayMs(scope.region)
     if (delayMs > 0) await delay(delayMs)
     if (isQuery) return send(200, XML_TYPE, callQueryService(state, scope, body, requestId))
+    if (request.url === '/listRegions') {
+      return send(200, 'application/json', JSON.stringify(listRegions(state, authenticate(state, scope, 'account'))))
+    }
     const [, target = '', action = ''] = /^(\w+)\.(\w+)$/.exec(String(request.headers['x-amz-target'])) ?? []
     const fault = awsFaults.trigger(scope.region, action)
     if (fault?.kind === 'aws-reset') return void request.socket.destroy()

@@ -1,5 +1,5 @@
 import { deriveId } from '../fleet/ids.js'
-import { type AwsCall, AwsError } from './call.js'
+import { type AwsCall, AwsError, partitionOf } from './call.js'
 
 export const CURRENT = 'AWSCURRENT'
 const PREVIOUS = 'AWSPREVIOUS'
@@ -102,7 +102,8 @@ export class Secret {
 
 type Owner = Pick<AwsCall, 'account' | 'region'>
 
-const arnPrefix = ({ account, region }: Owner): string => `arn:aws:secretsmanager:${region}:${account}:secret:`
+const arnPrefix = ({ account, region }: Owner): string =>
+  `arn:${partitionOf(region)}:secretsmanager:${region}:${account}:secret:`
 
 /** The secrets of all accounts and Regions, in memory. */
 export class Secrets {

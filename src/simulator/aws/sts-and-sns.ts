@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import type { FleetAccount } from '../fleet/fleet.js'
 import { deriveAccessKey, deriveId } from '../fleet/ids.js'
-import { type AwsCall, AwsError } from './call.js'
+import { type AwsCall, AwsError, partitionOf } from './call.js'
 
 // The two services that use the Query protocol: the request is a form, and the response is XML.
 
@@ -44,7 +44,11 @@ export const callSts = (accounts: Accounts, call: QueryCall, requestId: string):
   const respond = (result: Xml): string => formatResponse(STS_NAMESPACE, Action, requestId, result)
   if (Action === 'AssumeRole') return respond(assumeRole(accounts, call))
   if (Action !== 'GetCallerIdentity') throw invalidAction(Action)
-  return respond({ Arn: `arn:aws:iam::${account}:user/simulated`, UserId: accessKeyId, Account: account })
+  return respond({
+    Arn: `arn:${partitionOf(call.region)}:iam::${account}:user/simulated`,
+    UserId: accessKeyId,
+    Account: account,
+  })
 }
 
 const assumeRole = (accounts: Accounts, { input }: QueryCall): Xml => {
