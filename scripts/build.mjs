@@ -59,8 +59,9 @@ const bundlePrograms = async () => {
 const bundleQuickAnswers = () =>
   build({
     ...COMMON,
-    entryPoints: ['src/cli/quick-answers.ts'],
-    outfile: 'dist/app/cli/quick-answers.cjs',
+    entryPoints: ['src/cli/quick-answers.ts', 'src/cli/completion/answer.ts'],
+    outdir: 'dist/app/cli',
+    outExtension: { '.js': '.cjs' },
     format: 'cjs',
   })
 

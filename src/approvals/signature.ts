@@ -42,7 +42,7 @@ export const checkSignatures = (
 ): readonly Buffer[] | string => {
   const signatures = parseSignatures(answer, digests.length)
   if (signatures === null) {
-    return `expected ${digests.length} × ${SIGNATURE_BYTES} bytes, raw or in base64, but got ${answer.length} bytes`
+    return `expected ${digests.length} x ${SIGNATURE_BYTES} bytes, raw or in base64, but got ${answer.length} bytes`
   }
   for (const [at, digest] of digests.entries()) {
     const signature = signatures[at] as Buffer

@@ -98,5 +98,5 @@ export const toFailure = (error: unknown): ApiFailure => {
 /** AWS or a proxy may send anything. Control characters are escaped when the text is printed. */
 const oneLine = (text: string): string => {
   const line = text.replace(/\s+/g, ' ').trim()
-  return line.length > MAX_MESSAGE_LENGTH ? `${line.slice(0, MAX_MESSAGE_LENGTH)}…` : line
+  return line.length > MAX_MESSAGE_LENGTH ? `${line.slice(0, MAX_MESSAGE_LENGTH)}...` : line
 }

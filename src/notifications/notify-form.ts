@@ -45,7 +45,7 @@ export const parseNotifyForm = (text: string): NotifyForm => {
   }
   if (/^https?$/.test(kind)) throw malformed('--notify needs "webhook:" before a URL', USE_URL)
   // The rest may be a secret URL after a typo.
-  const shown = rest === '' ? text : `${kind}:…`
+  const shown = rest === '' ? text : `${kind}:...`
   throw malformed(`--notify "${shown}" isn't a receiver`, 'Use sns:ARN, webhook:URL or command:CMD.')
 }
 

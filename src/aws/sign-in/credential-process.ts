@@ -43,7 +43,7 @@ const parseObject = (text: string): Record<string, unknown> => {
 
 const lastLineOf = (stderr: string): string => {
   const line = redact(stderr.trim().split('\n').at(-1)?.trim() ?? '')
-  return line && `: ${line.length > MAX_LINE_LENGTH ? `…${line.slice(-MAX_LINE_LENGTH)}` : line}`
+  return line && `: ${line.length > MAX_LINE_LENGTH ? `...${line.slice(-MAX_LINE_LENGTH)}` : line}`
 }
 
 const PATH = /^(?:\/[\w.-]{1,32})+$/

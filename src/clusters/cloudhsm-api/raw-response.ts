@@ -75,7 +75,7 @@ export const isMissing = (value: unknown): boolean => value === undefined || val
 
 export const quoted = (value: unknown): string => {
   const json = JSON.stringify(value)
-  return json.length > 80 ? `${json.slice(0, 80)}…` : json
+  return json.length > 80 ? `${json.slice(0, 80)}...` : json
 }
 
 export const textIn = (value: unknown): string | null => (typeof value === 'string' && value !== '' ? value : null)

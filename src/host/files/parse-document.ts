@@ -39,7 +39,7 @@ const valueAt = (document: unknown, path: readonly PropertyKey[]): unknown =>
 const formatValue = (value: unknown): string => {
   if (value === undefined) return 'nothing'
   const text = JSON.stringify(value)
-  return text.length > MAX_VALUE_LENGTH ? `${text.slice(0, MAX_VALUE_LENGTH)}…` : text
+  return text.length > MAX_VALUE_LENGTH ? `${text.slice(0, MAX_VALUE_LENGTH)}...` : text
 }
 
 /** Node 20 reports only the offset. */

@@ -92,7 +92,7 @@ export class TerminalDriver<Name extends string> {
   transcript(): string {
     const lines = `${this.#earlier}${this.lastOutput()}`.trim().split('\n').slice(-TRANSCRIPT_LINES)
     return lines
-      .map((line) => (line.length > TRANSCRIPT_COLUMNS ? `${line.slice(0, TRANSCRIPT_COLUMNS)}…` : line))
+      .map((line) => (line.length > TRANSCRIPT_COLUMNS ? `${line.slice(0, TRANSCRIPT_COLUMNS)}...` : line))
       .join('\n')
   }
 
