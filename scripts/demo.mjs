@@ -92,7 +92,7 @@ try {
   console.log('This demo runs against a simulator of AWS and six HSMs in three Regions.')
   tellStory(environmentFor(JSON.parse(ready).env))
   copyFileSync(join(folder, 'report.html'), join(root, 'dist/report.html'))
-  console.log('\nDone. Open dist/report.html to see the report. To try it yourself, see README.md.')
+  console.log('\nDone. Open dist/report.html to see the report. README.md has the next steps.')
 } catch (error) {
   console.error(`Error: ${error.message}`)
   process.exitCode = 1
