@@ -52,16 +52,16 @@ export interface Option {
 
 export type NamedOption = Option & { readonly name: string }
 
+type Flag = Partial<Option> & Pick<Option, 'help'>
+
 /** Flags that share their commands and group, unless a flag has its own. */
-export const section = <
-  const Shared extends Pick<Option, 'commands' | 'group'>,
-  const Flags extends Record<string, Partial<Option> & Pick<Option, 'help'>>,
->(
-  shared: Shared,
+export const section = <const Commands extends readonly string[], const Flags extends Record<string, Flag>>(
+  commands: Commands,
+  group: HelpGroup,
   flags: Flags,
 ) =>
-  Object.fromEntries(Object.entries(flags).map(([name, flag]) => [name, { ...shared, ...flag }])) as unknown as {
-    readonly [Name in keyof Flags]: Omit<Shared, keyof Flags[Name]> & Flags[Name]
+  Object.fromEntries(Object.entries(flags).map(([name, flag]) => [name, { commands, group, ...flag }])) as unknown as {
+    readonly [Name in keyof Flags]: Omit<{ commands: Commands; group: HelpGroup }, keyof Flags[Name]> & Flags[Name]
   }
 
 /** Names parsers without loading their module, so that a command loads only the code of its own flags. */
