@@ -54,7 +54,7 @@ const tellStory = (env) => {
   run(`${OUTAGE} --off`)
   run('lockstep rotate resume payments')
 
-  chapter('6. Ask the simulator what every HSM really has')
+  chapter('6. Ask every simulated HSM whether it has the new password')
   run('lockstep store get payments --to file:new')
   run('lockstep-sim check --dir sim --user CU:app_crypto --password file:new')
   run('lockstep report payments --out report.html')

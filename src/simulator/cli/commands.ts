@@ -109,13 +109,11 @@ export const check = async (args: readonly string[]): Promise<number> => {
   const dir = required(values.dir, 'dir')
   const user = parseUser(required(values.user, 'user'))
   const { hsms } = await requestCheck(dir, user, readPassword(required(values.password, 'password')))
-  const matches = hsms.filter(({ match }) => match).length
   const rows = hsms.map(({ clusterId, hsmId, match }) => [
     clusterId,
     hsmId,
-    match === null ? 'user missing' : match ? 'this password' : 'another password',
+    match === null ? 'no such user' : match ? 'yes' : 'no',
   ])
-  const summary = `${user.type}:${user.name} has this password on ${matches} of ${hsms.length} HSMs`
-  await print(values.json ? JSON.stringify({ hsms }) : `${summary}\n${formatTable(['CLUSTER', 'HSM', 'RESULT'], rows)}`)
-  return matches === hsms.length ? 0 : 6
+  await print(values.json ? JSON.stringify({ hsms }) : formatTable(['CLUSTER', 'HSM', 'MATCH'], rows))
+  return hsms.every(({ match }) => match) ? 0 : 6
 }

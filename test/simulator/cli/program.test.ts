@@ -190,11 +190,10 @@ describe('state and check', () => {
     ])
   })
 
-  test('check without --json starts with the number of HSMs that have the password', async () => {
+  test('check without --json prints one line for each HSM', async () => {
     const args = ['check', '--dir', sim.dir, '--user', 'CU:app_crypto', '--password', 'env:VALUE']
     const lines = (await run(args, { VALUE: 'TEST-wrong-1' })).stdout.split('\n')
-    expect(lines[0]).toBe('CU:app_crypto has this password on 0 of 5 HSMs')
-    expect(lines[2]).toMatch(/^cluster-aaaaaaaaaaa +hsm-\w+ +another password$/)
+    expect(lines[1]).toMatch(/^cluster-aaaaaaaaaaa +hsm-\w+ +no$/)
   })
 })
 
