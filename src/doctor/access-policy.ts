@@ -31,6 +31,7 @@ export const leastPolicy = async (job: Job, family: string | null): Promise<Acce
   const statements = [
     allow('AssumeRoles', 'sts', ['AssumeRole'], roles),
     { ...allow('FindClusters', 'cloudhsm', ['DescribeClusters', 'DescribeBackups'], ['*']), ...inRegions },
+    allow('FindRegions', 'account', ['ListRegions'], inRegions ? [] : ['*']),
     allow('StorePasswords', 'secretsmanager', STORE_ACTIONS, await secretArns(storeSecrets(job, family))),
     allow('ReadPasswords', 'secretsmanager', ['GetSecretValue'], await secretArns(secrets)),
     allow('ShareLocks', 'dynamodb', ['GetItem', 'UpdateItem', 'Scan'], tables),

@@ -6,7 +6,8 @@ import { unansweredIn } from '../clusters/discovery/region-problems.js'
 import { outOfSupport, type UtilityName } from '../clusters/utility.js'
 import { counted } from '../common/text.js'
 import { whyNoConnection } from '../hsm/reachability.js'
-import { type Finding, failedBy, failure, notChecked, ok, warning } from './finding.js'
+import { summarize } from '../rotation/summary.js'
+import { type Finding, failedBy, failure, notChecked, ok, warning, withoutLabel } from './finding.js'
 import { type Check, explained, mainIdentity, orNull, type Shared } from './job.js'
 
 export const formatUtility = (utility: UtilityName | null, version: string | null): string =>
@@ -33,15 +34,24 @@ export const checkClusters: Check = async (job, shared) => {
   const problem = ports.some(({ status }) => status !== 'ok') ? 'an HSM is unreachable' : await whyNoPlan(shared)
   if (problem !== null) return [...ports, notChecked(`the HSMs' users and the clones, because ${problem}`)]
 
+  const planned = await checkPlan(job, shared).catch((error) => [failedBy('the clusters', explained(job, error))])
+  return [...ports, ...planned]
+}
+
+const checkPlan: Check = async (job, shared) => {
+  const { state, warnings } = await job.plan()
+  // A start logs in with the old password, unless it sets the store's current one.
+  const locked = summarize(state).hsmUsers.find((row) => row.locked && job.newPasswords.get(row.user) !== 'current')
+  if (locked !== undefined) throw job.explain({ code: 'USER_LOCKED', user: locked.user, where: locked, isAdmin: false })
+
+  const needed = Math.max(0, ...(state.plan?.quorums.map((quorum) => quorum.needed) ?? []))
+  // `checkUtility` reports this one.
   const unsupported = outOfSupport(await shared.utility, await shared.version, new Date())
-  return job.plan().then(
-    (warnings) => [
-      ...ports,
-      ok('every HSM answers, and lockstep found no other clones'),
-      ...warnings.filter((text) => text !== unsupported).map((text) => warning(text)),
-    ],
-    (error: unknown) => [...ports, failedBy('the clusters', explained(job, error))],
-  )
+  return [
+    ok('every HSM answers, and lockstep found no other clones'),
+    ...(needed > 0 ? [notChecked(`the approvers; ${needed} admins must sign each change`)] : []),
+    ...warnings.map(withoutLabel).flatMap((text) => (text === unsupported ? [] : warning(text))),
+  ]
 }
 
 const whyNoPlan = async (shared: Shared): Promise<string | null> => {

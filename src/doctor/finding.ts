@@ -21,6 +21,9 @@ export const failure = finding('failure')
 /** The message continues "Not checked: ". */
 export const notChecked = finding('not-checked')
 
+/** For text that the commands print as it is. */
+export const withoutLabel = (text: string): string => text.replace(/^Warning: /, '')
+
 /** @param subject names what failed, unless the error is an `OperatorError` */
 export const failedBy = (subject: string, error: unknown): Finding => {
   if (error instanceof OperatorError) return { ...failure(error.message, ...error.next), code: error.code }

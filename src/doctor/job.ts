@@ -14,6 +14,7 @@ import type { LockForm } from '../locks/lock-form.js'
 import type { Notifying } from '../notifications/notify-form.js'
 import type { NewPassword } from '../rotation/passwords.js'
 import { type Problem, ProblemError } from '../rotation/problem.js'
+import type { RotationState } from '../rotation/state.js'
 import type { SecretForm, SecretUse } from '../secrets/secret-form.js'
 import type { Store } from '../store/store.js'
 import type { StoreForm } from '../store/store-form.js'
@@ -33,8 +34,8 @@ export interface Job {
   readonly store: { readonly form: StoreForm; readonly open: () => Promise<Store | null> } | null
   readonly lock: LockForm | null
   readonly notifying: Notifying
-  /** Runs the checks of `rotate plan`. It returns their warnings, and throws what would stop a start. */
-  readonly plan: () => Promise<readonly string[]>
+  /** Runs the checks of `rotate plan`. It throws what would stop a start. */
+  readonly plan: () => Promise<{ readonly state: RotationState; readonly warnings: readonly string[] }>
   /** The error that `rotate start` shows for a problem. */
   readonly explain: (problem: Problem) => OperatorError
 }

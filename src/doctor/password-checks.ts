@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs'
 import { OperatorError } from '../common/errors.js'
 import { absolutePath } from '../host/folders.js'
 import { canAsk } from '../host/terminal/prompt.js'
@@ -8,7 +9,7 @@ import { summarize } from '../rotation/summary.js'
 import { secretSource } from '../secrets/secret-source.js'
 import { checkStoreFile } from '../store/file-store.js'
 import type { Store } from '../store/store.js'
-import { type Finding, failedBy, notChecked, ok, warning } from './finding.js'
+import { type Finding, failedBy, notChecked, ok, warning, withoutLabel } from './finding.js'
 import { type Check, type JobSecret, orNull } from './job.js'
 
 /** Fetches each secret and forgets it. It doesn't prompt or run commands. */
@@ -34,7 +35,7 @@ const checkSecret = async ({ form, use, validate }: JobSecret): Promise<Finding>
   if (form.kind === 'prompt' && canAsk()) return ok(`a rotation will prompt for the ${use.what}`)
   let finding = ok(`found the ${use.what}`)
   const warn = (text: string) => {
-    finding = warning(text.replace(/^Warning: /, ''))
+    finding = warning(withoutLabel(text))
   }
   try {
     const secret = await secretSource({ warn, mayAsk: () => false }).resolve(form, use)
@@ -51,10 +52,7 @@ const checkSecret = async ({ form, use, validate }: JobSecret): Promise<Finding>
 export const checkStore: Check = async (job, shared) => {
   if (job.store === null) return []
   const store = await shared.store
-  if (store === null) {
-    if (job.store.form.kind === 'file') await checkStoreFile(absolutePath(job.store.form.path))
-    return [notChecked("what the store contains, because doctor doesn't prompt for its key")]
-  }
+  if (store === null) return job.store.form.kind === 'file' ? checkWithoutKey(absolutePath(job.store.form.path)) : []
   const passwords = await readPasswords(store, job, { newPasswords: job.newPasswords, typedPasswords: new Map() })
   const findings = [ok(`can read the store ${store.description}`)]
   const unknown = passwords.find(({ old }) => old === null)
@@ -66,10 +64,16 @@ export const checkStore: Check = async (job, shared) => {
   return findings
 }
 
+const checkWithoutKey = async (path: string): ReturnType<Check> => {
+  await checkStoreFile(path)
+  if (!existsSync(path)) return [ok(`can create the store ${path}`)]
+  return [notChecked("what the store contains, because doctor doesn't prompt for its key")]
+}
+
 /** Another host may have ended a paused rotation, so its journal counts only if the store can't be read. */
 export const checkJournals: Check = async (job, shared) => {
   const findings: Finding[] = []
-  const warn = (text: string) => findings.push(warning(text.replace(/^Warning: /, '')))
+  const warn = (text: string) => findings.push(warning(withoutLabel(text)))
   const rotations = await readRotations(journalDirectory(), warn)
   if ((await orNull(shared.store)) !== null) return findings
   const sought = { rotationId: null, clusterIds: job.clusters.map(({ clusterId }) => clusterId), users: [] }

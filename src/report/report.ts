@@ -40,7 +40,7 @@ export interface JournalContent {
   readonly checkpoint: Checkpoint | null
 }
 
-export const SIMULATOR_NOTICE = 'SIMULATOR: no real HSM took part in this rotation.'
+export const SIMULATOR_NOTICE = 'SIMULATOR: this rotation used a local endpoint instead of AWS.'
 
 /** What the report needs from the command line's layer. */
 export interface ReportContext {

@@ -11,7 +11,7 @@ import { sharedFleet } from '../helpers/shared-fleet.js'
 import { lockstepOnTerminal } from '../helpers/terminal.js'
 import type { Workplace } from '../helpers/workplace.js'
 
-const FAMILIES = { well: testFamily('well', { source: 2 }), late: testFamily('late') }
+const FAMILIES = { well: testFamily('well', { source: 2 }), late: testFamily('late'), strict: testFamily('strict') }
 const { source: SOURCE, destination: DESTINATION } = FAMILIES.well
 // A version that is never out of support.
 const fleet = sharedFleet(FAMILIES, { behaviour: { cliVersion: '5.99.0' } })
@@ -273,6 +273,15 @@ test("an HSM that isn't ACTIVE is a failure", async () => {
   expect((await doctor(place.clusterFlags)).of('clusters').at(-1)).toMatchObject(saying('failure', hsmId))
 })
 
+test('a locked user is a failure, and approvers are not checked', async () => {
+  const at = await fleet.at('strict')
+  const cluster = ['--cluster', FAMILIES.strict.source.split('/')[1] ?? '']
+  await fleet.fault('quorum', ...cluster)
+  expect((await doctor(startFlags(at), {}, at)).of('clusters').at(-1)).toMatchObject(saying('not-checked', '2 admins'))
+  await fleet.fault('failures', ...cluster, '--user', 'CU:app_crypto', '--count', '5')
+  expect((await doctor(startFlags(at), {}, at)).brief('clusters').at(-1)).toBe('failure USER_LOCKED')
+})
+
 test('an HSM that refuses connections is named, with a command that tests its port', async () => {
   const [, hsmId = ''] = (await place.hsmIds()).source
   await fault('unreachable', '--hsm', hsmId)
@@ -310,6 +319,7 @@ test("--print-policy in GovCloud uses that partition, the source's Region and th
   expect(await statements('--source=us-gov-west-1/cluster-aaaaaaaaaaa', ...flags)).toMatchObject([
     { Sid: 'AssumeRoles', Resource: [role] },
     { Sid: 'FindClusters' },
+    { Action: ['account:ListRegions'], Resource: ['*'] },
     { Sid: 'StorePasswords', Resource: ['arn:aws-us-gov:secretsmanager:us-gov-west-1:111122223333:secret:hsm-??????'] },
     { Sid: 'ReadPasswords', Resource: [secret, `${secret}-??????`] },
   ])

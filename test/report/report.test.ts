@@ -97,7 +97,7 @@ describe.each([
   test(`the ${format} report of a simulated rotation says so before its verdict`, () => {
     const locations = { clusters: [{ ...prod, clusterId: A.clusterId, isSimulator: true }], store: null, lock: null }
     const text = render(reportAfter(begin('start', recordOf(), { locations })))
-    expect(text).toMatch(/SIMULATOR: no real HSM.*The rotation of/s)
+    expect(text).toMatch(/SIMULATOR: this rotation.*The rotation of/s)
   })
 })
 

@@ -73,21 +73,14 @@ const open = async (flags: Flags, users: readonly UserKey[], family: string | nu
 /** Shorter than a rotation's, so that you don't wait minutes for an HSM that doesn't respond. */
 const RESPONSE_TIMEOUT = '20s'
 
-const plan = async (flags: Flags, { line, note }: Output): Promise<readonly string[]> => {
+const plan = async (flags: Flags, { line, note }: Output): ReturnType<Job['plan']> => {
   const listeners = await openListeners({ flags: {}, line, json: true, note })
   const begin = () => ({ signal: new AbortController().signal, onEvent: () => undefined })
-  // Without a login or a write, the rollout and the lockout limit have no effect.
-  const unused = { rollout: 'all-at-once', 'lockout-limit': 5 } as const
-  const all = {
-    ...flags,
-    ...unused,
-    user: flags.user ?? [],
-    'response-timeout': flags['response-timeout'] ?? RESPONSE_TIMEOUT,
-  }
-  const { state, warnings } = await planOnly(all, { line, listeners, begin }, '')
-  const advice = advise(summarize(state), line)
+  const defaults = { user: flags.user ?? [], 'response-timeout': flags['response-timeout'] ?? RESPONSE_TIMEOUT }
+  const planned = await planOnly({ ...flags, ...defaults, rollout: 'all-at-once' }, { line, listeners, begin }, '')
+  const advice = advise(summarize(planned.state), line)
   if (advice !== null) throw toError(advice)
-  return warnings.map((warning) => warning.replace(/^Warning: /, ''))
+  return planned
 }
 
 const toError = ({ code, message, next }: ErrorReport): OperatorError => {

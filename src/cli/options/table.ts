@@ -212,7 +212,7 @@ export const OPTIONS = {
     'no-rollback': { commands: START, help: "Continue even if you won't be able to roll back" },
     'retry-admin': { commands: WRITES, help: "Try the admin's password again after a failed login" },
     'lockout-limit': {
-      commands: [...WRITES, 'rotate plan', 'users drift', 'users verify'],
+      commands: [...WRITES, 'rotate plan', 'users drift', 'users verify', 'doctor'],
       help: 'Failed logins that lock a user',
       value: 'N',
       range: [3, 50],

@@ -29,7 +29,7 @@ const indentOf = (line: string): number => line.search(/\S|$/)
 /** The last column of a row wraps below itself, if it has room. A sentence wraps below its first word. */
 const wrapHanging = (line: string, width: number): readonly string[] => {
   const [beforeLastColumn = ''] = /^.*\S {2,}/.exec(line) ?? []
-  const [indent = '', mark = ''] = /^ *(\S*[*✔✖]\S* )?/.exec(line) ?? []
+  const [indent = '', mark = ''] = /^ *(\S*[*✔✖!?]\S* )?/.exec(line) ?? []
   const isRow = beforeLastColumn !== '' && width - stringWidth(beforeLastColumn) >= READABLE
   const start = isRow ? beforeLastColumn : indent
   const margin = ' '.repeat(stringWidth(start) + (!isRow && beforeLastColumn !== '' && mark === '' ? 2 : 0))

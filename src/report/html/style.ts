@@ -73,6 +73,7 @@ svg { overflow: visible; }
 .legend dt { color: var(--ink); font-size: inherit; }
 
 .run { padding-bottom: 1.1rem; border-top: 1px solid var(--line); }
+.run small { white-space: nowrap; }
 .run h3 { margin-top: .8rem; }
 .timeline { margin: 1rem 0 .5rem; }
 .lane { display: grid; grid-template-columns: 11.5rem 1fr 9.5rem; gap: 1.25rem; align-items: center; padding: .15rem 0; font-size: .8667rem; line-height: 1.25; }

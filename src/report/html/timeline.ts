@@ -35,7 +35,9 @@ export const timeline = (run: Run, startedAt: string): Markup => {
   })
 
   const byCluster = groupBy(eventsOf(run.entries, 'write', 'answer', 'login'), ({ where }) => where.clusterId)
-  const clusterLanes = [...byCluster].map(([clusterId, events]) => {
+  const order = run.record.clusters.map(({ clusterId }) => clusterId)
+  const sorted = [...byCluster].sort(([first], [second]) => order.indexOf(first) - order.indexOf(second))
+  const clusterLanes = sorted.map(([clusterId, events]) => {
     const bySteps = groupBy(events, ({ at }) => steps.findLastIndex(({ from }) => from <= at))
     const spans = [...bySteps.values()].map(
       (inStep): Span => ({
