@@ -12,8 +12,8 @@ const browser = await chromium.launch({ executablePath, args: process.getuid?.()
 try {
   const page = await browser.newPage({ viewport: { width: 1080, height: 900 }, deviceScaleFactor: 1.5 })
   await page.goto(pathToFileURL(join(root, 'dist/report.html')).href)
-  // Down to the end of the timeline.
-  const { y, height } = await page.locator('section[aria-labelledby=runs]').boundingBox()
+  // The timelines below it would make the picture too tall for the README.
+  const { y, height } = await page.locator('section[aria-labelledby=incidents]').boundingBox()
   const clip = { x: 0, y: 0, width: 1080, height: Math.ceil(y + height + 32) }
   await page.screenshot({ path: join(root, 'docs/report.png'), fullPage: true, clip })
 } finally {
