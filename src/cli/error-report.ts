@@ -1,5 +1,5 @@
 import { type Advice, EXIT, type ExitCode, type FlagChanges, OperatorError } from '../common/errors.js'
-import { paint } from '../host/terminal/look.js'
+import { paint } from '../host/terminal/style.js'
 
 /** One thing that the operator can do. `command` is ready to paste. */
 export interface NextStep {

@@ -1,12 +1,12 @@
 import { accountOf } from '../aws/access.js'
 import { ApiFailure } from '../aws/failure.js'
 import type { Advice } from '../common/errors.js'
-import { type Aws, placesFor } from './aws.js'
 import { type Cluster, isDeleted, requireDistinctAddresses } from './cluster.js'
 import type { Discovery } from './discovery/discovery.js'
 import type { Place } from './discovery/ports.js'
 import { unansweredIn } from './discovery/region-problems.js'
 import type { Inventory, KnownCluster, Listing } from './inventory.js'
+import { type Aws, placesFor } from './open-aws.js'
 
 const DELETED: Listing = { kind: 'listed', state: 'DELETED', hsms: [] }
 

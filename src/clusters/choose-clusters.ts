@@ -1,4 +1,3 @@
-import { type Aws, findAccount } from './aws.js'
 import { type Cluster, type ClusterRef, readClusterRef } from './cluster.js'
 import { discoverClusters } from './discovery/discover-clusters.js'
 import type { Discovery } from './discovery/discovery.js'
@@ -8,6 +7,7 @@ import { gapsIn } from './discovery/region-problems.js'
 import { scopeForClusters } from './discovery/scope.js'
 import type { KnownCluster } from './inventory.js'
 import { checkClones, otherClones } from './lineage/verdict.js'
+import { type Aws, findAccount } from './open-aws.js'
 
 /** The clusters of a rotation that is about to start. */
 interface ChosenClusters {

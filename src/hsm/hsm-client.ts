@@ -1,4 +1,4 @@
-import type { UtilityName } from '../clusters/utility.js'
+import type { UtilityName } from '../clusters/choose-utility.js'
 import type { HsmUser, HsmUserRef } from '../common/hsm-user.js'
 import type { HsmId } from '../common/ids.js'
 import type { Secret } from '../common/secret.js'

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs'
 import type { ClientConfig } from '../client-config/config-file.js'
-import type { UtilityName } from '../clusters/utility.js'
+import type { UtilityName } from '../clusters/choose-utility.js'
 import { usageError } from '../common/errors.js'
 
 /** Where AWS's packages put their files. Source: AWS CloudHSM User Guide, `cloudhsm_cli-modes`, `activate-cluster`. */

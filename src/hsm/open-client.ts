@@ -1,4 +1,4 @@
-import type { UtilityName } from '../clusters/utility.js'
+import type { UtilityName } from '../clusters/choose-utility.js'
 import type { HsmClient } from './hsm-client.js'
 import type { Where } from './target.js'
 

@@ -1,4 +1,4 @@
-import type { UtilityName } from '../clusters/utility.js'
+import type { UtilityName } from '../clusters/choose-utility.js'
 import type { ClusterId, EniIp, HsmId, RegionName } from '../common/ids.js'
 
 /** An HSM that a utility can connect to. */

@@ -1,10 +1,10 @@
 import { NotApproved } from '../approvals/approvals.js'
 import { HsmFailure } from '../hsm/hsm-client.js'
 import { whereOf } from '../hsm/target.js'
-import type { TargetState, UserProgress } from './fleet.js'
 import { type Problem, ProblemError } from './problem.js'
 import type { ReadingRun } from './run.js'
 import { problemOfFailure } from './sessions.js'
+import type { TargetState, UserProgress } from './target-states.js'
 
 /** How often something is tried again after a lost connection or a failed write. */
 export const MAX_RETRIES = 2

@@ -2,12 +2,12 @@ import { groupBy } from '../common/group-by.js'
 import { type HsmUser, parseUserRef, sameName, sameUser, type UserKey, userKey } from '../common/hsm-user.js'
 import { nearest } from '../common/text.js'
 import { type Target, whereOf } from '../hsm/target.js'
-import { signerProblems } from './admin.js'
-import type { TargetState } from './fleet.js'
+import { signerProblems } from './admin-login.js'
 import { isMissing } from './inspect.js'
 import type { PendingRecord } from './pending-record.js'
 import type { Problem } from './problem.js'
 import type { Run } from './run.js'
+import type { TargetState } from './target-states.js'
 
 /** What a write mends: it creates a missing user, unlocks it, and registers its MFA and quorum key again. */
 const MENDED = ['cluster-coverage', 'locked', 'mfa', 'quorum']

@@ -2,10 +2,10 @@ import { findUser, type HsmUser, parseUserRef } from '../common/hsm-user.js'
 import { sharedAbortController } from '../common/shared-abort.js'
 import { whereOf } from '../hsm/target.js'
 import { attemptWithRetries } from './attempt.js'
-import type { TargetState } from './fleet.js'
 import { isLocked } from './login-gate.js'
 import type { PendingRecord } from './pending-record.js'
 import { allSettled, type ReadingRun } from './run.js'
+import type { TargetState } from './target-states.js'
 
 /** How long the targets that answer wait for the others, before they go first. */
 const GRACE_MS = 5_000

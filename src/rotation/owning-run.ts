@@ -1,7 +1,7 @@
 import type { UserKey } from '../common/hsm-user.js'
 import type { ClusterId } from '../common/ids.js'
 import type { Labels, Version } from '../store/store.js'
-import type { Knowledge } from './next-step.js'
+import type { Knowledge } from './next-steps.js'
 import type { Ownership } from './ownership.js'
 import type { Run } from './run.js'
 

@@ -1,9 +1,8 @@
 import { HsmFailure } from '../hsm/hsm-client.js'
 import { whereOf } from '../hsm/target.js'
-import { adminTargetsOf, logInAdmins } from './admin.js'
+import { adminTargetsOf, logInAdmins } from './admin-login.js'
 import { attemptWithRetries } from './attempt.js'
 import { hasMfa, staffProblems, userProblems } from './eligibility.js'
-import type { TargetState } from './fleet.js'
 import { inspect, isMissing } from './inspect.js'
 import type { UserPasswords } from './passwords.js'
 import type { PendingRecord } from './pending-record.js'
@@ -13,6 +12,7 @@ import { type Problem, ProblemError, stopAt } from './problem.js'
 import { allSettled, type ReadingRun, type Run, stopIfInterrupted } from './run.js'
 import { problemOfFailure } from './sessions.js'
 import { namesCluster, resolveSkips } from './skips.js'
+import type { TargetState } from './target-states.js'
 import { logIn } from './verify.js'
 
 /**

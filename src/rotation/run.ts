@@ -2,7 +2,6 @@ import type { Approvals } from '../approvals/approvals.js'
 import { OperatorError } from '../common/errors.js'
 import type { ClusterId } from '../common/ids.js'
 import type { HeldLock } from '../locks/cluster-lock.js'
-import { Fleet } from './fleet.js'
 import { LoginGate } from './login-gate.js'
 import type { Owner } from './owner.js'
 import type { RotationPorts, RunOptions } from './ports.js'
@@ -10,6 +9,7 @@ import { type Problem, ProblemError } from './problem.js'
 import { Recorder } from './recorder.js'
 import { SessionPool } from './sessions.js'
 import type { RotationState } from './state.js'
+import { Fleet } from './target-states.js'
 
 export type PlanPorts = Pick<
   RotationPorts,

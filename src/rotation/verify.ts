@@ -1,14 +1,14 @@
 import type { HsmUser, UserKey } from '../common/hsm-user.js'
 import type { Secret } from '../common/secret.js'
 import { type Target, whereOf } from '../hsm/target.js'
-import { loginResult, requireClear } from './admin.js'
+import { loginResult, requireClear } from './admin-login.js'
 import type { WhichPassword } from './events.js'
-import type { TargetState, UserProgress } from './fleet.js'
 import { isMissing, readUsers } from './inspect.js'
 import { isLocked, type Login } from './login-gate.js'
 import type { OwningRun } from './owning-run.js'
 import { ProblemError } from './problem.js'
 import { allSettled, type Run } from './run.js'
+import type { TargetState, UserProgress } from './target-states.js'
 
 /** One user on one target, and the password that it should have. */
 export interface Job {

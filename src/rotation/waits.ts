@@ -1,12 +1,12 @@
 import { type Target, whereOf } from '../hsm/target.js'
 import type { RotationEvent } from './events.js'
-import type { UserProgress } from './fleet.js'
 import { inspect } from './inspect.js'
 import { isLocked } from './login-gate.js'
-import { FINALIZE } from './next-step.js'
+import { FINALIZE } from './next-steps.js'
 import type { OwningRun } from './owning-run.js'
 import { ProblemError } from './problem.js'
 import { allSettled, type ReadingRun, stopIfInterrupted } from './run.js'
+import type { UserProgress } from './target-states.js'
 import { STAGES } from './targets.js'
 
 /** How often a write is repeated while a user is logged in. No command shows who is. */

@@ -2,7 +2,7 @@ import { type Approvals, NotApproved, type Subject } from '../approvals/approval
 import { sameUser, userKey } from '../common/hsm-user.js'
 import type { Answer, HsmSession } from '../hsm/hsm-client.js'
 import { type Target, type TargetId, whereOf } from '../hsm/target.js'
-import { adminLogin, loginResult, requireClear, signerProblems } from '../rotation/admin.js'
+import { adminLogin, loginResult, requireClear, signerProblems } from '../rotation/admin-login.js'
 import type { LoginGate } from '../rotation/login-gate.js'
 import type { RotationPorts } from '../rotation/ports.js'
 import { ProblemError, stopAt } from '../rotation/problem.js'

@@ -1,5 +1,5 @@
+import type { UtilityName } from '../clusters/choose-utility.js'
 import { readClusterRef } from '../clusters/cluster.js'
-import type { UtilityName } from '../clusters/utility.js'
 import { refusal, usageError } from '../common/errors.js'
 import { findUser, type HsmUser, type HsmUserRef, sameName, sameUser, userKey } from '../common/hsm-user.js'
 import { nearest } from '../common/text.js'

@@ -3,7 +3,7 @@ import nock from 'nock'
 import { clockAhead } from '../../src/aws/clock.js'
 import { endpointOf, usesSimulator } from '../../src/aws/endpoint.js'
 import { awsEnvironment } from '../helpers/aws-environment.js'
-import { nocked } from '../helpers/nocked.js'
+import { nocked } from '../helpers/nock.js'
 
 nocked()
 const configure = awsEnvironment()

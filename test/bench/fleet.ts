@@ -1,4 +1,4 @@
-import type { UtilityName } from '../../src/clusters/utility.js'
+import type { UtilityName } from '../../src/clusters/choose-utility.js'
 import { type RunningFleet, startSimulator } from '../helpers/simulator.js'
 
 /** One family of clones. */

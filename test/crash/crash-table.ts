@@ -2,7 +2,7 @@ import { availableParallelism } from 'node:os'
 import { parseArgs } from 'node:util'
 import pLimit from 'p-limit'
 import { shared, shareIn } from '../helpers/share.js'
-import { CONTINUATIONS, judgeContinuation, judgeMoment } from './judge.js'
+import { CONTINUATIONS, judgeContinuation, judgeMoment } from './check-recovery.js'
 import { requireEnd, Stage } from './stage.js'
 import { type Command, VARIANTS, type Variant } from './variants.js'
 

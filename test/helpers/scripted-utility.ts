@@ -1,6 +1,6 @@
 import { chmod, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { UtilityName } from '../../src/clusters/utility.js'
+import type { UtilityName } from '../../src/clusters/choose-utility.js'
 import { projectPath } from './lockstep.js'
 
 /** See `fixtures/utilities/scripted.mjs`. */

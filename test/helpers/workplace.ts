@@ -10,9 +10,9 @@ import type { Label, Store, Version } from '../../src/store/store.js'
 import { ADMIN_PASSWORD, OLD_BATCH_PASSWORD, OLD_PASSWORD, type TestFamily } from './families.js'
 import type { Ended, LockstepOptions } from './lockstep.js'
 import { keptLockstep } from './lockstep.js'
-import { lockedAt } from './own-service.js'
 import type { RunningFleet } from './simulator.js'
 import { STORE_IDENTITY, STORE_RECIPIENT } from './stores.js'
+import { lockedAt } from './unique-names.js'
 
 export const NEW_PASSWORD = 'TEST-new-1'
 

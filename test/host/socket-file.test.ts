@@ -6,8 +6,8 @@ import type { ClusterId } from '../../src/common/ids.js'
 import { announce, announcedIn } from '../../src/host/socket-file.js'
 import { machineLocks } from '../../src/locks/machine-locks.js'
 import { projectPath } from '../helpers/lockstep.js'
-import { ownService } from '../helpers/own-service.js'
 import { tempFolders } from '../helpers/temp-folder.js'
+import { ownService } from '../helpers/unique-names.js'
 
 const newFolder = tempFolders()
 

@@ -1,6 +1,6 @@
 import { describe, expect, jest, test } from '@jest/globals'
 import fc from 'fast-check'
-import type { UtilityName } from '../../src/clusters/utility.js'
+import type { UtilityName } from '../../src/clusters/choose-utility.js'
 import { OperatorError } from '../../src/common/errors.js'
 import { type Answer, HsmFailure } from '../../src/hsm/hsm-client.js'
 import type { startInTerminal } from '../../src/hsm/process/terminal.js'

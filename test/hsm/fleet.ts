@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { afterEach } from '@jest/globals'
-import type { UtilityName } from '../../src/clusters/utility.js'
+import type { UtilityName } from '../../src/clusters/choose-utility.js'
 import type { ClusterId, EniIp, HsmId, RegionName } from '../../src/common/ids.js'
 import { Secret } from '../../src/common/secret.js'
 import { type CommandOptions, HsmFailure, type HsmSession } from '../../src/hsm/hsm-client.js'

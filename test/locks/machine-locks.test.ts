@@ -7,7 +7,7 @@ import type { ClusterId } from '../../src/common/ids.js'
 import { socketPath } from '../../src/host/abstract-socket.js'
 import { machineLocks } from '../../src/locks/machine-locks.js'
 import { operatorErrorOf } from '../helpers/errors.js'
-import { lockedAt, ownRotation, ownService } from '../helpers/own-service.js'
+import { lockedAt, ownRotation, ownService } from '../helpers/unique-names.js'
 
 const [one, two] = ['cluster-aaaaaaaaaaa', 'cluster-bbbbbbbbbbb'] as [ClusterId, ClusterId]
 

@@ -1,4 +1,4 @@
-import type { nextSteps, Progress } from '../../src/rotation/next-step.js'
+import type { nextSteps, Progress } from '../../src/rotation/next-steps.js'
 import type { Scenario } from './scenarios.js'
 import { at, covers, isOwner, isPromoted, less, listed, type State } from './state.js'
 

@@ -1,4 +1,4 @@
-import { FINALIZE, type Knowledge, type Step, type TargetStep } from '../../src/rotation/next-step.js'
+import { FINALIZE, type Knowledge, type Step, type TargetStep } from '../../src/rotation/next-steps.js'
 import type { Problem } from '../../src/rotation/problem.js'
 import { checkClaim, type Model, within } from './checks.js'
 import { at, covers, isOwner, isPromoted, less, listed, type State, stop, up } from './state.js'

@@ -1,4 +1,4 @@
-import type { UtilityName } from '../../src/clusters/utility.js'
+import type { UtilityName } from '../../src/clusters/choose-utility.js'
 import { CALL_FAULTS, type Call, HSM_FAULTS, PROCESS_FAULTS } from '../world/process.js'
 import type { Setup } from '../world/world.js'
 import { CHANGES, type ChangeName, ONLY_BETWEEN_RUNS, OUTAGES } from './changes.js'

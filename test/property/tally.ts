@@ -1,4 +1,4 @@
-import type { UtilityName } from '../../src/clusters/utility.js'
+import type { UtilityName } from '../../src/clusters/choose-utility.js'
 import { formatStory, runStory } from './run-story.js'
 import type { Story } from './story.js'
 

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals'
-import { explainDifference } from '../../src/cli/advice/users.js'
+import { explainDifference } from '../../src/cli/advice/users-commands.js'
 import type { Settings } from '../../src/cli/options/settings.js'
 import { renderUsers } from '../../src/cli/views/users.js'
 import type { HsmUser } from '../../src/common/hsm-user.js'

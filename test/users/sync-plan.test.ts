@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals'
-import type { UtilityName } from '../../src/clusters/utility.js'
+import type { UtilityName } from '../../src/clusters/choose-utility.js'
 import type { HsmUser } from '../../src/common/hsm-user.js'
 import type { Target } from '../../src/hsm/target.js'
 import type { TargetProblem } from '../../src/rotation/problem.js'

@@ -1,4 +1,4 @@
-import type { UtilityName } from '../../src/clusters/utility.js'
+import type { UtilityName } from '../../src/clusters/choose-utility.js'
 import type { UserKey } from '../../src/common/hsm-user.js'
 import type { PendingRecord } from '../../src/rotation/pending-record.js'
 import { labelsOf } from '../../src/store/document.js'

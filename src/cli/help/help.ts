@@ -1,7 +1,7 @@
 import type { Command } from '@oclif/core'
 import { type Advice, usageError } from '../../common/errors.js'
 import { nearest } from '../../common/text.js'
-import { USUAL_WIDTH } from '../../host/terminal/look.js'
+import { USUAL_WIDTH } from '../../host/terminal/style.js'
 import { wrap } from '../../host/terminal/wrap.js'
 import { checkFlags } from '../options/check-flags.js'
 import { COMMANDS } from '../options/table.js'

@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { endpointOf } from '../../aws/endpoint.js'
+import type { UtilityName } from '../../clusters/choose-utility.js'
 import { readClusterRef } from '../../clusters/cluster.js'
-import type { UtilityName } from '../../clusters/utility.js'
 import { systemClock } from '../../common/clock.js'
 import { stateDirectory } from '../../host/folders.js'
 import { responseTimeoutMs } from '../../hsm/open-client.js'

@@ -1,6 +1,6 @@
 import { formatAccount } from '../../aws/location.js'
-import { findAccount, findLocations, openAws } from '../../clusters/aws.js'
 import type { Cluster } from '../../clusters/cluster.js'
+import { findAccount, findLocations, openAws } from '../../clusters/open-aws.js'
 import { EXIT, OperatorError } from '../../common/errors.js'
 import type { UserKey } from '../../common/hsm-user.js'
 import { checkStateFolder } from '../../host/folders.js'

@@ -1,7 +1,7 @@
 import { counted } from '../../common/text.js'
 import { type Frame, LiveList } from '../../host/terminal/live-list.js'
-import { marks } from '../../host/terminal/look.js'
 import { printable } from '../../host/terminal/printable.js'
+import { marks } from '../../host/terminal/style.js'
 import type { Entry, RotationStep } from '../../rotation/events.js'
 import type { RotationState } from '../../rotation/state.js'
 import { formatTime } from './notices.js'

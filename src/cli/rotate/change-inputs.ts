@@ -1,6 +1,6 @@
 import { isSkipped } from '../../clusters/choose-clusters.js'
+import type { UtilityName } from '../../clusters/choose-utility.js'
 import type { ClusterRef } from '../../clusters/cluster.js'
-import type { UtilityName } from '../../clusters/utility.js'
 import type { HsmUserRef } from '../../common/hsm-user.js'
 import { checkStateFolder } from '../../host/folders.js'
 import { canAsk } from '../../host/terminal/prompt.js'

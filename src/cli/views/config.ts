@@ -1,7 +1,7 @@
-import type { GeneratedConfig } from '../../client-config/generate.js'
+import type { GeneratedConfig } from '../../client-config/merged-config.js'
 import { groupBy } from '../../common/group-by.js'
 import { counted, shellWord } from '../../common/text.js'
-import { columns, marks } from '../../host/terminal/look.js'
+import { columns, marks } from '../../host/terminal/style.js'
 
 interface ConfigResult extends Pick<GeneratedConfig, 'servers'> {
   readonly path: string

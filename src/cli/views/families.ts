@@ -1,5 +1,5 @@
 import { cutShort } from '../../common/text.js'
-import { marks, paint } from '../../host/terminal/look.js'
+import { marks, paint } from '../../host/terminal/style.js'
 import { renderTable } from '../../host/terminal/table.js'
 import { type NextStep, renderNext } from '../error-report.js'
 import type { ListedFamily } from '../families/due.js'

@@ -2,7 +2,7 @@ import { type AwsLocations, formatAccount } from '../../aws/location.js'
 import { groupBy } from '../../common/group-by.js'
 import { formatUsers } from '../../common/hsm-user.js'
 import { counted, cutShort, formatDuration } from '../../common/text.js'
-import { columns, paint } from '../../host/terminal/look.js'
+import { columns, paint } from '../../host/terminal/style.js'
 import { formatWhere, type Where } from '../../hsm/target.js'
 import type { Plan, RollbackVerdict } from '../../rotation/plan.js'
 

@@ -1,6 +1,6 @@
 import { formatUsers } from '../../common/hsm-user.js'
 import { counted, formatDuration } from '../../common/text.js'
-import { marks, paint, widthOf } from '../../host/terminal/look.js'
+import { marks, paint, widthOf } from '../../host/terminal/style.js'
 import type { Summary } from '../../rotation/summary.js'
 import { advise, type RotationDocument } from '../advice/advise.js'
 import { adviseApplications, type StoreSettings } from '../advice/applications.js'

@@ -1,7 +1,7 @@
 import { BaseCommand } from '../../cli/base-command.js'
 import { familyArg } from '../../cli/families/family-arg.js'
 import { discoveryScope } from '../../cli/inputs/discovery-scope.js'
-import { soughtBy } from '../../cli/inputs/sought-rotation.js'
+import { soughtBy } from '../../cli/inputs/rotation-filter.js'
 import { flagsOf } from '../../cli/options/flags.js'
 import { renderBackups, renderProblems } from '../../cli/views/clusters.js'
 import { refOf } from '../../clusters/cluster.js'

@@ -8,7 +8,7 @@ import { requireFlags } from '../../cli/options/required.js'
 import { renderSearched } from '../../cli/views/clusters.js'
 import { renderConfigResult } from '../../cli/views/config.js'
 import { openConfigFile } from '../../client-config/config-file.js'
-import { generateConfig } from '../../client-config/generate.js'
+import { generateConfig } from '../../client-config/merged-config.js'
 import { EXIT, usageError } from '../../common/errors.js'
 import { noteWorkDone } from '../../host/terminal/output.js'
 

@@ -1,7 +1,7 @@
 import { BaseCommand } from '../../cli/base-command.js'
 import { listFamily } from '../../cli/families/due.js'
 import { FAMILIES_FILE } from '../../cli/families/family-arg.js'
-import { soughtBy } from '../../cli/inputs/sought-rotation.js'
+import { soughtBy } from '../../cli/inputs/rotation-filter.js'
 import { flagsOf } from '../../cli/options/flags.js'
 import { renderFamilies } from '../../cli/views/families.js'
 import { EXIT } from '../../common/errors.js'

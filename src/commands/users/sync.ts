@@ -1,5 +1,5 @@
 import { formatCommand } from '../../cli/advice/command-line.js'
-import { explainObstacles, familyUsers, verifyStep } from '../../cli/advice/users.js'
+import { explainObstacles, familyUsers, verifyStep } from '../../cli/advice/users-commands.js'
 import { BaseCommand } from '../../cli/base-command.js'
 import { renderNext } from '../../cli/error-report.js'
 import { familyArg } from '../../cli/families/family-arg.js'

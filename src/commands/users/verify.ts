@@ -1,4 +1,4 @@
-import { adviseOnVerdicts } from '../../cli/advice/users.js'
+import { adviseOnVerdicts } from '../../cli/advice/users-commands.js'
 import { BaseCommand } from '../../cli/base-command.js'
 import { renderNext } from '../../cli/error-report.js'
 import { familyArg } from '../../cli/families/family-arg.js'

@@ -1,4 +1,4 @@
-import { isUtf8 } from './look.js'
+import { isUtf8 } from './style.js'
 
 /** What is redrawn while work runs. */
 export interface Frame {

@@ -1,7 +1,7 @@
 import { closeSync } from 'node:fs'
 import { isatty } from 'node:tty'
 import { EXIT } from '../../common/errors.js'
-import { widthOf } from './look.js'
+import { widthOf } from './style.js'
 
 /** The first write error of each stream. */
 const failures = new Map<NodeJS.WriteStream, NodeJS.ErrnoException>()

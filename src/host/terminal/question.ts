@@ -1,5 +1,5 @@
 import { EXIT, OperatorError } from '../../common/errors.js'
-import { paint, printableOn, widthOf } from './look.js'
+import { paint, printableOn, widthOf } from './style.js'
 import { wrapLine } from './wrap.js'
 
 /** Questions go to stderr, so that stdout stays free for the command's result. */

@@ -1,5 +1,5 @@
 import stringWidth from 'fast-string-width'
-import { pad, paint, printableOn, widthOf } from './look.js'
+import { pad, paint, printableOn, widthOf } from './style.js'
 import { READABLE, wrapLine } from './wrap.js'
 
 type Row = readonly string[]

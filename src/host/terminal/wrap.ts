@@ -1,6 +1,6 @@
 import { stripVTControlCharacters } from 'node:util'
 import stringWidth from 'fast-string-width'
-import { printableOn, type Stream, widthOf } from './look.js'
+import { printableOn, type Stream, widthOf } from './style.js'
 
 /** What is never split, so that you can paste it: a command, a flag with its value, a word. */
 const UNBREAKABLE =

@@ -3,7 +3,7 @@ import { isBusy } from '../busy.js'
 import type { Answer, RefusalReason } from '../hsm-client.js'
 import { NotUnderstood } from '../hsm-client.js'
 import { type CliAnswer, failureText } from './json-answer.js'
-import { type CliRole, inconsistentKeys, LISTED_USER, sameRole } from './users.js'
+import { type CliRole, inconsistentKeys, LISTED_USER, sameRole } from './list-users.js'
 
 export interface TypedUser {
   readonly name: string

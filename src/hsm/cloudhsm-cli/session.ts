@@ -18,6 +18,7 @@ import type { CliPrompt } from './commands.js'
 import { type CliDialog, dataOf, requireConnection, runOn } from './commands.js'
 import type { HsmCheck } from './hsm-check.js'
 import { type CliAnswer, parseAnswer } from './json-answer.js'
+import { parseUserList, typedUser } from './list-users.js'
 import { type CliProgram, tooOldFor } from './program.js'
 import { changeResult, loginResult, replicateResult } from './results.js'
 import {
@@ -28,7 +29,6 @@ import {
   signedMfaToken,
   signedQuorumToken,
 } from './tokens.js'
-import { parseUserList, typedUser } from './users.js'
 
 /** A quorum token's default lifetime. Source: AWS CloudHSM User Guide, `quorum-auth-chsm-cli`. */
 const TOKEN_SECONDS = 600

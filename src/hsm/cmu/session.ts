@@ -14,6 +14,7 @@ import type {
 import { NotUnderstood } from '../hsm-client.js'
 import type { SessionFolder } from '../process/session-folder.js'
 import type { Target, TargetId } from '../target.js'
+import { UserListings } from './list-users.js'
 import { parseResult, parseSyncUser } from './results.js'
 import type { CmuPrompt } from './screens.js'
 import { addressOf, type CmuDialog, type Servers } from './servers.js'
@@ -26,7 +27,6 @@ import {
   signedMfaToken,
   validitiesOf,
 } from './tokens.js'
-import { UserListings } from './users.js'
 
 /** A quorum token's default lifetime. Source: AWS CloudHSM User Guide, quorum authentication. */
 const TOKEN_SECONDS = 600

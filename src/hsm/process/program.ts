@@ -1,7 +1,7 @@
 import { access, constants as modes, stat } from 'node:fs/promises'
 import { constants } from 'node:os'
 import { basename, resolve } from 'node:path'
-import type { UtilityName } from '../../clusters/utility.js'
+import type { UtilityName } from '../../clusters/choose-utility.js'
 import { type Advice, type OperatorError, refusal } from '../../common/errors.js'
 import { shellWord } from '../../common/text.js'
 import { LOCATIONS } from '../installed-config.js'

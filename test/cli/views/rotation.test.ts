@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals'
 import { renderRotation } from '../../../src/cli/views/rotation.js'
 import type { UserKey } from '../../../src/common/hsm-user.js'
-import { marks } from '../../../src/host/terminal/look.js'
+import { marks } from '../../../src/host/terminal/style.js'
 import type { RotationEvent } from '../../../src/rotation/events.js'
 import type { Problem } from '../../../src/rotation/problem.js'
 import {

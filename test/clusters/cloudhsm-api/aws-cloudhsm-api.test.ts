@@ -8,7 +8,7 @@ import type { CallLimits } from '../../../src/clusters/cloudhsm-api/retry.js'
 import type { Place, PlaceApi } from '../../../src/clusters/discovery/ports.js'
 import type { RegionName } from '../../../src/common/ids.js'
 import { fixture } from '../../helpers/aws-fixtures.js'
-import { nocked } from '../../helpers/nocked.js'
+import { nocked } from '../../helpers/nock.js'
 
 nocked()
 

@@ -2,9 +2,9 @@ import { expect, test } from '@jest/globals'
 import { findPrompt } from '../../../src/hsm/cloudhsm-cli/commands.js'
 import { parseHsmInfo } from '../../../src/hsm/cloudhsm-cli/hsm-check.js'
 import { failureText, parseAnswer } from '../../../src/hsm/cloudhsm-cli/json-answer.js'
+import { parseUserList } from '../../../src/hsm/cloudhsm-cli/list-users.js'
 import { changeResult, loginResult, replicateResult } from '../../../src/hsm/cloudhsm-cli/results.js'
 import { parseQuorumValues } from '../../../src/hsm/cloudhsm-cli/tokens.js'
-import { parseUserList } from '../../../src/hsm/cloudhsm-cli/users.js'
 import { NotUnderstood } from '../../../src/hsm/hsm-client.js'
 
 const json = (data: unknown, code = 0): string => JSON.stringify({ error_code: code, data }, null, 2)

@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals'
+import { UserListings } from '../../../src/hsm/cmu/list-users.js'
 import { parseResult, parseSyncUser, refusalIn } from '../../../src/hsm/cmu/results.js'
 import { findPrompt, parseBanner, parseInfoServer, serverOfPrompt } from '../../../src/hsm/cmu/screens.js'
 import { parseMValue } from '../../../src/hsm/cmu/tokens.js'
-import { UserListings } from '../../../src/hsm/cmu/users.js'
 import { NotUnderstood } from '../../../src/hsm/hsm-client.js'
 
 const SERVER = { serverId: 0, label: '10.0.2.9' }

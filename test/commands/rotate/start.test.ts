@@ -1,10 +1,10 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
-import { OLD_PASSWORD, testFamily } from '../helpers/families.js'
-import { sharedFleet } from '../helpers/shared-fleet.js'
-import { lockstepOnTerminal } from '../helpers/terminal.js'
-import { NEW_PASSWORD, type Workplace } from '../helpers/workplace.js'
+import { OLD_PASSWORD, testFamily } from '../../helpers/families.js'
+import { sharedFleet } from '../../helpers/shared-fleet.js'
+import { lockstepOnTerminal } from '../../helpers/terminal.js'
+import { NEW_PASSWORD, type Workplace } from '../../helpers/workplace.js'
 
 const families = {
   still: testFamily('still'),

@@ -1,12 +1,12 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { describe, expect, test } from '@jest/globals'
-import type { ClusterId, RotationId } from '../../src/common/ids.js'
-import { ownIdentity } from '../../src/host/process-identity.js'
-import type { LeaseClock } from '../../src/locks/dynamodb/lease.js'
-import { type SharedLocksParts, sharedLocks } from '../../src/locks/dynamodb/shared-locks.js'
-import { operatorErrorOf } from '../helpers/errors.js'
-import { lockTables, openTable, startLockTables } from '../helpers/lock-tables.js'
+import type { ClusterId, RotationId } from '../../../src/common/ids.js'
+import { ownIdentity } from '../../../src/host/process-identity.js'
+import type { LeaseClock } from '../../../src/locks/dynamodb/lease.js'
+import { type SharedLocksParts, sharedLocks } from '../../../src/locks/dynamodb/shared-locks.js'
+import { operatorErrorOf } from '../../helpers/errors.js'
+import { lockTables, openTable, startLockTables } from '../../helpers/lock-tables.js'
 
 const [one, two] = ['cluster-aaaaaaaaaaa', 'cluster-bbbbbbbbbbb'] as [ClusterId, ClusterId]
 const ROTATION = 'r-20260301-031500-k7q2' as RotationId

@@ -1,5 +1,5 @@
+import type { UtilityName } from '../../clusters/choose-utility.js'
 import { showCluster } from '../../clusters/cluster.js'
-import type { UtilityName } from '../../clusters/utility.js'
 import { groupBy } from '../../common/group-by.js'
 import { adminType, findUser, type HsmUserRef, parseUserRef, sameUser, userKey } from '../../common/hsm-user.js'
 import { cutShort } from '../../common/text.js'

@@ -1,12 +1,12 @@
 import { readdir, readFile, stat, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { beforeEach, expect, test } from '@jest/globals'
-import { Secret } from '../../src/common/secret.js'
-import { ageCipher } from '../../src/store/age.js'
-import { fileStore } from '../../src/store/file-store.js'
-import { run } from '../helpers/run-command.js'
-import { APP, idOf, STORE_IDENTITY, STORE_RECIPIENT, versionOf } from '../helpers/stores.js'
-import { tempFolders } from '../helpers/temp-folder.js'
+import { Secret } from '../../../src/common/secret.js'
+import { ageCipher } from '../../../src/store/age.js'
+import { fileStore } from '../../../src/store/file-store.js'
+import { run } from '../../helpers/run-command.js'
+import { APP, idOf, STORE_IDENTITY, STORE_RECIPIENT, versionOf } from '../../helpers/stores.js'
+import { tempFolders } from '../../helpers/temp-folder.js'
 
 const newFolder = tempFolders()
 const identity = new Secret(STORE_IDENTITY)

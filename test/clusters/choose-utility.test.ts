@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals'
-import { chooseUtility, migrationWarnings, outOfSupport } from '../../src/clusters/utility.js'
+import { chooseUtility, migrationWarnings, outOfSupport } from '../../src/clusters/choose-utility.js'
 import { clusterOf, twoClones } from '../helpers/clusters.js'
 import { operatorErrorOf } from '../helpers/errors.js'
 

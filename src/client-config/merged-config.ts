@@ -1,3 +1,4 @@
+import { chooseUtility, type UtilityChoice, type UtilityName } from '../clusters/choose-utility.js'
 import {
   activeHsms,
   type Cluster,
@@ -11,7 +12,6 @@ import type { Discovery } from '../clusters/discovery/discovery.js'
 import { findCluster } from '../clusters/discovery/find-cluster.js'
 import { gapsIn } from '../clusters/discovery/region-problems.js'
 import { checkClones, otherClones } from '../clusters/lineage/verdict.js'
-import { chooseUtility, type UtilityChoice, type UtilityName } from '../clusters/utility.js'
 import { refusal } from '../common/errors.js'
 import { groupBy } from '../common/group-by.js'
 import type { ClusterId } from '../common/ids.js'

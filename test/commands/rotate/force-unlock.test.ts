@@ -1,10 +1,10 @@
 import { expect, test } from '@jest/globals'
-import type { ClusterId } from '../../src/common/ids.js'
-import { leaseTimes, sharedLocks } from '../../src/locks/dynamodb/shared-locks.js'
-import { machineLocks } from '../../src/locks/machine-locks.js'
-import { lockTables, openTable } from '../helpers/lock-tables.js'
-import { ownRotation, ownService } from '../helpers/own-service.js'
-import { run } from '../helpers/run-command.js'
+import type { ClusterId } from '../../../src/common/ids.js'
+import { leaseTimes, sharedLocks } from '../../../src/locks/dynamodb/shared-locks.js'
+import { machineLocks } from '../../../src/locks/machine-locks.js'
+import { lockTables, openTable } from '../../helpers/lock-tables.js'
+import { run } from '../../helpers/run-command.js'
+import { ownRotation, ownService } from '../../helpers/unique-names.js'
 
 const [one, two] = ['cluster-aaaaaaaaaaa', 'cluster-bbbbbbbbbbb'] as [ClusterId, ClusterId]
 const tables = lockTables()

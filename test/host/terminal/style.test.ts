@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from '@jest/globals'
-import { columns, hasColor, paint, widthOf } from '../../../src/host/terminal/look.js'
+import { columns, hasColor, paint, widthOf } from '../../../src/host/terminal/style.js'
 import { formatFor } from '../../../src/host/terminal/wrap.js'
 import { asTerminal } from '../../helpers/terminal.js'
 

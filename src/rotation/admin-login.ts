@@ -3,12 +3,12 @@ import { findUser, type HsmUser, type HsmUserRef, userKey } from '../common/hsm-
 import { type Answer, HsmFailure, type HsmSession } from '../hsm/hsm-client.js'
 import { type Target, whereOf } from '../hsm/target.js'
 import { attemptWithRetries } from './attempt.js'
-import type { TargetState } from './fleet.js'
 import { readUsers } from './inspect.js'
 import type { Login } from './login-gate.js'
 import { type Problem, ProblemError, stopAt } from './problem.js'
 import { allSettled, type ReadingRun, type Run } from './run.js'
 import { problemOfFailure } from './sessions.js'
+import type { TargetState } from './target-states.js'
 
 /**
  * The signers that are missing for a write by this admin.

@@ -1,13 +1,13 @@
 import { appendFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
-import type { ClusterId, RotationId } from '../../src/common/ids.js'
-import { machineLocks } from '../../src/locks/machine-locks.js'
-import { testFamily } from '../helpers/families.js'
-import type { Ended } from '../helpers/lockstep.js'
-import { sharedFleet } from '../helpers/shared-fleet.js'
-import { STORE_RECIPIENT } from '../helpers/stores.js'
-import { NEW_PASSWORD, type Workplace } from '../helpers/workplace.js'
+import type { ClusterId, RotationId } from '../../../src/common/ids.js'
+import { machineLocks } from '../../../src/locks/machine-locks.js'
+import { testFamily } from '../../helpers/families.js'
+import type { Ended } from '../../helpers/lockstep.js'
+import { sharedFleet } from '../../helpers/shared-fleet.js'
+import { STORE_RECIPIENT } from '../../helpers/stores.js'
+import { NEW_PASSWORD, type Workplace } from '../../helpers/workplace.js'
 
 const NAMES = ['flags', 'family', 'typed', 'older', 'newer', 'status', 'watched', 'stale', 'damaged'] as const
 const families = Object.fromEntries(NAMES.map((name) => [name, testFamily(name)]))
