@@ -1,6 +1,6 @@
 import { Command, type Interfaces } from '@oclif/core'
 import { type Source, setSource } from '../aws/access.js'
-import type { KnownCluster } from '../clusters/inventory.js'
+import type { KnownCluster } from '../clusters/cluster.js'
 import { EXIT, type ExitCode, OperatorError, usageError } from '../common/errors.js'
 import { jsonPieces } from '../host/terminal/json-pieces.js'
 import { writePieces } from '../host/terminal/output.js'

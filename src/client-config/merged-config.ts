@@ -8,8 +8,7 @@ import {
   secondAddress,
   showCluster,
 } from '../clusters/cluster.js'
-import type { Discovery } from '../clusters/discovery/discovery.js'
-import { findCluster } from '../clusters/discovery/find-cluster.js'
+import { type Discovery, findCluster } from '../clusters/discovery/discovery.js'
 import { gapsIn } from '../clusters/discovery/region-problems.js'
 import { checkClones, otherClones } from '../clusters/lineage/verdict.js'
 import { refusal } from '../common/errors.js'

@@ -1,11 +1,9 @@
-import { type Cluster, type ClusterRef, readClusterRef } from './cluster.js'
+import { type Cluster, type ClusterRef, type KnownCluster, readClusterRef } from './cluster.js'
 import { discoverClusters } from './discovery/discover-clusters.js'
-import type { Discovery } from './discovery/discovery.js'
-import { findCluster, lookForCluster } from './discovery/find-cluster.js'
+import { type Discovery, findCluster, lookForCluster } from './discovery/discovery.js'
 import type { BackupRecordCache } from './discovery/ports.js'
 import { gapsIn } from './discovery/region-problems.js'
 import { scopeForClusters } from './discovery/scope.js'
-import type { KnownCluster } from './inventory.js'
 import { checkClones, otherClones } from './lineage/verdict.js'
 import { type Aws, findAccount } from './open-aws.js'
 

@@ -6,8 +6,7 @@ import { ExistingRotationCommand } from '../cli/rotate/existing-rotation-command
 import { usageError } from '../common/errors.js'
 import { requireOwnKind, writeOut } from '../host/files/out-file.js'
 import { noteWorkDone, writePieces } from '../host/terminal/output.js'
-import { formatOf } from '../report/formats.js'
-import { renderReport } from '../report/render-report.js'
+import { formatOf, renderReport } from '../report/render-report.js'
 import { readJournal, reportOf } from '../report/report.js'
 import { journalDirectory } from '../rotation/journal/journal-directory.js'
 

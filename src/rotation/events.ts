@@ -1,6 +1,6 @@
 import type { ApprovalEvent } from '../approvals/approvals.js'
 import type { AwsLocations } from '../aws/location.js'
-import type { KnownCluster } from '../clusters/inventory.js'
+import type { KnownCluster } from '../clusters/cluster.js'
 import type { UserKey } from '../common/hsm-user.js'
 import type { Answer } from '../hsm/hsm-client.js'
 import type { Where } from '../hsm/target.js'

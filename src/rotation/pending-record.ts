@@ -1,8 +1,7 @@
 import type { UtilityName } from '../clusters/choose-utility.js'
-import type { KnownCluster } from '../clusters/inventory.js'
+import type { KnownCluster } from '../clusters/cluster.js'
 import type { UserKey } from '../common/hsm-user.js'
 import type { ClusterId, HsmId, RotationId } from '../common/ids.js'
-import type { Checkpoint } from './journal/journal.js'
 import type { Owner } from './owner.js'
 import type { Problem } from './problem.js'
 import type { Rollout } from './targets.js'
@@ -12,6 +11,13 @@ export interface Skipped {
   readonly clusterId: ClusterId
   readonly hsmId: HsmId | null
   readonly reason: string | null
+}
+
+/** Identifies the first `entries` lines of a journal: changing any of them changes the hash. */
+export interface Checkpoint {
+  readonly entries: number
+  /** Of the last of those lines, which contains the hash of the line before it. */
+  readonly sha256: string
 }
 
 /** A checkpoint of the journal that contains this run. Each machine has a journal of its own. */

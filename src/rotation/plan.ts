@@ -1,5 +1,5 @@
 import type { UtilityName } from '../clusters/choose-utility.js'
-import type { KnownCluster } from '../clusters/inventory.js'
+import type { KnownCluster } from '../clusters/cluster.js'
 import type { UserKey } from '../common/hsm-user.js'
 import type { Where } from '../hsm/target.js'
 import type { Skipped } from './pending-record.js'

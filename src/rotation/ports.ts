@@ -1,5 +1,5 @@
 import type { OpenApprovals } from '../approvals/approvals.js'
-import type { Inventory } from '../clusters/inventory.js'
+import type { Inventory } from '../clusters/cluster.js'
 import type { Clock } from '../common/clock.js'
 import type { HsmUserRef } from '../common/hsm-user.js'
 import type { ClusterId } from '../common/ids.js'

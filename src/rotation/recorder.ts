@@ -1,5 +1,6 @@
 import type { Entry, RotationEvent } from './events.js'
-import type { Checkpoint, Journal, Journals } from './journal/journal.js'
+import type { Journal, Journals } from './journal/journal.js'
+import type { Checkpoint } from './pending-record.js'
 import type { RotationPorts } from './ports.js'
 import { applyEntry, type RotationState } from './state.js'
 

@@ -1,4 +1,4 @@
-import type { KnownCluster } from '../clusters/inventory.js'
+import type { KnownCluster } from '../clusters/cluster.js'
 import type { ClusterId } from '../common/ids.js'
 import type { PendingRecord, Skipped } from './pending-record.js'
 import { ProblemError } from './problem.js'

@@ -1,4 +1,4 @@
-import type { KnownCluster } from '../clusters/inventory.js'
+import type { KnownCluster } from '../clusters/cluster.js'
 import type { UserKey } from '../common/hsm-user.js'
 import type { RotationId } from '../common/ids.js'
 import type { Secret } from '../common/secret.js'

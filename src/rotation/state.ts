@@ -1,4 +1,4 @@
-import type { KnownCluster } from '../clusters/inventory.js'
+import type { KnownCluster } from '../clusters/cluster.js'
 import type { UserKey } from '../common/hsm-user.js'
 import type { ClusterId, HsmId } from '../common/ids.js'
 import type { Where } from '../hsm/target.js'

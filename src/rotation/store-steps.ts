@@ -1,8 +1,8 @@
 import type { UserKey } from '../common/hsm-user.js'
-import type { OwningRun } from './owning-run.js'
 import type { PendingRecord, RunCheckpoint } from './pending-record.js'
 import { ProblemError } from './problem.js'
 import { type RecordPointer, recordFor, writeEnding } from './record-store.js'
+import type { OwningRun } from './run.js'
 import { endingOf } from './summary.js'
 import { announceWait, waitUntil } from './waits.js'
 

@@ -1,4 +1,4 @@
-import type { KnownCluster } from '../clusters/inventory.js'
+import type { KnownCluster } from '../clusters/cluster.js'
 import { groupBy } from '../common/group-by.js'
 import type { UserKey } from '../common/hsm-user.js'
 import type { ClusterId, HsmId, RegionName, RotationId } from '../common/ids.js'

@@ -1,4 +1,4 @@
-import type { KnownCluster, Listing } from '../clusters/inventory.js'
+import type { KnownCluster, Listing } from '../clusters/cluster.js'
 import type { HsmUser, UserKey } from '../common/hsm-user.js'
 import type { ClusterId } from '../common/ids.js'
 import type { Quorum } from '../hsm/hsm-client.js'

@@ -1,6 +1,5 @@
 import type { UtilityName } from '../clusters/choose-utility.js'
-import { addressOf, type Hsm, isDeleted, secondAddress } from '../clusters/cluster.js'
-import type { KnownCluster, Listing } from '../clusters/inventory.js'
+import { addressOf, type Hsm, isDeleted, type KnownCluster, type Listing, secondAddress } from '../clusters/cluster.js'
 import { groupBy } from '../common/group-by.js'
 import type { HsmId } from '../common/ids.js'
 import { type Target, targetsOf } from '../hsm/target.js'

@@ -5,9 +5,8 @@ import { loginResult, requireClear } from './admin-login.js'
 import type { WhichPassword } from './events.js'
 import { isMissing, readUsers } from './inspect.js'
 import { isLocked, type Login } from './login-gate.js'
-import type { OwningRun } from './owning-run.js'
 import { ProblemError } from './problem.js'
-import { allSettled, type Run } from './run.js'
+import { allSettled, type OwningRun, type Run } from './run.js'
 import type { TargetState, UserProgress } from './target-states.js'
 
 /** One user on one target, and the password that it should have. */

@@ -1,7 +1,6 @@
 import { expect, test } from '@jest/globals'
-import { awsInventory } from '../../src/clusters/aws-inventory.js'
-import type { Cluster } from '../../src/clusters/cluster.js'
-import type { KnownCluster } from '../../src/clusters/inventory.js'
+import type { Cluster, KnownCluster } from '../../src/clusters/cluster.js'
+import { awsInventory } from '../../src/clusters/open-aws.js'
 import { ACCOUNT, clusterOf, discoveryOf, hsmOf, MemoryAws, twoClones } from '../helpers/clusters.js'
 
 const { a, b } = twoClones()

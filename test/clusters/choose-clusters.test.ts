@@ -1,7 +1,7 @@
 import { afterEach, expect, jest, test } from '@jest/globals'
-import { awsInventory } from '../../src/clusters/aws-inventory.js'
 import { discoverFamily } from '../../src/clusters/choose-clusters.js'
 import type { Cluster } from '../../src/clusters/cluster.js'
+import { awsInventory } from '../../src/clusters/open-aws.js'
 import type { Sha256 } from '../../src/common/ids.js'
 import { MemoryCache, ref } from '../helpers/aws-fixtures.js'
 import { ACCOUNT, clusterOf, hsmOf, MemoryAws, twoClones } from '../helpers/clusters.js'

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals'
 import { renderBackups } from '../../src/cli/views/clusters.js'
-import type { KnownCluster } from '../../src/clusters/inventory.js'
+import type { KnownCluster } from '../../src/clusters/cluster.js'
 import type { ClusterBackup } from '../../src/clusters/lineage/backup.js'
 import { listBackups } from '../../src/clusters/old-backups.js'
 import { passwordChangeOf } from '../../src/rotation/history.js'

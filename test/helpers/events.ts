@@ -1,6 +1,6 @@
 import { NO_LOCATIONS } from '../../src/aws/location.js'
 import type { CommandLine } from '../../src/cli/advice/advise.js'
-import type { KnownCluster } from '../../src/clusters/inventory.js'
+import type { KnownCluster } from '../../src/clusters/cluster.js'
 import type { UserKey } from '../../src/common/hsm-user.js'
 import type { RotationId } from '../../src/common/ids.js'
 import type { Answer } from '../../src/hsm/hsm-client.js'

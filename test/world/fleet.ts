@@ -1,4 +1,4 @@
-import type { Listing } from '../../src/clusters/inventory.js'
+import type { Listing } from '../../src/clusters/cluster.js'
 import type { ClusterId, EniIp, HsmId, RegionName } from '../../src/common/ids.js'
 
 /** The number of failed logins that locks a user. */

@@ -1,6 +1,7 @@
 import type { RotationId } from '../../src/common/ids.js'
 import type { Entry } from '../../src/rotation/events.js'
-import type { Checkpoint, Journals } from '../../src/rotation/journal/journal.js'
+import type { Journals } from '../../src/rotation/journal/journal.js'
+import type { Checkpoint } from '../../src/rotation/pending-record.js'
 import { readStatus } from '../../src/rotation/status.js'
 import type { Summary } from '../../src/rotation/summary.js'
 import { memoryFailedLogins } from '../helpers/memory-failed-logins.js'

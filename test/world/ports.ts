@@ -1,5 +1,5 @@
 import { type Approvals, NotApproved, type Subject } from '../../src/approvals/approvals.js'
-import type { Inventory, Listing } from '../../src/clusters/inventory.js'
+import type { Inventory, Listing } from '../../src/clusters/cluster.js'
 import { OperatorError } from '../../src/common/errors.js'
 import type { UserKey } from '../../src/common/hsm-user.js'
 import type { ClusterLocks } from '../../src/locks/cluster-lock.js'

@@ -1,18 +1,24 @@
-import { fromEnv, fromNodeProviderChain } from '@aws-sdk/credential-providers'
+import { fromEnv, fromIni, fromNodeProviderChain, fromTemporaryCredentials } from '@aws-sdk/credential-providers'
 import type { AwsCredentialIdentity as Credentials } from '@smithy/types'
+import { type Advice, EXIT, OperatorError } from '../../common/errors.js'
+import { shellWord } from '../../common/text.js'
+import { askOnTerminal, fromPrompt } from '../../host/terminal/prompt.js'
 import type { AwsAccess } from '../access.js'
+import { endpointOptions } from '../endpoint.js'
 import { NoAccess } from '../failure.js'
 import { AwsHttpHandler } from '../http/handler.js'
 import {
   LIST_PROFILES,
+  type Profile,
   readProfiles,
   selectedProfile,
   signInProfile,
   unknownProfile,
   usesEnvironmentKeys,
 } from '../profiles.js'
+import { regionFor } from '../regions.js'
 import { within } from '../timeout.js'
-import { assumeRole, fromProfile, type SignIn, STEP_MS } from './profile.js'
+import { fromCredentialProcess } from './credential-process.js'
 
 type Provider = () => Promise<Credentials>
 
@@ -87,4 +93,126 @@ const cached = (load: Provider): Provider => {
     current = entry
     return entry.credentials
   }
+}
+
+/** The limit for each step of a sign-in. A prompt has none. */
+export const STEP_MS = 60_000
+
+export interface SignIn {
+  readonly access: AwsAccess
+  readonly handler: AwsHttpHandler
+}
+
+/** The parameters of `AssumeRole`. */
+interface Role {
+  readonly RoleArn: string
+  readonly RoleSessionName: string
+  readonly ExternalId?: string | undefined
+  readonly DurationSeconds?: number
+  readonly SerialNumber?: string
+  readonly TokenCode?: string
+}
+
+/**
+ * Follows `source_profile` itself, so that an error names the profile that failed. The SDK does the rest.
+ * @param chain the profiles that led here
+ * @throws {NoAccess}
+ */
+export const fromProfile = async (name: string, context: SignIn, chain: string[] = []): Promise<Credentials> => {
+  const profiles = await readProfiles()
+  const profile = profiles[name]
+  if (profile === undefined) throw unknownProfile(name, profiles, chain.at(-1))
+  const { role_arn: RoleArn, source_profile: source, credential_process: command, mfa_serial: device } = profile
+  const hasKeys = profile['aws_access_key_id'] !== undefined && profile['aws_secret_access_key'] !== undefined
+
+  // A profile with both keys and a role can be its own source.
+  if (RoleArn !== undefined && source !== undefined && !(hasKeys && chain.length > 0)) {
+    if (chain.includes(name)) {
+      throw new NoAccess(`source_profile has a loop: ${[...chain, name].join(' -> ')}`, [
+        'Give one of these profiles a source_profile that has credentials.',
+      ])
+    }
+    const base = await fromProfile(source, context, [...chain, name])
+    const role = {
+      RoleArn,
+      RoleSessionName: profile['role_session_name'] || 'lockstep',
+      ExternalId: profile['external_id'],
+      DurationSeconds: Number(profile['duration_seconds'] || 3600),
+      ...(device && { SerialNumber: device, TokenCode: await mfaCode(device, name) }),
+    }
+    const region = profile['region'] ?? context.access.region
+    return assumeRole(base, role, { ...context, access: { ...context.access, region } })
+  }
+  if (command !== undefined && !hasKeys && profile['web_identity_token_file'] === undefined) {
+    return fromCredentialProcess(name, command, STEP_MS)
+  }
+  const load = fromIni({ profile: name, clientConfig: { requestHandler: context.handler } })
+  return within(STEP_MS, () => load()).catch((error: Error) => {
+    throw context.handler.failure ?? signInError(error, name, profile)
+  })
+}
+
+/** @throws {NoAccess} */
+export const assumeRole = async (base: Credentials, role: Role, { access, handler }: SignIn): Promise<Credentials> => {
+  const { TokenCode: code, ...params } = role
+  const load = fromTemporaryCredentials({
+    masterCredentials: base,
+    params,
+    ...(code !== undefined && { mfaCodeProvider: async () => code }),
+    clientConfig: {
+      ...(await endpointOptions('sts', access)),
+      region: await regionFor({ ...access, roleArn: role.RoleArn }),
+      requestHandler: handler,
+    },
+  })
+  return within(STEP_MS, () => load()).catch((cause: Error) => {
+    throw handler.failure ?? new NoAccess(cause.message, roleAdvice(cause, role), { name: cause.name, cause })
+  })
+}
+
+const roleAdvice = ({ name, message }: Error, { RoleArn }: Role): Advice[] => {
+  if (/MultiFactorAuthentication/.test(message)) return ['Try again with the next code. AWS accepts each code once.']
+  return name === 'AccessDenied' ? [`Allow sts:AssumeRole on ${RoleArn}, and check its trust policy.`] : []
+}
+
+const signInError = (cause: Error, name: string, profile: Profile): NoAccess => {
+  const has = (prefix: string) => Object.keys(profile).some((key) => key.startsWith(prefix))
+  const reason = cause.message.replace(/\s+/g, ' ').trim()
+  const fixWith = (message: string, text: string, command: string) =>
+    new NoAccess(message, [{ text, command: `aws ${command} --profile ${shellWord(name)}` }], { cause })
+  const state = /expired|cannot refresh/i.test(reason) ? 'has expired' : 'is missing or invalid'
+
+  if (has('role_arn') || has('web_identity_token_file')) return new NoAccess(reason, [], { name: cause.name, cause })
+  if (has('login_session')) {
+    if (/insufficient permissions/i.test(reason)) return new NoAccess(reason, ['Allow signin:CreateOAuth2Token.'])
+    return fixWith(`the login session of profile "${name}" ${state}`, 'Sign in', 'login')
+  }
+  if (!has('sso_')) return fixWith(reason, 'Correct the profile', 'configure')
+  if (/Forbidden|No access/i.test(reason)) {
+    const role = `${profile['sso_role_name']} in account ${profile['sso_account_id']}`
+    return fixWith(`profile "${name}" has no access to ${role}: ${reason}`, 'Correct the profile', 'configure sso')
+  }
+  return /aws sso login|expired|Unauthorized|session token/i.test(reason)
+    ? fixWith(`the SSO session of profile "${name}" ${state}`, 'Sign in', 'sso login')
+    : fixWith(reason, 'Correct the profile', 'configure sso')
+}
+
+/** Two profiles may need a code at the same time, and a terminal shows one prompt at a time. */
+let lastPrompt: Promise<unknown> = Promise.resolve()
+
+const mfaCode = async (device: string, profile: string): Promise<string> => {
+  const what = `MFA code of ${device}`
+  const prompt = lastPrompt.then(() => fromPrompt({ flag: 'mfa_serial', what }, askOnTerminal))
+  lastPrompt = prompt.catch(() => undefined)
+  const answer = await prompt.catch((error: unknown) => {
+    if (!(error instanceof OperatorError) || error.exitCode === EXIT.interrupted) throw error
+    const command = `eval "$(aws configure export-credentials --profile ${shellWord(profile)} --format env)"`
+    throw new NoAccess(`can't read the ${what} from a terminal`, [
+      { text: 'Sign in first, and then run lockstep without --profile', command },
+    ])
+  })
+  const code = answer.reveal().trim()
+  // AWS repeats a malformed code in its error, and it may be a password typed at the wrong prompt.
+  if (!/^\d{6}$/.test(code)) throw new NoAccess(`the ${what} must have six digits`, [])
+  return code
 }

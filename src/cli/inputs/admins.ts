@@ -8,8 +8,7 @@ import type { RotationPorts } from '../../rotation/ports.js'
 import { requireTypable } from '../../secrets/password.js'
 import type { SecretForm } from '../../secrets/secret-form.js'
 import type { SecretSource } from '../../secrets/secret-source.js'
-import type { SomeFlagValues } from '../options/flags.js'
-import { requireFlags, requireValueFor } from '../options/required.js'
+import { requireFlags, requireValueFor, type SomeFlagValues } from '../options/flags.js'
 import { parseClusterAdmin, parseClusterSecret } from '../options/values.js'
 
 /** The admin of one cluster, and where the password comes from. */

@@ -1,6 +1,6 @@
 import { chooseUtility } from '../../clusters/choose-utility.js'
 import { type Cluster, requireDistinctAddresses, showCluster } from '../../clusters/cluster.js'
-import { findCluster } from '../../clusters/discovery/find-cluster.js'
+import { findCluster } from '../../clusters/discovery/discovery.js'
 import { gapsIn } from '../../clusters/discovery/region-problems.js'
 import { checkClones, otherClones } from '../../clusters/lineage/verdict.js'
 import { EXIT } from '../../common/errors.js'
@@ -14,8 +14,7 @@ import type { ErrorReport } from '../error-report.js'
 import type { FlagValues } from '../options/flags.js'
 import { parseResponseTimeout } from '../options/values.js'
 import { waitingFor } from '../progress/notices.js'
-import { discover } from './discovery-scope.js'
-import { namedClusters } from './named-clusters.js'
+import { discover, namedClusters } from './clusters.js'
 
 type ListedFlags = FlagValues<'CLUSTERS' | 'AWS' | 'response-timeout'>
 

@@ -12,8 +12,7 @@ import { type SecretSource, secretSource } from '../../secrets/secret-source.js'
 import type { StoreKeys } from '../../store/age.js'
 import type { Store } from '../../store/store.js'
 import { parseStoreForm } from '../../store/store-form.js'
-import type { SomeFlagValues } from '../options/flags.js'
-import { requireFlags } from '../options/required.js'
+import { requireFlags, type SomeFlagValues } from '../options/flags.js'
 
 export type StoreFlags = SomeFlagValues<'STORE' | 'AWS'>
 

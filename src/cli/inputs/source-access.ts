@@ -1,15 +1,14 @@
 import { type AwsResource, accountOf, type Identity, type Source } from '../../aws/access.js'
 import { readProfiles } from '../../aws/profiles.js'
-import type { Cluster, ClusterRef } from '../../clusters/cluster.js'
+import type { Cluster, ClusterRef, KnownCluster } from '../../clusters/cluster.js'
 import { clusterSource } from '../../clusters/discovery/cluster-source.js'
-import { findCluster } from '../../clusters/discovery/find-cluster.js'
+import { findCluster } from '../../clusters/discovery/discovery.js'
 import type { DiscoveryScope } from '../../clusters/discovery/ports.js'
 import { identitiesIn, scopeForClusters } from '../../clusters/discovery/scope.js'
-import type { KnownCluster } from '../../clusters/inventory.js'
 import { OperatorError, usageError, withAdvice } from '../../common/errors.js'
 import type { SomeFlagValues } from '../options/flags.js'
 import { parseClusterRef } from '../options/values.js'
-import { discoveryScope } from './discovery-scope.js'
+import { discoveryScope } from './clusters.js'
 
 /**
  * The source's identity and Region, which secrets, the lock table and topics share. It calls AWS only if the flags and

@@ -4,8 +4,7 @@ import { type Cluster, isDeleted, refOf, showCluster, showClusterRef } from '../
 import type { Discovery } from '../discovery/discovery.js'
 import { formatProblems, isGap } from '../discovery/region-problems.js'
 import { backupLookup, originOf } from './backup.js'
-import { type Certainty, type CloneEvidence, contradiction, pairsOf } from './evidence.js'
-import { familyOf, formatConflict } from './group.js'
+import { type Certainty, type CloneEvidence, contradiction, familyOf, formatConflict, pairsOf } from './group.js'
 
 /** From the worst to the best. */
 const VERDICTS = ['not-a-clone', 'unknown', 'probably-clone', 'clone'] as const

@@ -1,6 +1,6 @@
 import { BaseCommand } from '../../cli/base-command.js'
 import { familyArg } from '../../cli/families/family-arg.js'
-import { discoveryScope } from '../../cli/inputs/discovery-scope.js'
+import { discoveryScope } from '../../cli/inputs/clusters.js'
 import { soughtBy } from '../../cli/inputs/rotation-filter.js'
 import { flagsOf } from '../../cli/options/flags.js'
 import { renderBackups, renderProblems } from '../../cli/views/clusters.js'

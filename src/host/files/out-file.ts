@@ -1,7 +1,13 @@
 import { type OperatorError, usageError } from '../../common/errors.js'
 import { formatWriteError } from './file-error.js'
-import { requireReplaceable, type Written } from './replaceable.js'
-import { type AtomicWrite, type Content, probeFolderOf, writeAtomically } from './write-atomically.js'
+import {
+  type AtomicWrite,
+  type Content,
+  probeFolderOf,
+  requireReplaceable,
+  type Written,
+  writeAtomically,
+} from './write-atomically.js'
 
 /** Operators ask for these, but no command writes them. */
 const UNSUPPORTED = /\.(pdf|docx?|xlsx?|zip|gz|tgz)$/i

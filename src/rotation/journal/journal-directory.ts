@@ -5,10 +5,9 @@ import { isRotationId, type RotationId } from '../../common/ids.js'
 import { formatFileError } from '../../host/files/file-error.js'
 import { syncFolder } from '../../host/files/write-atomically.js'
 import { stateDirectory } from '../../host/folders.js'
-import { EMPTY, parseLine } from './chain.js'
-import type { Checkpoint, Journals, OnEntry } from './journal.js'
-import { type JournalEnd, JournalFile, unwritable } from './journal-file.js'
-import { readLines } from './read-lines.js'
+import type { Checkpoint } from '../pending-record.js'
+import type { Journals, OnEntry } from './journal.js'
+import { EMPTY, type JournalEnd, JournalFile, parseLine, readLines, unwritable } from './journal-file.js'
 
 const SUFFIX = '.jsonl'
 const NO_JOURNAL = { checkpoint: EMPTY, bytes: 0, tornBytes: 0 }

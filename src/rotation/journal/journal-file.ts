@@ -1,9 +1,10 @@
-import type { FileHandle } from 'node:fs/promises'
+import { hash } from 'node:crypto'
+import { type FileHandle, open } from 'node:fs/promises'
 import { type OperatorError, refusal } from '../../common/errors.js'
 import { formatFileError } from '../../host/files/file-error.js'
 import type { Entry } from '../events.js'
-import { formatLine } from './chain.js'
-import type { Checkpoint, Journal } from './journal.js'
+import type { Checkpoint } from '../pending-record.js'
+import type { Journal } from './journal.js'
 
 export type AppendableFile = Pick<FileHandle, 'appendFile' | 'datasync' | 'close'> & {
   stat(): Promise<{ size: number }>
@@ -70,3 +71,64 @@ export const unwritable = (path: string, error: unknown): OperatorError =>
   refusal('JOURNAL_UNWRITABLE', `can't write the journal: ${path} ${formatFileError(error)}`, [
     'Free some space, or set LOCKSTEP_STATE_DIR to a folder that you can write to.',
   ])
+
+/** The checkpoint of a journal without entries. */
+export const EMPTY: Checkpoint = { entries: 0, sha256: '0'.repeat(64) }
+
+const advance = ({ entries }: Checkpoint, line: string | Buffer): Checkpoint => ({
+  entries: entries + 1,
+  sha256: hash('sha256', line, 'hex'),
+})
+
+/** The line, without a line end, that adds an entry after `last`. */
+export const formatLine = ({ at, event }: Entry, last: Checkpoint): { line: string; checkpoint: Checkpoint } => {
+  const line = JSON.stringify({ seq: last.entries + 1, at, event, previous: last.sha256 })
+  return { line, checkpoint: advance(last, line) }
+}
+
+/** @returns null if the line doesn't follow from `last` */
+export const parseLine = (line: Buffer, last: Checkpoint): { entry: Entry; checkpoint: Checkpoint } | null => {
+  try {
+    const { seq, at, event, previous } = JSON.parse(line.toString())
+    if (seq !== last.entries + 1 || previous !== last.sha256) return null
+    if (typeof at !== 'string' || typeof event.type !== 'string') return null
+    return { entry: { at, event }, checkpoint: advance(last, line) }
+  } catch {
+    return null
+  }
+}
+
+const LINE_FEED = 0x0a
+const CHUNK_BYTES = 256 * 1024
+
+/**
+ * Calls `onLine` for each complete line of a file, without its line end. The bytes are valid only during the call.
+ * @returns the length of the complete lines, and of what follows the last line end
+ */
+export const readLines = async (
+  path: string,
+  onLine: (line: Buffer) => void,
+): Promise<{ readonly bytes: number; readonly tornBytes: number }> => {
+  const file = await open(path)
+  try {
+    let buffer = Buffer.allocUnsafe(CHUNK_BYTES)
+    let bytes = 0
+    let tornBytes = 0
+    for (;;) {
+      if (tornBytes === buffer.length) buffer = Buffer.concat([buffer], 2 * buffer.length)
+      const { bytesRead } = await file.read(buffer, tornBytes, buffer.length - tornBytes)
+      if (bytesRead === 0) return { bytes, tornBytes }
+      const chunk = buffer.subarray(0, tornBytes + bytesRead)
+      let start = 0
+      for (let end = chunk.indexOf(LINE_FEED, tornBytes); end >= 0; end = chunk.indexOf(LINE_FEED, start)) {
+        onLine(chunk.subarray(start, end))
+        start = end + 1
+      }
+      bytes += start
+      tornBytes = chunk.length - start
+      chunk.copyWithin(0, start)
+    }
+  } finally {
+    await file.close()
+  }
+}

@@ -1,12 +1,6 @@
 import type { RotationId } from '../../common/ids.js'
 import type { Entry } from '../events.js'
-
-/** Identifies the first `entries` lines of a journal: changing any of them changes the hash. */
-export interface Checkpoint {
-  readonly entries: number
-  /** Of the last of those lines, which contains the hash of the line before it. */
-  readonly sha256: string
-}
+import type { Checkpoint } from '../pending-record.js'
 
 /** The journal of one rotation on this machine, open for writing. */
 export interface Journal {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals'
-import { connectionError } from '../../../src/aws/http/connection-error.js'
+import { connectionError } from '../../../src/aws/http/handler.js'
 import { formatProxy, proxyFor } from '../../../src/aws/http/proxy.js'
 
 const HOST = 'cloudhsmv2.eu-west-1.amazonaws.com'

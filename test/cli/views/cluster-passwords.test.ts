@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals'
-import { clusterPasswords } from '../../../src/cli/views/cluster-passwords.js'
+import { clusterPasswords } from '../../../src/cli/views/rotation.js'
 import { begun, change, EU, finished, play, stopped, US, unreachable } from '../../helpers/events.js'
 
 test('a narrow terminal drops the number of HSMs, and never splits what is known about a cluster', () => {

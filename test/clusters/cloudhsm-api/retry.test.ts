@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals'
-import { callWithRetry } from '../../../src/clusters/cloudhsm-api/retry.js'
+import { callWithRetry } from '../../../src/clusters/cloudhsm-api/aws-cloudhsm-api.js'
 
 const limits = { attempts: 2, pauseMs: 1, callMs: 30_000, placeMs: 30_000 }
 const deadline = () => performance.now() + limits.placeMs

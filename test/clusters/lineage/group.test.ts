@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import type { Cluster } from '../../../src/clusters/cluster.js'
 import { groupDiscovery } from '../../../src/clusters/discovery/discovery.js'
 import type { BackupRecord } from '../../../src/clusters/lineage/backup.js'
-import { contradiction } from '../../../src/clusters/lineage/evidence.js'
+import { contradiction } from '../../../src/clusters/lineage/group.js'
 import { judgePair } from '../../../src/clusters/lineage/verdict.js'
 import type { ClusterId, RegionName, Sha256 } from '../../../src/common/ids.js'
 

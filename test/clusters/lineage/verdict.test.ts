@@ -1,7 +1,6 @@
 import { expect, test } from '@jest/globals'
 import { discoverClusters } from '../../../src/clusters/discovery/discover-clusters.js'
-import type { Discovery } from '../../../src/clusters/discovery/discovery.js'
-import { findCluster } from '../../../src/clusters/discovery/find-cluster.js'
+import { type Discovery, findCluster } from '../../../src/clusters/discovery/discovery.js'
 import { judgePair } from '../../../src/clusters/lineage/verdict.js'
 import { discovered, everywhere, FixtureApi, fixture, MemoryCache, ref } from '../../helpers/aws-fixtures.js'
 

@@ -4,10 +4,9 @@ import { join } from 'node:path'
 import { describe, expect, test } from '@jest/globals'
 import type { RotationId } from '../../../src/common/ids.js'
 import type { Entry } from '../../../src/rotation/events.js'
-import { EMPTY } from '../../../src/rotation/journal/chain.js'
-import type { Checkpoint } from '../../../src/rotation/journal/journal.js'
 import { journalDirectory, journalPath } from '../../../src/rotation/journal/journal-directory.js'
-import { JournalFile } from '../../../src/rotation/journal/journal-file.js'
+import { EMPTY, JournalFile } from '../../../src/rotation/journal/journal-file.js'
+import type { Checkpoint } from '../../../src/rotation/pending-record.js'
 import { tempFolders } from '../../helpers/temp-folder.js'
 
 const newFolder = tempFolders()
