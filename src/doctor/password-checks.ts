@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs'
 import { OperatorError } from '../common/errors.js'
+import type { UserKey } from '../common/hsm-user.js'
 import { absolutePath } from '../host/folders.js'
 import { canAsk } from '../host/terminal/prompt.js'
 import { isSought, readRotations } from '../rotation/history.js'
@@ -10,7 +11,7 @@ import { secretSource } from '../secrets/secret-source.js'
 import { checkStoreFile } from '../store/file-store.js'
 import type { Store } from '../store/store.js'
 import { type Finding, failedBy, notChecked, ok, warning, withoutLabel } from './finding.js'
-import { type Check, type JobSecret, orNull } from './job.js'
+import { type Check, type Job, type JobSecret, orNull } from './job.js'
 
 /** Fetches each secret and forgets it. It doesn't prompt or run commands. */
 export const checkSecrets: Check = ({ secrets }, shared) =>
@@ -52,22 +53,24 @@ const checkSecret = async ({ form, use, validate }: JobSecret): Promise<Finding>
 export const checkStore: Check = async (job, shared) => {
   if (job.store === null) return []
   const store = await shared.store
-  if (store === null) return job.store.form.kind === 'file' ? checkWithoutKey(absolutePath(job.store.form.path)) : []
-  const passwords = await readPasswords(store, job, { newPasswords: job.newPasswords, typedPasswords: new Map() })
-  const findings = [ok(`can read the store ${store.description}`)]
-  const unknown = passwords.find(({ old }) => old === null)
-  if (unknown !== undefined && !job.secrets.some(({ use }) => use.flag === '--current-password')) {
-    const finding = failedBy('the store', job.explain({ code: 'OLD_PASSWORD_UNKNOWN', user: unknown.user }))
-    // On a terminal, a start asks whether to continue.
-    findings.push(canAsk() ? { ...finding, status: 'warning' } : finding)
+  if (store !== null) {
+    const passwords = await readPasswords(store, job, { newPasswords: job.newPasswords, typedPasswords: new Map() })
+    const unknown = passwords.find(({ old }) => old === null)
+    return [ok(`can read the store ${store.description}`), ...checkRollback(job, unknown?.user)]
   }
-  return findings
+  if (job.store.form.kind !== 'file') return []
+  const path = absolutePath(job.store.form.path)
+  await checkStoreFile(path)
+  if (existsSync(path)) return [notChecked("what the store contains, because doctor doesn't prompt for its key")]
+  return [ok(`can create the store ${path}`), ...checkRollback(job, job.users[0])]
 }
 
-const checkWithoutKey = async (path: string): ReturnType<Check> => {
-  await checkStoreFile(path)
-  if (!existsSync(path)) return [ok(`can create the store ${path}`)]
-  return [notChecked("what the store contains, because doctor doesn't prompt for its key")]
+/** @param user one whose old password isn't in the store */
+const checkRollback = (job: Job, user: UserKey | undefined): readonly Finding[] => {
+  if (user === undefined || job.secrets.some(({ use }) => use.flag === '--current-password')) return []
+  const finding = failedBy('the store', job.explain({ code: 'OLD_PASSWORD_UNKNOWN', user }))
+  // On a terminal, a start asks whether to continue.
+  return [canAsk() ? { ...finding, status: 'warning' } : finding]
 }
 
 /** Another host may have ended a paused rotation, so its journal counts only if the store can't be read. */

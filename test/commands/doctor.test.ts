@@ -126,6 +126,14 @@ test('on a terminal, SSH without tmux and a missing password are warnings', asyn
   expect(exitCode).toBe(0)
 })
 
+test("on a terminal, doctor warns that a new store has no old password, although it can't open the store", async () => {
+  const { screen } = await lockstepOnTerminal(['doctor', '--user=CU:app_crypto', '--store=file:new.age'], {
+    cwd: place.folder,
+    env: { ...place.env, LOCKSTEP_STORE_PASSPHRASE: '', NO_COLOR: '1' },
+  })
+  expect(screen).toMatch(/! the old password of CU:app_crypto isn't known.*--current-password prompt/s)
+})
+
 test('misspelled and conflicting variables are warnings', async () => {
   const { of } = await doctor(['--lock=dynamodb:us-east-1/none'], {
     LOCKSTEP_STATEDIR: '/srv/state',
