@@ -75,7 +75,7 @@ const openFile = async (path: string, flags: StoreFlags, use: StoreUse): Promise
       const keys = await fetchKeys(source, use.secrets ?? secretSource(), isNew)
       const store = fileStore(path, await ageCipher(keys, use.note))
       await store.users()
-      if (isNew) use.note(`Creating ${basename(path)}. Without its ${source.key}, the passwords in it are lost.`)
+      if (isNew) use.note(`${basename(path)} is new. Without its ${source.key}, the passwords in it are lost.`)
       return store
     } catch (error) {
       const isWrongKey = error instanceof OperatorError && ['STORE_LOCKED', 'STORE_KEYS'].includes(error.code)

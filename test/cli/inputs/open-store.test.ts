@@ -49,7 +49,7 @@ test('a prompt asks twice for a new passphrase, and again after a wrong one', as
   expect(await passwordsOf(await open(PROMPT, [WRONG, RIGHT]))).toEqual({ current: 'old' })
   expect(screen).toEqual([
     'passphrase of the new store, twice',
-    'Creating store.age. Without its passphrase, the passwords in it are lost.',
+    'store.age is new. Without its passphrase, the passwords in it are lost.',
     'passphrase of the store',
     `this passphrase doesn't open file:${path}`,
     'passphrase of the store',
