@@ -161,7 +161,7 @@ const factsOf = (summary: Summary, runs: readonly Run[], { entries }: JournalCon
     Family: family ?? '',
     Started: `${formatTime(startedAt)} UTC`,
     Duration: endedAt === null ? '' : formatDuration(millisecondsBetween(startedAt, endedAt)),
-    HSMs: `${countHsms(summary)} in ${counted(clusters.length, 'cluster')}`,
+    HSMs: `${countHsms(summary)} in ${counted(clusters.filter(({ hsms }) => hsms > 0).length, 'cluster')}`,
     'Failed logins': runs.length === 0 ? '' : String(failedLogins.length),
     'Run by': distinct(runs.map(({ owner }) => `${owner.user} on ${owner.host}`)),
     'Approved by': distinct(eventsOf(entries, 'signed').map(({ by }) => by)),
