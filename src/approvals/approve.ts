@@ -1,7 +1,7 @@
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import * as z from 'zod'
-import { type Advice, refusal, usageError } from '../common/errors.js'
+import { type Advice, refusal, tryOrNull, usageError } from '../common/errors.js'
 import { sameName } from '../common/hsm-user.js'
 import type { Secret } from '../common/secret.js'
 import { formatFileError } from '../host/files/file-error.js'
@@ -58,23 +58,15 @@ export const readRequest = async (
   const text = String(await read('REQUEST.txt'))
   if (text.startsWith(CLOSED)) throw refusal('REQUEST_CLOSED', 'this signing request is closed', [LOOK_FOR_NEWER])
   const [json, token] = [String(await read('request.json')), await read('token')]
-  const request = orNull(() => REQUEST.parse(JSON.parse(json)))
+  const request = tryOrNull(() => REQUEST.parse(JSON.parse(json)))
   if (request === null || text !== formatRequest(request)) throw modified("REQUEST.txt and request.json don't agree")
   const digests = Buffer.concat(digestsOf(request))
-  const tokens = TOKEN_READERS.flatMap((readToken) => orNull(() => readToken(token)) ?? [])
+  const tokens = TOKEN_READERS.flatMap((readToken) => tryOrNull(() => readToken(token)) ?? [])
   if (!tokens.some((found) => digests.equals(Buffer.concat(found.digests.map(({ digest }) => digest))))) {
     throw modified("its digests aren't those of its token")
   }
   if (Date.parse(request.expiresAt) > now.getTime()) return request
   throw refusal('REQUEST_EXPIRED', `this signing request expired at ${request.expiresAt}`, [LOOK_FOR_NEWER])
-}
-
-const orNull = <T>(read: () => T): T | null => {
-  try {
-    return read()
-  } catch {
-    return null
-  }
 }
 
 const modified = (detail: string) =>

@@ -1,6 +1,6 @@
 import { createPrivateKey, createPublicKey, type KeyObject } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
-import { usageError } from '../common/errors.js'
+import { tryOrNull, usageError } from '../common/errors.js'
 import type { Secret } from '../common/secret.js'
 import { shellWord } from '../common/text.js'
 import { formatFileError } from '../host/files/file-error.js'
@@ -46,13 +46,9 @@ const readPem = (path: string): Promise<string> =>
   })
 
 const parseKey = (path: string, parse: () => KeyObject, failure: string): KeyObject => {
-  let key: KeyObject
-  try {
-    key = parse()
-  } catch {
-    // OpenSSL's own message could quote the key.
-    throw usageError('KEY_INVALID', `${path} ${failure}`)
-  }
+  // OpenSSL's own message could quote the key.
+  const key = tryOrNull(parse)
+  if (key === null) throw usageError('KEY_INVALID', `${path} ${failure}`)
   if (key.asymmetricKeyType === 'rsa' && key.asymmetricKeyDetails?.modulusLength === RSA_BITS) return key
   throw usageError('KEY_INVALID', `${path} isn't an RSA key with ${RSA_BITS} bits`, [
     'Use the key that is registered on the HSMs.',

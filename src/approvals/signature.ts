@@ -1,4 +1,5 @@
 import { constants, type KeyObject, privateEncrypt, publicDecrypt } from 'node:crypto'
+import { tryOrNull } from '../common/errors.js'
 import { sha256 } from '../common/sha256.js'
 
 export interface NamedKey {
@@ -59,10 +60,6 @@ export const checkSignatures = (
 
 /** Null if it's another key's signature, or not RSA PKCS#1 v1.5 over a SHA-256 digest. */
 const signedDigest = ({ publicKey }: NamedKey, signature: Uint8Array): Buffer | null => {
-  try {
-    const opened = publicDecrypt({ key: publicKey, padding: constants.RSA_PKCS1_PADDING }, signature)
-    return opened.subarray(0, DIGEST_INFO.length).equals(DIGEST_INFO) ? opened.subarray(DIGEST_INFO.length) : null
-  } catch {
-    return null
-  }
+  const opened = tryOrNull(() => publicDecrypt({ key: publicKey, padding: constants.RSA_PKCS1_PADDING }, signature))
+  return opened?.subarray(0, DIGEST_INFO.length).equals(DIGEST_INFO) ? opened.subarray(DIGEST_INFO.length) : null
 }

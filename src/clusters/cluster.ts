@@ -9,7 +9,7 @@ import {
   type RegionName,
   type Sha256,
 } from '../common/ids.js'
-import { counted } from '../common/text.js'
+import { counted, shellWord } from '../common/text.js'
 
 /** An HSM as `DescribeClusters` reports it. */
 export interface Hsm {
@@ -74,7 +74,9 @@ export const refOf = ({ clusterId, region, profile }: ClusterLocation): ClusterR
 /** Clusters as flags, the source first, for a command that can be pasted. */
 export const clusterFlags = (clusters: readonly ClusterLocation[]): string =>
   clusters
-    .map((cluster, index) => `${index === 0 ? '--source' : '--destination'} ${showClusterRef(refOf(cluster))}`)
+    .map(
+      (cluster, index) => `${index === 0 ? '--source' : '--destination'} ${shellWord(showClusterRef(refOf(cluster)))}`,
+    )
     .join(' ')
 
 const CLUSTER_REF = /^(?:(?:([^:/]+):)?([^:/]+)\/)?([^:/]+)$/

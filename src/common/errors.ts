@@ -62,3 +62,15 @@ export const refusal = (code: string, message: string, next: readonly Advice[] =
 
 /** The message for an interrupt that came before any change. */
 export const NOTHING_CHANGED = 'interrupted; this command changed nothing'
+
+/** For a call whose error doesn't matter, or must not be shown. */
+export const tryOrNull = <T>(call: () => T): T | null => {
+  try {
+    return call()
+  } catch {
+    return null
+  }
+}
+
+/** Null if the text isn't JSON. The parser's error is dropped because it quotes the text. */
+export const parseJson = (text: string): unknown => tryOrNull(() => JSON.parse(text))

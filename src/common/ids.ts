@@ -16,12 +16,6 @@ export type EniIp = Branded<string, 'EniIp'>
 /** AWS Region name, e.g. `eu-west-1`. */
 export type RegionName = Branded<string, 'RegionName'>
 
-/**
- * An HSM's position in one CMU client config, from 0. It's valid only for that file, so anything that is stored uses
- * the `HsmId`. Source: AWS CloudHSM User Guide, `server`, `syncUser`.
- */
-export type ServerId = Branded<number, 'ServerId'>
-
 /** For example `r-20260301-031500-k7q2`, with the time in UTC. */
 export type RotationId = Branded<string, 'RotationId'>
 

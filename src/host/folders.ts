@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, mkdtempSync, rmdirSync } from 'node:fs'
 import { homedir, tmpdir } from 'node:os'
 import { dirname, isAbsolute, join, resolve } from 'node:path'
-import { type OperatorError, refusal } from '../common/errors.js'
+import { type OperatorError, refusal, tryOrNull } from '../common/errors.js'
 import { formatFileError } from './files/file-error.js'
 import { probeFolderOf } from './files/write-atomically.js'
 
@@ -9,13 +9,7 @@ import { probeFolderOf } from './files/write-atomically.js'
 const NO_HOME = '/nonexistent'
 
 /** A container may run under a user ID that has no account, and without HOME. */
-export const homeFolder = (): string => {
-  try {
-    return homedir() || NO_HOME
-  } catch {
-    return NO_HOME
-  }
-}
+export const homeFolder = (): string => tryOrNull(homedir) || NO_HOME
 
 /** @throws {OperatorError} `WORKING_FOLDER_MISSING` */
 export const checkWorkingFolder = (): void => {

@@ -1,14 +1,9 @@
 import { readFileSync } from 'node:fs'
 import { userInfo } from 'node:os'
+import { tryOrNull } from '../common/errors.js'
 
 /** The name of the account. A container may run under a user ID that has none. */
-export const systemUser = (): string => {
-  try {
-    return userInfo().username
-  } catch {
-    return `uid ${process.getuid?.()}`
-  }
-}
+export const systemUser = (): string => tryOrNull(() => userInfo().username) ?? `uid ${process.getuid?.()}`
 
 /** The login UID in a container or a service. Source: `man 5 proc`, `/proc/pid/loginuid`. */
 const NO_LOGIN = '4294967295'
@@ -27,10 +22,4 @@ const nameOf = (uid: string): string => {
 }
 
 /** Null if this host doesn't have the file, or hides it. */
-export const readSystemFile = (path: string): string | null => {
-  try {
-    return readFileSync(path, 'utf8').trim()
-  } catch {
-    return null
-  }
-}
+export const readSystemFile = (path: string): string | null => tryOrNull(() => readFileSync(path, 'utf8').trim())

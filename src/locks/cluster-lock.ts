@@ -66,13 +66,10 @@ type Locks = ClusterLocks & LockFinder
 export const locksTogether = (local: Locks, shared: Locks): Locks => ({
   async acquire(clusterIds, rotationId) {
     const first = await local.acquire(clusterIds, rotationId)
-    let second: HeldLock
-    try {
-      second = await shared.acquire(clusterIds, rotationId)
-    } catch (error) {
+    const second = await shared.acquire(clusterIds, rotationId).catch(async (error: unknown) => {
       await first.release()
       throw error
-    }
+    })
     return {
       async assertHeld() {
         await first.assertHeld()

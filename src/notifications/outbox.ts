@@ -9,8 +9,6 @@ const WAIT_AT_EXIT_MS = 5_000
 
 /** Delivers one receiver's messages in order, in the background. Each is retried until it's accepted or finally refused. */
 export class Outbox {
-  readonly #receiver: Receiver
-  readonly #note: (text: string) => void
   readonly #queue: Notification[] = []
   readonly #refused: Notification[] = []
   readonly #closed = new AbortController()
@@ -21,10 +19,10 @@ export class Outbox {
   #isClosing = false
   #lastError: string | null = null
 
-  constructor(receiver: Receiver, note: (text: string) => void) {
-    this.#receiver = receiver
-    this.#note = note
-  }
+  constructor(
+    private readonly receiver: Receiver,
+    private readonly note: (text: string) => void,
+  ) {}
 
   add(notification: Notification): void {
     this.#queue.push(notification)
@@ -35,7 +33,7 @@ export class Outbox {
   async end(): Promise<void> {
     this.#isClosing = true
     this.#wake.abort()
-    const timeout = sleep(this.#receiver.waitAtExitMs ?? WAIT_AT_EXIT_MS, undefined, this.#closed)
+    const timeout = sleep(this.receiver.waitAtExitMs ?? WAIT_AT_EXIT_MS, undefined, this.#closed)
     await Promise.race([this.#work, timeout.catch(() => undefined)])
     this.close()
   }
@@ -45,11 +43,11 @@ export class Outbox {
     if (this.#closed.signal.aborted) return
     this.#closed.abort()
     this.#wake.abort()
-    this.#receiver.close()
+    this.receiver.close()
     const unconfirmed = [...this.#refused, ...this.#queue].map(({ event }) => event)
     if (unconfirmed.length === 0) return
     const reason = this.#lastError ?? 'no time was left'
-    this.#note(`${this.#receiver.name} didn't confirm these notifications: ${unconfirmed.join(', ')} (${reason})`)
+    this.note(`${this.receiver.name} didn't confirm these notifications: ${unconfirmed.join(', ')} (${reason})`)
   }
 
   async #deliver(): Promise<void> {
@@ -57,7 +55,7 @@ export class Outbox {
     let pauseMs: number = BACKOFF_MS.first
     for (let next = this.#queue[0]; next !== undefined && !this.#closed.signal.aborted; next = this.#queue[0]) {
       try {
-        await this.#receiver.send(next, this.#closed.signal)
+        await this.receiver.send(next, this.#closed.signal)
         this.#queue.shift()
         pauseMs = BACKOFF_MS.first
       } catch (error) {
@@ -84,6 +82,6 @@ export class Outbox {
     const { message, isFinal = false } = error as Partial<Undelivered> & Error
     this.#lastError = message
     if (!isFirst || this.#isClosing) return
-    this.#note(`Can't notify ${this.#receiver.name}: ${message}. The run continues${isFinal ? '' : ', and retries'}.`)
+    this.note(`Can't notify ${this.receiver.name}: ${message}. The run continues${isFinal ? '' : ', and retries'}.`)
   }
 }

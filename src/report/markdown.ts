@@ -3,7 +3,7 @@ import { counted, cutShort } from '../common/text.js'
 import { code, codeBlock, table, text } from './markdown-text.js'
 import { type Report, SIMULATOR_NOTICE } from './report.js'
 import { formatClock } from './runs.js'
-import { conditionsOf, formatState } from './user-groups.js'
+import { conditionsOf, formatPasswordState } from './user-groups.js'
 
 /** The length of a list that still fits in a ticket. */
 const MAX_ITEMS = 20
@@ -19,7 +19,7 @@ export const renderMarkdown = (report: Report): string => {
       formatUsers(group.users),
       `${row.region} ${row.clusterId}`,
       cutShort(row.hsmIds),
-      [formatState(row.state, summary.repeat), ...conditionsOf(row)].join(', '),
+      [formatPasswordState(row.state, summary.repeat), ...conditionsOf(row)].join(', '),
       row.verifiedAt === null ? '' : clock(row.verifiedAt),
     ]),
   )

@@ -50,7 +50,7 @@ const STATES: Readonly<Record<PasswordState, string>> = {
 }
 
 /** @param repeat whether the rotation sets the store's current password, which is then both the new and the old one */
-export const formatState = (state: PasswordState, repeat: boolean): string =>
+export const formatPasswordState = (state: PasswordState, repeat: boolean): string =>
   repeat && (state === 'new' || state === 'old') ? "store's password" : STATES[state]
 
 export const conditionsOf = ({ locked, answers, skipped }: Row): readonly string[] =>

@@ -1,3 +1,5 @@
+import { parseJson } from '../common/errors.js'
+
 /** Characters that pages, chats and spreadsheets add to a copied password. */
 const CHARACTER_NAMES: Readonly<Record<string, string>> = {
   '\t': 'a tab',
@@ -87,7 +89,7 @@ const FORMS: readonly (Mistake & { readonly form: RegExp })[] = [
  * @param name the user's
  */
 export const mistakeIn = (text: string, name: string): Mistake | null => {
-  if (isJsonObject(text)) {
+  if (/^\s*[{[]/.test(text) && parseJson(text) !== null) {
     return { reason: 'is a JSON document', advice: 'Extract the password, for example with command:jq -r .KEY FILE.' }
   }
   // Random passwords can begin with a shorter name and a colon.
@@ -104,14 +106,4 @@ export const mistakeIn = (text: string, name: string): Mistake | null => {
   if (/^ | $/.test(text))
     return { reason: `${text.endsWith(' ') ? 'ends' : 'begins'} with a space`, advice: ONLY_PASSWORD }
   return null
-}
-
-const isJsonObject = (text: string): boolean => {
-  if (!/^\s*[{[]/.test(text)) return false
-  try {
-    JSON.parse(text)
-    return true
-  } catch {
-    return false
-  }
 }

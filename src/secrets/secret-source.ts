@@ -1,5 +1,5 @@
 import { statSync } from 'node:fs'
-import { OperatorError, refusal, usageError } from '../common/errors.js'
+import { OperatorError, refusal, tryOrNull, usageError } from '../common/errors.js'
 import type { Secret } from '../common/secret.js'
 import { absolutePath } from '../host/folders.js'
 import { printableLines } from '../host/terminal/printable.js'
@@ -69,14 +69,9 @@ const checkPassword = (text: string, use: SecretUse, warn: (text: string) => voi
   }
 }
 
-const isPathOfFile = (text: string): boolean => {
-  try {
-    // A plain word may be a password, and by chance the name of a file.
-    return /[/.]/.test(text) && statSync(absolutePath(text)).isFile()
-  } catch {
-    return false
-  }
-}
+/** A plain word may be a password, and by chance the name of a file. */
+const isPathOfFile = (text: string): boolean =>
+  /[/.]/.test(text) && tryOrNull(() => statSync(absolutePath(text)).isFile()) === true
 
 /**
  * For secrets that a run can do without: it never prompts for a missing one, and doesn't wait long for a lost Region.

@@ -1,7 +1,7 @@
 import { GetSecretValueCommand } from '@aws-sdk/client-secrets-manager'
 import { NoAccess } from '../aws/failure.js'
 import { connectToSecret } from '../aws/secrets-manager.js'
-import { type Advice, refusal } from '../common/errors.js'
+import { type Advice, parseJson, refusal } from '../common/errors.js'
 import type { Secret } from '../common/secret.js'
 import { secretIn } from './read-secret.js'
 import type { SecretUse } from './secret-form.js'
@@ -28,7 +28,7 @@ export const fromSecretsManager = async (
 
   // A value that was uploaded from Windows may have a byte order mark.
   const value = SecretString.replace(/^\ufeff/, '')
-  const json = parseObject(value)
+  const json = /^\s*\{/.test(value) ? (parseJson(value) as Record<string, unknown> | null) : null
   if (key === null && json !== null) throw unusable('is JSON', `Name the key of the ${use.what}: ${id}#KEY.`)
   if (key !== null && json === null) throw unusable(`isn't JSON, so it has no key "${key}"`)
   const text = key === null ? value : json?.[key]
@@ -45,12 +45,4 @@ const explain = (error: Error, region: string): [reason: string, ...advice: Advi
   const reason = `wasn't returned by ${region}\n${error.name}: ${error.message}`
   if (error.name !== 'AccessDeniedException') return [reason]
   return [reason, 'Allow secretsmanager:GetSecretValue on it. With your own KMS key, also allow kms:Decrypt.']
-}
-
-const parseObject = (text: string): Readonly<Record<string, unknown>> | null => {
-  try {
-    return /^\s*\{/.test(text) ? JSON.parse(text) : null
-  } catch {
-    return null
-  }
 }

@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from 'node:util'
-import { refusal } from '../common/errors.js'
+import { parseJson, refusal } from '../common/errors.js'
 import { shellWord } from '../common/text.js'
 import { runShell } from '../host/shell/run-shell.js'
-import { formatDocument, parseDocument, parseJson, StoreDocument } from './document.js'
+import { formatDocument, parseDocument, StoreDocument } from './document.js'
 import { DocumentStore } from './document-store.js'
 import type { Store } from './store.js'
 

@@ -1,5 +1,5 @@
 import * as z from 'zod'
-import { refusal } from '../common/errors.js'
+import { parseJson, refusal } from '../common/errors.js'
 import type { UserKey } from '../common/hsm-user.js'
 import { Secret } from '../common/secret.js'
 import type { Labels, Version } from './store.js'
@@ -135,13 +135,4 @@ export const parseDocument = (text: string, description: string): StoreDocument 
     throw refusal('STORE_MALFORMED', `${description} doesn't contain a lockstep store`, ['Check --store.'])
   }
   return new StoreDocument(Object.entries(data.users).map(([user, secret]) => [user as UserKey, secret]))
-}
-
-/** Undefined if the text isn't JSON. The parser's error is dropped because it quotes the text. */
-export const parseJson = (text: string): unknown => {
-  try {
-    return JSON.parse(text)
-  } catch {
-    return undefined
-  }
 }

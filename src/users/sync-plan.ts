@@ -44,23 +44,16 @@ export const planSync = (utility: UtilityName, choice: SyncChoice, lists: readon
       throw refusal('USER_MISSING', `${from.id} has no user ${key}`, [
         { text: 'Replicate it from where it exists', flags: { from: holder.id } },
       ])
-    throw new ProblemError({
-      code: 'USER_NOT_FOUND',
-      user: key,
-      similar: nearest(key, distinctUsers(lists).map(userKey)),
-    })
+    const similar = nearest(key, distinctUsers(lists).map(userKey))
+    throw new ProblemError({ code: 'USER_NOT_FOUND', user: key, similar })
   }
   if (user.type === 'AU' || sameName(user.name, 'app_user') || sameName(user.name, 'kmsuser')) {
     const reason = sameName(user.name, 'kmsuser') ? 'kms' : 'service'
     throw new ProblemError({ code: 'USER_NOT_ROTATABLE', user: key, reason })
   }
-  if (user.inconsistent.length > 0) {
-    throw new ProblemError({
-      code: 'USER_INCONSISTENT',
-      user: key,
-      where: whereOf(from),
-      attributes: user.inconsistent,
-    })
+  const attributes = user.inconsistent
+  if (attributes.length > 0) {
+    throw new ProblemError({ code: 'USER_INCONSISTENT', user: key, where: whereOf(from), attributes })
   }
 
   const to = choice.destinations

@@ -1,5 +1,5 @@
 import { NO_LOCATIONS } from '../../src/aws/location.js'
-import type { CommandLine } from '../../src/cli/advice/advise.js'
+import type { CommandLine } from '../../src/cli/advice/command-line.js'
 import type { KnownCluster } from '../../src/clusters/cluster.js'
 import type { UserKey } from '../../src/common/hsm-user.js'
 import type { RotationId } from '../../src/common/ids.js'

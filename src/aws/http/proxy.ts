@@ -1,6 +1,7 @@
 import type { ClientRequest } from 'node:http'
 import { BlockList, isIP, type Socket } from 'node:net'
 import { HttpsProxyAgent } from 'https-proxy-agent'
+import { tryOrNull } from '../../common/errors.js'
 import type { CaBundle } from './ca-bundle.js'
 
 export interface ForwardProxy {
@@ -39,13 +40,7 @@ export const proxyFor = (to: Destination, env: NodeJS.ProcessEnv): ForwardProxy 
   return { url, variable, authorization }
 }
 
-const decoded = (text: string): string => {
-  try {
-    return decodeURIComponent(text)
-  } catch {
-    return text
-  }
-}
+const decoded = (text: string): string => tryOrNull(() => decodeURIComponent(text)) ?? text
 
 /** An entry is `*`, a network such as `10.0.0.0/8`, or a domain or address with an optional `:PORT`. */
 const isExempt = ({ protocol, hostname, port }: Destination, list: string): boolean => {

@@ -1,4 +1,5 @@
 import type { AwsCredentialIdentity as Credentials } from '@smithy/types'
+import { parseJson } from '../../common/errors.js'
 import { runShell } from '../../host/shell/run-shell.js'
 import { NoAccess } from '../failure.js'
 
@@ -17,7 +18,8 @@ export const fromCredentialProcess = async (profile: string, command: string, ti
     ])
   if (error !== null) throw failure(error)
 
-  const { Version, AccessKeyId, SecretAccessKey, SessionToken, Expiration } = parseObject(String(stdout))
+  const printed = (parseJson(String(stdout)) ?? {}) as Record<string, unknown>
+  const { Version, AccessKeyId, SecretAccessKey, SessionToken, Expiration } = printed
   if (Version !== 1) throw failure('printed no JSON with "Version": 1')
   if (typeof AccessKeyId !== 'string' || typeof SecretAccessKey !== 'string') {
     throw failure('printed no AccessKeyId or no SecretAccessKey')
@@ -31,14 +33,6 @@ export const fromCredentialProcess = async (profile: string, command: string, ti
     ...(typeof SessionToken === 'string' && { sessionToken: SessionToken }),
     ...(expiration && { expiration }),
   } satisfies Credentials
-}
-
-const parseObject = (text: string): Record<string, unknown> => {
-  try {
-    return JSON.parse(text) ?? {}
-  } catch {
-    return {}
-  }
 }
 
 const lastLineOf = (stderr: string): string => {

@@ -15,8 +15,6 @@ export const ADVICE: Rows<Problem> = { ...TARGET_ROWS, ...ADMIN_ROWS, ...USER_RO
 
 export const rowOf = (problem: Problem) => ADVICE[problem.code] as Row<Problem>
 
-export type { CommandLine }
-
 /** The first line of `message` is a fragment; sentences may follow. */
 export interface Advice extends ErrorReport {
   readonly exitCode: ExitCode
@@ -128,13 +126,9 @@ const hasNoHsmLeft = (summary: Summary, clusterId: Where['clusterId'], obstacles
   return hsmIds.length > 0 && hsmIds.every((hsmId) => unusable.has(hsmId))
 }
 
-// The exit codes of rotations. Other commands set theirs in their own file, and errors carry one (`common/errors.ts`).
-
 /** 0 if done, 3 if refused, 4 if paused, 6 if it ended with issues, unless the problem has an exit code of its own. */
-export const exitCodeOfRotation = ({
-  outcome,
-  problems: [problem],
-}: Pick<Summary, 'outcome' | 'problems'>): ExitCode => {
+export const exitCodeOfRotation = ({ outcome, problems }: Pick<Summary, 'outcome' | 'problems'>): ExitCode => {
+  const [problem] = problems
   const isOpen = outcome === 'running' || outcome === 'paused'
   if (problem === undefined) return isOpen ? EXIT.paused : EXIT.done
   if (outcome === 'completed' || outcome === 'rolled-back') return EXIT.issues

@@ -20,7 +20,7 @@ import { readAdmins } from './admins.js'
 import { discoveryScope } from './clusters.js'
 import { readLock } from './locks.js'
 import { openStore } from './open-store.js'
-import { readNewPasswords, readPasswords } from './passwords.js'
+import { readCurrentPasswords, readNewPasswords } from './passwords.js'
 
 type Flags = FlagValues<'doctor'>
 
@@ -34,7 +34,7 @@ export const readJob = async (flags: Flags, output: Output): Promise<Job> => {
   if (flags.admin !== undefined && clusters.length > 0) {
     readAdmins({ ...flags, 'admin-password': flags['admin-password'] ?? ['prompt'] }, clusters)
   }
-  readPasswords('--current-password', flags['current-password'], userRefs)
+  readCurrentPasswords(flags['current-password'], userRefs)
   const forms = readNewPasswords(flags['new-password'] ?? ['generate'], userRefs)
   const newPasswords = [...forms].map(([user, form]) => {
     return [user, form.kind === 'store' ? form : form.kind === 'current' ? form.kind : generatePassword()] as const

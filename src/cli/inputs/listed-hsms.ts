@@ -43,12 +43,8 @@ export const listedHsms = async (
   const targets = clusters.flatMap((cluster) => {
     const { region, clusterId, state } = cluster
     const known = { ...cluster, account: null, hsmIds: [] }
-    const { targets, unusable } = readListing(
-      utility,
-      known,
-      { ...cluster, kind: 'listed' },
-      { skipped: [], inUse: [] },
-    )
+    const listing = { ...cluster, kind: 'listed' as const }
+    const { targets, unusable } = readListing(utility, known, listing, { skipped: [], inUse: [] })
     for (const { hsmIds, ...facts } of unusable) problems.push({ ...facts, where: { region, clusterId, hsmIds } })
     if (targets?.length === 0 && unusable.length === 0) {
       const where = { region, clusterId, hsmIds: [] }

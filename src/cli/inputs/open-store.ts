@@ -66,10 +66,8 @@ const openFile = async (path: string, flags: StoreFlags, use: StoreUse): Promise
   )
   if (isNew && !use.mayCreate) throw refusal('STORE_MISSING', `the store ${path} doesn't exist`, ['Check --store.'])
   const source = keySourceOf(flags, use.mayPrompt ?? true)
-  const [{ ageCipher }, { fileStore }] = await Promise.all([
-    import('../../store/age.js'),
-    import('../../store/file-store.js'),
-  ])
+  const { ageCipher } = await import('../../store/age.js')
+  const { fileStore } = await import('../../store/file-store.js')
   for (let attempt = 1; ; attempt += 1) {
     try {
       const keys = await fetchKeys(source, use.secrets ?? secretSource(), isNew)

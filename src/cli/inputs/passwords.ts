@@ -19,16 +19,10 @@ type Texts = readonly string[] | undefined
 export type PasswordForms<Form> = ReadonlyMap<UserKey, Form>
 
 /** @throws {OperatorError} exit 2: `LITERAL_SECRET`, `FLAG_TWICE`, `PASSWORD_FOR_OTHER_USER` */
-export const readPasswords = (
-  flag: '--current-password' | '--password',
-  texts: Texts,
-  users: readonly HsmUserRef[],
-) => ({
-  flag,
-  forms: byUser(flag, texts?.map((text) => parseUserSecret(text, flag)) ?? [], users),
-})
+export const readCurrentPasswords = (texts: Texts, users: readonly HsmUserRef[]): PasswordForms<SecretForm> =>
+  byUser('--current-password', texts?.map((text) => parseUserSecret(text, '--current-password')) ?? [], users)
 
-/** @throws {OperatorError} as `readPasswords` */
+/** @throws {OperatorError} as `readCurrentPasswords` */
 export const readNewPasswords = (texts: Texts, users: readonly HsmUserRef[]): PasswordForms<NewPasswordForm> =>
   byUser('--new-password', texts?.map((text) => parseNewPassword(text, '--new-password')) ?? [], users)
 
@@ -36,14 +30,14 @@ export const readNewPasswords = (texts: Texts, users: readonly HsmUserRef[]): Pa
  * Fetches the passwords. A SECRET that serves several users is fetched once.
  * @throws {OperatorError} `PASSWORD_RULES` (exit 2), and those of the source
  */
-export const resolvePasswords = async (
-  { flag, forms }: { readonly flag: string; readonly forms: PasswordForms<SecretForm> },
+export const resolveCurrentPasswords = async (
+  forms: PasswordForms<SecretForm>,
   source: SecretSource,
 ): Promise<ReadonlyMap<UserKey, Secret>> => {
   const passwords = new Map<UserKey, Secret>()
   for (const [form, users] of usersByForm(forms)) {
-    const what = `${flag === '--password' ? 'password' : 'current password'} of ${namesOf(users)}`
-    const password = await source.resolve(form, { flag, what, ofUser: true })
+    const use = { flag: '--current-password', what: `current password of ${namesOf(users)}`, ofUser: true }
+    const password = await source.resolve(form, use)
     for (const user of users) {
       requireTypable(password, user)
       passwords.set(user, password)
@@ -53,7 +47,7 @@ export const resolvePasswords = async (
 }
 
 /**
- * As `resolvePasswords`. `generate` makes a different password for each user.
+ * As `resolveCurrentPasswords`. `generate` makes a different password for each user.
  * @throws {OperatorError} `PASSWORD_RULES` (exit 2), and those of the source
  */
 export const resolveNewPasswords = async (

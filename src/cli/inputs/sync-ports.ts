@@ -102,10 +102,7 @@ const nullIfMissing = (error: unknown): null => {
 
 const exitNow = ({ logError, line }: Output): never => {
   const message = 'interrupted\nThe user may have been replicated to some HSMs.'
-  logError({
-    code: 'INTERRUPTED',
-    message,
-    next: [{ text: 'To finish, run', command: formatCommand(line, line.command) }],
-  })
+  const next = [{ text: 'To finish, run', command: formatCommand(line, line.command) }]
+  logError({ code: 'INTERRUPTED', message, next })
   return process.exit(EXIT.issues)
 }

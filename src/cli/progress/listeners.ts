@@ -4,7 +4,7 @@ import { readNotifying } from '../../notifications/notify-form.js'
 import type { Outbox } from '../../notifications/outbox.js'
 import type { Entry } from '../../rotation/events.js'
 import type { RotationState } from '../../rotation/state.js'
-import type { CommandLine } from '../advice/advise.js'
+import type { CommandLine } from '../advice/command-line.js'
 import type { SomeFlagValues } from '../options/flags.js'
 import { plainDisplay, terminalDisplay } from './displays.js'
 import type { EventLog } from './event-log.js'
@@ -101,10 +101,8 @@ const openEvents = async (path: string | undefined, note: (text: string) => void
 const openOutboxes = async (flags: Options['flags'], note: (text: string) => void): Promise<readonly Outbox[]> => {
   const notifying = readNotifying(flags)
   if (notifying.forms.length === 0 || flags['dry-run']) return []
-  const [{ openReceivers }, { Outbox }] = await Promise.all([
-    import('../../notifications/open-receivers.js'),
-    import('../../notifications/outbox.js'),
-  ])
+  const { openReceivers } = await import('../../notifications/open-receivers.js')
+  const { Outbox } = await import('../../notifications/outbox.js')
   const targets = await openReceivers(notifying, (name, { message }) => note(`Can't notify ${name}: ${message}`))
   return targets.map((target) => new Outbox(target, note))
 }

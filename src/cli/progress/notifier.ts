@@ -6,7 +6,8 @@ import type { Notification } from '../../notifications/receiver.js'
 import type { Entry } from '../../rotation/events.js'
 import type { RotationState } from '../../rotation/state.js'
 import { summarize } from '../../rotation/summary.js'
-import { type CommandLine, documentOf, type RotationDocument } from '../advice/advise.js'
+import { documentOf, type RotationDocument } from '../advice/advise.js'
+import type { CommandLine } from '../advice/command-line.js'
 import type { ErrorReport } from '../error-report.js'
 import { headlineOfRotation } from '../views/rotation.js'
 import { describeRequest } from './notices.js'
@@ -19,6 +20,8 @@ const BEGINNINGS = {
   resume: ['resumed', 'Resumed the rotation'],
   rollback: ['rollback-started', 'Started the rollback'],
 } as const
+
+const WITHOUT_ROTATION = { hsmUsers: null, rotationId: null, outcome: null, family: null }
 
 /** Turns the start, the signing requests and the end of a run into notifications. */
 export class Notifier {
@@ -60,22 +63,11 @@ export class Notifier {
 
   #notify(event: string, text: string, document: FinalDocument, more: object = {}): void {
     // With many users, `hsmUsers` is larger than an SNS message may be.
-    const { hsmUsers: _hsmUsers, ...facts } = {
-      hsmUsers: null,
-      rotationId: null,
-      outcome: null,
-      family: null,
-      ...document,
-    }
+    const { hsmUsers: _hsmUsers, ...facts } = { ...WITHOUT_ROTATION, ...document }
     const family = this.line.family ?? facts.family
     const host = hostname()
     const heading = { id: randomUUID(), event, at: new Date().toISOString(), host }
-    this.send({
-      ...heading,
-      text: `lockstep${family === null ? '' : ` ${family}`} on ${host}: ${text}`,
-      ...facts,
-      family,
-      ...more,
-    })
+    const sender = `lockstep${family === null ? '' : ` ${family}`} on ${host}`
+    this.send({ ...heading, text: `${sender}: ${text}`, ...facts, family, ...more })
   }
 }

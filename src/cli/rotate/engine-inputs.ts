@@ -45,14 +45,10 @@ export const readingPorts = async (flags: RunFlags, utility: UtilityName, { list
   client: await openClient({
     utility,
     responseTimeoutMs: parseResponseTimeout(flags['response-timeout']),
-    onWaiting: (where, giveUpAt) => listeners.onWaiting(where, giveUpAt),
+    onWaiting: listeners.onWaiting,
   }),
   clock: systemClock,
-  process: {
-    user: operatorName(),
-    host: hostname(),
-    pid: process.pid,
-  },
+  process: { user: operatorName(), host: hostname(), pid: process.pid },
   uuid: randomUUID,
 })
 
@@ -63,23 +59,24 @@ export const identitiesFor = async (aws: Aws, clusters: readonly Omit<KnownClust
   return [...new Set(callers.flatMap((arn) => arn ?? []))]
 }
 
-export const locationsFor = (aws: Aws, clusters: readonly KnownCluster[], flags: RunFlags) => {
-  const store = flags.store === undefined ? null : parseStoreForm(flags.store)
-  const secret = store?.kind === 'secretsmanager' ? parseResource(store.id) : null
-  return findLocations(aws, clusters, { secret, lock: readLock(flags) })
-}
-
-export const invocationOf = (
+/** How this run was called, and where its clusters, store and lock table are. */
+export const invocationOf = async (
   flags: RunFlags,
   { line }: Run,
-  facts: Pick<Invocation, 'version' | 'store' | 'admins' | 'identities' | 'locations'>,
-): Invocation => ({
-  ...facts,
-  family: line.family,
-  flags: wordsOf(flagsIn(line.flags), process.cwd()),
-  reason: flags.reason ?? null,
-  ticket: flags.ticket ?? null,
-})
+  { aws, clusters }: { readonly aws: Aws; readonly clusters: readonly KnownCluster[] },
+  facts: Pick<Invocation, 'version' | 'store' | 'admins' | 'identities'>,
+): Promise<Invocation> => {
+  const store = flags.store === undefined ? null : parseStoreForm(flags.store)
+  const secret = store?.kind === 'secretsmanager' ? parseResource(store.id) : null
+  return {
+    ...facts,
+    locations: await findLocations(aws, clusters, { secret, lock: readLock(flags) }),
+    family: line.family,
+    flags: wordsOf(flagsIn(line.flags), process.cwd()),
+    reason: flags.reason ?? null,
+    ticket: flags.ticket ?? null,
+  }
+}
 
 /** AWS as the flags describe it. Prints a notice if the Region of one of these clusters is slow. */
 export const awsFor = async (flags: RunFlags, clusters: readonly ClusterRef[], { listeners }: Run): Promise<Aws> =>

@@ -172,11 +172,8 @@ export const findJournal = async (journals: Journals, sought: Sought, line: Comm
   const isSuperseded = ({ record }: RotationState, index: number) =>
     begun.slice(0, index).some((newer) => isSought(subjectOf(record), newer.record))
   const open = begun.filter((state, index) => isOpen(state) && !isSuperseded(state, index))
-  if (open.length > 1)
-    throw severalRotations(
-      open.map(({ record }) => record),
-      line,
-    )
+  const records = open.map(({ record }) => record)
+  if (records.length > 1) throw severalRotations(records, line)
   const newest = states.find((state) => state.begun || isOpen(state))
   return { state: open[0] ?? newest ?? states[0] ?? null, errors }
 }

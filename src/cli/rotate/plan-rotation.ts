@@ -6,6 +6,7 @@ import { type Aws, awsInventory } from '../../clusters/open-aws.js'
 import { usageError } from '../../common/errors.js'
 import { type HsmUserRef, parseUserRef, sameUser, userKey } from '../../common/hsm-user.js'
 import { stateDirectory } from '../../host/folders.js'
+import type { Invocation } from '../../rotation/events.js'
 import type { Plan } from '../../rotation/plan.js'
 import { ProblemError } from '../../rotation/problem.js'
 import { planRotation } from '../../rotation/start.js'
@@ -13,15 +14,7 @@ import { namedClusters } from '../inputs/clusters.js'
 import { readLock } from '../inputs/locks.js'
 import { type FlagValues, requireFlags } from '../options/flags.js'
 import type { Run } from '../progress/with-progress.js'
-import {
-  awsFor,
-  identitiesFor,
-  invocationOf,
-  locationsFor,
-  type RunFlags,
-  readingPorts,
-  readRunOptions,
-} from './engine-inputs.js'
+import { awsFor, identitiesFor, invocationOf, type RunFlags, readingPorts, readRunOptions } from './engine-inputs.js'
 
 export type NewRotationFlags = RunFlags & FlagValues<'utility' | 'rollout'>
 
@@ -48,31 +41,21 @@ export const readNewRotation = async (flags: NewRotationFlags, run: Run): Promis
 }
 
 /** Finds the clusters in AWS, and returns what a plan and a start both need. */
-export const discoverRotation = async (
-  flags: NewRotationFlags,
-  { named, users, options, aws }: NewRotation,
-  run: Run,
-) => {
+export const discoverRotation = async (flags: NewRotationFlags, rotation: NewRotation, run: Run) => {
+  const { named, users, options, aws } = rotation
   const cache = new BackupRecordFile(stateDirectory())
   const wanted = named.filter((ref) => !isSkipped(ref, options.skip))
   if (wanted.length === 0) throw new ProblemError({ code: 'EVERYTHING_SKIPPED' })
+  const located = wanted.flatMap(({ region, profile = null }) => (region ? [{ region, profile, account: null }] : []))
   // Started early, so that it runs in parallel with the discovery.
-  identitiesFor(
-    aws,
-    wanted.flatMap(({ region, profile = null }) => (region ? [{ region, profile, account: null }] : [])),
-  )
+  identitiesFor(aws, located)
   const { clusters, listed, discovery, ...found } = await discoverFamily(aws, cache, named, options.skip)
   const clones = found.forgotten.map(({ clusterId, region, hsmIds }) => ({ clusterId, region, hsmIds }))
   if (clones.length > 0) throw new ProblemError({ code: 'CLONE_NOT_LISTED', clones })
   // Without a listed cluster the HSM type isn't known, and the preflight refuses anyway.
   const { utility } = chooseUtility(listed.length === 0 ? 'cloudhsm-cli' : flags.utility, listed)
-  const [ports, identities] = await Promise.all([
-    readingPorts(flags, utility, run),
-    identitiesFor(
-      aws,
-      clusters.filter(({ clusterId }) => listed.some((cluster) => cluster.clusterId === clusterId)),
-    ),
-  ])
+  const used = clusters.filter(({ clusterId }) => listed.some((cluster) => cluster.clusterId === clusterId))
+  const [ports, identities] = await Promise.all([readingPorts(flags, utility, run), identitiesFor(aws, used)])
   // A silent Region without a known cluster has nothing to skip.
   const isEmptyRegion = (value: string) =>
     discovery.problems.some(({ region }) => region === value) && !clusters.some(({ region }) => region === value)
@@ -81,8 +64,8 @@ export const discoverRotation = async (
     request: { ...options, skip, family: run.line.family, clusters, users: users.map(userKey), rollout: flags.rollout },
     ports: { ...ports, inventory: awsInventory(aws, discovery) },
     utility,
-    identities,
-    locations: await locationsFor(aws, clusters, flags),
+    invocationWith: (facts: Pick<Invocation, 'version' | 'store' | 'admins'>) =>
+      invocationOf(flags, run, { aws, clusters }, { ...facts, identities }),
     warningsFor: (plan: Plan): string[] =>
       [
         ...found.warnings,
@@ -96,12 +79,9 @@ export const discoverRotation = async (
 
 /** Plans without a login, a store or a lock. */
 export const planOnly = async (flags: NewRotationFlags, run: Run, version: string) => {
-  const { request, ports, identities, locations, warningsFor } = await discoverRotation(
-    flags,
-    await readNewRotation(flags, run),
-    run,
-  )
-  const invocation = invocationOf(flags, run, { version, identities, locations, store: flags.store ?? '', admins: [] })
+  const rotation = await readNewRotation(flags, run)
+  const { request, ports, invocationWith, warningsFor } = await discoverRotation(flags, rotation, run)
+  const invocation = await invocationWith({ version, store: flags.store ?? '', admins: [] })
   const state = await planRotation({ ...request, invocation }, { ...ports, ...run.begin() })
   return { state, invocation, warnings: state.plan === null ? [] : warningsFor(state.plan) }
 }

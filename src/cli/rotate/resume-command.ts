@@ -18,15 +18,7 @@ import { readNewPasswords, resolveNewPasswords } from '../inputs/passwords.js'
 import type { FlagValues } from '../options/flags.js'
 import { type Run, withProgress } from '../progress/with-progress.js'
 import { askToTakeOver, readAdminsAndApprovers, writingPorts } from './change-inputs.js'
-import {
-  awsFor,
-  identitiesFor,
-  invocationOf,
-  locationsFor,
-  type RunFlags,
-  readingPorts,
-  readRunOptions,
-} from './engine-inputs.js'
+import { awsFor, identitiesFor, invocationOf, type RunFlags, readingPorts, readRunOptions } from './engine-inputs.js'
 import { ExistingRotationCommand } from './existing-rotation-command.js'
 
 type Flags = FlagValues<'rotate rollback'> & RunFlags
@@ -40,13 +32,9 @@ export abstract class ResumeCommand extends ExistingRotationCommand {
       this.#requireStore(flags)
       const store = await this.openStore(flags, true)
       const { record, ...sought } = await this.locate(flags, store)
-      if (record !== undefined) return this.#resume(command, flags, { record, store }, run)
-      const ports = {
-        journals: journalDirectory(),
-        store,
-        clock: systemClock,
-        isRunning: await this.runningCheck(flags),
-      }
+      if (record !== undefined) return this.#resume(command, flags, record, store, run)
+      const isRunning = await this.runningCheck(flags)
+      const ports = { journals: journalDirectory(), store, clock: systemClock, isRunning }
       return (await concludeRotation({ ...sought, command }, ports)).summary
     })
     if (flags['dry-run'] && document.error === null && document.outcome === 'paused') {
@@ -56,13 +44,7 @@ export abstract class ResumeCommand extends ExistingRotationCommand {
     return document
   }
 
-  async #resume(
-    command: Command,
-    flags: Flags,
-    found: { record: PendingRecord; store: Store },
-    run: Run,
-  ): Promise<Summary> {
-    const { record, store } = found
+  async #resume(command: Command, flags: Flags, record: PendingRecord, store: Store, run: Run): Promise<Summary> {
     const options = readRunOptions(flags)
     const skip = [...options.skip, ...record.skipped.flatMap(({ clusterId, hsmId }) => (hsmId ? [] : clusterId))]
     const scope = { clusters: record.clusters.map(refOf), skip, users: record.users.map(parseUserRef) }
@@ -74,23 +56,14 @@ export abstract class ResumeCommand extends ExistingRotationCommand {
     const aws = await awsFor(flags, scope.clusters, run)
     const admins = await readAdminsAndApprovers(flags, scope)
     const passwords = await this.#passwords(flags, record)
+    const used = record.clusters.filter((cluster) => !isSkipped(cluster, skip))
     const [identities, reading, writing] = await Promise.all([
-      identitiesFor(
-        aws,
-        record.clusters.filter((cluster) => !isSkipped(cluster, skip)),
-      ),
+      identitiesFor(aws, used),
       readingPorts(flags, record.utility, run),
       writingPorts(flags, record.utility, run),
     ])
-    const locations = await locationsFor(aws, record.clusters, flags)
-    const facts = {
-      version: this.config.version,
-      identities,
-      locations,
-      store: store.description,
-      admins: admins.names,
-    }
-    const invocation = invocationOf(flags, run, facts)
+    const facts = { version: this.config.version, identities, store: store.description, admins: admins.names }
+    const invocation = await invocationOf(flags, run, { aws, clusters: record.clusters }, facts)
     const state = await resumeRotation(
       { ...options, ...passwords, command, record, invocation, leased: Boolean(flags.lock) },
       {

@@ -11,12 +11,17 @@ import type { RotationState } from '../../rotation/state.js'
 import { secretSource } from '../../secrets/secret-source.js'
 import type { Output } from '../base-command.js'
 import { openStore } from '../inputs/open-store.js'
-import { readNewPasswords, readPasswords, resolveNewPasswords, resolvePasswords } from '../inputs/passwords.js'
+import {
+  readCurrentPasswords,
+  readNewPasswords,
+  resolveCurrentPasswords,
+  resolveNewPasswords,
+} from '../inputs/passwords.js'
 import { type FlagValues, requireFlags, requireValueFor } from '../options/flags.js'
 import type { Run } from '../progress/with-progress.js'
 import { renderPlan } from '../views/plan.js'
 import { ask, askToTakeOver, readAdminsAndApprovers, writingPorts } from './change-inputs.js'
-import { invocationOf, readRunOptions } from './engine-inputs.js'
+import { readRunOptions } from './engine-inputs.js'
 import { discoverRotation, type NewRotation, planOnly, readNewRotation } from './plan-rotation.js'
 
 type StartFlags = FlagValues<'rotate start'>
@@ -49,14 +54,8 @@ export const runStart = async (
   requireFlags(complete, 'source', 'user', 'admin', ...unprompted, 'new-password', 'store')
   const rotation = await readNewRotation(complete, run)
   const { admins, store, ...passwords } = await readSecrets(complete, rotation, run)
-  const { request, ports, utility, identities, locations, warningsFor } = await discoverRotation(flags, rotation, run)
-  const invocation = invocationOf(flags, run, {
-    version,
-    identities,
-    locations,
-    store: store.description,
-    admins: admins.names,
-  })
+  const { request, ports, utility, invocationWith, warningsFor } = await discoverRotation(flags, rotation, run)
+  const invocation = await invocationWith({ version, store: store.description, admins: admins.names })
   const confirm = async (question: Question) => {
     if (question.about === 'takeover') return askToTakeOver(flags, question.owner, run)
     await showPlan(question.plan, invocation, warningsFor(question.plan))
@@ -76,27 +75,21 @@ export const runStart = async (
 
 /** Runs one step at a time, because each may prompt. */
 const readSecrets = async (flags: StartFlags, { named, users, options }: NewRotation, run: Run) => {
-  const typedForms = readPasswords('--current-password', flags['current-password'], users)
+  const typedForms = readCurrentPasswords(flags['current-password'], users)
   const newForms = readNewPasswords(flags['new-password'], users)
-  for (const user of users.map(userKey)) {
-    requireValueFor(newForms.get(user), 'new-password', user)
-  }
+  for (const user of users.map(userKey)) requireValueFor(newForms.get(user), 'new-password', user)
   const { skip } = options
   const secrets = secretSource()
   const clusters = [...named, ...skip.flatMap((value) => readClusterRef(value) ?? [])]
   const admins = await readAdminsAndApprovers(flags, { clusters, skip, users })
-  const store = await openStore(flags, {
-    family: run.line.family,
-    users: users.map(userKey),
-    mayCreate: true,
-    note: (text) => run.listeners.note(text),
-  })
+  const use = { family: run.line.family, users: users.map(userKey), mayCreate: true, note: run.listeners.note }
+  const store = await openStore(flags, use)
   // The family's setting is outdated after the first rotation, so only a typed flag overrides the store.
-  const forms = new Map(typedForms.forms)
+  const forms = new Map(typedForms)
   for (const user of run.line.flags.includes('--current-password') ? [] : [...forms.keys()]) {
     if ((await store.read(user)).current?.password) forms.delete(user)
   }
-  const typedPasswords = await resolvePasswords({ ...typedForms, forms }, secrets)
+  const typedPasswords = await resolveCurrentPasswords(forms, secrets)
   const newPasswords = await resolveNewPasswords(newForms, secrets)
   for (const [user, password] of newPasswords) {
     if (!(password instanceof Secret) || !typedPasswords.get(user)?.equals(password)) continue

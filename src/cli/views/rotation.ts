@@ -3,7 +3,8 @@ import { groupBy } from '../../common/group-by.js'
 import { formatUsers } from '../../common/hsm-user.js'
 import type { HsmId } from '../../common/ids.js'
 import { counted, cutShort, formatDuration } from '../../common/text.js'
-import { columns, marks, paint, type Style, widthOf } from '../../host/terminal/style.js'
+import { columns, marks, paint, widthOf } from '../../host/terminal/style.js'
+import { formatPasswordState } from '../../report/user-groups.js'
 import type { PasswordState } from '../../rotation/state.js'
 import type { HsmUserRow, Summary } from '../../rotation/summary.js'
 import { advise, type RotationDocument } from '../advice/advise.js'
@@ -107,13 +108,7 @@ const detailsOf = (summary: Summary, { journal }: RotationContext): readonly str
 
 type Cluster = Summary['clusters'][number]
 
-const STATES: Readonly<Record<PasswordState, readonly [words: string, style: Style]>> = {
-  new: ['new password', 'new'],
-  old: ['old password', 'old'],
-  unchanged: ['unchanged', 'old'],
-  missing: ['user missing', 'failed'],
-  unknown: ['password not known', 'unknown'],
-}
+const STYLES = { new: 'new', old: 'old', unchanged: 'old', missing: 'failed', unknown: 'unknown' } as const
 
 /** One line for each cluster. Its HSMs follow if their passwords differ, or with `--verbose`. */
 export const clusterPasswords = (summary: Summary, verbose: boolean, width: number): readonly string[] => {
@@ -171,9 +166,7 @@ const formatState = ({ outcome, repeat, clusters }: Summary, state: PasswordStat
   if (outcome === 'completed' && clusters.every((cluster) => cluster.new === cluster.hsms)) {
     return paint('new', 'login succeeded')
   }
-  if (repeat && (state === 'new' || state === 'old')) return paint('new', "store's password")
-  const [words, style] = STATES[state]
-  return paint(style, words)
+  return paint(repeat && state === 'old' ? 'new' : STYLES[state], formatPasswordState(state, repeat))
 }
 
 const formatSilent = (silent: number, hsms: number): readonly string[] => {

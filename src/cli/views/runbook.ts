@@ -1,5 +1,5 @@
 import { type AwsLocations, formatAccount } from '../../aws/location.js'
-import { refOf, showClusterRef } from '../../clusters/cluster.js'
+import { clusterFlags } from '../../clusters/cluster.js'
 import { parseUserRef } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
 import { counted, shellWord } from '../../common/text.js'
@@ -59,11 +59,7 @@ const targetsIn = ({ groups }: Plan): readonly PlannedTarget[] => groups.flatMap
 
 const configCommand = (plan: Plan, locations: AwsLocations): string => {
   const used = new Set(targetsIn(plan).map(({ clusterId }) => clusterId))
-  const flags = plan.clusters
-    .filter(({ clusterId }) => used.has(clusterId))
-    .map(
-      (cluster, index) => `${index === 0 ? '--source' : '--destination'} ${shellWord(showClusterRef(refOf(cluster)))}`,
-    )
+  const flags = [clusterFlags(plan.clusters.filter(({ clusterId }) => used.has(clusterId)))]
   const [role, ...otherRoles] = new Set(locations.clusters.map(({ roleArn }) => roleArn))
   if (role && otherRoles.length === 0) flags.push(`--role-arn ${shellWord(role)}`)
   if (plan.skipped.some(({ hsmId }) => hsmId !== null)) flags.push('--skip-inactive')

@@ -9,7 +9,7 @@ import { type BackupRecord, backupKey, backupLookup, type ClusterBackup } from '
 import { type Discovery, groupDiscovery } from './discovery.js'
 import type { BackupRecordCache, CloudHsmApi, DiscoveryScope, Place, PlaceApi } from './ports.js'
 import { type DiscoveryProblem, formatProblems, problemAdvice } from './region-problems.js'
-import { placesOf } from './scope.js'
+import { identityKey, placesOf } from './scope.js'
 
 interface DiscoveryPorts {
   readonly api: CloudHsmApi
@@ -137,8 +137,6 @@ const problemsOf = (answers: readonly Answer[]): readonly DiscoveryProblem[] => 
     return isDenied ? { ...problem, kind: 'denied' } : (problem ?? [])
   })
 }
-
-const identityKey = ({ profile, roleArn, externalId }: Place): string => JSON.stringify([profile, roleArn, externalId])
 
 /** Two profiles of one account list the same clusters. The profile that was named first wins. */
 const uniqueClusters = (clusters: readonly Cluster[]): Cluster[] =>

@@ -14,7 +14,7 @@ export const placesOf = (scope: DiscoveryScope, allRegions: readonly RegionName[
     const listed = [regions, scope.regions].find((list) => list.length > 0)
     for (const region of listed ?? allRegions) {
       const named = listed !== undefined || scope.clusterRegions?.includes(region) === true
-      const key = `${region} ${keyOf(identity)}`
+      const key = `${region} ${identityKey(identity)}`
       if (places.get(key)?.named !== true) places.set(key, { region, ...identity, named })
     }
   }
@@ -23,7 +23,7 @@ export const placesOf = (scope: DiscoveryScope, allRegions: readonly RegionName[
 
 /** The profiles and roles of the scope, each once. */
 export const identitiesIn = (scope: DiscoveryScope): Identity[] => {
-  const identities = targetsOf(scope).map(({ regions: _, ...identity }) => [keyOf(identity), identity] as const)
+  const identities = targetsOf(scope).map(({ regions: _, ...identity }) => [identityKey(identity), identity] as const)
   return [...new Map(identities).values()]
 }
 
@@ -56,6 +56,7 @@ const targetOf = ({ roleArn }: DiscoveryScope, profile: string | null): Discover
   ...(roleArn && { roleArn }),
 })
 
-const keyOf = ({ profile, roleArn, externalId }: Identity): string => JSON.stringify([profile, roleArn, externalId])
+export const identityKey = ({ profile, roleArn, externalId }: Identity): string =>
+  JSON.stringify([profile, roleArn, externalId])
 
 const unique = <T>(values: readonly T[]): T[] => [...new Set(values)]

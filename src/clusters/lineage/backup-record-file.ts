@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import * as z from 'zod'
+import { parseJson } from '../../common/errors.js'
 import { writeAtomically } from '../../host/files/write-atomically.js'
 import { makeFolder } from '../../host/folders.js'
 import type { BackupRecordCache } from '../discovery/ports.js'
@@ -53,9 +54,6 @@ const formatLine = ({ seen: _, ...record }: BackupRecord): string =>
 
 /** Ignores a truncated or edited line. */
 const parseLine = (text: string): BackupRecord[] => {
-  try {
-    return [{ ...(Stored.parse(JSON.parse(text)) as Omit<BackupRecord, 'seen'>), seen: 'cached' }]
-  } catch {
-    return []
-  }
+  const { data } = Stored.safeParse(parseJson(text))
+  return data === undefined ? [] : [{ ...(data as Omit<BackupRecord, 'seen'>), seen: 'cached' }]
 }

@@ -1,9 +1,9 @@
 import { BaseCommand } from '../../cli/base-command.js'
 import { familyArg } from '../../cli/families/family-arg.js'
 import { openStore } from '../../cli/inputs/open-store.js'
+import { clusterTextsOf, soughtBy } from '../../cli/inputs/rotation-filter.js'
 import { flagsOf, requireFlags } from '../../cli/options/flags.js'
 import { parseClusterRef } from '../../cli/options/values.js'
-import { parseUserRef, userKey } from '../../common/hsm-user.js'
 import { noteWorkDone } from '../../host/terminal/output.js'
 import { copyPassword, findPassword, onlyUser, parseDestination } from '../../store/copy-password.js'
 
@@ -23,8 +23,8 @@ export default class StoreGet extends BaseCommand {
     requireFlags(flags, 'store', 'to')
     const { label, to } = flags
     const destination = parseDestination(to)
-    const clusters = this.#setting('source', 'destination').map(parseClusterRef)
-    const users = (flags.user ? [flags.user] : this.#setting('user')).map((text) => userKey(parseUserRef(text)))
+    const clusters = clusterTextsOf(this.family ?? {}).map(parseClusterRef)
+    const { users } = soughtBy({ user: flags.user || this.family?.['user'] })
     const store = await openStore(flags, {
       family: args.family ?? null,
       users: users.length > 0 ? [onlyUser(users)] : [],
@@ -41,9 +41,5 @@ export default class StoreGet extends BaseCommand {
     if (isBeingReplaced)
       this.note('A rotation is in progress. HSMs that it has changed accept only the pending password.')
     return { user, label, versionId, rotationId, to }
-  }
-
-  #setting(...keys: readonly string[]): string[] {
-    return keys.flatMap((key) => this.family?.[key] ?? []).map(String)
   }
 }

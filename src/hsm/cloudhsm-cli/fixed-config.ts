@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises'
 import * as z from 'zod'
 import { clusterFlags, shortAddress } from '../../clusters/cluster.js'
-import { type Advice, type OperatorError, refusal } from '../../common/errors.js'
+import { type Advice, type OperatorError, parseJson, refusal } from '../../common/errors.js'
 import { shellWord } from '../../common/text.js'
 import type { HsmEndpoint, Target } from '../target.js'
 
@@ -36,14 +36,6 @@ export const requireFixedConfig = async (path: string, targets: readonly Target[
     ? targets.flatMap((target) => problemsOf(config.data, target))
     : [{ text: "isn't a client config of cloudhsm-cli", remedy: 'replace' }]
   if (problems.length > 0) throw differs(path, problems, targets)
-}
-
-const parseJson = (text: string): unknown => {
-  try {
-    return JSON.parse(text)
-  } catch {
-    return undefined
-  }
 }
 
 const problemsOf = (config: z.infer<typeof FIXED>, { clusterId, hsms, ignored }: Target): readonly Problem[] => {

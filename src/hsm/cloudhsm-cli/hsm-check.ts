@@ -20,10 +20,8 @@ export class SeenHsms {
   add({ clusterId, hsms, ignored }: Target, serials: readonly string[]): boolean {
     const listed = [...ignored, ...hsms.flatMap(({ hsmId, eniIp }) => [hsmId, `${hsmId} ${eniIp}`])]
     const isListNew = addAll(this.#listed, listed)
-    const isSerialNew = addAll(
-      this.#serials,
-      serials.map((serial) => `${clusterId} ${serial}`),
-    )
+    const qualified = serials.map((serial) => `${clusterId} ${serial}`)
+    const isSerialNew = addAll(this.#serials, qualified)
     return isListNew || !isSerialNew
   }
 }

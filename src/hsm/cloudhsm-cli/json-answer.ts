@@ -1,4 +1,5 @@
 import * as z from 'zod'
+import { parseJson } from '../../common/errors.js'
 import { NotUnderstood } from '../hsm-client.js'
 
 /** What one command printed. */
@@ -30,12 +31,8 @@ export const parseAnswer = (printed: string, verbatim = printed): CliAnswer => {
   if (MORE.test(printed.slice(start + length))) throw new NotUnderstood('more follows after the JSON of the answer')
   const text = printed.slice(start, start + length)
   if (!verbatim.includes(text)) throw new NotUnderstood('the JSON of the answer has control characters')
-  let document: unknown
-  try {
-    document = JSON.parse(text)
-  } catch {
-    throw new NotUnderstood("the answer isn't valid JSON")
-  }
+  const document = parseJson(text)
+  if (document === null) throw new NotUnderstood("the answer isn't valid JSON")
   // Of two values for one key, the parser would silently take the second.
   if (keysWritten(text) !== keysIn(document)) throw new NotUnderstood('the answer has a key twice')
   const answer = ANSWER.safeParse(document)

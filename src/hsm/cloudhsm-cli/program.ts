@@ -66,13 +66,8 @@ export const tooOldFor = (
   feature: keyof typeof SINCE,
 ): OperatorError | null => {
   const since = SINCE[feature]
-  if (version === null || !isBefore(version, since)) return null
+  if (version === null || version.localeCompare(since, 'en', { numeric: true }) >= 0) return null
   return refusal('CLI_TOO_OLD', `CloudHSM CLI is version ${version}, but "${feature}" needs ${since}`, [
     `Upgrade ${path} with AWS's package, or set LOCKSTEP_CLOUDHSM_CLI to a newer program.`,
   ])
-}
-
-const isBefore = (version: string, other: string): boolean => {
-  const padded = (text: string) => text.replace(/\d+/g, (number) => number.padStart(4, '0'))
-  return padded(version) < padded(other)
 }

@@ -1,7 +1,7 @@
 import * as z from 'zod'
 import { isBusy } from '../busy.js'
-import type { Answer, RefusalReason } from '../hsm-client.js'
-import { NotUnderstood } from '../hsm-client.js'
+import { type Answer, NotUnderstood, type RefusalReason } from '../hsm-client.js'
+import { isSuccess } from './commands.js'
 import { type CliAnswer, failureText } from './json-answer.js'
 import { type CliRole, inconsistentKeys, LISTED_USER, sameRole } from './list-users.js'
 
@@ -44,8 +44,7 @@ const REPLICATED = z.looseObject({ user: LISTED_USER })
  * @throws {NotUnderstood} if it succeeded for another user
  */
 export const loginResult = (answer: CliAnswer, user: TypedUser, asked: boolean): Answer => {
-  const success = successOf(answer)
-  if (success !== null) return echoed('login', success.data, user)
+  if (isSuccess(answer)) return echoed('login', answer.data, user)
   const text = failureText(answer)
   // If an HSM also rejected the password, it counted the login, and a retry would count again.
   if (isBusy(text) && !PARTIAL.test(text) && !LOGIN_REFUSAL.test(text)) return { kind: 'refused', reason: 'busy', text }
@@ -57,33 +56,27 @@ export const loginResult = (answer: CliAnswer, user: TypedUser, asked: boolean):
  * The result of `user change-password`, `user change-mfa` or `user create`.
  * @throws {NotUnderstood} if it succeeded for another user
  */
-export const changeResult = (answer: CliAnswer, user: TypedUser): Answer => {
-  const success = successOf(answer)
-  return success === null ? writeFailure(answer) : echoed('the change', success.data, user)
-}
+export const changeResult = (answer: CliAnswer, user: TypedUser): Answer =>
+  isSuccess(answer) ? echoed('the change', answer.data, user) : writeFailure(answer)
 
 /**
  * @param connections how many HSMs the destination has. If as many connections failed, none of them changed.
  * @throws {NotUnderstood} if it succeeded for another user
  */
 export const replicateResult = (answer: CliAnswer, user: TypedUser, connections: number): Answer => {
-  const success = successOf(answer)
-  if (success === null) {
+  if (!isSuccess(answer)) {
     const text = failureText(answer)
     const [, failed, all] = (answer.kind === 'answered' ? PARTIAL.exec(text) : null) ?? []
     const everywhere = failed === all && Number(all) === connections
     return everywhere ? { kind: 'refused', reason: 'replication-refused', text } : writeFailure(answer)
   }
-  const result = REPLICATED.safeParse(success.data)
+  const result = REPLICATED.safeParse(answer.data)
   if (!result.success) throw new NotUnderstood('"user replicate" succeeded without showing the user')
   const answered = echoed('user replicate', result.data.user, user)
   const differing = inconsistentKeys(result.data.user)
   if (differing.length === 0) return answered
   return { kind: 'failed', text: `${user.name} was replicated, and its ${differing.join(', ')} is inconsistent there` }
 }
-
-const successOf = (answer: CliAnswer): { readonly data: unknown } | null =>
-  answer.kind === 'answered' && answer.errorCode === 0 ? answer : null
 
 const writeFailure = (answer: CliAnswer): Answer => {
   const text = failureText(answer)

@@ -2,20 +2,19 @@ import { type HsmUser, type HsmUserRef, sameName } from '../../common/hsm-user.j
 import type { Secret } from '../../common/secret.js'
 import { retryBusyFailure } from '../busy.js'
 import type { Command, Question } from '../dialog.js'
-import type {
-  Answer,
-  ApprovalToken,
-  ApproverSignature,
-  CommandOptions,
-  HsmSession,
-  Mfa,
-  Quorum,
+import {
+  type Answer,
+  type ApprovalToken,
+  type ApproverSignature,
+  type CommandOptions,
+  type HsmSession,
+  type Mfa,
+  NotUnderstood,
+  type Quorum,
 } from '../hsm-client.js'
-import { NotUnderstood } from '../hsm-client.js'
 import type { SessionFolder } from '../process/session-folder.js'
 import type { Target, TargetId } from '../target.js'
-import type { CliPrompt } from './commands.js'
-import { type CliDialog, dataOf, requireConnection, runOn } from './commands.js'
+import { type CliDialog, type CliPrompt, dataOf, requireConnection, runOn } from './commands.js'
 import type { HsmCheck } from './hsm-check.js'
 import { type CliAnswer, parseAnswer } from './json-answer.js'
 import { parseUserList, typedUser } from './list-users.js'
@@ -129,7 +128,7 @@ export class CliSession implements HsmSession {
       await dataOf(this.dialog, target, `quorum token-sign generate --service user --token ${id}`)
       const token = readQuorumToken(this.#folder.read(id))
       const [listed] = await ownTokens()
-      return { ...token, id, leftMs: (listed?.seconds ?? TOKEN_SECONDS) * 1000 }
+      return { ...token, id, leftMs: (listed?.['token-timeout-seconds'] ?? TOKEN_SECONDS) * 1000 }
     })
   }
 

@@ -1,4 +1,5 @@
 import * as z from 'zod'
+import { parseJson } from '../../common/errors.js'
 import { type ApproverSignature, NotUnderstood, type UnsignedToken } from '../hsm-client.js'
 
 const digest = z.string().regex(/^[A-Za-z0-9+/]{43}=$/, 'expected a SHA-256 digest in base64')
@@ -8,14 +9,8 @@ const QUORUM = z.looseObject({ approval_data: z.string(), token: digest, signatu
 /** MFA tokens: one for each HSM. Source: the same guide, `reference-mfa-cloudhsm-cli`. */
 const MFA = z.looseObject({ tokens: z.array(z.looseObject({ unsigned: digest })).min(1) })
 
-const documentOf = <T extends z.ZodType>(file: Uint8Array, schema: T): z.infer<T> | null => {
-  try {
-    const parsed = schema.safeParse(JSON.parse(Buffer.from(file).toString('utf8')))
-    return parsed.success ? parsed.data : null
-  } catch {
-    return null
-  }
-}
+const documentOf = <T extends z.ZodType>(file: Uint8Array, schema: T): z.infer<T> | null =>
+  schema.safeParse(parseJson(Buffer.from(file).toString('utf8'))).data ?? null
 
 const bytesOf = (text: string): Buffer => Buffer.from(text, 'base64')
 const textOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64')
@@ -54,25 +49,15 @@ const LIST = z.looseObject({
   tokens: z.array(z.looseObject({ username: z.string(), service: z.string(), 'token-timeout-seconds': wrappedNumber })),
 })
 
-export interface ListedToken {
-  readonly username: string
-  readonly service: string
-  readonly seconds: number
-}
-
 /**
  * Reads `quorum token-sign list`. Its numbers are plain on one page and wrapped in objects on another.
  * Source: AWS CloudHSM User Guide, `cloudhsm_cli-qm-token-list`, `quorum-auth-chsm-cli-admin`.
  * @throws {NotUnderstood}
  */
-export const parseTokenList = (data: unknown): readonly ListedToken[] => {
+export const parseTokenList = (data: unknown) => {
   const list = LIST.safeParse(data)
   if (!list.success) throw new NotUnderstood('"quorum token-sign list" has an unknown form')
-  return list.data.tokens.map(({ username, service, 'token-timeout-seconds': seconds }) => ({
-    username,
-    service,
-    seconds,
-  }))
+  return list.data.tokens
 }
 
 const count = z.union([z.int().nonnegative(), z.string().regex(/^\d+$/).transform(Number)])
@@ -85,7 +70,4 @@ const VALUES = z.looseObject({
  * How many admins must approve a change to users. 0 if the answer has no number.
  * Source: AWS CloudHSM User Guide, `cloudhsm_cli-qm-token-list-qm`.
  */
-export const parseQuorumValues = (data: unknown): number => {
-  const values = VALUES.safeParse(data)
-  return values.success ? values.data.user : 0
-}
+export const parseQuorumValues = (data: unknown): number => VALUES.safeParse(data).data?.user ?? 0

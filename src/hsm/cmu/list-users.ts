@@ -90,17 +90,15 @@ interface ListedRow {
 }
 
 class OpenListing {
-  readonly serverId: number
-  readonly label: string
   readonly #users: HsmUser[] = []
   readonly #ids = new Set<number | null>()
   readonly #keys = new Set<string>()
   #announced: number | null = null
 
-  constructor(serverId: number, label: string) {
-    this.serverId = serverId
-    this.label = label
-  }
+  constructor(
+    readonly serverId: number,
+    readonly label: string,
+  ) {}
 
   get isComplete(): boolean {
     return this.#announced === this.#users.length

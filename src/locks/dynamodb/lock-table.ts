@@ -117,12 +117,8 @@ export class LockTable {
   /** The flags with which a command that has no family reaches this table. */
   async flags(): Promise<string> {
     const { profile, roleArn, endpointUrl } = (await this.#connect()).access
-    return formatFlags({
-      lock: `dynamodb:${this.form.text}`,
-      profile,
-      'role-arn': roleArn,
-      'endpoint-url': endpointUrl,
-    })
+    const lock = `dynamodb:${this.form.text}`
+    return formatFlags({ lock, profile, 'role-arn': roleArn, 'endpoint-url': endpointUrl })
   }
 
   /** Returns null if the condition isn't met. */

@@ -1,10 +1,10 @@
 import { randomUUID } from 'node:crypto'
 import { readlinkSync } from 'node:fs'
+import { tryOrNull } from '../../common/errors.js'
 import type { ClusterId } from '../../common/ids.js'
 import { isGone, ownIdentity } from '../../host/process-identity.js'
 import { systemUser } from '../../host/system-user.js'
-import type { ClusterLocks, LockFinder } from '../cluster-lock.js'
-import { lockedBy } from '../cluster-lock.js'
+import { type ClusterLocks, type LockFinder, lockedBy } from '../cluster-lock.js'
 import { Lease, type LeaseClock, type LeaseTimes, systemClock } from './lease.js'
 import type { LockItem, LockTable, SharedHolder } from './lock-table.js'
 
@@ -116,10 +116,4 @@ const isOnThisHost = (holder: SharedHolder, self: Self): boolean =>
 
 const thisProcess = (): Self => ({ ...ownIdentity(), user: systemUser(), pidNamespace: pidNamespace() })
 
-const pidNamespace = (): string | null => {
-  try {
-    return readlinkSync('/proc/self/ns/pid')
-  } catch {
-    return null
-  }
-}
+const pidNamespace = (): string | null => tryOrNull(() => readlinkSync('/proc/self/ns/pid'))

@@ -6,7 +6,7 @@ import type { PasswordState } from '../../rotation/state.js'
 import type { Incident } from '../incidents.js'
 import { type Fact, knownFacts, type Report, SIMULATOR_NOTICE } from '../report.js'
 import { formatClock, formatTime, type Run, signingRequestsOf } from '../runs.js'
-import { conditionsOf, formatState, type UserGroup } from '../user-groups.js'
+import { conditionsOf, formatPasswordState, type UserGroup } from '../user-groups.js'
 import { factList, limited, Markup, markup, section, table } from './markup.js'
 import { STYLE } from './style.js'
 import { timeline } from './timeline.js'
@@ -142,7 +142,9 @@ const MEANINGS: Readonly<Record<PasswordState, string>> = {
 }
 
 const passwordsSection = ({ userGroups, summary }: Report): Markup => {
-  const legend = new Map(summary.hsmUsers.map(({ state }) => [formatState(state, summary.repeat), MEANINGS[state]]))
+  const legend = new Map(
+    summary.hsmUsers.map(({ state }) => [formatPasswordState(state, summary.repeat), MEANINGS[state]]),
+  )
   return section('passwords', 'Which HSM has which password', [
     limited(userGroups, 'the JSON report', (shown) => shown.map((group) => groupTable(group, summary))),
     factList([...legend], 'legend'),
@@ -154,7 +156,7 @@ const groupTable = ({ users, rows }: UserGroup, { repeat, startedAt }: Report['s
     markup`<b>${row.region}</b> <code>${row.clusterId}</code>`,
     row.hsmIds.map((hsmId) => markup`<code>${hsmId}</code> `),
     [
-      markup`<b class="${row.state}"><svg class="shape" viewBox="0 0 16 16" aria-hidden="true">${SHAPES[row.state]}</svg>${formatState(row.state, repeat)}</b>`,
+      markup`<b class="${row.state}"><svg class="shape" viewBox="0 0 16 16" aria-hidden="true">${SHAPES[row.state]}</svg>${formatPasswordState(row.state, repeat)}</b>`,
       conditionsOf(row).map((condition) => markup`<b class="condition">${condition}</b>`),
     ],
     row.verifiedAt !== null && markup`<small>verified</small> ${formatClock(row.verifiedAt, startedAt)}`,

@@ -1,8 +1,8 @@
 import * as z from 'zod'
-import type { UserKey } from '../../common/hsm-user.js'
-import { parseUserRef } from '../../common/hsm-user.js'
+import { parseJson } from '../../common/errors.js'
+import { parseUserRef, type UserKey } from '../../common/hsm-user.js'
 import { Secret } from '../../common/secret.js'
-import { metadataSchema, parseJson } from '../document.js'
+import { metadataSchema } from '../document.js'
 import type { Version } from '../store.js'
 
 /** What AWS returns for one version. */

@@ -1,9 +1,9 @@
 import { expect, test } from '@jest/globals'
 import {
+  readCurrentPasswords,
   readNewPasswords,
-  readPasswords,
+  resolveCurrentPasswords,
   resolveNewPasswords,
-  resolvePasswords,
 } from '../../../src/cli/inputs/passwords.js'
 import { parseUserRef } from '../../../src/common/hsm-user.js'
 import { Secret } from '../../../src/common/secret.js'
@@ -22,8 +22,8 @@ const newPasswords = async (...texts: string[]) =>
   )
 
 test('--current-password may name only some users, since the store may have the others', async () => {
-  const forms = readPasswords('--current-password', ['crypto-user:APP=env:OLD'], USERS)
-  expect([...(await resolvePasswords(forms, counting())).keys()]).toEqual(['CU:app'])
+  const forms = readCurrentPasswords(['crypto-user:APP=env:OLD'], USERS)
+  expect([...(await resolveCurrentPasswords(forms, counting())).keys()]).toEqual(['CU:app'])
 })
 
 test('a prompt for all users asks once, but generate makes a password for each', async () => {
