@@ -152,6 +152,11 @@ export abstract class BaseCommand extends Command {
       const { exitCode, ...report } = errorOf(error.problem, this.line, error.others)
       return { report, exitCode }
     }
+    const isFamilyMissing = error.message.startsWith('--source') && (error as OperatorError).code === 'FLAG_MISSING'
+    if (isFamilyMissing && this.line.family === null) {
+      const { askForFamily } = await import('./families/families.js')
+      error = (await askForFamily(this.line, this.typed['file'] as string | undefined)) ?? error
+    }
     const report = reportOf(error, (flags) => formatCommand(this.line, this.line.command, flags))
     const exitCode = exitCodeOfError(error)
     const needsHelp = exitCode === EXIT.usage && report.next.length === 0

@@ -19,6 +19,9 @@ export const LOCATIONS = {
   },
 } as const
 
+export const programPath = (utility: UtilityName, env = process.env): string =>
+  env[LOCATIONS[utility].programVariable] || LOCATIONS[utility].program
+
 export const configPath = (utility: UtilityName, env = process.env): string =>
   env[LOCATIONS[utility].configVariable] || LOCATIONS[utility].config
 

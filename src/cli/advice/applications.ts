@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs'
 import type { FlagChanges } from '../../common/errors.js'
 import { groupBy } from '../../common/group-by.js'
 import { cutShort } from '../../common/text.js'
@@ -11,6 +12,7 @@ import { step } from './situation.js'
 export interface StoreSettings {
   readonly store?: string | undefined
   readonly user?: readonly string[] | undefined
+  readonly 'before-change'?: string | undefined
 }
 
 type Cluster = Summary['clusters'][number]
@@ -96,5 +98,7 @@ const storeGet = ({ users, clusters }: Summary, line: CommandLine, settings: Sto
     ...(needsRegion && { region: clusters.slice(0, 1).map(({ region }) => region) }),
     user: isFamilysUser ? false : users.slice(0, 1),
     ...flags,
+    // The file may be left from an earlier rotation.
+    force: existsSync(String(flags['to']).replace('file:', '')),
   })
 }

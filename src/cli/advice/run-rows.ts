@@ -206,7 +206,9 @@ export const RUN_ROWS: Rows<RunProblem> = {
   },
   ROLLBACK_TOO_LATE: {
     meaning: 'A rollback came after the new password had become current',
-    message: () => ["can't roll back, because the new password is current"],
+    message: (_, { summary }) => [
+      `can't roll back, because ${summary?.outcome === 'paused' ? 'the new password is current' : 'the rotation has finished'}`,
+    ],
     next: ({ versions }, situation) => {
       if (situation.summary?.outcome === 'paused') return [step('Finish the rotation first', situation.retry())]
       const users = Object.keys(versions) as UserKey[]
@@ -258,7 +260,11 @@ export const RUN_ROWS: Rows<RunProblem> = {
     message: ({ cause }) => [cause.message],
     next: ({ cause }, situation) => [
       ...nextSteps(cause.next, (flags) => formatCommand(situation.line, situation.line.command, flags)),
-      step('When that is fixed, run', situation.retryReplacing()),
+      step(
+        // The other run may be this very rotation, started twice.
+        cause.code === 'LOCKED' ? 'Afterward, unless it has made your change, run' : 'When that is fixed, run',
+        situation.retryReplacing(),
+      ),
     ],
   },
 }

@@ -19,7 +19,8 @@ export interface ListedFamily extends Omit<Sought, 'rotationId'> {
   /** Null without `every` or `lastRotation`. */
   readonly dueAt: string | null
   readonly open: readonly RotationId[]
-  /** Empty if nothing is due. */
+  /** Whether `next` has something to do. */
+  readonly due: boolean
   readonly next: readonly { readonly text: string; readonly command: string }[]
 }
 
@@ -50,6 +51,7 @@ export const listFamily = (family: Family, rotations: readonly RotationState[], 
     const catchUp = step(`${name} has skipped HSMs. Catch them up`, `start ${name} --new-password current`)
     return needsCatchingUp ? catchUp : []
   }
+  const next = nextOf()
   return {
     name,
     clusterIds,
@@ -57,6 +59,7 @@ export const listFamily = (family: Family, rotations: readonly RotationState[], 
     lastRotation: last === undefined ? null : { rotationId: last.rotationId, startedAt: last.startedAt },
     dueAt: dueAt?.toISOString() ?? null,
     open: open.map(({ record }) => record.rotationId),
-    next: nextOf(),
+    due: next.length > 0,
+    next,
   }
 }

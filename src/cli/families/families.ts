@@ -1,6 +1,6 @@
 import { dirname, resolve } from 'node:path'
-import { type Advice, usageError } from '../../common/errors.js'
-import { nearest } from '../../common/text.js'
+import { type Advice, type OperatorError, usageError } from '../../common/errors.js'
+import { cutShort, nearest } from '../../common/text.js'
 import { readText } from '../../host/files/decode-text.js'
 import { formatFileError } from '../../host/files/file-error.js'
 import { takeMoreSecretVariables } from '../../host/shell/secret-variables.js'
@@ -75,6 +75,16 @@ export const familyNamed = async (line: CommandLine & { family: string }, path =
   const list = { text: 'See their clusters', command: commandWithFile('families list', path) }
   const next = names.length === 0 ? [] : [`It has ${names.join(', ')}.`, similar[0] ?? list]
   throw usageError('UNKNOWN_FAMILY', `${path} has no family "${line.family}"`, next)
+}
+
+/** The error for a command with neither a family nor clusters. Null if there is no family to suggest. */
+export const askForFamily = async (line: CommandLine, path = FAMILIES_FILE): Promise<OperatorError | null> => {
+  const names = (await readFamilies(path, line).catch(() => [])).map(({ name }) => name)
+  if (names[0] === undefined) return null
+  const command = formatCommand({ ...line, family: names[0] }, line.command)
+  return usageError('FLAG_MISSING', 'the family is missing', [
+    { text: `${path} has ${cutShort(names)}. Name one`, command },
+  ])
 }
 
 /**

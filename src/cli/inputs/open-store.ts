@@ -66,6 +66,7 @@ const openFile = async (path: string, flags: StoreFlags, use: StoreUse): Promise
   )
   if (isNew && !use.mayCreate) throw refusal('STORE_MISSING', `the store ${path} doesn't exist`, ['Check --store.'])
   const source = keySourceOf(flags, use.mayPrompt ?? true)
+  if (isNew) use.note(`${basename(path)} will be a new store. Without its ${source.key}, its passwords are lost.`)
   const { ageCipher } = await import('../../store/age.js')
   const { fileStore } = await import('../../store/file-store.js')
   for (let attempt = 1; ; attempt += 1) {
@@ -73,7 +74,6 @@ const openFile = async (path: string, flags: StoreFlags, use: StoreUse): Promise
       const keys = await fetchKeys(source, use.secrets ?? secretSource(), isNew)
       const store = fileStore(path, await ageCipher(keys, use.note))
       await store.users()
-      if (isNew) use.note(`${basename(path)} is new. Without its ${source.key}, the passwords in it are lost.`)
       return store
     } catch (error) {
       const isWrongKey = error instanceof OperatorError && ['STORE_LOCKED', 'STORE_KEYS'].includes(error.code)

@@ -179,7 +179,7 @@ const mistakeInValue = async (option: NamedOption, value: string): Promise<Mista
       message: `--${name} doesn't accept the ${name.endsWith('password') ? 'password' : 'secret'} itself`,
       fixes: fixesWith(canGenerate ? [`${scope}prompt`, `${scope}generate`] : [`${scope}prompt`]),
       text: `Enter it at a prompt${canGenerate ? ', or have one generated' : ''}`,
-      hint: `It takes ${formatList(VALUE_FORMS['SECRET'] ?? [], 'or')}.`,
+      hint: `It takes ${formatList(VALUE_FORMS['SECRET'] ?? [], 'or')}. What you typed may be in your shell's history.`,
     }
   }
 }

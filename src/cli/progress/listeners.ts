@@ -81,6 +81,10 @@ export const openListeners = async ({ flags, line, json, note }: Options): Promi
     end: async (document, exitCode) => {
       safely('--notify', () => notifier?.end(document, exitCode))
       notifier = null
+      const { error } = document
+      // The document goes to stdout, which a job may not keep.
+      const lastLine = error && `Exit code ${exitCode}, ${error.code}: ${error.message.split('\n')[0]}`
+      if (json && lastLine) safely('the progress display', () => display.note(lastLine))
       await Promise.all([display.pause(), endEvents(document, exitCode), ...outboxes.map((outbox) => outbox.end())])
       await display.pause()
     },

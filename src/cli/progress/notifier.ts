@@ -58,7 +58,12 @@ export class Notifier {
     const issue = exitCode === EXIT.issues ? `. With issues: ${problem}` : ''
     const command = error?.next.find((next) => next.command !== null)
     const next = command === undefined ? '' : `. ${command.text}: ${command.command}`
-    this.#notify(outcome, `${headline}${issue}${next}`, document, { exitCode })
+    this.#notify(
+      exitCode === EXIT.issues ? `${outcome}-with-issues` : outcome,
+      `${headline}${issue}${next}`,
+      document,
+      { exitCode },
+    )
   }
 
   #notify(event: string, text: string, document: FinalDocument, more: object = {}): void {

@@ -33,6 +33,10 @@ export class Progress {
         return event.step === this.current?.step ? [] : this.#endStep(state, true, new StepProgress(event.step))
       case 'plan':
         return this.current?.step === 'preflight' ? this.#endStep(state, true) : []
+      case 'hook':
+        if (event.hook === 'before-change') break
+        // The hook ran after the passwords were promoted, so its line comes after that step's.
+        return [...this.#endStep(state, true), { kind: 'notice', step: 'finalize', text: noticeOf(at, event) ?? '' }]
       case 'stopped': {
         const [problem] = event.problems
         return this.#endStep(state, !problem || problem.code === 'PAUSE_REQUESTED' || state.finished !== null)
@@ -154,6 +158,7 @@ export class StepProgress {
   result(state: RotationState, succeeded: boolean): string | null {
     if (this.step === 'preflight') {
       if (reachable(state) === 0) return null
+      if (!succeeded && state.stopped !== null) return 'stopped'
       const isResume = state.runs.at(-1)?.command !== 'start'
       const continues = isResume && this.hasProblems && state.stopped === null ? ', continuing with those' : ''
       return `${counted(reachable(state), 'HSM')} reachable${this.#adminLoggedIn ? ', admin logged in' : continues}`

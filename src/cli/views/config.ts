@@ -2,7 +2,7 @@ import type { GeneratedConfig } from '../../client-config/merged-config.js'
 import { groupBy } from '../../common/group-by.js'
 import { counted, shellWord } from '../../common/text.js'
 import { columns, marks } from '../../host/terminal/style.js'
-import { LOCATIONS } from '../../hsm/installed-config.js'
+import { programPath } from '../../hsm/installed-config.js'
 
 interface ConfigResult extends Pick<GeneratedConfig, 'servers'> {
   readonly path: string
@@ -32,10 +32,11 @@ export const renderConfigResult = (result: ConfigResult, isNew: boolean, writeCo
           return [members[0].region, clusterId, members.map(({ eniIp }) => eniIp).join(', ')]
         })
   const file = shellWord(path)
-  const { program, programVariable } = LOCATIONS[utility]
   const args = utility === 'cmu' ? file : `interactive --config ${file} --cluster-id ${servers[0]?.clusterId}`
-  const use = `${shellWord(process.env[programVariable] || program)} ${args}`
-  return [`${ok} ${isNew ? 'Wrote' : 'Updated'} ${path} with ${hsms}`, ...columns(rows), 'Try it:', `  ${use}`].join(
-    '\n',
-  )
+  return [
+    `${ok} ${isNew ? 'Wrote' : 'Updated'} ${path} with ${hsms}`,
+    ...columns(rows),
+    `Try it with ${utility === 'cmu' ? 'CMU' : 'CloudHSM CLI'}:`,
+    `  ${shellWord(programPath(utility))} ${args}`,
+  ].join('\n')
 }

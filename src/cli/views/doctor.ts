@@ -2,7 +2,6 @@ import stringWidth from 'fast-string-width'
 import { groupBy } from '../../common/group-by.js'
 import { counted, formatList } from '../../common/text.js'
 import type { Checked, CheckGroup, Diagnosis } from '../../doctor/run-checks.js'
-import { canAsk } from '../../host/terminal/prompt.js'
 import { marks, paint, widthOf } from '../../host/terminal/style.js'
 import { type CommandLine, formatCommand } from '../advice/command-line.js'
 import { type NextStep, nextSteps, renderNext } from '../error-report.js'
@@ -79,9 +78,10 @@ const verdictOf = (checks: readonly Checked[], { line, missing, verbose }: Docto
   }
   if (missing.length > 0)
     return [`No problems found. A rotation also needs ${formatList(missing.map((flag) => `--${flag}`))}.`]
+  const isFirst = checks.some(({ code }) => code === 'OLD_PASSWORD_UNKNOWN')
   return [
     "doctor doesn't log in. A rotation checks the passwords before it changes any.",
-    `Ready to rotate${canAsk() ? '' : '. Without a terminal, add --yes'}:`,
-    `  ${formatCommand(line, 'rotate start')}`,
+    'Ready to rotate:',
+    `  ${formatCommand(line, 'rotate start', isFirst ? { 'current-password': 'prompt' } : {})}`,
   ]
 }

@@ -15,9 +15,9 @@ export interface PlanContext {
 }
 
 const ROLLBACK: Readonly<Record<RollbackVerdict['reason'], string>> = {
-  'old-password-known': 'possible',
-  'nothing-written': "NOT POSSIBLE after the first change: the old password isn't known",
-  'old-password-unknown': "NOT POSSIBLE: the old password isn't known",
+  'old-password-known': 'possible until the rotation finishes',
+  'nothing-written': 'NOT POSSIBLE without the old password (--current-password)',
+  'old-password-unknown': 'NOT POSSIBLE without the old password (--current-password)',
   'too-late': 'NOT POSSIBLE',
   ended: 'NOT POSSIBLE',
   'not-checked': 'not checked: that takes a login with the old password',
@@ -91,7 +91,7 @@ const placesOf = ({ locations, store }: PlanContext): Facts => {
         : [`only on this host, back it up: ${file}`],
     Lock: [
       lock === null
-        ? 'only on this host; to share it, add --lock dynamodb:REGION/TABLE'
+        ? 'stops a second rotation only on this host (see --lock)'
         : `dynamodb:${lock.table}, account ${formatAccount(lock)}`,
     ],
   }

@@ -29,11 +29,13 @@ export const renderRotation = (summary: Summary, context: RotationContext): stri
 
   const next = renderNext(advice?.next ?? nextWithoutProblem(summary, line))
   const applications = renderNext(adviseApplications(summary, line, context))
+  const mayBeStopped = summary.outcome === 'paused' && applications.length > 0 && context['before-change']
   return [
     ...headingOf(summary, advice),
     ...clusterPasswords(summary, verbose, widthOf(process.stdout)),
     ...(next.length > 0 ? ['', ...next] : []),
     ...applications,
+    ...(mayBeStopped ? ['If --before-change stopped them, they stay stopped until the rotation ends.'] : []),
     paint('detail', `Rotation ${summary.rotationId}${advice === null ? '' : `, code ${advice.code}`}`),
     ...(verbose ? detailsOf(summary, context) : []),
   ].join('\n')
@@ -71,7 +73,7 @@ export const headlineOfRotation = (rotation: RotationDocument): string => {
 }
 
 const renderRefusal = (summary: Summary, advice: ErrorReport): string => {
-  if (advice.code === 'DECLINED') return `Canceled. Nothing changed.\n${paint('detail', 'Code: DECLINED')}`
+  if (advice.code === 'DECLINED') return 'Canceled. Nothing changed.'
   // A write to the store may have taken effect although it got no answer.
   const unchanged = summary.step === 'preflight' ? 'Nothing changed.' : 'No HSM was changed.'
   return renderError({ ...advice, message: `${advice.message}\n${unchanged}` })
@@ -83,6 +85,7 @@ const headingOf = (summary: Summary, advice: ErrorReport | null): readonly strin
   const [problem, ...sentences] = advice?.message.split('\n') ?? []
   if (outcome !== 'completed' && outcome !== 'rolled-back') return [withColoredLabel(headline), ...sentences]
   if (problem === undefined) return [`${marks().ok} ${headline}`]
+  if (advice?.code === 'ROLLBACK_TOO_LATE') return [withColoredLabel(`Too late: ${problem}`), ...sentences, headline]
   const label = outcome === 'completed' ? 'Completed' : 'Rolled back'
   return [withColoredLabel(`${label} with issues: ${problem}`), ...sentences, headline]
 }

@@ -25,7 +25,7 @@ export default class FamiliesList extends BaseCommand {
     const all = families.map(({ name, settings, everyMs }) =>
       listFamily({ name, path, everyMs, ...soughtBy(settings) }, rotations, new Date()),
     )
-    const due = all.filter(({ next }) => next.length > 0)
+    const due = all.filter((family) => family.due)
     const shown = flags.due ? due : all
     this.log(renderFamilies(shown))
     if (due.length > 0) process.exitCode = EXIT.issues

@@ -4,7 +4,7 @@ import { basename, resolve } from 'node:path'
 import type { UtilityName } from '../../clusters/choose-utility.js'
 import { type Advice, type OperatorError, refusal } from '../../common/errors.js'
 import { shellWord } from '../../common/text.js'
-import { LOCATIONS } from '../installed-config.js'
+import { LOCATIONS, programPath } from '../installed-config.js'
 import type { Syntax } from './output.js'
 import { SessionFolder } from './session-folder.js'
 import { type Program, startInTerminal } from './terminal.js'
@@ -40,7 +40,7 @@ const SYSTEM_ERRORS =
 export const findProgram = async (utility: UtilityName, ownEnv: NodeJS.ProcessEnv): Promise<Program> => {
   const { program, programVariable } = LOCATIONS[utility]
   // Sessions run in another folder.
-  const path = resolve(ownEnv[programVariable] || program)
+  const path = resolve(programPath(utility, ownEnv))
   const setVariable = `Set ${programVariable} to the path of ${basename(program)}.`
   const stats = await stat(path).catch(({ code }: NodeJS.ErrnoException) => {
     if (code === 'EACCES') throw refusal('UTILITY_NOT_EXECUTABLE', `no permission to open ${path}`, [setVariable])

@@ -48,8 +48,8 @@ test('a prompt asks twice for a new passphrase, and again after a wrong one', as
   await (await open(PROMPT, [RIGHT])).put(APP, 'current', versionOf('old'), null)
   expect(await passwordsOf(await open(PROMPT, [WRONG, RIGHT]))).toEqual({ current: 'old' })
   expect(screen).toEqual([
+    'store.age will be a new store. Without its passphrase, its passwords are lost.',
     'passphrase of the new store, twice',
-    'store.age is new. Without its passphrase, the passwords in it are lost.',
     'passphrase of the store',
     `this passphrase doesn't open file:${path}`,
     'passphrase of the store',

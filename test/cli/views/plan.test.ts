@@ -35,10 +35,10 @@ test('a plan shows the order, the rollback, the account, the store and the lock'
     '  1  us-east-1  cluster-a  2 HSMs',
     '  2  eu-west-1  cluster-b  2 HSMs',
     '',
-    'Rollback   possible',
+    'Rollback   possible until the rotation finishes',
     'Account    111122223333 (profile prod)',
     'Passwords  only on this host, back it up: passwords.age',
-    'Lock       only on this host; to share it, add --lock dynamodb:REGION/TABLE',
+    'Lock       stops a second rotation only on this host (see --lock)',
   ])
 })
 
@@ -72,6 +72,6 @@ test('a plan shows all that is unusual before you confirm it', () => {
     'Approvals  2 admins sign each change on cluster-a (us-east-1)',
     '           A rollback needs the same signatures again.',
     'Bake time  5 min between the numbered steps',
-    "Rollback   NOT POSSIBLE: the old password isn't known",
+    'Rollback   NOT POSSIBLE without the old password (--current-password)',
   ])
 })
