@@ -34,7 +34,7 @@ export const adviseApplications = (summary: Summary, line: CommandLine, settings
   const applications = (need: Need) => (byNeed.size === 1 ? 'Applications' : `Applications in ${placesOf(need)}`)
   const password = repeat ? "the store's current password" : 'the new password'
   const needs = byNeed.has('new')
-    ? `${applications('new')} need ${password}${byNeed.has('unknown') ? `; those in ${placesOf('unknown')} may` : ''}`
+    ? `${applications('new')} need ${password}${byNeed.has('unknown') ? `; those in ${placesOf('unknown')} may too` : ''}`
     : `${applications('unknown')} may need ${password}`
   const keeps = byNeed.has('old') ? [step(`${applications('old')} keep ${repeat ? 'their' : 'the old'} password.`)] : []
   const copy = (text: string, flags: FlagChanges) => step(text, storeGet(summary, line, settings, flags))

@@ -66,7 +66,7 @@ export class Situation {
   /** `status` with nothing but `--store` can't know who makes the change. */
   get lacksAdmin(): boolean {
     const { command, family } = this.line
-    return command === 'rotate status' && family === null && this.typed('admin').length === 0
+    return this.summary !== null && command === 'rotate status' && family === null && this.typed('admin').length === 0
   }
 
   typed(flag: string): readonly string[] {

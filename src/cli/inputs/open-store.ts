@@ -64,7 +64,10 @@ const openFile = async (path: string, flags: StoreFlags, use: StoreUse): Promise
     () => false,
     (error: NodeJS.ErrnoException) => error.code === 'ENOENT',
   )
-  if (isNew && !use.mayCreate) throw refusal('STORE_MISSING', `the store ${path} doesn't exist`, ['Check --store.'])
+  if (isNew && !use.mayCreate)
+    throw refusal('STORE_MISSING', `the store ${path} doesn't exist`, [
+      'Check --store. The first rotation creates this file, on the host where it runs.',
+    ])
   const source = keySourceOf(flags, use.mayPrompt ?? true)
   if (isNew) use.note(`${basename(path)} will be a new store. Without its ${source.key}, its passwords are lost.`)
   const { ageCipher } = await import('../../store/age.js')

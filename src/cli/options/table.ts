@@ -128,7 +128,7 @@ export const OPTIONS = {
   TASK: section([], 'main', {
     rotation: {
       commands: [...EXISTING, 'rotate force-unlock', 'clusters backups'],
-      help: 'Rotation, as "rotate list" shows it',
+      help: 'Rotation, as "rotate status" shows it',
       value: 'ID',
     },
     password: { ...SECRET, commands: ['users verify'], help: 'Password to verify by login' },

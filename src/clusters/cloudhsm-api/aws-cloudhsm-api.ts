@@ -52,8 +52,9 @@ const signInFailure = ({ profile, roleArn }: Place, error: unknown): ApiFailure 
   const { kind, message, advice } = toFailure(error)
   const credentials = profile === null ? 'default credentials' : `profile "${profile}"`
   const identity = roleArn === undefined ? credentials : `${credentials}, assuming ${roleArn}`
+  const text = message.startsWith(identity) ? message : `${identity}: ${message}`
   // From STS, this error means unknown keys.
-  return new ApiFailure(kind === 'not-enabled' ? 'denied' : kind, `${identity}: ${message}`, error, advice)
+  return new ApiFailure(kind === 'not-enabled' ? 'denied' : kind, text, error, advice)
 }
 
 class RegionApi implements PlaceApi {

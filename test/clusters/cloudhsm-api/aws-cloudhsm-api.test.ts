@@ -424,7 +424,7 @@ describe('credentials', () => {
       message: 'default credentials: Could not load credentials from any providers',
     })
     const { kind, message } = await failureOf(open({}, place({ profile: 'missing' })))
-    expect([kind, message.startsWith('profile "missing": ')]).toEqual(['no-credentials', true])
+    expect([kind, message]).toEqual(['no-credentials', `profile "missing" doesn't exist`])
   })
 
   test('a role is assumed once for all Regions, with its external ID', async () => {
