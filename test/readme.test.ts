@@ -63,7 +63,7 @@ test.each([
   120_000,
 )
 
-test('the package is named as npm pack names it', async () => {
+test('the docs name the package as npm pack does', async () => {
   const { name, version } = JSON.parse(await readFile(projectPath('package.json'), 'utf8'))
   expect((await blocks()).some(([, text]) => text.includes(`./${name}-${version}.tgz`))).toBe(true)
 })

@@ -24,7 +24,7 @@ export interface Approvals {
   mfa(subject: Subject): Pick<Mfa, 'publicKey' | 'sign'> | undefined
   /**
    * Runs `write` once `needed` admins have approved it, or at once if `needed` is less than 2. An approval that the
-   * HSMs didn't use, because the user was logged in for example, serves for the next call. One that expired is
+   * HSMs didn't use, because the user was logged in for example, is reused by the next call. One that expired is
    * requested again.
    * After a `quorum` refusal it reads the quorum again and repeats `write`, and returns the third such refusal.
    * @throws {NotApproved}
@@ -48,7 +48,7 @@ export type OpenApprovals = (run: {
 
 /**
  * `request` numbers the signing requests of one run, from 1. A request is announced a second time, with `folders`, if
- * people have to sign in the place of a program.
+ * people have to sign instead of a program.
  */
 export type ApprovalEvent =
   | {

@@ -13,7 +13,7 @@ import { parseSignatures, signDigest } from './signature.js'
 import { commandSigner, signerFailed } from './signers.js'
 import { CLOSED, digestsOf, formatRequest, type SigningRequest } from './signing-request.js'
 
-/** Names and IDs only, so that no value can pass for another line of `REQUEST.txt`. */
+/** Names and IDs only, so that no value can imitate another line of `REQUEST.txt`. */
 const word = z.string().regex(/^[\w:.-]+$/)
 const REQUEST = z.strictObject({
   version: z.literal(1),

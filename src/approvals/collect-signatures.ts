@@ -101,7 +101,7 @@ class Collector {
     this.#running.set(approver, { since, ended })
   }
 
-  /** @returns those who can find the request */
+  /** @returns the approvers who can find the request */
   async #askPeople(): Promise<Approver[]> {
     const { request, token, approvers } = this.job
     const asked: Approver[] = []

@@ -32,7 +32,7 @@ export const digestsOf = ({ digests }: SigningRequest): readonly Buffer[] =>
 export const describeRequest = (request: SigningRequest): string => {
   const { kind, operation, user, password, requester, signers, needed } = request
   const where = `${request.region}/${request.clusterId} (${counted(request.hsmIds.length, 'HSM')})`
-  const who = needed === signers.length ? signers.join(', ') : `${needed} of ${signers.join(', ')}`
+  const names = needed === signers.length ? signers.join(', ') : `${needed} of ${signers.join(', ')}`
   const change = {
     login: `log in as ${user}`,
     'set-password': password === 'old' ? `restore the old password of ${user}` : `set a new password for ${user}`,
@@ -40,7 +40,7 @@ export const describeRequest = (request: SigningRequest): string => {
     replicate: `replicate ${user} with its password`,
   }[operation]
   const signature = kind === 'mfa' ? 'an MFA signature' : 'approval'
-  return `${requester} needs ${signature} from ${who} to ${change} on ${where}`
+  return `${requester} needs ${signature} from ${names} to ${change} on ${where}`
 }
 
 /** The first lines of `REQUEST.txt`, and of the screen of `approve`. */

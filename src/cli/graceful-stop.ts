@@ -2,7 +2,7 @@ import { sharedAbortController } from '../common/shared-abort.js'
 import { leaveOnInterrupt } from './interrupts.js'
 
 /**
- * From now on, the first signal asks the work to stop, and only a second Ctrl-C ends the program. One `systemctl stop`,
+ * From now on, the first signal requests a stop, and only a second Ctrl-C ends the program. One `systemctl stop`,
  * or one closed terminal, sends several signals.
  * @param leave reports the state and exits
  */

@@ -69,7 +69,7 @@ const fail = (error: Error, argv: readonly string[]): void => {
 const MEMORY_DUMP = /^--(heapsnapshot[\w-]*|abort[-_]on[-_]uncaught[-_]exception)(=.*)?$/
 
 /**
- * Node prints streams and dumps memory below this program, which can't remove passwords from them. Diagnostic reports are
+ * Node itself prints streams and dumps memory, so this program can't remove passwords from them. Diagnostic reports are
  * safe: they have no memory, and the variables with passwords are gone before one can be written.
  * @throws {OperatorError} `DIAGNOSTICS_SHOW_SECRETS` (exit 2)
  */

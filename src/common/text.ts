@@ -1,8 +1,8 @@
 import { distance } from 'fastest-levenshtein'
 
 /** `1 HSM`, `5 HSMs`. */
-export const counted = (count: number, what: string): string =>
-  `${count.toLocaleString('en-US')} ${what}${count === 1 ? '' : 's'}`
+export const counted = (count: number, noun: string): string =>
+  `${count.toLocaleString('en-US')} ${noun}${count === 1 ? '' : 's'}`
 
 /** `a, b, c, d, e and 7 more`. */
 export const cutShort = (items: readonly string[], between = ', ', shown = 5): string =>

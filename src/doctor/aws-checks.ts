@@ -31,7 +31,7 @@ export const checkCredentials: Check = async (job, shared) => {
   const checks = identitiesOf(job).map((identity) => {
     return checkIdentity(identity).catch((error) => failedBy(nameOf(identity), error))
   })
-  // The next check reports that, in the words of a start.
+  // The next check reports that, with the message of `rotate start`.
   const hasNone = await shared.discovery.then(
     () => false,
     ({ code }) => code === 'NO_CREDENTIALS',

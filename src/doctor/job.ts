@@ -27,7 +27,7 @@ export interface Job {
   readonly utility: UtilityChoice
   readonly users: readonly UserKey[]
   readonly secrets: readonly JobSecret[]
-  /** Only `current` and `store:VERSION` are real. The others are generated stand-ins. */
+  /** Only `current` and `store:VERSION` are real. The others are generated placeholders. */
   readonly newPasswords: ReadonlyMap<UserKey, NewPassword>
   /** `open` returns null if a rotation would prompt for the key. */
   readonly store: { readonly form: StoreForm; readonly open: () => Promise<Store | null> } | null
@@ -73,7 +73,7 @@ export const identitiesOf = ({ scope, clusters }: Job): readonly AwsAccess[] =>
     endpointUrl: scope.endpointUrl,
   }))
 
-/** Gives a `ProblemError` the words of `rotate start`. */
+/** Gives a `ProblemError` the message of `rotate start`. */
 export const explained = (job: Job, error: unknown): unknown =>
   error instanceof ProblemError ? job.explain(error.problem) : error
 

@@ -3,7 +3,7 @@ import { OperatorError } from '../common/errors.js'
 import type { UserKey } from '../common/hsm-user.js'
 import { absolutePath } from '../host/folders.js'
 import { canAsk } from '../host/terminal/prompt.js'
-import { isSought, readRotations } from '../rotation/history.js'
+import { matchesFilter, readRotations } from '../rotation/history.js'
 import { journalDirectory } from '../rotation/journal/journal-directory.js'
 import { readPasswords } from '../rotation/passwords.js'
 import { summarize } from '../rotation/summary.js'
@@ -13,7 +13,7 @@ import type { Store } from '../store/store.js'
 import { type Finding, failedBy, notChecked, ok, warning, withoutLabel } from './finding.js'
 import { type Check, type Job, type JobSecret, orNull } from './job.js'
 
-/** Fetches each secret and forgets it. It doesn't prompt or run commands. */
+/** Fetches each secret and discards it. It doesn't prompt or run commands. */
 export const checkSecrets: Check = ({ secrets }, shared) =>
   Promise.all(
     secrets.map(async (secret) => {
@@ -79,8 +79,8 @@ export const checkJournals: Check = async (job, shared) => {
   const warn = (text: string) => findings.push(warning(withoutLabel(text)))
   const rotations = await readRotations(journalDirectory(), warn)
   if ((await orNull(shared.store)) !== null) return findings
-  const sought = { rotationId: null, clusterIds: job.clusters.map(({ clusterId }) => clusterId), users: [] }
-  for (const state of rotations.filter(({ record }) => isSought(sought, record))) {
+  const criteria = { rotationId: null, clusterIds: job.clusters.map(({ clusterId }) => clusterId), users: [] }
+  for (const state of rotations.filter(({ record }) => matchesFilter(criteria, record))) {
     const { outcome, rotationId, users } = summarize(state)
     if (outcome !== 'paused' || users[0] === undefined) continue
     const error = job.explain({ code: 'ROTATION_IN_PROGRESS', rotationId, user: users[0] })

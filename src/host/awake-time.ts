@@ -6,7 +6,7 @@ const FROZEN_MS = 1_000
 let lastTickAt: number | null = null
 let frozenMs = 0
 
-/** Like `performance.now()`, but it stops while this process is frozen, so that a timeout blames no one for that time. */
+/** Like `performance.now()`, but it stops while this process is frozen, so that a timeout doesn't count that time. */
 export const awakeNow = (): number => {
   const now = performance.now()
   if (lastTickAt === null) setInterval(awakeNow, TICK_MS).unref()

@@ -39,7 +39,9 @@ export const announcedIn = async (folder: string): Promise<readonly string[]> =>
   const names: string[] = []
   for (const file of await readdir(folder).catch(() => [])) {
     if (!file.startsWith(PREFIX)) continue
-    const code = await withShortPath(join(folder, file), knock).catch((error: NodeJS.ErrnoException) => error.code)
+    const code = await withShortPath(join(folder, file), probeSocket).catch(
+      (error: NodeJS.ErrnoException) => error.code,
+    )
     if (code === 'ECONNREFUSED') await rm(join(folder, file)).catch(() => undefined)
     // EAGAIN: a stopped process has a full backlog.
     if (code === null || code === 'EAGAIN') names.push(decodeURIComponent(file.slice(PREFIX.length)))
@@ -47,7 +49,7 @@ export const announcedIn = async (folder: string): Promise<readonly string[]> =>
   return names
 }
 
-const knock = async (path: string): Promise<null> => {
+const probeSocket = async (path: string): Promise<null> => {
   const socket = connect(path)
   await once(socket, 'connect')
   socket.destroy()

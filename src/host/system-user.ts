@@ -8,7 +8,7 @@ export const systemUser = (): string => tryOrNull(() => userInfo().username) ?? 
 /** The login UID in a container or a service. Source: `man 5 proc`, `/proc/pid/loginuid`. */
 const NO_LOGIN = '4294967295'
 
-/** `alice`, or `alice as root` after `sudo` or `su`. The kernel's login UID counts before what `sudo` says. */
+/** `alice`, or `alice as root` after `sudo` or `su`. The kernel's login UID overrides the variable of `sudo`. */
 export const operatorName = (env: NodeJS.ProcessEnv = process.env): string => {
   const uid = readSystemFile('/proc/self/loginuid')
   const login = !uid || uid === NO_LOGIN || uid === env['SUDO_UID'] ? env['SUDO_USER'] : nameOf(uid)

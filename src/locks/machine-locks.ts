@@ -68,7 +68,7 @@ const take = async (clusterId: ClusterId, name: string): Promise<Server> => {
   })
 }
 
-/** Shows the label first and looks for others then, so that two containers never both get the lock. */
+/** Publishes the label before it looks for others, so that two containers never both get the lock. */
 const takeInFolder = async (folder: string, name: string, label: string) => {
   await mkdir(folder, { recursive: true, mode: 0o700 }).catch(() => undefined)
   const shown = await announce(folder, label)

@@ -150,7 +150,7 @@ const otherHostOf = (state: RotationState): readonly string[] => {
 const distinct = (values: readonly (string | null)[]): string =>
   [...new Set(values)].filter((value) => value !== null).join(', ')
 
-/** Leaves out the facts that have no value. */
+/** Omits the facts that have no value. */
 export const knownFacts = (facts: Readonly<Record<string, string>>): readonly Fact[] =>
   Object.entries(facts).filter(([, value]) => value !== '')
 

@@ -52,13 +52,13 @@ export const adminLogin = (
  */
 export const logInAdmin = async (run: Run, session: HsmSession, target: Target): Promise<void> => {
   const where = whereOf(target)
-  const users = run.fleet.get(target.id)?.inspection?.users
+  const users = run.targets.get(target.id)?.inspection?.users
   if (users === undefined) throw new HsmFailure('disconnected', 'its users must be listed again', where)
   const login = adminLogin(run.approvals, run.ports.adminOf(target.clusterId), target, users)
   const { user: admin } = run.ports.adminOf(target.clusterId)
 
-  const refusedOn = (refuser: Target) =>
-    new ProblemError({ code: 'ADMIN_LOGIN_FAILED', where: whereOf(refuser), admin: admin.name, at: null })
+  const refusedOn = (refusingTarget: Target) =>
+    new ProblemError({ code: 'ADMIN_LOGIN_FAILED', where: whereOf(refusingTarget), admin: admin.name, at: null })
   let mayHaveFailed = false
   const onSend = (acceptedElsewhere: boolean) => {
     mayHaveFailed = !acceptedElsewhere
@@ -96,8 +96,8 @@ export const lostConnection = (target: Target, text: string): HsmFailure => {
 }
 
 /** With CMU, the admin's session also reaches the HSM that `syncUser` reads from. */
-export const adminTargetsOf = ({ fleet, recorder }: ReadingRun, { target }: TargetState): readonly Target[] => {
-  const origin = fleet.get(target.origin?.id)
+export const adminTargetsOf = ({ targets, recorder }: ReadingRun, { target }: TargetState): readonly Target[] => {
+  const origin = targets.get(target.origin?.id)
   const mayReplicate = origin?.error === null && recorder.state.record.direction === 'forward'
   return mayReplicate ? [origin.target, target] : [target]
 }
@@ -108,7 +108,7 @@ export const adminTargetsOf = ({ fleet, recorder }: ReadingRun, { target }: Targ
  * @throws {ProblemError} `ADMIN_LOGIN_FAILED` if an earlier run's login was refused
  */
 export const logInAdmins = async (run: Run): Promise<void> => {
-  const answering = run.fleet.targets.filter(({ inspection, error }) => inspection !== null && error === null)
+  const answering = run.targets.all.filter(({ inspection, error }) => inspection !== null && error === null)
   const ranked = await Promise.all(
     answering.map(async (state) => {
       const failures = await run.gate.checkAdmin(run.ports.adminOf(state.target.clusterId).user, state.target)

@@ -9,17 +9,17 @@ import { Recorder } from './recorder.js'
 import { type RotationRef, readState, readStatus, type Status } from './status.js'
 
 /**
- * Answers a `resume` or `rollback` that finds no pending record. If the rotation has ended without this machine's
+ * Answers a `resume` or `rollback` that finds no pending record. If the rotation has ended without this host's
  * journal saying so, it adds that.
  * @throws {ProblemError} `NO_ROTATION`
  */
 export const concludeRotation = async (
-  sought: RotationRef & { readonly command: 'resume' | 'rollback' },
+  request: RotationRef & { readonly command: 'resume' | 'rollback' },
   ports: Pick<RotationPorts, 'journals' | 'store' | 'clock'> & { isRunning(rotationId: RotationId): Promise<boolean> },
 ): Promise<Status> => {
-  const status = await readStatus(sought, ports)
+  const status = await readStatus(request, ports)
   const { state, summary } = status
-  const local = status.journalCheck === 'modified' ? null : await readState(ports.journals, sought.rotationId)
+  const local = status.journalCheck === 'modified' ? null : await readState(ports.journals, request.rotationId)
   const isOpenHere = local !== null && isOpen(local)
 
   if (isOpenHere && state.stopped !== null && !['paused', 'running'].includes(summary.outcome)) {
@@ -33,7 +33,7 @@ export const concludeRotation = async (
     await recorder.close()
   }
 
-  if (sought.command === 'resume' || summary.outcome !== 'completed') return status
+  if (request.command === 'resume' || summary.outcome !== 'completed') return status
   const problems = [await tooLateToRollBack(ports.store, state.record), ...summary.problems]
   return { ...status, summary: { ...summary, problems } }
 }

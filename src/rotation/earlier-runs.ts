@@ -6,7 +6,7 @@ import type { PendingRecord } from './pending-record.js'
 import type { RotationPorts } from './ports.js'
 import { applyEntry, applyRecord, hasRun, type RotationState } from './state.js'
 
-// The only use that a run has for earlier runs in its journal: it may save the question and the wait of a takeover.
+// A run reads earlier runs from its journal only to skip the confirmation and the wait of a takeover.
 
 const TAKEOVER_EVENTS = ['store', 'record', 'stopped']
 
@@ -32,7 +32,7 @@ export const readHistory = async ({ journals }: RotationPorts, state: RotationSt
   return { state, entries }
 }
 
-/** Such an owner has ended, because this run holds the machine's lock. */
+/** Such an owner has ended, because this run holds the host's lock. */
 export const ranHere = (owner: Owner, { state }: History, host: string): boolean =>
   owner.host === host && hasRun(state, owner)
 

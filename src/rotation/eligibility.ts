@@ -9,8 +9,8 @@ import type { Problem } from './problem.js'
 import type { Run } from './run.js'
 import type { TargetState } from './target-states.js'
 
-/** What a write mends: it creates a missing user, unlocks it, and registers its MFA and quorum key again. */
-const MENDED = ['cluster-coverage', 'locked', 'mfa', 'quorum']
+/** What a write fixes: it creates a missing user, unlocks it, and registers its MFA and quorum key again. */
+const FIXED_BY_WRITE = ['cluster-coverage', 'locked', 'mfa', 'quorum']
 
 /** Why a user can't be rotated on these targets, as far as their listings show. */
 export const userProblems = (record: PendingRecord, targets: readonly TargetState[]): readonly Problem[] =>
@@ -20,12 +20,12 @@ export const userProblems = (record: PendingRecord, targets: readonly TargetStat
     if (sameName(name, 'kmsuser')) return [{ code: 'USER_NOT_ROTATABLE', user, reason: 'kms' }]
 
     const rowOn = (state: TargetState) => state.users[index]?.row ?? null
-    // The store's current password shows that the name is no typing mistake.
+    // The store's current password shows that the name isn't a typo.
     const mayBeGone = record.repeat && record.createMissing
     if (!mayBeGone && targets.every((state) => rowOn(state) === null)) {
       const listed = targets[0]?.inspection?.users ?? []
-      const namesakes = listed.filter((row) => sameName(row.name, name)).map(userKey)
-      const similar = [...new Set([...namesakes, ...nearest(user, listed.map(userKey))])]
+      const sameNamed = listed.filter((row) => sameName(row.name, name)).map(userKey)
+      const similar = [...new Set([...sameNamed, ...nearest(user, listed.map(userKey))])]
       return [{ code: 'USER_NOT_FOUND', user, similar }]
     }
     return targets.flatMap((state) => rowProblem(user, rowOn(state), state.target, record.createMissing) ?? [])
@@ -41,7 +41,7 @@ export const rowProblem = (
   const where = whereOf(target)
   if (isMissing(row) && !createMissing) return { code: 'USER_MISSING', where, user }
   if (row === null) return null
-  const attributes = row.inconsistent.filter((attribute) => !MENDED.includes(attribute))
+  const attributes = row.inconsistent.filter((attribute) => !FIXED_BY_WRITE.includes(attribute))
   if (attributes.length > 0) return { code: 'USER_INCONSISTENT', where, user, attributes }
   // A password change drops the key, and only together with MFA can an admin register it again.
   if (hasQuorumKey(row) && !hasMfa(row)) return { code: 'USER_NOT_ROTATABLE', user, reason: 'quorum-key' }
@@ -49,7 +49,12 @@ export const rowProblem = (
 }
 
 /** Why this run's admin and signers can't set a user's password on one target. */
-export const staffProblems = (run: Run, user: UserKey, row: HsmUser | null, state: TargetState): readonly Problem[] => {
+export const adminAndSignerProblems = (
+  run: Run,
+  user: UserKey,
+  row: HsmUser | null,
+  state: TargetState,
+): readonly Problem[] => {
   const { target, inspection } = state
   const admin = run.ports.adminOf(target.clusterId).user
   if (sameUser(admin, parseUserRef(user))) return [{ code: 'USER_NOT_ROTATABLE', user, reason: 'admin' }]

@@ -54,7 +54,7 @@ export type RotationEvent =
       readonly missing: readonly UserKey[]
       readonly locked: readonly UserKey[]
     }
-  /** Something is in the way on one target. The others continue. */
+  /** One target has a problem. The others continue. */
   | { readonly type: 'problem'; readonly problem: Problem }
   /** On disk before the command is sent. */
   | {
@@ -73,7 +73,7 @@ export type RotationEvent =
       readonly password: WhichPassword | 'admin'
       readonly result: 'accepted' | 'refused' | 'unknown'
     }
-  /** `replaced`: another pending password took the place of an earlier one. */
+  /** `replaced`: a new pending password replaced an earlier one. */
   | { readonly type: 'store'; readonly user: UserKey; readonly action: 'stored' | 'replaced' | 'promoted' }
   | { readonly type: 'hook'; readonly hook: 'before-change' | 'after-change'; readonly error: string | null }
   /** The run waits. `until` is UTC, ISO 8601. */
@@ -83,7 +83,7 @@ export type RotationEvent =
       readonly until: string
     }
   | ApprovalEvent
-  /** Nothing is left to do but to remove the pending record. `elsewhere`: another machine got here. */
+  /** Nothing is left to do but to remove the pending record. `elsewhere`: another host did the work. */
   | { readonly type: 'finished'; readonly outcome: 'completed' | 'rolled-back'; readonly elsewhere: boolean }
   /** The last event of a run that wasn't killed. The first problem is the one to show. */
   | { readonly type: 'stopped'; readonly problems: readonly Problem[] }

@@ -7,7 +7,7 @@ import type { RotationState } from './state.js'
 import { readState } from './status.js'
 import { summarize } from './summary.js'
 
-/** This machine's rotations, oldest first, without those whose journal can't be read. */
+/** This host's rotations, oldest first, without those whose journal can't be read. */
 export const readRotations = async (journals: Journals, warn: (text: string) => void): Promise<RotationState[]> => {
   const rotations: RotationState[] = []
   for (const rotationId of await journals.list()) {
@@ -22,31 +22,31 @@ export const readRotations = async (journals: Journals, warn: (text: string) => 
   return rotations
 }
 
-/** What is known of the rotation that a command means. An empty list matches every rotation. */
-export interface Sought {
+/** Selects the rotation that a command refers to. An empty list matches every rotation. */
+export interface RotationFilter {
   readonly rotationId: RotationId | null
   readonly clusterIds: readonly ClusterId[]
   readonly users: readonly UserKey[]
 }
 
-export const isSought = ({ rotationId, clusterIds, users }: Sought, record: PendingRecord): boolean =>
+export const matchesFilter = ({ rotationId, clusterIds, users }: RotationFilter, record: PendingRecord): boolean =>
   rotationId !== null
     ? rotationId === record.rotationId
     : (clusterIds.length === 0 || record.clusters.some(({ clusterId }) => clusterIds.includes(clusterId))) &&
-      (users.length === 0 || record.users.some((user) => users.some((sought) => sameName(sought, user))))
+      (users.length === 0 || record.users.some((user) => users.some((name) => sameName(name, user))))
 
-/** Whether the journal shows work that is left. Another machine may have done it. */
+/** Whether the journal shows work that is left. Another host may have done it. */
 export const isOpen = ({ begun, finished, stopped }: RotationState): boolean =>
   stopped === null ||
   (begun && (finished === null || stopped.problems.some(({ code }) => code !== 'ROLLBACK_TOO_LATE')))
 
 /** The rotations that wrote a pending record for any of these users on any of these clusters. */
-export const rotationsOf = (rotations: readonly RotationState[], sought: Omit<Sought, 'rotationId'>) =>
-  rotations.filter(({ begun, record }) => begun && isSought({ rotationId: null, ...sought }, record))
+export const rotationsOf = (rotations: readonly RotationState[], filter: Omit<RotationFilter, 'rotationId'>) =>
+  rotations.filter(({ begun, record }) => begun && matchesFilter({ rotationId: null, ...filter }, record))
 
 export const isCompleted = ({ finished }: RotationState): boolean => finished?.outcome === 'completed'
 
-/** A rotation to the store's current password makes no password younger. */
+/** A rotation to the store's current password doesn't reset the password's age. */
 export const madeNewPassword = (state: RotationState): boolean => isCompleted(state) && !state.record.repeat
 
 export const hasSkipped = ({ record }: RotationState, clusterId: ClusterId): boolean =>
@@ -57,7 +57,7 @@ export const hasSkipped = ({ record }: RotationState, clusterId: ClusterId): boo
  * @param later the rotations after it, oldest first
  */
 export const passwordChangeOf = (rotation: RotationState, later: readonly RotationState[]) => ({
-  // Not this journal's first write: another machine may have written earlier.
+  // Not this journal's first write: another host may have written earlier.
   startedAt: Date.parse(rotation.record.startedAt),
   periods: new Map(rotation.record.clusters.map(({ clusterId }) => [clusterId, newPeriod(clusterId, rotation, later)])),
 })

@@ -44,16 +44,16 @@ export const readUsers = async ({ sessions, recorder, options }: ReadingRun, sta
 }
 
 /** Inspects all targets at once, and puts those last that don't answer about as fast as the first. */
-export const putAnsweringFirst = async (run: ReadingRun, record: PendingRecord): Promise<void> => {
-  const { fleet, ports } = run
-  const over = sharedAbortController()
-  const inspections = fleet.targets.map(async (state) => {
+export const putResponsiveFirst = async (run: ReadingRun, record: PendingRecord): Promise<void> => {
+  const { targets, ports } = run
+  const finished = sharedAbortController()
+  const inspections = targets.all.map(async (state) => {
     await inspect(run, state)
-    if (state.inspection !== null) void ports.clock.wait(GRACE_MS, over.signal).then(() => over.abort())
+    if (state.inspection !== null) void ports.clock.wait(GRACE_MS, finished.signal).then(() => finished.abort())
   })
-  const graceIsOver = new Promise((resolve) => over.signal.addEventListener('abort', resolve))
-  await Promise.race([allSettled(inspections), graceIsOver]).finally(() => over.abort())
+  const graceIsOver = new Promise((resolve) => finished.signal.addEventListener('abort', resolve))
+  await Promise.race([allSettled(inspections), graceIsOver]).finally(() => finished.abort())
 
-  for (const state of fleet.targets) state.late = state.inspection === null
-  await fleet.arrange(record)
+  for (const state of targets.all) state.late = state.inspection === null
+  await targets.arrange(record)
 }

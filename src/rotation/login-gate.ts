@@ -27,7 +27,7 @@ export const isLocked = (user: HsmUser, limit: number): boolean =>
 
 /** Makes every login of one command, so that lockstep never locks a user or an admin. */
 export class LoginGate {
-  /** For each user and password: what became of it on the first target that gave a clear answer. */
+  /** For each user and password: the result on the first target that gave a clear answer. */
   readonly #trials = new Map<string, Promise<'accepted' | 'open' | Target>>()
 
   constructor(
@@ -37,7 +37,7 @@ export class LoginGate {
 
   /**
    * Logs in with a password that may be wrong. It's tried on one target at a time until one accepts it. If the first
-   * clear answer is a refusal, no other target is asked.
+   * clear answer is a refusal, no other target is tried.
    * @returns the answer, or the target that refused the password earlier
    * @throws {ProblemError} as `login`
    */
@@ -119,7 +119,7 @@ export class LoginGate {
     if (isLocked(user, lockoutLimit)) throw new ProblemError({ code: 'USER_LOCKED', ...facts })
 
     const remembered = isAdmin ? await this.checkAdmin(user, target) : await this.memory.read(user, target)
-    // Only a login clears an admin's count, so it mustn't be shut out. Users' passwords often differ between clones.
+    // Only a login clears an admin's count, so it must stay possible. Users' passwords often differ between clones.
     const unanswered = (isAdmin && acceptedElsewhere) || user.loginFailureCount !== null ? 0 : remembered.unanswered
     const failures = user.loginFailureCount ?? remembered.refused + unanswered
     if (failures + 1 >= lockoutLimit - 1)

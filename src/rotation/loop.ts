@@ -13,19 +13,19 @@ import type { TargetState, UserProgress } from './target-states.js'
 import { verify } from './verify.js'
 import { drain, enterGroup, waitUntil } from './waits.js'
 
-/** What a run brings along when it has become the owner. */
-type Beginning = Pick<OwningRun, 'ownership' | 'newPending' | 'quietAt'> & Pick<OwningRun['did'], 'loggedInAdmins'>
+/** The state of a run that has just become the owner. */
+type InitialState = Pick<OwningRun, 'ownership' | 'newPending' | 'quietAt'> & Pick<OwningRun['did'], 'loggedInAdmins'>
 
 /**
  * Works on a rotation until it has ended. If it has to pause, it says so in the record, so that the next owner neither
  * asks nor waits longer than it must.
  * @param prepare runs before the first step
  */
-export const work = async (base: Run, beginning: Beginning, prepare?: () => Promise<void>): Promise<void> => {
-  const { written } = beginning.ownership.record
+export const runToEnd = async (base: Run, initial: InitialState, prepare?: () => Promise<void>): Promise<void> => {
+  const { written } = initial.ownership.record
   const run: OwningRun = {
     ...base,
-    ...beginning,
+    ...initial,
     labels: [],
     changed: new Set(written),
     changedEarlier: written,
@@ -33,7 +33,7 @@ export const work = async (base: Run, beginning: Beginning, prepare?: () => Prom
     did: {
       waited: false,
       entered: -1,
-      loggedInAdmins: beginning.loggedInAdmins,
+      loggedInAdmins: initial.loggedInAdmins,
       ranBeforeHook: false,
       drained: base.options.drainMs === 0,
       refreshed: false,
@@ -56,10 +56,10 @@ export const work = async (base: Run, beginning: Beginning, prepare?: () => Prom
 /** A version in Secrets Manager has 64 KB. */
 const MAX_HELD_PROBLEMS = 5
 
-/** An interrupt doesn't stop these: they change no HSM, and half of them done would only confuse. */
+/** An interrupt doesn't stop these: they change no HSM, and stopping halfway would leave a confusing state. */
 const FINAL_STEPS: readonly Step['step'][] = ['promote', 'runAfterHook', 'discard']
 
-/** Targets work side by side, one step each at a time. Every other step runs when none of them is working. */
+/** Targets run in parallel, each one step at a time. Any other step waits until all targets are idle. */
 const loop = async (run: OwningRun): Promise<void> => {
   const working = new Map<TargetState, Promise<void>>()
   const failures: unknown[] = []
@@ -80,7 +80,7 @@ const loop = async (run: OwningRun): Promise<void> => {
       if (!steps.some(({ step }) => FINAL_STEPS.includes(step))) stopIfInterrupted(run)
 
       for (const step of steps.filter((step) => 'target' in step)) {
-        const state = run.fleet.targets[step.target] as TargetState
+        const state = run.targets.all[step.target] as TargetState
         if (!working.has(state)) begin(state, step)
       }
       if (working.size > 0) await Promise.race(working.values())
@@ -105,7 +105,7 @@ const knowledgeOf = (run: OwningRun): Knowledge => {
       pending: pending?.rotationId === rotationId && !replacing.includes(record.users[index] as UserKey),
       currentFrom: current?.rotationId ?? null,
     })),
-    targets: run.fleet.targets.map(({ target, group, inspection, error, users }) => ({
+    targets: run.targets.all.map(({ target, group, inspection, error, users }) => ({
       hsms: whereOf(target).hsmIds,
       group,
       quorum: (inspection?.quorum.change ?? 0) > 1,
@@ -113,7 +113,7 @@ const knowledgeOf = (run: OwningRun): Knowledge => {
       error,
       users,
     })),
-    hasUnusable: run.fleet.unusable.length > 0,
+    hasUnusable: run.targets.unusable.length > 0,
     did: run.did,
   }
 }
@@ -150,7 +150,7 @@ const doStep = async (run: OwningRun, step: Step): Promise<void> => {
     case 'refresh':
       return refresh(run)
     case 'pause':
-      return stopAt([...step.obstacles.map((obstacle) => problemOf(run, obstacle)), ...run.fleet.problems])
+      return stopAt([...step.obstacles.map((obstacle) => problemOf(run, obstacle)), ...run.targets.problems])
     case 'promote':
       return promote(run, step.user)
     case 'runAfterHook':
@@ -163,7 +163,7 @@ const doStep = async (run: OwningRun, step: Step): Promise<void> => {
 const waitForPreviousOwner = async (run: OwningRun): Promise<void> => {
   await waitUntil(run, run.quietAt)
   await allSettled(run.ownership.record.users.map((_, index) => readLabels(run, index)))
-  // The previous owner may have promoted the passwords after this run had looked.
+  // The previous owner may have promoted the passwords after this run read the store.
   if (isPromoted(run)) {
     await run.recorder.emit({ type: 'store', user: run.ownership.firstUser, action: 'promoted' })
   }
@@ -182,17 +182,17 @@ const runBeforeHook = async (run: OwningRun): Promise<void> => {
 }
 
 const refresh = async (run: OwningRun): Promise<void> => {
-  const { fleet, ownership } = run
-  await fleet.read(ownership.record)
-  await fleet.arrange(ownership.record)
-  ownership.noteClusters(fleet.clusters)
-  if (fleet.unusable.length === 0) requireSomethingLeft(ownership.record)
+  const { targets, ownership } = run
+  await targets.read(ownership.record)
+  await targets.arrange(ownership.record)
+  ownership.noteClusters(targets.clusters)
+  if (targets.unusable.length === 0) requireSomethingLeft(ownership.record)
   run.did.refreshed = true
 }
 
-const problemOf = ({ fleet, ownership }: OwningRun, { reason, user, target }: Obstacle): Problem => {
+const problemOf = ({ targets, ownership }: OwningRun, { reason, user, target }: Obstacle): Problem => {
   if (typeof reason !== 'string') return reason
-  const state = fleet.targets[target] as TargetState
+  const state = targets.all[target] as TargetState
   const facts = { where: whereOf(state.target), user: ownership.record.users[user] as UserKey }
   const isLocked = reason === 'NOT_VERIFIED' && state.users[user]?.wasLocked
   return isLocked ? { code: 'USER_LOCKED', ...facts, isAdmin: false } : { code: reason, ...facts }

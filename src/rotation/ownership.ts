@@ -70,7 +70,7 @@ export class Ownership {
   }
 
   /**
-   * The last thing before a command is sent to a cluster. The next owner counts on it being sent within
+   * The last thing before a command is sent to a cluster. The next owner relies on it being sent within
    * `SEND_WITHIN_MS` of both `writeIntent` and the check.
    * @throws {OperatorError} `STORE_TOO_SLOW`
    */
@@ -97,7 +97,7 @@ export class Ownership {
   }
 
   /**
-   * @param change may be computed from the record as it is when the update has its turn
+   * @param change may be computed from the record as it is when the update runs
    * @param pending another pending password for the first user
    */
   update(change: Change | ((record: PendingRecord) => Change), pending?: Version): Promise<void> {

@@ -40,8 +40,12 @@ export const readPasswords = async (
     const labels = await store.read(user)
     await requireNoPending(store, user, labels)
     const clusters = labels.current?.clusters ?? []
-    const ours = clusterIdsOf(record)
-    if (clusters.length > 0 && ours.length > 0 && !clusters.some((clusterId) => ours.includes(clusterId))) {
+    const rotatedClusters = clusterIdsOf(record)
+    if (
+      clusters.length > 0 &&
+      rotatedClusters.length > 0 &&
+      !clusters.some((clusterId) => rotatedClusters.includes(clusterId))
+    ) {
       throw new ProblemError({ code: 'STORE_OF_OTHER_CLUSTERS', user, clusters })
     }
     const { next, restores } = await resolveNew(store, user, labels, given.newPasswords.get(user))
@@ -59,8 +63,10 @@ const inProgress = (other: PendingRecord | null, user: UserKey) =>
 
 /** Rotations of other users count too, as far as the store can list them. */
 const requireFreeClusters = async (store: Store, record: Scope): Promise<void> => {
-  const ours = clusterIdsOf(record)
-  const open = (await findRecords(store, [])).find((other) => clusterIdsOf(other).some((id) => ours.includes(id)))
+  const rotatedClusters = clusterIdsOf(record)
+  const open = (await findRecords(store, [])).find((other) =>
+    clusterIdsOf(other).some((id) => rotatedClusters.includes(id)),
+  )
   if (open !== undefined) throw inProgress(open, open.users[0] as UserKey)
 }
 
@@ -96,7 +102,7 @@ export const newVersion = (
 
 /**
  * Makes sure that the store's current passwords are the ones that preflight tested, because a rollback sets those.
- * @throws {ProblemError} `ROTATION_IN_PROGRESS`, `TAKEN_OVER` if another machine has rotated meanwhile
+ * @throws {ProblemError} `ROTATION_IN_PROGRESS`, `TAKEN_OVER` if another host has rotated meanwhile
  */
 export const storeTypedPasswords = async (
   ports: Pick<RotationPorts, 'store' | 'uuid' | 'clock'>,

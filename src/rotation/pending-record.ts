@@ -20,13 +20,13 @@ export interface Checkpoint {
   readonly sha256: string
 }
 
-/** A checkpoint of the journal that contains this run. Each machine has a journal of its own. */
+/** A checkpoint of the journal that contains this run. Each host has a journal of its own. */
 export interface RunCheckpoint extends Checkpoint {
   readonly runId: string
   readonly host: string
 }
 
-/** All that a machine needs to continue a rotation. It's part of the first user's pending version in the store. */
+/** All that a host needs to continue a rotation. It's part of the first user's pending version in the store. */
 export interface PendingRecord {
   readonly rotationId: RotationId
   readonly family: string | null
@@ -61,7 +61,7 @@ export interface PendingRecord {
   } | null
 }
 
-/** How a rotation ended. The store keeps it without a label, so that every machine can tell. */
+/** How a rotation ended. The store keeps it without a label, so that every host can read it. */
 export interface Ending {
   readonly outcome: 'completed' | 'rolled-back'
   readonly endedAt: string

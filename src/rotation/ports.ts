@@ -30,7 +30,6 @@ export interface RotationPorts {
   readonly process: Pick<Owner, 'user' | 'host' | 'pid'>
   /** Aborts at Ctrl-C, SIGTERM or SIGHUP. The run finishes the commands that it has sent, and pauses. */
   readonly signal: AbortSignal
-  /** Returns a random UUID. */
   uuid(): string
   /** Is asked only about clusters that aren't skipped. */
   adminOf(clusterId: ClusterId): { readonly user: HsmUserRef; readonly password: Secret }

@@ -2,7 +2,7 @@ import { HsmFailure } from '../hsm/hsm-client.js'
 import { whereOf } from '../hsm/target.js'
 import { adminTargetsOf, logInAdmins } from './admin-login.js'
 import { attemptWithRetries } from './attempt.js'
-import { hasMfa, staffProblems, userProblems } from './eligibility.js'
+import { adminAndSignerProblems, hasMfa, userProblems } from './eligibility.js'
 import { inspect, isMissing } from './inspect.js'
 import type { UserPasswords } from './passwords.js'
 import type { PendingRecord } from './pending-record.js'
@@ -20,36 +20,36 @@ import { logIn } from './verify.js'
  * @throws {ProblemError} `BAD_SKIP`
  */
 export const readInventory = async (
-  { fleet }: ReadingRun,
+  { targets }: ReadingRun,
   record: PendingRecord,
   { skip, invocation }: Pick<RunOptions, 'skip' | 'invocation'>,
 ): Promise<PendingRecord> => {
   const wholeClusters = skip.filter((value) => record.clusters.some((cluster) => namesCluster(value, cluster)))
   const early = resolveSkips(wholeClusters, record.clusters, invocation.reason, record.skipped)
-  await fleet.read({ ...record, skipped: early })
+  await targets.read({ ...record, skipped: early })
   // An HSM may have been added or deleted since the record was written.
-  const skipped = resolveSkips(skip, [...fleet.clusters, ...record.clusters], invocation.reason, early)
-  return { ...record, clusters: fleet.clusters, skipped }
+  const skipped = resolveSkips(skip, [...targets.clusters, ...record.clusters], invocation.reason, early)
+  return { ...record, clusters: targets.clusters, skipped }
 }
 
 /** Checks without a login that every target answers, and has the users. */
 export const checkTargets = async (run: ReadingRun, record: PendingRecord, prepareAdmins = false): Promise<void> => {
-  const { fleet, sessions } = run
-  await fleet.arrange(record)
-  stopAt(fleet.unusable)
-  if (fleet.targets.length === 0) throw new ProblemError({ code: 'EVERYTHING_SKIPPED' })
+  const { targets, sessions } = run
+  await targets.arrange(record)
+  stopAt(targets.unusable)
+  if (targets.all.length === 0) throw new ProblemError({ code: 'EVERYTHING_SKIPPED' })
 
-  if (prepareAdmins) for (const state of fleet.targets) sessions.prepareAdmin(state.target, adminTargetsOf(run, state))
-  await allSettled(fleet.targets.map((state) => inspect(run, state)))
+  if (prepareAdmins) for (const state of targets.all) sessions.prepareAdmin(state.target, adminTargetsOf(run, state))
+  await allSettled(targets.all.map((state) => inspect(run, state)))
   stopIfFailed(run)
-  stopAt(userProblems(record, fleet.targets))
+  stopAt(userProblems(record, targets.all))
 }
 
 /** Checks that the admin and the signers can do the work. The admin stays logged in. */
-export const checkStaff = async (run: Run, record: PendingRecord): Promise<void> => {
+export const checkAdminAndSigners = async (run: Run, record: PendingRecord): Promise<void> => {
   const problemsOn = (state: TargetState) =>
-    record.users.flatMap((user, index) => staffProblems(run, user, state.users[index]?.row ?? null, state))
-  stopAt(run.fleet.targets.flatMap(problemsOn))
+    record.users.flatMap((user, index) => adminAndSignerProblems(run, user, state.users[index]?.row ?? null, state))
+  stopAt(run.targets.all.flatMap(problemsOn))
   await logInAdmins(run)
   stopIfFailed(run)
 }
@@ -72,9 +72,9 @@ export const checkOldPasswords = async (run: Run, passwords: readonly UserPasswo
       }
       const job = { state, progress, user, password, which: 'old' } as const
       const result = await logIn(run, job, progress.row, { oneFirst: true, onSend })
-      const refuser = typeof result === 'string' ? state.target : result
+      const refusingTarget = typeof result === 'string' ? state.target : result
       if (result !== 'accepted')
-        problems.push({ code: 'OLD_PASSWORD_REFUSED', where: whereOf(refuser), user, typed, stored })
+        problems.push({ code: 'OLD_PASSWORD_REFUSED', where: whereOf(refusingTarget), user, typed, stored })
     } catch (error) {
       if (error instanceof ProblemError) return void problems.push(error.problem)
       // It may have been a failed login, so it isn't repeated.
@@ -88,19 +88,19 @@ export const checkOldPasswords = async (run: Run, passwords: readonly UserPasswo
       await attemptWithRetries(run, state, () => check(state, index))
     }
   }
-  await allSettled(run.fleet.targets.map(checkAll))
+  await allSettled(run.targets.all.map(checkAll))
   stopIfFailed(run)
   return problems
 }
 
 const stopIfFailed = (run: ReadingRun): void => {
   stopIfInterrupted(run)
-  stopAt(run.fleet.problems)
+  stopAt(run.targets.problems)
 }
 
 /** Describes what `checkTargets` has found, and records it. */
 export const makePlan = async (run: ReadingRun, record: PendingRecord, rollback: RollbackVerdict): Promise<Plan> => {
-  const { targets, groups } = run.fleet
+  const { all: targets, groups } = run.targets
   const { utility, clusters, skipped, rollout, repeat } = record
   const rowOn = (state: TargetState, index: number) => state.users[index]?.row ?? null
   const users = record.users.map((user, index) => {

@@ -4,7 +4,7 @@ import type { RotationId } from '../common/ids.js'
 import type { Store, Version } from '../store/store.js'
 import type { Ending, PendingRecord } from './pending-record.js'
 
-/** What the pending versions of the other users carry in the place of the record. */
+/** What the pending versions of the other users contain instead of the record. */
 export interface RecordPointer {
   readonly firstUser: UserKey
 }
@@ -24,12 +24,12 @@ export const recordFor = async (store: Store, pending: Version | null): Promise<
 
 /** The open rotations of these users, or without any, of all users that the store lists. */
 export const findRecords = async (store: Store, users: readonly UserKey[]): Promise<readonly PendingRecord[]> => {
-  const sought = users.length > 0 ? users : await store.users()
-  const records = await Promise.all(sought.map(async (user) => recordFor(store, (await store.read(user)).pending)))
+  const candidates = users.length > 0 ? users : await store.users()
+  const records = await Promise.all(candidates.map(async (user) => recordFor(store, (await store.read(user)).pending)))
   return [...new Map(records.flatMap((record) => (record === null ? [] : [[record.rotationId, record]]))).values()]
 }
 
-/** Every machine can compute it, so the ending needs no label. */
+/** Every host can compute it, so the ending needs no label. */
 const endingId = (rotationId: RotationId): string => hash('sha256', `ending of ${rotationId}`, 'hex')
 
 export const writeEnding = (store: Store, firstUser: UserKey, ending: Ending): Promise<void> =>

@@ -2,8 +2,8 @@ import type { UserKey } from '../common/hsm-user.js'
 import type { Secret } from '../common/secret.js'
 import { tooLateToRollBack } from './conclude.js'
 import { knownQuietAt, ranHere, readHistory } from './earlier-runs.js'
-import { putAnsweringFirst } from './inspect.js'
-import { work } from './loop.js'
+import { putResponsiveFirst } from './inspect.js'
+import { runToEnd } from './loop.js'
 import type { Owner } from './owner.js'
 import { Ownership, SEND_WITHIN_MS } from './ownership.js'
 import { newVersion } from './passwords.js'
@@ -22,15 +22,15 @@ export interface ResumeRequest extends RunOptions {
   readonly command: 'resume' | 'rollback'
   /** As `findRecords` returned it. */
   readonly record: PendingRecord
-  /** From `resume --new-password`. They take the place of the pending passwords. */
+  /** From `resume --new-password`. They replace the pending passwords. */
   readonly replacements: ReadonlyMap<UserKey, Secret>
   /** The new password of a user whose pending one was never stored. */
   newPasswordOf(user: UserKey): Promise<Secret | null>
-  /** Whether `--lock` is in use. Then its lease decides whether the previous owner is gone. */
+  /** Whether `--lock` is in use. Then its lease decides whether the previous owner has ended. */
   readonly leased: boolean
 }
 
-/** Takes a rotation over and continues it, or turns it back. It works the same with and without a journal. */
+/** Takes over a rotation, and continues it or rolls it back. It works the same with and without a journal. */
 export const resumeRotation = (request: ResumeRequest, ports: RotationPorts): Promise<RotationState> => {
   const state = { ...stateOf(request.record), promoted: null }
   applyRecord(state, request.record)
@@ -55,12 +55,12 @@ export const resumeRotation = (request: ResumeRequest, ports: RotationPorts): Pr
     if (promoted) await recorder.emit({ type: 'store', user: firstUser, action: 'promoted' })
 
     const changing = !promoted && !found.finishing
-    const turned = { ...found, owner, held: null, ...decide(request, found, promoted) }
+    const decided = { ...found, owner, held: null, ...decide(request, found, promoted) }
     // Before anything that may take long, so that the question doesn't come when the operator has left.
     const mayRun = found.held === null && !ranHere(found.owner, history, ports.process.host)
     if (mayRun && !request.leased && !request.dryRun) await confirmTakeover(run, found.owner)
     await requireFailedHook(run, found, promoted)
-    const record = changing ? await readInventory(run, turned, request) : turned
+    const record = changing ? await readInventory(run, decided, request) : decided
     if (changing) requireSomethingLeft(record)
     if (request.dryRun) return
 
@@ -73,16 +73,16 @@ export const resumeRotation = (request: ResumeRequest, ports: RotationPorts): Pr
 
     const newPending = async (user: UserKey) =>
       newVersion(ports, record, await newPassword(request, ports, record, user))
-    await work(run, { ownership, newPending, quietAt, loggedInAdmins: false }, async () => {
+    await runToEnd(run, { ownership, newPending, quietAt, loggedInAdmins: false }, async () => {
       await announceWait(run, 'unanswered-command', quietAt)
       if (record.direction === 'back') await recorder.emit({ type: 'step', step: 'rollback' })
       if (!changing) return
-      await run.fleet.arrange(record)
-      await putAnsweringFirst(run, record)
+      await run.targets.arrange(record)
+      await putResponsiveFirst(run, record)
     })
 
-    const meantBack = request.command === 'rollback' || record.direction === 'back'
-    if (meantBack && recorder.state.finished?.outcome === 'completed') {
+    const wantsRollback = request.command === 'rollback' || record.direction === 'back'
+    if (wantsRollback && recorder.state.finished?.outcome === 'completed') {
       throw new ProblemError(await tooLateToRollBack(ports.store, record))
     }
   })
@@ -91,10 +91,10 @@ export const resumeRotation = (request: ResumeRequest, ports: RotationPorts): Pr
 /** What this command changes in the record. */
 const decide = (request: ResumeRequest, found: PendingRecord, promoted: boolean) => {
   const { possible, reason } = rollbackVerdict(found, promoted)
-  const turnsBack = request.command === 'rollback' && reason !== 'too-late'
-  if (turnsBack && !possible) throw new ProblemError({ code: 'CANNOT_ROLL_BACK' })
+  const switchesToRollback = request.command === 'rollback' && reason !== 'too-late'
+  if (switchesToRollback && !possible) throw new ProblemError({ code: 'CANNOT_ROLL_BACK' })
 
-  const direction = turnsBack ? 'back' : found.direction
+  const direction = switchesToRollback ? 'back' : found.direction
   if (request.replacements.size > 0 && (reason === 'too-late' || found.repeat || direction === 'back')) {
     throw new ProblemError({ code: 'CANNOT_REPLACE_PASSWORD' })
   }

@@ -13,7 +13,7 @@ import { type Problem, ProblemError } from './problem.js'
 import { Recorder } from './recorder.js'
 import { SessionPool } from './sessions.js'
 import type { RotationState } from './state.js'
-import { Fleet } from './target-states.js'
+import { TargetStates } from './target-states.js'
 
 export type PlanPorts = Pick<
   RotationPorts,
@@ -25,7 +25,7 @@ export interface ReadingRun {
   readonly ports: PlanPorts
   readonly options: Pick<RunOptions, 'lockoutLimit'>
   readonly recorder: Recorder
-  readonly fleet: Fleet
+  readonly targets: TargetStates
   readonly sessions: SessionPool
 }
 
@@ -60,7 +60,7 @@ export const withReadingRun = async (
       options,
       recorder,
       sessions,
-      fleet: new Fleet(ports.inventory, recorder),
+      targets: new TargetStates(ports.inventory, recorder),
     }).then(() => [], problemsOf)
     await sessions.close()
     // `systemctl stop` also signals the programs that a check runs, so their failure says nothing about them.
@@ -126,11 +126,11 @@ export interface OwningRun extends Run {
   readonly ownership: Ownership
   /** Returns the version to store for a user that needs a pending password. */
   readonly newPending: (user: UserKey) => Promise<Version>
-  /** The store, by user, as it was read after the previous owner's commands had run out. */
+  /** The store, by user, as it was read once the previous owner's commands could no longer arrive. */
   labels: Labels[]
   /** No command that was sent can arrive after this time, in milliseconds since 1970. */
   quietAt: number
-  /** The clusters that may have been changed. Unlike the record, it leaves out those that refused every write. */
+  /** The clusters that may have been changed. Unlike the record, it omits those that refused every write. */
   readonly changed: Set<ClusterId>
   /** The clusters that earlier runs may have changed. */
   readonly changedEarlier: readonly ClusterId[]

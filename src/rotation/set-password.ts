@@ -4,7 +4,7 @@ import { type Answer, type CommandOptions, HsmFailure, type HsmSession } from '.
 import { type Target, whereOf } from '../hsm/target.js'
 import { logInAdmin, lostConnection } from './admin-login.js'
 import { MAX_RETRIES } from './attempt.js'
-import { hasMfa, hasQuorumKey, rowProblem, staffProblems } from './eligibility.js'
+import { adminAndSignerProblems, hasMfa, hasQuorumKey, rowProblem } from './eligibility.js'
 import { isMissing } from './inspect.js'
 import { ProblemError, stopAt } from './problem.js'
 import type { OwningRun } from './run.js'
@@ -26,7 +26,9 @@ export const setPassword = async (run: OwningRun, job: Job): Promise<void> => {
   const { target } = state
   const { row } = progress
   const problem =
-    rowProblem(user, row, target, run.ownership.record.createMissing) ?? staffProblems(run, user, row, state)[0] ?? null
+    rowProblem(user, row, target, run.ownership.record.createMissing) ??
+    adminAndSignerProblems(run, user, row, state)[0] ??
+    null
   if (problem !== null) return stopAt([problem])
 
   const source = replicationSource(run, job)
@@ -93,17 +95,18 @@ interface ReplicationSource {
 }
 
 /** Where `syncUser` may read the user: an HSM that this run has verified, on which its ID means the same user. */
-const replicationSource = ({ fleet, ownership }: OwningRun, job: Job): ReplicationSource | null => {
+const replicationSource = ({ targets, ownership }: OwningRun, job: Job): ReplicationSource | null => {
   const { state, progress } = job
-  const origin = fleet.get(state.target.origin?.id)
-  const there = origin?.users.find(({ user }) => user === job.user)
+  const origin = targets.get(state.target.origin?.id)
+  const originUser = origin?.users.find(({ user }) => user === job.user)
   if (ownership.record.direction === 'back' || progress.sync !== 'untried') return null
-  if (!origin?.inspection || !state.inspection || origin.error !== null || !there?.verified || !there.row) return null
-  if (progress.row?.mfa && !there.row.mfa) return null
+  if (!origin?.inspection || !state.inspection || origin.error !== null || !originUser?.verified || !originUser.row)
+    return null
+  if (progress.row?.mfa && !originUser.row.mfa) return null
 
-  const { userId } = there.row
+  const { userId } = originUser.row
   const needed = Math.max(origin.inspection.quorum.replicate, state.inspection.quorum.replicate)
-  const source = { target: origin.target, row: there.row, needed }
+  const source = { target: origin.target, row: originUser.row, needed }
   if (progress.row === null) return state.inspection.users.some((other) => other.userId === userId) ? null : source
   // Unlike `changePswd`, it isn't known to clear failed logins. With a quorum of its own it would save no signature.
   return progress.row.userId === userId && progress.row.loginFailureCount === 0 && needed < 2 ? source : null
@@ -127,11 +130,11 @@ const replicate = async (run: OwningRun, job: Job, source: ReplicationSource): P
     const named = error instanceof HsmFailure ? error.where.hsmIds.join() : null
     if (named === null || named === state.target.id) throw error
     // The other end may be at fault. Without an inspection it's no origin, so that no other target waits for it.
-    for (const end of [state, run.fleet.get(source.target.id)]) if (end !== undefined) end.inspection = null
+    for (const end of [state, run.targets.get(source.target.id)]) if (end !== undefined) end.inspection = null
   }
 }
 
-/** Sends one command: signatures, the intent on disk, the record still ours, the command, its answer on disk. */
+/** Sends one command: signatures, the intent on disk, the check of ownership, the command, its answer on disk. */
 const write = (run: OwningRun, job: Job, { operation, from, needed, send }: Write): Promise<Answer> =>
   run.sessions.use(job.state.target, async (sessions) => {
     const { recorder, ports } = run
@@ -180,11 +183,11 @@ const write = (run: OwningRun, job: Job, { operation, from, needed, send }: Writ
     return answer
   })
 
-/** Takes note of what a command that was sent may have done. */
+/** Records what a command that was sent may have done. */
 const noteAnswer = (run: OwningRun, { state, progress }: Job, answer: Answer, sentAt: number): void => {
   if (answer.kind === 'refused') return
   run.changed.add(state.target.clusterId)
-  // If it failed on some HSMs, a login can't tell that it's set: the utility may ask only one of them.
+  // If it failed on some HSMs, a login doesn't verify it: the utility may check only one of them.
   Object.assign(progress, { reached: [], verified: false, needsWrite: answer.kind === 'failed' })
   if (answer.kind === 'unknown') run.quietAt = Math.max(run.quietAt, sentAt + run.ports.client.responseTimeoutMs)
 }

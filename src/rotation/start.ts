@@ -4,12 +4,12 @@ import type { RotationId } from '../common/ids.js'
 import type { Secret } from '../common/secret.js'
 import type { Version } from '../store/store.js'
 import { usersWithMfa } from './eligibility.js'
-import { work } from './loop.js'
+import { runToEnd } from './loop.js'
 import { Ownership } from './ownership.js'
 import { type NewPassword, newVersion, readPasswords, storeTypedPasswords, type UserPasswords } from './passwords.js'
 import { noProgress, type PendingRecord } from './pending-record.js'
 import type { RotationPorts, RunOptions } from './ports.js'
-import { checkOldPasswords, checkStaff, checkTargets, makePlan, readInventory } from './preflight.js'
+import { checkAdminAndSigners, checkOldPasswords, checkTargets, makePlan, readInventory } from './preflight.js'
 import { ProblemError, stopAt } from './problem.js'
 import {
   newOwner,
@@ -65,10 +65,10 @@ export const startRotation = (request: StartRequest, ports: RotationPorts): Prom
 
     const checked = await begin(run, { ...draft, repeat }, request)
     await checkTargets(run, checked, true)
-    await checkStaff(run, checked)
-    // A rotation to the current password mends the targets that would refuse it.
+    await checkAdminAndSigners(run, checked)
+    // A rotation to the current password fixes the targets that would refuse it.
     const knowsOld = repeat || (unknown === undefined && (await acceptsOld(run, passwords, request)))
-    const record = { ...checked, knowsOld, mfa: usersWithMfa(run.fleet.targets) }
+    const record = { ...checked, knowsOld, mfa: usersWithMfa(run.targets.all) }
 
     const written = record.clusters.map(({ clusterId }) => clusterId)
     const plan = await makePlan(run, record, rollbackVerdict({ ...record, written }, false))
@@ -121,7 +121,7 @@ const acceptsOld = async (run: Run, passwords: readonly UserPasswords[], request
 }
 
 const storeAndWork = async (run: Run, record: PendingRecord, passwords: readonly UserPasswords[]): Promise<void> => {
-  const { ports, recorder, fleet } = run
+  const { ports, recorder, targets } = run
   await recorder.openJournal(ports.journals)
   await recorder.emit({ type: 'step', step: 'store' })
   await storeTypedPasswords(ports, record, passwords)
@@ -136,14 +136,14 @@ const storeAndWork = async (run: Run, record: PendingRecord, passwords: readonly
 
   const newPending = async (user: UserKey) => pendingOf(byUser.get(user) as UserPasswords)
   // No HSM has a new password yet, so a login before the first write would only fail.
-  for (const progress of fleet.targets.flatMap(({ users }) => users)) progress.needsWrite = !record.repeat
-  await work(run, { ownership, newPending, quietAt: 0, loggedInAdmins: true }, () =>
+  for (const progress of targets.all.flatMap(({ users }) => users)) progress.needsWrite = !record.repeat
+  await runToEnd(run, { ownership, newPending, quietAt: 0, loggedInAdmins: true }, () =>
     recorder.emit({ type: 'store', user: first.user, action: 'stored' }),
   )
 }
 
 /**
- * IDs sort by time, to the millisecond, and are unlikely to repeat across machines.
+ * IDs sort by time, to the millisecond, and are unlikely to repeat across hosts.
  * @param random two characters of `[a-z0-9]`
  */
 const rotationIdAt = (now: Date, random: string): RotationId => {

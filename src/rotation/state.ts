@@ -25,7 +25,7 @@ type RunEvent = Extract<RotationEvent, { type: 'run' }>
 /** What a journal says about a rotation. It's for people and scripts; `nextSteps` never sees it. */
 export interface RotationState {
   record: PendingRecord
-  /** This machine's runs, oldest first. */
+  /** This host's runs, oldest first. */
   readonly runs: RunEvent[]
   plan: Plan | null
   clusters: readonly KnownCluster[]
@@ -69,11 +69,11 @@ export const stateOf = (record: PendingRecord): RotationState => ({
   stopped: null,
 })
 
-/** Whether this machine's journal has that run. */
+/** Whether this host's journal has that run. */
 export const hasRun = ({ runs }: RotationState, { runId }: { readonly runId: string }): boolean =>
   runs.some(({ owner }) => owner.runId === runId)
 
-/** Takes in a record from the store. If another machine has worked since, nothing that this one saw is known any more. */
+/** Applies a record from the store. If another host has worked since, this host's observations are outdated. */
 export const applyRecord = (state: RotationState, record: PendingRecord): void => {
   if (!hasRun(state, record.owner)) {
     state.hsmUsers.clear()
@@ -202,8 +202,8 @@ const forgetAll = (state: RotationState): void => {
   state.finished = null
 }
 
-const forget = (state: RotationState, password: PasswordState, instead: HsmUserState, keyPrefix = ''): void => {
+const forget = (state: RotationState, password: PasswordState, replacement: HsmUserState, keyPrefix = ''): void => {
   for (const [key, known] of state.hsmUsers) {
-    if (key.startsWith(keyPrefix) && known.state === password) state.hsmUsers.set(key, instead)
+    if (key.startsWith(keyPrefix) && known.state === password) state.hsmUsers.set(key, replacement)
   }
 }

@@ -23,7 +23,7 @@ export interface Status {
 }
 
 /**
- * What this machine's journal says; null if it has none.
+ * What this host's journal says; null if it has none.
  * @param onHash is called with the hash of each line
  * @throws {OperatorError} `JOURNAL_BROKEN`, `JOURNAL_UNREADABLE`
  */
@@ -41,7 +41,7 @@ export const readState = async (
 }
 
 /**
- * What the journal and the store say together. Only the store shows what other machines did.
+ * What the journal and the store say together. Only the store shows what other hosts did.
  * @throws {ProblemError} `NO_ROTATION`
  * @throws {OperatorError} `JOURNAL_BROKEN`, unless the store has the rotation
  */
@@ -63,7 +63,7 @@ export const readStatus = async (
 
   const state = local ?? (stored && stateOf(stored.record))
   if (state === null) throw damage ?? new ProblemError({ code: 'NO_ROTATION' })
-  // While a run on this machine works, its journal is the best source. A frozen run may have been taken over.
+  // While a run on this host works, its journal is the best source. A frozen run may have been taken over.
   const isOwner = stored === null || (stored.ending === null && hasRun(state, stored.record.owner))
   if (running && local?.stopped === null && isOwner) {
     // The store gets each record before the journal does.
@@ -119,7 +119,7 @@ const applyStored = (state: RotationState, { record, promoted, ending }: Stored)
   }
 }
 
-/** A store may forget old endings, so a journal that saw the end is believed. */
+/** A store may drop old endings, so an ending in the journal counts. */
 const applyNotStored = (state: RotationState): void => {
   const at = state.stopped?.at ?? state.record.startedAt
   if (!state.begun) state.stopped ??= { problems: [{ code: 'KILLED', owner: state.record.owner }], at }

@@ -104,7 +104,7 @@ const noteEnding = async (run: OwningRun): Promise<void> => {
   // Without the record, nothing would keep the next rotation from being overwritten by a late command of this one.
   await announceWait(run, 'unanswered-command', run.quietAt)
   await waitUntil(run, run.quietAt)
-  // The ending is written only once, so a run that takes over from here must not come to another one.
+  // The ending is written only once, so a run that takes over from here must not reach another outcome.
   if (isPromoted(run)) await ownership.check()
   else await ownership.update({ finishing: true })
   const outcome = endingOf(ownership.record, isPromoted(run))

@@ -17,7 +17,7 @@ export interface HsmUserRow {
   readonly region: RegionName
   readonly hsmIds: readonly HsmId[]
   readonly state: PasswordState
-  /** Null if the last run didn't ask, or couldn't tell. */
+  /** Null if the last run didn't check, or got no clear result. */
   readonly answers: boolean | null
   readonly locked: boolean | null
   readonly verifiedAt: string | null
@@ -55,7 +55,7 @@ export interface Summary {
 export const endingOf = ({ direction }: PendingRecord, promoted: boolean): 'completed' | 'rolled-back' =>
   direction === 'back' && !promoted ? 'rolled-back' : 'completed'
 
-/** The one answer to "can we go back?". The plan, `status` and `rollback` itself all use it. */
+/** Whether a rollback is possible. The plan, `status` and `rollback` itself all use it. */
 export const rollbackVerdict = (record: PendingRecord, promoted: boolean): RollbackVerdict => {
   if (promoted || (record.finishing && record.direction === 'forward')) return { possible: false, reason: 'too-late' }
   if (record.knowsOld) return { possible: true, reason: 'old-password-known' }

@@ -65,12 +65,12 @@ const newProgress = (user: UserKey): UserProgress => ({
   retries: 0,
 })
 
-/** The targets of a run, kept in line with AWS's list of HSMs. */
-export class Fleet {
+/** The targets of a run, kept in sync with AWS's list of HSMs. */
+export class TargetStates {
   clusters: readonly KnownCluster[] = []
   groups: readonly Group[] = []
   /** In the order of their groups. */
-  targets: readonly TargetState[] = []
+  all: readonly TargetState[] = []
   /** Clusters and HSMs that are needed, but can't be targets. */
   unusable: readonly TargetProblem[] = []
   readonly #listings = new Map<ClusterId, Listing>()
@@ -82,12 +82,12 @@ export class Fleet {
   ) {}
 
   get(id: TargetId | undefined): TargetState | undefined {
-    return this.targets.find(({ target }) => target.id === id)
+    return this.all.find(({ target }) => target.id === id)
   }
 
   /** Everything that keeps the run from using a target. */
   get problems(): readonly Problem[] {
-    return [...this.targets.flatMap(({ error }) => error ?? []), ...this.unusable]
+    return [...this.all.flatMap(({ error }) => error ?? []), ...this.unusable]
   }
 
   /** Reads AWS's list. A Region that didn't answer isn't asked again. */
@@ -107,7 +107,7 @@ export class Fleet {
     const unusable: TargetProblem[] = []
     const targets = neededClusters(record).flatMap((cluster) => {
       const { clusterId, region } = cluster
-      const known = this.targets.map(({ target }) => target).filter((target) => target.clusterId === clusterId)
+      const known = this.all.map(({ target }) => target).filter((target) => target.clusterId === clusterId)
       const found = readListing(record.utility, cluster, this.#listings.get(clusterId) ?? { kind: 'not-found' }, {
         skipped: record.skipped.map(({ hsmId }) => hsmId),
         inUse: known.flatMap(({ hsms }) => hsms.map(({ hsmId }) => hsmId)),
@@ -119,7 +119,7 @@ export class Fleet {
 
     this.unusable = unusable
     this.groups = groupsOf(record.utility, targets, record.rollout, ({ id }) => this.get(id)?.late ?? false)
-    this.targets = this.groups.flatMap((group, index) =>
+    this.all = this.groups.flatMap((group, index) =>
       group.targets.map((target) => {
         const known = this.get(target.id)
         if (known !== undefined) reconcile(known, target)

@@ -34,7 +34,7 @@ const USABLE_CLUSTER_STATES = ['ACTIVE', 'DEGRADED']
 /**
  * Turns what AWS says about a cluster into targets.
  * @param inUse HSMs that the run already works with. They stay targets whatever their state, and must answer.
- * @returns `targets` is null if nothing can be said about them
+ * @returns `targets` is null if they aren't known
  */
 export const readListing = (
   utility: UtilityName,

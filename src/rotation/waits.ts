@@ -13,7 +13,7 @@ const DRAIN_INTERVAL_MS = 2_000
 
 type WaitReason = Extract<RotationEvent, { type: 'wait' }>['reason']
 
-/** Says until when the run waits, unless that time has passed. Times here are milliseconds since 1970. */
+/** Reports until when the run waits, unless that time has passed. Times here are milliseconds since 1970. */
 export const announceWait = async (run: ReadingRun, reason: WaitReason, until: number): Promise<void> => {
   if (until <= run.ports.clock.now().getTime()) return
   await run.recorder.emit({ type: 'wait', reason, until: new Date(until).toISOString() })
@@ -31,15 +31,15 @@ export const waitUntil = async (run: ReadingRun, until: number): Promise<void> =
 /** What comes between two groups: `--pause-before` and `--bake-time`. */
 export const enterGroup = async (run: OwningRun, index: number): Promise<void> => {
   const { pauseBefore, bakeMs, drainMs } = run.options
-  const group = run.fleet.groups[index]
+  const group = run.targets.groups[index]
   const stage = index === FINALIZE || group === undefined ? 'finalize' : group.stage
-  // A small fleet has no canary or no rollout. Then the pause comes before the next stage that it has.
+  // A small family may have no canary or no rollout. Then the pause comes before the next group.
   if (pauseBefore !== null && STAGES.indexOf(stage) >= STAGES.indexOf(pauseBefore)) {
     throw new ProblemError({ code: 'PAUSE_REQUESTED', before: stage })
   }
 
   // An earlier run has entered this group if it changed clusters that no group before this one has.
-  const before = run.fleet.targets.filter((state) => state.group < index).map(({ target }) => target.clusterId)
+  const before = run.targets.all.filter((state) => state.group < index).map(({ target }) => target.clusterId)
   const wasEntered = ({ clusterId }: Target) => run.changedEarlier.includes(clusterId) && !before.includes(clusterId)
   const hasBaked = group === undefined || group.targets.some(wasEntered)
   if (bakeMs > 0 && index > 0 && !hasBaked) await bake(run, index)
@@ -55,7 +55,7 @@ const bake = async (run: OwningRun, nextGroup: number): Promise<void> => {
   await announceWait(run, 'bake-time', until)
   await waitUntil(run, until)
   // A target without an inspection has stopped answering since it was verified.
-  const done = run.fleet.targets.filter(({ group, inspection }) => group < nextGroup && inspection !== null)
+  const done = run.targets.all.filter(({ group, inspection }) => group < nextGroup && inspection !== null)
   await allSettled(done.map((state) => inspect(run, state)))
   for (const { target, users } of done) {
     for (const [index, user] of run.ownership.record.users.entries()) {

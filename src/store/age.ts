@@ -29,7 +29,7 @@ const isArmored = (bytes: Buffer): boolean => /^\s*-----BEGIN AGE ENCRYPTED FILE
 
 const binaryOf = (bytes: Buffer): Buffer => (isArmored(bytes) ? Buffer.from(armor.decode(bytes.toString())) : bytes)
 
-/** The header has a stanza for each recipient. rage adds one that means nothing. */
+/** The header has a stanza for each recipient. rage adds a random one that isn't a recipient. */
 const countRecipients = (bytes: Buffer): number => {
   const [header = ''] = binaryOf(bytes).toString('latin1').split('\n---', 1)
   return header.match(/^-> (?!\S*-grease\b)/gm)?.length ?? 0

@@ -32,7 +32,7 @@ export const commandStore = (command: string): Store => {
   return new DocumentStore({
     description,
     onThisMachine: false,
-    // Only a write can tell, and the first one comes before any HSM is changed.
+    // Only a write shows that, and the first one comes before any HSM is changed.
     checkWritable: async () => {},
     withLock: (work) => work(),
     async load() {

@@ -69,11 +69,11 @@ export const planSync = (utility: UtilityName, choice: SyncChoice, lists: readon
 const isWhole = (user?: HsmUser): boolean => user !== undefined && !isPartial(user)
 
 const obstacleOn = (utility: UtilityName, user: HsmUser, users: readonly HsmUser[]): Obstacle | null => {
-  const there = findName(users, user.name)
-  if (utility === 'cloudhsm-cli') return there === undefined ? null : 'USER_EXISTS'
+  const existing = findName(users, user.name)
+  if (utility === 'cloudhsm-cli') return existing === undefined ? null : 'USER_EXISTS'
   if (users.some((other) => other.userId === user.userId && !sameUser(other, user))) return 'USER_ID_TAKEN'
-  if (there !== undefined && there.userId !== user.userId) return 'USER_ID_DIFFERS'
-  return [user, there].some((row) => row?.mfa || row?.mofnPubKey) ? 'USER_HAS_KEYS' : null
+  if (existing !== undefined && existing.userId !== user.userId) return 'USER_ID_DIFFERS'
+  return [user, existing].some((row) => row?.mfa || row?.mofnPubKey) ? 'USER_HAS_KEYS' : null
 }
 
 /**

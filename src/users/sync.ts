@@ -57,7 +57,7 @@ export const syncUser = async (choice: SyncChoice, dryRun: boolean, ports: SyncP
 
     const answer = await ports.confirm(plan)
     if (!answer) throw new ProblemError({ code: answer === null ? 'CONFIRMATION_REQUIRED' : 'DECLINED' })
-    // The answer may have taken hours.
+    // The confirmation may have taken hours.
     if (fingerprintOf(planSync(client.utility, choice, await listUsers(session, targets))) !== fingerprintOf(plan)) {
       throw refusal('USERS_CHANGED', 'the users on the HSMs have changed since the plan', [
         { text: 'See the new plan', flags: {} },
@@ -132,7 +132,7 @@ export interface ReplicatorPorts extends Pick<RotationPorts, 'adminOf'> {
   readonly approvals: Approvals
 }
 
-/** Carries out a plan of `users sync`, as the admin of each cluster. */
+/** Runs a plan of `users sync`, as the admin of each cluster. */
 export class Replicator {
   readonly destinations: readonly Target[]
   readonly #quorums = new Map<TargetId, number>()

@@ -27,7 +27,7 @@ const hanging: ProgramSigner = {
   sign: (_request, _name, signal) =>
     new Promise((_, reject) => signal.addEventListener('abort', () => reject(refusal('SIGNER_FAILED', 'killed')))),
 }
-const unwritable: DirectorySigner = { post: () => Promise.reject(refusal('REQUEST_UNWRITABLE', 'no stick')) }
+const unwritable: DirectorySigner = { post: () => Promise.reject(refusal('REQUEST_UNWRITABLE', 'no folder')) }
 
 /** A directory in which `files` says what there is at each poll, counted from 1. */
 const directory = (files: (request: SigningRequest, poll: number) => Record<string, Uint8Array>) => {
@@ -35,7 +35,7 @@ const directory = (files: (request: SigningRequest, poll: number) => Record<stri
   const post: DirectorySigner['post'] = async (request) => {
     let polls = 0
     return {
-      folder: `stick/${request.number}`,
+      folder: `requests/${request.number}`,
       answers: async () => new Map(Object.entries(files(request, ++polls))),
       close: async (reason) => void closed.push(reason),
     }
@@ -97,7 +97,7 @@ test('a write that needs no quorum runs without a request', async () => {
   expect([run.writes, run.log()]).toEqual([[undefined], []])
 })
 
-test('only as many programs as needed sign, and no people are asked', async () => {
+test('only as many programs as needed sign, and no request is posted', async () => {
   const spare = { sign: jest.fn(program.sign) }
   const run = setUp({ admin: program, carol: people('carol'), alice: program, bob: program, app: spare })
   await run.write()
@@ -113,59 +113,59 @@ test('the admin counts as an approver only with --allow-self-approval', async ()
 })
 
 test('people who share a directory get one request, which is closed when they have signed', async () => {
-  const stick = people('alice', 'bob', 'carol')
-  const run = setUp({ alice: stick, bob: stick, carol: stick })
+  const inbox = people('alice', 'bob', 'carol')
+  const run = setUp({ alice: inbox, bob: inbox, carol: inbox })
   await run.write()
-  expect([run.log(), stick.closed]).toEqual([['ask [stick/1]', 'signed alice', 'signed bob'], ['signed']])
+  expect([run.log(), inbox.closed]).toEqual([['ask [requests/1]', 'signed alice', 'signed bob'], ['signed']])
 })
 
 test.each([
   ['fails', failing],
   ['hangs', hanging],
   ["uses another's key", { sign: async (request: SigningRequest) => signedBy('alice', request) }],
-])('a person signs in the place of a program that %s', async (_, bob) => {
+])('a person signs instead of a program that %s', async (_, bob) => {
   const run = setUp({ alice: program, bob, carol: people('carol') })
   await run.write()
   expect(run.submitted()).toEqual([['alice', 'carol']])
-  expect(run.log()).toContain('ask [stick/1]')
+  expect(run.log()).toContain('ask [requests/1]')
 })
 
 test('too few working signers end the wait at once, with each failure', async () => {
   const run = setUp({ alice: failing, bob: unwritable, carol: people() })
   await expect(run.write()).rejects.toMatchObject(notApproved('alice: exit 3'))
-  expect(run.log()).toEqual(['ask [stick/1]', 'signature-rejected bob', 'signature-rejected alice'])
+  expect(run.log()).toEqual(['ask [requests/1]', 'signature-rejected bob', 'signature-rejected alice'])
   expect(run.time.now).toBeLessThan(MINUTE)
 })
 
 test('wrong and misnamed files are reported once, half-written ones never, and can be corrected', async () => {
-  const stick = directory((request, poll) => ({
+  const inbox = directory((request, poll) => ({
     Alice: signedBy('alice', request).subarray(0, poll === 1 ? 100 : 256),
     bob: signedBy(poll < 6 ? 'alice' : 'bob', request),
     bbo: signedBy('bob', request),
   }))
-  const run = setUp({ alice: stick, bob: stick })
+  const run = setUp({ alice: inbox, bob: inbox })
   await run.write()
   expect(run.log().slice(1)).toEqual(['signed alice', 'signature-rejected bob', 'signature-rejected bbo', 'signed bob'])
 })
 
 test('an expired token is requested again until --wait-for-approval is over', async () => {
-  const stick = people()
-  const run = setUp({ alice: program, bob: stick })
+  const inbox = people()
+  const run = setUp({ alice: program, bob: inbox })
   await expect(run.write()).rejects.toMatchObject(notApproved('--wait-for-approval'))
-  expect([stick.closed, run.time.now, run.writes]).toEqual([['expired', 'expired', 'expired'], 25 * MINUTE, []])
+  expect([inbox.closed, run.time.now, run.writes]).toEqual([['expired', 'expired', 'expired'], 25 * MINUTE, []])
 })
 
 test('an interrupt ends the wait and cancels the request', async () => {
-  const stick = directory(() => {
+  const inbox = directory(() => {
     run.interrupt.abort()
     return {}
   })
-  const run = setUp({ alice: stick, bob: hanging })
+  const run = setUp({ alice: inbox, bob: hanging })
   await expect(run.write()).rejects.toMatchObject(notApproved('interrupted'))
-  expect(stick.closed).toEqual(['canceled'])
+  expect(inbox.closed).toEqual(['canceled'])
 })
 
-test('an unused approval serves again, but only once, for the same change and before it expires', async () => {
+test('an unused approval is reused, but only once, for the same change and before it expires', async () => {
   const run = setUp({ alice: program, bob: program })
   const loggedIn = () => [refused('user-logged-in')]
   await run.write(loggedIn())

@@ -3,9 +3,9 @@ import nock from 'nock'
 import { clockAhead } from '../../src/aws/clock.js'
 import { endpointOf, usesSimulator } from '../../src/aws/endpoint.js'
 import { awsEnvironment } from '../helpers/aws-environment.js'
-import { nocked } from '../helpers/nock.js'
+import { useNock } from '../helpers/nock.js'
 
-nocked()
+useNock()
 const configure = awsEnvironment()
 
 beforeEach(() =>

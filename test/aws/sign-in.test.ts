@@ -5,11 +5,11 @@ import { afterAll, beforeEach, describe, expect, jest, test } from '@jest/global
 import nock from 'nock'
 import { NoAccess } from '../../src/aws/failure.js'
 import { credentialsFor } from '../../src/aws/sign-in/credentials.js'
-import { nocked } from '../helpers/nock.js'
+import { useNock } from '../helpers/nock.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 import { asTerminal } from '../helpers/terminal.js'
 
-nocked()
+useNock()
 
 const prompt = jest.fn<() => Promise<string>>()
 jest.unstable_mockModule('@inquirer/password', () => ({ default: prompt }))

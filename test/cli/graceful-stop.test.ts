@@ -9,7 +9,7 @@ test.each<[NodeJS.Signals[], string[]]>([
     ['SIGINT', 'SIGINT'],
     ['stop', 'leave'],
   ],
-])('the signals %j cause %j', (signals, expected) => {
+])('stopOnInterrupt turns the signals %j into %j', (signals, expected) => {
   const effects: string[] = []
   const signal = stopOnInterrupt(
     () => effects.push('stop'),

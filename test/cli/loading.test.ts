@@ -12,7 +12,7 @@ let site: Site
 beforeAll(async () => {
   site = await openSite()
   await site.start()
-  const flags = [...site.clusterFlags.slice(0, 2), ...site.againFlags, `--user=${USER}`, '--notify=command:true']
+  const flags = [...site.clusterFlags.slice(0, 2), ...site.resumeFlags, `--user=${USER}`, '--notify=command:true']
   const family = Object.fromEntries(flags.map((flag) => flag.slice(2).split('=')))
   await site.write('lockstep.yaml', JSON.stringify({ version: 1, families: { payments: family } }))
 })

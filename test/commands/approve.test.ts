@@ -5,7 +5,7 @@ import { beforeAll, expect, test } from '@jest/globals'
 import { directorySigner } from '../../src/approvals/signers.js'
 import { codeOf, type SigningRequest } from '../../src/approvals/signing-request.js'
 import { DIGEST, requestOf, TOKEN } from '../approvals/fixtures.js'
-import { keptLockstep } from '../helpers/lockstep.js'
+import { lockstepInWorker } from '../helpers/lockstep.js'
 import { isSignedBy, keysOf } from '../helpers/rsa-keys.js'
 import { signByHand } from '../helpers/signers.js'
 import { tempFolders } from '../helpers/temp-folder.js'
@@ -25,10 +25,13 @@ const post = async (fields: Partial<SigningRequest> = {}) =>
   (await directorySigner(await newFolder())).post(requestOf(fields), TOKEN)
 
 const approve = (folder: string, key = 'alice.key', passphrase = 'TEST-key-1') =>
-  keptLockstep(['approve', folder, '--as=alice', `--key=${key}`, '--key-passphrase=env:PHRASE', '--yes', '--json'], {
-    cwd,
-    env: { PHRASE: passphrase },
-  })
+  lockstepInWorker(
+    ['approve', folder, '--as=alice', `--key=${key}`, '--key-passphrase=env:PHRASE', '--yes', '--json'],
+    {
+      cwd,
+      env: { PHRASE: passphrase },
+    },
+  )
 
 const isSigned = async (folder: string) =>
   isSignedBy(keysOf('alice').publicKey, DIGEST, await readFile(join(folder, 'alice.sig')))

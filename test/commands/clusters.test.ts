@@ -112,7 +112,7 @@ test("clusters list exits with 6 if AWS's records conflict", async () => {
 test.each([
   ['NO_CREDENTIALS', 'no-credentials'],
   ['DISCOVERY_FAILED', 'unreachable'],
-] as const)("clusters list fails with %s and AWS's words if every Region is %s", async (code, kind) => {
+] as const)("clusters list fails with %s and AWS's message if every Region is %s", async (code, kind) => {
   const { stdout, stderr, exitCode } = await list(
     aws('two-regions-one-family', { 'eu-west-1': kind, 'us-east-1': kind }),
   )

@@ -47,7 +47,7 @@ const doctor = async (args: readonly string[] = [], env: Record<string, string> 
   return { checks, of, brief, locations: json.locations }
 }
 
-const saying = (status: Checked['status'], text: string) => ({ status, message: expect.stringContaining(text) })
+const findingWith = (status: Checked['status'], text: string) => ({ status, message: expect.stringContaining(text) })
 
 /** The environment of a host whose client config has this CA certificate. */
 const trusting = async (hsm_ca_file: string) => {
@@ -63,7 +63,7 @@ const program = async (script: string) => {
 
 const startFlags = (at = place) => [
   ...at.clusterFlags.filter((flag) => !flag.startsWith('--region')),
-  ...at.againFlags,
+  ...at.resumeFlags,
   '--user=CU:app_crypto',
   '--new-password=generate',
   '--current-password=env:OLD',
@@ -108,7 +108,7 @@ test.each<[string, () => readonly string[], Record<string, string>]>([
   ['no AWS credentials', startFlags, { AWS_ACCESS_KEY_ID: '', AWS_EC2_METADATA_DISABLED: 'true' }],
   ['a state folder that is read-only', startFlags, { LOCKSTEP_STATE_DIR: '/proc/lockstep' }],
   ['no utility', startFlags, { LOCKSTEP_CLOUDHSM_CLI: '/none' }],
-])('with %s, doctor reports one problem, in the words of a start', async (_, flags, env) => {
+])('with %s, doctor reports one problem, with the message of rotate start', async (_, flags, env) => {
   const { error } = (await place.run(['rotate', 'start', ...flags(), '--yes', '--json'], { env })).json
   const { checks } = await doctor(flags(), env)
   expect(checks.filter(({ status }) => status === 'failure')).toMatchObject([
@@ -141,7 +141,7 @@ test('misspelled and conflicting variables are warnings', async () => {
     LOCKSTEP_LOCK: 'dynamodb:us-east-1/hsm',
   })
   const names = ['LOCKSTEP_STATEDIR', 'LOCKSTEP_STATE_DIR', 'LOCKSTEP_LOCK']
-  expect(of('environment')).toMatchObject(names.map((name) => saying('warning', name)))
+  expect(of('environment')).toMatchObject(names.map((name) => findingWith('warning', name)))
 })
 
 test("folders that other users can use are warnings, and those that can't be written are failures", async () => {
@@ -182,7 +182,7 @@ test("a journal that can't be read is a warning", async () => {
   const at = await fleet.at('well')
   await mkdir(join(at.stateDir, 'rotations'), { recursive: true, mode: 0o700 })
   await at.write('state/rotations/r-20260301-031500-k7q2.jsonl', 'no journal\nat all\n')
-  expect((await doctor([], {}, at)).of('journals')).toMatchObject([saying('warning', 'r-20260301-031500-k7q2')])
+  expect((await doctor([], {}, at)).of('journals')).toMatchObject([findingWith('warning', 'r-20260301-031500-k7q2')])
 })
 
 test('an open rotation is found in the journal or the store, with a command that completes it', async () => {
@@ -190,7 +190,7 @@ test('an open rotation is found in the journal or the store, with a command that
   await at.start(['--pause-before=canary'])
   expect((await doctor(at.clusterFlags, {}, at)).brief('journals')).toEqual(['warning ROTATION_IN_PROGRESS'])
   expect((await doctor(place.clusterFlags, {}, at)).brief('journals')).toEqual([])
-  const flags = [...at.clusterFlags, ...at.againFlags]
+  const flags = [...at.clusterFlags, ...at.resumeFlags]
   const otherHost = await doctor(flags, { LOCKSTEP_STATE_DIR: join(at.folder, 'other') }, at)
   expect(otherHost.brief('store')).toEqual(['failure ROTATION_IN_PROGRESS'])
   const resume = otherHost.of('store')[0]?.next[0]?.command ?? ''
@@ -240,7 +240,7 @@ test.each([
   [`didn't issue the certificate of ${SOURCE}`, async () => clusterCertificate('late')],
 ])('a CA file that %s is a failure', async (text, make) => {
   const { of } = await doctor(place.clusterFlags, await trusting(await place.write('other.crt', await make())))
-  expect(of('certificate')).toMatchObject([saying('failure', text)])
+  expect(of('certificate')).toMatchObject([findingWith('failure', text)])
 })
 
 test.each([
@@ -269,23 +269,25 @@ test('denied calls are named, the cluster that AWS shows is still reached, and t
   await fault('region-denied', '--region', 'us-east-1')
   const { of } = await doctor(place.clusterFlags)
   expect(of('permissions')).toMatchObject([
-    saying('warning', 'cloudhsm:DescribeBackups'),
-    saying('failure', 'cloudhsm:DescribeClusters'),
+    findingWith('warning', 'cloudhsm:DescribeBackups'),
+    findingWith('failure', 'cloudhsm:DescribeClusters'),
   ])
-  expect(of('clusters')).toMatchObject([saying('ok', DESTINATION), { status: 'not-checked' }])
+  expect(of('clusters')).toMatchObject([findingWith('ok', DESTINATION), { status: 'not-checked' }])
 })
 
 test("an HSM that isn't ACTIVE is a failure", async () => {
   const [hsmId = ''] = (await place.hsmIds()).source
   await fault('degraded', '--hsm', hsmId)
-  expect((await doctor(place.clusterFlags)).of('clusters').at(-1)).toMatchObject(saying('failure', hsmId))
+  expect((await doctor(place.clusterFlags)).of('clusters').at(-1)).toMatchObject(findingWith('failure', hsmId))
 })
 
 test('a locked user is a failure, and approvers are not checked', async () => {
   const at = await fleet.at('strict')
   const cluster = ['--cluster', FAMILIES.strict.source.split('/')[1] ?? '']
   await fleet.fault('quorum', ...cluster)
-  expect((await doctor(startFlags(at), {}, at)).of('clusters').at(-1)).toMatchObject(saying('not-checked', '2 admins'))
+  expect((await doctor(startFlags(at), {}, at)).of('clusters').at(-1)).toMatchObject(
+    findingWith('not-checked', '2 admins'),
+  )
   await fleet.fault('failures', ...cluster, '--user', 'CU:app_crypto', '--count', '5')
   expect((await doctor(startFlags(at), {}, at)).brief('clusters').at(-1)).toBe('failure USER_LOCKED')
 })

@@ -24,7 +24,7 @@ const init = (clusters: readonly Cluster[], words: string[] = [], problems: Disc
   run(['families', 'init', ...words, `--file=${path}`], new MemoryClusterSource(clusters, problems))
 const commandsIn = (text: string) => text.match(/(?<=^#? +lockstep ).*(?= --file)/gm)
 
-test('families init with a name and a user writes all that a rotation needs, and says the next commands', async () => {
+test('families init with a name and a user writes a complete family, and prints the next commands', async () => {
   const { stdout } = await init([a, b], ['payments', '--user=CU:app'])
   expect((await readFamilies(path)).map(({ name, settings }) => ({ name, ...settings }))).toEqual([
     {

@@ -61,7 +61,7 @@ test("users list shows the clusters that answer, and names the HSM that doesn't"
 test('with CMU, list, drift and verify find single HSMs, and sync fixes them', async () => {
   const place = await fleet.at('drifted')
   const users = usersAt(place)
-  const [right = '', changed = '', missing = ''] = (await place.truth()).map(({ hsmId }) => hsmId)
+  const [right = '', changed = '', missing = ''] = (await place.hsmStates()).map(({ hsmId }) => hsmId)
   await fleet.fault(
     'set-password',
     '--user',

@@ -72,7 +72,7 @@ afterAll(() => {
 
 const CASES = Object.entries(WRONG).flatMap(([ending, lines]) => lines.map((line) => [ending, line] as const))
 
-test.each(CASES)('%s: %s', async (ending, line) => {
+test.each(CASES)('wrong input is refused with %s: %s', async (ending, line) => {
   const { stdout, stderr, exitCode } = await run([...line.replaceAll('HERE', here).split(' '), '--json'])
   const { error } = JSON.parse(stdout)
   expect(`${error.code} ${exitCode}`).toBe(ending)

@@ -29,7 +29,7 @@ const readPasswords = async (stage: Stage) => {
     everywhere,
     isOpen: users.some(({ pending }) => pending),
     isPromoted: users.some(({ current }) => current === 'new'),
-    isTurnedBack: users[0]?.record?.direction === 'back',
+    isSwitchedToRollback: users[0]?.record?.direction === 'back',
   }
 }
 
@@ -38,7 +38,7 @@ const readPasswords = async (stage: Stage) => {
  * @param machines where `status` runs
  * @returns the violations
  */
-export const judgeMoment = async (stage: Stage, machines: readonly Machine[] = ['A', 'B']): Promise<string[]> => {
+export const checkInvariants = async (stage: Stage, machines: readonly Machine[] = ['A', 'B']): Promise<string[]> => {
   const { users, everywhere, isOpen, isPromoted } = await readPasswords(stage)
   const violations: string[] = []
   for (const { user, onHsms, pending, current, previous } of isOpen || !everywhere('old') ? users : []) {
@@ -47,7 +47,7 @@ export const judgeMoment = async (stage: Stage, machines: readonly Machine[] = [
   }
   if (isPromoted && !everywhere('new')) violations.push('the new password is current, but not on every HSM')
 
-  for (const hsm of await stage.site.truth()) {
+  for (const hsm of await stage.site.hsmStates()) {
     for (const { name } of hsm.users.filter(({ locked }) => locked))
       violations.push(`${name} is locked on ${hsm.hsmId}`)
   }
@@ -70,7 +70,7 @@ export const judgeMoment = async (stage: Stage, machines: readonly Machine[] = [
 }
 
 /** Continues after a kill. @returns the violations */
-export const judgeContinuation = async (
+export const checkContinuation = async (
   stage: Stage,
   command: 'resume' | 'rollback',
   machine: Machine,
@@ -93,7 +93,8 @@ export const judgeContinuation = async (
     await expectEnd(endOf(await stage.run('start', machine)), /^0 completed$/, 'new')
   } else if (before.isPromoted && command === 'rollback') {
     await expectEnd(endOf(ended), /^6 completed ROLLBACK_TOO_LATE$/, 'new')
-  } else if (before.isTurnedBack || command === 'rollback') await expectEnd(endOf(ended), /^0 rolled-back$/, 'old')
+  } else if (before.isSwitchedToRollback || command === 'rollback')
+    await expectEnd(endOf(ended), /^0 rolled-back$/, 'old')
   else await expectEnd(endOf(ended), /^0 completed$/, 'new')
-  return [...violations, ...(await judgeMoment(stage, [machine === 'A' ? 'B' : 'A']))]
+  return [...violations, ...(await checkInvariants(stage, [machine === 'A' ? 'B' : 'A']))]
 }

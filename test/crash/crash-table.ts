@@ -1,8 +1,8 @@
 import { availableParallelism } from 'node:os'
 import { parseArgs } from 'node:util'
 import pLimit from 'p-limit'
-import { shared, shareIn } from '../helpers/share.js'
-import { CONTINUATIONS, judgeContinuation, judgeMoment } from './check-recovery.js'
+import { parseShare, shared } from '../helpers/share.js'
+import { CONTINUATIONS, checkContinuation, checkInvariants } from './check-recovery.js'
 import { requireEnd, Stage } from './stage.js'
 import { type Command, VARIANTS, type Variant } from './variants.js'
 
@@ -17,7 +17,7 @@ const { values, positionals } = parseArgs({
   options: { share: { type: 'string', default: '1/1' } },
   allowPositionals: true,
 })
-const share = shareIn(values.share)
+const share = parseShare(values.share)
 const [word = ''] = positionals
 
 /** Runs the command once, and lists the points at which it can be killed. */
@@ -31,7 +31,7 @@ const killPoints = async (stage: Stage, command: Command): Promise<string[]> => 
   return [...lines.flatMap((line) => [`before ${line}`, `after ${line}`]), 'inside write']
 }
 
-const judgeRow = async (name: string, variant: Variant, command: Command) => {
+const checkRow = async (name: string, variant: Variant, command: Command) => {
   const stage = await Stage.open(variant)
   await using _site = stage.site
   const row = { name, kills: 0, continued: 0, failed: 0 }
@@ -47,13 +47,13 @@ const judgeRow = async (name: string, variant: Variant, command: Command) => {
     await restorePrepared()
     await note(
       point,
-      stage.kill(command, point).then(() => judgeMoment(stage)),
+      stage.kill(command, point).then(() => checkInvariants(stage)),
     )
     row.kills += 1
     const restoreKilled = await stage.snapshot()
     for (const [next, machine] of CONTINUATIONS) {
       await restoreKilled()
-      await note(`${point}, then ${next} on ${machine}`, judgeContinuation(stage, next, machine))
+      await note(`${point}, then ${next} on ${machine}`, checkContinuation(stage, next, machine))
       row.continued += 1
     }
   }
@@ -67,7 +67,7 @@ const rows = await Promise.all(
   VARIANTS.flatMap((variant) => variant.killed.map((command) => ({ variant, command })))
     .map((run) => ({ ...run, name: `${run.variant.name}: ${run.command}` }))
     .filter(({ name }) => name.includes(word))
-    .map(({ name, variant, command }) => limit(judgeRow, name, variant, command)),
+    .map(({ name, variant, command }) => limit(checkRow, name, variant, command)),
 )
 
 const sum = (key: 'kills' | 'continued' | 'failed') => rows.reduce((total, row) => total + row[key], 0)

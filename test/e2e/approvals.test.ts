@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { describe, expect, test } from '@jest/globals'
 import { OLD_PASSWORD } from '../helpers/families.js'
-import { keyFlags, openssl, peopleAt, QUORUM_AND_MFA, signingFlags } from '../helpers/signers.js'
+import { keyFlags, openssl, QUORUM_AND_MFA, signingFlags, startApprovers } from '../helpers/signers.js'
 import { endOf, openSite, USER } from '../helpers/site.js'
 import { expectCompleted, expectRolledBack } from './expectations.js'
 
@@ -10,7 +10,7 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
     await using site = await openSite({ ...QUORUM_AND_MFA, utility, source: 2 })
     const { dir } = site.fleet
     const requests = join(site.folder, 'requests')
-    const people = await peopleAt(requests, dir)
+    const people = await startApprovers(requests, dir)
     const paused = await site.start([...signingFlags(dir, () => `dir:${requests}`), '--pause-before=finalize'])
     await people.leave()
     expect(endOf(paused)).toBe('4 paused PAUSE_REQUESTED')
@@ -18,7 +18,7 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
     expect(await site.passwords()).toBe('new new new')
 
     await expectRolledBack(site, await site.rollback(signingFlags(dir)))
-    expect((await site.truth()).flatMap(({ openApprovals }) => openApprovals ?? [])).toEqual([])
+    expect((await site.hsmStates()).flatMap(({ openApprovals }) => openApprovals ?? [])).toEqual([])
   })
 
   test('a user keeps its MFA through a rotation', async () => {

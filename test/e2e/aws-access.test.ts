@@ -46,7 +46,7 @@ test("--profile alone reaches the store, a password's secret, the lock table and
   })
 })
 
-test('clusters list finds a clone in a Region that AWS has and lockstep has never heard of', async () => {
+test("clusters list finds a clone in a Region that AWS has and lockstep's list lacks", async () => {
   const { json } = await (await fleet.at('newer')).run(['clusters', 'list', '--json'])
   expect(json['clusters']).toContainEqual(expect.objectContaining({ region: 'ap-north-7' }))
 })

@@ -29,7 +29,7 @@ const run = promisify(execFile)
     return JSON.parse(stdout)
   }
 
-  test('clusters and backups are read page by page, and show the copy that the clone was made from', async () => {
+  test('the AWS CLI reads clusters and backups page by page, and shows the source backup of a clone', async () => {
     const [part, { Clusters: clusters }, { Backups: backups }] = await Promise.all([
       aws('describe-clusters', '--region', 'eu-west-1', '--max-items', '1', '--page-size', '1'),
       aws('describe-clusters', '--region', 'eu-west-1', '--page-size', '1'),

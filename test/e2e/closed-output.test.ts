@@ -6,8 +6,8 @@ import { lockstepOnTerminal } from '../helpers/terminal.js'
 import type { Workplace } from '../helpers/workplace.js'
 
 /** `rotate start` without `--yes`. */
-const startArguments = ({ clusterFlags, againFlags }: Workplace): readonly string[] => [
-  ...['rotate', 'start', ...clusterFlags, '--user=CU:app_crypto', '--new-password=env:NEW', ...againFlags],
+const startArguments = ({ clusterFlags, resumeFlags }: Workplace): readonly string[] => [
+  ...['rotate', 'start', ...clusterFlags, '--user=CU:app_crypto', '--new-password=env:NEW', ...resumeFlags],
   '--current-password=env:OLD',
 ]
 

@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
 import { fixture, startAwsServer } from '../helpers/aws-fixtures.js'
-import { keptLockstep } from '../helpers/lockstep.js'
+import { lockstepInWorker } from '../helpers/lockstep.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 
 const KEYS = { AWS_ACCESS_KEY_ID: 'AKIATESTTESTTESTTEST', AWS_SECRET_ACCESS_KEY: 'TEST-SECRET-e2e' }
@@ -18,7 +18,7 @@ const listClusters = async (name: string, regions: readonly string[], keys: obje
     AWS_ENDPOINT_URL: server.url,
   }
   const flags = regions.map((region) => `--region=${region}`)
-  return { state, ...(await keptLockstep(['clusters', 'list', ...flags, '--json'], { env: { ...env, ...keys } })) }
+  return { state, ...(await lockstepInWorker(['clusters', 'list', ...flags, '--json'], { env: { ...env, ...keys } })) }
 }
 
 test('clusters list finds clones by their backups over HTTP, and caches the backup records', async () => {
@@ -33,7 +33,7 @@ test('clusters list finds clones by their backups over HTTP, and caches the back
   expect(await readFile(join(state, 'backup-records.jsonl'), 'utf8')).toContain('"backup-bbbbbbbbbb2"')
 })
 
-test("clusters list shows AWS's own words for a Region that denies access", async () => {
+test("clusters list shows AWS's message for a Region that denies access", async () => {
   const { exitCode, stderr } = await listClusters('two-regions-one-family', ['us-east-1', 'sa-east-1'])
   expect(exitCode).toBe(6)
   expect(stderr).toContain('sa-east-1 denied cloudhsm:DescribeClusters: AccessDeniedException: not here')

@@ -7,7 +7,7 @@ const FOUR_HSMS = { utility: 'cmu', source: 2, destination: 2 } as const
 
 /** How often each HSM ran `changePswd`. */
 const changes = async (site: Site) =>
-  (await site.truth({ counters: true })).map(({ operations }) => operations?.change ?? 0)
+  (await site.hsmStates({ counters: true })).map(({ operations }) => operations?.change ?? 0)
 
 test('staged syncUser changes one HSM, then syncs the canary, then the rest', async () => {
   await using site = await openSite(FOUR_HSMS)

@@ -28,7 +28,7 @@ const screenOf = async (site: Site, args: readonly string[], env = {}): Promise<
 
 /** @returns the environment in which lockstep starts a utility that follows these steps */
 const script = async (site: Site, utility: UtilityName, steps: (hsm: ScriptedHsm) => ScriptStep[]) => {
-  const scripts = (await site.truth()).map((hsm) => [hsm.eniIp, [...SCRIPTS[utility].opening(hsm), ...steps(hsm)]])
+  const scripts = (await site.hsmStates()).map((hsm) => [hsm.eniIp, [...SCRIPTS[utility].opening(hsm), ...steps(hsm)]])
   await site.write('utility.json', JSON.stringify(Object.fromEntries(scripts)))
   return { [utility === 'cmu' ? 'LOCKSTEP_CMU' : 'LOCKSTEP_CLOUDHSM_CLI']: await scriptedUtility(site.folder, utility) }
 }

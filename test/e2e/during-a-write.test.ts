@@ -56,7 +56,7 @@ test.concurrent("a process that was frozen for longer than --response-timeout do
   await expectCompleted(site, await ended)
 })
 
-test.concurrent('a rollback after a kill waits for the write that is still on its way', async () => {
+test.concurrent('a rollback after a kill waits for a write that is still in flight', async () => {
   await using site = await openSite({ source: 2 })
   const flags = [`--response-timeout=${TIMEOUT_SECONDS}`]
   // A killed program can't remove its temporary files.

@@ -24,8 +24,8 @@ test('after a failed --after-change a start is refused, and resume runs only the
   expect(endOf(await site.resume())).toBe('6 completed HOOK_FAILED')
 
   await site.fault(`logged-in --user ${USER}`)
-  const before = await site.truth({ counters: true })
+  const before = await site.hsmStates({ counters: true })
   await expectCompleted(site, await site.resume(HOOKS))
   expect(await logOf(site)).toEqual(['after-change completed'])
-  expect(await site.truth({ counters: true })).toEqual(before)
+  expect(await site.hsmStates({ counters: true })).toEqual(before)
 })

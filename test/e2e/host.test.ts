@@ -12,9 +12,9 @@ test('a rotation completes on a share, without a temporary folder', async () => 
 test('without a writable state folder, a start is refused before any login, with the message of doctor', async () => {
   await using site = await openSite()
   const env = { LOCKSTEP_STATE_DIR: '/dev/null/lockstep' }
-  const before = await site.truth({ counters: true })
+  const before = await site.hsmStates({ counters: true })
   const started = await site.start([], { env })
   expect(endOf(started)).toMatch(/^3 .*STATE_UNWRITABLE$/)
-  expect(await site.truth({ counters: true })).toEqual(before)
+  expect(await site.hsmStates({ counters: true })).toEqual(before)
   expect((await site.run(['doctor', '--json'], { env })).stdout).toContain(started.json.error.message)
 })

@@ -39,7 +39,7 @@ test('Ctrl-C while a secret is fetched exits with 130, and leaves nothing', asyn
 test("Ctrl-C in preflight doesn't wait for a silent HSM, and leaves nothing", async () => {
   await using site = await openSite()
   await site.fault(`silent --hsm ${US_1}`)
-  const hasConnected = async () => (await site.truth({ counters: true })).some(({ operations }) => operations?.list)
+  const hasConnected = async () => (await site.hsmStates({ counters: true })).some(({ operations }) => operations?.list)
   const started = site.start([WRITE_PID], { ownProcess: true })
   await until(hasConnected)
   pressCtrlC(Number(await readFile(join(site.folder, 'pid'), 'utf8')))

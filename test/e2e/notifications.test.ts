@@ -42,7 +42,7 @@ test('a webhook gets signed messages and retries, and SNS gets attributes to fil
   ])
 })
 
-test('a rotation ends while its first message is still on its way', async () => {
+test('a rotation ends while its first message is still being sent', async () => {
   const place = await fleet.at('slow')
   let answer = (_status: number) => {}
   const answered = new Promise<number>((resolve) => {

@@ -3,7 +3,7 @@ import { EU, EU_1, EU_2, endOf, openSite, type Site, US, US_2, USER } from '../h
 import { NEW_PASSWORD } from '../helpers/workplace.js'
 import { expectCompleted, expectRolledBack } from './expectations.js'
 
-/** The Region's API and its HSMs stop answering. @returns what brings them back */
+/** The Region's API and its HSMs stop answering. @returns a function that restores them */
 const loseRegion = async (site: Site, region: string) => {
   const faults = [await site.fault(`silent --region ${region}`), await site.fault(`aws-error --region ${region}`)]
   return () => Promise.all(faults.map((repair) => repair()))
@@ -25,7 +25,7 @@ test("a rotation skips the source's lost Region, which catches up while applicat
 test("a rollback doesn't ask a lost Region that wasn't changed", async () => {
   await using site = await openSite()
   await site.start(['--pause-before=canary'])
-  // Asking its HSMs would take longer than a test may.
+  // Waiting for its HSMs would take longer than a test may.
   await loseRegion(site, 'eu-west-1')
   await expectRolledBack(site, await site.rollback())
 })
@@ -65,7 +65,7 @@ test('a rotation continues after its HSMs got new addresses', async () => {
   expect(await moved.passwords()).toBe('new new')
 })
 
-test("admin logins that got no answer don't keep the admin out", async () => {
+test("admin logins that got no answer don't block the admin's next login", async () => {
   await using site = await openSite()
   const repair = await site.fault(`drop --operation login --user CO:admin --hsm ${EU_1}`)
   for (const _run of [1, 2]) expect(endOf(await site.start())).toMatch(/^3 refused HSM_/)

@@ -108,7 +108,7 @@ test('a scheduler that repeats a wrong admin password causes one failed login in
       '3 refused ADMIN_LOGIN_FAILED',
     )
   }
-  const failures = (await site.truth()).flatMap(({ users }) => users.filter(({ failures }) => failures > 0))
+  const failures = (await site.hsmStates()).flatMap(({ users }) => users.filter(({ failures }) => failures > 0))
   expect(failures).toMatchObject([{ name: 'admin', failures: 1 }])
 })
 
@@ -116,7 +116,7 @@ test.each([
   ['busy HSMs', 'busy --times 2'],
   ['a connection that is lost after a write', 'drop --nth 1 --executes'],
   ['a write that fails on one HSM', `partial --cluster ${US} --operation change --count 1 --nth 1`],
-])('a rotation gets through %s by itself', async (_name, fault) => {
+])('a rotation completes despite %s, without a resume', async (_name, fault) => {
   await using site = await openSite({ source: 2 })
   await site.fault(fault)
   await expectCompleted(site, await site.start())

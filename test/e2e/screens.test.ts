@@ -20,7 +20,7 @@ test('the operator and a watcher see the running step on a terminal, and only fi
   const terminal = { env: { ...place.env, LANG: 'C.UTF-8' }, cwd: place.folder, columns: 80, rows: 40 }
   const run = lockstepOnScreen(
     [
-      ...['rotate', 'start', ...place.clusterFlags, ...place.againFlags, '--user=CU:app_crypto'],
+      ...['rotate', 'start', ...place.clusterFlags, ...place.resumeFlags, '--user=CU:app_crypto'],
       ...['--current-password=env:OLD', '--new-password=generate', '--wait-for-drain=40s'],
     ],
     terminal,
@@ -43,7 +43,7 @@ test('the operator and a watcher see the running step on a terminal, and only fi
 test('--events - has stdout to itself, and ends with the document', async () => {
   const place = await fleet.at('piped')
   const { exitCode, stdout, stderr } = await place.run([
-    ...['rotate', 'start', ...place.clusterFlags, ...place.againFlags, '--user=CU:app_crypto', '--yes'],
+    ...['rotate', 'start', ...place.clusterFlags, ...place.resumeFlags, '--user=CU:app_crypto', '--yes'],
     ...['--current-password=env:OLD', '--new-password=generate', '--pause-before=canary', '--events=-'],
   ])
   const events = stdout
@@ -63,5 +63,5 @@ test('the store get commands of a pause and of a rollback copy the passwords tha
   }
   await place.start(['--pause-before=canary'])
   expect(await paste(await place.run(['rotate', 'status']), 'new-password')).toBe(NEW_PASSWORD)
-  expect(await paste(await place.run(['rotate', 'rollback', ...place.againFlags]), 'old-password')).toBe(OLD_PASSWORD)
+  expect(await paste(await place.run(['rotate', 'rollback', ...place.resumeFlags]), 'old-password')).toBe(OLD_PASSWORD)
 })

@@ -92,7 +92,7 @@ test.each<[string, (hsm: ScriptedHsm) => ScriptStep[]]>([
     hsm.eniIp,
     [...SCRIPTS['cloudhsm-cli'].opening(hsm), ...untilPasswordPrompt(hsm), ...ending(hsm)],
   ]
-  await site.write('utility.json', JSON.stringify(Object.fromEntries((await site.truth()).map(scriptOf))))
+  await site.write('utility.json', JSON.stringify(Object.fromEntries((await site.hsmStates()).map(scriptOf))))
 
   const env = { OLD, LOCKSTEP_CLOUDHSM_CLI: await scriptedUtility(site.folder, 'cloudhsm-cli') }
   const verify = ['users', 'verify', ...site.clusterFlags, `--user=${USER}`, '--password=env:OLD', '--json']

@@ -2,12 +2,12 @@ import { expect, test } from '@jest/globals'
 import { endOf, openSite, type SiteOptions } from '../helpers/site.js'
 import { expectCompleted } from './expectations.js'
 
-const behaving = (behaviour: object): SiteOptions => ({ source: 2, fleet: { behaviour } })
+const withSwitches = (behaviour: object): SiteOptions => ({ source: 2, fleet: { behaviour } })
 
 test.each<[string, SiteOptions]>([
-  ["CloudHSM CLI doesn't discover HSMs", behaving({ cliDiscovery: false })],
-  ['CloudHSM CLI prints its log, and always exits with 0', behaving({ cliLogNoise: 2, cliExitStatus: 'zero' })],
-  ['CloudHSM CLI has no user replicate', behaving({ cliVersion: '5.14.0' })],
+  ["CloudHSM CLI doesn't discover HSMs", withSwitches({ cliDiscovery: false })],
+  ['CloudHSM CLI prints its log, and always exits with 0', withSwitches({ cliLogNoise: 2, cliExitStatus: 'zero' })],
+  ['CloudHSM CLI has no user replicate', withSwitches({ cliVersion: '5.14.0' })],
   ['the HSM types differ', { destinationFields: { hsmType: 'hsm1.medium' } }],
   ['the HSMs have only IPv6', { sourceFields: { networkType: 'IPV6' } }],
 ])('a rotation completes if %s', async (_condition, options) => {
@@ -16,7 +16,7 @@ test.each<[string, SiteOptions]>([
 })
 
 test('a CloudHSM CLI without --config works once the printed commands have written its client config', async () => {
-  await using site = await openSite(behaving({ cliConfigOption: false }))
+  await using site = await openSite(withSwitches({ cliConfigOption: false }))
   const env = { LOCKSTEP_CLOUDHSM_CLI_CONFIG: site.env['LOCKSTEP_SIM_CLOUDHSM_CLI_CONFIG'] ?? '' }
   let started = await site.start([], { env })
   expect(endOf(started)).toBe('3 refused CLI_CONFIG_DIFFERS')

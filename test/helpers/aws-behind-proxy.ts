@@ -99,11 +99,11 @@ export const startAwsBehindProxy = async (
     asked.push(`${request.method} ${request.url}`)
     const status = refusal(request)
     if (status !== null) return void response.writeHead(status).end('no')
-    const onward = send(request.url ?? '', { method: request.method, headers: request.headers }, (answered) => {
+    const forwarded = send(request.url ?? '', { method: request.method, headers: request.headers }, (answered) => {
       response.writeHead(answered.statusCode ?? 502, answered.headers)
       answered.pipe(response)
     })
-    request.pipe(onward)
+    request.pipe(forwarded)
   })
   proxy.on('connect', (request, socket) => {
     asked.push(`CONNECT ${request.url}`)

@@ -114,8 +114,11 @@ export const SIGNING_REQUEST: RotationEvent = {
   expiresAt: '2026-12-23T08:30:00.000Z',
 }
 
-/** Plays events one second apart. */
-export const play = (events: readonly RotationEvent[], onEvent = (_: Entry, _state: RotationState) => {}): Summary => {
+/** Applies events one second apart. */
+export const summaryAfter = (
+  events: readonly RotationEvent[],
+  onEvent = (_: Entry, _state: RotationState) => {},
+): Summary => {
   let state: RotationState | null = null
   for (const [second, event] of events.entries()) {
     const entry = { at: new Date(Date.parse(RECORD.startedAt) + second * 1000).toISOString(), event }

@@ -11,7 +11,7 @@ import type { Host } from '../../src/simulator/utility/host.js'
 // An import would freeze the exports before they are replaced.
 const require = createRequire(import.meta.url)
 
-interface PlayedOptions {
+interface FakeTerminalOptions {
   readonly env: Environment
   readonly cwd: string
 }
@@ -49,7 +49,7 @@ const output = (print: (text: string) => void): Writable =>
   })
 
 /** Starts a utility. @returns its fake process ID */
-const play = (
+const startUtility = (
   program: Program,
   args: readonly string[],
   streams: Pick<Host, 'cwd' | 'stdout' | 'stderr'> & { readonly env: Environment; readonly input: PassThrough },
@@ -83,26 +83,26 @@ const play = (
   return pid
 }
 
-export type PlayedTerminal = Pick<IPty, 'pid' | 'write' | 'onData' | 'onExit' | 'kill'>
+export type FakeTerminal = Pick<IPty, 'pid' | 'write' | 'onData' | 'onExit' | 'kill'>
 
 /**
  * Runs a simulated utility in this process, on a fake terminal. Starting Node takes longer than most sessions.
  * @param file a path from the simulator's ready line
  * @returns null for any other program
  */
-const playInTerminal = (
+const simulateInTerminal = (
   file: string,
   args: readonly string[],
   env: Environment,
   cwd = process.cwd(),
-): PlayedTerminal | null => {
+): FakeTerminal | null => {
   const program = utilityBehind(file)
   if (program === null) return null
   const events = new EventEmitter()
   const input = new PassThrough()
   const screen = output((text) => events.emit('data', text.replaceAll('\n', '\r\n')))
   const end = (exitCode: number) => events.emit('exit', { exitCode })
-  const pid = play(program, args, { cwd, env, input, stdout: screen, stderr: screen }, true, end)
+  const pid = startUtility(program, args, { cwd, env, input, stdout: screen, stderr: screen }, true, end)
   const on =
     <T>(name: string) =>
     (listener: (value: T) => void) => {
@@ -118,11 +118,11 @@ const playInTerminal = (
   }
 }
 
-/** Like `playInTerminal`, but starts any other program on a real pseudo-terminal. */
-export const inTerminal = (file: string, args: readonly string[], env: Environment): PlayedTerminal =>
-  playInTerminal(file, args, env) ?? require('@lydell/node-pty').spawn(file, args, { cols: 240, rows: 50, env })
+/** Like `simulateInTerminal`, but starts any other program on a real pseudo-terminal. */
+export const inTerminal = (file: string, args: readonly string[], env: Environment): FakeTerminal =>
+  simulateInTerminal(file, args, env) ?? require('@lydell/node-pty').spawn(file, args, { cols: 240, rows: 50, env })
 
-export interface PlayedProgram {
+export interface FakeProcess {
   readonly pid: number
   readonly stdin: PassThrough
   readonly stdout: PassThrough
@@ -131,17 +131,23 @@ export interface PlayedProgram {
   readonly events: EventEmitter
 }
 
-/** Like `playInTerminal`, but with pipes. */
-export const playWithPipes = (file: string, args: readonly string[], env: Environment): PlayedProgram | null => {
+/** Like `simulateInTerminal`, but with pipes. */
+export const simulateWithPipes = (file: string, args: readonly string[], env: Environment): FakeProcess | null => {
   const program = utilityBehind(file)
   if (program === null) return null
   const events = new EventEmitter()
   const [stdin, stdout, stderr] = [new PassThrough(), new PassThrough(), new PassThrough()]
-  const pid = play(program, args, { cwd: process.cwd(), env, input: stdin, stdout, stderr }, false, (exitCode) => {
-    stdout.end()
-    stderr.end()
-    setImmediate(() => events.emit('close', exitCode, null))
-  })
+  const pid = startUtility(
+    program,
+    args,
+    { cwd: process.cwd(), env, input: stdin, stdout, stderr },
+    false,
+    (exitCode) => {
+      stdout.end()
+      stderr.end()
+      setImmediate(() => events.emit('close', exitCode, null))
+    },
+  )
   return { pid, stdin, stdout, stderr, events }
 }
 
@@ -149,13 +155,13 @@ export const playWithPipes = (file: string, args: readonly string[], env: Enviro
  * Makes lockstep start simulated utilities in this process. Call it before lockstep is loaded.
  * @returns a function that undoes this
  */
-export const playUtilities = (): (() => void) => {
+export const runUtilitiesInProcess = (): (() => void) => {
   const pty = require('@lydell/node-pty')
   const { spawn: spawnInTerminal } = pty
-  pty.spawn = (shell: string, shellArgs: readonly string[], options: PlayedOptions) => {
+  pty.spawn = (shell: string, shellArgs: readonly string[], options: FakeTerminalOptions) => {
     // The arguments are -c, a script, and the command that the script runs.
     const [, , file = '', ...args] = shellArgs
-    return playInTerminal(file, args, options.env, options.cwd) ?? spawnInTerminal(shell, shellArgs, options)
+    return simulateInTerminal(file, args, options.env, options.cwd) ?? spawnInTerminal(shell, shellArgs, options)
   }
   const kill = process.kill.bind(process)
   process.kill = (pid, signal) => {
@@ -165,13 +171,13 @@ export const playUtilities = (): (() => void) => {
     return true
   }
   return () => {
-    endPlayed()
+    killSimulatedUtilities()
     Object.assign(pty, { spawn: spawnInTerminal })
     Object.assign(process, { kill })
   }
 }
 
 /** Kills all of them, as closing their terminals would. */
-export const endPlayed = (): void => {
+export const killSimulatedUtilities = (): void => {
   for (const end of running.values()) end()
 }

@@ -1,5 +1,5 @@
 import { createRequire } from 'node:module'
-import { endPlayed, playUtilities } from './in-process-utilities.js'
+import { killSimulatedUtilities, runUtilitiesInProcess } from './in-process-utilities.js'
 import { projectPath } from './lockstep.js'
 
 /**
@@ -15,7 +15,7 @@ export interface Task {
 /** Thrown instead of exiting the process. */
 class ProcessExit {}
 
-playUtilities()
+runUtilitiesInProcess()
 await import(projectPath('test/support/skip-waits.mjs'))
 // The same as in `bin/built.js`.
 Object.assign(globalThis, { require: createRequire(import.meta.url) })
@@ -53,8 +53,8 @@ const run = async ({ args, env, cwd }: Task): Promise<number> => {
     })
   })
   for (const atExit of process.listeners('exit')) atExit(exitCode)
-  // A real process would take its terminals with it.
-  endPlayed()
+  // A real process would close its terminals at exit.
+  killSimulatedUtilities()
   return exitCode
 }
 

@@ -6,7 +6,6 @@ import type { Task } from './lockstep-worker.js'
 
 const PROGRAM = fileURLToPath(new URL('../../../bin/run.js', import.meta.url))
 
-/** The result of a run. */
 export interface Ended {
   readonly exitCode: number | null
   readonly stdout: string
@@ -99,7 +98,7 @@ const keepAlive = (child: ChildProcess, isBusy: boolean): void => {
 }
 
 /** Like `lockstep`, but reuses a `lockstep-worker.ts`, unless the test interacts with the process. */
-export const keptLockstep = async (args: readonly string[], options: LockstepOptions = {}): Promise<Ended> => {
+export const lockstepInWorker = async (args: readonly string[], options: LockstepOptions = {}): Promise<Ended> => {
   const { env = {}, cwd = tmpdir(), stdin, onStderr, ownProcess = false, hungAfterMs } = options
   const isInteractive = stdin !== undefined || onStderr !== undefined
   if (ownProcess || isInteractive || env['NODE_OPTIONS'] !== undefined) return lockstep(args, options)

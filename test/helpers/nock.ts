@@ -2,7 +2,7 @@ import { afterAll, afterEach, beforeAll } from '@jest/globals'
 import nock from 'nock'
 
 /** Lets nock intercept HTTP for this test file. Other requests fail, except to loopback. */
-export const nocked = (): void => {
+export const useNock = (): void => {
   beforeAll(() => {
     if (!nock.isActive()) nock.activate()
     nock.disableNetConnect()

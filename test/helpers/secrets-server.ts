@@ -39,7 +39,7 @@ export const startSecretsServer = async (): Promise<SecretsServer> => {
     const request = { method: 'POST', headers: Object.fromEntries(passed), body: JSON.stringify(input) }
     return (await (await fetch(simulatorUrl, request)).json()) as Answer
   }
-  const front = createServer(async (request, response) => {
+  const proxy = createServer(async (request, response) => {
     if (server.intercept === null) return void simulator.emit('request', request, response)
     const { intercept } = server
     const input = (await json(request)) as Answer
@@ -48,18 +48,18 @@ export const startSecretsServer = async (): Promise<SecretsServer> => {
     response.writeHead('__type' in answer ? 400 : 200, { 'content-type': 'application/x-amz-json-1.1' })
     response.end(JSON.stringify(answer))
   })
-  const listen = async (listener: typeof front) => {
+  const listen = async (listener: typeof proxy) => {
     await new Promise<void>((resolve) => listener.listen(0, '127.0.0.1', resolve))
     return `http://127.0.0.1:${(listener.address() as AddressInfo).port}`
   }
-  const [url, simulatorUrl] = await Promise.all([listen(front), listen(simulator)])
+  const [url, simulatorUrl] = await Promise.all([listen(proxy), listen(simulator)])
   const credentials = { accessKeyId: KEY, secretAccessKey: 'simulated' }
   const server: SecretsServer = {
     env: { AWS_ENDPOINT_URL: url, AWS_REGION: REGION, AWS_ACCESS_KEY_ID: KEY, AWS_SECRET_ACCESS_KEY: 'simulated' },
     intercept: null,
     client: (region = REGION) => new SecretsManagerClient({ region, endpoint: url, credentials, maxAttempts: 1 }),
     stop: async () => {
-      for (const listener of [front, simulator]) {
+      for (const listener of [proxy, simulator]) {
         listener.closeAllConnections()
         await new Promise((resolve) => listener.close(resolve))
       }

@@ -40,7 +40,7 @@ export const signingFlags = (
   ...keyFlags(dir),
 ]
 
-export interface People {
+export interface SimulatedApprovers {
   /** For example `alice set-password`, in order. */
   readonly signed: readonly string[]
   leave(): Promise<void>
@@ -50,11 +50,11 @@ export interface People {
  * Simulates approvers who sign each request that appears in `folder`.
  * @param dir the folder of the simulator that has their keys
  */
-export const peopleAt = async (
+export const startApprovers = async (
   folder: string,
   dir: string,
   { who = ['admin', ...APPROVERS] }: { who?: readonly string[] } = {},
-): Promise<People> => {
+): Promise<SimulatedApprovers> => {
   await mkdir(folder, { recursive: true })
   const signed: string[] = []
   const seen = new Set<string>()

@@ -56,7 +56,7 @@ export const openSite = async ({ utility, fleet: settings, ...options }: SiteOpt
       if (hasOld[index] === null) return 'missing'
       return hasOld[index] ? 'old' : hasNew[index] ? 'new' : 'other'
     }
-    return new Map((await place.truth()).map((hsm, index) => [hsm.hsmId, wordAt(index)]))
+    return new Map((await place.hsmStates()).map((hsm, index) => [hsm.hsmId, wordAt(index)]))
   }
   const preload = ['crash-at', 'skip-waits'].map((name) => `--import=${projectPath(`test/support/${name}.mjs`)}`)
   return {
@@ -72,7 +72,7 @@ export const openSite = async ({ utility, fleet: settings, ...options }: SiteOpt
     passwordsByHsm,
     passwords: async (user) => [...(await passwordsByHsm(user)).values()].join(' '),
     failedLogins: async () =>
-      Math.max(...(await place.truth()).flatMap(({ users }) => users.map(({ failures }) => failures))),
+      Math.max(...(await place.hsmStates()).flatMap(({ users }) => users.map(({ failures }) => failures))),
     // A killed program can't remove its temporary files.
     crashAt: (point) => ({ env: { CRASH_AT: point, NODE_OPTIONS: preload.join(' '), TMPDIR: place.folder } }),
     [Symbol.asyncDispose]: async () => {

@@ -116,7 +116,7 @@ export const lockstepOnScreen = (
   }
 }
 
-/** Makes this process's streams check like a terminal of this width during `work`. */
+/** Makes this process's streams look like a terminal of this width during `work`. */
 export const asTerminal = async <T>(columns: number, work: () => Promise<T>): Promise<T> => {
   const streams = [process.stdin, process.stdout, process.stderr]
   const before = streams.map((stream) => ({ isTTY: stream.isTTY, columns: (stream as { columns?: number }).columns }))

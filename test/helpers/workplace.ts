@@ -9,10 +9,10 @@ import { fileStore } from '../../src/store/file-store.js'
 import type { Label, Store, Version } from '../../src/store/store.js'
 import { ADMIN_PASSWORD, OLD_BATCH_PASSWORD, OLD_PASSWORD, type TestFamily } from './families.js'
 import type { Ended, LockstepOptions } from './lockstep.js'
-import { keptLockstep } from './lockstep.js'
+import { lockstepInWorker } from './lockstep.js'
 import type { RunningFleet } from './simulator.js'
 import { STORE_IDENTITY, STORE_RECIPIENT } from './stores.js'
-import { lockedAt } from './unique-names.js'
+import { clustersInUse } from './unique-names.js'
 
 export const NEW_PASSWORD = 'TEST-new-1'
 
@@ -26,7 +26,7 @@ export interface Workplace {
   /** Flags that name and open the store. */
   readonly storeFlags: readonly string[]
   /** The flags for the admin and the store, which `resume` and `rollback` need. */
-  readonly againFlags: readonly string[]
+  readonly resumeFlags: readonly string[]
   /** Flags that name the clusters. */
   readonly clusterFlags: readonly string[]
   readonly env: Readonly<Record<string, string>>
@@ -43,7 +43,7 @@ export interface Workplace {
   /** `rotate status --json`. */
   status(args?: readonly string[]): Promise<Ended>
   /** The simulator's state of this family's HSMs, source first. */
-  truth(options?: { readonly counters?: boolean }): Promise<FleetState['hsms']>
+  hsmStates(options?: { readonly counters?: boolean }): Promise<FleetState['hsms']>
   hsmIds(): Promise<{ readonly source: readonly string[]; readonly destination: readonly string[] }>
   /** Whether each HSM of this family has the password, source first. */
   holds(user: string, password: string): Promise<readonly (boolean | null)[]>
@@ -79,18 +79,18 @@ export const workplace = async (fleet: RunningFleet, family: TestFamily): Promis
     `--store-recipient=${STORE_RECIPIENT}`,
     '--store-identity=env:STORE_KEY',
   ]
-  const againFlags = ['--admin=admin', '--admin-password=env:ADMIN', ...storeFlags]
+  const resumeFlags = ['--admin=admin', '--admin-password=env:ADMIN', ...storeFlags]
   const clusterFlags = [
     `--source=${family.source}`,
     ...destinations.map((ref) => `--destination=${ref}`),
     ...[family.source, ...destinations].map((ref) => `--region=${ref.split('/')[0]}`),
   ]
   const run = (args: readonly string[], options: LockstepOptions = {}) =>
-    keptLockstep(args, { cwd: folder, ...options, env: { ...env, ...options.env } })
+    lockstepInWorker(args, { cwd: folder, ...options, env: { ...env, ...options.env } })
   const hasFlag = (args: readonly string[], flag: string) =>
     args.some((arg) => arg === flag || arg.startsWith(`${flag}=`))
   /** Defaults apply only to flags that the test doesn't set. */
-  const adminAndStore = (args: readonly string[]) => withoutGiven(againFlags, args)
+  const adminAndStore = (args: readonly string[]) => withoutGiven(resumeFlags, args)
   const withoutGiven = (flags: readonly string[], args: readonly string[]) =>
     flags.filter((flag) => !hasFlag(args, flag.split('=')[0] ?? ''))
   // As in the client config: source first, then by HSM ID.
@@ -98,7 +98,7 @@ export const workplace = async (fleet: RunningFleet, family: TestFamily): Promis
     clusterIds.flatMap((id) =>
       hsms.filter(({ clusterId }) => clusterId === id).sort((a, b) => a.hsmId.localeCompare(b.hsmId)),
     )
-  const truth = async (options = {}) => ofFamily((await fleet.state(options)).hsms)
+  const hsmStates = async (options = {}) => ofFamily((await fleet.state(options)).hsms)
   const store = async () =>
     fileStore(storePath, await ageCipher({ recipients: [STORE_RECIPIENT], identity: new Secret(STORE_IDENTITY) }))
   const startWithoutOld: Workplace['start'] = (args = [], options) =>
@@ -122,7 +122,7 @@ export const workplace = async (fleet: RunningFleet, family: TestFamily): Promis
     tempDir,
     storePath,
     storeFlags,
-    againFlags,
+    resumeFlags,
     clusterFlags,
     env,
     write: async (name, text) => {
@@ -136,9 +136,9 @@ export const workplace = async (fleet: RunningFleet, family: TestFamily): Promis
     resume: (args = [], options) => run(['rotate', 'resume', ...adminAndStore(args), '--json', ...args], options),
     rollback: (args = [], options) => run(['rotate', 'rollback', ...adminAndStore(args), '--json', ...args], options),
     status: (args = []) => run(['rotate', 'status', '--json', ...args]),
-    truth,
+    hsmStates,
     hsmIds: async () => {
-      const hsms = await truth()
+      const hsms = await hsmStates()
       const of = (index: number) => hsms.filter((hsm) => hsm.clusterId === clusterIds[index]).map(({ hsmId }) => hsmId)
       return { source: of(0), destination: of(1) }
     },
@@ -148,7 +148,7 @@ export const workplace = async (fleet: RunningFleet, family: TestFamily): Promis
     kept: async () => ({
       rotations: await filesIn(join(stateDir, 'rotations')),
       store: (await filesIn(folder)).includes('credentials.age'),
-      locks: (await lockedAt(fleet.ready.endpoint)).filter((id) => clusterIds.includes(id)),
+      locks: (await clustersInUse(fleet.ready.endpoint)).filter((id) => clusterIds.includes(id)),
     }),
     remove: async () => {
       const left = await readdir(tempDir)

@@ -7,7 +7,7 @@ import { announce, announcedIn } from '../../src/host/socket-file.js'
 import { machineLocks } from '../../src/locks/machine-locks.js'
 import { projectPath } from '../helpers/lockstep.js'
 import { tempFolders } from '../helpers/temp-folder.js'
-import { ownService } from '../helpers/unique-names.js'
+import { uniqueEndpoint } from '../helpers/unique-names.js'
 
 const newFolder = tempFolders()
 
@@ -37,13 +37,13 @@ test('a folder that takes no sockets shows no names, without an error', async ()
 })
 
 test("a cluster that another container has locked in the state folder is found, and can't be locked", async () => {
-  const [folder, service] = [await newFolder(), ownService()]
+  const [folder, service] = [await newFolder(), uniqueEndpoint()]
   const clusterId = 'cluster-ofcontainer' as ClusterId
   const label = `lockstep/${clusterId}/${new URL(service).host}/${process.pid}/my3ihjx8/r-20261225-213740-3f0e/app`
-  const theirs = await announce(folder, label)
+  const otherLock = await announce(folder, label)
   const locks = machineLocks(service, folder)
   expect(await locks.find()).toContainEqual(expect.objectContaining({ clusterId }))
   await expect(locks.acquire([clusterId], null)).rejects.toMatchObject({ code: 'LOCKED' })
-  theirs.close()
+  otherLock.close()
   await (await locks.acquire([clusterId], null)).release()
 })

@@ -132,7 +132,7 @@ describe('cloudhsm-cli', () => {
     ['hangs on --help', `[ "$1" = --help ] && { echo Pulling; read -r _; }; ${HELP}`, '"--help"'],
     ['refuses one help text', `[ "$1" = interactive ] && { echo Pulling; exit 1; }; ${HELP}`, '"interactive --help"'],
     ["prints docker's usage", "echo 'Usage: docker --config string'; echo Pulling; exit 125", '"--help"'],
-  ])("a program that %s didn't answer, and isn't said to lack --config", async (_, lines, question) => {
+  ])("a program that %s didn't answer, and isn't reported as lacking --config", async (_, lines, question) => {
     const error = await operatorErrorOf(async () =>
       (await clientWith('cloudhsm-cli', await script(lines), {}, 1_000)).version(),
     )

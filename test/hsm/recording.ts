@@ -1,5 +1,5 @@
 import type { Terminal } from '../../src/hsm/process/terminal.js'
-import type { PlayedTerminal } from '../helpers/in-process-utilities.js'
+import type { FakeTerminal } from '../helpers/in-process-utilities.js'
 
 /** What a utility printed, and the line that was typed next. */
 export interface Turn {
@@ -8,7 +8,7 @@ export interface Turn {
 }
 
 /** A terminal that appends what passes through it to `turns`. */
-export const recording = (played: PlayedTerminal, turns: Turn[]): Terminal => {
+export const recording = (terminal: FakeTerminal, turns: Turn[]): Terminal => {
   let turn: Turn = { printed: '', typed: null }
   turns.push(turn)
   return {
@@ -16,15 +16,15 @@ export const recording = (played: PlayedTerminal, turns: Turn[]): Terminal => {
       turn.typed = text
       turn = { printed: '', typed: null }
       turns.push(turn)
-      played.write(text)
+      terminal.write(text)
     },
-    kill: () => played.kill(),
+    kill: () => terminal.kill(),
     onOutput: (listener) =>
-      played.onData((piece) => {
+      terminal.onData((piece) => {
         turn.printed += piece
         listener(piece)
       }),
-    onExit: (listener) => played.onExit(({ exitCode }) => listener(exitCode)),
+    onExit: (listener) => terminal.onExit(({ exitCode }) => listener(exitCode)),
   }
 }
 

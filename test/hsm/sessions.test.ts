@@ -2,11 +2,11 @@ import { afterAll, describe, expect, jest, test } from '@jest/globals'
 import { signDigest } from '../../src/approvals/signature.js'
 import { findUser, type HsmUser } from '../../src/common/hsm-user.js'
 import type { Mfa } from '../../src/hsm/hsm-client.js'
-import { playUtilities } from '../helpers/in-process-utilities.js'
+import { runUtilitiesInProcess } from '../helpers/in-process-utilities.js'
 import { keysOf } from '../helpers/rsa-keys.js'
 import { A, ADMIN, ADMIN_PASSWORD, APP, DONE, failureOf, idsOf, lastHsm, NEW, OLD, SEND, startFleet } from './fleet.js'
 
-afterAll(playUtilities())
+afterAll(runUtilitiesInProcess())
 
 const { key, publicKey } = keysOf('signer')
 const mfa: Mfa = {

@@ -57,21 +57,21 @@ describe('failed logins in the lock table', () => {
 
   test('simultaneous failures of two hosts add up, and a login on one clears them for both', async () => {
     const table = await tables.create()
-    const [one, two] = [await host(table), await host(table)]
-    await Promise.all([one, two, one, two].map(({ shared }) => refuse(shared)))
-    expect(await counts(one.shared, two.shared)).toEqual([4, 4])
-    await clear(two.shared)
-    expect(await counts(one.shared, two.shared)).toEqual([0, 0])
+    const [clusterA, clusterB] = [await host(table), await host(table)]
+    await Promise.all([clusterA, clusterB, clusterA, clusterB].map(({ shared }) => refuse(shared)))
+    expect(await counts(clusterA.shared, clusterB.shared)).toEqual([4, 4])
+    await clear(clusterB.shared)
+    expect(await counts(clusterA.shared, clusterB.shared)).toEqual([0, 0])
   })
 
   test('failures with and without --lock add up on one host', async () => {
     const table = await tables.create()
-    const [one, two] = [await host(table), await host(table)]
-    await refuse(one.shared)
-    await refuse(one.files)
-    expect(await counts(one.files, one.shared, two.shared)).toEqual([2, 2, 1])
-    await refuse(one.shared)
-    expect(await counts(one.files, one.shared, two.shared)).toEqual([3, 3, 3])
+    const [clusterA, clusterB] = [await host(table), await host(table)]
+    await refuse(clusterA.shared)
+    await refuse(clusterA.files)
+    expect(await counts(clusterA.files, clusterA.shared, clusterB.shared)).toEqual([2, 2, 1])
+    await refuse(clusterA.shared)
+    expect(await counts(clusterA.files, clusterA.shared, clusterB.shared)).toEqual([3, 3, 3])
   })
 
   test("a failure that the table doesn't take is an error, and still counts on this host", async () => {

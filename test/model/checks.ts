@@ -1,6 +1,6 @@
 import type { nextSteps, Progress } from '../../src/rotation/next-steps.js'
 import type { Scenario } from './scenarios.js'
-import { at, covers, isOwner, isPromoted, less, listed, type State } from './state.js'
+import { at, covers, except, isOwner, isPromoted, listed, type State } from './state.js'
 
 /** What all parts of the model share. */
 export interface Model {
@@ -26,7 +26,7 @@ export const checkClaim = (
   const back = record.back && !isPromoted(state, record.id)
   for (const [user, { pending, current }] of state.store.entries()) {
     for (const target of model.scenario.targets.keys()) {
-      const hsms = less(within(model, target, listed(state)), record.skipped)
+      const hsms = except(within(model, target, listed(state)), record.skipped)
       const { password } = back ? current : (pending ?? current)
       const isWrong = (hsm: number) => {
         const actual = at(at(state.passwords, user), hsm)

@@ -5,7 +5,7 @@ import { nextSteps } from '../../src/rotation/next-steps.js'
 import { checkState, type Model } from './checks.js'
 import type { Scenario } from './scenarios.js'
 import { clone, initialState, type State } from './state.js'
-import { finish, healed, nextEvents } from './world.js'
+import { finish, nextEvents, withoutFaults } from './world.js'
 
 interface Node {
   /** Dropped once it's explored; a trace needs only the labels. */
@@ -46,7 +46,7 @@ export const explore = (scenario: Scenario, without?: string) => {
     node.state = null
     checkState(model, state)
     collect(node)
-    const faultless = healed(state)
+    const faultless = withoutFaults(state)
     for (const machine of state.record && isNew(faultless) ? [0, 1] : []) {
       for (const command of ['resume', 'rollback'] as const) collect(node, finish(model, faultless, machine, command))
     }

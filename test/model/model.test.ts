@@ -9,7 +9,7 @@ const small = (name: string, faults = 1, commands = 1): Scenario => ({
   commands,
 })
 
-test.each(Object.keys(SCENARIOS))('nextSteps keeps every promise in the scenario %s with one fault', (name) => {
+test.each(Object.keys(SCENARIOS))('nextSteps keeps every invariant in the scenario %s with one fault', (name) => {
   expect([...explore(small(name)).found]).toEqual([])
 })
 
@@ -28,10 +28,10 @@ test.each([
   ['skipped', small('skipped', 2, 2)],
   ['login-if-in-use', small('canary', 2)],
   ['login-before-signing', small('quorum')],
-  ['hsm-info', small('loginOfOne', 2)],
+  ['hsm-info', small('loginChecksOneHsm', 2)],
   ['old-password', small('drift')],
   ['same-current', small('typed')],
   ['typed', small('typed')],
-])('the model finds a broken promise without the rule %s', (rule, scenario) => {
+])('the model finds a violation without the rule %s', (rule, scenario) => {
   expect(explore(scenario, rule).found.size).toBeGreaterThan(0)
 })

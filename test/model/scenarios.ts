@@ -15,7 +15,7 @@ export interface Scenario {
   /** A silent HSM can return between a write and `hsm-info`. */
   readonly returns?: boolean
   /** A login succeeds if the first HSM of the cluster accepts the password. */
-  readonly loginOfOne?: boolean
+  readonly loginChecksOneHsm?: boolean
   /** Applications are logged in from the start; or they log in with the new password during a pause. */
   readonly inUse?: boolean
   readonly applications?: boolean
@@ -41,7 +41,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   hsms: { ...threeHsms, silent: [1, 3], deleted: [1], returns: true },
   returns: { ...common, targets: [[0, 1]], silent: [1], returns: true, faults: 3, commands: 1 },
   threeFaults: { ...threeHsms, returns: true, faults: 3, commands: 1 },
-  loginOfOne: { ...threeHsms, loginOfOne: true, commands: 1 },
+  loginChecksOneHsm: { ...threeHsms, loginChecksOneHsm: true, commands: 1 },
   people: { ...common, changed: [0, 1], locked: [0, 1] },
   inUse: { ...common, inUse: true, applications: true },
   canary: { ...common, applications: true },

@@ -78,7 +78,8 @@ export interface State {
 export const at = <T>(list: readonly T[], index: number) => list[index] as NonNullable<T>
 
 export const covers = <T>(hsms: readonly T[], needed: readonly T[]) => needed.every((hsm) => hsms.includes(hsm))
-export const less = (hsms: readonly number[], others: readonly number[]) => hsms.filter((hsm) => !others.includes(hsm))
+export const except = (hsms: readonly number[], others: readonly number[]) =>
+  hsms.filter((hsm) => !others.includes(hsm))
 
 export const up = ({ hsms }: State) => [...hsms.keys()].filter((hsm) => hsms[hsm] === 'up')
 export const listed = ({ hsms }: State) => [...hsms.keys()].filter((hsm) => hsms[hsm] !== 'absent')

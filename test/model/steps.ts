@@ -1,7 +1,7 @@
 import { FINALIZE, type Knowledge, type Step, type TargetStep } from '../../src/rotation/next-steps.js'
 import type { Problem } from '../../src/rotation/problem.js'
 import { checkClaim, type Model, within } from './checks.js'
-import { at, covers, isOwner, isPromoted, less, listed, type State, stop, up } from './state.js'
+import { at, covers, except, isOwner, isPromoted, listed, type State, stop, up } from './state.js'
 import { begin, own } from './takeover.js'
 
 /** `nextSteps` only passes errors on, so their facts don't matter here. */
@@ -19,7 +19,7 @@ export const step = (model: Model, state: State, machine: number, hookFails = fa
 }
 
 const neededOn = (model: Model, state: State, machine: number, target: number) =>
-  less(within(model, target, at(state.processes, machine).listed), at(state.journals, machine).record.skipped)
+  except(within(model, target, at(state.processes, machine).listed), at(state.journals, machine).record.skipped)
 
 /** The model has no pace and no `--before-change`, and takes the first of the steps that may run in parallel. */
 export const nextStep = (model: Model, state: State, machine: number): Step => {
@@ -123,7 +123,7 @@ const login = (model: Model, state: State, machine: number, { user, target }: Ta
   // `user list` shows a locked user, and a write unlocks it.
   if (hsms.some((hsm) => state.locked[hsm])) Object.assign(progress, { reached: [], verified: false, needsWrite: true })
   else if (!covers(hsms, needed)) progress.error = problem('HSM_NOT_RESPONDING')
-  else if (model.scenario.loginOfOne ? accepts(at(hsms, 0)) : hsms.every(accepts)) {
+  else if (model.scenario.loginChecksOneHsm ? accepts(at(hsms, 0)) : hsms.every(accepts)) {
     Object.assign(progress, { reached: wasSet ? progress.reached : hsms.map(String), verified: true })
     // An HSM that was added before this login is found by `refresh`, which comes after it.
     const answerable = [...progress.reached.map(Number), ...(model.scenario.added ?? [])]
@@ -137,7 +137,7 @@ const login = (model: Model, state: State, machine: number, { user, target }: Ta
 export type Arrival = 'works' | 'is lost' | 'works, no answer' | 'works, a silent HSM returns' | 'lands late'
 
 /** A write that was sent reaches the HSMs, or doesn't. Returns the line for a trace. */
-export const land = (model: Model, state: State, index: number, arrival: Arrival): string => {
+export const deliverWrite = (model: Model, state: State, index: number, arrival: Arrival): string => {
   const { machine, user, target, password, hsms } = at(state.sent.splice(index, 1), 0)
   const isRefused = model.scenario.refuses === password
   const inUse = user === 0 && state.inUse[target]

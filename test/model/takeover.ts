@@ -1,5 +1,5 @@
 import { checkClaim, type Model } from './checks.js'
-import { at, clone, isPromoted, type Journal, less, listed, type ModelRecord, type State, up } from './state.js'
+import { at, clone, except, isPromoted, type Journal, listed, type ModelRecord, type State, up } from './state.js'
 
 // How `start.ts` and `resume.ts` take ownership of the record. Both phases return false if the process ends there.
 
@@ -21,7 +21,7 @@ export const begin = (model: Model, state: State, machine: number): boolean => {
   const { current } = at(store, 0)
   Object.assign(process, { phase: 'own', listed: listed(state), session: up(state), version: versionOf(state) })
   process.current = current.id
-  const unreachable = less(process.listed, process.session)
+  const unreachable = except(process.listed, process.session)
   const skipped = process.command.includes('--skip') ? unreachable : []
 
   if (process.command.startsWith('start')) {
@@ -43,7 +43,7 @@ export const begin = (model: Model, state: State, machine: number): boolean => {
   const back = record.back || (process.command.startsWith('rollback') && !record.finishing)
   if (back && !isTooLate && current.password === null && record.written.length > 0) return false
   // The machine that skipped an HSM has died: this one would say "completed", without issues.
-  if (model.without !== 'skipped') skipped.push(...less(record.skipped, skipped))
+  if (model.without !== 'skipped') skipped.push(...except(record.skipped, skipped))
   state.journals[machine] = newJournal(
     model,
     { ...clone(record), owner: machine, back, skipped: skipped.sort() },

@@ -1,6 +1,6 @@
 import type { Model } from './checks.js'
 import { at, clone, isPromoted, newProcess, type State, stop } from './state.js'
-import { type Arrival, land, nextStep, step } from './steps.js'
+import { type Arrival, deliverWrite, nextStep, step } from './steps.js'
 
 /** An event. It changes a copy of the state, and returns the line for a trace unless it has a label. */
 export interface ModelEvent {
@@ -55,12 +55,12 @@ const onMachine = (model: Model, state: State, machine: number): ModelEvent[] =>
 
 const arrivals = (model: Model, state: State): ModelEvent[] =>
   state.sent.flatMap(({ machine }, index) => {
-    const ways: Arrival[] = machine === null ? ['lands late', 'is lost'] : ['works']
+    const outcomes: Arrival[] = machine === null ? ['lands late', 'is lost'] : ['works']
     if (machine !== null && state.faults > 0) {
-      ways.push('is lost', 'works, no answer')
-      if (model.scenario.returns && state.hsms.includes('silent')) ways.push('works, a silent HSM returns')
+      outcomes.push('is lost', 'works, no answer')
+      if (model.scenario.returns && state.hsms.includes('silent')) outcomes.push('works, a silent HSM returns')
     }
-    return ways.map((way) => ({ change: (next: State) => land(model, next, index, way) }))
+    return outcomes.map((arrival) => ({ change: (next: State) => deliverWrite(model, next, index, arrival) }))
   })
 
 const onHsms = ({ scenario }: Model, state: State): ModelEvent[] => {
@@ -68,14 +68,14 @@ const onHsms = ({ scenario }: Model, state: State): ModelEvent[] => {
   const add = (isPossible: boolean, label: string, change: ModelEvent['change'], isFault = true) => {
     if (isPossible) found.push({ label, change, ...(isFault && { cost: 'faults' }) })
   }
-  const become = (hsm: number, value: State['hsms'][number]) => (next: State) => next.hsms.fill(value, hsm, hsm + 1)
+  const setHsm = (hsm: number, value: State['hsms'][number]) => (next: State) => next.hsms.fill(value, hsm, hsm + 1)
 
   for (const hsm of scenario.silent ?? []) {
-    add(state.hsms[hsm] === 'up', `HSM ${hsm} goes silent`, become(hsm, 'silent'))
-    add(state.hsms[hsm] === 'silent', `HSM ${hsm} is back`, become(hsm, 'up'), false)
+    add(state.hsms[hsm] === 'up', `HSM ${hsm} goes silent`, setHsm(hsm, 'silent'))
+    add(state.hsms[hsm] === 'silent', `HSM ${hsm} is back`, setHsm(hsm, 'up'), false)
   }
   for (const hsm of scenario.deleted ?? [])
-    add(state.hsms[hsm] !== 'absent', `HSM ${hsm} is deleted`, become(hsm, 'absent'))
+    add(state.hsms[hsm] !== 'absent', `HSM ${hsm} is deleted`, setHsm(hsm, 'absent'))
   for (const hsm of scenario.locked ?? []) {
     add(true, `an application locks the user on HSM ${hsm}`, (next) => {
       next.locked[hsm] = true
@@ -109,7 +109,7 @@ const onHsms = ({ scenario }: Model, state: State): ModelEvent[] => {
 }
 
 /** The same state when all faults are over and all processes are gone. */
-export const healed = (state: State): State => ({
+export const withoutFaults = (state: State): State => ({
   ...clone(state),
   faults: 0,
   commands: 0,
@@ -119,20 +119,20 @@ export const healed = (state: State): State => ({
   hsms: state.hsms.map((hsm) => (hsm === 'absent' ? hsm : 'up')),
 })
 
-/** Checks that this command, and then `resume`, ends the rotation of a healed state. Returns the trace. */
+/** Checks that this command, and then `resume`, ends the rotation once all faults are over. Returns the trace. */
 export const finish = (model: Model, from: State, machine: number, command: 'resume' | 'rollback'): string[] => {
   const state = clone(from)
   const trace = ['all faults are over']
   const { id, back, finishing } = state.record as NonNullable<State['record']>
   const { pending, current } = at(state.store, 0)
-  const goesBack = (back || (command === 'rollback' && !finishing)) && !isPromoted(state, id)
-  const wanted = goesBack ? current.password : pending?.password
+  const rollsBack = (back || (command === 'rollback' && !finishing)) && !isPromoted(state, id)
+  const wanted = rollsBack ? current.password : pending?.password
   // Applications keep running if nothing has to change for them.
   const isRight = (hsm: number) => at(state.passwords, 0)[hsm] === wanted
   state.inUse = state.inUse.map((inUse, target) => inUse && at(model.scenario.targets, target).every(isRight))
 
   while (state.record && trace.length < 100) {
-    if (state.sent.length > 0) trace.push(land(model, state, 0, 'works'))
+    if (state.sent.length > 0) trace.push(deliverWrite(model, state, 0, 'works'))
     else if (state.processes[machine]) trace.push(step(model, state, machine))
     else {
       const advised = model.scenario.refuses ? 'resume --new-password' : 'resume'
@@ -142,7 +142,7 @@ export const finish = (model: Model, from: State, machine: number, command: 'res
     }
   }
   if (state.record) model.violations.add(`"${command}" doesn't lead to an end`)
-  else if (goesBack && current.password !== null && at(state.store, 0).current.id === id) {
+  else if (rollsBack && current.password !== null && at(state.store, 0).current.id === id) {
     model.violations.add('"rollback" ends with the new password')
   }
   return trace

@@ -11,7 +11,7 @@ import { directionOf, type Rotation } from './rotations.js'
 import { has, type Witness } from './witness.js'
 
 /** The write of the record got no response, and the next read failed. The next command finds the record. */
-const cannotKnowItBegan = (start: Process): boolean =>
+const hasUnconfirmedRecord = (start: Process): boolean =>
   start.callsOf('store.put').some(fails) && start.callsOf('store.read').some(fails)
 
 /** Compares the output of commands and of `status` with what the witness has seen. */
@@ -50,7 +50,7 @@ export class Claims {
     }
     const rotation = witness.rotations.get(summary.rotationId)
     if (summary.outcome === 'refused' || summary.outcome === 'planned') {
-      const hasBegun = calls.some(isWrite) || (rotation !== undefined && !cannotKnowItBegan(process))
+      const hasBegun = calls.some(isWrite) || (rotation !== undefined && !hasUnconfirmedRecord(process))
       if (hasBegun) witness.report(`${command} says ${summary.outcome}, but has begun`)
       return
     }
@@ -91,7 +91,7 @@ export class Claims {
     const { world } = witness
     const { outcome } = summary
     const start = world.processes.find(({ rotationId }) => rotationId === summary.rotationId) as Process
-    if (outcome === 'planned' || (outcome === 'refused' && (knowsStore || !cannotKnowItBegan(start)))) {
+    if (outcome === 'planned' || (outcome === 'refused' && (knowsStore || !hasUnconfirmedRecord(start)))) {
       witness.report(`${command} says ${outcome} of a rotation that began`)
     }
     if (outcome === 'completed' || outcome === 'rolled-back') {

@@ -13,7 +13,7 @@ const MAX_COMMANDS = 16
 
 export interface StoryResult {
   readonly world: World
-  /** Empty if lockstep kept its promises. */
+  /** Empty if every invariant held. */
   readonly violations: readonly string[]
 }
 
@@ -88,7 +88,7 @@ class StoryRunner {
   async #finish(): Promise<void> {
     const { world, witness } = this
     world.note('the faults are over')
-    this.#endConditions(({ lasts }) => lasts !== 'for good')
+    this.#endConditions(({ lasts }) => lasts !== 'permanent')
     for (const sleeper of this.#open) {
       await this.#wake(sleeper).stopped()
       await this.#check(sleeper)
@@ -119,14 +119,18 @@ class StoryRunner {
     const skips = [...skipsOf(retry), ...(record?.skipped.map(({ clusterId }) => clusterId) ?? [])]
     const isBroken = (cluster: Cluster) => this.#conditions.some(({ hsm }) => hsm.cluster === cluster)
     // The operator skipped the only working cluster, during an outage that has ended since.
-    const isHopeless = clusters.every((cluster) => isBroken(cluster) || skips.some((skip) => belongs(skip, cluster)))
+    const hasNoUsableCluster = clusters.every(
+      (cluster) => isBroken(cluster) || skips.some((skip) => namesCluster(skip, cluster)),
+    )
     const skipsBroken = (command: string) =>
       skipsOf(command).every(
-        (skip) => skips.includes(skip) || clusters.some((cluster) => belongs(skip, cluster) && isBroken(cluster)),
+        (skip) => skips.includes(skip) || clusters.some((cluster) => namesCluster(skip, cluster) && isBroken(cluster)),
       )
     const isSwitchToRollback = (command: string) => command.startsWith('rollback') && !retry.startsWith('rollback')
-    const choices = offered.filter((command) => skipsBroken(command) && (isHopeless || !isSwitchToRollback(command)))
-    return isHopeless && retry.startsWith('start') ? [...choices, retry.replace(/ --skip \S+/g, '')] : choices
+    const choices = offered.filter(
+      (command) => skipsBroken(command) && (hasNoUsableCluster || !isSwitchToRollback(command)),
+    )
+    return hasNoUsableCluster && retry.startsWith('start') ? [...choices, retry.replace(/ --skip \S+/g, '')] : choices
   }
 
   async #run(machine: 'A' | 'B', command: string): Promise<void> {
@@ -149,12 +153,12 @@ class StoryRunner {
     const { record, decided } = this.witness.rotation ?? {}
     const wasRollback =
       process.state === 'ended' && process.commandLine.startsWith('rollback') && !codes.includes('TAKEN_OVER')
-    const canTurn =
+    const canSwitchToRollback =
       this.world.record?.rotationId === process.rotationId &&
       record?.direction === 'forward' &&
       record.knowsOld &&
       decided === null
-    if (wasRollback && canTurn && this.#advice?.commands[0]?.startsWith('resume')) {
+    if (wasRollback && canSwitchToRollback && this.#advice?.commands[0]?.startsWith('resume')) {
       this.witness.report('the advice after a rollback continues forward')
     }
   }
@@ -188,5 +192,5 @@ class StoryRunner {
 
 const skipsOf = (command: string): readonly string[] => flagsOf(command).get('skip') ?? []
 
-const belongs = (skip: string, { id, region, all }: Cluster): boolean =>
+const namesCluster = (skip: string, { id, region, all }: Cluster): boolean =>
   skip === id || skip === region || all.some((hsm) => hsm.id === skip)

@@ -1,5 +1,5 @@
 import { parseArgs } from 'node:util'
-import { shareIn } from '../helpers/share.js'
+import { parseShare } from '../helpers/share.js'
 import { scenariosOf, storiesOf } from './small-scope.js'
 import type { Story } from './story.js'
 import { Tally, utilitiesOf } from './tally.js'
@@ -16,7 +16,7 @@ const text = { type: 'string' } as const
 const { values } = parseArgs({
   options: { pairs: { type: 'boolean', default: false }, share: text, utility: text, only: text, story: text },
 })
-const { part, of } = shareIn(values.share ?? '1/1')
+const { part, of } = parseShare(values.share ?? '1/1')
 const tally = new Tally()
 const run = (story: Story) => tally.run(story, () => `npm run small-scope -- --story '${JSON.stringify(story)}'`)
 

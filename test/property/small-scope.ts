@@ -57,7 +57,7 @@ const eventsOf = ({ clusters = [] }: Setup): readonly Event[] =>
     .filter((change) => !ONLY_BETWEEN_RUNS.includes(change))
     .flatMap((change): Event[] => {
       if (clusters.length === 1) return [{ change, hsm: 'a1' }]
-      const permanent = change in OUTAGES ? [{ change, hsm: 'b1', lasts: 'for good' } as const] : []
+      const permanent = change in OUTAGES ? [{ change, hsm: 'b1', lasts: 'permanent' } as const] : []
       return [{ change, hsm: 'a1' }, { change, hsm: 'b1' }, ...permanent]
     })
 

@@ -5,7 +5,7 @@ import { randomStory } from './story.js'
 test.each([
   'cloudhsm-cli',
   'cmu',
-] as const)('lockstep keeps its promises in 100 random stories with %s', async (utility) => {
+] as const)('lockstep keeps every invariant in 100 random stories with %s', async (utility) => {
   for (let seed = 1; seed <= 100; seed += 1) {
     const { violations } = await runStory(randomStory(utility, seed))
     // To read a story: npm run soak -- --utility UTILITY --seed SEED --cases 1

@@ -8,7 +8,7 @@ export interface Event {
   readonly change: ChangeName
   readonly hsm: string
   readonly user?: string
-  readonly lasts?: number | 'for good'
+  readonly lasts?: number | 'permanent'
 }
 
 /** A fault or an event at the nth call that matches the words in `at`. */
@@ -87,8 +87,8 @@ export const randomStory = (utility: UtilityName, seed: number): Story => {
 
   const event = (changes: readonly ChangeName[]): Event => {
     const [change, hsm] = [random.pick(changes), random.pick(hsms)]
-    const canStay = change in OUTAGES && hsm[0] !== spared
-    const lasts = random.pick([undefined, 1 + random.below(90), canStay ? ('for good' as const) : undefined])
+    const canBePermanent = change in OUTAGES && hsm[0] !== spared
+    const lasts = random.pick([undefined, 1 + random.below(90), canBePermanent ? ('permanent' as const) : undefined])
     return { change, hsm, user: random.pick(users), ...(lasts && { lasts }) }
   }
   const anyChange = Object.keys(CHANGES) as ChangeName[]

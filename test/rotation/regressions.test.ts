@@ -5,7 +5,7 @@ import { readAdvice } from '../property/operator.js'
 import { Witness } from '../property/witness.js'
 import { type Setup, World } from '../world/world.js'
 
-// Each of these is the core of a story in which the witness, or a reader, found a bug.
+// Each test reproduces a bug that a random story or a review found.
 
 let witness: Witness
 const watched = (setup: Setup = {}): World => {
@@ -26,7 +26,7 @@ test("a start continues if only the store's answer to its record is lost", async
   expect((await world.A.run('start')).outcome).toBe('completed')
 })
 
-test('status beside a frozen run shows that another machine has rolled back', async () => {
+test('status during a frozen run shows that another machine has rolled back', async () => {
   const world = watched()
   world.at('setPassword cluster-b', 'sleep')
   await world.A.run('start')
@@ -72,7 +72,7 @@ test('an HSM that drops a session and then is silent is waited for once', async 
   expect(world.time.ms - began).toBeLessThan(70_000)
 })
 
-test("a run that can't read the store promises no rollback, and a rollback is still advised as one", async () => {
+test("a rollback that can't read the store isn't reported as possible, and advises rollback again", async () => {
   const world = watched()
   await world.A.run('start --pause-before canary')
   world.at('store.read', 'fail')
@@ -81,7 +81,7 @@ test("a run that can't read the store promises no rollback, and a rollback is st
   expect((await readAdvice(rollback))?.commands).toEqual(['rollback'])
 })
 
-test("the advice ends a rotation that can't roll back, if its last cluster is lost for good", async () => {
+test("the advice ends a rotation that can't roll back, if its last cluster is lost permanently", async () => {
   const world = watched({ clusters: [1], stored: null })
   await world.A.run('start --no-rollback --pause-before finalize')
   world.cluster('a').loseRegion()
@@ -99,11 +99,11 @@ test("AWS's list is read again after the last write, also if it was read when an
   expect(world.passwords()).toEqual({ a2: 'new', b1: 'new' })
 })
 
-/** Makes the store take its time for one write. */
-const slowPut = (world: World, ms: number, isMeant: (version: Version) => boolean): void => {
+/** Delays one write to the store. */
+const slowPut = (world: World, ms: number, canBeSameCluster: (version: Version) => boolean): void => {
   const put = world.store.put.bind(world.store)
   world.store.put = async (...change) => {
-    if (isMeant(change[2])) {
+    if (canBeSameCluster(change[2])) {
       world.store.put = put
       await world.time.wait(ms)
     }
@@ -122,7 +122,7 @@ const passwordsLater = async (world: World, user = 'app') => {
   return world.passwords(user)
 }
 
-test('a rollback outlasts a late command that a slow store had held up', async () => {
+test('a rollback waits for a late command that a slow store delayed', async () => {
   const world = watched({ clusters: [1] })
   slowPut(world, 8_000, (version) => recordOf(version)?.written?.length === 1)
   world.at('setPassword', 'kill-late')
@@ -131,7 +131,7 @@ test('a rollback outlasts a late command that a slow store had held up', async (
   expect(await passwordsLater(world)).toEqual({ a1: 'old' })
 })
 
-test('a rollback outlasts a command that was sent while it took over', async () => {
+test('a rollback waits for a command that was sent while it took over', async () => {
   const world = watched({ clusters: [1], users: ['app', 'batch'] })
   world.latency = () => 3_000
   slowPut(world, 15_000, (version) => recordOf(version)?.owner?.host === 'B')
@@ -160,7 +160,7 @@ test("a rotation is completed if only the store's answer to its last step is los
   expect((await world.A.run('start')).codes).toEqual([])
 })
 
-test('resuming again and again without signatures costs one failed login', async () => {
+test('repeated resumes without signatures cause one failed login', async () => {
   const world = watched({ clusters: [1], quorum: 2 })
   world.at('sign', 'fail', { times: Number.POSITIVE_INFINITY })
   for (const command of ['start', 'resume', 'resume', 'resume']) await world.A.run(command)
@@ -229,7 +229,7 @@ test("a user's unanswered logins count as failed, although a clone accepts the p
   expect((await world.A.run('start')).codes).toEqual(['LOCKOUT_RISK'])
 })
 
-test('a rollback outlasts a command that was sent just before it got the lock', async () => {
+test('a rollback waits for a command that was sent just before it got the lock', async () => {
   const world = watched()
   world.at('before-change', 'sleep')
   const start = await world.A.run('start')
@@ -250,7 +250,7 @@ test('an HSM that syncUser reads from is waited for once, if it goes silent', as
   expect(world.time.ms - began).toBeLessThan(75_000)
 })
 
-test('status beside a frozen run promises no rollback that the record rules out', async () => {
+test('status during a frozen run offers no rollback that the record rules out', async () => {
   const world = watched()
   world.at('after-change', () => world.at('store.put', 'sleep'))
   await world.A.run('start --new-password current')
@@ -264,7 +264,7 @@ test("a password that only one cluster accepts isn't called the old one", async 
   expect(summary.hsmUsers.map(({ state }) => state)).toEqual(['unchanged', 'unchanged'])
 })
 
-test("a refused write doesn't make the unanswered one of a killed run undone", async () => {
+test("a killed run's unanswered write stays unknown after a later write is refused", async () => {
   const world = watched({ clusters: [1] })
   world.at('setPassword', 'kill-after')
   await world.A.run('start')

@@ -82,8 +82,8 @@ describe('what cannot be a password', () => {
     ['<your-password>', 'is a placeholder'],
     ['TEST-6', 'has 6 characters, fewer than 7'],
     ['TEST'.repeat(9), 'has 36 characters, more than 32'],
-  ])('the password %j is refused before it costs a login', async (text, why) => {
-    expect(await refusalOf(text)).toBe(why)
+  ])('the password %j is refused before it costs a login', async (text, reason) => {
+    expect(await refusalOf(text)).toBe(reason)
   })
 
   test.each([

@@ -52,7 +52,7 @@ const KINDS: Record<string, () => Promise<() => Store>> = {
 }
 
 describe.each(Object.entries(KINDS))('the %s store', (kind, create) => {
-  test('moves a password from pending to current to previous, and each step can be repeated', async () => {
+  test('a store moves a password from pending to current to previous, and each step can be repeated', async () => {
     const open = await create()
     const store = open()
     await store.checkWritable([APP])
@@ -68,14 +68,14 @@ describe.each(Object.entries(KINDS))('the %s store', (kind, create) => {
     }
   })
 
-  test('returns every field of a version, whatever the case of the name', async () => {
+  test('a store returns every field of a version, whatever the case of the name', async () => {
     const open = await create()
     const version = versionOf('a', { password: null, restores: idOf('b'), record: { users: ['CU:app'], held: null } })
     await open().put(APP, 'pending', version, null)
     expect(await open().read('CU:APP' as UserKey)).toEqual({ pending: version, current: null, previous: null })
   })
 
-  test('changes nothing if another version has the label', async () => {
+  test('a store changes nothing if another version has the label', async () => {
     const open = await create()
     const [store, rival] = [open(), open()]
     await store.put(APP, 'current', versionOf('old'), null)
@@ -92,7 +92,7 @@ describe.each(Object.entries(KINDS))('the %s store', (kind, create) => {
     expect(await passwordsOf(store)).toEqual({ pending: 'theirs', current: 'old' })
   })
 
-  test("doesn't bring back a pending version that another process has discarded", async () => {
+  test("a store doesn't restore a pending version that another process has discarded", async () => {
     const open = await create()
     const store = open()
     await store.put(APP, 'pending', versionOf('a'), null)
@@ -101,7 +101,7 @@ describe.each(Object.entries(KINDS))('the %s store', (kind, create) => {
     expect(await passwordsOf(store)).toEqual({})
   })
 
-  test('accepts exactly one of several simultaneous changes to a label', async () => {
+  test('a store accepts exactly one of several simultaneous changes to a label', async () => {
     const open = await create()
     // A command store can only guarantee this within one process.
     const shared = kind === 'command' ? open() : null
@@ -111,7 +111,7 @@ describe.each(Object.entries(KINDS))('the %s store', (kind, create) => {
     expect(await passwordsOf(open())).toEqual({ pending: names[wins.indexOf(true)] })
   })
 
-  test('keeps simultaneous changes to different users apart', async () => {
+  test('a store keeps all simultaneous changes to different users', async () => {
     const store = (await create())()
     await Promise.all([
       store.put(APP, 'pending', versionOf('a'), null),
@@ -121,7 +121,7 @@ describe.each(Object.entries(KINDS))('the %s store', (kind, create) => {
     expect(await store.find(OTHER, idOf('a'))).toBeNull()
   })
 
-  test('archives a version once, without a label', async () => {
+  test('a store archives a version once, without a label', async () => {
     const open = await create()
     await open().archive(APP, versionOf('end', { record: 'first' }))
     await open().archive(APP, versionOf('end', { record: 'second' }))

@@ -90,7 +90,7 @@ test.each([
   expect(await readFile(path)).toEqual(bytes)
 })
 
-test('a pipe in the place of a store is refused instead of read', async () => {
+test('a store path that is a pipe is refused without being read', async () => {
   const path = join(await newFolder(), 'pipe')
   execFileSync('mkfifo', [path])
   await expect(fileStore(path, cipher).read(APP)).rejects.toThrow(`${path} is a pipe`)

@@ -48,7 +48,7 @@ describe('users verify', () => {
     return [...results.map(({ target, result }) => `${target.id} ${result}`), ...problems.map(({ code }) => code)]
   }
 
-  test('a refusal or a silent HSM hides no other HSM', async () => {
+  test('users verify checks the other HSMs after a refusal or a silent HSM', async () => {
     const world = new World({ utility: 'cmu', clusters: [4] })
     world.hsm('a1').setByHand('other')
     world.hsm('a2').network = 'silent'
@@ -61,14 +61,14 @@ describe('users verify', () => {
     ])
   })
 
-  test('repeating a wrong password stops two failures before the lock', async () => {
+  test('users verify with a wrong password stops two failed logins before the lockout', async () => {
     const world = new World({ clusters: [2] })
     for (let attempt = 1; attempt <= 3; attempt += 1) await verify(world, 'wrong')
     expect(await verify(world, 'wrong')).toEqual(['cluster-a not-checked'])
     expect(world.hsm('a1').account().failures).toBe(3)
   })
 
-  test('a user with MFA gets no login', async () => {
+  test("users verify doesn't log in as a user with MFA", async () => {
     const world = new World({ clusters: [1], mfa: ['app'] })
     expect([await verify(world, 'old'), world.hsm('a1').account().failures]).toEqual([['cluster-a not-checked'], 0])
   })
@@ -102,25 +102,25 @@ describe('users sync', () => {
       'the users on the HSMs have changed since the plan',
       (world) => world.at('confirm', () => (world.hsm('b1').account().id = 9)),
     ],
-  ])('nothing changes after "%s", and the lock is free', async (message, arrange) => {
+  ])('users sync changes nothing after "%s", and releases the lock', async (message, arrange) => {
     const world = drifted()
     arrange(world)
     expect([await sync(world), world.passwords(), world.A.lockHolder]).toEqual([message, UNCHANGED, null])
   })
 
-  test('a dry run changes nothing', async () => {
+  test('users sync --dry-run changes nothing', async () => {
     const world = drifted()
     expect([await sync(world, { dryRun: true }), world.passwords()]).toEqual([[], UNCHANGED])
   })
 
-  test("a wrong admin password is tried on one HSM, and isn't tried again", async () => {
+  test('users sync tries a wrong admin password on one HSM, and never again', async () => {
     const world = drifted()
     world.adminPassword = 'wrong'
     expect([await sync(world), await sync(world)]).toEqual(['ADMIN_LOGIN_FAILED', 'ADMIN_LOGIN_FAILED'])
     expect(world.hsms.map((hsm) => hsm.account('admin').failures)).toEqual([1, 0, 0])
   })
 
-  test('a write without an answer is unknown, and has arrived before the lock is free', async () => {
+  test('users sync reports an unanswered write as unknown, and keeps the lock until it has arrived', async () => {
     const world = drifted()
     world.at('replicate hsm-b1', 'late')
     expect(await sync(world)).toEqual(['hsm-a2 replicated', 'hsm-b1 unknown', 'HSM_NOT_RESPONDING'])
@@ -130,7 +130,7 @@ describe('users sync', () => {
   test.each([
     ["the store's record", 'B', true],
     ["this machine's journal", 'A', false],
-  ] as const)('a rotation that is open in %s blocks it until it has ended', async (_, machine, hasStore) => {
+  ] as const)('a rotation that is open in %s blocks users sync until it has ended', async (_, machine, hasStore) => {
     const world = new World({ utility: 'cmu', clusters: [1, 1] })
     await world[machine].run('start --pause-before canary')
     expect(await sync(world, { hasStore })).toBe('ROTATION_IN_PROGRESS')

@@ -114,8 +114,8 @@ export const runCommand = async (process: Process): Promise<Summary> => {
   if (record === undefined) {
     const rotationId = (flag('rotation') ?? world.rotationId) as RotationId
     const isRunning = async (id: string) => process.machine.lockHolder?.rotationId === id
-    const unfailing = { journals: process.machine.journals, store: world.store, clock: ports.clock, isRunning }
-    return (await concludeRotation({ rotationId, users, command }, unfailing)).summary
+    const faultFreePorts = { journals: process.machine.journals, store: world.store, clock: ports.clock, isRunning }
+    return (await concludeRotation({ rotationId, users, command }, faultFreePorts)).summary
   }
   const request = {
     ...options,

@@ -41,9 +41,9 @@ export class Machine {
    * @throws {ProblemError} `NO_ROTATION`
    */
   async status({ store = true, rotationId = this.world.rotationId } = {}): Promise<Summary> {
-    const sought = { rotationId: rotationId as RotationId, users: this.world.userKeys }
+    const rotation = { rotationId: rotationId as RotationId, users: this.world.userKeys }
     const isRunning = async (id: string) => this.lockHolder?.rotationId === id
-    return (await readStatus(sought, { journals: this.journals, store: store ? this.world.store : null, isRunning }))
+    return (await readStatus(rotation, { journals: this.journals, store: store ? this.world.store : null, isRunning }))
       .summary
   }
 

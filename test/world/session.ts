@@ -98,8 +98,8 @@ export class Session implements HsmSession {
   setPassword(target: Target, { name }: HsmUserRef, secret: Secret, options: CommandOptions): Promise<Answer> {
     const password = nameOf(secret)
     return this.#write('setPassword', { target, user: name, password }, options, (hsms, set) => {
-      const having = hsms.filter(({ accounts }) => accounts.has(name))
-      if (having.length < hsms.length) return refused(having.length === 0 ? 'no-such-user' : 'inconsistent')
+      const hsmsWithUser = hsms.filter(({ accounts }) => accounts.has(name))
+      if (hsmsWithUser.length < hsms.length) return refused(hsmsWithUser.length === 0 ? 'no-such-user' : 'inconsistent')
       return set(hsms, (hsm) => ({ id: hsm.account(name).id, password, mfa: options.mfa !== undefined }))
     })
   }

@@ -24,7 +24,7 @@ type Provider = () => Promise<Credentials>
 
 const RENEW_BEFORE_MS = 5 * 60_000
 
-/** Long enough to spare the other Regions the same wait, and short enough that a later call finds a new login. */
+/** Long enough that the other Regions don't wait too, and short enough that a later call finds a new login. */
 const KEEP_FAILURE_MS = 2_000
 
 const CREDENTIAL_SETTINGS =

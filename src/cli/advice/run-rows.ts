@@ -141,11 +141,11 @@ export const RUN_ROWS: Rows<RunProblem> = {
     ],
     next: ({ rotationId, user }, situation) => {
       if (rotationId === null) return [step('Let it finish, or remove that label. Then run', situation.retry())]
-      const theirs = { rotation: rotationId, user, source: false, destination: false }
-      const notOurs = { skip: false, reason: false, ticket: false, 'pause-before': false, 'create-missing': false }
+      const otherRotation = { rotation: rotationId, user, source: false, destination: false }
+      const droppedFlags = { skip: false, reason: false, ticket: false, 'pause-before': false, 'create-missing': false }
       return [
-        step('Continue it', situation.onRotation('rotate resume', { ...theirs, ...notOurs })),
-        step('Or see how far it got', situation.onRotation('rotate status', theirs)),
+        step('Continue it', situation.onRotation('rotate resume', { ...otherRotation, ...droppedFlags })),
+        step('Or see how far it got', situation.onRotation('rotate status', otherRotation)),
       ]
     },
   },

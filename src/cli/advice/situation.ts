@@ -28,7 +28,7 @@ export type Rows<P extends Problem> = { readonly [Code in P['code']]: Row<P & { 
 
 export const step = (text: string, command: string | null = null): NextStep => ({ text, command })
 
-/** A line with the words of AWS, a utility or a signer. */
+/** A line with the message of AWS, a utility or a signer. */
 export const reason = (detail: string): string => detail && `Reason: ${detail}`
 
 const ONE_RUN = { 'new-password': false, 'dry-run': false, 'retry-admin': false }
@@ -52,8 +52,8 @@ export class Situation {
     const { summary, line } = this
     if (summary === null) return line.command
     if (!this.hasBegun) return line.command === 'rotate plan' ? line.command : 'rotate start'
-    const goesBack = summary.direction === 'back' || line.command === 'rotate rollback'
-    return goesBack && summary.rollback.possible !== false ? 'rotate rollback' : 'rotate resume'
+    const rollsBack = summary.direction === 'back' || line.command === 'rotate rollback'
+    return rollsBack && summary.rollback.possible !== false ? 'rotate rollback' : 'rotate resume'
   }
 
   /** Whether to advise a rollback as an alternative. */

@@ -1,9 +1,16 @@
 import type { RotationId } from '../../common/ids.js'
-import { hasSkipped, isCompleted, isOpen, madeNewPassword, rotationsOf, type Sought } from '../../rotation/history.js'
+import {
+  hasSkipped,
+  isCompleted,
+  isOpen,
+  madeNewPassword,
+  type RotationFilter,
+  rotationsOf,
+} from '../../rotation/history.js'
 import type { RotationState } from '../../rotation/state.js'
 import { commandWithFile } from './family-arg.js'
 
-interface Family extends Omit<Sought, 'rotationId'> {
+interface Family extends Omit<RotationFilter, 'rotationId'> {
   readonly name: string
   /** Of its families file. */
   readonly path: string
@@ -12,7 +19,7 @@ interface Family extends Omit<Sought, 'rotationId'> {
 }
 
 /** One family in the JSON of `families list`. Times are UTC, ISO 8601. */
-export interface ListedFamily extends Omit<Sought, 'rotationId'> {
+export interface ListedFamily extends Omit<RotationFilter, 'rotationId'> {
   readonly name: string
   /** The rotation that set its oldest password; null if a user has had none on one of its clusters. */
   readonly lastRotation: { readonly rotationId: RotationId; readonly startedAt: string } | null

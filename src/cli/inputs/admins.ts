@@ -71,7 +71,7 @@ export const resolveAdmins = async (admins: readonly ClusterAdmin[], source: Sec
 }
 
 /** Whether two references can mean the same cluster. If both have a Region or a profile, they must agree. */
-export const isMeant = (cluster: ClusterRef, named: ClusterRef): boolean =>
+export const canBeSameCluster = (cluster: ClusterRef, named: ClusterRef): boolean =>
   cluster.clusterId === named.clusterId &&
   (named.region ?? cluster.region) === (cluster.region ?? named.region) &&
   (named.profile ?? cluster.profile) === (cluster.profile ?? named.profile)
@@ -84,7 +84,7 @@ const byCluster = <T>(
 ): ReadonlyMap<ClusterId | null, T> => {
   const found = new Map<ClusterId | null, T>()
   for (const { cluster, value } of values) {
-    if (cluster !== null && !clusters.some((candidate) => isMeant(candidate, cluster))) {
+    if (cluster !== null && !clusters.some((candidate) => canBeSameCluster(candidate, cluster))) {
       throw usageError('ADMIN_FOR_OTHER_CLUSTER', `${flag} names ${showClusterRef(cluster)}, which isn't involved`, [
         `The clusters are ${clusters.map(showClusterRef).join(', ')}.`,
       ])

@@ -1,6 +1,6 @@
 import { parseUserRef, userKey } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
-import type { Sought } from '../../rotation/history.js'
+import type { RotationFilter } from '../../rotation/history.js'
 import { parseClusterRef, parseRotationId } from '../options/values.js'
 
 /** Flags, or the settings of a family. */
@@ -14,7 +14,7 @@ export const clustersOf = (values: Values): readonly ClusterId[] =>
   clusterTextsOf(values).map((text) => parseClusterRef(text).clusterId)
 
 /** Two families may have the same clusters and different users. */
-export const soughtBy = (values: Values): Sought => ({
+export const rotationFilterOf = (values: Values): RotationFilter => ({
   rotationId: typeof values['rotation'] === 'string' ? parseRotationId(values['rotation']) : null,
   clusterIds: clustersOf(values),
   users: [values['user'] ?? []].flat().map((text) => userKey(parseUserRef(String(text)))),

@@ -136,9 +136,13 @@ const mistakeIn = async (token: Token, tokens: readonly Token[], command: string
   if (mistake !== null) return mistake
   const others = tokens.flatMap((other) => (other !== token && other.isKnown && other.option) || [])
   if (!multiple && others.includes(option)) return { message: `${word} can be used only once` }
-  const rival = others.find(({ exclusive }) => exclusive?.includes(name))
-  if (rival === undefined) return null
-  return { message: `${word} can't be used with --${rival.name}`, fixes: [null], text: `To use --${rival.name}` }
+  const conflicting = others.find(({ exclusive }) => exclusive?.includes(name))
+  if (conflicting === undefined) return null
+  return {
+    message: `${word} can't be used with --${conflicting.name}`,
+    fixes: [null],
+    text: `To use --${conflicting.name}`,
+  }
 }
 
 const formsOf = ({ value = '' }: NamedOption) => value.split('|').flatMap((form) => VALUE_FORMS[form] ?? form)

@@ -24,7 +24,7 @@ export const openEventLog = (path: string, onLost: (reason: string) => void): Ev
 
   const fd = open(path)
   let isLost = false
-  const lose = (reason: string) => {
+  const giveUp = (reason: string) => {
     if (!isLost) onLost(reason)
     isLost = true
   }
@@ -33,19 +33,19 @@ export const openEventLog = (path: string, onLost: (reason: string) => void): Ev
       try {
         if (!isLost) writeFileSync(fd, lineOf(value))
       } catch (error) {
-        lose(`it ${formatFileError(error)}`)
+        giveUp(`it ${formatFileError(error)}`)
       }
     }
     return { write, close: async () => closeSync(fd) }
   }
 
-  const pipe = new Socket({ fd, readable: false }).on('error', () => lose('its reader has closed it'))
+  const pipe = new Socket({ fd, readable: false }).on('error', () => giveUp('its reader has closed it'))
   const closed = new Promise((resolve) => pipe.once('close', resolve))
   return {
     write: (value) => void pipe.write(lineOf(value)),
     close: async () => {
       const timer = setTimeout(() => {
-        lose('its reader is too slow')
+        giveUp('its reader is too slow')
         pipe.destroy()
       }, LAST_LINES_MS)
       pipe.destroySoon()

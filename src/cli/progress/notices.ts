@@ -48,6 +48,6 @@ const OPERATIONS = {
 
 export const describeRequest = (request: Extract<RotationEvent, { type: 'signing-requested' }>): string => {
   const { needed, signers, operation, user, where, expiresAt } = request
-  const who = `${needed < signers.length ? `${needed} of ` : ''}${signers.join(', ')}`
-  return `${who} must approve ${OPERATIONS[operation]} ${user} on ${formatWhere(where)} by ${formatTime(expiresAt)}`
+  const signerList = `${needed < signers.length ? `${needed} of ` : ''}${signers.join(', ')}`
+  return `${signerList} must approve ${OPERATIONS[operation]} ${user} on ${formatWhere(where)} by ${formatTime(expiresAt)}`
 }

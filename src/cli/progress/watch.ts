@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { EXIT } from '../../common/errors.js'
 import type { RotationId } from '../../common/ids.js'
-import type { Sought } from '../../rotation/history.js'
+import type { RotationFilter } from '../../rotation/history.js'
 import type { OnEntry } from '../../rotation/journal/journal.js'
 import { journalDirectory } from '../../rotation/journal/journal-directory.js'
 import type { Checkpoint } from '../../rotation/pending-record.js'
@@ -17,8 +17,8 @@ const POLL_MS = 250
  * A start has its locks from the preflight on, but a journal only once its question is answered. A rotation of another
  * state folder never gets one here, so the first journal ends the wait.
  */
-export const awaitJournal = async (sought: Sought, { note }: Output) => {
-  const { rotationId, clusterIds } = sought
+export const awaitJournal = async (criteria: RotationFilter, { note }: Output) => {
+  const { rotationId, clusterIds } = criteria
   const locks = await rotationLocks()
   for (let polls = 0; ; polls += 1) {
     const [found, journals] = [await locks.find(rotationId ?? undefined), await journalDirectory().list()]

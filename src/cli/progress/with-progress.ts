@@ -19,7 +19,7 @@ const STOPPING = `Stopping after the current command.${process.stdin.isTTY ? ' T
 export interface Run {
   readonly line: CommandLine
   readonly listeners: Listeners
-  /** From this call on, a signal asks the engine to stop, instead of ending the program. */
+  /** From this call on, a signal pauses the engine, instead of ending the program. */
   begin(): Pick<RotationPorts, 'signal' | 'onEvent'>
 }
 
@@ -65,7 +65,7 @@ const exitNow = (output: Output, settings: StoreSettings, listeners: Listeners, 
   }
   const summary = summarize({
     ...state,
-    // The pending record may be on its way to the store.
+    // The write of the pending record may be in progress.
     begun: state.begun || state.step !== 'preflight' || state.runs.at(-1)?.command !== 'start',
     stopped: state.stopped ?? { problems: [{ code: 'INTERRUPTED' }], at: new Date().toISOString() },
   })

@@ -2,7 +2,7 @@ import { OperatorError, usageError } from '../../common/errors.js'
 import type { UserKey } from '../../common/hsm-user.js'
 import type { RotationId } from '../../common/ids.js'
 import { takeMoreSecretVariables } from '../../host/shell/secret-variables.js'
-import { isOpen, isSought, type Sought } from '../../rotation/history.js'
+import { isOpen, matchesFilter, type RotationFilter } from '../../rotation/history.js'
 import type { Journals } from '../../rotation/journal/journal.js'
 import { journalDirectory } from '../../rotation/journal/journal-directory.js'
 import type { PendingRecord } from '../../rotation/pending-record.js'
@@ -14,7 +14,7 @@ import type { Store } from '../../store/store.js'
 import { type CommandLine, formatCommand, typedValues } from '../advice/command-line.js'
 import { BaseCommand, type Given } from '../base-command.js'
 import { rotationLocks } from '../inputs/locks.js'
-import { soughtBy } from '../inputs/rotation-filter.js'
+import { rotationFilterOf } from '../inputs/rotation-filter.js'
 import type { FlagValues } from '../options/flags.js'
 import type { Settings } from '../options/settings.js'
 import { flagsIn, wordsOf } from '../options/typed-flags.js'
@@ -30,9 +30,9 @@ export abstract class ExistingRotationCommand extends BaseCommand {
   /** Without FAMILY, the journal names the family. */
   protected override async familyFor(given: Given): Promise<Settings | null> {
     const named = await super.familyFor(given)
-    const sought = soughtBy({ ...named, ...given.flags })
-    if (given.flags['watch']) await (await import('../progress/watch.js')).awaitJournal(sought, this.output)
-    const { state, errors } = await findJournal(journalDirectory(), sought, this.line)
+    const criteria = rotationFilterOf({ ...named, ...given.flags })
+    if (given.flags['watch']) await (await import('../progress/watch.js')).awaitJournal(criteria, this.output)
+    const { state, errors } = await findJournal(journalDirectory(), criteria, this.line)
     this.journal = state
     this.recorded = state?.record.clusters ?? []
     this.#journalErrors = errors
@@ -43,7 +43,7 @@ export abstract class ExistingRotationCommand extends BaseCommand {
     this.line = { ...this.line, flags: [...this.line.flags, ...profiles.flatMap((profile) => ['--profile', profile])] }
     const name = state.record.family
     // With a typed store, the command may be meant for a newer rotation that began on another host.
-    const mayMeanAnother = 'store' in given.flags && sought.rotationId === null && !isOpen(state)
+    const mayMeanAnother = 'store' in given.flags && criteria.rotationId === null && !isOpen(state)
     if (named !== null || name === null || mayMeanAnother) return named
     const file = given.flags['file'] ?? typedValues(this.earlierLine(), 'file')[0]
     return super.familyFor({ args: { family: name }, flags: { file } }).catch((error) => {
@@ -79,17 +79,18 @@ export abstract class ExistingRotationCommand extends BaseCommand {
    * @throws {ProblemError} `NO_ROTATION`
    */
   protected async locate(flags: Flags, store: Store | null) {
-    const sought = soughtBy(flags)
-    const listed = sought.users.length === 0 && store !== null ? await store.users() : []
+    const criteria = rotationFilterOf(flags)
+    const listed = criteria.users.length === 0 && store !== null ? await store.users() : []
     const users = [...new Set([...this.#usersOf(flags), ...listed])]
-    const records = store === null ? [] : (await findRecords(store, users)).filter((found) => isSought(sought, found))
+    const records =
+      store === null ? [] : (await findRecords(store, users)).filter((found) => matchesFilter(criteria, found))
     const own = records.find(({ rotationId }) => rotationId === this.journal?.record.rotationId)
     if (own === undefined && records.length > 1) throw severalRotations(records, this.line)
     const record = own ?? records[0]
     this.recorded = record?.clusters ?? this.recorded
-    const rotationId = record?.rotationId ?? sought.rotationId ?? (await this.#newestRotation(store, users))
+    const rotationId = record?.rotationId ?? criteria.rotationId ?? (await this.#newestRotation(store, users))
     if (rotationId === undefined) throw this.#journalErrors[0] ?? new ProblemError({ code: 'NO_ROTATION' })
-    // Without the store, an older rotation must not pass for the one whose journal is damaged.
+    // Without the store, an older rotation must not be mistaken for the one whose journal is damaged.
     if (store === null && this.#journalErrors[0] !== undefined) throw this.#journalErrors[0]
     for (const { message } of this.#journalErrors) this.note(`Warning: ${message}`)
     return { record, rotationId, users: record?.users ?? users }
@@ -99,8 +100,8 @@ export abstract class ExistingRotationCommand extends BaseCommand {
   protected async status(flags: Flags) {
     const isRunning = await this.runningCheck(flags)
     const read = async (store: Store | null) => {
-      const sought = await this.locate(flags, store)
-      const status = await readStatus(sought, { journals: journalDirectory(), store, isRunning })
+      const criteria = await this.locate(flags, store)
+      const status = await readStatus(criteria, { journals: journalDirectory(), store, isRunning })
       return { ...status, line: this.earlierLine(), storeCompared: store !== null }
     }
     if (flags.store === undefined) return read(null)
@@ -126,7 +127,7 @@ export abstract class ExistingRotationCommand extends BaseCommand {
   }
 
   #usersOf(flags: Flags) {
-    const { users, rotationId } = soughtBy(flags)
+    const { users, rotationId } = rotationFilterOf(flags)
     const own = this.journal?.record.users ?? []
     return users.length === 0 || (rotationId !== null && own.length > 0) ? own : users
   }
@@ -150,27 +151,27 @@ export abstract class ExistingRotationCommand extends BaseCommand {
 }
 
 /**
- * The journal that a command means: the named one, the family's newest, the only open one, or else the newest.
+ * The journal that a command refers to: the named one, the family's newest, the only open one, or else the newest.
  * A start that stored nothing counts only if there is nothing else.
  * @returns also the errors of newer journals that can't be read, and might be the one
  * @throws {OperatorError} `SEVERAL_ROTATIONS` (exit 2)
  */
-export const findJournal = async (journals: Journals, sought: Sought, line: CommandLine) => {
-  const isNarrow = sought.clusterIds.length + sought.users.length > 0
+export const findJournal = async (journals: Journals, criteria: RotationFilter, line: CommandLine) => {
+  const isNarrow = criteria.clusterIds.length + criteria.users.length > 0
   const states: RotationState[] = []
   const errors: OperatorError[] = []
-  for (const rotationId of sought.rotationId === null ? (await journals.list()).toReversed() : [sought.rotationId]) {
+  for (const rotationId of criteria.rotationId === null ? (await journals.list()).toReversed() : [criteria.rotationId]) {
     const state = await readState(journals, rotationId).catch((error) => {
       if (!(error instanceof OperatorError)) throw error
       if (!states.some(({ begun }) => begun)) errors.push(error)
     })
-    if (state && isSought(sought, state.record)) states.push(state)
+    if (state && matchesFilter(criteria, state.record)) states.push(state)
     if (isNarrow && states.at(-1)?.begun) break
   }
   const begun = states.filter((state) => state.begun)
   // If a newer rotation of its users has begun, another host has ended it.
   const isSuperseded = ({ record }: RotationState, index: number) =>
-    begun.slice(0, index).some((newer) => isSought(subjectOf(record), newer.record))
+    begun.slice(0, index).some((newer) => matchesFilter(subjectOf(record), newer.record))
   const open = begun.filter((state, index) => isOpen(state) && !isSuperseded(state, index))
   const records = open.map(({ record }) => record)
   if (records.length > 1) throw severalRotations(records, line)
@@ -178,7 +179,7 @@ export const findJournal = async (journals: Journals, sought: Sought, line: Comm
   return { state: open[0] ?? newest ?? states[0] ?? null, errors }
 }
 
-const subjectOf = ({ clusters, users }: PendingRecord): Sought => ({
+const subjectOf = ({ clusters, users }: PendingRecord): RotationFilter => ({
   rotationId: null,
   clusterIds: clusters.map(({ clusterId }) => clusterId),
   users,

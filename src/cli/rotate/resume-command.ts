@@ -31,11 +31,11 @@ export abstract class ResumeCommand extends ExistingRotationCommand {
       readRunOptions(flags)
       this.#requireStore(flags)
       const store = await this.openStore(flags, true)
-      const { record, ...sought } = await this.locate(flags, store)
+      const { record, ...located } = await this.locate(flags, store)
       if (record !== undefined) return this.#resume(command, flags, record, store, run)
       const isRunning = await this.runningCheck(flags)
       const ports = { journals: journalDirectory(), store, clock: systemClock, isRunning }
-      return (await concludeRotation({ ...sought, command }, ports)).summary
+      return (await concludeRotation({ ...located, command }, ports)).summary
     })
     if (flags['dry-run'] && document.error === null && document.outcome === 'paused') {
       this.note(`Dry run: ${command} would continue. Logins and HSMs weren't checked.`)

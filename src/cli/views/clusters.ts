@@ -91,12 +91,12 @@ export const renderProblems = ({ problems, conflicts }: Discovery): string[] => 
 export const renderVerdict = (clusters: readonly Cluster[], answer: CloneVerdict, others: readonly Cluster[]) => {
   const { verdict, evidence, doubts } = answer
   const { ok, failed } = marks()
-  const these = `${clusters.length} clusters`
+  const subject = `${clusters.length} clusters`
   const headings = {
-    clone: `${ok} These ${these} are clones`,
-    'probably-clone': `${ok} These ${these} are probably clones`,
-    unknown: `${failed} Can't verify that these ${these} are clones`,
-    'not-a-clone': `${failed} These ${these} aren't ${clusters.length > 2 ? 'all ' : ''}clones`,
+    clone: `${ok} These ${subject} are clones`,
+    'probably-clone': `${ok} These ${subject} are probably clones`,
+    unknown: `${failed} Can't verify that these ${subject} are clones`,
+    'not-a-clone': `${failed} These ${subject} aren't ${clusters.length > 2 ? 'all ' : ''}clones`,
   }
   const against = evidence.filter(({ kind }) => kind.startsWith('different'))
   const reasons =

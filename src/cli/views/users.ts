@@ -130,7 +130,7 @@ const formatVerdict = ({ target, result, reason }: Verdict): string => {
   }[result]
 }
 
-/** @param formatTarget the words for a destination without an obstacle */
+/** @param formatTarget the text for a destination without an obstacle */
 const syncLines = (plan: SyncPlan, formatTarget: (to: SyncPlan['to'][number]) => string, verbose: boolean) => {
   const to = plan.to.map((to) => ({ ...to, text: to.obstacle === null ? formatTarget(to) : paint('old', 'unchanged') }))
   return columns(clusterRows([{ target: plan.from, text: 'source' }, ...to], verbose))

@@ -11,7 +11,7 @@ export interface DiscoveryProblem {
   readonly operation: 'DescribeClusters' | 'DescribeBackups'
   /** `not-enabled`: this Region rejects credentials that other Regions accept. */
   readonly kind: 'not-enabled' | 'denied' | 'no-credentials' | 'unreachable' | 'failed'
-  /** The words of AWS or of the network. */
+  /** The error message of AWS or of the network. */
   readonly error: string
   /** Whether the operator named this Region. */
   readonly named: boolean

@@ -2,7 +2,7 @@ import type { ClusterId } from '../../common/ids.js'
 import type { Cluster } from '../cluster.js'
 import { type BackupRecord, backupLookup, type Origin, originOf } from './backup.js'
 
-/** 4: AWS shows it now. 3: it rests on a deleted cluster or an expired backup. 2: inferred. 0: unknown. */
+/** 4: AWS shows it now. 3: it depends on a deleted cluster or an expired backup. 2: inferred. 0: unknown. */
 export type Certainty = 0 | 2 | 3 | 4
 
 /** Why two clusters are clones, or, if the kind starts with `different`, why they can't be. */

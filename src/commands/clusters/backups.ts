@@ -1,7 +1,7 @@
 import { BaseCommand } from '../../cli/base-command.js'
 import { familyArg } from '../../cli/families/family-arg.js'
 import { discoveryScope } from '../../cli/inputs/clusters.js'
-import { soughtBy } from '../../cli/inputs/rotation-filter.js'
+import { rotationFilterOf } from '../../cli/inputs/rotation-filter.js'
 import { flagsOf } from '../../cli/options/flags.js'
 import { renderBackups, renderProblems } from '../../cli/views/clusters.js'
 import { refOf } from '../../clusters/cluster.js'
@@ -10,7 +10,7 @@ import { isGap } from '../../clusters/discovery/region-problems.js'
 import { scopeForClusters } from '../../clusters/discovery/scope.js'
 import { listBackups } from '../../clusters/old-backups.js'
 import { EXIT, refusal } from '../../common/errors.js'
-import { isSought, madeNewPassword, passwordChangeOf, readRotations } from '../../rotation/history.js'
+import { madeNewPassword, matchesFilter, passwordChangeOf, readRotations } from '../../rotation/history.js'
 import { journalDirectory } from '../../rotation/journal/journal-directory.js'
 
 export default class ClustersBackups extends BaseCommand {
@@ -23,11 +23,11 @@ export default class ClustersBackups extends BaseCommand {
 
   async run() {
     const { flags } = await this.parse(ClustersBackups)
-    const sought = soughtBy({ ...this.family, ...flags })
+    const filter = rotationFilterOf({ ...this.family, ...flags })
     const all = await readRotations(journalDirectory(), (text) => this.note(text))
-    const rotation = all.findLast((state) => madeNewPassword(state) && isSought(sought, state.record))
+    const rotation = all.findLast((state) => madeNewPassword(state) && matchesFilter(filter, state.record))
     if (rotation === undefined) {
-      const message = `this host has no completed rotation ${sought.rotationId ?? 'to a new password'}`
+      const message = `this host has no completed rotation ${filter.rotationId ?? 'to a new password'}`
       const next = [{ text: 'See its rotations', command: 'lockstep rotate list' }]
       throw refusal('NO_COMPLETED_ROTATION', message, next)
     }

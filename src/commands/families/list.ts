@@ -1,7 +1,7 @@
 import { BaseCommand } from '../../cli/base-command.js'
 import { listFamily } from '../../cli/families/due.js'
 import { FAMILIES_FILE } from '../../cli/families/family-arg.js'
-import { soughtBy } from '../../cli/inputs/rotation-filter.js'
+import { rotationFilterOf } from '../../cli/inputs/rotation-filter.js'
 import { flagsOf } from '../../cli/options/flags.js'
 import { renderFamilies } from '../../cli/views/families.js'
 import { EXIT } from '../../common/errors.js'
@@ -23,7 +23,7 @@ export default class FamiliesList extends BaseCommand {
     refuseOverlaps(path, families)
     const rotations = await readRotations(journalDirectory(), (text) => this.note(text))
     const all = families.map(({ name, settings, everyMs }) =>
-      listFamily({ name, path, everyMs, ...soughtBy(settings) }, rotations, new Date()),
+      listFamily({ name, path, everyMs, ...rotationFilterOf(settings) }, rotations, new Date()),
     )
     const due = all.filter((family) => family.due)
     const shown = flags.due ? due : all

@@ -58,7 +58,7 @@ const writeEach = async (pieces: Iterable<string>): Promise<void> => {
 
 const flush = (stream: NodeJS.WriteStream): Promise<void> => new Promise((resolve) => stream.write('', () => resolve()))
 
-/** The command has changed something, so its exit code holds even if its output is lost. */
+/** The command has changed something, so it keeps its exit code even if its output is lost. */
 export const noteWorkDone = (): void => {
   isWorkDone = true
 }

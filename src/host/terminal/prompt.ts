@@ -3,7 +3,6 @@ import { Secret } from '../../common/secret.js'
 import { isDrawing } from './live-list.js'
 import { askHidden, hasTerminal } from './question.js'
 
-/** What a prompt asks for. */
 export interface Prompt {
   /** The flag that chose a prompt, for errors. */
   readonly flag: string

@@ -90,7 +90,7 @@ const interactiveArguments = ({ configOption }: CliProgram, config: string, [fir
   ...(configOption === 'after-interactive' ? ['--config', config] : []),
 ]
 
-/** The failure in the program's own words, if it exited before its first prompt. */
+/** The failure with the program's own message, if it exited before its first prompt. */
 const startFailure = async (dialog: CliDialog, targets: readonly Target[]): Promise<HsmFailure | null> => {
   const text = dialog.driver.hasEnded ? errorLine(dialog.driver.lastOutput()) : ''
   return text === '' ? null : connectFailure(dialog, text, targets)

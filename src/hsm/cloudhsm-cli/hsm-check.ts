@@ -55,7 +55,7 @@ export class HsmCheck {
       const message = `only ${serials.length} of ${hsms.length} HSMs of ${clusterId} respond`
       throw await this.dialog.diagnose('not-responding', message, [target])
     }
-    // An ignored HSM may be among them, in the place of one that is needed.
+    // An ignored HSM may be among them, instead of one that is needed.
     const unreachable = serials.length < hsms.length + ignored.length ? await this.dialog.probe([target]) : null
     if (unreachable !== null) throw unreachable
     this.#requireKnown(target, serials)

@@ -52,7 +52,7 @@ export class CliSession implements HsmSession {
     for (const target of this.targets) {
       await this.dialog.read([target], async () => {
         lists.set(target.id, parseUserList(await dataOf(this.dialog, target, 'user list')))
-        // The list leaves out an HSM whose connection was lost.
+        // The list omits an HSM whose connection was lost.
         await this.check.confirm(target)
       })
     }
@@ -175,7 +175,7 @@ export class CliSession implements HsmSession {
       for (const target of targets) {
         await this.check.confirm(target)
         if (answer.kind === 'done') continue
-        // A cluster fails in the same words if an HSM was lost, and hsm-info may still list it. This asks every HSM.
+        // A lost HSM causes the same message, and hsm-info may still list it. This command reaches every HSM.
         await requireConnection(this.dialog, target, await runOn(this.dialog, target, QUORUMS))
       }
       return answer

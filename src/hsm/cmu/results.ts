@@ -28,7 +28,7 @@ const MASKED_OBJECT = /^\s*(Extract|Insert)MaskedObject: (0x[0-9a-f]+) !\s*$/gim
 
 const linesOf = (text: string): string[] => text.split('\n').flatMap((line) => line.trim() || [])
 
-/** The refusal in `text`, if its message is known. Any other failure leaves open what the HSM did. */
+/** The refusal in `text`, if its message is known. After any other failure, it isn't known what the HSM did. */
 export const refusalIn = (text: string): (Answer & { kind: 'refused' }) | null => {
   const lines = linesOf(text)
   for (const [pattern, reason] of REASONS) {

@@ -127,7 +127,7 @@ const WRAPPER_ADVICE =
   "If it's a wrapper, it must start AWS's utility without asking questions. " +
   'It gets only a few environment variables, such as PATH and HOME.'
 
-/** How the program ended, and its own last words. */
+/** How the program ended, and its last output. */
 const formatRun = ({ path, exitCode, output, isAsking }: ProgramRun): string => {
   const unfinished = isAsking ? 'asked a question' : "didn't finish in time"
   const ended = CRASHED.includes(exitCode ?? 0) ? 'crashed' : `ended with exit code ${exitCode}`

@@ -11,7 +11,7 @@ import type { LockItem, LockTable, SharedHolder } from './lock-table.js'
 export interface SharedLocksParts {
   readonly table: LockTable
   readonly times: LeaseTimes
-  /** Announces a wait. */
+  /** Called before a wait. */
   readonly notice?: (text: string) => void
   readonly clock?: LeaseClock
   /** By default, this process. */

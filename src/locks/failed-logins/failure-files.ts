@@ -21,8 +21,8 @@ export const failureKey = (user: HsmUserRef, target: TargetRef): string =>
 
 export const isClear = ({ refused, unanswered }: Failures): boolean => refused + unanswered === 0
 
-export const sameFailures = (one: Failures, other: Failures): boolean =>
-  one.refused === other.refused && one.unanswered === other.unanswered && one.refusedAt === other.refusedAt
+export const sameFailures = (a: Failures, b: Failures): boolean =>
+  a.refused === b.refused && a.unanswered === b.unanswered && a.refusedAt === b.refusedAt
 
 /**
  * One small file for each user and target that has failures, so that processes don't overwrite each other's counts.
@@ -93,7 +93,7 @@ const readFailures = (path: string): { failures: Failures; sharedIn: string | nu
   }
 }
 
-/** Returns null if there is no lock to be had: counting without it is better than not counting. */
+/** Returns null if it can't get the lock: counting without it is better than not counting. */
 const lockFile = async (path: string) => {
   for (const since = performance.now(); performance.now() - since < LOCK_WAIT_MS; await sleep(2)) {
     const lock = await listenOn(`lockstep-logins/${sha256Of(path)}`).catch(() => undefined)

@@ -28,7 +28,7 @@ export const table = (head: readonly string[], rows: readonly (readonly Content[
   markup`<table><thead><tr>${head.map((name) => markup`<th scope="col">${name}</th>`)}</tr></thead>
 <tbody>${rows.map((cells) => markup`<tr>${cells.map((cell) => markup`<td>${cell}</td>`)}</tr>\n`)}</tbody></table>`
 
-/** Keeps the page small for any fleet. @param source has the items that aren't shown */
+/** Keeps the page small for any number of HSMs. @param source has the items that aren't shown */
 export const limited = <T>(items: readonly T[], source: string, render: (shown: readonly T[]) => Content): Markup => {
   const shown = items.slice(0, 200)
   const omitted = items.length - shown.length

@@ -2,7 +2,7 @@ import type { RotationId } from '../../common/ids.js'
 import type { Entry } from '../events.js'
 import type { Checkpoint } from '../pending-record.js'
 
-/** The journal of one rotation on this machine, open for writing. */
+/** The journal of one rotation on this host, open for writing. */
 export interface Journal {
   /**
    * Returns when the entry is on disk. Overlapping calls keep their order.

@@ -7,7 +7,6 @@ export interface AwsCall {
   readonly input: Readonly<Record<string, unknown>>
 }
 
-/** An error response. */
 export class AwsError extends Error {
   override readonly name = 'AwsError'
 

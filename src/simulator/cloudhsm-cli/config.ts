@@ -8,7 +8,7 @@ import { ASSUMED, TEXTS, UNCONFIGURED_HOSTNAME } from './texts.js'
 
 /** What the simulator writes for the wrapper script. */
 export interface Settings extends Switches {
-  /** Takes the place of `/opt/cloudhsm/etc/cloudhsm-cli.cfg`. */
+  /** Replaces `/opt/cloudhsm/etc/cloudhsm-cli.cfg`. */
   readonly cliConfigPath: string
 }
 

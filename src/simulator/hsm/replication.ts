@@ -47,13 +47,13 @@ export const insert = (hsm: Hsm, session: Session, object: string): HsmReply =>
   )
 
 const syncUser = (hsm: Hsm, incoming: User): HsmReply => {
-  const namesake = hsm.findByName(incoming.name)
-  const existing = hsm.rules.syncUserMatches === 'id' ? hsm.findById(incoming.id) : namesake
-  if (!existing) return namesake ? refused(STATUS.alreadyCreated) : add(hsm, incoming)
+  const sameNamed = hsm.findByName(incoming.name)
+  const existing = hsm.rules.syncUserMatches === 'id' ? hsm.findById(incoming.id) : sameNamed
+  if (!existing) return sameNamed ? refused(STATUS.alreadyCreated) : add(hsm, incoming)
   const policy = hsm.conditions.refusesOverwrite ? 'refuse' : hsm.rules.syncUserExisting
   if (policy === 'ignore') return OK
   // A match by ID must not lead to two users with one name.
-  if (policy === 'refuse' || (namesake && namesake !== existing)) return refused(STATUS.alreadyCreated)
+  if (policy === 'refuse' || (sameNamed && sameNamed !== existing)) return refused(STATUS.alreadyCreated)
   const reply = overwrite(hsm, existing, incoming, hsm.sessionCount(existing))
   if (reply.ok) hsm.rename(existing, incoming)
   return reply

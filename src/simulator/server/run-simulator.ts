@@ -20,7 +20,6 @@ export interface Ready {
   readonly cloudhsmCli: string
   /** For lockstep and for AWS's own clients. */
   readonly env: Readonly<Record<string, string>>
-  /** Path of the control file. */
   readonly control: string
 }
 

@@ -115,7 +115,7 @@ export class AwsSecret {
       () => this.#notReadBack(),
       (error) => this.#failure(error, 'write'),
     )
-    // Only the labels tell the outcome: if an answer is lost, the SDK repeats the call and AWS refuses the repetition.
+    // Only the labels show the outcome: if an answer is lost, the SDK repeats the call and AWS refuses the repetition.
     this.#movedFrom.set(label, from)
     const holder = (await this.holders())[label]
     if (holder === from) throw failure

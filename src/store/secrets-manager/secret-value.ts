@@ -24,7 +24,7 @@ export interface SecretValue {
 }
 
 const valueSchema = z.looseObject({ username: z.string() })
-const oursSchema = metadataSchema.extend({ user: z.string() })
+const ownFieldsSchema = metadataSchema.extend({ user: z.string() })
 
 /** The key `lockstep` is a string, because some consumers accept no nested JSON. */
 export const formatValue = (user: UserKey, { password, ...metadata }: Version, otherKeys: object = {}): string =>
@@ -40,10 +40,10 @@ export const parseValue = ({ versionId, text, createdAt }: StoredValue): SecretV
   if (data === undefined) return { user: null, version: null, isOurs: false, otherKeys: {} }
   const { username, password: plain, lockstep, ...otherKeys } = data
   const password = typeof plain === 'string' && plain !== '' ? new Secret(plain) : null
-  const ours = oursSchema.safeParse(parseJson(String(lockstep))).data
+  const ownFields = ownFieldsSchema.safeParse(parseJson(String(lockstep))).data
   // A tool that edits a secret copies our key into its own version.
-  if (ours?.versionId === versionId) {
-    const { user, ...metadata } = ours
+  if (ownFields?.versionId === versionId) {
+    const { user, ...metadata } = ownFields
     return { user: user as UserKey, version: { ...metadata, password } as unknown as Version, isOurs: true, otherKeys }
   }
   const version = password && { versionId, password, rotationId: null, clusters: [], createdAt }

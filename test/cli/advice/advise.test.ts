@@ -12,15 +12,15 @@ import {
   hsmOf,
   lineOf,
   OWNER,
-  play,
   run,
   stopped,
+  summaryAfter,
   US,
   unreachable,
 } from '../../helpers/events.js'
 
 const commandsAfter = (events: readonly RotationEvent[], line = lineOf('rotate start')) =>
-  advise(play(events), line)?.next.map(({ command }) => command?.replace('lockstep rotate ', ''))
+  advise(summaryAfter(events), line)?.next.map(({ command }) => command?.replace('lockstep rotate ', ''))
 
 const INTERRUPTED = stopped({ code: 'INTERRUPTED' })
 const external = (exitCode: ExitCode): Problem => ({
@@ -28,7 +28,7 @@ const external = (exitCode: ExitCode): Problem => ({
   cause: { code: 'STORE_UNREADABLE', message: "can't read it", next: ['Check the path.'], exitCode },
 })
 
-test('a refused start is advised again as it was typed, still as a dry run', () => {
+test('the advice for a refused dry run repeats the typed command, with --dry-run', () => {
   const line = { ...lineOf('rotate start'), flags: ['--dry-run', '--reason', "Bob's request", '--json'] }
   expect(commandsAfter([run(), INTERRUPTED], line)).toEqual(["start payments --dry-run --reason 'Bob'\\''s request'"])
 })
@@ -45,7 +45,7 @@ test('no rollback is offered if the old password is unknown and something was wr
   expect(commandsAfter([...begun({ knowsOld: false }), ...change(US), INTERRUPTED])).toEqual(['resume payments'])
 })
 
-test('a rollback that stopped before it turned the record is advised again, not a resume', () => {
+test('the advice is rollback, not resume, if a rollback stopped before it updated the record', () => {
   const events = [...begun(), stopped({ code: 'OWNER_MAY_BE_RUNNING', owner: OWNER })]
   expect(commandsAfter(events, lineOf('rotate rollback'))).toEqual(['rollback payments --yes'])
 })
@@ -93,7 +93,9 @@ test('a rollback that is too late names the old password by its version', () => 
 })
 
 test('an external failure keeps its own code and next', () => {
-  expect(advise(play([...begun({ direction: 'back' }), stopped(external(3))]), lineOf('rotate resume'))).toEqual({
+  expect(
+    advise(summaryAfter([...begun({ direction: 'back' }), stopped(external(3))]), lineOf('rotate resume')),
+  ).toEqual({
     code: 'STORE_UNREADABLE',
     exitCode: 4,
     message: "can't read it",

@@ -2,10 +2,22 @@ import { expect, test } from '@jest/globals'
 import { adviseApplications } from '../../../src/cli/advice/applications.js'
 import type { UserKey } from '../../../src/common/hsm-user.js'
 import type { RotationEvent } from '../../../src/rotation/events.js'
-import { APP, begun, change, EU, finished, hsmOf, lineOf, play, stopped, US, write } from '../../helpers/events.js'
+import {
+  APP,
+  begun,
+  change,
+  EU,
+  finished,
+  hsmOf,
+  lineOf,
+  stopped,
+  summaryAfter,
+  US,
+  write,
+} from '../../helpers/events.js'
 
 const adviceAfter = (events: readonly RotationEvent[], store = 'file:passwords.age', line = lineOf('rotate start')) =>
-  adviseApplications(play(events), line, { store, user: [APP] }).map(({ text, command }) =>
+  adviseApplications(summaryAfter(events), line, { store, user: [APP] }).map(({ text, command }) =>
     command === null ? text : `${text}: ${command.replace('lockstep store get ', '')}`,
   )
 
@@ -60,7 +72,7 @@ test.each<[string, RotationEvent[], string[]]>([
     ['Applications keep the old password.'],
   ],
   ['a takeover', [...begun(), ...change(US), stopped({ code: 'TAKEN_OVER', owner: null })], []],
-])('after %s, applications are advised only what is known', (_, events, expected) => {
+])('after %s, the advice for applications names only known passwords', (_, events, expected) => {
   expect(adviceAfter(events)).toEqual(expected)
 })
 

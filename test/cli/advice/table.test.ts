@@ -5,7 +5,7 @@ import { ADVICE, advise } from '../../../src/cli/advice/advise.js'
 import type { CommandLine } from '../../../src/cli/advice/command-line.js'
 import { EXIT } from '../../../src/common/errors.js'
 import type { Problem } from '../../../src/rotation/problem.js'
-import { APP, begun, change, EU, finished, hsmOf, OWNER, play, run, stopped, US } from '../../helpers/events.js'
+import { APP, begun, change, EU, finished, hsmOf, OWNER, run, stopped, summaryAfter, US } from '../../helpers/events.js'
 
 /** Every fact that any problem has. */
 const FACTS = {
@@ -19,7 +19,7 @@ const CODES = Object.keys(ADVICE)
 const problemsOf = (code: string) =>
   [true, false].map((isAdmin) => ({ ...FACTS, code, isAdmin, typed: isAdmin }) as unknown as Problem)
 
-/** These can't stop a rotation that has begun, and the last ones no other. */
+/** Codes that occur only before a rotation has begun, and only after. */
 const BEFORE_ONLY = /^(CLONE_NOT|OLD_PASSWORD|CONFIRMATION|STORE_OF|USER_NOT_FOUND)/
 const AFTER_ONLY = /^(NEW_PASSWORD_MISSING|ROLLBACK_TOO_LATE|HSMS_SKIPPED|RECORD_MISSING)/
 
@@ -30,7 +30,7 @@ const summariesOf = (problem: Problem, command: string) => {
   const ended = [[...begun(), ...change(US), finished('completed')]]
   const later = command === 'rotate rollback' ? [...back, ...ended] : [...forward, ...back, ...ended]
   const scenes = [...(command === 'rotate start' ? refused : []), ...(BEFORE_ONLY.test(problem.code) ? [] : later)]
-  return scenes.map((events) => play([...events, stopped(problem)]))
+  return scenes.map((events) => summaryAfter([...events, stopped(problem)]))
 }
 
 const load = async (command: string): Promise<typeof Command> =>
@@ -69,7 +69,7 @@ test.each([
 
 test('resume repeats every typed flag that it accepts, except for those meant for one run', async () => {
   const line = await withAllFlags('rotate start', 'payments')
-  const [resume] = advise(play([...begun(), stopped({ code: 'INTERRUPTED' })]), line)?.next ?? []
+  const [resume] = advise(summaryAfter([...begun(), stopped({ code: 'INTERRUPTED' })]), line)?.next ?? []
   const accepted = Object.keys((await load('rotate resume')).flags).map((name) => `--${name}`)
   const dropped = accepted.filter((flag) => line.flags.includes(flag) && !resume?.command?.split(' ').includes(flag))
   expect(dropped.sort()).toEqual([
@@ -86,7 +86,7 @@ test('resume repeats every typed flag that it accepts, except for those meant fo
 test('every message begins with a fragment of at most 80 characters', () => {
   const line = { command: 'rotate start', family: null, flags: [] }
   const headlines = CODES.flatMap(problemsOf).map(
-    (problem) => advise(play([run(), stopped(problem)]), line)?.message.split('\n')[0] ?? '',
+    (problem) => advise(summaryAfter([run(), stopped(problem)]), line)?.message.split('\n')[0] ?? '',
   )
   expect(headlines.filter((headline) => !/^.{1,79}[^.]$/.test(headline))).toEqual([])
 })

@@ -60,14 +60,14 @@ test("a family overrides the defaults, and its paths are relative to the file's 
   })
 })
 
-test('a misspelled family is answered with the corrected command', async () => {
+test('a misspelled family is refused with the corrected command', async () => {
   expect(await operatorErrorOf(async () => named('paymets', await file(FAMILY)))).toMatchObject({
     code: 'UNKNOWN_FAMILY',
     next: ['It has payments.', { command: 'lockstep rotate start payments' }],
   })
 })
 
-test('a missing families file is answered with the command that writes it', async () => {
+test('a missing families file is refused with the command that writes it', async () => {
   const path = join(folder, 'missing.yaml')
   const { code, next } = await operatorErrorOf(() => named('payments', path))
   expect([code, next.at(-1)]).toMatchObject([

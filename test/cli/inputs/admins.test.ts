@@ -24,7 +24,7 @@ test.each([
   ['two admins share a variable', ['admin', `${B}=eu`], ['env:ALL'], ['admin 1', 'eu 1']],
   ['a cluster has its own prompt', ['admin'], ['prompt', `${B}=prompt`], ['admin 1', 'admin 2']],
   ["a skipped cluster's password isn't fetched", ['admin'], [`${C}=env:C`, 'env:ALL'], ['admin 1', 'admin 1']],
-])('%s', async (_, admin, passwords, logins) => {
+])('the admin flags give each cluster its login: %s', async (_, admin, passwords, logins) => {
   expect(await loginsOf(admin, passwords)).toEqual(logins)
 })
 

@@ -8,10 +8,10 @@ import {
   change,
   EU,
   finished,
-  play,
   run,
   SIGNING_REQUEST,
   stopped,
+  summaryAfter,
   US,
   unreachable,
   write,
@@ -19,7 +19,7 @@ import {
 
 const linesOf = (...events: RotationEvent[]): string[] => {
   const lines: string[] = []
-  play(events, plainDisplay((line) => lines.push(line)).onEvent)
+  summaryAfter(events, plainDisplay((line) => lines.push(line)).onEvent)
   return lines
 }
 const withoutTime = (lines: readonly string[]) => lines.map((line) => line.replace(/^\S+ /, ''))

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
 import { documentOf } from '../../../src/cli/advice/advise.js'
 import { openListeners } from '../../../src/cli/progress/listeners.js'
-import { begun, lineOf, play, stopped } from '../../helpers/events.js'
+import { begun, lineOf, stopped, summaryAfter } from '../../helpers/events.js'
 import { tempFolders } from '../../helpers/temp-folder.js'
 
 const newFolder = tempFolders()
@@ -22,7 +22,7 @@ test('--events gets every entry and one last line, although the progress display
     if (!text.includes('A bug in')) throw new Error('broken')
   }
   const listeners = await openListeners({ flags: { events }, line, json: true, note })
-  const document = documentOf(play(EVENTS, listeners.onEvent), line)
+  const document = documentOf(summaryAfter(EVENTS, listeners.onEvent), line)
   await listeners.end(document, 4)
   listeners.endNow(document, 130)
   expect((await linesIn(events)).map(({ event }) => event)).toEqual([
@@ -36,7 +36,7 @@ test('a --notify command gets each message, although another one fails', async (
   const notes: string[] = []
   const flags = { notify: ['command:exit 1', `command:cat >> ${path}`] }
   const listeners = await openListeners({ flags, line, json: true, note: (text) => notes.push(text) })
-  await listeners.end(documentOf(play(EVENTS, listeners.onEvent), line), 4)
+  await listeners.end(documentOf(summaryAfter(EVENTS, listeners.onEvent), line), 4)
   expect((await linesIn(path)).map(({ event }) => event)).toEqual(['started', 'paused'])
   expect(notes.at(-1)).toContain("command:exit 1 didn't confirm these notifications: started, paused")
 })

@@ -3,13 +3,13 @@ import { documentOf, exitCodeOfRotation } from '../../../src/cli/advice/advise.j
 import { Notifier } from '../../../src/cli/progress/notifier.js'
 import type { Notification } from '../../../src/notifications/receiver.js'
 import type { RotationEvent } from '../../../src/rotation/events.js'
-import { begun, finished, lineOf, play, run, SIGNING_REQUEST, stopped } from '../../helpers/events.js'
+import { begun, finished, lineOf, run, SIGNING_REQUEST, stopped, summaryAfter } from '../../helpers/events.js'
 
 const notificationsOf = (...events: RotationEvent[]): Notification[] => {
   const sent: Notification[] = []
   const line = lineOf('rotate start')
   const notifier = new Notifier(line, (notification) => sent.push(notification))
-  const summary = play(events, (entry, state) => notifier.onEvent(entry, state))
+  const summary = summaryAfter(events, (entry, state) => notifier.onEvent(entry, state))
   notifier.end(documentOf(summary, line), exitCodeOfRotation(summary))
   return sent
 }
@@ -19,7 +19,7 @@ test.each<[string, RotationEvent[], string[]]>([
   ['has no terminal to ask on', [run(), stopped({ code: 'CONFIRMATION_REQUIRED' })], ['refused']],
   ['is declined', [run(), stopped({ code: 'DECLINED' })], []],
   ['finds the rotation finished', [run(), finished('completed'), stopped()], []],
-])('a run that %s notifies accordingly', (_, events, expected) => {
+])('a run that %s sends the notifications for that outcome', (_, events, expected) => {
   expect(notificationsOf(...events).map(({ event }) => event)).toEqual(expected)
 })
 

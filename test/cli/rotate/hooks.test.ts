@@ -12,7 +12,7 @@ const record = {
   clusters: ['a', 'b', 'c'].map((name) => ({ region: 'eu-west-1', clusterId: `cluster-${name}` })),
 } as unknown as PendingRecord
 
-test('a hook gets the rotation and our environment', async () => {
+test("a hook gets the rotation's variables and lockstep's environment", async () => {
   const out = join(await newFolder(), 'env')
   process.env['KUBECONFIG'] = 'kube'
   const hooks = hookCommands({ 'after-change': `/usr/bin/env > ${out}` }, async () => {})

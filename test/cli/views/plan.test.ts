@@ -44,12 +44,12 @@ test('a plan shows the order, the rollback, the account, the store and the lock'
 
 test('a plan names the account of each cluster, of the secret and of the lock table if they differ', () => {
   const other = { ...PROD, account: '444455556666', profile: null, region: 'eu-west-1' }
-  const apart = {
+  const separateAccounts = {
     clusters: [...locations.clusters.slice(0, 1), { ...other, clusterId: EU.clusterId }],
     store: other,
     lock: { ...PROD, isSimulator: true, table: 'us-east-1/locks' },
   }
-  expect(renderPlan(PLAN, { locations: apart, store: 'secretsmanager:hsm' }).split('\n').slice(5)).toEqual([
+  expect(renderPlan(PLAN, { locations: separateAccounts, store: 'secretsmanager:hsm' }).split('\n').slice(5)).toEqual([
     'Account    111122223333 (profile prod): cluster-a',
     '           444455556666: cluster-b',
     'Passwords  secretsmanager:hsm',

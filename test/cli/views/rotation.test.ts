@@ -12,16 +12,16 @@ import {
   finished,
   hsmOf,
   lineOf,
-  play,
   run,
   stopped,
+  summaryAfter,
   US,
   unreachable,
   write,
 } from '../../helpers/events.js'
 
 const CONTEXT = { line: lineOf('rotate start'), user: [APP] }
-const screenOf = (...events: RotationEvent[]) => renderRotation(play(events), CONTEXT).split('\n')
+const screenOf = (...events: RotationEvent[]) => renderRotation(summaryAfter(events), CONTEXT).split('\n')
 const pausedBy = (...problems: Problem[]): RotationEvent[] => [
   ...problems.map((problem): RotationEvent => ({ type: 'problem', problem })),
   stopped(...problems),
@@ -76,7 +76,7 @@ test("a cluster's HSMs are listed if their passwords differ", () => {
 
 test("only --verbose shows the utility's output, every HSM, times and the journal", () => {
   const problem: Problem = { code: 'UTILITY_FAILED', where: EU, detail: 'no JSON', transcript: 'garbage' }
-  const summary = play([...begun(), ...change(US), stopped(problem)])
+  const summary = summaryAfter([...begun(), ...change(US), stopped(problem)])
   const details = ['  | garbage', '    hsm-a2  new password  2026-12-23T08:00:05Z', 'Journal  /state/r-1.jsonl']
   const shown = (verbose: boolean) =>
     renderRotation(summary, { ...CONTEXT, verbose, journal: '/state/r-1.jsonl' })
@@ -127,7 +127,7 @@ test('a start that failed while it wrote to the store claims only that no HSM wa
 })
 
 test("a running rotation's status command has none of the start's flags that status lacks", () => {
-  const summary = { ...play(begun()), outcome: 'running', problems: [] } as const
+  const summary = { ...summaryAfter(begun()), outcome: 'running', problems: [] } as const
   const line = lineOf('rotate status', '--bake-time 5m --profile prod')
   expect(renderRotation(summary, { line })).toContain('\n  lockstep rotate status payments --profile prod --watch\n')
 })

@@ -31,8 +31,8 @@ const type = ([program = '', ...args]: string[], lines: string[], password: stri
     terminal.onExit(() => resolve(screen))
   })
 
-/** Carries out the code blocks, knowing only the passwords. @returns the screens */
-const carryOut = async (runbook: string, password: string, place: Workplace): Promise<string> => {
+/** Runs the code blocks, knowing only the passwords. @returns the screens */
+const followRunbook = async (runbook: string, password: string, place: Workplace): Promise<string> => {
   let screens = ''
   for (const part of runbook.split('```sh\n').slice(1)) {
     const words = part.slice(0, part.indexOf('\n')).split(' ')
@@ -52,7 +52,7 @@ test.each([
   const { stdout: runbook } = await place.run(['rotate', 'plan', ...flags])
   expect(runbook.split(`\n${command} `).length - 1).toBe(count)
   for (const password of [NEW_PASSWORD, OLD_PASSWORD]) {
-    expect(await carryOut(runbook, password, place)).not.toMatch(/failed(?!, please)|invalid|"error_code": 1/i)
+    expect(await followRunbook(runbook, password, place)).not.toMatch(/failed(?!, please)|invalid|"error_code": 1/i)
     expect(await place.holds('CU:app_crypto', password)).toEqual([true, true, true, true, true])
   }
 })

@@ -7,9 +7,9 @@ import { AwsCloudHsmApi, type CallLimits } from '../../../src/clusters/cloudhsm-
 import type { Place, PlaceApi } from '../../../src/clusters/discovery/ports.js'
 import type { RegionName } from '../../../src/common/ids.js'
 import { fixture } from '../../helpers/aws-fixtures.js'
-import { nocked } from '../../helpers/nock.js'
+import { useNock } from '../../helpers/nock.js'
 
-nocked()
+useNock()
 
 const EU = 'eu-west-1' as RegionName
 const quick = { pauseMs: 1, callMs: 2_000, placeMs: 5_000 }

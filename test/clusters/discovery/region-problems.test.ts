@@ -32,12 +32,12 @@ test.each<[string, DiscoveryProblem, string[]]>([
     ['Renew the credentials of profile prod.'],
   ],
   ['an unknown cause', problem('eu-west-1', {}), []],
-])('a Region with %s gets the fitting advice once', (_, failure, expected) => {
+])('a Region with %s gets its advice once', (_, failure, expected) => {
   const advice = problemAdvice([failure, failure])
   expect(advice.map((step) => (typeof step !== 'string' && 'command' in step ? step.command : step))).toEqual(expected)
 })
 
-test("Regions that failed alike share a line, even if AWS's message names the Region", () => {
+test("Regions with the same failure share a line, even if AWS's message names the Region", () => {
   const denied = (region: string) => problem(region, { kind: 'denied', error: `not in ${region}` })
   expect(
     formatProblems([denied('eu-west-1'), problem('sa-east-1', { kind: 'unreachable' }), denied('us-east-2')]),

@@ -78,7 +78,7 @@ test("the order of the answers doesn't change the families", () => {
   )
 })
 
-test('two clusters are judged alike in either order, and as clones only inside one family', () => {
+test('two clusters get the same verdict in either order, and are clones only inside one family', () => {
   fc.assert(
     fc.property(found, (answer) => {
       const discovery = grouped(answer)

@@ -4,7 +4,7 @@ import { leaseTimes, sharedLocks } from '../../../src/locks/dynamodb/shared-lock
 import { machineLocks } from '../../../src/locks/machine-locks.js'
 import { lockTables, openTable } from '../../helpers/lock-tables.js'
 import { run } from '../../helpers/run-command.js'
-import { ownRotation, ownService } from '../../helpers/unique-names.js'
+import { uniqueEndpoint, uniqueRotationId } from '../../helpers/unique-names.js'
 
 const [one, two] = ['cluster-aaaaaaaaaaa', 'cluster-bbbbbbbbbbb'] as [ClusterId, ClusterId]
 const tables = lockTables()
@@ -16,8 +16,8 @@ const forceUnlock = async (...argv: string[]) => {
 }
 
 test('force-unlock refuses while the rotation runs on this host', async () => {
-  const rotation = ownRotation()
-  const held = await machineLocks(ownService()).acquire([one], rotation)
+  const rotation = uniqueRotationId()
+  const held = await machineLocks(uniqueEndpoint()).acquire([one], rotation)
   expect(await forceUnlock('--rotation', rotation, '--yes')).toEqual([5, 'LOCKED'])
   await held.release()
   expect(await forceUnlock('--rotation', rotation)).toEqual([0, []])
@@ -32,7 +32,7 @@ test("force-unlock removes another host's lease if you confirm, and no other", a
       self: { host: 'elsewhere', bootId: 'b', pid: 1, startTicks: '1', pidNamespace: null, user: 'u' },
       clock: { wall: () => wall, steady: () => 0, sleep: async () => {} },
     })
-  const [other, killed] = [ownRotation(), ownRotation()]
+  const [other, killed] = [uniqueRotationId(), uniqueRotationId()]
   await takenAt(Date.now()).acquire([one], other)
   await takenAt(Date.now()).acquire([two], killed)
   const lock = ['--lock', `dynamodb:${table.name}`]

@@ -117,7 +117,7 @@ test('status --watch follows a running rotation to its end, while another state 
   expect(await watching).toMatchObject({ ...COMPLETED, stderr: expect.stringContaining('canary') })
 })
 
-test("status never shows an older rotation in the place of one that it can't read", async () => {
+test("status never shows an older rotation instead of one that it can't read", async () => {
   const place = await fleet.at('damaged')
   await place.start(PAUSE)
   await place.rollback()

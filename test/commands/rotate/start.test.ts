@@ -19,7 +19,7 @@ const start = (place: Workplace) => [
   'rotate',
   'start',
   ...subject(place),
-  ...place.againFlags,
+  ...place.resumeFlags,
   '--new-password=env:NEW',
 ]
 const expectUnchanged = async (place: Workplace) => {

@@ -7,8 +7,8 @@ import { paste, type Scene, type Stage } from './scene.js'
 
 const SCENES = [...HSM_SCENES, ...RUN_SCENES]
 
-/** Stages the scene on a site of its own, and pastes one of the commands that are printed. */
-const play = async (scene: Scene, index: number): Promise<void> => {
+/** Sets up the scene on its own site, and pastes one of the commands that are printed. */
+const runScene = async (scene: Scene, index: number): Promise<void> => {
   await using site = await openSite(scene.site)
   const repairs: (() => Promise<unknown>)[] = []
   const fault: Stage['fault'] = async (words) => {
@@ -46,6 +46,6 @@ const TIMEOUT_MS = 120_000
 
 test.concurrent.each(CASES)(
   'command $number of $name leads to $result',
-  ({ scene, number }) => play(scene, number - 1),
+  ({ scene, number }) => runScene(scene, number - 1),
   TIMEOUT_MS,
 )

@@ -12,8 +12,8 @@ import { COMPLETED, GENERATED, ROLLED_BACK, type Scene, SOURCE_ONLY, type Stage,
 const PAUSE = ['--pause-before=canary']
 const CONTINUE_OR_ROLL_BACK = [COMPLETED, ROLLED_BACK]
 
-const startWithoutYes = ({ clusterFlags, againFlags }: Stage) => [
-  ...['rotate', 'start', ...clusterFlags, `--user=${USER}`, ...againFlags],
+const startWithoutYes = ({ clusterFlags, resumeFlags }: Stage) => [
+  ...['rotate', 'start', ...clusterFlags, `--user=${USER}`, ...resumeFlags],
   ...['--current-password=env:OLD', '--new-password=env:NEW', '--json'],
 ]
 

@@ -6,16 +6,16 @@ import { type Site, type SiteOptions, USER } from '../../helpers/site.js'
 import { lockstepOnTerminal } from '../../helpers/terminal.js'
 import { NEW_PASSWORD } from '../../helpers/workplace.js'
 
-/** A site that remembers what is wrong with it. */
+/** A site that tracks its active faults. */
 export interface Stage extends Site {
   /** What the operator does before pasting a command. Faults that `fault` began end by themselves. */
   beforePasting(repair: () => Promise<unknown>): void
 }
 
-/** A way to make lockstep print one code. */
+/** A setup that makes lockstep print one code. */
 export interface Scene {
   readonly code: Problem['code']
-  /** Tells scenes of one code apart. */
+  /** Distinguishes scenes with the same code. */
   readonly when?: string
   /** The code on the screen, if it differs. */
   readonly shown?: string
@@ -31,7 +31,7 @@ export const UNCHANGED = '0 old old'
 export const ROLLED_BACK = UNCHANGED
 export const SOURCE_ONLY = '6 new old'
 
-/** A start that meets a fault. */
+/** A start during a fault. */
 export const startWith =
   (fault: string, flags: readonly string[] = []) =>
   async (site: Stage) => {
@@ -39,7 +39,7 @@ export const startWith =
     return site.start(flags)
   }
 
-/** A resume that meets a fault, after the source was changed. */
+/** A resume during a fault, after the source was changed. */
 export const resumeWith =
   (fault: string, flags: readonly string[] = []) =>
   async (site: Stage) => {

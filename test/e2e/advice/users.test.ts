@@ -41,7 +41,7 @@ const SCENES: readonly UsersScene[] = [
 
 /** Writes `lockstep.yaml`, and a store with the old password. */
 const createFamily = async (site: Site): Promise<void> => {
-  const flags = [...site.clusterFlags, ...site.againFlags].map((flag) => flag.slice(2).split('='))
+  const flags = [...site.clusterFlags, ...site.resumeFlags].map((flag) => flag.slice(2).split('='))
   const payments = { ...Object.fromEntries(flags), user: USER }
   await site.write('lockstep.yaml', JSON.stringify({ version: 1, families: { payments } }))
   await site.start(['--pause-before=source'])

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { jsonPieces } from '../../../src/host/terminal/json-pieces.js'
 
 const written = (document: object): string => [...jsonPieces(document)].join('')
-const asOne = (document: object): string => `${JSON.stringify(document, null, 2)}\n`
+const stringified = (document: object): string => `${JSON.stringify(document, null, 2)}\n`
 
 describe('jsonPieces', () => {
   test.each([
@@ -21,13 +21,13 @@ describe('jsonPieces', () => {
     ['a list', [1, [2, [3, [{ four: 5 }]]]]],
     ['an object without a prototype', { bare: Object.assign(Object.create(null), { a: 1 }) }],
   ])('the pieces of a document with %s add up to JSON.stringify', (_, document) => {
-    expect(written(document)).toBe(asOne(document))
+    expect(written(document)).toBe(stringified(document))
   })
 
   test('the pieces of nested long arrays add up to JSON.stringify', () => {
     const long = Array.from({ length: 200 }, (_, at) => (at % 3 === 0 ? undefined : { at, list: ['\n'] }))
     const document = { long, none: undefined, in: [[long], { long, call: () => 1 }], own: { long, toJSON: () => long } }
-    expect(written(document)).toBe(asOne(document))
+    expect(written(document)).toBe(stringified(document))
   })
 
   test('the pieces of any document add up to JSON.stringify', () => {
@@ -35,7 +35,7 @@ describe('jsonPieces', () => {
     const list = fc.array(value, { minLength: 60, maxLength: 140 })
     const document = fc.dictionary(fc.string(), fc.oneof(value, list, fc.array(list, { maxLength: 3 })), { maxKeys: 3 })
     fc.assert(
-      fc.property(document, (one) => written(one) === asOne(one)),
+      fc.property(document, (generated) => written(generated) === stringified(generated)),
       { numRuns: 10, seed: 1 },
     )
   })
@@ -43,7 +43,7 @@ describe('jsonPieces', () => {
   test('the pieces of a very long array stay short', () => {
     const cells = Array.from({ length: 20_000 }, (_, at) => ({ user: `CU:app_${at}`, state: 'new' }))
     const pieces = [...jsonPieces({ cells })]
-    expect(pieces.join('')).toBe(asOne({ cells }))
+    expect(pieces.join('')).toBe(stringified({ cells }))
     expect(Math.max(...pieces.map(({ length }) => length))).toBeLessThan(80_000)
   })
 })

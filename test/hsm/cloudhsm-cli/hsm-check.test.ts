@@ -1,9 +1,9 @@
 import { afterAll, expect, test } from '@jest/globals'
 import type { Target } from '../../../src/hsm/target.js'
-import { playUtilities } from '../../helpers/in-process-utilities.js'
+import { runUtilitiesInProcess } from '../../helpers/in-process-utilities.js'
 import { A, APP, DONE, failureOf, idsOf, lastHsm, NEW, OLD, SEND, startFleet } from '../fleet.js'
 
-afterAll(playUtilities())
+afterAll(runUtilitiesInProcess())
 
 /** The simulated program stops waiting for a silent HSM after this time, and continues without it. */
 const IMPATIENT = { behaviour: { cliTimeoutMs: 500 } }

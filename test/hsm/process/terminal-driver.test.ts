@@ -11,7 +11,7 @@ beforeEach(() => void jest.useFakeTimers())
 afterEach(() => void jest.useRealTimers())
 
 /** A driver with a program that the test controls. */
-const startTalk = () => {
+const startDriver = () => {
   const onOutput = jest.fn<(listener: (piece: string) => void) => void>()
   const terminal = { type: jest.fn(), kill: jest.fn(), onExit: jest.fn(), onOutput }
   const driver = new TerminalDriver(terminal, { findPrompt, withoutLog })
@@ -22,7 +22,7 @@ test.each([
   ['only logs', LOG_LINE, 'silent'],
   ['prints without end', 'retrying\r\n', 'endless'],
 ])('a program that %s times out', async (_, line, kind) => {
-  const { driver, print } = startTalk()
+  const { driver, print } = startDriver()
   setInterval(() => print(line), 100)
   const broken = driver.expect(['command'], LIMITS).catch((error: unknown) => error)
   await jest.advanceTimersByTimeAsync(13_000)
@@ -30,7 +30,7 @@ test.each([
 })
 
 test("time in which this process was frozen doesn't count as silence", async () => {
-  const { driver, print } = startTalk()
+  const { driver, print } = startDriver()
   const reply = driver.expect(['command'], LIMITS)
   const { now } = performance
   jest.spyOn(performance, 'now').mockImplementation(() => now() + 60_000)
@@ -40,13 +40,13 @@ test("time in which this process was frozen doesn't count as silence", async () 
 })
 
 test('a line without end ends the wait at once', async () => {
-  const { driver, print } = startTalk()
+  const { driver, print } = startDriver()
   print('x'.repeat(70_000))
   await expect(driver.expect(['command'], LIMITS)).rejects.toMatchObject({ kind: 'endless' })
 })
 
 test('a long answer is passed on as it arrives, and the transcript keeps its end', async () => {
-  const { driver, print } = startTalk()
+  const { driver, print } = startDriver()
   const rows = Array.from({ length: 10_000 }, (_, index) => `row ${index} ${'.'.repeat(20)}`)
   const taken: string[] = []
   driver.send({ line: 'list', take: (lines) => taken.push(lines) })
@@ -57,14 +57,14 @@ test('a long answer is passed on as it arrives, and the transcript keeps its end
 })
 
 test("a thread's panic after a prompt doesn't hide the prompt", async () => {
-  const { driver, print } = startTalk()
+  const { driver, print } = startDriver()
   const panic = "\r\nthread '<unnamed>' panicked at src/rolling.rs:499:53:\r\nfailed to create appender\r\n"
   for (const character of `${PROMPT}${panic}${LOG_LINE}`) print(character)
   expect((await driver.expect(['command'], LIMITS)).text).toBe('')
 })
 
 test("the main thread's panic stays in the transcript", () => {
-  const { driver, print } = startTalk()
+  const { driver, print } = startDriver()
   print("thread 'main' panicked at src/main.rs:1:2:\nno terminal\n")
   expect(driver.transcript()).toContain('no terminal')
 })

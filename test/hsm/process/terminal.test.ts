@@ -14,8 +14,8 @@ const run = (command: string) =>
   })
 
 test('all output of a program arrives before its exit code', async () => {
-  const talkative = 'head -c 1000000 /dev/zero | tr "\\0" x; echo END; exit 3'
-  const runs = await Promise.all(Array.from({ length: 8 }, () => run(talkative)))
+  const printMegabyte = 'head -c 1000000 /dev/zero | tr "\\0" x; echo END; exit 3'
+  const runs = await Promise.all(Array.from({ length: 8 }, () => run(printMegabyte)))
   expect(runs.map(({ output, exitCode }) => [output.length, exitCode])).toEqual(Array(8).fill([1_000_005, 3]))
 })
 

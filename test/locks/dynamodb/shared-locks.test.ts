@@ -8,7 +8,7 @@ import { type SharedLocksParts, sharedLocks } from '../../../src/locks/dynamodb/
 import { operatorErrorOf } from '../../helpers/errors.js'
 import { lockTables, openTable, startLockTables } from '../../helpers/lock-tables.js'
 
-const [one, two] = ['cluster-aaaaaaaaaaa', 'cluster-bbbbbbbbbbb'] as [ClusterId, ClusterId]
+const [clusterA, clusterB] = ['cluster-aaaaaaaaaaa', 'cluster-bbbbbbbbbbb'] as [ClusterId, ClusterId]
 const ROTATION = 'r-20260301-031500-k7q2' as RotationId
 const START = Date.parse('2026-03-01T03:15:00Z')
 /** The heartbeat is too slow to fire during a test. */
@@ -51,17 +51,17 @@ const locksOf = (table: string, host: string, more: Partial<SharedLocksParts> = 
   })
 
 describe('a lock in a DynamoDB table', () => {
-  test("a second host learns who holds the table's lock, until when, and how to remove it", async () => {
+  test("a second host is refused with the holder of the table's lock, its expiry, and how to remove it", async () => {
     const table = await tables.create()
-    const held = await locksOf(table, 'alpha').acquire([one], ROTATION)
-    const error = await operatorErrorOf(() => locksOf(table, 'beta').acquire([two, one], ROTATION))
-    expect([error.code, error.exitCode, error.message]).toEqual(['LOCKED', 5, `${one} is in use by ${ROTATION}`])
+    const held = await locksOf(table, 'alpha').acquire([clusterA], ROTATION)
+    const error = await operatorErrorOf(() => locksOf(table, 'beta').acquire([clusterB, clusterA], ROTATION))
+    expect([error.code, error.exitCode, error.message]).toEqual(['LOCKED', 5, `${clusterA} is in use by ${ROTATION}`])
     expect(error.next.join()).toMatch(/process 4711 of operator-alpha on alpha.*expires at 2026-03-01T03:16:00/)
     expect(error.next[2]).toMatchObject({
       command: `lockstep rotate force-unlock --rotation ${ROTATION} --lock dynamodb:${table}`,
     })
     await held.release()
-    const again = await locksOf(table, 'beta').acquire([two, one], ROTATION)
+    const again = await locksOf(table, 'beta').acquire([clusterB, clusterA], ROTATION)
     await again.assertHeld()
     await again.release()
   })
@@ -70,7 +70,10 @@ describe('a lock in a DynamoDB table', () => {
     const table = await tables.create()
     const results = await Promise.allSettled(
       Array.from({ length: 30 }, (_, at) =>
-        locksOf(table, at % 2 === 0 ? 'alpha' : 'beta').acquire(at % 3 === 0 ? [one, two] : [two, one], ROTATION),
+        locksOf(table, at % 2 === 0 ? 'alpha' : 'beta').acquire(
+          at % 3 === 0 ? [clusterA, clusterB] : [clusterB, clusterA],
+          ROTATION,
+        ),
       ),
     )
     const won = results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []))
@@ -85,8 +88,8 @@ describe('a lock in a DynamoDB table', () => {
     const table = await tables.create()
     const fences: number[] = []
     for (const host of ['alpha', 'beta', 'alpha']) {
-      const held = await locksOf(table, host).acquire([one], ROTATION)
-      fences.push((await openTable(table, tables.env).get(one))?.fence ?? 0)
+      const held = await locksOf(table, host).acquire([clusterA], ROTATION)
+      fences.push((await openTable(table, tables.env).get(clusterA))?.fence ?? 0)
       await held.release()
     }
     expect(fences).toEqual([1, 2, 3])
@@ -95,32 +98,34 @@ describe('a lock in a DynamoDB table', () => {
   test("an expired lease that isn't renewed is taken over, and its holder stops before the next command", async () => {
     const table = await tables.create()
     const [mine, theirs] = [manualClock(), manualClock()]
-    const held = await locksOf(table, 'alpha', { clock: mine.clock }).acquire([one], ROTATION)
+    const held = await locksOf(table, 'alpha', { clock: mine.clock }).acquire([clusterA], ROTATION)
     theirs.pass(TIMES.leaseMs + 1)
-    const taken = await locksOf(table, 'beta', { clock: theirs.clock }).acquire([one], ROTATION)
+    const taken = await locksOf(table, 'beta', { clock: theirs.clock }).acquire([clusterA], ROTATION)
     expect(theirs.slept).toBe(2 * TIMES.heartbeatMs)
     await taken.assertHeld()
     // Asleep for an hour: the steady clock didn't advance.
     mine.wall += 3_600_000
     const error = await operatorErrorOf(() => held.assertHeld())
-    expect([error.code, error.message]).toEqual(['LOCK_LOST', `another process has taken over the lock on ${one}`])
+    expect([error.code, error.message]).toEqual(['LOCK_LOST', `another process has taken over the lock on ${clusterA}`])
     // The old holder's release leaves the new holder's lock alone.
     await held.release()
     await taken.assertHeld()
-    expect((await openTable(table, tables.env).get(one))?.holder?.host).toBe('beta')
+    expect((await openTable(table, tables.env).get(clusterA))?.holder?.host).toBe('beta')
     await taken.release()
   })
 
   test("a lease that is renewed isn't taken over, even if the clocks differ", async () => {
     const table = await tables.create()
     const [mine, theirs] = [manualClock(), manualClock()]
-    const held = await locksOf(table, 'alpha', { clock: mine.clock }).acquire([one], ROTATION)
+    const held = await locksOf(table, 'alpha', { clock: mine.clock }).acquire([clusterA], ROTATION)
     theirs.pass(TIMES.leaseMs + 1)
     theirs.whileAsleep = () => {
       mine.pass(TIMES.leaseMs)
       return held.assertHeld()
     }
-    const error = await operatorErrorOf(() => locksOf(table, 'beta', { clock: theirs.clock }).acquire([one], ROTATION))
+    const error = await operatorErrorOf(() =>
+      locksOf(table, 'beta', { clock: theirs.clock }).acquire([clusterA], ROTATION),
+    )
     expect(error.code).toBe('LOCKED')
     await held.assertHeld()
     await held.release()
@@ -128,12 +133,12 @@ describe('a lock in a DynamoDB table', () => {
 
   test('if many processes find an expired lease, exactly one takes it', async () => {
     const table = await tables.create()
-    await locksOf(table, 'alpha').acquire([one], ROTATION)
+    await locksOf(table, 'alpha').acquire([clusterA], ROTATION)
     const results = await Promise.allSettled(
       Array.from({ length: 20 }, () => {
         const late = manualClock()
         late.pass(TIMES.leaseMs + 1)
-        return locksOf(table, 'beta', { clock: late.clock }).acquire([one], ROTATION)
+        return locksOf(table, 'beta', { clock: late.clock }).acquire([clusterA], ROTATION)
       }),
     )
     const won = results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []))
@@ -146,14 +151,14 @@ describe('a lock in a DynamoDB table', () => {
     const child = spawn(process.execPath, ['-e', '0'], { stdio: 'ignore' })
     await once(child, 'exit')
     const here = { ...ownIdentity(), user: 'me', pidNamespace: 'pid:[1]' }
-    await locksOf(table, 'alpha', { self: { ...here, pid: child.pid ?? 0 } }).acquire([one], ROTATION)
+    await locksOf(table, 'alpha', { self: { ...here, pid: child.pid ?? 0 } }).acquire([clusterA], ROTATION)
     const clock = manualClock()
-    const held = await locksOf(table, 'alpha', { self: here, clock: clock.clock }).acquire([one], ROTATION)
+    const held = await locksOf(table, 'alpha', { self: here, clock: clock.clock }).acquire([clusterA], ROTATION)
     expect(clock.slept).toBe(0)
     // After a reboot, the same process ID is another process.
-    const namesake = { ...here, bootId: 'another', pid: child.pid ?? 0 }
+    const samePidAfterReboot = { ...here, bootId: 'another', pid: child.pid ?? 0 }
     await expect(
-      operatorErrorOf(() => locksOf(table, 'x', { self: namesake }).acquire([one], ROTATION)),
+      operatorErrorOf(() => locksOf(table, 'x', { self: samePidAfterReboot }).acquire([clusterA], ROTATION)),
     ).resolves.toMatchObject({
       code: 'LOCKED',
     })
@@ -163,8 +168,8 @@ describe('a lock in a DynamoDB table', () => {
   test('a lease is renewed before a command only if it could expire during the command', async () => {
     const table = await tables.create()
     const clock = manualClock()
-    const held = await locksOf(table, 'alpha', { clock: clock.clock }).acquire([one, two], ROTATION)
-    const renewals = async () => (await openTable(table, tables.env).get(two))?.renewals
+    const held = await locksOf(table, 'alpha', { clock: clock.clock }).acquire([clusterA, clusterB], ROTATION)
+    const renewals = async () => (await openTable(table, tables.env).get(clusterB))?.renewals
     clock.pass(TIMES.leaseMs - TIMES.commandMs)
     await held.assertHeld()
     expect(await renewals()).toBe(0)
@@ -178,7 +183,7 @@ describe('a lock in a DynamoDB table', () => {
     const own = await startLockTables()
     const clock = manualClock()
     const table = openTable(await own.create(), own.env)
-    const held = await locksOf(table.name, 'alpha', { table, clock: clock.clock }).acquire([one], ROTATION)
+    const held = await locksOf(table.name, 'alpha', { table, clock: clock.clock }).acquire([clusterA], ROTATION)
     await own.stop()
     await held.assertHeld()
     clock.pass(TIMES.leaseMs)
@@ -190,17 +195,17 @@ describe('a lock in a DynamoDB table', () => {
   test('the heartbeat renews the lease', async () => {
     const table = openTable(await tables.create(), tables.env)
     const held = await locksOf(table.name, 'alpha', { table, times: { ...TIMES, heartbeatMs: 5 } }).acquire(
-      [one],
+      [clusterA],
       ROTATION,
     )
     let renewals = 0
-    while (renewals < 2) renewals = (await table.get(one))?.renewals ?? 0
+    while (renewals < 2) renewals = (await table.get(clusterA))?.renewals ?? 0
     await held.release()
   })
 
   test('a missing table, or one with another key, is refused with the command that creates it', async () => {
     for (const table of ['eu-west-1/nowhere', await tables.create('other')]) {
-      const error = await operatorErrorOf(() => locksOf(table, 'alpha').acquire([one], ROTATION))
+      const error = await operatorErrorOf(() => locksOf(table, 'alpha').acquire([clusterA], ROTATION))
       expect([error.code, error.exitCode]).toEqual(['LOCK_TABLE', 3])
       expect(error.next.at(-1)).toMatchObject({
         command: expect.stringMatching(
@@ -212,11 +217,11 @@ describe('a lock in a DynamoDB table', () => {
 
   test("a rotation's leases are found with their holder's state, and can be removed", async () => {
     const table = await tables.create()
-    await locksOf(table, 'alpha').acquire([two, one], ROTATION)
+    await locksOf(table, 'alpha').acquire([clusterB, clusterA], ROTATION)
     expect((await locksOf(table, 'beta').find(ROTATION)).map(({ clusterId, process }) => [clusterId, process])).toEqual(
       [
-        [one, 'runs'],
-        [two, 'runs'],
+        [clusterA, 'runs'],
+        [clusterB, 'runs'],
       ],
     )
     const late = manualClock()

@@ -92,7 +92,7 @@ describe('the journal directory', () => {
     expect(await read()).toEqual([entry('a'), entry('b')])
   })
 
-  test('a file in the place of the folder is an error for the operator', async () => {
+  test('a file instead of the journal directory is an error for the operator', async () => {
     const journals = journalDirectory((await directoryWith('a')).path)
     await expect(journals.list()).rejects.toMatchObject({ code: 'JOURNAL_UNREADABLE' })
     await expect(journals.open(ID)).rejects.toMatchObject({ code: 'JOURNAL_UNWRITABLE' })

@@ -98,9 +98,9 @@ describe('DescribeClusters', () => {
     })
     expect(cluster).not.toHaveProperty('SourceBackupId', expect.anything())
     expect(cluster?.CreateTimestamp?.getUTCFullYear()).toBe(2025)
-    const truth = (await sim.state()).hsms.filter(({ clusterId }) => clusterId === 'cluster-aaaaaaaaaaa')
+    const hsmStates = (await sim.state()).hsms.filter(({ clusterId }) => clusterId === 'cluster-aaaaaaaaaaa')
     expect(cluster?.Hsms?.map(({ EniIp, HsmId, State }) => [HsmId, EniIp, State])).toEqual(
-      truth.map(({ eniIp, hsmId }) => [hsmId, eniIp, 'ACTIVE']),
+      hsmStates.map(({ eniIp, hsmId }) => [hsmId, eniIp, 'ACTIVE']),
     )
   })
 
@@ -228,8 +228,8 @@ describe('credentials', () => {
   })
 
   test('a request with an unknown access key is rejected', async () => {
-    const stranger = client('us-east-1', { accessKeyId: 'AKIAQQQQQQQQQQQQQQQQ', secretAccessKey: 'x' })
-    expect(await refusal(stranger.send(new DescribeClustersCommand({})))).toMatch(/^UnrecognizedClientException: /)
+    const unknownCaller = client('us-east-1', { accessKeyId: 'AKIAQQQQQQQQQQQQQQQQ', secretAccessKey: 'x' })
+    expect(await refusal(unknownCaller.send(new DescribeClustersCommand({})))).toMatch(/^UnrecognizedClientException: /)
   })
 
   test.each<[string, Record<string, string>, string]>([

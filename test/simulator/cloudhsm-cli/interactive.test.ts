@@ -39,8 +39,8 @@ describe('interactive mode', () => {
     await session.run('user change-password --username app_batch --role crypto-user', /Enter password:$/)
     await session.run('TEST-one-12', /Confirm password:$/)
     expect(await session.run('TEST-two-12', CLI_PROMPT)).toContain('"error_code": 1')
-    for (const tried of ['TEST-one-12', 'TEST-two-12']) {
-      expect(await cli.matches('CU:app_batch', tried)).not.toContain(true)
+    for (const attempt of ['TEST-one-12', 'TEST-two-12']) {
+      expect(await cli.matches('CU:app_batch', attempt)).not.toContain(true)
     }
   })
 
@@ -49,11 +49,11 @@ describe('interactive mode', () => {
     await session.run(`${LOGIN} --cluster-id ${B}`, /Enter password:$/)
     expect(await session.run('TEST-officer-1', CLI_PROMPT)).toMatch(/\naws-cloudhsm > $/)
     expect(await logIn(session)).toMatch(new RegExp(`\nadmin@${A} > $`))
-    const told = await session.run(
+    const output = await session.run(
       `user replicate --username app_crypto --role crypto-user --source-cluster-id ${A} --destination-cluster-id ${B}`,
       CLI_PROMPT,
     )
-    expect(told).toContain('"message": "Successfully replicated user"')
+    expect(output).toContain('"message": "Successfully replicated user"')
   })
 
   test('interactive mode continues after a usage error, a failed command and a second login', async () => {
@@ -78,9 +78,9 @@ describe('interactive mode', () => {
     const [hsm] = (await cli.sim.state()).hsms
     await cli.sim.fault('drop', '--hsm', hsm?.hsmId ?? '', '--operation', 'change')
     const change = 'user change-password --username app_batch --role crypto-user --password TEST-lost-12'
-    const told = await session.run(change, CLI_PROMPT)
+    const output = await session.run(change, CLI_PROMPT)
     await cli.sim.fault('drop', '--hsm', hsm?.hsmId ?? '', '--off')
-    expect(told).toContain('failed on 1 of 3 connections')
+    expect(output).toContain('failed on 1 of 3 connections')
     expect(await cli.matches('CU:app_batch', 'TEST-lost-12')).toEqual([false, true, true, false, false])
   })
 })

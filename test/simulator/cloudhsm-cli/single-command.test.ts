@@ -13,11 +13,11 @@ import {
 } from '../support/cloudhsm-cli.js'
 
 let cli: CliRunner
-let firsts: string[]
+let firstAddresses: string[]
 beforeAll(async () => {
   const sim = await simulate(cliFleet({}, [{ type: 'CU', name: 'with_key', password: 'TEST-key-1', mofnPubKey: true }]))
   cli = new CliRunner(sim, await writeCliConfig(sim, [A, B], 1))
-  firsts = (await sim.state()).hsms.map(({ hsmId }) => hsmId)
+  firstAddresses = (await sim.state()).hsms.map(({ hsmId }) => hsmId)
 })
 afterAll(() => cli.stop())
 
@@ -53,7 +53,7 @@ describe('reading', () => {
   })
 
   test("user list shows a user as inconsistent if it's missing or locked on one HSM", async () => {
-    const [hsm = ''] = firsts
+    const [hsm = ''] = firstAddresses
     await cli.sim.fault('missing-user', '--hsm', hsm, '--user', 'CU:app_batch')
     await cli.sim.fault('failures', '--hsm', hsm, '--user', 'CU:with_key', '--count', '5')
     const users = await list()
@@ -162,7 +162,7 @@ describe('user replicate', () => {
   })
 
   test('user replicate fails for different attributes, an inconsistent source and an unknown user', async () => {
-    const [hsm = '', , , there = ''] = firsts
+    const [hsm = '', , , there = ''] = firstAddresses
     await cli.sim.fault('failures', '--hsm', there, '--user', 'CU:app_crypto', '--count', '5')
     expect((await cli.run(replicate())).answer).toEqual(failedOn(1, 2))
     await cli.sim.fault('failures', '--hsm', there, '--user', 'CU:app_crypto', '--off')
@@ -174,17 +174,17 @@ describe('user replicate', () => {
   })
 
   test("user replicate fails on all connections of a cluster that isn't a clone", async () => {
-    for (const id of firsts.slice(3)) await cli.sim.fault('wrong-masking-key', '--hsm', id)
+    for (const id of firstAddresses.slice(3)) await cli.sim.fault('wrong-masking-key', '--hsm', id)
     const { answer } = await cli.run(replicate())
-    for (const id of firsts.slice(3)) await cli.sim.fault('wrong-masking-key', '--hsm', id, '--off')
+    for (const id of firstAddresses.slice(3)) await cli.sim.fault('wrong-masking-key', '--hsm', id, '--off')
     expect(answer).toEqual(failedOn(2, 2))
   })
 
   test('user replicate fails if the destination has a quorum or no login', async () => {
-    for (const id of firsts.slice(3)) await cli.sim.fault('quorum', '--hsm', id)
+    for (const id of firstAddresses.slice(3)) await cli.sim.fault('quorum', '--hsm', id)
     expect((await cli.run(replicate())).answer?.data).toBe('Quorum approval is required for this operation')
     const values = await cli.run(`quorum token-sign list-quorum-values --cluster-id ${B}`, {})
-    for (const id of firsts.slice(3)) await cli.sim.fault('quorum', '--hsm', id, '--off')
+    for (const id of firstAddresses.slice(3)) await cli.sim.fault('quorum', '--hsm', id, '--off')
     expect(values.answer?.data).toMatchObject({ user: 2 })
     const { CLOUDHSM_PIN, CLOUDHSM_ROLE } = ADMIN
     expect((await cli.run(replicate(), { CLOUDHSM_PIN, CLOUDHSM_ROLE })).answer?.error_code).toBe(1)

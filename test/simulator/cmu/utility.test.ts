@@ -176,8 +176,8 @@ describe('CMU commands', () => {
       `y\nChanging password for app_crypto(CU) on 2 nodes\nchangePswd success on server 0(${a})\nchangePswd success on server 1(${b})\naws-cloudhsm>`,
     )
     await session.run('server 1', /server1>$/)
-    const one = await session.change('CU', 'app_crypto', 'TEST-new-2', /server1>$/)
-    expect(one).toBe('y\nChanging password for app_crypto(CU) on 1 nodes\nchangePswd success\nserver1>')
+    const serverModeOutput = await session.change('CU', 'app_crypto', 'TEST-new-2', /server1>$/)
+    expect(serverModeOutput).toBe('y\nChanging password for app_crypto(CU) on 1 nodes\nchangePswd success\nserver1>')
     expect(session.transcript).not.toContain('TEST-new')
     expect(session.transcript).toContain('cluster. AWS does NOT synchronize these changes automatically with the \r\n')
     expect([

@@ -329,9 +329,9 @@ describe('syncUser', () => {
   })
 
   test('syncUser fails between different families', () => {
-    const stranger = hsmWith({}, USERS, randomBytes(32))
-    expect(sync(changedSource(), stranger, 3)).toBe('HSM Error: masked object cannot be opened')
-    expect(stranger.matches(parseUser('CU:app_crypto'), 'TEST-old-1')).toBe(true)
+    const unrelatedHsm = hsmWith({}, USERS, randomBytes(32))
+    expect(sync(changedSource(), unrelatedHsm, 3)).toBe('HSM Error: masked object cannot be opened')
+    expect(unrelatedHsm.matches(parseUser('CU:app_crypto'), 'TEST-old-1')).toBe(true)
   })
 
   test("a masked object is encrypted, and is rejected if it's damaged", () => {

@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { playWithPipes } from '../../helpers/in-process-utilities.js'
+import { simulateWithPipes } from '../../helpers/in-process-utilities.js'
 import type { RunningFleet } from '../../helpers/simulator.js'
 import { TypedSession } from './typed-session.js'
 
@@ -84,20 +84,20 @@ export const runProgram = (
   input = '',
 ): Promise<ProgramResult> =>
   new Promise((resolve, reject) => {
-    const played = playWithPipes(program, args, env)
-    if (played === null) return reject(new Error(`${program} is no program of the simulator`))
+    const child = simulateWithPipes(program, args, env)
+    if (child === null) return reject(new Error(`${program} is no program of the simulator`))
     let [stdout, stderr] = ['', '']
-    played.stdout.setEncoding('utf8').on('data', (text: string) => {
+    child.stdout.setEncoding('utf8').on('data', (text: string) => {
       stdout += text
     })
-    played.stderr.setEncoding('utf8').on('data', (text: string) => {
+    child.stderr.setEncoding('utf8').on('data', (text: string) => {
       stderr += text
     })
-    played.events.on('close', (code) => {
+    child.events.on('close', (code) => {
       const json = stdout.startsWith('{') ? (JSON.parse(stdout) as ProgramResult['answer']) : null
       resolve({ code, stdout, stderr, answer: json })
     })
-    played.stdin.end(input)
+    child.stdin.end(input)
   })
 
 /** Runs CloudHSM CLI against one simulator. */

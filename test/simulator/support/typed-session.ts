@@ -1,6 +1,6 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { inTerminal, type PlayedTerminal } from '../../helpers/in-process-utilities.js'
+import { type FakeTerminal, inTerminal } from '../../helpers/in-process-utilities.js'
 import type { RunningFleet } from '../../helpers/simulator.js'
 
 const TIMEOUT_MS = 20_000
@@ -43,7 +43,7 @@ export const writeConfig = async (
 
 /** A utility on a terminal that a test types at. It shares no code with lockstep's own driver. */
 export class TypedSession {
-  readonly #pty: PlayedTerminal
+  readonly #pty: FakeTerminal
   readonly ended: Promise<number>
   #output = ''
   transcript = ''
