@@ -4,7 +4,6 @@ const SLOW = [
   'e2e/advice/',
   // Pages run in a shell, and other people's programs.
   'test/readme',
-  'report/in-browser',
   'e2e/aws-cli',
 ]
 const hasPattern = process.argv.slice(2).some((arg) => !arg.startsWith('-'))
