@@ -48,7 +48,7 @@ test('an error of CloudHSM CLI reaches the terminal escaped', async () => {
   await using site = await openSite()
   const env = await script(site, 'cloudhsm-cli', (hsm) => [
     ...untilPasswordPrompt(hsm),
-    { hear: '.', echo: false },
+    { waitFor: '.', echo: false },
     ...failedLogin(hsm, HOSTILE),
   ])
   const verify = ['users', 'verify', ...site.clusterFlags, `--user=${USER}`, '--password=env:OLD']

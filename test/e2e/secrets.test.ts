@@ -81,10 +81,10 @@ test.each([
 })
 
 test.each<[string, (hsm: ScriptedHsm) => ScriptStep[]]>([
-  ['echoes and quotes', (hsm) => [{ hear: '.', echo: true }, ...failedLogin(hsm, `${OLD} in ${OLD.slice(0, 12)}`)]],
+  ['echoes and quotes', (hsm) => [{ waitFor: '.', echo: true }, ...failedLogin(hsm, `${OLD} in ${OLD.slice(0, 12)}`)]],
   [
     'splits in an unreadable answer',
-    () => [{ hear: '.', echo: false }, { split: `\n{\n${OLD.slice(0, 12)}\n${OLD.slice(12)}\naws-cloudhsm > ` }],
+    () => [{ waitFor: '.', echo: false }, { split: `\n{\n${OLD.slice(0, 12)}\n${OLD.slice(12)}\naws-cloudhsm > ` }],
   ],
 ])("a password that the utility %s isn't shown", async (_how, ending) => {
   await using site = await openSite({ users })

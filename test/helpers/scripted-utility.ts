@@ -5,10 +5,10 @@ import { projectPath } from './lockstep.js'
 
 /** See `fixtures/utilities/scripted.mjs`. */
 export type ScriptStep = {
-  say?: string
+  print?: string
   bytes?: string
   split?: string
-  hear?: string
+  waitFor?: string
   echo?: boolean
   exit?: number
   stuck?: boolean
@@ -53,21 +53,21 @@ const cliAnswer = (data: unknown, code = 0): string =>
   `${JSON.stringify({ error_code: code, data }, null, 2)}\n${CLI_PROMPT}`
 
 const hsmInfo = ({ hsmId }: ScriptedHsm): ScriptStep[] => [
-  { hear: '^cluster hsm-info --cluster-id cluster-' },
-  { say: cliAnswer({ hsms: [{ 'serial-number': `serial of ${hsmId}` }] }) },
+  { waitFor: '^cluster hsm-info --cluster-id cluster-' },
+  { print: cliAnswer({ hsms: [{ 'serial-number': `serial of ${hsmId}` }] }) },
 ]
 
 export const SCRIPTS: Readonly<Record<UtilityName, UtilityScript>> = {
   cmu: {
     opening: ({ hsmId, eniIp }) => [
-      { say: `Connected to server '${eniIp}': hostname '${eniIp}', port 2225.\n${CMU_PROMPT}` },
-      { hear: '^info server 0$' },
-      { say: `0\t${eniIp}\t${eniIp}  2225 Connected  ${hsmId} Not logged in\n${CMU_PROMPT}` },
+      { print: `Connected to server '${eniIp}': hostname '${eniIp}', port 2225.\n${CMU_PROMPT}` },
+      { waitFor: '^info server 0$' },
+      { print: `0\t${eniIp}\t${eniIp}  2225 Connected  ${hsmId} Not logged in\n${CMU_PROMPT}` },
     ],
     listing: ({ eniIp }, names) => [
-      { hear: '^listUsers$' },
+      { waitFor: '^listUsers$' },
       {
-        say: `${[
+        print: `${[
           `Users on server 0(${eniIp}):`,
           `Number of users found:${names.length}`,
           ...names.map((name, index) => `  ${index + 1}   CU   ${name}   NO   0   NO`),
@@ -76,11 +76,11 @@ export const SCRIPTS: Readonly<Record<UtilityName, UtilityScript>> = {
     ],
   },
   'cloudhsm-cli': {
-    opening: (server) => [{ say: CLI_PROMPT }, ...hsmInfo(server)],
+    opening: (server) => [{ print: CLI_PROMPT }, ...hsmInfo(server)],
     listing: (server, names) => [
-      { hear: '^user list' },
+      { waitFor: '^user list' },
       {
-        say: cliAnswer({
+        print: cliAnswer({
           users: names.map((username) => ({
             username,
             role: 'crypto-user',
@@ -99,14 +99,14 @@ export const SCRIPTS: Readonly<Record<UtilityName, UtilityScript>> = {
 /** CloudHSM CLI up to the password prompt of `users verify`. */
 export const untilPasswordPrompt = (server: ScriptedHsm): ScriptStep[] => [
   ...SCRIPTS['cloudhsm-cli'].listing(server, ['app_crypto']),
-  { hear: '^login --username app_crypto --role crypto-user' },
-  { say: 'Enter password:' },
+  { waitFor: '^login --username app_crypto --role crypto-user' },
+  { print: 'Enter password:' },
 ]
 
 /** CloudHSM CLI fails a login for a reason other than the password. It prints byte by byte. */
 export const failedLogin = (server: ScriptedHsm, reason: string): ScriptStep[] => [
   { split: `\n${cliAnswer(`Login failed on 1 of 1 connections: ${reason}`, 1)}` },
   ...hsmInfo(server),
-  { hear: '^quorum token-sign list-quorum-values' },
-  { say: cliAnswer({ user: 1 }) },
+  { waitFor: '^quorum token-sign list-quorum-values' },
+  { print: cliAnswer({ user: 1 }) },
 ]

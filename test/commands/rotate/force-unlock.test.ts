@@ -6,7 +6,7 @@ import { lockTables, openTable } from '../../helpers/lock-tables.js'
 import { run } from '../../helpers/run-command.js'
 import { uniqueEndpoint, uniqueRotationId } from '../../helpers/unique-names.js'
 
-const [one, two] = ['cluster-aaaaaaaaaaa', 'cluster-bbbbbbbbbbb'] as [ClusterId, ClusterId]
+const [clusterA, clusterB] = ['cluster-aaaaaaaaaaa', 'cluster-bbbbbbbbbbb'] as [ClusterId, ClusterId]
 const tables = lockTables()
 
 const forceUnlock = async (...argv: string[]) => {
@@ -17,7 +17,7 @@ const forceUnlock = async (...argv: string[]) => {
 
 test('force-unlock refuses while the rotation runs on this host', async () => {
   const rotation = uniqueRotationId()
-  const held = await machineLocks(uniqueEndpoint()).acquire([one], rotation)
+  const held = await machineLocks(uniqueEndpoint()).acquire([clusterA], rotation)
   expect(await forceUnlock('--rotation', rotation, '--yes')).toEqual([5, 'LOCKED'])
   await held.release()
   expect(await forceUnlock('--rotation', rotation)).toEqual([0, []])
@@ -33,10 +33,10 @@ test("force-unlock removes another host's lease if you confirm, and no other", a
       clock: { wall: () => wall, steady: () => 0, sleep: async () => {} },
     })
   const [other, killed] = [uniqueRotationId(), uniqueRotationId()]
-  await takenAt(Date.now()).acquire([one], other)
-  await takenAt(Date.now()).acquire([two], killed)
+  await takenAt(Date.now()).acquire([clusterA], other)
+  await takenAt(Date.now()).acquire([clusterB], killed)
   const lock = ['--lock', `dynamodb:${table.name}`]
   expect(await forceUnlock('--rotation', killed, ...lock)).toEqual([3, 'DECLINED'])
-  expect(await forceUnlock('--rotation', killed, ...lock, '--yes')).toEqual([0, [two]])
+  expect(await forceUnlock('--rotation', killed, ...lock, '--yes')).toEqual([0, [clusterB]])
   expect((await table.all()).flatMap(({ holder }) => holder?.rotationId ?? [])).toEqual([other])
 })

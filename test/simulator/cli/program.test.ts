@@ -64,12 +64,12 @@ describe('start', () => {
 
   test('two simulators of one fleet have the same IDs, but separate addresses and state', async () => {
     const other = await startSimulator(fleetFixture('two-regions.yaml'))
-    const [mine, theirs] = [await sim.state(), await other.state()]
-    expect(theirs.hsms.map(({ hsmId }) => hsmId)).toEqual(mine.hsms.map(({ hsmId }) => hsmId))
-    const addresses = [...mine.hsms, ...theirs.hsms].map(({ eniIp }) => eniIp)
+    const [ownState, otherState] = [await sim.state(), await other.state()]
+    expect(otherState.hsms.map(({ hsmId }) => hsmId)).toEqual(ownState.hsms.map(({ hsmId }) => hsmId))
+    const addresses = [...ownState.hsms, ...otherState.hsms].map(({ eniIp }) => eniIp)
     expect(new Set(addresses).size).toBe(addresses.length)
     await other.fault('failures', '--user', 'CU:app_crypto', '--count', '3')
-    expect(await sim.state()).toEqual(mine)
+    expect(await sim.state()).toEqual(ownState)
     await other.stop()
   })
 
