@@ -160,7 +160,9 @@ export const findJournal = async (journals: Journals, criteria: RotationFilter, 
   const isNarrow = criteria.clusterIds.length + criteria.users.length > 0
   const states: RotationState[] = []
   const errors: OperatorError[] = []
-  for (const rotationId of criteria.rotationId === null ? (await journals.list()).toReversed() : [criteria.rotationId]) {
+  for (const rotationId of criteria.rotationId === null
+    ? (await journals.list()).toReversed()
+    : [criteria.rotationId]) {
     const state = await readState(journals, rotationId).catch((error) => {
       if (!(error instanceof OperatorError)) throw error
       if (!states.some(({ begun }) => begun)) errors.push(error)

@@ -1,7 +1,7 @@
 import { BaseCommand } from '../../cli/base-command.js'
 import { familyArg } from '../../cli/families/family-arg.js'
 import { openStore } from '../../cli/inputs/open-store.js'
-import { clusterTextsOf, soughtBy } from '../../cli/inputs/rotation-filter.js'
+import { clusterTextsOf, rotationFilterOf } from '../../cli/inputs/rotation-filter.js'
 import { flagsOf, requireFlags } from '../../cli/options/flags.js'
 import { parseClusterRef } from '../../cli/options/values.js'
 import { noteWorkDone } from '../../host/terminal/output.js'
@@ -24,7 +24,7 @@ export default class StoreGet extends BaseCommand {
     const { label, to } = flags
     const destination = parseDestination(to)
     const clusters = clusterTextsOf(this.family ?? {}).map(parseClusterRef)
-    const { users } = soughtBy({ user: flags.user || this.family?.['user'] })
+    const { users } = rotationFilterOf({ user: flags.user || this.family?.['user'] })
     const store = await openStore(flags, {
       family: args.family ?? null,
       users: users.length > 0 ? [onlyUser(users)] : [],
