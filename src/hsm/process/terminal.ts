@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { spawn } from '@lydell/node-pty'
+import { refusal } from '../../common/errors.js'
 
 /** An executable file, and the whole environment that it gets. */
 export interface Program {
@@ -26,7 +27,7 @@ export interface TerminalOptions {
 /** Wide enough that no table row and no echo is wrapped. */
 const COLUMNS = 500
 
-/** @throws {Error} if no process can be started */
+/** @throws {OperatorError} `UTILITY_CANNOT_RUN` */
 export const startInTerminal = ({ path, env }: Program, { args, cwd, ignoredSignals }: TerminalOptions): Terminal => {
   const mark = new EndMark(randomBytes(8).toString('hex'))
   // The shell outlives the program, because a terminal whose last process ends loses its last output.
@@ -36,7 +37,7 @@ export const startInTerminal = ({ path, env }: Program, { args, cwd, ignoredSign
     mark.command,
     'while read -r _; do :; done',
   ].join('; ')
-  const pty = spawn('/bin/sh', ['-c', script, path, ...args], { name: 'dumb', cols: COLUMNS, rows: 50, cwd, env })
+  const pty = spawnShell(['-c', script, path, ...args], cwd, env)
   let markedCode: number | null = null
   return {
     type: (text) => pty.write(text),
@@ -54,6 +55,16 @@ export const startInTerminal = ({ path, env }: Program, { args, cwd, ignoredSign
       // There is no mark if the shell was killed with the program.
       pty.onExit(({ exitCode, signal }) => listener(markedCode ?? (signal ? 128 + signal : exitCode)))
     },
+  }
+}
+
+const spawnShell = (args: string[], cwd: string, env: Program['env']) => {
+  try {
+    return spawn('/bin/sh', args, { name: 'dumb', cols: COLUMNS, rows: 50, cwd, env })
+  } catch (error) {
+    throw refusal('UTILITY_CANNOT_RUN', `can't open a terminal for AWS's utility: ${(error as Error).message}`, [
+      'Check that /dev/pts is mounted, and the limits on processes and open files.',
+    ])
   }
 }
 
