@@ -35,6 +35,12 @@ const STDERR_LENGTH = 4096
 
 const SHELL_EXITS: Readonly<Record<number, string>> = { 126: ' (not executable)', 127: ' (not found)' }
 
+/** Cancels the commands that only fetch something. If lockstep exits first, nothing else would end one that hangs. */
+const fetching = new Set<() => void>()
+process.once('exit', () => {
+  for (const cancel of fetching) cancel()
+})
+
 /**
  * Runs a command of the operator with `/bin/sh -c`, until the shell exits. An application that it starts in the
  * background keeps running, also after lockstep has ended.
@@ -53,6 +59,7 @@ export const runShell = async (command: string, options: ShellOptions): Promise<
   }
   const cancel = () => kill('was canceled')
   signal?.addEventListener('abort', cancel)
+  if (input === '' && options.maxBytes !== undefined) fetching.add(cancel)
   const cancelTimeout = timeoutMs && setAwakeTimeout(() => kill(`didn't end within ${timeoutMs / 1000} s`), timeoutMs)
 
   // A command doesn't have to read its input.
@@ -71,6 +78,7 @@ export const runShell = async (command: string, options: ShellOptions): Promise<
   const error = await once(child, 'exit').then(formatExit, ({ code }) => `couldn't be started (${code})`)
   if (cancelTimeout) cancelTimeout()
   signal?.removeEventListener('abort', cancel)
+  fetching.delete(cancel)
   await Promise.all([child.stdout, child.stderr].map((pipe) => pipe && release(pipe)))
   return { error: killedFor ?? error, stdout: Buffer.concat(chunks), stderr }
 }

@@ -56,3 +56,13 @@ test.each<[string, ShellOptions]>([
   const [answer] = await Promise.all([readFile(join(cwd, 'out'), 'utf8'), writeFile(join(cwd, 'in'), 'alive\n')])
   expect(answer).toBe('alive\n')
 })
+
+test('a command that is still fetching something ends with lockstep', async () => {
+  const cwd = await newFolder()
+  const script = `const { runShell } = await import('${projectPath('dist/src/host/shell/run-shell.js')}')
+    process.on('SIGTERM', () => process.exit())
+    await runShell('echo $$ > pid; kill $PPID; sleep 30', { maxBytes: 1 })`
+  execFileSync(process.execPath, ['--input-type=module', '--eval', script], { cwd, timeout: 20_000 })
+  const state = execFileSync('/bin/sh', ['-c', 'ps -o stat= -p $(cat pid) || echo gone'], { cwd, encoding: 'utf8' })
+  expect(state).toMatch(/^(gone|Z)/)
+})
