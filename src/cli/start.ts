@@ -48,7 +48,8 @@ const run = async (argv: readonly string[], root: string): Promise<void> => {
   process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true'
   const { default: oclif } = await import('@oclif/core')
   surviveLostOutput()
-  const config = await oclif.Config.load(root)
+  // Otherwise oclif runs plugins from the home folder, and warns if it can't read that.
+  const config = await oclif.Config.load({ root, userPlugins: false })
   await config.runCommand(command.replace(' ', ':'), argv.slice(command.split(' ').length))
 }
 

@@ -1,3 +1,5 @@
+import { mkdir } from 'node:fs/promises'
+import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
 import { projectPath } from '../helpers/lockstep.js'
 import { endOf, openSite } from '../helpers/site.js'
@@ -17,4 +19,12 @@ test('without a writable state folder, a start is refused before any login, with
   expect(endOf(started)).toMatch(/^3 .*STATE_UNWRITABLE$/)
   expect(await site.hsmStates({ counters: true })).toEqual(before)
   expect((await site.run(['doctor', '--json'], { env })).stdout).toContain(started.json.error.message)
+})
+
+test("oclif's plugins in the home folder aren't read", async () => {
+  await using site = await openSite()
+  await mkdir(join(site.folder, 'lockstep'))
+  await site.write('lockstep/package.json', 'not JSON')
+  const { stderr } = await site.run(['rotate', 'list'], { env: { XDG_DATA_HOME: site.folder }, ownProcess: true })
+  expect(stderr).toBe('')
 })
