@@ -36,6 +36,9 @@ export interface Source {
 
 export const accountOf = (arn: string | null | undefined): string | null => arn?.split(':')[4] || null
 
+export const formatIdentity = ({ profile, roleArn }: Identity): string =>
+  roleArn ?? (profile === null ? 'your default credentials' : `profile ${profile}`)
+
 export const isRoleArn = (text: string): boolean => /^arn:aws[a-z-]*:iam::\d{12}:role\/\S+$/.test(text)
 
 /** Reads a name or an ARN. It may end in `?profile=NAME`, since AWS allows no `?` in these names. */

@@ -57,6 +57,7 @@ const PLAIN_NAMES = ['Error', 'TimedOut', 'TimeoutError', 'ProxyRefusal', 'Crede
 const TRANSIENT_NAME = /TimedOut|TimeoutError|CloudHsm(Service|InternalFailure)Exception/
 const TRANSIENT_CODE = /^E(CONN(REFUSED|RESET|ABORTED)|TIMEDOUT|(HOST|NET)UNREACH|AI_AGAIN|PIPE|PROTO)/
 const PERMANENT_CODE = /^(ENOTFOUND|CERT_|DEPTH_ZERO|SELF_SIGNED|UNABLE_TO|ERR_TLS)/
+const WRONG_TIME = /Signature (expired|not yet current)|RequestTimeTooSkewed/
 const THROTTLED = /Throttl|TooManyRequests|RequestLimitExceeded|SlowDown|PriorRequestNotComplete/
 
 const MAX_MESSAGE_LENGTH = 300
@@ -92,7 +93,9 @@ export const toFailure = (error: unknown): ApiFailure => {
   const isNetwork = TRANSIENT_CODE.test(code) || PERMANENT_CODE.test(code)
   const kind = KINDS.find(([, names]) => names.test(name))?.[0] ?? (isNetwork ? 'unreachable' : 'failed')
   const text = oneLine(message.replace(/^AWS SDK error wrapper for (\w*Error: )?/, '')) || code || 'no reason given'
-  return new ApiFailure(kind, PLAIN_NAMES.includes(name) ? text : `${name}: ${text}`, error, adviceOf(error))
+  const reason = PLAIN_NAMES.includes(name) ? text : `${name}: ${text}`
+  if (!WRONG_TIME.test(reason)) return new ApiFailure(kind, reason, error, adviceOf(error))
+  return new ApiFailure(kind, `this host's clock differs from AWS's (${reason})`, error, ["Correct this host's clock."])
 }
 
 /** AWS or a proxy may send anything. Control characters are escaped when the text is printed. */

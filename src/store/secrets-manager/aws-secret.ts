@@ -6,7 +6,7 @@ import {
   type SecretsManagerClient,
   UpdateSecretVersionStageCommand,
 } from '@aws-sdk/client-secrets-manager'
-import { type AwsAccess, awsCliAdvice } from '../../aws/access.js'
+import { type AwsAccess, awsCliAdvice, formatIdentity } from '../../aws/access.js'
 import { NoAccess } from '../../aws/failure.js'
 import { type Advice, type OperatorError, refusal } from '../../common/errors.js'
 import type { Label } from '../store.js'
@@ -174,8 +174,11 @@ export class AwsSecret {
       refusal(code, `can't ${action} ${secret}\n${reason}`, advice)
     if (error instanceof NoAccess) return failure(message, ...error.advice)
     if (name === 'ResourceNotFoundException' && action === 'read') {
-      const advice = this.id.startsWith('arn:') ? 'Check the ARN.' : this.advice('Create it', 'create-secret', '--name')
-      return refusal('STORE_MISSING', `${secret} doesn't exist`, [advice])
+      if (this.id.startsWith('arn:')) return refusal('STORE_MISSING', `${secret} doesn't exist`, ['Check the ARN.'])
+      return refusal('STORE_MISSING', `${secret} isn't in the account of ${formatIdentity(this.aws)}`, [
+        'If it is in another account, name that with --profile or --role-arn.',
+        this.advice("If it doesn't exist yet, create it", 'create-secret', '--name'),
+      ])
     }
     if (name === 'AccessDeniedException') {
       return failure(
