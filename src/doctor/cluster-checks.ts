@@ -49,7 +49,7 @@ const checkPlan: Check = async (job, shared) => {
   const unsupported = outOfSupport(await shared.utility, await shared.version, new Date())
   return [
     ok('every HSM answers, and lockstep found no other clones'),
-    ...(needed > 0 ? [notChecked(`the approvers; ${needed} admins must sign each change`)] : []),
+    ...(needed > 0 ? [notChecked(`the approvers' keys; ${needed} admins must sign each change`)] : []),
     ...warnings.map(withoutLabel).flatMap((text) => (text === unsupported ? [] : warning(text))),
   ]
 }

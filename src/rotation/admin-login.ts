@@ -32,6 +32,13 @@ export const signerProblems = (
   return problems
 }
 
+/** @throws {ProblemError} `ADMIN_NOT_FOUND` */
+export const listedAdmin = (admin: HsmUserRef, target: Target, users: readonly HsmUser[]): HsmUser => {
+  const user = findUser(users, admin)
+  if (user === undefined) throw new ProblemError({ code: 'ADMIN_NOT_FOUND', where: whereOf(target), admin: admin.name })
+  return user
+}
+
 /** @throws {ProblemError} `ADMIN_NOT_FOUND`, `ADMIN_NEEDS_MFA` */
 export const adminLogin = (
   approvals: Approvals,
@@ -39,8 +46,7 @@ export const adminLogin = (
   target: Target,
   users: readonly HsmUser[],
 ): Login => {
-  const user = findUser(users, admin)
-  if (user === undefined) throw new ProblemError({ code: 'ADMIN_NOT_FOUND', where: whereOf(target), admin: admin.name })
+  const user = listedAdmin(admin, target, users)
   stopAt(signerProblems(approvals, admin, target, users, 0))
   const signer = user.mfa ? approvals.mfa({ operation: 'login', target, user, password: null, admin }) : undefined
   return { target, user, password, mfa: signer && { ...signer, isQuorumKey: false }, isAdmin: true }

@@ -1,5 +1,14 @@
 import { groupBy } from '../common/group-by.js'
-import { type HsmUser, parseUserRef, sameName, sameUser, type UserKey, userKey } from '../common/hsm-user.js'
+import {
+  type HsmUser,
+  type HsmUserRef,
+  parseUserRef,
+  sameName,
+  sameUser,
+  type UserKey,
+  userKey,
+} from '../common/hsm-user.js'
+import type { ClusterId } from '../common/ids.js'
 import { nearest } from '../common/text.js'
 import { type Target, whereOf } from '../hsm/target.js'
 import { signerProblems } from './admin-login.js'
@@ -48,9 +57,14 @@ export const rowProblem = (
   return null
 }
 
-/** Why this run's admin and signers can't set a user's password on one target. */
+/** Who makes a change, and who signs it. */
+export interface AdminAndSigners extends Pick<Run, 'approvals'> {
+  readonly ports: { adminOf(clusterId: ClusterId): { readonly user: HsmUserRef } }
+}
+
+/** Why this admin and these signers can't set a user's password on one target. */
 export const adminAndSignerProblems = (
-  run: Run,
+  run: AdminAndSigners,
   user: UserKey,
   row: HsmUser | null,
   state: TargetState,

@@ -65,7 +65,7 @@ export class LoginGate {
    */
   async login(session: HsmSession, login: Login, acceptedElsewhere = false): Promise<Answer> {
     const { target, user, password, mfa } = login
-    await this.#check(login, acceptedElsewhere)
+    await this.check(login, acceptedElsewhere)
 
     const count = (unanswered: number) => (failures: Failures) => ({
       ...failures,
@@ -113,7 +113,8 @@ export class LoginGate {
     return this.memory.update(user, target, () => NO_FAILURES)
   }
 
-  async #check({ target, user, isAdmin = false }: Login, acceptedElsewhere: boolean): Promise<void> {
+  /** Throws what `login` would, without logging in. */
+  async check({ target, user, isAdmin = false }: Omit<Login, 'password'>, acceptedElsewhere: boolean): Promise<void> {
     const { lockoutLimit } = this.options
     const facts = { where: whereOf(target), user: userKey(user), isAdmin }
     if (isLocked(user, lockoutLimit)) throw new ProblemError({ code: 'USER_LOCKED', ...facts })

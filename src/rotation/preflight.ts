@@ -2,7 +2,7 @@ import { HsmFailure } from '../hsm/hsm-client.js'
 import { whereOf } from '../hsm/target.js'
 import { adminTargetsOf, logInAdmins } from './admin-login.js'
 import { attemptWithRetries } from './attempt.js'
-import { adminAndSignerProblems, hasMfa, userProblems } from './eligibility.js'
+import { type AdminAndSigners, adminAndSignerProblems, hasMfa, userProblems } from './eligibility.js'
 import { inspect, isMissing } from './inspect.js'
 import type { UserPasswords } from './passwords.js'
 import type { PendingRecord } from './pending-record.js'
@@ -45,11 +45,15 @@ export const checkTargets = async (run: ReadingRun, record: PendingRecord, prepa
   stopAt(userProblems(record, targets.all))
 }
 
+/** Checks without a login that no signer is missing. */
+export const checkSigners = (run: AdminAndSigners, targets: readonly TargetState[]): void =>
+  stopAt(
+    targets.flatMap((state) => state.users.flatMap(({ user, row }) => adminAndSignerProblems(run, user, row, state))),
+  )
+
 /** Checks that the admin and the signers can do the work. The admin stays logged in. */
-export const checkAdminAndSigners = async (run: Run, record: PendingRecord): Promise<void> => {
-  const problemsOn = (state: TargetState) =>
-    record.users.flatMap((user, index) => adminAndSignerProblems(run, user, state.users[index]?.row ?? null, state))
-  stopAt(run.targets.all.flatMap(problemsOn))
+export const checkAdminAndSigners = async (run: Run): Promise<void> => {
+  checkSigners(run, run.targets.all)
   await logInAdmins(run)
   stopIfFailed(run)
 }

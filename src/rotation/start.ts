@@ -22,6 +22,7 @@ import {
 } from './run.js'
 import { type RotationState, stateOf } from './state.js'
 import { rollbackVerdict } from './summary.js'
+import type { TargetState } from './target-states.js'
 import type { Rollout } from './targets.js'
 
 export type { NewPassword, PlanPorts }
@@ -42,12 +43,20 @@ export interface StartRequest extends PlanRequest, RunOptions {
   readonly noRollback: 'accepted' | 'ask' | 'refused'
 }
 
+/** What it throws stops the plan. */
+export type TargetCheck = (targets: readonly TargetState[]) => Promise<void>
+
 /** Finds out what a rotation would do, without a login and without the store. */
-export const planRotation = (request: PlanRequest, ports: PlanPorts): Promise<RotationState> => {
+export const planRotation = (
+  request: PlanRequest,
+  ports: PlanPorts,
+  checkMore?: TargetCheck,
+): Promise<RotationState> => {
   const draft = draftRecord(request, ports)
   return withReadingRun(stateOf(draft), request, ports, async (run) => {
     const record = await begin(run, draft, request)
     await checkTargets(run, record)
+    await checkMore?.(run.targets.all)
     await makePlan(run, record, { possible: null, reason: 'not-checked' })
   })
 }
@@ -65,7 +74,7 @@ export const startRotation = (request: StartRequest, ports: RotationPorts): Prom
 
     const checked = await begin(run, { ...draft, repeat }, request)
     await checkTargets(run, checked, true)
-    await checkAdminAndSigners(run, checked)
+    await checkAdminAndSigners(run)
     // A rotation to the current password fixes the targets that would refuse it.
     const knowsOld = repeat || (unknown === undefined && (await acceptsOld(run, passwords, request)))
     const record = { ...checked, knowsOld, mfa: usersWithMfa(run.targets.all) }

@@ -264,6 +264,20 @@ test.each([
   expect((await doctor([], env)).brief('credentials')).toEqual([status])
 })
 
+test("if AWS rejects the time of a request, a start names this host's clock", async () => {
+  await fault('aws-clock', '--ms', '7200000')
+  const { error } = (await place.start(['--dry-run'])).json
+  expect(error.next).toEqual([
+    { text: expect.stringContaining("this host's clock differs"), command: null },
+    { text: "Correct this host's clock.", command: null },
+  ])
+})
+
+test("a secret that isn't found is called missing only in the account that was asked", async () => {
+  const { of } = await doctor(['--store=secretsmanager:hsm/none', '--region=us-east-1'])
+  expect(of('store')).toMatchObject([findingWith('failure', "isn't in the account of your default credentials")])
+})
+
 test('denied calls are named, the cluster that AWS shows is still reached, and the rest is not checked', async () => {
   await fault('action-denied', '--action', 'DescribeBackups')
   await fault('region-denied', '--region', 'us-east-1')
@@ -281,15 +295,25 @@ test("an HSM that isn't ACTIVE is a failure", async () => {
   expect((await doctor(place.clusterFlags)).of('clusters').at(-1)).toMatchObject(findingWith('failure', hsmId))
 })
 
-test('a locked user is a failure, and approvers are not checked', async () => {
+test('a locked user and missing approvers are failures', async () => {
   const at = await fleet.at('strict')
   const cluster = ['--cluster', FAMILIES.strict.source.split('/')[1] ?? '']
-  await fleet.fault('quorum', ...cluster)
-  expect((await doctor(startFlags(at), {}, at)).of('clusters').at(-1)).toMatchObject(
-    findingWith('not-checked', '2 admins'),
-  )
   await fleet.fault('failures', ...cluster, '--user', 'CU:app_crypto', '--count', '5')
   expect((await doctor(startFlags(at), {}, at)).brief('clusters').at(-1)).toBe('failure USER_LOCKED')
+  await fleet.fault('quorum', ...cluster)
+  expect((await doctor(startFlags(at), {}, at)).brief('clusters').at(-1)).toBe('failure QUORUM_REQUIRED')
+})
+
+test("an admin that doesn't exist, or whose last login failed, is a failure", async () => {
+  const at = await fleet.at('well')
+  const flags = startFlags(at)
+  const unknown = flags.with(flags.indexOf('--admin=admin'), '--admin=other')
+  expect((await doctor(unknown, {}, at)).brief('clusters').at(-1)).toBe('failure ADMIN_NOT_FOUND')
+
+  await at.start([], { env: { ADMIN: 'TEST-wrong-1' } })
+  const failed = (await doctor(flags, {}, at)).of('clusters').at(-1)
+  expect(failed).toMatchObject({ status: 'failure', code: 'ADMIN_LOGIN_FAILED' })
+  expect(failed?.next.at(-1)?.command).toMatch(/^lockstep rotate start .*--retry-admin/s)
 })
 
 test('an HSM that refuses connections is named, with a command that tests its port', async () => {

@@ -1,9 +1,14 @@
 import { type Advice, OperatorError } from '../../common/errors.js'
 import { type HsmUserRef, parseUserRef, type UserKey, userKey } from '../../common/hsm-user.js'
+import type { ClusterId } from '../../common/ids.js'
 import type { Job, JobSecret } from '../../doctor/job.js'
 import { secretVariable } from '../../host/shell/secret-variables.js'
 import { canAsk } from '../../host/terminal/prompt.js'
 import { readNotifying } from '../../notifications/notify-form.js'
+import { listedAdmin } from '../../rotation/admin-login.js'
+import { LoginGate } from '../../rotation/login-gate.js'
+import { checkSigners } from '../../rotation/preflight.js'
+import type { TargetCheck } from '../../rotation/start.js'
 import { summarize } from '../../rotation/summary.js'
 import { generatePassword, requireNewPassword, requireTypable } from '../../secrets/password.js'
 import { parseNewPassword, parseUserSecret } from '../../secrets/secret-form.js'
@@ -13,14 +18,16 @@ import { advise, errorOf } from '../advice/advise.js'
 import type { Output } from '../base-command.js'
 import type { ErrorReport } from '../error-report.js'
 import type { FlagValues } from '../options/flags.js'
+import { requireValueFor } from '../options/flags.js'
 import { parseClusterRef, parseClusterSecret } from '../options/values.js'
 import { openListeners } from '../progress/listeners.js'
 import { planOnly } from '../rotate/plan-rotation.js'
 import { readAdmins } from './admins.js'
 import { discoveryScope } from './clusters.js'
-import { readLock } from './locks.js'
+import { readLock, rotationState } from './locks.js'
 import { openStore } from './open-store.js'
 import { readCurrentPasswords, readNewPasswords } from './passwords.js'
+import { readApprovals, type Scope } from './signing.js'
 
 type Flags = FlagValues<'doctor'>
 
@@ -31,9 +38,8 @@ export const readJob = async (flags: Flags, output: Output): Promise<Job> => {
   const userRefs = (flags.user ?? []).map(parseUserRef)
   const users = userRefs.map(userKey)
   // These calls refuse the flags that a start would refuse.
-  if (flags.admin !== undefined && clusters.length > 0) {
-    readAdmins({ ...flags, 'admin-password': flags['admin-password'] ?? ['prompt'] }, clusters)
-  }
+  const withPassword = { ...flags, 'admin-password': flags['admin-password'] ?? ['prompt'] }
+  const admins = flags.admin === undefined || clusters.length === 0 ? [] : readAdmins(withPassword, clusters)
   readCurrentPasswords(flags['current-password'], userRefs)
   const forms = readNewPasswords(flags['new-password'] ?? ['generate'], userRefs)
   const newPasswords = [...forms].map(([user, form]) => {
@@ -53,7 +59,7 @@ export const readJob = async (flags: Flags, output: Output): Promise<Job> => {
         : { form: parseStoreForm(flags.store), open: () => open(flags, users, line.family) },
     lock: readLock(flags),
     notifying: readNotifying(flags),
-    plan: () => plan(flags, start),
+    plan: () => plan(flags, start, { clusters, admins, users: userRefs }),
     explain: (problem) => toError(errorOf(problem, start.line)),
   }
 }
@@ -73,14 +79,35 @@ const open = async (flags: Flags, users: readonly UserKey[], family: string | nu
 /** Shorter than a rotation's, so that you don't wait minutes for an HSM that doesn't respond. */
 const RESPONSE_TIMEOUT = '20s'
 
-const plan = async (flags: Flags, { line, note }: Output): ReturnType<Job['plan']> => {
+const plan = async (flags: Flags, { line, note }: Output, scope: Scope): ReturnType<Job['plan']> => {
   const listeners = await openListeners({ flags: {}, line, json: true, note })
   const begin = () => ({ signal: new AbortController().signal, onEvent: () => undefined })
   const defaults = { user: flags.user ?? [], 'response-timeout': flags['response-timeout'] ?? RESPONSE_TIMEOUT }
-  const planned = await planOnly({ ...flags, ...defaults, rollout: 'all-at-once' }, { line, listeners, begin }, '')
+  const checkAdmin = scope.admins.length === 0 ? undefined : await adminCheck(flags, scope)
+  const run = { line, listeners, begin }
+  const planned = await planOnly({ ...flags, ...defaults, rollout: 'all-at-once' }, run, '', checkAdmin)
   const advice = advise(summarize(planned.state), line)
   if (advice !== null) throw toError(advice)
   return planned
+}
+
+/** What would stop a start before the admin's first login. */
+const adminCheck = async (flags: Flags, scope: Scope): Promise<TargetCheck> => {
+  const openApprovals = await readApprovals(flags, scope)
+  // Nothing is signed, so there is no rotation to name or report to.
+  const approvals = openApprovals({ rotationId: null, signal: AbortSignal.abort(), onEvent: async () => undefined })
+  const { failedLogins, clock } = await rotationState(flags, 'cloudhsm-cli', () => undefined)
+  const gate = new LoginGate(failedLogins, { lockoutLimit: flags['lockout-limit'], now: () => clock.now() })
+  const admins = new Map(scope.admins.map((admin) => [admin.cluster.clusterId, admin]))
+  const adminOf = (clusterId: ClusterId) => requireValueFor(admins.get(clusterId), 'admin', clusterId)
+  return async (targets) => {
+    checkSigners({ approvals, ports: { adminOf } }, targets)
+    for (const { target, inspection } of targets) {
+      const { user } = adminOf(target.clusterId)
+      // Unanswered logins don't count once one clone accepts the password.
+      await gate.check({ target, user: listedAdmin(user, target, inspection?.users ?? []), isAdmin: true }, true)
+    }
+  }
 }
 
 const toError = ({ code, message, next }: ErrorReport): OperatorError => {

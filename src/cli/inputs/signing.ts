@@ -22,7 +22,7 @@ import { parseTime } from '../options/values.js'
 export type ApprovalFlags = SomeFlagValues<'APPROVALS'> & FlagValues<'wait-for-approval'>
 
 /** What the command works on. */
-interface Scope {
+export interface Scope {
   readonly clusters: readonly ClusterRef[]
   readonly admins: readonly { readonly cluster: ClusterRef; readonly user: HsmUserRef }[]
   readonly users: readonly HsmUserRef[]

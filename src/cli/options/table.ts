@@ -220,7 +220,7 @@ export const OPTIONS = {
       key: true,
     },
   }),
-  APPROVALS: section(WRITES, 'approvals', {
+  APPROVALS: section([...WRITES, 'doctor'], 'approvals', {
     approver: {
       ...KEY_LIST,
       help: 'Admin who can approve for a quorum',
@@ -241,7 +241,7 @@ export const OPTIONS = {
       parser: signers('parseAdminMfa'),
     },
     'user-mfa': {
-      commands: RUNS,
+      commands: [...RUNS, 'doctor'],
       ...KEY_LIST,
       help: "Who signs a rotated user's MFA token",
       value: 'USER=SIGNER',

@@ -9,7 +9,7 @@ import { stateDirectory } from '../../host/folders.js'
 import type { Invocation } from '../../rotation/events.js'
 import type { Plan } from '../../rotation/plan.js'
 import { ProblemError } from '../../rotation/problem.js'
-import { planRotation } from '../../rotation/start.js'
+import { planRotation, type TargetCheck } from '../../rotation/start.js'
 import { namedClusters } from '../inputs/clusters.js'
 import { readLock } from '../inputs/locks.js'
 import { type FlagValues, requireFlags } from '../options/flags.js'
@@ -78,10 +78,10 @@ export const discoverRotation = async (flags: NewRotationFlags, rotation: NewRot
 }
 
 /** Plans without a login, a store or a lock. */
-export const planOnly = async (flags: NewRotationFlags, run: Run, version: string) => {
+export const planOnly = async (flags: NewRotationFlags, run: Run, version: string, checkMore?: TargetCheck) => {
   const rotation = await readNewRotation(flags, run)
   const { request, ports, invocationWith, warningsFor } = await discoverRotation(flags, rotation, run)
   const invocation = await invocationWith({ version, store: flags.store ?? '', admins: [] })
-  const state = await planRotation({ ...request, invocation }, { ...ports, ...run.begin() })
+  const state = await planRotation({ ...request, invocation }, { ...ports, ...run.begin() }, checkMore)
   return { state, invocation, warnings: state.plan === null ? [] : warningsFor(state.plan) }
 }
