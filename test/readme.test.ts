@@ -23,6 +23,7 @@ const ANSWERS: readonly (readonly [RegExp, string])[] = [
   [/Current password of .*:/, 'TEST-old-1'],
   [/\(y\/N\)/, 'y'],
   [/Passphrase of the store:/, 'TEST-passphrase-1'],
+  [/Passphrase of the store:/, 'TEST-passphrase-1'],
 ]
 
 const blocks = async (file = 'README.md'): Promise<readonly (readonly [language: string, text: string])[]> => {

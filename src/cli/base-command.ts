@@ -147,15 +147,19 @@ export abstract class BaseCommand extends Command {
   }
 
   async #describe(error: Error): ReturnType<Output['describe']> {
+    const { report, exitCode } = await this.#explain(error)
+    if (this.line.family !== null || 'store' in this.typed || !mayLackFamily(report)) return { report, exitCode }
+    const { suggestFamily } = await import('./families/families.js')
+    const step = await suggestFamily(this.line, this.typed['file'] as string | undefined)
+    const message = report.code === 'NO_ROTATION' ? 'no rotation found on this host' : 'the family is missing'
+    return { report: step === null ? report : { code: report.code, message, next: [step] }, exitCode }
+  }
+
+  async #explain(error: Error): ReturnType<Output['describe']> {
     if (error instanceof ProblemError) {
       const { errorOf } = await import('./advice/advise.js')
       const { exitCode, ...report } = errorOf(error.problem, this.line, error.others)
       return { report, exitCode }
-    }
-    const isFamilyMissing = error.message.startsWith('--source') && (error as OperatorError).code === 'FLAG_MISSING'
-    if (isFamilyMissing && this.line.family === null) {
-      const { askForFamily } = await import('./families/families.js')
-      error = (await askForFamily(this.line, this.typed['file'] as string | undefined)) ?? error
     }
     const report = reportOf(error, (flags) => formatCommand(this.line, this.line.command, flags))
     const exitCode = exitCodeOfError(error)
@@ -163,3 +167,6 @@ export abstract class BaseCommand extends Command {
     return { report: needsHelp ? { ...report, next: [seeHelp(this.line.command)] } : report, exitCode }
   }
 }
+
+const mayLackFamily = ({ code, message }: ErrorReport): boolean =>
+  code === 'NO_ROTATION' || (code === 'FLAG_MISSING' && /^--(source|store)\b/.test(message))

@@ -91,10 +91,15 @@ export const findLocations = async (
   clusters: readonly Omit<KnownCluster, 'hsmIds'>[],
   { secret, lock }: { readonly secret: AwsResource | null; readonly lock: AwsResource | null },
 ): Promise<AwsLocations> => {
+  // A Region that wasn't asked names no account. With one identity, it can only be that of the others.
+  const onlyAccount = identitiesIn(aws.scope).length === 1 ? clusters.find(({ account }) => account)?.account : null
   const locateCluster = async (cluster: (typeof clusters)[number]) => {
     const [place] = placesFor(aws.scope, cluster) as [Place]
     const access = { ...place, endpointUrl: aws.scope.endpointUrl }
-    return { clusterId: cluster.clusterId, ...(await locate('cloudhsm_v2', access, cluster.account)) }
+    return {
+      clusterId: cluster.clusterId,
+      ...(await locate('cloudhsm_v2', access, cluster.account ?? onlyAccount ?? null)),
+    }
   }
   const locateResource = async (service: Service, resource: AwsResource) => {
     const access = await accessTo(resource)

@@ -1,5 +1,6 @@
 import { EXIT, type ExitCode } from '../../common/errors.js'
 import { groupBy } from '../../common/group-by.js'
+import { isRegionName } from '../../common/ids.js'
 import type { Where } from '../../hsm/target.js'
 import type { Problem } from '../../rotation/problem.js'
 import type { Summary } from '../../rotation/summary.js'
@@ -114,7 +115,14 @@ const skipStep = (obstacles: readonly Obstacle[], situation: Situation): NextSte
     }),
   )
   const skip = [...new Set([...situation.typed('skip'), ...values])]
-  return step(`Or continue without ${values.size === 1 ? 'it' : 'them'}`, situation.retry({ skip }))
+  const [only] = values
+  const isWhole = values.size === 1 && !obstacles.some(({ where }) => where.hsmIds.some((hsmId) => hsmId === only))
+  const what = isWhole
+    ? `the whole ${isRegionName(only ?? '') ? 'Region' : 'cluster'}`
+    : values.size === 1
+      ? 'it'
+      : 'them'
+  return step(`Or continue without ${what}`, situation.retry({ skip }))
 }
 
 /** Whether every HSM of a cluster has a problem or is already skipped. */

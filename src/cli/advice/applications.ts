@@ -54,9 +54,7 @@ export const adviseApplications = (summary: Summary, line: CommandLine, settings
   if (outcome === 'paused' && !repeat) {
     const isPending = summary.rollback.reason !== 'too-late' && summary.rollback.reason !== 'not-checked'
     const label = isSecret && isPending ? ' (AWSPENDING, not AWSCURRENT)' : ''
-    const flags = { label: 'pending', to: 'file:new-password' }
-    if (byNeed.has('unknown') || label !== '') return [...keeps, copy(`${needs}${label}${forEach}`, flags)]
-    return [copy(`${needs}${byNeed.has('old') ? ', others the old one' : ''}${forEach}`, flags)]
+    return [...keeps, copy(`${needs}${label}${forEach}`, { label: 'pending', to: 'file:new-password' })]
   }
   // Another host may have caught up since.
   const untilCaughtUp = `${applications('old')} keep the old password${isSecret ? ', not AWSCURRENT,' : ''} until you catch up.`

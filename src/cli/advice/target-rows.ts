@@ -11,6 +11,9 @@ const retryWhen = (condition: string) => (_: unknown, situation: Situation) => [
   step(`${situation.hasBegun ? 'Continue' : 'Try again'} ${condition}`, situation.retry()),
 ]
 
+const retryWhenBack = ({ where }: TargetProblem, situation: Situation) =>
+  retryWhen(`when the ${where.hsmIds.length > 1 ? 'HSMs are' : 'HSM is'} back`)(where, situation)
+
 /** A target can't be used. */
 export const TARGET_ROWS: Rows<TargetProblem> = {
   REGION_NOT_RESPONDING: {
@@ -47,13 +50,17 @@ export const TARGET_ROWS: Rows<TargetProblem> = {
     message: ({ where, detail }) => [
       where.hsmIds.length === 1 && detail !== '' ? detail : `can't reach ${formatHsms(where)}`,
     ],
-    next: retryWhen('when the HSM is back'),
+    next: retryWhenBack,
   },
   HSM_NOT_RESPONDING: {
     meaning: "An HSM didn't answer within `--response-timeout`",
     skip: true,
-    message: ({ where, detail }) => [`no answer from ${formatHsms(where)}`, reason(detail)],
-    next: retryWhen('when the HSM is back'),
+    message: ({ where, detail }) => [
+      `no answer from ${formatHsms(where)}`,
+      where.hsmIds.length === 0 ? "The utility doesn't say which one." : '',
+      reason(detail),
+    ],
+    next: retryWhenBack,
   },
   HSM_BUSY: {
     meaning: 'An HSM stayed busy through all retries',

@@ -141,7 +141,7 @@ export const USER_ROWS: Rows<UserProblem> = {
       `${user} is logged in to ${formatWhere(where)}`,
       "AWS can't change the password of a logged-in user.",
     ],
-    next: (_, situation) => [step('Stop the application, then run', situation.retry())],
+    next: ({ where }, situation) => [step(`Stop the application in ${where.region}, then run`, situation.retry())],
   },
   NOT_VERIFIED: {
     meaning: 'A login with the password that was just set failed',

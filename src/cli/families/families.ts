@@ -1,5 +1,5 @@
 import { dirname, resolve } from 'node:path'
-import { type Advice, type OperatorError, usageError } from '../../common/errors.js'
+import { type Advice, usageError } from '../../common/errors.js'
 import { cutShort, nearest } from '../../common/text.js'
 import { readText } from '../../host/files/decode-text.js'
 import { formatFileError } from '../../host/files/file-error.js'
@@ -77,14 +77,12 @@ export const familyNamed = async (line: CommandLine & { family: string }, path =
   throw usageError('UNKNOWN_FAMILY', `${path} has no family "${line.family}"`, next)
 }
 
-/** The error for a command with neither a family nor clusters. Null if there is no family to suggest. */
-export const askForFamily = async (line: CommandLine, path = FAMILIES_FILE): Promise<OperatorError | null> => {
+/** The typed command with a family's name. Null if there is no family to suggest. */
+export const suggestFamily = async (line: CommandLine, path = FAMILIES_FILE) => {
   const names = (await readFamilies(path, line).catch(() => [])).map(({ name }) => name)
   if (names[0] === undefined) return null
-  const command = formatCommand({ ...line, family: names[0] }, line.command)
-  return usageError('FLAG_MISSING', 'the family is missing', [
-    { text: `${path} has ${cutShort(names)}. Name one`, command },
-  ])
+  const text = names.length === 1 ? `Name the family in ${path}` : `Name one of ${cutShort(names)}`
+  return { text, command: formatCommand({ ...line, family: names[0] }, line.command) }
 }
 
 /**

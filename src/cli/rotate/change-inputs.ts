@@ -2,6 +2,7 @@ import { isSkipped } from '../../clusters/choose-clusters.js'
 import type { UtilityName } from '../../clusters/choose-utility.js'
 import { type ClusterRef, showCluster } from '../../clusters/cluster.js'
 import type { HsmUserRef } from '../../common/hsm-user.js'
+import { formatDuration } from '../../common/text.js'
 import { checkStateFolder } from '../../host/folders.js'
 import { runShell } from '../../host/shell/run-shell.js'
 import { canAsk } from '../../host/terminal/prompt.js'
@@ -48,10 +49,11 @@ export const ask = async (flags: RunFlags, question: string): Promise<boolean | 
   return canAsk() ? confirm(question) : null
 }
 
-export const askToTakeOver = async (flags: RunFlags, { pid, user, host, since }: Owner, { listeners }: Run) => {
+export const askToTakeOver = async (flags: RunFlags, owner: Owner, { listeners }: Run) => {
+  const { pid, user, host, since, responseTimeoutMs } = owner
   if (!flags.yes && !canAsk()) return null
   listeners.note(
-    `Process ${pid} of ${user}@${host} has had this rotation since ${formatTime(since)}, and may still be running.`,
+    `Process ${pid} of ${user}@${host} has had this rotation since ${formatTime(since)}, and may still be running. A takeover first waits ${formatDuration(responseTimeoutMs)} for its last command.`,
   )
   await listeners.beforeQuestion()
   return ask(flags, 'Take over, and stop it from changing anything more?')

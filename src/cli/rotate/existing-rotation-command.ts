@@ -96,8 +96,8 @@ export abstract class ExistingRotationCommand extends BaseCommand {
     return { record, rotationId, users: record?.users ?? users }
   }
 
-  /** Reads the journal and the locks, and the store if it opens without a prompt. */
-  protected async status(flags: Flags) {
+  /** Reads the journal and the locks, and the store if it can be opened. */
+  protected async status(flags: Flags, mayPrompt = 'store' in this.typed) {
     const isRunning = await this.runningCheck(flags)
     const read = async (store: Store | null) => {
       const criteria = await this.locate(flags, store)
@@ -106,7 +106,7 @@ export abstract class ExistingRotationCommand extends BaseCommand {
     }
     if (flags.store === undefined) return read(null)
     try {
-      return await read(await this.openStore(flags, 'store' in this.typed || this.journal === null))
+      return await read(await this.openStore(flags, mayPrompt || this.journal === null))
     } catch (error) {
       if (!(error instanceof OperatorError) || error.code === 'INTERRUPTED' || this.journal === null) throw error
       if (error.code === 'STORE_KEYS') return read(null)

@@ -72,6 +72,11 @@ const exceptionsOf = (plan: Plan, { bakeMs = 0, verbose }: PlanContext): Facts =
     Approvals: signatures.length > 0 ? [...signatures, 'A rollback needs the same signatures again.'] : [],
     'Bake time': bakeMs > 0 ? [`${formatDuration(bakeMs)} between the numbered steps`] : [],
     Utility: verbose ? [`${plan.utility} ${plan.utilityVersion ?? ''}`.trim()] : [],
+    Downtime: [
+      plan.repeat
+        ? 'none for applications that already use this password'
+        : 'yes: applications must be logged out during the change',
+    ],
     Rollback: [plan.rollback.possible === false ? paint('failed', rollback) : rollback],
   }
 }

@@ -66,7 +66,11 @@ export const headlineOfRotation = (rotation: RotationDocument): string => {
     case 'completed': {
       // A host that didn't do the work knows the outcome from the store, but saw no logins.
       if (changed === 0) return `The rotation of ${formatUsers(users)} is completed${took}`
-      const hsms = `${changed === all ? (all === 1 ? '' : 'all ') : `${changed} of `}${counted(all, 'HSM')}`
+      // The HSMs of a skipped Region aren't known, so they're missing from the count.
+      const isPartial = changed === all && rotation.skipped.length > 0
+      const hsms = isPartial
+        ? `${counted(all, 'HSM')}, but not on the skipped ones`
+        : `${changed === all ? (all === 1 ? '' : 'all ') : `${changed} of `}${counted(all, 'HSM')}`
       return `${formatUsers(users)} ${users.length === 1 ? 'has' : 'have'} the ${password} on ${hsms}${took}`
     }
   }

@@ -6,25 +6,27 @@ import { showRotation } from '../../cli/rotate/show-rotation.js'
 
 export default class RotateStatus extends ExistingRotationCommand {
   static override summary = 'Show which HSM has which password. It changes nothing.'
-  static override description = "Reads this host's journal, and the store if that needs no prompt."
+  static override description =
+    "Reads this host's journal and the store. Without FAMILY, it doesn't prompt for the store."
   static exitCodes = { 0: 'done', 3: 'no rotation', 4: 'running or paused', 6: 'done with issues' }
   static override examples = ['lockstep rotate status', 'lockstep rotate status payments --watch']
   static override args = familyArg
   static override flags = flagsOf('rotate status')
 
   async run() {
-    const { flags } = await this.parse(RotateStatus)
+    const { args, flags } = await this.parse(RotateStatus)
     if (flags.watch && this.journal !== null) {
       const { watch } = await import('../../cli/progress/watch.js')
       await watch(this.journal.record.rotationId, await this.runningCheck(flags), this.output)
     }
-    const { summary, journalCheck, line, storeCompared } = await this.status(flags)
-    const document = showRotation({ ...this.output, line }, summary, flags)
-    if (!storeCompared && summary.outcome !== 'running') {
-      const text = 'This is what this host knows. To see the work of other hosts'
-      const command = flags.store && formatCommand(line, 'rotate status', { store: flags.store })
+    const mayPrompt = args.family !== undefined || 'store' in this.typed
+    const { summary, journalCheck, line, storeCompared } = await this.status(flags, mayPrompt)
+    if (!storeCompared && summary.outcome !== 'running' && !flags.watch) {
+      const text = "The store wasn't read, so another host may have changed this since. To check"
+      const command = flags.store && formatCommand(line, 'rotate status', line.family ? {} : { store: flags.store })
       this.note(command ? `${text}:\n  ${command}` : `${text}, add --store.`)
     }
+    const document = showRotation({ ...this.output, line }, summary, flags)
     return { ...document, journalCheck }
   }
 }

@@ -41,6 +41,13 @@ test('a --notify command gets each message, although another one fails', async (
   expect(notes.at(-1)).toContain("command:exit 1 didn't confirm these notifications: started, paused")
 })
 
+test('with --json, the log ends with the exit code and the error', async () => {
+  const notes: string[] = []
+  const listeners = await openListeners({ flags: {}, line, json: true, note: (text) => notes.push(text) })
+  await listeners.end(documentOf(play(EVENTS, listeners.onEvent), line), 4)
+  expect(notes.at(-1)).toBe('Exit code 4, INTERRUPTED: interrupted by Ctrl-C or a signal')
+})
+
 test('--events - and --json exclude each other', async () => {
   const opened = openListeners({ flags: { events: '-' }, line, json: true, note: () => {} })
   await expect(opened).rejects.toMatchObject({ code: 'EVENTS_AND_JSON', exitCode: 2 })

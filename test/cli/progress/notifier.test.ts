@@ -16,6 +16,11 @@ const notificationsOf = (...events: RotationEvent[]): Notification[] => {
 
 test.each<[string, RotationEvent[], string[]]>([
   ['completes', [...begun(), ...begun().slice(2), finished('completed'), stopped()], ['started', 'completed']],
+  [
+    'completes, but whose hook fails,',
+    [...begun(), finished('completed'), stopped({ code: 'HOOK_FAILED', hook: 'after-change', detail: 'failed' })],
+    ['started', 'completed-with-issues'],
+  ],
   ['has no terminal to ask on', [run(), stopped({ code: 'CONFIRMATION_REQUIRED' })], ['refused']],
   ['is declined', [run(), stopped({ code: 'DECLINED' })], []],
   ['finds the rotation finished', [run(), finished('completed'), stopped()], []],

@@ -35,6 +35,7 @@ test('a plan shows the order, the rollback, the account, the store and the lock'
     '  1  us-east-1  cluster-a  2 HSMs',
     '  2  eu-west-1  cluster-b  2 HSMs',
     '',
+    'Downtime   yes: applications must be logged out during the change',
     'Rollback   possible until the rotation finishes',
     'Account    111122223333 (profile prod)',
     'Passwords  only on this host, back it up: passwords.age',
@@ -49,7 +50,7 @@ test('a plan names the account of each cluster, of the secret and of the lock ta
     store: other,
     lock: { ...PROD, isSimulator: true, table: 'us-east-1/locks' },
   }
-  expect(renderPlan(PLAN, { locations: separateAccounts, store: 'secretsmanager:hsm' }).split('\n').slice(5)).toEqual([
+  expect(renderPlan(PLAN, { locations: separateAccounts, store: 'secretsmanager:hsm' }).split('\n').slice(6)).toEqual([
     'Account    111122223333 (profile prod): cluster-a',
     '           444455556666: cluster-b',
     'Passwords  secretsmanager:hsm',
@@ -66,12 +67,13 @@ test('a plan shows all that is unusual before you confirm it', () => {
     quorums: [{ where: US, needed: 2 }],
     rollback: { possible: false, reason: 'old-password-unknown' },
   }
-  expect(renderPlan(plan, { locations, store: '', bakeMs: 300_000 }).split('\n').slice(4, 10)).toEqual([
+  expect(renderPlan(plan, { locations, store: '', bakeMs: 300_000 }).split('\n').slice(4, 11)).toEqual([
     'Creates    CU:app on cluster-b (eu-west-1)',
     'Skipped    cluster-b (outage)',
     'Approvals  2 admins sign each change on cluster-a (us-east-1)',
     '           A rollback needs the same signatures again.',
     'Bake time  5 min between the numbered steps',
+    'Downtime   yes: applications must be logged out during the change',
     'Rollback   NOT POSSIBLE without the old password (--current-password)',
   ])
 })

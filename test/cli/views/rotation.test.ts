@@ -38,6 +38,19 @@ test('a completed rotation shows each cluster, and how to get the password', () 
   ])
 })
 
+test('a rotation that skipped a Region with unknown HSMs never says "all"', () => {
+  const clusters = [US, { ...EU, hsmIds: [] }].map((where) => ({ ...where, account: null, profile: null }))
+  const skipped = [{ clusterId: EU.clusterId, hsmId: null, reason: null }]
+  expect(screenOf(...begun({ clusters, skipped }), ...change(US), finished('completed'), stopped())).toContain(
+    'CU:app has the new password on 2 HSMs, but not on the skipped ones (9 s)',
+  )
+})
+
+test('a pause after --before-change says that applications may still be stopped', () => {
+  const summary = play([...begun(), ...change(US), ...pausedBy(unreachable(EU))])
+  expect(renderRotation(summary, { ...CONTEXT, 'before-change': 'stop-app' })).toContain('they stay stopped')
+})
+
 test('a pause shows what stopped, one line for each cluster, and the next commands', () => {
   expect(screenOf(...begun(), ...change(US), ...pausedBy(unreachable(hsmOf(EU, 1))))).toEqual([
     "Paused: can't reach hsm-b2 (eu-west-1)",
@@ -50,7 +63,8 @@ test('a pause shows what stopped, one line for each cluster, and the next comman
     '  lockstep rotate resume payments --skip hsm-b2',
     'Or restore the old password everywhere:',
     '  lockstep rotate rollback payments',
-    'Applications in us-east-1 need the new password, others the old one:',
+    'Applications in eu-west-1 keep the old password.',
+    'Applications in us-east-1 need the new password:',
     '  lockstep store get payments --label pending --to file:new-password',
     'Rotation r-1, code HSM_UNREACHABLE',
   ])

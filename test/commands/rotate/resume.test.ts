@@ -7,9 +7,21 @@ import { testFamily } from '../../helpers/families.js'
 import type { Ended } from '../../helpers/lockstep.js'
 import { sharedFleet } from '../../helpers/shared-fleet.js'
 import { STORE_RECIPIENT } from '../../helpers/stores.js'
+import { lockstepOnTerminal } from '../../helpers/terminal.js'
 import { NEW_PASSWORD, type Workplace } from '../../helpers/workplace.js'
 
-const NAMES = ['flags', 'family', 'typed', 'older', 'newer', 'status', 'watched', 'stale', 'damaged'] as const
+const NAMES = [
+  'flags',
+  'family',
+  'typed',
+  'older',
+  'newer',
+  'status',
+  'watched',
+  'stale',
+  'damaged',
+  'prompted',
+] as const
 const families = Object.fromEntries(NAMES.map((name) => [name, testFamily(name)]))
 const fleet = sharedFleet(families)
 
@@ -93,7 +105,7 @@ test("status answers from the journal if the store fails, and says that it wasn'
   await rm(place.storePath)
   expect(await place.status(place.storeFlags)).toMatchObject({
     exitCode: 4,
-    stderr: expect.stringMatching(/doesn't exist.*what this host knows/s),
+    stderr: expect.stringMatching(/doesn't exist.*another host may have changed/s),
     json: { journalCheck: 'not-checked', clusters: [{ new: 1 }, { new: 0 }] },
   })
 })
@@ -133,4 +145,35 @@ test("status never shows an older rotation instead of one that it can't read", a
 
   await place.rollback()
   expect(await status(['--store=command:false'])).toMatchObject({ json: { error: { code: 'STORE_UNREADABLE' } } })
+})
+
+test("status with a family prompts for the store, and so finds another host's rotation", async () => {
+  const place = await fleet.at('prompted')
+  const family = {
+    ...{ source: families['prompted']?.source, destination: families['prompted']?.destination, user: 'CU:app_crypto' },
+    ...{ admin: 'admin', 'admin-password': 'env:ADMIN', 'current-password': 'env:OLD', 'new-password': 'generate' },
+    store: 'file:passwords.age',
+  }
+  await place.write('lockstep.yaml', JSON.stringify({ version: 1, families: { payments: family } }))
+  const passphrase = { LOCKSTEP_STORE_PASSPHRASE: 'TEST-passphrase-1' }
+  const start = ['rotate', 'start', 'payments', '--yes']
+  await place.run(start, { env: passphrase })
+  await place.run([...start, ...PAUSE], { env: { ...passphrase, ...onOtherHost(place).env } })
+
+  const status = await lockstepOnTerminal(['rotate', 'status', 'payments'], { env: place.env, cwd: place.folder }, [
+    [/Passphrase of the store/, passphrase.LOCKSTEP_STORE_PASSPHRASE],
+  ])
+  expect(status).toMatchObject({ exitCode: 4, screen: expect.stringContaining('PAUSE_REQUESTED') })
+})
+
+test.each([
+  'start',
+  'resume',
+  'status',
+])('rotate %s without a family suggests the one in lockstep.yaml', async (name) => {
+  const place = await fleet.at('prompted')
+  await place.write('one.yaml', 'version: 1\nfamilies: { payments: { source: us-east-1/cluster-aaaaaaaaaaa } }')
+  const env = { LOCKSTEP_FILE: 'one.yaml', LOCKSTEP_STATE_DIR: join(place.folder, 'fresh') }
+  const { json } = await place.run(['rotate', name, '--json'], { env })
+  expect(json.error.next).toMatchObject([{ command: `lockstep rotate ${name} payments` }])
 })
