@@ -44,7 +44,7 @@ test('a --notify command gets each message, although another one fails', async (
 test('with --json, the log ends with the exit code and the error', async () => {
   const notes: string[] = []
   const listeners = await openListeners({ flags: {}, line, json: true, note: (text) => notes.push(text) })
-  await listeners.end(documentOf(play(EVENTS, listeners.onEvent), line), 4)
+  await listeners.end(documentOf(summaryAfter(EVENTS, listeners.onEvent), line), 4)
   expect(notes.at(-1)).toBe('Exit code 4, INTERRUPTED: interrupted by Ctrl-C or a signal')
 })
 

@@ -47,7 +47,7 @@ test('a rotation that skipped a Region with unknown HSMs never says "all"', () =
 })
 
 test('a pause after --before-change says that applications may still be stopped', () => {
-  const summary = play([...begun(), ...change(US), ...pausedBy(unreachable(EU))])
+  const summary = summaryAfter([...begun(), ...change(US), ...pausedBy(unreachable(EU))])
   expect(renderRotation(summary, { ...CONTEXT, 'before-change': 'stop-app' })).toContain('they stay stopped')
 })
 
