@@ -1,4 +1,4 @@
-import { cp, readdir, readFile, rm } from 'node:fs/promises'
+import { cp, lstat, readdir, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { connectToSecret } from '../../src/aws/secrets-manager.js'
 import type { UserKey } from '../../src/common/hsm-user.js'
@@ -85,7 +85,8 @@ export class Stage {
   async snapshot(): Promise<() => Promise<void>> {
     const { folder, fleet } = this.site
     const copy = join(fleet.dir, `snapshot-${this.#snapshots++}`)
-    await cp(folder, copy, { recursive: true })
+    // A killed run leaves its lock's socket file, which can't be copied and holds no lock.
+    await cp(folder, copy, { recursive: true, filter: async (path) => !(await lstat(path)).isSocket() })
     const restoreFleet = fleet.snapshot()
     return async () => {
       restoreFleet()
