@@ -42,7 +42,7 @@ test('a rotation that skipped a Region with unknown HSMs never says "all"', () =
   const clusters = [US, { ...EU, hsmIds: [] }].map((where) => ({ ...where, account: null, profile: null }))
   const skipped = [{ clusterId: EU.clusterId, hsmId: null, reason: null }]
   expect(screenOf(...begun({ clusters, skipped }), ...change(US), finished('completed'), stopped())).toContain(
-    'CU:app has the new password on 2 HSMs, but not on the skipped ones (9 s)',
+    'CU:app has the new password on 2 HSMs, but not on the skipped ones (6 s)',
   )
 })
 

@@ -157,8 +157,8 @@ test("status with a family prompts for the store, and so finds another host's ro
   await place.write('lockstep.yaml', JSON.stringify({ version: 1, families: { payments: family } }))
   const passphrase = { LOCKSTEP_STORE_PASSPHRASE: 'TEST-passphrase-1' }
   const start = ['rotate', 'start', 'payments', '--yes']
-  await place.run(start, { env: passphrase })
-  await place.run([...start, ...PAUSE], { env: { ...passphrase, ...onOtherHost(place).env } })
+  await place.run(start, { env: passphrase, ownProcess: true })
+  await place.run([...start, ...PAUSE], { env: { ...passphrase, ...onOtherHost(place).env }, ownProcess: true })
 
   const status = await lockstepOnTerminal(['rotate', 'status', 'payments'], { env: place.env, cwd: place.folder }, [
     [/Passphrase of the store/, passphrase.LOCKSTEP_STORE_PASSPHRASE],
