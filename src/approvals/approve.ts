@@ -85,7 +85,7 @@ const suggestRequestsIn = async (directory: string, approveCommand: ApproveComma
 }
 
 /** An approver at their own machine. */
-export interface LocalSigner {
+interface LocalSigner {
   readonly name: string
   /** A file, or `command:CMD`. */
   readonly key: string

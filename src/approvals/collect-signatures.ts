@@ -16,7 +16,7 @@ const SLOW_MS = 10_000
 /** By approver, one signature for each digest. */
 export type Signatures = ReadonlyMap<string, readonly Uint8Array[]>
 
-export interface SigningJob {
+interface SigningJob {
   readonly request: SigningRequest & Where & { readonly user: UserKey }
   /** The file as the utility wrote it. */
   readonly token: Uint8Array

@@ -9,7 +9,7 @@ import { collectSignatures, type Signatures } from './collect-signatures.js'
 import type { Approver } from './signers.js'
 
 /** Who signs what. */
-export interface Signers {
+interface Signers {
   /** In the order in which they are asked. */
   readonly approvers: (clusterId: ClusterId) => readonly Approver[]
   /** The owner of the MFA key of an admin or a rotated user. */

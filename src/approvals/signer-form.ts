@@ -9,7 +9,7 @@ export interface SignerForm {
 }
 
 /** `[CLUSTER=]SIGNER`. */
-export interface ClusterSigner {
+interface ClusterSigner {
   /** Null for every cluster. */
   readonly cluster: ClusterRef | null
   readonly signer: SignerForm

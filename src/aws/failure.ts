@@ -20,7 +20,7 @@ export class NoAccess extends Error {
 export const adviceOf = (error: unknown): readonly Advice[] => (error instanceof NoAccess ? error.advice : [])
 
 /** `not-enabled`: the account hasn't enabled the Region, or CloudHSM isn't offered there. */
-export type FailureKind = 'denied' | 'not-enabled' | 'no-credentials' | 'unreachable' | 'failed'
+type FailureKind = 'denied' | 'not-enabled' | 'no-credentials' | 'unreachable' | 'failed'
 
 /** Any failed AWS call. The message is one line, and contains no secret. */
 export class ApiFailure extends Error {

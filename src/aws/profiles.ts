@@ -4,7 +4,7 @@ import { NoAccess } from './failure.js'
 export type Profile = Readonly<Record<string, string | undefined>>
 
 /** The sections of the AWS config and credentials files, by name. */
-export type Profiles = Readonly<Record<string, Profile>>
+type Profiles = Readonly<Record<string, Profile>>
 
 export const LIST_PROFILES = { text: 'See your profiles', command: 'aws configure list-profiles' }
 

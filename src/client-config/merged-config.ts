@@ -69,10 +69,8 @@ export const generateConfig = (discovery: Discovery, { named, existing, ...reque
     .map(({ hsmId, address, clusterId, region, ...hsm }, serverId) => {
       return { serverId, hsmId, eniIp: address, ...secondAddress(hsm), clusterId, region }
     })
-  const config = updatedConfig(
-    existing ?? { utility },
-    groupBy(servers, ({ clusterId }) => clusterId),
-  )
+  const byCluster = groupBy(servers, ({ clusterId }) => clusterId)
+  const config = updatedConfig(existing ?? { utility }, byCluster)
   const allWarnings = [
     ...gapsIn(discovery).map((gap) => `Can't check for more clones: ${gap}`),
     ...otherClones(discovery, clusters).map((clone) => `${showCluster(clone)} is also a clone, and isn't included.`),

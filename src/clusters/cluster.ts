@@ -128,7 +128,7 @@ export interface HsmAddresses {
 export const hasAddress = ({ eniIp, eniIpV6 }: HsmAddresses, hostname: string): boolean =>
   [eniIp, eniIpV6].some((address) => address === shortAddress(hostname))
 
-export interface ActiveHsm extends Hsm {
+interface ActiveHsm extends Hsm {
   readonly address: EniIp
 }
 

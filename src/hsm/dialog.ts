@@ -15,7 +15,7 @@ export interface Timeouts {
   readonly onWaiting: (where: Where, giveUpAt: Date) => void
 }
 
-export interface DialogOptions<Name extends string> extends Timeouts {
+interface DialogOptions<Name extends string> extends Timeouts {
   readonly folder: SessionFolder
   readonly signal: AbortSignal
   /** The port that the utility connects to. */

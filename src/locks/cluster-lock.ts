@@ -32,7 +32,7 @@ export interface ClusterLocks {
 }
 
 /** A lock that is held, or that a killed process left in the lock table. */
-export interface FoundLock {
+interface FoundLock {
   readonly clusterId: ClusterId
   readonly holder: LockHolder
   /** `unknown`: it's on another host, and its lease has expired. */

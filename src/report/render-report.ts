@@ -9,7 +9,7 @@ import { renderMarkdown } from './markdown.js'
 import type { Report } from './report.js'
 import { eventsOf } from './runs.js'
 
-export type ReportFormat = 'html' | 'markdown' | 'json' | 'bundle'
+type ReportFormat = 'html' | 'markdown' | 'json' | 'bundle'
 
 const EXTENSIONS: Readonly<Record<string, ReportFormat>> = {
   '.html': 'html',
@@ -86,11 +86,7 @@ const BLOCK = 512
  * @param folder with a slash and a file name, at most 100 bytes
  * @param modifiedAt UTC, ISO 8601
  */
-export const bundleOf = (
-  folder: string,
-  files: Readonly<Record<string, string | Buffer>>,
-  modifiedAt: string,
-): Buffer => {
+const bundleOf = (folder: string, files: Readonly<Record<string, string | Buffer>>, modifiedAt: string): Buffer => {
   const sums = Object.entries(files).map(([name, content]) => `${sha256Of(content)}  ${name}\n`)
   const members = Object.entries({ SHA256SUMS: sums.join(''), ...files }).flatMap(([name, content]) => {
     const bytes = Buffer.from(content)

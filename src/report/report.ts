@@ -35,7 +35,7 @@ export interface Report {
   readonly journalCheck: string
 }
 
-export interface JournalContent {
+interface JournalContent {
   readonly entries: readonly Entry[]
   readonly checkpoint: Checkpoint | null
 }
@@ -43,7 +43,7 @@ export interface JournalContent {
 export const SIMULATOR_NOTICE = 'SIMULATOR: this rotation used a local endpoint instead of AWS.'
 
 /** What the report needs from the command line's layer. */
-export interface ReportContext {
+interface ReportContext {
   readonly describe: DescribeProblem
   readonly next: Report['next']
   /** Whether this command is pointed at a simulator. It counts only if there is no journal. */

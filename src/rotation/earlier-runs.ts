@@ -10,7 +10,7 @@ import { applyEntry, applyRecord, hasRun, type RotationState } from './state.js'
 
 const TAKEOVER_EVENTS = ['store', 'record', 'stopped']
 
-export interface History {
+interface History {
   readonly state: RotationState
   readonly entries: readonly Entry[]
 }

@@ -5,9 +5,6 @@ import { type Target, whereOf } from '../hsm/target.js'
 import { type FailedLogins, type Failures, NO_FAILURES } from '../locks/failed-logins/failures.js'
 import { ProblemError } from './problem.js'
 
-/** The failed login that locks a user, unless `--lockout-limit` says otherwise. */
-export const DEFAULT_LOCKOUT_LIMIT = 5
-
 export interface Login {
   readonly target: Target
   /** As the target listed it. */

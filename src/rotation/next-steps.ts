@@ -16,7 +16,7 @@ export interface Progress {
   error: Problem | null
 }
 
-export interface KnownTarget {
+interface KnownTarget {
   /** The HSMs that AWS lists, without the skipped ones. */
   readonly hsms: readonly string[]
   readonly group: number

@@ -120,19 +120,8 @@ export const makePlan = async (run: ReadingRun, record: PendingRecord, rollback:
     .filter(({ needed }) => needed > 1)
 
   const utilityVersion = await run.ports.client.version()
-  const plan = {
-    utility,
-    utilityVersion,
-    users,
-    clusters,
-    skipped,
-    rollout,
-    groups,
-    repeat,
-    missing,
-    quorums,
-    rollback,
-  }
+  const scope = { users, clusters, skipped, rollout, groups, repeat }
+  const plan = { utility, utilityVersion, ...scope, missing, quorums, rollback }
   await run.recorder.emit({ type: 'plan', plan })
   return plan
 }

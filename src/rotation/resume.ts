@@ -18,7 +18,7 @@ import { applyRecord, type RotationState, stateOf } from './state.js'
 import { endingOf, rollbackVerdict } from './summary.js'
 import { announceWait } from './waits.js'
 
-export interface ResumeRequest extends RunOptions {
+interface ResumeRequest extends RunOptions {
   readonly command: 'resume' | 'rollback'
   /** As `findRecords` returned it. */
   readonly record: PendingRecord

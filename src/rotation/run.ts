@@ -54,14 +54,9 @@ export const withReadingRun = async (
 ): Promise<RotationState> => {
   const recorder = new Recorder(state, ports)
   const sessions = new SessionPool(ports.client, ports.signal)
+  const targets = new TargetStates(ports.inventory, recorder)
   try {
-    const found = await work({
-      ports,
-      options,
-      recorder,
-      sessions,
-      targets: new TargetStates(ports.inventory, recorder),
-    }).then(() => [], problemsOf)
+    const found = await work({ ports, options, recorder, sessions, targets }).then(() => [], problemsOf)
     await sessions.close()
     // `systemctl stop` also signals the programs that a check runs, so their failure says nothing about them.
     const wasCutOff =

@@ -8,7 +8,7 @@ import type { TargetProblem } from './problem.js'
 const MAX_TARGETS = 12
 
 /** The sessions of one target. Each is opened when it's first needed, and kept. */
-export interface TargetSessions {
+interface TargetSessions {
   /** For listing users, and for their logins. Log out after each. */
   user(): Promise<HsmSession>
   /** A session that reaches `targets`, for writes. `logIn` is called once for each of its targets. */

@@ -143,14 +143,8 @@ const write = (run: OwningRun, job: Job, { operation, from, needed, send }: Writ
     const where = whereOf(target)
     const session = await sessions.admin(from ? [from, target] : [target], (...on) => logInAdmin(run, ...on))
 
-    const intent = {
-      type: 'write',
-      user,
-      where,
-      password: which,
-      operation,
-      ...(from && { from: whereOf(from) }),
-    } as const
+    const origin = from && { from: whereOf(from) }
+    const intent = { type: 'write', user, where, password: which, operation, ...origin } as const
     const sendOnce = async (approval: CommandOptions['approval']): Promise<Answer> => {
       let sentAt: number | null = null
       const beforeSend = async () => {

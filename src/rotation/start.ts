@@ -25,9 +25,7 @@ import { rollbackVerdict } from './summary.js'
 import type { TargetState } from './target-states.js'
 import type { Rollout } from './targets.js'
 
-export type { NewPassword, PlanPorts }
-
-export interface PlanRequest extends Pick<RunOptions, 'invocation' | 'skip' | 'createMissing' | 'lockoutLimit'> {
+interface PlanRequest extends Pick<RunOptions, 'invocation' | 'skip' | 'createMissing' | 'lockoutLimit'> {
   readonly family: string | null
   /** The source first. Includes skipped clones. */
   readonly clusters: readonly KnownCluster[]
@@ -35,7 +33,7 @@ export interface PlanRequest extends Pick<RunOptions, 'invocation' | 'skip' | 'c
   readonly rollout: Rollout
 }
 
-export interface StartRequest extends PlanRequest, RunOptions {
+interface StartRequest extends PlanRequest, RunOptions {
   readonly newPasswords: ReadonlyMap<UserKey, NewPassword>
   /** From `--current-password`. They take precedence over the store's. */
   readonly typedPasswords: ReadonlyMap<UserKey, Secret>
@@ -111,13 +109,8 @@ const draftRecord = (request: PlanRequest, ports: PlanPorts): PendingRecord => {
 
 const begin = async (run: ReadingRun, draft: PendingRecord, request: PlanRequest): Promise<PendingRecord> => {
   const record = await readInventory(run, draft, request)
-  await run.recorder.emit({
-    type: 'run',
-    command: 'start',
-    owner: record.owner,
-    invocation: request.invocation,
-    record,
-  })
+  const { invocation } = request
+  await run.recorder.emit({ type: 'run', command: 'start', owner: record.owner, invocation, record })
   await run.recorder.emit({ type: 'step', step: 'preflight' })
   return record
 }

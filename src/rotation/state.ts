@@ -11,7 +11,7 @@ import type { Group } from './targets.js'
 export type PasswordState = 'new' | 'old' | 'unchanged' | 'missing' | 'unknown'
 
 /** What is known about one user on one HSM. */
-export interface HsmUserState {
+interface HsmUserState {
   readonly state: PasswordState
   readonly verifiedAt: string | null
   /** Null until the HSM has listed its users. */

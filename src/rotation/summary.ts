@@ -8,7 +8,7 @@ import type { RollbackVerdict } from './plan.js'
 import type { Problem } from './problem.js'
 import { hsmUserOf, type PasswordState, type RotationState } from './state.js'
 
-export type Outcome = 'planned' | 'refused' | 'running' | 'paused' | 'completed' | 'rolled-back'
+type Outcome = 'planned' | 'refused' | 'running' | 'paused' | 'completed' | 'rolled-back'
 
 /** One user on those HSMs of a cluster of which the same is known. */
 export interface HsmUserRow {

@@ -12,7 +12,7 @@ import { isClusterSkipped } from './skips.js'
 import { existingHsms, type Group, groupsOf, type PlannedTarget, readListing } from './targets.js'
 
 /** What a target showed without a login. */
-export interface Inspection {
+interface Inspection {
   readonly users: readonly HsmUser[]
   readonly quorum: Quorum
 }

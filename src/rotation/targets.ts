@@ -22,7 +22,7 @@ export interface PlannedTarget extends Target {
 }
 
 /** Why AWS's list keeps lockstep from using a cluster, or some of its HSMs. */
-export type Unusable = { readonly hsmIds: readonly HsmId[] } & (
+type Unusable = { readonly hsmIds: readonly HsmId[] } & (
   | { readonly code: 'REGION_NOT_RESPONDING'; readonly detail: string }
   | { readonly code: 'CLUSTER_NOT_FOUND' }
   | { readonly code: 'CLUSTER_NOT_ACTIVE' | 'HSM_NOT_ACTIVE'; readonly state: string }

@@ -78,13 +78,8 @@ export const logIn = (
     if (row.mfa && !signer) throw new ProblemError({ code: 'USER_NEEDS_MFA', where, user })
 
     const session = await sessions.user()
-    const login = {
-      target,
-      user: row,
-      password: job.password,
-      mfa: signer && { ...signer, isQuorumKey: false },
-      ...options,
-    }
+    const mfa = signer && { ...signer, isQuorumKey: false }
+    const login = { target, user: row, password: job.password, mfa, ...options }
     const answer = await (oneFirst ? run.gate.loginOneFirst(session, login) : run.gate.login(session, login))
     if (answer.kind === 'refused-by') return answer.target
 

@@ -17,7 +17,7 @@ export interface SecretSource {
   resolve(form: SecretForm, use: SecretUse): Promise<Secret>
 }
 
-export interface SecretSourceOptions {
+interface SecretSourceOptions {
   /** For the AWS client. */
   readonly env?: NodeJS.ProcessEnv
   readonly ask?: Ask
@@ -83,9 +83,8 @@ export const optionalSecrets = (timeoutMs = 5_000): SecretSource => {
     resolve: async (form, use) => {
       const { within } = await import('../aws/timeout.js')
       return within(timeoutMs, () => secrets.resolve(form, use)).catch((error: Error) => {
-        throw error instanceof OperatorError
-          ? error
-          : refusal('SECRET_LATE', `can't read ${use.flag}: ${error.message}`)
+        if (error instanceof OperatorError) throw error
+        throw refusal('SECRET_LATE', `can't read ${use.flag}: ${error.message}`)
       })
     },
   }

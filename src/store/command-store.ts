@@ -31,7 +31,6 @@ export const commandStore = (command: string): Store => {
 
   return new DocumentStore({
     description,
-    onThisMachine: false,
     // Only a write shows that, and the first one comes before any HSM is changed.
     checkWritable: async () => {},
     withLock: (work) => work(),

@@ -4,7 +4,7 @@ import { archive, type Change, discard, findVersion, labelsOf, promote, put, Sto
 import type { Labels, Store, Version } from './store.js'
 
 /** Where a document is kept. */
-export interface Medium extends Pick<Store, 'description' | 'onThisMachine' | 'checkWritable'> {
+export interface Medium extends Pick<Store, 'description' | 'checkWritable'> {
   load(): Promise<StoreDocument>
   /** Returns after reading it back. */
   save(document: StoreDocument): Promise<void>
@@ -29,13 +29,11 @@ interface Batch {
  */
 export class DocumentStore implements Store {
   readonly description: string
-  readonly onThisMachine: boolean
   #next: Batch | null = null
   #last: Promise<unknown> = Promise.resolve()
 
   constructor(private readonly medium: Medium) {
     this.description = medium.description
-    this.onThisMachine = medium.onThisMachine
   }
 
   checkWritable(users: readonly UserKey[]): Promise<void> {

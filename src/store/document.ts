@@ -5,7 +5,7 @@ import { Secret } from '../common/secret.js'
 import type { Labels, Version } from './store.js'
 
 /** All that a store document keeps for one user. The lists are newest first. */
-export interface UserSecret extends Labels {
+interface UserSecret extends Labels {
   /** Versions that were previous once. */
   readonly retired: readonly Version[]
   readonly archived: readonly Version[]
@@ -14,7 +14,7 @@ export interface UserSecret extends Labels {
 /** Returns the same object if there's nothing to do, and null if the compare-and-set fails. */
 export type Change = (secret: UserSecret) => UserSecret | null
 
-export const EMPTY_SECRET: UserSecret = { pending: null, current: null, previous: null, retired: [], archived: [] }
+const EMPTY_SECRET: UserSecret = { pending: null, current: null, previous: null, retired: [], archived: [] }
 
 /** A command that restores the previous password retires it, and has to work a second time. */
 const MAX_RETIRED = 2

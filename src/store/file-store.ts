@@ -21,7 +21,6 @@ const LOCK_POLL_MS = 40
 export const fileStore = (path: string, cipher: AgeCipher): Store => new DocumentStore(new AgeFile(path, cipher))
 
 class AgeFile implements Medium {
-  readonly onThisMachine = true
   readonly description: string
   /** What was last loaded or saved. Decrypting is slow, and most reads find the same bytes. */
   #known: { readonly bytes: Buffer; readonly document: StoreDocument } | null = null

@@ -35,8 +35,6 @@ export type Labels = Readonly<Record<Label, Version | null>>
 export interface Store {
   /** Where it is, for messages. */
   readonly description: string
-  /** Whether it's lost together with this host. */
-  readonly onThisMachine: boolean
   /** Checks that the secrets of these users can be written, without changing them. */
   checkWritable(users: readonly UserKey[]): Promise<void>
   /** The users that have a secret. Empty if the store can't list them. */

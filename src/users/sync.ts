@@ -127,13 +127,13 @@ export const refuseOpenRotation = async (clusterIds: readonly ClusterId[], sourc
 const openInJournals = async ({ journals, warn }: Sources): Promise<readonly PendingRecord[]> =>
   (await readRotations(journals, warn)).filter(({ begun, finished }) => begun && !finished).map(({ record }) => record)
 
-export interface ReplicatorPorts extends Pick<RotationPorts, 'adminOf'> {
+interface ReplicatorPorts extends Pick<RotationPorts, 'adminOf'> {
   readonly gate: LoginGate
   readonly approvals: Approvals
 }
 
 /** Runs a plan of `users sync`, as the admin of each cluster. */
-export class Replicator {
+class Replicator {
   readonly destinations: readonly Target[]
   readonly #quorums = new Map<TargetId, number>()
 

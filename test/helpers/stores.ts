@@ -42,7 +42,6 @@ export const passwordsOf = async (store: Store, user = APP): Promise<Record<stri
 /** A store with the rules of the file store. Each call takes effect at once, without timers. */
 export class MemoryStore implements Store {
   readonly description = 'file:test'
-  readonly onThisMachine = true
   /** `document.get(user)` shows a user's secret synchronously. */
   readonly document = new StoreDocument()
 

@@ -1,12 +1,14 @@
 import { NO_LOCATIONS } from '../../src/aws/location.js'
+import { optionNamed } from '../../src/cli/options/table.js'
 import type { UserKey } from '../../src/common/hsm-user.js'
 import type { RotationId } from '../../src/common/ids.js'
 import { concludeRotation } from '../../src/rotation/conclude.js'
-import { DEFAULT_LOCKOUT_LIMIT } from '../../src/rotation/login-gate.js'
+import type { NewPassword } from '../../src/rotation/passwords.js'
+
 import type { RunOptions } from '../../src/rotation/ports.js'
 import { findRecords } from '../../src/rotation/record-store.js'
 import { resumeRotation } from '../../src/rotation/resume.js'
-import { type NewPassword, startRotation } from '../../src/rotation/start.js'
+import { startRotation } from '../../src/rotation/start.js'
 import { type Summary, summarize } from '../../src/rotation/summary.js'
 import type { Rollout, Stage } from '../../src/rotation/targets.js'
 import { secretOf } from './passwords.js'
@@ -85,7 +87,7 @@ export const runCommand = async (process: Process): Promise<Summary> => {
     pauseBefore: (flag('pause-before') ?? null) as Stage | null,
     bakeMs: milliseconds('bake-time'),
     drainMs: milliseconds('wait-for-drain'),
-    lockoutLimit: Number(flag('lockout-limit') ?? DEFAULT_LOCKOUT_LIMIT),
+    lockoutLimit: Number(flag('lockout-limit') ?? optionNamed('lockout-limit')?.default),
     retryAdmin: flags.has('retry-admin'),
     dryRun: flags.has('dry-run'),
   }

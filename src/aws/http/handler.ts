@@ -100,7 +100,7 @@ const inAbsoluteForm = (request: HttpRequest, { url, authorization }: ForwardPro
 }
 
 /** How a request is sent. */
-export interface Route {
+interface Route {
   proxy: ForwardProxy | null
   caBundle: CaBundle | null
 }

@@ -96,9 +96,9 @@ const cached = (load: Provider): Provider => {
 }
 
 /** The limit for each step of a sign-in. A prompt has none. */
-export const STEP_MS = 60_000
+const STEP_MS = 60_000
 
-export interface SignIn {
+interface SignIn {
   readonly access: AwsAccess
   readonly handler: AwsHttpHandler
 }
@@ -118,7 +118,7 @@ interface Role {
  * @param chain the profiles that led here
  * @throws {NoAccess}
  */
-export const fromProfile = async (name: string, context: SignIn, chain: string[] = []): Promise<Credentials> => {
+const fromProfile = async (name: string, context: SignIn, chain: string[] = []): Promise<Credentials> => {
   const profiles = await readProfiles()
   const profile = profiles[name]
   if (profile === undefined) throw unknownProfile(name, profiles, chain.at(-1))
@@ -153,7 +153,7 @@ export const fromProfile = async (name: string, context: SignIn, chain: string[]
 }
 
 /** @throws {NoAccess} */
-export const assumeRole = async (base: Credentials, role: Role, { access, handler }: SignIn): Promise<Credentials> => {
+const assumeRole = async (base: Credentials, role: Role, { access, handler }: SignIn): Promise<Credentials> => {
   const { TokenCode: code, ...params } = role
   const load = fromTemporaryCredentials({
     masterCredentials: base,

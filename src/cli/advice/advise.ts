@@ -143,7 +143,7 @@ export const exitCodeOfRotation = ({ outcome, problems }: Pick<Summary, 'outcome
   return exitCodeOfProblem(problem, isOpen)
 }
 
-export const exitCodeOfProblem = (problem: Problem, isOpen: boolean): ExitCode => {
+const exitCodeOfProblem = (problem: Problem, isOpen: boolean): ExitCode => {
   if (problem.code === 'EXTERNAL' && (!isOpen || problem.cause.exitCode === EXIT.locked)) return problem.cause.exitCode
   if (problem.code === 'INTERRUPTED' && !isOpen) return EXIT.interrupted
   return rowOf(problem).exitCode ?? (isOpen ? EXIT.paused : EXIT.refused)

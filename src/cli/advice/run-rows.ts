@@ -52,12 +52,10 @@ export const RUN_ROWS: Rows<RunProblem> = {
       `--skip ${value} isn't part of this rotation`,
       `You can skip ${cutShort(known, ', ', 12)}.`,
     ],
-    next: ({ value }, situation) => [
-      step(
-        'Run without it',
-        situation.retryReplacing({ skip: situation.typed('skip').filter((skip) => skip !== value) }),
-      ),
-    ],
+    next: ({ value }, situation) => {
+      const skip = situation.typed('skip').filter((other) => other !== value)
+      return [step('Run without it', situation.retryReplacing({ skip }))]
+    },
   },
   EVERYTHING_SKIPPED: {
     meaning: '`--skip` leaves no HSM',

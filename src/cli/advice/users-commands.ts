@@ -15,7 +15,7 @@ import { type CommandLine, formatCommand } from './command-line.js'
 import { step } from './situation.js'
 
 /** How a `users` command was called. */
-export interface UsersContext {
+interface UsersContext {
   readonly line: CommandLine
   /** The family's settings in `lockstep.yaml`. */
   readonly family: Settings | null

@@ -14,11 +14,7 @@ import { type Choices, complete } from './complete.js'
 export const answerCompletion = (typed: readonly string[], read: (path: string) => string): string => {
   const { commands } = JSON.parse(read('oclif.manifest.json')) as Pick<Choices, 'commands'>
   const { topics } = (JSON.parse(read('package.json')) as { readonly oclif: Pick<Choices, 'topics'> }).oclif
-  const values = {
-    ID: rotations,
-    FAMILY: families,
-    REGION: () => REGIONS,
-  }
+  const values = { ID: rotations, FAMILY: families, REGION: () => REGIONS }
   const { words, pathFrom } = complete(typed, { commands, topics, values })
   return [`${pathFrom ?? '-'}`, ...words.map(([word, meaning]) => `${word}\t${meaning}`)].join('\n')
 }

@@ -1,5 +1,5 @@
 import { dirname, resolve } from 'node:path'
-import { type Advice, usageError } from '../../common/errors.js'
+import { usageError } from '../../common/errors.js'
 import { cutShort, nearest } from '../../common/text.js'
 import { readText } from '../../host/files/decode-text.js'
 import { formatFileError } from '../../host/files/file-error.js'
@@ -66,14 +66,13 @@ export const familyNamed = async (line: CommandLine & { family: string }, path =
   const family = families.find(({ name }) => name === line.family)
   if (family !== undefined) return family
   const names = families.map(({ name }) => name)
-  const similar = nearest(line.family, names, 1).map(
-    (name): Advice => ({
-      text: `If you meant ${name}`,
-      command: formatCommand({ ...line, family: name }, line.command),
-    }),
-  )
+  const [similar] = nearest(line.family, names, 1)
+  const guess = similar && {
+    text: `If you meant ${similar}`,
+    command: formatCommand({ ...line, family: similar }, line.command),
+  }
   const list = { text: 'See their clusters', command: commandWithFile('families list', path) }
-  const next = names.length === 0 ? [] : [`It has ${names.join(', ')}.`, similar[0] ?? list]
+  const next = names.length === 0 ? [] : [`It has ${names.join(', ')}.`, guess || list]
   throw usageError('UNKNOWN_FAMILY', `${path} has no family "${line.family}"`, next)
 }
 

@@ -43,10 +43,8 @@ export const parseFamiliesFile = <Schema extends z.ZodType>(path: string, text: 
   const mistakes = result.error.issues.flatMap((issue) => mistakesOf(issue, lineOf))
   // An unknown key may be why another one is missing.
   const isMissing = ({ message }: Mistake) => Number(message.endsWith('is missing'))
-  throw badFamilies(
-    path,
-    mistakes.sort((a, b) => isMissing(a) - isMissing(b) || a.line - b.line),
-  )
+  mistakes.sort((a, b) => isMissing(a) - isMissing(b) || a.line - b.line)
+  throw badFamilies(path, mistakes)
 }
 
 /** The first mistake is the message. The others follow its advice. */

@@ -87,7 +87,7 @@ const pageWidth = (): number => (process.stdout.isTTY ? widthOf(process.stdout) 
  * What `--help` shows for a command, or `--help GROUP`, or `--help all`.
  * @throws {OperatorError} `USAGE` (exit 2) for an unknown group
  */
-export const commandPage = (command: Command.Cached, group?: string): string => {
+const commandPage = (command: Command.Cached, group?: string): string => {
   const name = command.id.replace(':', ' ')
   const takesFamily = 'file' in command.flags && Object.keys(command.args).length > 0
   const options = optionsOf(name).map((option) => ({ ...option, key: takesFamily && option.key === true }))
@@ -116,10 +116,8 @@ export const commandPage = (command: Command.Cached, group?: string): string => 
   const isShort = options.length <= MOST_FLAGS
   const shown = options.filter((option) => isShort || option.group === 'main')
   const flags = [flagSections(shown, 'FLAGS', false), legend(shown)].join('\n').trim()
-  const more = moreFlags(
-    name,
-    options.filter((option) => !shown.includes(option)),
-  )
+  const hidden = options.filter((option) => !shown.includes(option))
+  const more = moreFlags(name, hidden)
   const withExamples = page(flags, more, examples)
   return wrap(withExamples, USUAL_WIDTH).split('\n').length <= MOST_LINES ? withExamples : page(flags, more)
 }

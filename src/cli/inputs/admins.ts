@@ -12,7 +12,7 @@ import { requireFlags, requireValueFor, type SomeFlagValues } from '../options/f
 import { parseClusterAdmin, parseClusterSecret } from '../options/values.js'
 
 /** The admin of one cluster, and where the password comes from. */
-export interface ClusterAdmin {
+interface ClusterAdmin {
   readonly cluster: ClusterRef
   readonly user: HsmUserRef
   readonly form: SecretForm
@@ -20,7 +20,7 @@ export interface ClusterAdmin {
   readonly ownPassword: boolean
 }
 
-export type AdminOf = RotationPorts['adminOf']
+type AdminOf = RotationPorts['adminOf']
 
 /**
  * Reads `--admin [CLUSTER=]NAME` and `--admin-password [CLUSTER=]SECRET`. On a terminal, the password defaults to `prompt`.

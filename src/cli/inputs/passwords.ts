@@ -2,7 +2,7 @@ import { usageError } from '../../common/errors.js'
 import { groupBy } from '../../common/group-by.js'
 import { type HsmUserRef, sameUser, type UserKey, userKey } from '../../common/hsm-user.js'
 import type { Secret } from '../../common/secret.js'
-import type { NewPassword } from '../../rotation/start.js'
+import type { NewPassword } from '../../rotation/passwords.js'
 import { generatePassword, requireNewPassword, requireTypable } from '../../secrets/password.js'
 import {
   type NewPasswordForm,
@@ -16,7 +16,7 @@ import type { SecretSource } from '../../secrets/secret-source.js'
 type Texts = readonly string[] | undefined
 
 /** Where each user's password comes from. Users that share a value of the flag share one object. */
-export type PasswordForms<Form> = ReadonlyMap<UserKey, Form>
+type PasswordForms<Form> = ReadonlyMap<UserKey, Form>
 
 /** @throws {OperatorError} exit 2: `LITERAL_SECRET`, `FLAG_TWICE`, `PASSWORD_FOR_OTHER_USER` */
 export const readCurrentPasswords = (texts: Texts, users: readonly HsmUserRef[]): PasswordForms<SecretForm> =>

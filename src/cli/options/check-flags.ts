@@ -169,12 +169,8 @@ const mistakeInValue = async (option: NamedOption, value: string): Promise<Mista
       // `5min` or `2 hours`.
       const [, count, unit] = /^(\d+) ?(s(?=ec)|m(?=in)|h(?=our|r)|d(?=ay))/.exec(value) ?? []
       const fixes = fixesWith(count === undefined ? [] : [`${count}${unit}`])
-      return {
-        code: 'BAD_TIME',
-        message: (error as Error).message,
-        fixes,
-        hint: `Use ${formatList(formsOf(option), 'or')}.`,
-      }
+      const hint = `Use ${formatList(formsOf(option), 'or')}.`
+      return { code: 'BAD_TIME', message: (error as Error).message, fixes, hint }
     }
     const [scope = ''] = /^(CU:\w+|(\S+\/)?cluster-\w+)=/.exec(value) ?? []
     const canGenerate = option.value?.includes('generate')

@@ -8,7 +8,7 @@ import { formatTime } from './notices.js'
 import { Progress } from './progress.js'
 
 /** Shows a run's progress on stderr. */
-export interface Display {
+interface Display {
   onEvent(entry: Entry, state: RotationState): void
   note(text: string): void
   /** Frees the terminal until the next entry. */

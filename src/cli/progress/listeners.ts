@@ -2,6 +2,7 @@ import { usageError } from '../../common/errors.js'
 import type { Where } from '../../hsm/target.js'
 import { readNotifying } from '../../notifications/notify-form.js'
 import type { Outbox } from '../../notifications/outbox.js'
+import type { Notification } from '../../notifications/receiver.js'
 import type { Entry } from '../../rotation/events.js'
 import type { RotationState } from '../../rotation/state.js'
 import type { CommandLine } from '../advice/command-line.js'
@@ -44,12 +45,10 @@ export const openListeners = async ({ flags, line, json, note }: Options): Promi
   const display = isTerminal && !json && flags.events !== '-' ? terminalDisplay(note) : plainDisplay(note)
   const outboxes = await openOutboxes(flags, display.note)
   let events = await openEvents(flags.events, display.note)
-  let notifier =
-    outboxes.length === 0
-      ? null
-      : new Notifier(line, (notification) => {
-          for (const outbox of outboxes) outbox.add(notification)
-        })
+  const send = (notification: Notification) => {
+    for (const outbox of outboxes) outbox.add(notification)
+  }
+  let notifier = outboxes.length === 0 ? null : new Notifier(line, send)
 
   const printed = new Set<string>()
   const printOnce = (text: string) => {

@@ -7,7 +7,7 @@ import { headlineOf } from '../advice/advise.js'
 import { noticeOf } from './notices.js'
 
 /** The result of a target or of a step, or a notice. */
-export type ProgressLine = { readonly step: RotationStep; readonly text: string } & (
+type ProgressLine = { readonly step: RotationStep; readonly text: string } & (
   | { readonly kind: 'target' | 'notice' }
   | { readonly kind: 'step'; readonly succeeded: boolean }
 )
@@ -97,7 +97,7 @@ interface TargetProgress {
 }
 
 /** What has happened in one step of one run. */
-export class StepProgress {
+class StepProgress {
   readonly #targets = new Map<string, TargetProgress>()
   #adminLoggedIn = false
   hasProblems = false

@@ -156,13 +156,12 @@ export abstract class ExistingRotationCommand extends BaseCommand {
  * @returns also the errors of newer journals that can't be read, and might be the one
  * @throws {OperatorError} `SEVERAL_ROTATIONS` (exit 2)
  */
-export const findJournal = async (journals: Journals, criteria: RotationFilter, line: CommandLine) => {
+const findJournal = async (journals: Journals, criteria: RotationFilter, line: CommandLine) => {
   const isNarrow = criteria.clusterIds.length + criteria.users.length > 0
   const states: RotationState[] = []
   const errors: OperatorError[] = []
-  for (const rotationId of criteria.rotationId === null
-    ? (await journals.list()).toReversed()
-    : [criteria.rotationId]) {
+  const ids = criteria.rotationId === null ? (await journals.list()).toReversed() : [criteria.rotationId]
+  for (const rotationId of ids) {
     const state = await readState(journals, rotationId).catch((error) => {
       if (!(error instanceof OperatorError)) throw error
       if (!states.some(({ begun }) => begun)) errors.push(error)
@@ -187,7 +186,7 @@ const subjectOf = ({ clusters, users }: PendingRecord): RotationFilter => ({
   users,
 })
 
-export const severalRotations = (records: readonly PendingRecord[], line: CommandLine): OperatorError =>
+const severalRotations = (records: readonly PendingRecord[], line: CommandLine): OperatorError =>
   usageError(
     'SEVERAL_ROTATIONS',
     `${records.length} rotations are open`,

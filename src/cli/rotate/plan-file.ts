@@ -1,9 +1,8 @@
-import { readFile } from 'node:fs/promises'
 import * as z from 'zod'
 import { refOf, showClusterRef } from '../../clusters/cluster.js'
 import { type FlagChanges, refusal, usageError } from '../../common/errors.js'
 import { cutShort } from '../../common/text.js'
-import { decodeText } from '../../host/files/decode-text.js'
+import { readText } from '../../host/files/decode-text.js'
 import { formatFileError } from '../../host/files/file-error.js'
 import { parseDocument } from '../../host/files/parse-document.js'
 import type { Plan } from '../../rotation/plan.js'
@@ -38,11 +37,9 @@ export const readPlan = async (typed: Typed, line: CommandLine) => {
   const writePlan = (flags: FlagChanges = {}) => [
     { text: 'Write a new plan', command: formatCommand(line, 'rotate plan', { ...flags, out: path }) },
   ]
-  const text = await readFile(path)
-    .then(decodeText)
-    .catch((error) => {
-      throw usageError('PLAN_UNREADABLE', `the plan "${path}" ${formatFileError(error)}`, writePlan())
-    })
+  const text = await readText(path).catch((error) => {
+    throw usageError('PLAN_UNREADABLE', `the plan "${path}" ${formatFileError(error)}`, writePlan())
+  })
   const parsed = parseDocument(text, PlanFile)
   if ('fault' in parsed) throw usageError('PLAN_MALFORMED', `the plan "${path}" ${parsed.fault}`, writePlan())
   const plan = parsed.value.plan as unknown as Plan

@@ -16,7 +16,7 @@ import { type FlagValues, requireFlags } from '../options/flags.js'
 import type { Run } from '../progress/with-progress.js'
 import { awsFor, identitiesFor, invocationOf, type RunFlags, readingPorts, readRunOptions } from './engine-inputs.js'
 
-export type NewRotationFlags = RunFlags & FlagValues<'utility' | 'rollout'>
+type NewRotationFlags = RunFlags & FlagValues<'utility' | 'rollout'>
 
 /** What the flags of `rotate plan` and `rotate start` ask for. */
 export interface NewRotation {

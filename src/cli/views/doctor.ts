@@ -8,7 +8,7 @@ import { type NextStep, nextSteps, renderNext } from '../error-report.js'
 import { optionsOf } from '../options/table.js'
 import { renderLocations } from './plan.js'
 
-export interface DoctorContext {
+interface DoctorContext {
   readonly line: CommandLine
   /** `--store`, or empty. */
   readonly store: string

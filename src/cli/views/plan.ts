@@ -6,7 +6,7 @@ import { columns, paint } from '../../host/terminal/style.js'
 import { formatWhere, type Where } from '../../hsm/target.js'
 import type { Plan, RollbackVerdict } from '../../rotation/plan.js'
 
-export interface PlanContext {
+interface PlanContext {
   readonly locations: AwsLocations
   /** As `--store` or the open store names it; empty if there is none. */
   readonly store: string

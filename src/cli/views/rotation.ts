@@ -14,7 +14,7 @@ import { Situation, step } from '../advice/situation.js'
 import { type ErrorReport, type NextStep, renderError, renderNext } from '../error-report.js'
 import { formatTime } from '../progress/notices.js'
 
-export interface RotationContext extends StoreSettings {
+interface RotationContext extends StoreSettings {
   readonly line: CommandLine
   readonly verbose?: boolean
   /** The path of this host's journal, if it has one. */

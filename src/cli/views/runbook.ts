@@ -66,6 +66,9 @@ const configCommand = (plan: Plan, locations: AwsLocations): string => {
   return `lockstep config generate ${flags.join(' ')} --utility ${plan.utility} --out ${CONFIG}`
 }
 
+const SIGN_CLI_TOKEN =
+  'jq -r .token token.json | openssl base64 -d | openssl pkeyutl -sign -inkey NAME.key -pkeyopt digest:sha256 | openssl base64 -A'
+
 const approvalSteps = (isCmu: boolean): readonly string[] => [
   '## Get approvals',
   'Each change needs its own token. A token expires after about ten minutes, or when you log out. Each approver signs it:',
@@ -83,12 +86,7 @@ const approvalSteps = (isCmu: boolean): readonly string[] => [
         ]),
       ]
     : [
-        codeBlock(
-          [
-            'jq -r .token token.json | openssl base64 -d | openssl pkeyutl -sign -inkey NAME.key -pkeyopt digest:sha256 | openssl base64 -A',
-          ],
-          'sh',
-        ),
+        codeBlock([SIGN_CLI_TOKEN], 'sh'),
         `Before the change, add each signature to the list ${code('signatures')} in ${code('token.json')}:`,
         codeBlock(['{"username": "NAME", "role": "admin", "signature": "SIGNATURE"}'], 'json'),
       ]),
@@ -120,16 +118,14 @@ const cliSteps = (plan: Plan, target: Target, admins: Admins): readonly string[]
     return ['quorum token-sign generate --service user --token token.json', `${command} --approval token.json`]
   }
   const login = `login --username ${adminOf(admins, target)} --role admin`
+  const verify = plan.users.flatMap((user) => [`login ${flagsOf(user)}`, 'cluster hsm-info', 'logout'])
   return [
     `Connect to ${target.clusterId} (${target.region}):`,
     codeBlock([`cloudhsm-cli interactive --config ${CONFIG} --cluster-id ${target.clusterId}`], 'sh'),
     `Log in as the admin, and set the new password.${approvalsNote(needed)}`,
     codeBlock([login, ...plan.users.flatMap(change), 'logout'], 'text'),
     `Log in with the new password. ${code('cluster hsm-info')} must list ${counted(target.hsms.length, 'HSM')}, or the change may have missed one.`,
-    codeBlock(
-      [...plan.users.flatMap((user) => [`login ${flagsOf(user)}`, 'cluster hsm-info', 'logout']), 'quit'],
-      'text',
-    ),
+    codeBlock([...verify, 'quit'], 'text'),
   ]
 }
 
@@ -141,21 +137,20 @@ const serversOf = (plan: Plan): readonly Target[] =>
       .sort((first, second) => (first.id < second.id ? -1 : 1)),
   )
 
+const serverRow = ({ id, hsms, clusterId, region }: Target, serverId: number) => [
+  `${serverId}`,
+  `${hsms[0]?.eniIp}`,
+  id,
+  clusterId,
+  region,
+]
+
 const cmuStart = (plan: Plan): readonly string[] => [
   '## Connect',
   'Start CMU, which calls an admin a crypto officer:',
   codeBlock([`cloudhsm_mgmt_util ${CONFIG}`], 'sh'),
   'Check that it connects to these servers. If an ID or an address differs, stop and make a new plan.',
-  table(
-    ['Server ID', 'Address', 'HSM', 'Cluster', 'Region'],
-    serversOf(plan).map(({ id, hsms, clusterId, region }, index) => [
-      `${index}`,
-      `${hsms[0]?.eniIp}`,
-      id,
-      clusterId,
-      region,
-    ]),
-  ),
+  table(['Server ID', 'Address', 'HSM', 'Cluster', 'Region'], serversOf(plan).map(serverRow)),
 ]
 
 const cmuSteps = (plan: Plan, targets: readonly PlannedTarget[], admins: Admins): readonly string[] => {
@@ -191,15 +186,13 @@ const cmuSteps = (plan: Plan, targets: readonly PlannedTarget[], admins: Admins)
   const logouts = [...involved.values()].flatMap((target) => on(target, ['logoutHSM']))
   const changes = targets.flatMap(change)
   const verify = plan.users.flatMap((user) => [`loginHSM ${wordsOf(user)} -hpswd`, 'logoutHSM'])
+  const checks = targets.flatMap((target) => on(target, verify))
   const fallback = `If ${code('syncUser')} or a login after it fails, run ${code('changePswd TYPE NAME -hpswd')} on that server instead.`
   return [
     `Log in as the admin, and set the new password.${approvalsNote(Math.max(...targets.map((target) => quorumOf(plan, target))))}`,
     codeBlock([...logins, ...changes, ...logouts], 'text'),
     'Log in with the new password:',
-    codeBlock(
-      targets.flatMap((target) => on(target, verify)),
-      'text',
-    ),
+    codeBlock(checks, 'text'),
     ...(changes.some((command) => command.startsWith('syncUser')) ? [fallback] : []),
   ]
 }

@@ -1,5 +1,6 @@
 import { X509Certificate } from 'node:crypto'
 import { isIPv4, isIPv6 } from 'node:net'
+import { tryOrNull } from '../../common/errors.js'
 import { type ClusterId, type EniIp, isClusterId, isHsmId, type RegionName, type Sha256 } from '../../common/ids.js'
 import { type Cluster, type Hsm, shortAddress } from '../cluster.js'
 import type { Place } from '../discovery/ports.js'
@@ -63,13 +64,9 @@ const bareBackupId = (value: unknown): string | null => textIn(textIn(value)?.sp
 /** Hashes the parsed certificate, so that whitespace doesn't matter. */
 const certificateIn = (certificates: unknown): Pick<Cluster, 'certificate' | 'certificateFingerprint'> => {
   const pem = textIn((certificates as RawRecord | null | undefined)?.['ClusterCertificate'])
-  if (pem === null) return { certificateFingerprint: null }
-  try {
-    const { fingerprint256 } = new X509Certificate(pem)
-    return { certificateFingerprint: fingerprint256.replaceAll(':', '').toLowerCase() as Sha256, certificate: pem }
-  } catch {
-    return { certificateFingerprint: null }
-  }
+  const parsed = pem === null ? null : tryOrNull(() => new X509Certificate(pem))
+  if (pem === null || parsed === null) return { certificateFingerprint: null }
+  return { certificateFingerprint: parsed.fingerprint256.replaceAll(':', '').toLowerCase() as Sha256, certificate: pem }
 }
 
 export const toBackupRecord = (raw: RawRecord, region: RegionName): BackupRecord => {

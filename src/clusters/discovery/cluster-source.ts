@@ -5,11 +5,9 @@ import { allRegionsFor } from './scope.js'
 /** The AWS SDK is loaded on first use, so that a wrong flag is reported fast. */
 export const clusterSource: ClusterSource = {
   async discover(scope) {
-    const [{ AwsCloudHsmApi }, { BackupRecordFile }, { discoverClusters }] = await Promise.all([
-      import('../cloudhsm-api/aws-cloudhsm-api.js'),
-      import('../lineage/backup-record-file.js'),
-      import('./discover-clusters.js'),
-    ])
+    const { AwsCloudHsmApi } = await import('../cloudhsm-api/aws-cloudhsm-api.js')
+    const { BackupRecordFile } = await import('../lineage/backup-record-file.js')
+    const { discoverClusters } = await import('./discover-clusters.js')
     const api = new AwsCloudHsmApi({ regions: await allRegionsFor(scope) })
     return discoverClusters({ api, cache: new BackupRecordFile(stateDirectory()) }, scope)
   },

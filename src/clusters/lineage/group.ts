@@ -28,7 +28,7 @@ export const pairsOf = <Item>(items: readonly Item[]): [Item, Item][] =>
  * Everything that links two of the clusters directly, strongest first. Equal cluster certificates mean a shared backup
  * history. Sources: AWS CloudHSM User Guide on cloned clusters; KMS API, `CloudHsmClusterNotRelatedException`.
  */
-export const cloneEvidence = (clusters: readonly Cluster[], records: readonly BackupRecord[]): CloneEvidence[] => {
+const cloneEvidence = (clusters: readonly Cluster[], records: readonly BackupRecord[]): CloneEvidence[] => {
   const lookup = backupLookup(records)
   const traced = clusters.map((cluster) => ({ ...cluster, origin: originOf(cluster, lookup) }))
   const isListed = (id: string | null) => clusters.some(({ clusterId }) => clusterId === id)
@@ -94,7 +94,7 @@ const lineage = (detail: string, certainty: Certainty, isCached: boolean): Fact 
     : { certainty, kind: 'backup-lineage', detail }
 
 /** Clusters that are clones of each other, or one cluster without clones. */
-export interface CloneFamily {
+interface CloneFamily {
   /** A key for scripts. It's made from the cluster certificate, so it stays the same if a clone is added. */
   readonly family: string
   readonly clusterIds: readonly ClusterId[]
@@ -102,7 +102,7 @@ export interface CloneFamily {
 }
 
 /** Evidence that links two clusters, although certificates or modes rule that out. */
-export interface CloneConflict {
+interface CloneConflict {
   readonly clusterIds: readonly [ClusterId, ClusterId]
   readonly link: CloneEvidence
   readonly against: CloneEvidence

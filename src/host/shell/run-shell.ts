@@ -21,7 +21,7 @@ export interface ShellOptions {
   readonly signal?: AbortSignal
 }
 
-export interface ShellResult {
+interface ShellResult {
   /** Null after success. Otherwise it continues "the command …", and never has its output. */
   readonly error: string | null
   readonly stdout: Buffer

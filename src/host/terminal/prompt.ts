@@ -3,7 +3,7 @@ import { Secret } from '../../common/secret.js'
 import { isDrawing } from './live-list.js'
 import { askHidden, hasTerminal } from './question.js'
 
-export interface Prompt {
+interface Prompt {
   /** The flag that chose a prompt, for errors. */
   readonly flag: string
   /** For example `new password of CU:app`. */

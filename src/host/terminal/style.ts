@@ -29,7 +29,7 @@ const STYLES = {
   detail: 2,
 } as const
 
-export type Style = keyof typeof STYLES
+type Style = keyof typeof STYLES
 
 const PAINTED = new RegExp(`(\u001b\\[(?:${Object.values(STYLES).join('|')})m[^\\p{C}]*\u001b\\[0m)`, 'u')
 

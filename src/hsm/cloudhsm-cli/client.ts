@@ -8,8 +8,7 @@ import { SessionFolder } from '../process/session-folder.js'
 import { startInTerminal } from '../process/terminal.js'
 import { TerminalDriver } from '../process/terminal-driver.js'
 import type { Target } from '../target.js'
-import type { CliDialog } from './commands.js'
-import { findPrompt } from './commands.js'
+import { type CliDialog, findPrompt } from './commands.js'
 import { requireFixedConfig } from './fixed-config.js'
 import { connectFailure, HsmCheck, SeenHsms } from './hsm-check.js'
 import { errorLine } from './json-answer.js'
@@ -46,13 +45,11 @@ export const cliClient = async (env: NodeJS.ProcessEnv, timeouts: Timeouts): Pro
     })
     const check = new HsmCheck(dialog, seen)
     try {
-      await dialog
-        .read(targets, () => dialog.begin())
-        .catch(async (error) => {
-          throw (
-            noSession(runOf(program, args, dialog.driver), OWN_OUTPUT) ?? (await startFailure(dialog, targets)) ?? error
-          )
-        })
+      const explain = async (error: unknown) => {
+        const notStarted = noSession(runOf(program, args, dialog.driver), OWN_OUTPUT)
+        throw notStarted ?? (await startFailure(dialog, targets)) ?? error
+      }
+      await dialog.read(targets, () => dialog.begin()).catch(explain)
       for (const target of targets) await dialog.read([target], () => check.connect(target))
       return new CliSession(dialog, check, program, targets)
     } catch (error) {

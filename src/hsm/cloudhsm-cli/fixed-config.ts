@@ -1,9 +1,9 @@
 import { readFile } from 'node:fs/promises'
 import * as z from 'zod'
-import { clusterFlags, shortAddress } from '../../clusters/cluster.js'
+import { clusterFlags, hasAddress, shortAddress } from '../../clusters/cluster.js'
 import { type Advice, type OperatorError, parseJson, refusal } from '../../common/errors.js'
 import { shellWord } from '../../common/text.js'
-import type { HsmEndpoint, Target } from '../target.js'
+import type { Target } from '../target.js'
 
 const FIXED = z.looseObject({
   clusters: z.array(
@@ -43,14 +43,14 @@ const problemsOf = (config: z.infer<typeof FIXED>, { clusterId, hsms, ignored }:
   if (listed === undefined) return [{ text: `lacks ${clusterId}`, remedy: 'update' }]
   if (repeated.length > 0) return [{ text: `lists ${clusterId} more than once`, remedy: 'replace' }]
   const servers = listed.cluster.servers.map(({ hostname, enable }) => ({ address: shortAddress(hostname), enable }))
-  const isAt = (address: string, { eniIp, eniIpV6 }: HsmEndpoint) => address === eniIp || address === eniIpV6
+
   const problems: Problem[] = []
   for (const hsm of hsms) {
-    const own = servers.filter(({ address }) => isAt(address, hsm))
+    const own = servers.filter(({ address }) => hasAddress(hsm, address))
     if (own.length === 0) problems.push({ text: `lacks ${hsm.eniIp} of ${clusterId}`, remedy: 'update' })
     else if (!own.some(({ enable }) => enable)) problems.push({ text: `disables ${hsm.eniIp}`, remedy: 'enable' })
   }
-  const others = servers.filter(({ address, enable }) => enable && !hsms.some((hsm) => isAt(address, hsm)))
+  const others = servers.filter(({ address, enable }) => enable && !hsms.some((hsm) => hasAddress(hsm, address)))
   // The addresses of ignored HSMs aren't known here, so they are only counted.
   if (others.length > ignored.length) {
     const addresses = others.map(({ address }) => address).join(', ')

@@ -42,9 +42,8 @@ export const parseAnswer = (printed: string, verbatim = printed): CliAnswer => {
 
 /** The message of a failed answer, on one line. */
 export const failureText = (answer: CliAnswer): string => {
-  const text = answer.kind === 'plain' || typeof answer.data !== 'string' ? null : answer.data
-  if (text !== null) return oneLine(text)
-  return answer.kind === 'plain' ? answer.text : oneLine(JSON.stringify(answer.data) ?? 'no message')
+  if (answer.kind === 'plain') return answer.text
+  return oneLine(typeof answer.data === 'string' ? answer.data : (JSON.stringify(answer.data) ?? 'no message'))
 }
 
 /** The line of an uncaught error without its quotes, or else all of the output. */

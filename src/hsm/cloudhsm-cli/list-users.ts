@@ -49,7 +49,7 @@ export const LISTED_USER = z.looseObject({
   quorum: strategies,
   'cluster-coverage': z.enum(['full', 'inconsistent']),
 })
-export type ListedUser = z.infer<typeof LISTED_USER>
+type ListedUser = z.infer<typeof LISTED_USER>
 
 const LISTING = z.looseObject({ users: z.array(LISTED_USER) })
 

@@ -5,7 +5,7 @@ import { isSuccess } from './commands.js'
 import { type CliAnswer, failureText } from './json-answer.js'
 import { type CliRole, inconsistentKeys, LISTED_USER, sameRole } from './list-users.js'
 
-export interface TypedUser {
+interface TypedUser {
   readonly name: string
   readonly role: CliRole
 }

@@ -28,13 +28,8 @@ export const cmuClient = async (env: NodeJS.ProcessEnv, timeouts: Timeouts): Pro
       // SIGHUP has to end it when lockstep is killed, because it isn't known to exit at the end of its input.
       const terminal = startInTerminal(program, { args: [config], cwd: folder.path, ignoredSignals: ['INT', 'TERM'] })
       const driver = new TerminalDriver(terminal, { findPrompt })
-      const dialog: CmuDialog = new Dialog(driver, {
-        ...timeouts,
-        folder,
-        signal,
-        port: CMU_PORT,
-        mainPrompt: 'global',
-      })
+      const options = { ...timeouts, folder, signal, port: CMU_PORT, mainPrompt: 'global' as const }
+      const dialog: CmuDialog = new Dialog(driver, options)
       const servers = new Servers(dialog, targets)
       try {
         await servers.connect()

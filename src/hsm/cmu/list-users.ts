@@ -2,7 +2,7 @@ import { type HsmUser, type HsmUserType, userKey } from '../../common/hsm-user.j
 import { NotUnderstood } from '../hsm-client.js'
 import { plainText } from '../process/output.js'
 
-export interface ServerListing {
+interface ServerListing {
   readonly serverId: number
   readonly label: string
   readonly users: readonly HsmUser[]

@@ -30,7 +30,7 @@ export const serverOfPrompt = (line: string): number | null => {
 }
 
 /** What the utility printed before its first prompt. Servers are named by their addresses. */
-export interface Banner {
+interface Banner {
   readonly connected: readonly string[]
   readonly failed: readonly string[]
   /** The server that it's still connecting to. It connects to one after the other. */
@@ -56,7 +56,7 @@ export const parseBanner = (text: string): Banner => {
 }
 
 /** Which HSM answers behind a server ID. */
-export interface ServerInfo {
+interface ServerInfo {
   readonly hostname: string
   readonly hsmId: HsmId
   /** `Connected` is the only state known. */

@@ -1,4 +1,5 @@
 import * as z from 'zod'
+import { parseJson } from '../../common/errors.js'
 import type { HsmId } from '../../common/ids.js'
 import { sha256 } from '../../common/sha256.js'
 import { type ApproverSignature, NotUnderstood, type UnsignedToken } from '../hsm-client.js'
@@ -35,11 +36,9 @@ const MFA = z.looseObject({
 })
 
 const documentOf = (file: Uint8Array): z.infer<typeof MFA> => {
-  try {
-    return MFA.parse(JSON.parse(Buffer.from(file).toString('utf8')))
-  } catch {
-    throw new NotUnderstood('the MFA data has an unknown form')
-  }
+  const { data } = MFA.safeParse(parseJson(Buffer.from(file).toString('utf8')))
+  if (data === undefined) throw new NotUnderstood('the MFA data has an unknown form')
+  return data
 }
 
 /** @throws {NotUnderstood} */

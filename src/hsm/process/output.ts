@@ -160,4 +160,4 @@ export const plainText = (text: string): string => {
 }
 
 /** Removes only the carriage returns before line feeds. */
-export const withPlainLineEnds = (text: string): string => text.replace(/\r+\n/g, '\n')
+const withPlainLineEnds = (text: string): string => text.replace(/\r+\n/g, '\n')

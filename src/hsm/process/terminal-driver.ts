@@ -185,7 +185,7 @@ export class TerminalDriver<Name extends string> {
 const PIECE = 8
 
 /** Removes typed secrets from what is shown later. */
-export class Redactor {
+class Redactor {
   readonly #pieces = new Set<string>()
 
   add(secret: string): void {

@@ -53,15 +53,10 @@ ${factList(facts)}
 ${factList(locations)}
 </header>`
 
-const nextSection = ({ next }: Report): Markup =>
-  section(
-    'next',
-    'What to do next',
-    next.map(
-      ({ text, command }) =>
-        markup`<p>${text}${command !== null && ':'}</p>${command !== null && markup`<pre><code>${command}</code></pre>`}`,
-    ),
-  )
+const nextSection = ({ next }: Report): Markup => section('next', 'What to do next', next.map(nextStep))
+
+const nextStep = ({ text, command }: Report['next'][number]): Markup =>
+  command === null ? markup`<p>${text}</p>` : markup`<p>${text}:</p><pre><code>${command}</code></pre>`
 
 const RUN_VERBS = { start: 'started the rotation', resume: 'resumed it', rollback: 'started the rollback' } as const
 

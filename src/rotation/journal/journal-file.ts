@@ -6,7 +6,7 @@ import type { Entry } from '../events.js'
 import type { Checkpoint } from '../pending-record.js'
 import type { Journal } from './journal.js'
 
-export type AppendableFile = Pick<FileHandle, 'appendFile' | 'datasync' | 'close'> & {
+type AppendableFile = Pick<FileHandle, 'appendFile' | 'datasync' | 'close'> & {
   stat(): Promise<{ size: number }>
 }
 

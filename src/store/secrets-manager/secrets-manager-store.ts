@@ -43,7 +43,6 @@ export const secretsManagerStore = (id: string, options: SecretsOptions): Store 
 }
 
 class SecretsManagerStore implements Store {
-  readonly onThisMachine = false
   readonly #secrets = new Map<string, AwsSecret>()
   readonly #limit = pLimit(USERS_AT_ONCE)
 
