@@ -1,8 +1,7 @@
 import type { ClusterId } from '../common/ids.js'
 import { shellWord } from '../common/text.js'
 import type { Discovery } from './discovery/discovery.js'
-import type { ClusterBackup } from './lineage/backup.js'
-import { backedUpIn, backupLookup, originOf } from './lineage/backup.js'
+import { backedUpIn, backupLookup, type ClusterBackup, originOf } from './lineage/backup.js'
 import { familyOf } from './lineage/group.js'
 
 /** One backup in the JSON of `clusters backups`. */

@@ -1,6 +1,5 @@
 import { cutShort } from '../../common/text.js'
-import type { Where } from '../../hsm/target.js'
-import { formatWhere } from '../../hsm/target.js'
+import { formatWhere, type Where } from '../../hsm/target.js'
 import type { TargetProblem } from '../../rotation/problem.js'
 import { type Rows, reason, type Situation, step } from './situation.js'
 

@@ -9,8 +9,7 @@ import {
   parseUserMfa,
   type SignerForm,
 } from '../../approvals/signer-form.js'
-import type { Approver, Signer } from '../../approvals/signers.js'
-import { commandSigner, directorySigner } from '../../approvals/signers.js'
+import { type Approver, commandSigner, directorySigner, type Signer } from '../../approvals/signers.js'
 import { type ClusterRef, showClusterRef } from '../../clusters/cluster.js'
 import { systemClock } from '../../common/clock.js'
 import { usageError } from '../../common/errors.js'

@@ -1,6 +1,5 @@
 import { isBusy } from '../busy.js'
-import type { Answer, RefusalReason } from '../hsm-client.js'
-import { NotUnderstood } from '../hsm-client.js'
+import { type Answer, NotUnderstood, type RefusalReason } from '../hsm-client.js'
 
 /** A server as the utility names it: its place in the client config, and its address. */
 export interface ServerName {

@@ -2,16 +2,16 @@ import type { HsmUser, HsmUserRef } from '../../common/hsm-user.js'
 import type { Secret } from '../../common/secret.js'
 import { retryBusyFailure } from '../busy.js'
 import type { Command, Question } from '../dialog.js'
-import type {
-  Answer,
-  ApprovalToken,
-  ApproverSignature,
-  CommandOptions,
-  HsmSession,
-  Mfa,
-  Quorum,
+import {
+  type Answer,
+  type ApprovalToken,
+  type ApproverSignature,
+  type CommandOptions,
+  type HsmSession,
+  type Mfa,
+  NotUnderstood,
+  type Quorum,
 } from '../hsm-client.js'
-import { NotUnderstood } from '../hsm-client.js'
 import type { SessionFolder } from '../process/session-folder.js'
 import type { Target, TargetId } from '../target.js'
 import { UserListings } from './list-users.js'
