@@ -1,16 +1,14 @@
 import { readClusterRef } from '../../clusters/cluster.js'
-import { refusal, usageError } from '../../common/errors.js'
-import { type UserKey, userKey } from '../../common/hsm-user.js'
+import { usageError } from '../../common/errors.js'
+import { userKey } from '../../common/hsm-user.js'
 import { Secret } from '../../common/secret.js'
 import { canAsk } from '../../host/terminal/prompt.js'
 import type { Invocation } from '../../rotation/events.js'
 import type { Plan } from '../../rotation/plan.js'
 import type { Question } from '../../rotation/ports.js'
-import { findEnding } from '../../rotation/record-store.js'
 import { startRotation } from '../../rotation/start.js'
 import type { RotationState } from '../../rotation/state.js'
 import { secretSource } from '../../secrets/secret-source.js'
-import type { Store } from '../../store/store.js'
 import type { Output } from '../base-command.js'
 import { openStore } from '../inputs/open-store.js'
 import {
@@ -20,7 +18,6 @@ import {
   resolveNewPasswords,
 } from '../inputs/passwords.js'
 import { type FlagValues, requireFlags, requireValueFor } from '../options/flags.js'
-import { formatTime } from '../progress/notices.js'
 import type { Run } from '../progress/with-progress.js'
 import { renderPlan } from '../views/plan.js'
 import { ask, askToTakeOver, readAdminsAndApprovers, writingPorts } from './change-inputs.js'
@@ -92,9 +89,6 @@ const readSecrets = async (flags: StartFlags, { named, users, options }: NewRota
   for (const user of run.line.flags.includes('--current-password') ? [] : [...forms.keys()]) {
     if ((await store.read(user)).current?.password) forms.delete(user)
   }
-  if (flags.yes && skip.length > 0) {
-    for (const [user, { kind }] of newForms) if (kind === 'generate') await refuseRetry(store, user)
-  }
   const typedPasswords = await resolveCurrentPasswords(forms, secrets)
   const newPasswords = await resolveNewPasswords(newForms, secrets)
   for (const [user, password] of newPasswords) {
@@ -102,22 +96,4 @@ const readSecrets = async (flags: StartFlags, { named, users, options }: NewRota
     throw usageError('SAME_PASSWORD', `the new password of ${user} is the same as the current one`)
   }
   return { admins, store, typedPasswords, newPasswords }
-}
-
-/** Longer than schedulers wait before they retry, and shorter than any schedule. */
-const RETRY_WITHIN_MS = 3_600_000
-
-/**
- * A rotation that skips HSMs exits with 6, and schedulers retry what doesn't exit with 0. A retry would generate
- * another password, and take the label `previous` from the one that the skipped HSMs still have.
- * @throws {OperatorError} `ALREADY_ROTATED`
- */
-const refuseRetry = async (store: Store, user: UserKey): Promise<void> => {
-  const { current, pending } = await store.read(user)
-  const ending = current?.rotationId && pending === null ? await findEnding(store, current.rotationId, [user]) : null
-  if (!ending?.record.skipped.length || Date.now() - Date.parse(ending.endedAt) > RETRY_WITHIN_MS) return
-  throw refusal('ALREADY_ROTATED', `${user} already got a new password at ${formatTime(ending.endedAt)}`, [
-    "That rotation skipped HSMs. Another would replace the store's previous password, which they may still have.",
-    'To rotate again anyway, wait an hour, or run this on a terminal without --yes.',
-  ])
 }

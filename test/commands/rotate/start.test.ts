@@ -10,7 +10,6 @@ const families = {
   still: testFamily('still'),
   planned: testFamily('planned'),
   asked: testFamily('asked'),
-  retried: testFamily('retried'),
   grown: testFamily('grown'),
 }
 const fleet = sharedFleet(families)
@@ -80,15 +79,6 @@ test("--plan takes the clusters, the users and the skips from the plan's file", 
     json: { outcome: 'completed', skipped: [{ hsmId: null, reason: 'outage' }] },
   })
   expect(await place.holds('CU:app_crypto', NEW_PASSWORD)).toEqual([true, false])
-})
-
-test("a retry after a skip is refused, so the store keeps the skipped cluster's password", async () => {
-  const place = await fleet.at('retried')
-  const job = ['--skip=eu-west-1', '--new-password=generate']
-  expect((await place.start(job)).exitCode).toBe(6)
-  expect(await place.startWithoutOld(job)).toMatchObject({ exitCode: 3, json: { error: { code: 'ALREADY_ROTATED' } } })
-  expect((await place.stored('previous'))?.password?.reveal()).toBe(OLD_PASSWORD)
-  expect((await place.startWithoutOld(['--new-password=current'])).exitCode).toBe(0)
 })
 
 test('--plan is refused if an HSM was added since', async () => {
