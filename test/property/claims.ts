@@ -1,4 +1,4 @@
-import { exitCodeOfRotation } from '../../src/cli/advice/advise.js'
+import { exitCodeOfRotation } from '../../src/cli/advice/exit-code.js'
 import { ProblemError } from '../../src/rotation/problem.js'
 import type { HsmUserRow, Summary } from '../../src/rotation/summary.js'
 import type { Hsm } from '../world/fleet.js'

@@ -1,4 +1,4 @@
-import { EXIT, type ExitCode } from '../../common/errors.js'
+import type { ExitCode } from '../../common/errors.js'
 import { groupBy } from '../../common/group-by.js'
 import { isRegionName } from '../../common/ids.js'
 import type { Where } from '../../hsm/target.js'
@@ -6,15 +6,10 @@ import type { Problem } from '../../rotation/problem.js'
 import type { Summary } from '../../rotation/summary.js'
 import type { ErrorReport, NextStep } from '../error-report.js'
 import type { CommandLine } from './command-line.js'
-import { RUN_ROWS } from './run-rows.js'
-import { type Row, type Rows, Situation, step } from './situation.js'
+import { exitCodeOfProblem, exitCodeOfRotation } from './exit-code.js'
+import { Situation, step } from './situation.js'
+import { rowOf } from './table.js'
 import { TARGET_ROWS } from './target-rows.js'
-import { ADMIN_ROWS, USER_ROWS } from './user-rows.js'
-
-/** The one table of advice. Screens, JSON, notifications, reports and `docs/scripts.md` all use it. */
-export const ADVICE: Rows<Problem> = { ...TARGET_ROWS, ...ADMIN_ROWS, ...USER_ROWS, ...RUN_ROWS }
-
-export const rowOf = (problem: Problem) => ADVICE[problem.code] as Row<Problem>
 
 /** The first line of `message` is a fragment; sentences may follow. */
 export interface Advice extends ErrorReport {
@@ -132,19 +127,4 @@ const hasNoHsmLeft = (summary: Summary, clusterId: Where['clusterId'], obstacles
   const unusable = new Set([...skipped, ...obstacles.flatMap(({ where }) => where.hsmIds)])
   const hsmIds = summary.hsmUsers.flatMap((row) => (row.clusterId === clusterId ? row.hsmIds : []))
   return hsmIds.length > 0 && hsmIds.every((hsmId) => unusable.has(hsmId))
-}
-
-/** 0 if done, 3 if refused, 4 if paused, 6 if it ended with issues, unless the problem has an exit code of its own. */
-export const exitCodeOfRotation = ({ outcome, problems }: Pick<Summary, 'outcome' | 'problems'>): ExitCode => {
-  const [problem] = problems
-  const isOpen = outcome === 'running' || outcome === 'paused'
-  if (problem === undefined) return isOpen ? EXIT.paused : EXIT.done
-  if (outcome === 'completed' || outcome === 'rolled-back') return EXIT.issues
-  return exitCodeOfProblem(problem, isOpen)
-}
-
-const exitCodeOfProblem = (problem: Problem, isOpen: boolean): ExitCode => {
-  if (problem.code === 'EXTERNAL' && (!isOpen || problem.cause.exitCode === EXIT.locked)) return problem.cause.exitCode
-  if (problem.code === 'INTERRUPTED' && !isOpen) return EXIT.interrupted
-  return rowOf(problem).exitCode ?? (isOpen ? EXIT.paused : EXIT.refused)
 }

@@ -1,15 +1,12 @@
 import { isSkipped } from '../../clusters/choose-clusters.js'
 import type { UtilityName } from '../../clusters/choose-utility.js'
-import { type ClusterRef, showCluster } from '../../clusters/cluster.js'
+import type { ClusterRef } from '../../clusters/cluster.js'
 import type { HsmUserRef } from '../../common/hsm-user.js'
 import { formatDuration } from '../../common/text.js'
 import { checkStateFolder } from '../../host/folders.js'
-import { runShell } from '../../host/shell/run-shell.js'
 import { canAsk } from '../../host/terminal/prompt.js'
 import { confirm } from '../../host/terminal/question.js'
 import type { Owner } from '../../rotation/owner.js'
-import type { PendingRecord } from '../../rotation/pending-record.js'
-import type { HookOutcome, RotationPorts } from '../../rotation/ports.js'
 import { secretSource } from '../../secrets/secret-source.js'
 import { readAdmins, resolveAdmins } from '../inputs/admins.js'
 import { rotationState } from '../inputs/locks.js'
@@ -18,6 +15,7 @@ import type { FlagValues } from '../options/flags.js'
 import { formatTime } from '../progress/notices.js'
 import type { Run } from '../progress/with-progress.js'
 import type { RunFlags } from './engine-inputs.js'
+import { hookCommands } from './hooks.js'
 
 // What `start`, `resume` and `rollback` need in order to change passwords. `rotate plan` doesn't load it.
 
@@ -57,38 +55,4 @@ export const askToTakeOver = async (flags: RunFlags, owner: Owner, { listeners }
   )
   await listeners.beforeQuestion()
   return ask(flags, 'Take over, and stop it from changing anything more?')
-}
-
-type HookName = keyof RotationPorts['hooks']
-
-/**
- * Runs `--before-change` and `--after-change` in a shell. Their output goes to stderr unchanged.
- * @param freeTerminal stops the progress display, which would draw over a hook's output and prompts
- */
-export const hookCommands = (
-  flags: { readonly [Name in HookName]?: string | undefined },
-  freeTerminal: () => Promise<void>,
-): RotationPorts['hooks'] => {
-  const hook = (name: HookName) => {
-    const command = flags[name]
-    if (!command) return {}
-    const runHook = async (record: PendingRecord, outcome?: HookOutcome) => {
-      await freeTerminal()
-      const variables = { ...variablesOf(record, outcome), LOCKSTEP_HOOK: name }
-      return (await runShell(command, { variables, showOutput: true, mayPrompt: true })).error
-    }
-    return { [name]: runHook }
-  }
-  return { ...hook('before-change'), ...hook('after-change') }
-}
-
-const variablesOf = ({ rotationId, users, clusters }: PendingRecord, outcome?: HookOutcome): NodeJS.ProcessEnv => {
-  const [source, ...destinations] = clusters.map(showCluster)
-  return {
-    LOCKSTEP_ROTATION: rotationId,
-    LOCKSTEP_USERS: users.join(' '),
-    LOCKSTEP_SOURCE: source,
-    LOCKSTEP_DESTINATIONS: destinations.join(' '),
-    LOCKSTEP_OUTCOME: outcome,
-  }
 }

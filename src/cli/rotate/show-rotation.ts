@@ -1,8 +1,9 @@
 import { existsSync } from 'node:fs'
 import { journalPath } from '../../rotation/journal/journal-directory.js'
 import type { Summary } from '../../rotation/summary.js'
-import { documentOf, exitCodeOfRotation, type RotationDocument } from '../advice/advise.js'
+import { documentOf, type RotationDocument } from '../advice/advise.js'
 import type { StoreSettings } from '../advice/applications.js'
+import { exitCodeOfRotation } from '../advice/exit-code.js'
 import type { Output } from '../base-command.js'
 import { renderRotation } from '../views/rotation.js'
 

@@ -8,30 +8,15 @@ const GAP = '  '
 /** Of each further line of a folded row. */
 const INDENT = 2
 
-/**
- * A table for stdout. If it's too wide, it's folded: the columns that don't fit move to an indented line.
- * @param headings titles of the columns that a folded table prints once for consecutive rows with the same values
- */
-export const renderTable = (
-  head: Row,
-  rows: readonly Row[],
-  width = widthOf(process.stdout),
-  headings: readonly string[] = [],
-): string => {
+/** A table for stdout. If it's too wide, it's folded: the columns that don't fit move to an indented line. */
+export const renderTable = (head: Row, rows: readonly Row[], width = widthOf(process.stdout)): string => {
   const cells = rows.map((row) => row.map((cell) => printableOn(process.stdout, cell)))
   const widths = head.map((title, column) =>
     cells.reduce((most, row) => Math.max(most, stringWidth(row[column] ?? '')), title.length),
   )
-  const isFolded = !fits(widths, width)
-  const layout = isFolded ? fold(head, widths, width, headings) : [[...widths.keys()]]
-  let previous = ''
+  const layout = fits(widths, width) ? [[...widths.keys()]] : fold(widths, width)
   return [head.map((title) => paint('heading', title)), ...cells]
-    .flatMap((row) => {
-      const [first = [], ...others] = layout.map((line, depth) => linesOf(row, line, widths, depth * INDENT, width))
-      const isRepeated = headings.length > 0 && isFolded && first.join('\n') === previous
-      previous = first.join('\n')
-      return [...(isRepeated ? [] : first), ...others.flat()]
-    })
+    .flatMap((row) => layout.flatMap((line, depth) => linesOf(row, line, widths, depth * INDENT, width)))
     .join('\n')
 }
 
@@ -39,11 +24,9 @@ const fits = (widths: readonly number[], width: number): boolean =>
   widths.reduce((sum, column) => sum + GAP.length + column, -GAP.length) <= width
 
 /** Which columns share a line. */
-const fold = (head: Row, widths: readonly number[], width: number, headings: readonly string[]) => {
-  const columns = [...widths.keys()]
-  const shared = columns.filter((column) => headings.includes(head[column] ?? ''))
-  const lines: number[][] = shared.length === 0 ? [[]] : [shared, []]
-  for (const column of columns.filter((column) => !shared.includes(column))) {
+const fold = (widths: readonly number[], width: number) => {
+  const lines: number[][] = [[]]
+  for (const column of widths.keys()) {
     const line = lines.at(-1) ?? []
     const needed = column === widths.length - 1 ? Math.min(widths[column] ?? 0, READABLE) : (widths[column] ?? 0)
     const together = [...line.map((other) => widths[other] ?? 0), needed]

@@ -1,5 +1,6 @@
 import { expect, test } from '@jest/globals'
-import { documentOf, exitCodeOfRotation } from '../../../src/cli/advice/advise.js'
+import { documentOf } from '../../../src/cli/advice/advise.js'
+import { exitCodeOfRotation } from '../../../src/cli/advice/exit-code.js'
 import { Notifier } from '../../../src/cli/progress/notifier.js'
 import type { Notification } from '../../../src/notifications/receiver.js'
 import type { RotationEvent } from '../../../src/rotation/events.js'

@@ -1,7 +1,7 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
-import { hookCommands } from '../../../src/cli/rotate/change-inputs.js'
+import { hookCommands } from '../../../src/cli/rotate/hooks.js'
 import type { PendingRecord } from '../../../src/rotation/pending-record.js'
 import { tempFolders } from '../../helpers/temp-folder.js'
 

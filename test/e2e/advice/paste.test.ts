@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals'
-import { ADVICE } from '../../../src/cli/advice/advise.js'
+import { ADVICE } from '../../../src/cli/advice/table.js'
 import { openSite } from '../../helpers/site.js'
 import { HSM_SCENES } from './hsm-scenes.js'
 import { RUN_SCENES } from './run-scenes.js'

@@ -7,14 +7,10 @@ const rows = [
   ['family-1', 'cluster-b', 'ACTIVE', ''],
 ]
 
-test('a table that is too wide is folded, and prints a shared heading once', () => {
-  expect(renderTable(head, rows, 45, ['FAMILY']).split('\n')).toEqual([
-    'FAMILY',
-    '  CLUSTER    STATE   REMARK',
-    'family-1',
-    '  cluster-a  ACTIVE  a remark that is rather',
-    '                     long',
-    '  cluster-b  ACTIVE',
+test('a table that is too wide is folded', () => {
+  expect(renderTable(head, rows, 45).split('\n').slice(2, 4)).toEqual([
+    'family-1  cluster-a  ACTIVE',
+    '  a remark that is rather long',
   ])
   expect(renderTable(head, rows, 20).split('\n').slice(0, 3)).toEqual(['FAMILY    CLUSTER', '  STATE', '    REMARK'])
 })

@@ -1,0 +1,38 @@
+import { showCluster } from '../../clusters/cluster.js'
+import { runShell } from '../../host/shell/run-shell.js'
+import type { PendingRecord } from '../../rotation/pending-record.js'
+import type { HookOutcome, RotationPorts } from '../../rotation/ports.js'
+
+type HookName = keyof RotationPorts['hooks']
+
+/**
+ * Runs `--before-change` and `--after-change` in a shell. Their output goes to stderr unchanged.
+ * @param freeTerminal stops the progress display, which would draw over a hook's output and prompts
+ */
+export const hookCommands = (
+  flags: { readonly [Name in HookName]?: string | undefined },
+  freeTerminal: () => Promise<void>,
+): RotationPorts['hooks'] => {
+  const hook = (name: HookName) => {
+    const command = flags[name]
+    if (!command) return {}
+    const runHook = async (record: PendingRecord, outcome?: HookOutcome) => {
+      await freeTerminal()
+      const variables = { ...variablesOf(record, outcome), LOCKSTEP_HOOK: name }
+      return (await runShell(command, { variables, showOutput: true, mayPrompt: true })).error
+    }
+    return { [name]: runHook }
+  }
+  return { ...hook('before-change'), ...hook('after-change') }
+}
+
+const variablesOf = ({ rotationId, users, clusters }: PendingRecord, outcome?: HookOutcome): NodeJS.ProcessEnv => {
+  const [source, ...destinations] = clusters.map(showCluster)
+  return {
+    LOCKSTEP_ROTATION: rotationId,
+    LOCKSTEP_USERS: users.join(' '),
+    LOCKSTEP_SOURCE: source,
+    LOCKSTEP_DESTINATIONS: destinations.join(' '),
+    LOCKSTEP_OUTCOME: outcome,
+  }
+}
