@@ -29,3 +29,11 @@ test('after a failed --after-change a start is refused, and resume runs only the
   expect(await logOf(site)).toEqual(['after-change completed'])
   expect(await site.hsmStates({ counters: true })).toEqual(before)
 })
+
+test("a hook doesn't inherit the terminals of the admin's sessions", async () => {
+  await using site = await openSite()
+  await site.start(['--before-change=readlink /proc/$$/fd/* >> hooks.log; true'], { ownProcess: true })
+  const inherited = await logOf(site)
+  expect(inherited.length).toBeGreaterThanOrEqual(3)
+  expect(inherited.filter((path) => path.includes('ptmx'))).toEqual([])
+})

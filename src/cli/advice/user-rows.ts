@@ -67,7 +67,7 @@ export const ADMIN_ROWS: Rows<AdminProblem> = {
       at === null
         ? `${formatWhere(where)} rejected the login of admin "${admin}"`
         : `the last login of admin "${admin}" to ${formatWhere(where)} failed`,
-      at === null ? '' : `It failed at ${formatTime(at)}.`,
+      at === null ? '' : `That was at ${formatTime(at)}. This run didn't try the password.`,
       "lockstep won't retry by itself, because failed logins lock the admin.",
     ],
     next: (_, situation) => [step('Check the password, then run', situation.retry({ 'retry-admin': true }))],

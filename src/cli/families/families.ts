@@ -80,7 +80,7 @@ export const familyNamed = async (line: CommandLine & { family: string }, path =
 export const suggestFamily = async (line: CommandLine, path = FAMILIES_FILE) => {
   const names = (await readFamilies(path, line).catch(() => [])).map(({ name }) => name)
   if (names[0] === undefined) return null
-  const text = names.length === 1 ? `Name the family in ${path}` : `Name one of ${cutShort(names)}`
+  const text = names.length === 1 ? 'Add it to the command' : `Choose one of ${cutShort(names)}`
   return { text, command: formatCommand({ ...line, family: names[0] }, line.command) }
 }
 

@@ -26,6 +26,7 @@ const WITHOUT_ROTATION = { hsmUsers: null, rotationId: null, outcome: null, fami
 /** Turns the start, the signing requests and the end of a run into notifications. */
 export class Notifier {
   #ownsRecord = false
+  #ranBeforeChange = false
 
   constructor(
     private readonly line: CommandLine,
@@ -39,6 +40,7 @@ export class Notifier {
       const [beginning, what] = BEGINNINGS[state.runs.at(-1)?.command ?? 'start']
       this.#notify(beginning, `${what} of ${formatUsers(state.record.users)}`, document())
     }
+    if (event.type === 'hook' && event.hook === 'before-change') this.#ranBeforeChange = true
     if (event.type === 'signing-requested' && event.folders.length > 0) {
       // The code must reach the signers another way, or they can't use it to verify the request.
       const { type: _type, code: _code, ...signingRequest } = event
@@ -49,18 +51,22 @@ export class Notifier {
   end(document: FinalDocument, exitCode: number): void {
     const { error } = document
     const outcome = 'outcome' in document ? document.outcome : exitCode === EXIT.unexpected ? 'failed' : 'refused'
-    const isKnownToOperator = exitCode === EXIT.usage || exitCode === EXIT.interrupted || error?.code === 'DECLINED'
+    // A secret that can't be fetched exits with 2 as well, but it can happen to a job that used to work.
+    const isMistyped = exitCode === EXIT.usage && !error?.code.startsWith('SECRET_')
+    const isKnownToOperator = isMistyped || exitCode === EXIT.interrupted || error?.code === 'DECLINED'
     const hadEndedBefore = (outcome === 'completed' || outcome === 'rolled-back') && !this.#ownsRecord
     if (isKnownToOperator || hadEndedBefore) return
 
     const problem = error?.message.split('\n')[0]
     const headline = 'outcome' in document ? headlineOfRotation(document) : `Error: ${problem}`
     const issue = exitCode === EXIT.issues ? `. With issues: ${problem}` : ''
+    const isDown = outcome === 'paused' && this.#ranBeforeChange
+    const down = isDown ? '. Applications that --before-change stopped are still down' : ''
     const command = error?.next.find((next) => next.command !== null)
     const next = command === undefined ? '' : `. ${command.text}: ${command.command}`
     this.#notify(
       exitCode === EXIT.issues ? `${outcome}-with-issues` : outcome,
-      `${headline}${issue}${next}`,
+      `${headline}${issue}${down}${next}`,
       document,
       { exitCode },
     )

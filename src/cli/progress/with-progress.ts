@@ -54,6 +54,8 @@ export const withProgress = async (
   }
   if (!flags['dry-run']) noteWorkDone()
   await listeners.end(documentOf(summary, line), exitCodeOfRotation(summary))
+  // Sets the result apart from the progress above it.
+  if (state !== null && process.stderr.isTTY) note('')
   return showRotation(screen, summary, flags)
 }
 

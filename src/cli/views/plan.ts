@@ -96,7 +96,7 @@ const placesOf = ({ locations, store }: PlanContext): Facts => {
         : [`only on this host, back it up: ${file}`],
     Lock: [
       lock === null
-        ? 'stops a second rotation only on this host (see --lock)'
+        ? 'this host only: another host could rotate at the same time'
         : `dynamodb:${lock.table}, account ${formatAccount(lock)}`,
     ],
   }

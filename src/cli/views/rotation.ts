@@ -28,12 +28,15 @@ export const renderRotation = (summary: Summary, context: RotationContext): stri
   if (summary.outcome === 'refused' && advice !== null) return renderRefusal(summary, advice)
 
   const next = renderNext(advice?.next ?? nextWithoutProblem(summary, line))
-  const applications = renderNext(adviseApplications(summary, line, context))
+  // If you want the old password back, advice to copy the new one would mislead.
+  const wantsOld = advice?.code === 'ROLLBACK_TOO_LATE' && summary.outcome === 'completed'
+  const applications = wantsOld ? [] : renderNext(adviseApplications(summary, line, context))
   const mayBeStopped = summary.outcome === 'paused' && applications.length > 0 && context['before-change']
   return [
     ...headingOf(summary, advice),
     ...clusterPasswords(summary, verbose, widthOf(process.stdout)),
     ...(next.length > 0 ? ['', ...next] : []),
+    ...(next.length > 0 && applications.length > 0 ? [''] : []),
     ...applications,
     ...(mayBeStopped ? ['If --before-change stopped them, they stay stopped until the rotation ends.'] : []),
     paint('detail', `Rotation ${summary.rotationId}${advice === null ? '' : `, code ${advice.code}`}`),

@@ -1,10 +1,11 @@
-import { type ChildProcess, spawn } from 'node:child_process'
+import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import type { Readable } from 'node:stream'
 import { finished } from 'node:stream/promises'
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
 import { isatty } from 'node:tty'
 import { setAwakeTimeout } from '../awake-time.js'
+import { spawnWithoutTerminals } from './descriptors.js'
 
 export interface ShellOptions {
   /** Added to lockstep's environment, which lacks the variables that secrets come from. */
@@ -90,9 +91,8 @@ const start = (command: string, { variables, maxBytes, showOutput, mayPrompt }: 
   const captured = maxBytes === undefined ? 'ignore' : 'pipe'
   // As with nohup: if lockstep leads the terminal's session, its exit sends SIGHUP to all that it started.
   const script = `${onTerminal ? "trap '' HUP; " : ''}exec /bin/sh -c "$0"${showOutput ? ' 2>&1' : ''}`
-  return spawn('/bin/sh', ['-c', script, command], {
+  return spawnWithoutTerminals('/bin/sh', ['-c', script, command], ['pipe', showOutput ? shown : captured, captured], {
     env: { ...process.env, ...variables },
-    stdio: ['pipe', showOutput ? shown : captured, captured],
     detached: !onTerminal,
   })
 }
@@ -117,7 +117,7 @@ const release = async (pipe: Readable): Promise<void> => {
   // After the timer, the event loop polls the pipe once more, however busy the host is.
   await Promise.race([ended, sleep(LAST_OUTPUT_MS).then(() => setImmediate())])
   if (pipe.readableEnded || pipe.destroyed) return
-  spawn('/bin/cat', { stdio: [pipe, 'ignore', 'ignore'], detached: true, cwd: '/', env: {} })
+  spawnWithoutTerminals('/bin/cat', [], [pipe, 'ignore', 'ignore'], { detached: true, cwd: '/', env: {} })
     .on('error', () => undefined)
     .unref()
   pipe.destroy()

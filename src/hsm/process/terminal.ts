@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { spawn } from '@lydell/node-pty'
 import { refusal } from '../../common/errors.js'
+import { terminalDescriptors } from '../../host/shell/descriptors.js'
 
 /** An executable file, and the whole environment that it gets. */
 export interface Program {
@@ -38,6 +39,8 @@ export const startInTerminal = ({ path, env }: Program, { args, cwd, ignoredSign
     'while read -r _; do :; done',
   ].join('; ')
   const pty = spawnShell(['-c', script, path, ...args], cwd, env)
+  // The package's types omit `fd`.
+  terminalDescriptors.add((pty as typeof pty & { fd: number }).fd)
   let markedCode: number | null = null
   return {
     type: (text) => pty.write(text),

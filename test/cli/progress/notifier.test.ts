@@ -41,3 +41,9 @@ test('a signing request is sent with its folder, but without its code', () => {
   expect(request).toMatchObject({ event: 'approval-needed', signingRequest: { folders: ['/stick/1'] } })
   expect(JSON.stringify(request)).not.toContain('K7Q2')
 })
+
+test('a pause after --before-change says that applications are still down', () => {
+  const hook = { type: 'hook', hook: 'before-change', error: null } as const
+  const [, paused] = notificationsOf(...begun(), hook, stopped({ code: 'INTERRUPTED' }))
+  expect(paused?.text).toContain('still down. Continue: ')
+})

@@ -39,7 +39,7 @@ test('a plan shows the order, the rollback, the account, the store and the lock'
     'Rollback   possible until the rotation finishes',
     'Account    111122223333 (profile prod)',
     'Passwords  only on this host, back it up: passwords.age',
-    'Lock       stops a second rotation only on this host (see --lock)',
+    'Lock       this host only: another host could rotate at the same time',
   ])
 })
 

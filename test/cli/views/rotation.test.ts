@@ -63,6 +63,7 @@ test('a pause shows what stopped, one line for each cluster, and the next comman
     '  lockstep rotate resume payments --skip hsm-b2',
     'Or restore the old password everywhere:',
     '  lockstep rotate rollback payments',
+    '',
     'Applications in eu-west-1 keep the old password.',
     'Applications in us-east-1 need the new password:',
     '  lockstep store get payments --label pending --to file:new-password',

@@ -65,7 +65,10 @@ test('on a terminal, the question warns of a missing rollback, and only a yes st
   const answering = (answer: string) =>
     lockstepOnTerminal(start(place), { env: place.env, cwd: place.folder }, [[/able to roll back. Continue\?/, answer]])
   const declined = await answering('n')
-  expect(declined).toMatchObject({ exitCode: 3, screen: expect.stringMatching(/only on this host.*see\s+--lock/s) })
+  expect(declined).toMatchObject({
+    exitCode: 3,
+    screen: expect.stringMatching(/only on this host.*another host could rotate/s),
+  })
   await expectUnchanged(place)
   expect((await answering('y')).exitCode).toBe(0)
   expect(await place.holds('CU:app_crypto', NEW_PASSWORD)).toEqual([true, true])
