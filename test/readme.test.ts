@@ -17,9 +17,9 @@ const ELSEWHERE: Readonly<Record<string, string>> = {
 
 /** What a reader types, in the order of the prompts. */
 const ANSWERS: readonly (readonly [RegExp, string])[] = [
-  [/Password of .*admin.*:/i, 'TEST-officer-1'],
   [/Passphrase of the new store:/, 'TEST-passphrase-1'],
   [/Once more:/, 'TEST-passphrase-1'],
+  [/Password of .*admin.*:/i, 'TEST-officer-1'],
   [/Current password of .*:/, 'TEST-old-1'],
   [/\(y\/N\)/, 'y'],
   [/Passphrase of the store:/, 'TEST-passphrase-1'],

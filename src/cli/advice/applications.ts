@@ -26,6 +26,9 @@ const STORE_HAS_MOVED_ON = ['TAKEN_OVER', 'RECORD_MISSING', 'JOURNAL_MODIFIED']
 /** Which applications need which password, and the command that copies it. */
 export const adviseApplications = (summary: Summary, line: CommandLine, settings: StoreSettings): NextStep[] => {
   const { outcome, repeat, problems } = summary
+  if (problems[0]?.code === 'OWNER_MAY_BE_RUNNING') {
+    return [step("If a cluster's password isn't known, keep its applications stopped until the rotation ends.")]
+  }
   if (outcome === 'running' || problems.some(({ code }) => STORE_HAS_MOVED_ON.includes(code))) return []
   // Later rotations may have replaced the passwords of one that is named by its ID.
   if (outcome !== 'paused' && line.command === 'rotate status' && typedValues(line, 'rotation').length > 0) return []
@@ -57,7 +60,7 @@ export const adviseApplications = (summary: Summary, line: CommandLine, settings
     return [...keeps, copy(`${needs}${label}${forEach}`, { label: 'pending', to: 'file:new-password' })]
   }
   // Another host may have caught up since.
-  const untilCaughtUp = `${applications('old')} keep the old password${isSecret ? ', not AWSCURRENT,' : ''} until you catch up.`
+  const untilCaughtUp = `Until you catch up, the old password${isSecret ? ', not AWSCURRENT,' : ''} stays valid in ${placesOf('old')}.`
   const others = outcome === 'completed' && !repeat && byNeed.has('old') ? [step(untilCaughtUp)] : keeps
   if (!isSecret) return [...others, copy(`${needs}${forEach}`, { to: 'file:app-password' })]
   return [

@@ -153,7 +153,8 @@ export const RUN_ROWS: Rows<RunProblem> = {
     rollback: false,
     message: ({ owner }) => [
       `${formatOwner(owner)} may still be running`,
-      `It has had the rotation since ${formatTime(owner.since)}.`,
+      `It has had the rotation since ${formatTime(owner.since)}. To check, run ps -p ${owner.pid} there.`,
+      'If it still runs, a takeover stops it before its next change.',
     ],
     next: (_, situation) => [
       step('If it has stopped, take over', situation.retryReplacing({ yes: true })),

@@ -7,6 +7,7 @@ import { checkStateFolder } from '../../host/folders.js'
 import { canAsk } from '../../host/terminal/prompt.js'
 import { confirm } from '../../host/terminal/question.js'
 import type { Owner } from '../../rotation/owner.js'
+import { SEND_WITHIN_MS } from '../../rotation/ownership.js'
 import { secretSource } from '../../secrets/secret-source.js'
 import { readAdmins, resolveAdmins } from '../inputs/admins.js'
 import { rotationState } from '../inputs/locks.js'
@@ -51,7 +52,7 @@ export const askToTakeOver = async (flags: RunFlags, owner: Owner, { listeners }
   const { pid, user, host, since, responseTimeoutMs } = owner
   if (!flags.yes && !canAsk()) return null
   listeners.note(
-    `Process ${pid} of ${user}@${host} has had this rotation since ${formatTime(since)}, and may still be running. A takeover first waits ${formatDuration(responseTimeoutMs)} for its last command.`,
+    `Process ${pid} of ${user}@${host} has had this rotation since ${formatTime(since)}, and may still be running. A takeover first waits ${formatDuration(responseTimeoutMs + SEND_WITHIN_MS)} for its last command.`,
   )
   await listeners.beforeQuestion()
   return ask(flags, 'Take over, and stop it from changing anything more?')

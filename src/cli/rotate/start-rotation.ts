@@ -81,9 +81,10 @@ const readSecrets = async (flags: StartFlags, { named, users, options }: NewRota
   const { skip } = options
   const secrets = secretSource()
   const clusters = [...named, ...skip.flatMap((value) => readClusterRef(value) ?? [])]
-  const admins = await readAdminsAndApprovers(flags, { clusters, skip, users })
+  // The store first, so that the prompts come in the same order as in `resume`.
   const use = { family: run.line.family, users: users.map(userKey), mayCreate: true, note: run.listeners.note }
   const store = await openStore(flags, use)
+  const admins = await readAdminsAndApprovers(flags, { clusters, skip, users })
   // The family's setting is outdated after the first rotation, so only a typed flag overrides the store.
   const forms = new Map(typedForms)
   for (const user of run.line.flags.includes('--current-password') ? [] : [...forms.keys()]) {

@@ -68,14 +68,16 @@ const exceptionsOf = (plan: Plan, { bakeMs = 0, verbose }: PlanContext): Facts =
   return {
     Users: users.length > 2 ? [cutShort(users, ', ', verbose ? users.length : 20)] : [],
     Creates: [...groupBy(plan.missing, ({ user }) => user)].map(([user, some]) => `${user} on ${list(some)}`),
-    Skipped: plan.skipped.map(({ clusterId, hsmId, reason }) => `${hsmId ?? clusterId}${reason ? ` (${reason})` : ''}`),
+    Skipped: plan.skipped.map(
+      ({ clusterId, hsmId, reason }) => `${hsmId ?? clusterId} keeps its password${reason ? ` (${reason})` : ''}`,
+    ),
     Approvals: signatures.length > 0 ? [...signatures, 'A rollback needs the same signatures again.'] : [],
     'Bake time': bakeMs > 0 ? [`${formatDuration(bakeMs)} between the numbered steps`] : [],
     Utility: verbose ? [`${plan.utility} ${plan.utilityVersion ?? ''}`.trim()] : [],
     Downtime: [
       plan.repeat
-        ? 'none for applications that already use this password'
-        : 'yes: applications must be logged out during the change',
+        ? 'only where applications still use another password'
+        : 'applications must log out first, or the rotation pauses',
     ],
     Rollback: [plan.rollback.possible === false ? paint('failed', rollback) : rollback],
   }

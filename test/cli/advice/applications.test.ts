@@ -41,7 +41,7 @@ test.each<[string, RotationEvent[], string[]]>([
     'a skipped cluster',
     [...skipping(), ...change(US), ...COMPLETED],
     [
-      'Applications in eu-west-1 keep the old password until you catch up.',
+      'Until you catch up, the old password stays valid in eu-west-1.',
       'Applications in us-east-1 need the new password: payments --to file:app-password',
     ],
   ],
@@ -80,7 +80,7 @@ test('with Secrets Manager, the advice says what AWSCURRENT has', () => {
   const store = 'secretsmanager:hsm'
   expect(adviceAfter([...begun(), ...change(US), PAUSED], store)[1]).toContain('(AWSPENDING, not AWSCURRENT)')
   expect(adviceAfter([...skipping(), ...change(US), ...COMPLETED], store).slice(0, 2)).toEqual([
-    'Applications in eu-west-1 keep the old password, not AWSCURRENT, until you catch up.',
+    'Until you catch up, the old password, not AWSCURRENT, stays valid in eu-west-1.',
     'Applications in us-east-1 need the new password. AWSCURRENT has it now.',
   ])
 })

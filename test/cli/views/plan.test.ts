@@ -35,7 +35,7 @@ test('a plan shows the order, the rollback, the account, the store and the lock'
     '  1  us-east-1  cluster-a  2 HSMs',
     '  2  eu-west-1  cluster-b  2 HSMs',
     '',
-    'Downtime   yes: applications must be logged out during the change',
+    'Downtime   applications must log out first, or the rotation pauses',
     'Rollback   possible until the rotation finishes',
     'Account    111122223333 (profile prod)',
     'Passwords  only on this host, back it up: passwords.age',
@@ -69,11 +69,11 @@ test('a plan shows all that is unusual before you confirm it', () => {
   }
   expect(renderPlan(plan, { locations, store: '', bakeMs: 300_000 }).split('\n').slice(4, 11)).toEqual([
     'Creates    CU:app on cluster-b (eu-west-1)',
-    'Skipped    cluster-b (outage)',
+    'Skipped    cluster-b keeps its password (outage)',
     'Approvals  2 admins sign each change on cluster-a (us-east-1)',
     '           A rollback needs the same signatures again.',
     'Bake time  5 min between the numbered steps',
-    'Downtime   yes: applications must be logged out during the change',
+    'Downtime   applications must log out first, or the rotation pauses',
     'Rollback   NOT POSSIBLE without the old password (--current-password)',
   ])
 })
