@@ -1,6 +1,6 @@
 import type { ExitCode } from '../../common/errors.js'
 import { groupBy } from '../../common/group-by.js'
-import { isRegionName } from '../../common/ids.js'
+import { isClusterId, isHsmId, isRegionName } from '../../common/ids.js'
 import type { Where } from '../../hsm/target.js'
 import type { Problem } from '../../rotation/problem.js'
 import type { Summary } from '../../rotation/summary.js'
@@ -110,14 +110,14 @@ const skipStep = (obstacles: readonly Obstacle[], situation: Situation): NextSte
     }),
   )
   const skip = [...new Set([...situation.typed('skip'), ...values])]
-  const [only] = values
-  const isWhole = values.size === 1 && !obstacles.some(({ where }) => where.hsmIds.some((hsmId) => hsmId === only))
-  const what = isWhole
-    ? `the whole ${isRegionName(only ?? '') ? 'Region' : 'cluster'}`
-    : values.size === 1
-      ? 'it'
-      : 'them'
-  return step(`Or continue without ${what}`, situation.retry({ skip }))
+  return step(`Or continue without ${nameOfSkipped([...values])}`, situation.retry({ skip }))
+}
+
+/** After a problem of one HSM, "it" would hide that a whole cluster is skipped. */
+const nameOfSkipped = ([first = '', ...others]: readonly string[]): string => {
+  if (others.length > 0) return 'them'
+  if (isRegionName(first)) return 'the whole Region'
+  return isClusterId(first) && !isHsmId(first) ? 'the whole cluster' : 'it'
 }
 
 /** Whether every HSM of a cluster has a problem or is already skipped. */

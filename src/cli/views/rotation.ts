@@ -69,14 +69,18 @@ export const headlineOfRotation = (rotation: RotationDocument): string => {
     case 'completed': {
       // A host that didn't do the work knows the outcome from the store, but saw no logins.
       if (changed === 0) return `The rotation of ${formatUsers(users)} is completed${took}`
-      // The HSMs of a skipped Region aren't known, so they're missing from the count.
-      const isPartial = changed === all && rotation.skipped.length > 0
-      const hsms = isPartial
-        ? `${counted(all, 'HSM')}, but not on the skipped ones`
-        : `${changed === all ? (all === 1 ? '' : 'all ') : `${changed} of `}${counted(all, 'HSM')}`
+      const hsms = formatChanged(changed, all, rotation.skipped.length > 0)
       return `${formatUsers(users)} ${users.length === 1 ? 'has' : 'have'} the ${password} on ${hsms}${took}`
     }
   }
+}
+
+const formatChanged = (changed: number, all: number, hasSkipped: boolean): string => {
+  const hsms = counted(all, 'HSM')
+  if (changed < all) return `${changed} of ${hsms}`
+  // The HSMs of a skipped Region aren't known, so they're missing from the count.
+  if (hasSkipped) return `${hsms}, but not on the skipped ones`
+  return all === 1 ? hsms : `all ${hsms}`
 }
 
 const renderRefusal = (summary: Summary, advice: ErrorReport): string => {
