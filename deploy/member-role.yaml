@@ -37,6 +37,7 @@ Resources:
                 Effect: Allow
                 Action:
                   - secretsmanager:DescribeSecret
+                  - secretsmanager:ListSecretVersionIds
                   - secretsmanager:GetSecretValue
                   - secretsmanager:PutSecretValue
                   - secretsmanager:UpdateSecretVersionStage

@@ -11,7 +11,13 @@ export interface AccessPolicy {
   readonly Statement: readonly { readonly Sid: string }[]
 }
 
-const STORE_ACTIONS = ['DescribeSecret', 'GetSecretValue', 'PutSecretValue', 'UpdateSecretVersionStage']
+const STORE_ACTIONS = [
+  'DescribeSecret',
+  'ListSecretVersionIds',
+  'GetSecretValue',
+  'PutSecretValue',
+  'UpdateSecretVersionStage',
+]
 
 /**
  * The least that a job needs. Sources: AWS Service Authorization Reference (the CloudHSM calls have no resource-level

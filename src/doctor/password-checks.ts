@@ -54,7 +54,13 @@ export const checkStore: Check = async (job, shared) => {
   if (job.store === null) return []
   const store = await shared.store
   if (store !== null) {
-    const passwords = await readPasswords(store, job, { newPasswords: job.newPasswords, typedPasswords: new Map() })
+    const given = {
+      newPasswords: job.newPasswords,
+      typedPasswords: new Map(),
+      noRollback: 'ask',
+      discardPending: false,
+    } as const
+    const passwords = await readPasswords(store, job, given)
     await store.checkPermissions?.(passwords.map(({ user }) => user))
     const unknown = passwords.find(({ old }) => old === null)
     return [ok(`can read the store ${store.description}`), ...checkRollback(job, unknown?.inUse)]

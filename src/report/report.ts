@@ -74,7 +74,7 @@ export const reportOf = (status: Status, journal: JournalContent, context: Repor
   const [headline, evidence] = isModified
     ? ['The journal of this rotation was modified.', "Don't rely on this report."]
     : verdictOf(summary, state)
-  // Skipped HSMs have their own remarks, with the reasons.
+  // Skipped HSMs have their own remarks.
   const problem = summary.problems.find(({ code }) => code !== 'HSMS_SKIPPED')
   const problems = problem === undefined ? [] : [`Problem: ${context.describe(problem)}`]
   const clusters = runs.flatMap(({ invocation }) => invocation.locations.clusters)
@@ -143,10 +143,7 @@ const verdictOf = (summary: Summary, state: RotationState): readonly [string, st
 }
 
 const skipsOf = ({ skipped }: Summary): readonly string[] =>
-  skipped.map(({ clusterId, hsmId, reason }) => {
-    const name = hsmId === null ? clusterId : `${hsmId} of ${clusterId}`
-    return `Skipped: ${name}${reason === null ? '' : `. Reason: ${reason}`}`
-  })
+  skipped.map(({ clusterId, hsmId }) => `Skipped: ${hsmId === null ? clusterId : `${hsmId} of ${clusterId}`}`)
 
 const distinct = (values: readonly (string | null)[]): string =>
   [...new Set(values)].filter((value) => value !== null).join(', ')

@@ -3,6 +3,7 @@ import { sameName, type UserKey, userName } from '../common/hsm-user.js'
 import type { HsmSession, TokenKey } from '../hsm/hsm-client.js'
 import { whereOf } from '../hsm/target.js'
 import { isMissing } from './inspect.js'
+import { labelOf } from './login-gate.js'
 import { ProblemError, type UnsharedKey } from './problem.js'
 import type { OwningRun } from './run.js'
 import { type Job, logIn } from './verify.js'
@@ -35,8 +36,8 @@ const listKeys = async (run: OwningRun, job: Job): Promise<Listing> => {
   if (progress.row === null || isMissing(progress.row)) throw new ProblemError({ code: 'USER_MISSING', where, user })
 
   // Each `resume` would add another failed login, to the user that applications depend on.
-  const label = which === 'old' ? run.labels[0]?.current?.versionId : undefined
-  const wasRefused = label !== undefined && (await run.gate.hasRefused(progress.row, state.target, label))
+  const label = which === 'old' ? labelOf(run.labels[0]?.current ?? null) : undefined
+  const wasRefused = label !== undefined && (await run.gate.refusedAt(progress.row, state.target, label)) !== null
   let keys: readonly TokenKey[] | undefined
   const whileLoggedIn = async (session: HsmSession) => {
     keys = await session.listKeys?.(state.target)

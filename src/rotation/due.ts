@@ -3,10 +3,12 @@ import type { UserKey } from '../common/hsm-user.js'
 import type { ClusterId } from '../common/ids.js'
 import type { Store, Version } from '../store/store.js'
 import { secretsOf } from './alternate.js'
+import { behindProblem, readBehind } from './behind.js'
 import type { UserPasswords } from './passwords.js'
-import type { PendingRecord } from './pending-record.js'
+import type { PendingRecord, Skipped } from './pending-record.js'
 import { type Problem, ProblemError } from './problem.js'
 import { findRecords } from './record-store.js'
+import { nextRetryAt } from './room.js'
 
 // The rules of `--due`. Only the store decides, so every host gets the same answer.
 
@@ -21,13 +23,18 @@ export interface Schedule {
   readonly everyMs: number | null
 }
 
-/** Reads how old a family's passwords are, and whether a rotation of them is open. */
+/**
+ * Reads how old a family's passwords are, whether a rotation of them is open, and which clusters are behind.
+ * @throws {ProblemError} `RECORD_DAMAGED`
+ */
 export const readDue = async (store: Store, schedule: Schedule, now: Date) => {
   // The record first: a rotation that ends between the two reads has made its password current by the second.
-  const records = await findRecords(store, secretsOf(schedule))
-  const open = records.find(({ clusters }) => clusters.some(({ clusterId }) => schedule.clusterIds.includes(clusterId)))
-  const versions = await Promise.all(secretsOf(schedule).map(async (user) => (await store.read(user)).current))
-  return { ...ageOf(versions, schedule, now), open: open ?? null }
+  const [open = null] = await findRecords(store, secretsOf(schedule))
+  const [versions, behind] = await Promise.all([
+    Promise.all(secretsOf(schedule).map(async (user) => (await store.read(user)).current)),
+    readBehind(store, schedule),
+  ])
+  return { ...ageOf(versions, schedule, now), open, behind }
 }
 
 /** `changedAt` is of the oldest password. Times are UTC, ISO 8601, and null if the age of a password isn't known. */
@@ -68,6 +75,17 @@ export const requireDue = (passwords: readonly UserPasswords[], schedule: Schedu
   ])
 }
 
+/**
+ * A job never changes a cluster that is behind, because applications there may depend on the password that it has.
+ * Nor does it skip one by itself: the cluster may have the current password, and applications that need the next.
+ * @throws {ProblemError} `CLUSTERS_BEHIND`
+ */
+export const requireNothingBehind = async (store: Store, schedule: Schedule, skipped: readonly Skipped[]) => {
+  const behind = await readBehind(store, schedule)
+  const problem = behindProblem(behind.filter((row) => !skipped.some(({ clusterId }) => clusterId === row.clusterId)))
+  if (problem !== null) throw new ProblemError(problem)
+}
+
 /** A repeated run would overrule a person, ask signers again, or spread a change that locks the user. */
 const NEED_A_PERSON: readonly Problem['code'][] = [
   'PAUSE_REQUESTED',
@@ -76,22 +94,14 @@ const NEED_A_PERSON: readonly Problem['code'][] = [
   'USER_LOCKED',
 ]
 
-/**
- * Secrets Manager keeps every version for a day, and has room for about one in ten minutes. A retry adds up to three.
- * In a secret that is full, not even an operator could resume or roll back.
- */
-const VERSIONS_BEFORE_SLOWING = 60
-/** Short enough for an hourly job. */
-const SLOW_RETRY_MS = 55 * 60_000
-
 /** Why `--due` must leave a rotation as it is, and until when; without an end it waits for a person. */
-export const heldBack = (store: Store, { held, owner, versions = 0 }: PendingRecord, now: Date) => {
+export const heldBack = async (store: Store, record: PendingRecord, now: Date) => {
+  const { held, owner } = record
   const problems: readonly Problem[] = held?.byCtrlC
     ? [{ code: 'INTERRUPTED' }]
     : (held?.problems ?? [{ code: 'KILLED', owner }])
   const forPerson = problems.filter(({ code }) => held?.byCtrlC || NEED_A_PERSON.includes(code))
   if (forPerson.length > 0) return { problems: forPerson, until: null }
-  const until = new Date(Date.parse(owner.since) + SLOW_RETRY_MS)
-  const isNearlyFull = store.limitsVersions && versions >= VERSIONS_BEFORE_SLOWING
-  return isNearlyFull && now < until ? { problems, until: until.toISOString() } : null
+  const until = await nextRetryAt(store, record, now)
+  return until === null ? null : { problems, until }
 }

@@ -1,6 +1,6 @@
 import { OperatorError } from '../common/errors.js'
 import type { Entry } from './events.js'
-import type { Owner } from './owner.js'
+import { type Owner, plainName } from './owner.js'
 import { SEND_WITHIN_MS } from './ownership.js'
 import type { PendingRecord } from './pending-record.js'
 import type { RotationPorts } from './ports.js'
@@ -34,7 +34,7 @@ export const readHistory = async ({ journals }: RotationPorts, state: RotationSt
 
 /** Such an owner has ended, because this run holds the host's lock. */
 export const ranHere = (owner: Owner, { state }: History, host: string): boolean =>
-  owner.host === host && hasRun(state, owner)
+  owner.host === plainName(host) && hasRun(state, owner)
 
 /**
  * When the previous owner's commands can't arrive any more, in milliseconds since 1970.

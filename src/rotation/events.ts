@@ -4,6 +4,7 @@ import type { KnownCluster } from '../clusters/cluster.js'
 import type { UserKey } from '../common/hsm-user.js'
 import type { Answer } from '../hsm/hsm-client.js'
 import type { Where } from '../hsm/target.js'
+import type { Behind } from './behind.js'
 import type { Owner } from './owner.js'
 import type { PendingRecord } from './pending-record.js'
 import type { Plan } from './plan.js'
@@ -72,6 +73,8 @@ export type RotationEvent =
       readonly where: Where
       readonly password: WhichPassword | 'admin'
       readonly result: 'accepted' | 'refused' | 'unknown'
+      /** No write of this run has reached every HSM of the target. So the login speaks only for the cluster. */
+      readonly insteadOfWrite?: true
     }
   /** Both alternating users see the same private and secret token keys. */
   | { readonly type: 'keys'; readonly where: Where; readonly count: number }
@@ -92,6 +95,8 @@ export type RotationEvent =
       readonly until: string
     }
   | ApprovalEvent
+  /** What is behind at the end, also from earlier rotations. There is no such event if nothing is. */
+  | { readonly type: 'behind'; readonly behind: readonly Behind[] }
   /** Nothing is left to do but to remove the pending record. `elsewhere`: another host did the work. */
   | { readonly type: 'finished'; readonly outcome: 'completed' | 'rolled-back'; readonly elsewhere: boolean }
   /** The last event of a run that wasn't killed. The first problem is the one to show. */

@@ -3,6 +3,7 @@ import type { Secret } from '../common/secret.js'
 import type { Answer, CommandOptions, HsmSession } from '../hsm/hsm-client.js'
 import { type Target, whereOf } from '../hsm/target.js'
 import { type FailedLogins, type Failures, NO_FAILURES } from '../locks/failed-logins/failures.js'
+import type { Version } from '../store/store.js'
 import { ProblemError } from './problem.js'
 
 export interface Login {
@@ -12,7 +13,7 @@ export interface Login {
   readonly password: Secret
   readonly mfa?: CommandOptions['mfa']
   readonly isAdmin?: boolean
-  /** Names the password without revealing it, for `hasRefused`. */
+  /** Names the password without revealing it, for `refusedAt`. */
   readonly label?: string | undefined
   /** Called when the login is about to reach the HSMs. */
   readonly onSend?: (acceptedElsewhere: boolean) => void | Promise<void>
@@ -22,6 +23,12 @@ export interface Login {
 export const isLocked = (user: HsmUser, limit: number): boolean =>
   user.locked === true || user.inconsistent.includes('locked') || (user.loginFailureCount ?? 0) >= limit
 
+/**
+ * Names an old password for the memory of failed logins: by its version in the store, or else as the user's typed one.
+ * A hash would let others who read that memory guess the password.
+ */
+export const labelOf = (version: Version | null): string => version?.versionId.replace(/[^\w-]/g, '_') ?? 'typed'
+
 /** Makes every login of one command, so that lockstep never locks a user or an admin. */
 export class LoginGate {
   /** For each user and password: the result on the first target that gave a clear answer. */
@@ -29,7 +36,7 @@ export class LoginGate {
 
   constructor(
     private readonly memory: FailedLogins,
-    private readonly options: { readonly lockoutLimit: number; readonly retryAdmin?: boolean; now(): Date },
+    private readonly options: { readonly lockoutLimit: number; readonly retry?: boolean; now(): Date },
   ) {}
 
   /**
@@ -95,14 +102,19 @@ export class LoginGate {
    */
   async checkAdmin(admin: HsmUserRef, target: Target): Promise<Failures> {
     const failures = await this.memory.read(admin, target)
-    if (failures.refused === 0 || this.options.retryAdmin) return failures
+    if (failures.refused === 0 || this.options.retry) return failures
     const where = whereOf(target)
     throw new ProblemError({ code: 'ADMIN_LOGIN_FAILED', where, admin: admin.name, at: failures.refusedAt })
   }
 
-  /** Whether the target has refused the password with this label, and lockstep hasn't set one there since. */
-  async hasRefused(user: HsmUserRef, target: Target, label: string): Promise<boolean> {
-    return (await this.memory.read(user, target)).label === label
+  /**
+   * When the target refused the password with this label: UTC, ISO 8601. Null if it hasn't, if lockstep has set one there
+   * since, and with `--retry`.
+   */
+  async refusedAt(user: HsmUserRef, target: Target, label: string): Promise<string | null> {
+    if (this.options.retry) return null
+    const failures = await this.memory.read(user, target)
+    return failures.label === label ? failures.refusedAt : null
   }
 
   /** A successful login or a password change resets the HSM's count. */

@@ -1,12 +1,16 @@
 import type { UserKey } from '../common/hsm-user.js'
+import type { Secret } from '../common/secret.js'
 import { whereOf } from '../hsm/target.js'
+import { isPossiblePassword } from '../secrets/password.js'
 import { logInAdmins } from './admin-login.js'
-import { secretsOf } from './alternate.js'
+import { changingUsers, secretsOf } from './alternate.js'
 import { attempt } from './attempt.js'
 import { compareKeys } from './compare-keys.js'
 import type { WhichPassword } from './events.js'
 import { inspect } from './inspect.js'
+import { keepUnverified } from './keep-passwords.js'
 import { type Knowledge, nextSteps, type Obstacle, type Step, type TargetStep } from './next-steps.js'
+import { type PendingRecord, problemsToHold } from './pending-record.js'
 import { type Problem, ProblemError, stopAt } from './problem.js'
 import { allSettled, type OwningRun, problemsOf, type Run, stopIfInterrupted } from './run.js'
 import { setPassword } from './set-password.js'
@@ -27,7 +31,8 @@ import { type Job, verify } from './verify.js'
 import { drain, enterGroup, waitUntil } from './waits.js'
 
 /** The state of a run that has just become the owner. */
-type InitialState = Pick<OwningRun, 'ownership' | 'newPending' | 'quietAt'> & Pick<OwningRun['did'], 'loggedInAdmins'>
+type InitialState = Pick<OwningRun, 'command' | 'ownership' | 'newPending' | 'quietAt' | 'leftOut'> &
+  Pick<OwningRun['did'], 'loggedInAdmins'>
 
 /**
  * Works on a rotation until it has ended. If it has to pause, it says so in the record, so that the next owner neither
@@ -40,7 +45,6 @@ export const runToEnd = async (base: Run, initial: InitialState, prepare?: () =>
     ...base,
     ...initial,
     labels: [],
-    changed: new Set(written),
     changedEarlier: written,
     drainUntil: null,
     did: {
@@ -50,6 +54,7 @@ export const runToEnd = async (base: Run, initial: InitialState, prepare?: () =>
       ranBeforeHook: false,
       drained: base.options.drainMs === 0,
       refreshed: false,
+      keptPasswords: false,
       ranAfterHook: false,
     },
   }
@@ -57,25 +62,18 @@ export const runToEnd = async (base: Run, initial: InitialState, prepare?: () =>
     await prepare?.()
     await loop(run)
   } catch (error) {
-    const problems = problemsOf(error).slice(0, MAX_HELD_PROBLEMS).map(shortened)
+    const problems = problemsToHold(problemsOf(error))
     const byCtrlC = run.ports.signal.reason === 'SIGINT'
     const held = { problems, byCtrlC, quietAt: new Date(run.quietAt).toISOString(), checkpoint: checkpointOf(run) }
     // If this fails too, the next owner treats the run as killed.
-    const failure = await run.ownership.update({ held, written: [...run.changed] }).catch((other: unknown) => other)
+    const failure = await run.ownership.update({ held }).catch((other: unknown) => other)
     // What this run has seen is outdated if another one has taken over.
     throw failure !== undefined && problemsOf(failure)[0]?.code === 'TAKEN_OVER' ? failure : error
   }
 }
 
-/** A version in Secrets Manager has 64 KB. */
-const MAX_HELD_PROBLEMS = 5
-const MAX_HELD_KEYS = 10
-
-const shortened = (problem: Problem): Problem =>
-  problem.code === 'KEYS_NOT_SHARED' ? { ...problem, keys: problem.keys.slice(0, MAX_HELD_KEYS) } : problem
-
 /** An interrupt doesn't stop these: they change no HSM, and stopping halfway would leave a confusing state. */
-const FINAL_STEPS: readonly Step['step'][] = ['promote', 'revert', 'runAfterHook', 'discard']
+const FINAL_STEPS: readonly Step['step'][] = ['keep', 'promote', 'revert', 'runAfterHook', 'discard']
 
 /** Targets run in parallel, each one step at a time. Any other step waits until all targets are idle. */
 const loop = async (run: OwningRun): Promise<void> => {
@@ -146,7 +144,7 @@ const doTargetStep = async (run: OwningRun, state: TargetState, { step, user: in
   const progress = state.users[index] as UserProgress
   if (step === 'drain') return drain(run, progress)
 
-  const job = jobOf(run, state, index, run.ownership.record.direction === 'back' ? 'old' : 'new')
+  const job = jobOf(run, state, index, wantedPassword(run.ownership.record))
   state.hasSameKeys = false
   await attempt(run, state, progress, () => {
     // Of two alternating users, the one that the step doesn't name is in use.
@@ -155,14 +153,26 @@ const doTargetStep = async (run: OwningRun, state: TargetState, { step, user: in
   })
 }
 
+const wantedPassword = ({ direction }: PendingRecord): WhichPassword => (direction === 'back' ? 'old' : 'new')
+
 const jobOf = (run: OwningRun, state: TargetState, index: number, which: WhichPassword): Job => {
-  const { repeat, alternate } = run.ownership.record
   const progress = state.users[index] as UserProgress
   const { user } = progress
+  return { state, progress, user, password: passwordOf(run, user, which), which }
+}
+
+/**
+ * Every password that an owning run types comes from here.
+ * @throws {ProblemError} `PASSWORD_NOT_IN_STORE`, `STORED_PASSWORD_INVALID`
+ */
+const passwordOf = (run: OwningRun, user: UserKey, which: WhichPassword): Secret => {
+  const { repeat, alternate, users } = run.ownership.record
   const labels = { old: isPromoted(run) ? 'previous' : 'current', new: repeat ? 'current' : 'pending' } as const
-  const password = run.labels[alternate === null ? index : 0]?.[labels[which]]?.password
+  const label = labels[which]
+  const password = run.labels[alternate === null ? users.indexOf(user) : 0]?.[label]?.password
   if (!password) throw new ProblemError({ code: 'PASSWORD_NOT_IN_STORE', user, version: which })
-  return { state, progress, user, password, which }
+  if (!isPossiblePassword(password)) throw new ProblemError({ code: 'STORED_PASSWORD_INVALID', user, label })
+  return password
 }
 
 const doStep = async (run: OwningRun, step: Step): Promise<void> => {
@@ -182,6 +192,8 @@ const doStep = async (run: OwningRun, step: Step): Promise<void> => {
       return refresh(run)
     case 'pause':
       return stopAt([...step.obstacles.map((obstacle) => problemOf(run, obstacle)), ...run.targets.problems])
+    case 'keep':
+      return keepUnverified(run, isPromoted(run))
     case 'promote':
       return promote(run, step.user)
     case 'revert':
@@ -205,6 +217,9 @@ const waitForPreviousOwner = async (run: OwningRun): Promise<void> => {
 
 const runBeforeHook = async (run: OwningRun): Promise<void> => {
   const hook = run.ports.hooks['before-change']
+  const { record } = run.ownership
+  // Applications must not stop for a password that can't be set.
+  for (const user of changingUsers(record)) passwordOf(run, user, wantedPassword(record))
   if (hook !== undefined) {
     await run.ownership.check()
     const error = await hook(run.ownership.record)
@@ -227,6 +242,6 @@ const problemOf = ({ targets, ownership }: OwningRun, { reason, user, target }: 
   if (typeof reason !== 'string') return reason
   const state = targets.all[target] as TargetState
   const facts = { where: whereOf(state.target), user: ownership.record.users[user] as UserKey }
-  const isLocked = reason === 'NOT_VERIFIED' && state.users[user]?.wasLocked
+  const isLocked = state.users[user]?.wasLocked
   return isLocked ? { code: 'USER_LOCKED', ...facts, isAdmin: false } : { code: reason, ...facts }
 }

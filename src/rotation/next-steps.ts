@@ -10,8 +10,8 @@ export interface Progress {
   needsWrite: boolean
   /** A login was refused after a write. */
   refused: boolean
-  /** A write was refused because the user is logged in. */
-  inUse: boolean
+  /** Why the last write failed, once repeating it at once doesn't help. Some HSMs may still have taken it. */
+  failure: Problem | null
   /** Why this run can't continue here. */
   error: Problem | null
 }
@@ -56,6 +56,8 @@ export interface Knowledge {
     readonly drained: boolean
     /** It has read AWS's list since its last step on a target. */
     readonly refreshed: boolean
+    /** The store has the passwords that HSMs may keep after the end. */
+    readonly keptPasswords: boolean
     readonly ranAfterHook: boolean
   }
 }
@@ -73,13 +75,13 @@ export type Step =
   | TargetStep
   | { readonly step: 'store' | 'promote' | 'discard'; readonly user: number }
   | { readonly step: 'enter'; readonly group: number }
-  | { readonly step: 'wait' | 'logInAdmins' | 'runBeforeHook' | 'refresh' | 'revert' | 'runAfterHook' }
+  | { readonly step: 'wait' | 'logInAdmins' | 'runBeforeHook' | 'refresh' | 'keep' | 'revert' | 'runAfterHook' }
   | { readonly step: 'pause'; readonly obstacles: readonly Obstacle[] }
 
 export interface Obstacle {
   readonly user: number
   readonly target: number
-  readonly reason: Problem | 'USER_LOGGED_IN' | 'NOT_VERIFIED'
+  readonly reason: Problem | 'NOT_VERIFIED'
 }
 
 /**
@@ -125,6 +127,11 @@ export const nextSteps = (known: Knowledge): readonly Step[] => {
     if (obstacles.length > 0 || known.hasUnusable) return [{ step: 'pause', obstacles }]
     if (!back && did.entered < FINALIZE) return [{ step: 'enter', group: FINALIZE }]
   }
+
+  // An earlier run has done this if it got further.
+  const mayHaveKept = did.keptPasswords || record.finishing || (promoted && !back)
+  // A skipped HSM has a password that is about to lose its label. No one could log in there.
+  if (!mayHaveKept) return [{ step: 'keep' }] // [keep]
 
   if (back && promoted) return [{ step: 'revert' }]
   let keepsCurrent = back
@@ -192,7 +199,7 @@ const keySteps = ({ record: { alternate }, targets }: Knowledge): readonly Targe
 
 const userStep = (
   { hsms, quorum }: KnownTarget,
-  { reached, verified, needsWrite, refused, inUse, error }: Progress,
+  { reached, verified, needsWrite, refused, failure, error }: Progress,
   { drained, switchesBack }: { readonly drained: boolean; readonly switchesBack: boolean },
 ): Exclude<TargetStep['step'], 'compareKeys'> | Obstacle['reason'] | 'done' => {
   if (error !== null) return error
@@ -206,12 +213,14 @@ const userStep = (
   // If every HSM accepts the password, it counts as set.
   let loginFirst = false
   // Applications already use this password. They would have to stop although nothing has to change.
-  if (inUse) loginFirst = true // [login-if-in-use]
+  if (failure !== null) loginFirst = true // [login-after-failure]
   // The process was killed after the write. Approvers would have to sign again for the same password.
   if (quorum) loginFirst = true // [login-before-signing]
   // The former user still has its password. A rollback would need the admin, and fail where that user is logged in.
   if (switchesBack) loginFirst = true // [login-before-revert]
   if (loginFirst && !needsWrite) return 'login'
-  if (!inUse) return 'setPassword'
-  return drained ? 'USER_LOGGED_IN' : 'drain'
+  if (failure === null) return 'setPassword'
+  // Any failure may come from a logged-in user. But approvers don't sign again and again for a guess.
+  const mayDrain = !drained && (!quorum || failure.code === 'USER_LOGGED_IN')
+  return mayDrain ? 'drain' : failure
 }

@@ -2,6 +2,7 @@ import { refusal } from '../common/errors.js'
 import type { UserKey } from '../common/hsm-user.js'
 import type { ClusterId } from '../common/ids.js'
 import type { Version } from '../store/store.js'
+import type { WhichPassword } from './events.js'
 import type { PendingRecord } from './pending-record.js'
 import type { RotationPorts } from './ports.js'
 import { ProblemError } from './problem.js'
@@ -106,6 +107,12 @@ export class Ownership {
     this.#record = { ...this.#record, clusters }
   }
 
+  /** The next write of the record says which password a cluster has accepted last. */
+  noteLogin(clusterId: ClusterId, password: WhichPassword): void {
+    const others = this.#record.accepted.filter((other) => other !== clusterId)
+    this.#record = { ...this.#record, accepted: password === 'new' ? [...others, clusterId] : others }
+  }
+
   /**
    * @param change may be computed from the record as it is when the update runs
    * @param pending another pending password for the first user
@@ -125,9 +132,8 @@ export class Ownership {
     await this.#put({ ...this.record, ...change }, pending ?? before, before)
   }
 
-  async #put(changed: PendingRecord, pending: Version, replaces: Version | null): Promise<void> {
+  async #put(record: PendingRecord, pending: Version, replaces: Version | null): Promise<void> {
     const { store, uuid, clock } = this.run.ports
-    const record = { ...changed, versions: (changed.versions ?? 0) + 1 }
     // If it kept the date of the start, `--due` would rotate again right after a long pause.
     const version = { ...pending, versionId: uuid(), createdAt: clock.now().toISOString(), record }
     const won = await store.put(this.firstUser, 'pending', version, replaces?.versionId ?? null).catch((error) => error)
@@ -143,7 +149,7 @@ export class Ownership {
     const { pending } = await store.read(this.firstUser)
     if (pending?.versionId === versionId) return
 
-    let winner = recordIn(pending)
+    let winner = recordIn(this.firstUser, pending)
     // While this process slept, another may have continued its rotation, or even ended it.
     const isStart = !this.run.recorder.state.begun
     if (isStart) winner = (await findEnding(store, rotationId, [this.firstUser]))?.record ?? winner

@@ -1,13 +1,15 @@
-import type { UserKey } from '../common/hsm-user.js'
+import { sameName, type UserKey } from '../common/hsm-user.js'
 import type { Secret } from '../common/secret.js'
+import { isPossiblePassword } from '../secrets/password.js'
 import { findSharedSecret } from '../store/shared-secret.js'
-import type { Labels, Store, Version } from '../store/store.js'
+import type { Label, Labels, Store, Version } from '../store/store.js'
 import { otherUser, secretsOf, userOf } from './alternate.js'
+import { keepBeforeTyped } from './keep-passwords.js'
 import type { PendingRecord } from './pending-record.js'
 import type { RotationPorts } from './ports.js'
 import { ProblemError } from './problem.js'
 import { findRecords, recordFor } from './record-store.js'
-import { allSettled, clusterIdsOf } from './run.js'
+import { allSettled, clusterIdsOf, type Run } from './run.js'
 
 /** A password, the store's current one, or a version that the store still keeps. */
 export type NewPassword = Secret | 'current' | { readonly versionId: string }
@@ -28,18 +30,25 @@ export interface UserPasswords {
   readonly restores: string | null
 }
 
-type Scope = Pick<PendingRecord, 'users'> & Parameters<typeof clusterIdsOf>[0] & { readonly alternate: boolean }
+type Request = Pick<PendingRecord, 'users'> & Parameters<typeof clusterIdsOf>[0] & { readonly alternate: boolean }
+
+/** What the operator says about the passwords of a start. */
+export interface Given {
+  readonly newPasswords: ReadonlyMap<UserKey, NewPassword>
+  /** From `--current-password`. They take precedence over the store's. */
+  readonly typedPasswords: ReadonlyMap<UserKey, Secret>
+  /** Whether it may start without a known old password: by `--no-rollback`, if a person agrees, or not. */
+  readonly noRollback: 'accepted' | 'ask' | 'refused'
+  /** The pending versions of its users are no obstacle, whatever they say. */
+  readonly discardPending: boolean
+}
 
 /**
  * Reads the store before a start.
  * @throws {ProblemError} `ROTATION_IN_PROGRESS`, `STORE_OF_OTHER_CLUSTERS`, `OTHER_USER_IN_USE`,
- * `PASSWORD_NOT_IN_STORE`, `NEW_PASSWORD_MISSING`
+ * `PASSWORD_NOT_IN_STORE`, `STORED_PASSWORD_INVALID`, `NEW_PASSWORD_MISSING`, `RECORD_DAMAGED`
  */
-export const readPasswords = async (
-  store: Store,
-  record: Scope,
-  given: { newPasswords: ReadonlyMap<UserKey, NewPassword>; typedPasswords: ReadonlyMap<UserKey, Secret> },
-): Promise<readonly UserPasswords[]> => {
+export const readPasswords = async (store: Store, record: Request, given: Given): Promise<readonly UserPasswords[]> => {
   await store.checkWritable(secretsOf(record))
   await requireFreeClusters(store, record)
   const shared = await findSharedSecret(store, secretsOf(record), record.users)
@@ -47,7 +56,7 @@ export const readPasswords = async (
 
   const read = async (user: UserKey): Promise<UserPasswords> => {
     const labels = await store.read(user)
-    await requireNoPending(store, user, labels)
+    if (!given.discardPending) await requireNoPending(store, user, labels)
     const clusters = labels.current?.clusters ?? []
     const rotatedClusters = clusterIdsOf(record)
     if (
@@ -63,27 +72,41 @@ export const readPasswords = async (
     const wanted = given.newPasswords.get(otherUser(sharing, inUse))
     const { next, restores } = await resolveNew(store, user, labels, wanted)
     const stored = labels.current?.password ?? null
-    const old = given.typedPasswords.get(inUse) ?? stored
+    const isInvalid = stored !== null && !isPossiblePassword(stored)
+    const old = given.typedPasswords.get(inUse) ?? (isInvalid ? null : stored)
+    if (isInvalid && old === null && given.noRollback !== 'accepted') throw invalidPassword(inUse, 'current')
     return { user, inUse, labels, old, typed: old !== null && !stored?.equals(old), next, restores }
   }
   return Promise.all(secretsOf(record).map(read))
 }
 
+const invalidPassword = (user: UserKey, label: Label) =>
+  new ProblemError({ code: 'STORED_PASSWORD_INVALID', user, label })
+
 const inProgress = (other: PendingRecord | null, user: UserKey) =>
   new ProblemError({ code: 'ROTATION_IN_PROGRESS', rotationId: other?.rotationId ?? null, user })
 
-/** Rotations of other users count too, as far as the store can list them. */
-const requireFreeClusters = async (store: Store, record: Pick<Scope, 'clusters'>): Promise<void> => {
+/**
+ * Rotations of other users count too, as far as the store can list them. One whose record is damaged can't continue, so
+ * it's no obstacle.
+ */
+const requireFreeClusters = async (store: Store, record: Pick<Request, 'users' | 'clusters'>): Promise<void> => {
   const rotatedClusters = clusterIdsOf(record)
-  const open = (await findRecords(store, [])).find((other) =>
-    clusterIdsOf(other).some((id) => rotatedClusters.includes(id)),
-  )
+  const others = (await store.users()).filter((other) => !record.users.some((user) => sameName(user, other)))
+  const read = (user: UserKey) =>
+    findRecords(store, [user]).catch((error) => {
+      if (error instanceof ProblemError) return []
+      throw error
+    })
+  const isOfOthers = ({ users }: PendingRecord) => others.some((other) => sameName(other, users[0] ?? ''))
+  const records = (await Promise.all(others.map(read))).flat().filter(isOfOthers)
+  const open = records.find((other) => clusterIdsOf(other).some((id) => rotatedClusters.includes(id)))
   if (open !== undefined) throw inProgress(open, open.users[0] as UserKey)
 }
 
 /** A pending version of a rotation that has ended is no obstacle. One that another tool added is. */
 const requireNoPending = async (store: Store, user: UserKey, { pending, current }: Labels): Promise<void> => {
-  const other = await recordFor(store, pending)
+  const other = await recordFor(store, user, pending)
   const isForeign = pending !== null && pending.rotationId === null && pending.versionId !== current?.versionId
   if (other !== null || (isForeign && pending.password !== null)) throw inProgress(other, user)
 }
@@ -95,8 +118,10 @@ const resolveNew = async (store: Store, user: UserKey, { current }: Labels, want
   const restores = wanted === 'current' ? null : wanted.versionId
   // If the version was restored already, the store may have dropped it since.
   const version = restores === null || current?.restores === restores ? current : await store.find(user, restores)
-  if (version?.password) return { next: version.password, restores }
-  throw new ProblemError({ code: 'PASSWORD_NOT_IN_STORE', user, version: restores ?? 'current' })
+  if (!version?.password)
+    throw new ProblemError({ code: 'PASSWORD_NOT_IN_STORE', user, version: restores ?? 'current' })
+  if (!isPossiblePassword(version.password)) throw invalidPassword(user, version === current ? 'current' : 'previous')
+  return { next: version.password, restores }
 }
 
 /** @param user of two that alternate, the one whose password it is */
@@ -132,16 +157,18 @@ export const readAsTested = async (store: Store, { user, labels: tested, old, ty
  * @throws {ProblemError} `ROTATION_IN_PROGRESS`, `TAKEN_OVER` if another host has rotated meanwhile
  */
 export const storeTypedPasswords = async (
-  ports: Pick<RotationPorts, 'store' | 'uuid' | 'clock'>,
+  run: Run,
   record: PendingRecord,
   passwords: readonly UserPasswords[],
 ): Promise<void> => {
+  const { ports } = run
   const { store } = ports
   const confirm = async (known: UserPasswords): Promise<void> => {
     const { user, old } = known
     const current = await readAsTested(store, known)
     if (!record.knowsOld || record.repeat || old === null || current?.password?.equals(old)) return
 
+    await keepBeforeTyped(run, record, known)
     const typed = { ...newVersion(ports, record, old, record.alternate?.from), rotationId: null }
     if (await store.put(user, 'current', typed, current?.versionId ?? null)) return
     // Two starts could each store one user's password, and both give up. Only the record decides between them.

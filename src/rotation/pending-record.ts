@@ -1,17 +1,28 @@
-import type { UtilityName } from '../clusters/choose-utility.js'
-import type { KnownCluster } from '../clusters/cluster.js'
-import type { UserKey } from '../common/hsm-user.js'
-import type { ClusterId, HsmId, RotationId } from '../common/ids.js'
-import type { Owner } from './owner.js'
-import type { Problem } from './problem.js'
-import type { Rollout } from './targets.js'
+import { isDeepStrictEqual } from 'node:util'
+import * as z from 'zod'
+import { sameName, userName } from '../common/hsm-user.js'
+import {
+  clusterIdSchema,
+  hsmIdSchema,
+  listOf,
+  regionSchema,
+  rotationIdSchema,
+  timeSchema,
+  userKeySchema,
+  uuidSchema,
+} from '../common/schemas.js'
+import { ownerSchema, plainNameSchema } from './owner.js'
+import { type Problem, withoutText } from './problem.js'
+import { problemSchema } from './problem-schema.js'
+import { ROLLOUTS } from './targets.js'
+
+// Whatever can write the store can write these. So they have codes and IDs, never sentences or commands, and they come
+// in only through their schemas. Whether a record fits the settings is decided in `scope.ts`.
+
+export const skippedSchema = z.strictObject({ clusterId: clusterIdSchema, hsmId: hsmIdSchema.nullable() })
 
 /** `hsmId` is null if the whole cluster is skipped. */
-export interface Skipped {
-  readonly clusterId: ClusterId
-  readonly hsmId: HsmId | null
-  readonly reason: string | null
-}
+export type Skipped = Readonly<z.infer<typeof skippedSchema>>
 
 /** Identifies the first `entries` lines of a journal: changing any of them changes the hash. */
 export interface Checkpoint {
@@ -20,76 +31,162 @@ export interface Checkpoint {
   readonly sha256: string
 }
 
-/** A checkpoint of the journal that contains this run. Each host has a journal of its own. */
-export interface RunCheckpoint extends Checkpoint {
-  readonly runId: string
-  readonly host: string
-}
+const checkpointSchema = z.strictObject({
+  entries: z.int().min(1),
+  sha256: z.string().regex(/^[0-9a-f]{1,64}$/),
+  runId: uuidSchema,
+  host: plainNameSchema,
+})
 
-/** The user in use before a rotation with `--alternate`, and after it. */
-export interface Alternation {
-  readonly from: UserKey
-  /** The same user if the rotation sets the current password again. */
-  readonly to: UserKey
-}
+/** A checkpoint of the journal that contains this run. Each host has a journal of its own. */
+export type RunCheckpoint = Readonly<z.infer<typeof checkpointSchema>>
+
+export const alternationSchema = z.strictObject({ from: userKeySchema, to: userKeySchema })
+
+/** The user in use before a rotation with `--alternate`, and after it. They are the same if it sets no new password. */
+export type Alternation = Readonly<z.infer<typeof alternationSchema>>
+
+/** A `KnownCluster`. */
+export const knownClusterSchema = z.strictObject({
+  clusterId: clusterIdSchema,
+  region: regionSchema,
+  profile: z
+    .string()
+    .regex(/^\P{C}{1,255}$/u)
+    .nullable(),
+  account: z
+    .string()
+    .regex(/^\d{12}$/)
+    .nullable(),
+  hsmIds: listOf(hsmIdSchema),
+})
+
+/** A version in Secrets Manager has 64 KB. */
+const MAX_HELD_PROBLEMS = 5
+
+/** These end a command before it owns a record. Their advice names other users, clusters or versions. */
+const NEVER_HELD: readonly Problem['code'][] = [
+  'BAD_SKIP',
+  'CLONE_NOT_LISTED',
+  'OTHER_USER_IN_USE',
+  'RECORD_DOES_NOT_FIT',
+  'ROLLBACK_TOO_LATE',
+  'SCOPE_NOT_CONFIRMED',
+  'USER_NOT_FOUND',
+]
+
+/** What the record of a paused rotation keeps of its problems. */
+export const problemsToHold = (problems: readonly Problem[]): readonly Problem[] =>
+  problems
+    .filter(({ code }) => !NEVER_HELD.includes(code))
+    .slice(0, MAX_HELD_PROBLEMS)
+    .map(withoutText)
+
+const heldProblemsSchema = listOf<z.ZodType<Problem>>(problemSchema).refine((problems) =>
+  isDeepStrictEqual(problems, problemsToHold(problems)),
+)
+
+const fieldsSchema = z.strictObject({
+  rotationId: rotationIdSchema,
+  family: z
+    .string()
+    .regex(/^[\w-]+$/)
+    .nullable(),
+  startedAt: timeSchema,
+  utility: z.enum(['cloudhsm-cli', 'cmu']),
+  /** The source first. Includes skipped clusters. */
+  clusters: z.array(knownClusterSchema).min(1).readonly(),
+  users: z.array(userKeySchema).min(1).readonly(),
+  alternate: alternationSchema.nullable(),
+  rollout: z.enum(ROLLOUTS),
+  createMissing: z.boolean(),
+  /** It sets the store's current password again, and promotes nothing. */
+  repeat: z.boolean(),
+  /** Every target accepted the store's current passwords in preflight. */
+  knowsOld: z.boolean(),
+  direction: z.enum(['forward', 'back']),
+  skipped: listOf(skippedSchema),
+  /** The clusters that may have been changed. A cluster is added before its first write, and stays. */
+  written: listOf(clusterIdSchema),
+  /** The clusters whose last login was with the pending password. It only says which password is likelier. */
+  accepted: listOf(clusterIdSchema).default([]),
+  /** The users that had MFA in preflight. A target that lacks the user, or its MFA, gets it too. */
+  mfa: listOf(z.strictObject({ user: userKeySchema, isQuorumKey: z.boolean() })),
+  /** The users whose pending password `resume --new-password` has yet to replace. It must not become current. */
+  replacing: listOf(userKeySchema),
+  /** Every target is verified. Only `--after-change` and removing the record are left. */
+  finishing: z.boolean(),
+  owner: ownerSchema,
+  /** Set if the owner has paused. None of its commands can arrive after `quietAt`. */
+  held: z
+    .strictObject({
+      problems: heldProblemsSchema,
+      /** An operator stopped the run, whatever problem that caused. A scheduler sends SIGTERM instead. */
+      byCtrlC: z.boolean().optional(),
+      quietAt: timeSchema,
+      checkpoint: checkpointSchema.nullable(),
+    })
+    .nullable(),
+})
 
 /** All that a host needs to continue a rotation. It's part of the first user's pending version in the store. */
-export interface PendingRecord {
-  readonly rotationId: RotationId
-  readonly family: string | null
-  /** UTC, ISO 8601. */
-  readonly startedAt: string
-  readonly utility: UtilityName
-  /** The source first. Includes skipped clusters. */
-  readonly clusters: readonly KnownCluster[]
-  readonly users: readonly UserKey[]
-  readonly alternate: Alternation | null
-  readonly rollout: Rollout
-  readonly createMissing: boolean
-  /** It sets the store's current password again, and promotes nothing. */
-  readonly repeat: boolean
-  /** Every target accepted the store's current passwords in preflight. */
-  readonly knowsOld: boolean
-  readonly direction: 'forward' | 'back'
-  readonly skipped: readonly Skipped[]
-  /** The clusters that may have been changed. A cluster is added before its first write. */
-  readonly written: readonly ClusterId[]
-  /** The users that had MFA in preflight. A target that lacks the user, or its MFA, gets it too. */
-  readonly mfa: readonly { readonly user: UserKey; readonly isQuorumKey: boolean }[]
-  /** The users whose pending password `resume --new-password` has yet to replace. It must not become current. */
-  readonly replacing: readonly UserKey[]
-  /** Every target is verified. Only `--after-change` and removing the record are left. */
-  readonly finishing: boolean
-  readonly owner: Owner
-  /** How many versions of the store have had this record. `--due` slows down before a secret is full. */
-  readonly versions?: number
-  /** Set if the owner has paused. None of its commands can arrive after `quietAt` (UTC, ISO 8601). */
-  readonly held: {
-    readonly problems: readonly Problem[]
-    /** An operator stopped the run, whatever problem that caused. A scheduler sends SIGTERM instead. */
-    readonly byCtrlC?: boolean
-    readonly quietAt: string
-    readonly checkpoint: RunCheckpoint | null
-  } | null
+export type PendingRecord = Readonly<z.infer<typeof fieldsSchema>>
+
+/** For each field that names users or clusters: whether they are the record's own. */
+const consistencyOf = (record: PendingRecord): Readonly<Partial<Record<keyof PendingRecord, boolean>>> => {
+  const { users, alternate, repeat, held } = record
+  const clusterIds = record.clusters.map(({ clusterId }) => clusterId)
+  const isUser = (user: string) => users.some((own) => own === user)
+  const isCluster = (clusterId: string) => clusterIds.some((own) => own === clusterId)
+  const isOwn = (problem: Problem) => {
+    const isOfAdmin = 'isAdmin' in problem && problem.isAdmin
+    // An HSM may list a name in another case, and an admin as PCO.
+    const isOfUser = !('user' in problem) || users.some((own) => sameName(userName(own), userName(problem.user)))
+    if (!isOfUser && !isOfAdmin) return false
+    return !('where' in problem) || isCluster(problem.where.clusterId)
+  }
+  return {
+    users: new Set(users.map((user) => user.toLowerCase())).size === users.length,
+    clusters: new Set(clusterIds).size === clusterIds.length,
+    alternate:
+      alternate === null ||
+      (users.length === 2 &&
+        isUser(alternate.from) &&
+        isUser(alternate.to) &&
+        repeat === (alternate.from === alternate.to)),
+    skipped: record.skipped.every(({ clusterId }) => isCluster(clusterId)),
+    written: record.written.every(isCluster),
+    accepted: record.accepted.every(isCluster),
+    mfa: record.mfa.every(({ user }) => isUser(user)),
+    replacing: record.replacing.every(isUser),
+    held: held === null || held.problems.every(isOwn),
+  }
 }
 
-/** How a rotation ended. The store keeps it without a label, so that every host can read it. */
-export interface Ending {
-  readonly outcome: 'completed' | 'rolled-back'
-  readonly endedAt: string
-  readonly record: PendingRecord
-  readonly checkpoint: RunCheckpoint | null
-}
+export const recordSchema: z.ZodType<PendingRecord> = fieldsSchema.superRefine((record, context) => {
+  for (const [field, isConsistent] of Object.entries(consistencyOf(record))) {
+    if (!isConsistent) context.addIssue({ code: 'custom', path: [field] })
+  }
+})
 
-type Progress = Pick<PendingRecord, 'direction' | 'skipped' | 'written' | 'mfa' | 'replacing' | 'finishing' | 'held'>
+export const endingSchema = z.strictObject({
+  outcome: z.enum(['completed', 'rolled-back']),
+  endedAt: timeSchema,
+  record: recordSchema,
+  checkpoint: checkpointSchema.nullable(),
+})
+
+/** How a rotation ended. It's part of the state of the first user's secret, so that every host can read it. */
+export type Ending = Readonly<z.infer<typeof endingSchema>>
 
 /** What the record of a new rotation says about its progress. */
-export const noProgress = (): Progress => ({
+export const NO_PROGRESS = {
   direction: 'forward',
   skipped: [],
   written: [],
+  accepted: [],
   mfa: [],
   replacing: [],
   finishing: false,
   held: null,
-})
+} as const satisfies Partial<PendingRecord>

@@ -60,6 +60,7 @@ export interface RunOptions {
   readonly bakeMs: number
   readonly drainMs: number
   readonly lockoutLimit: number
-  readonly retryAdmin: boolean
+  /** Tries a password again that a target has refused in an earlier run. */
+  readonly retry: boolean
   readonly dryRun: boolean
 }

@@ -1,9 +1,11 @@
+import { parseUserRef } from '../common/hsm-user.js'
 import { HsmFailure } from '../hsm/hsm-client.js'
-import { whereOf } from '../hsm/target.js'
+import { type Target, whereOf } from '../hsm/target.js'
 import { adminTargetsOf, logInAdmins } from './admin-login.js'
 import { attemptWithRetries } from './attempt.js'
 import { type AdminAndSigners, adminAndSignerProblems, hasMfa, userProblems } from './eligibility.js'
 import { inspect, isMissing } from './inspect.js'
+import { labelOf } from './login-gate.js'
 import type { UserPasswords } from './passwords.js'
 import type { PendingRecord } from './pending-record.js'
 import type { Plan } from './plan.js'
@@ -22,13 +24,13 @@ import { logIn } from './verify.js'
 export const readInventory = async (
   { targets }: ReadingRun,
   record: PendingRecord,
-  { skip, invocation }: Pick<RunOptions, 'skip' | 'invocation'>,
+  { skip }: Pick<RunOptions, 'skip'>,
 ): Promise<PendingRecord> => {
   const wholeClusters = skip.filter((value) => record.clusters.some((cluster) => namesCluster(value, cluster)))
-  const early = resolveSkips(wholeClusters, record.clusters, invocation.reason, record.skipped)
+  const early = resolveSkips(wholeClusters, record.clusters, record.skipped)
   await targets.read({ ...record, skipped: early })
   // An HSM may have been added or deleted since the record was written.
-  const skipped = resolveSkips(skip, [...targets.clusters, ...record.clusters], invocation.reason, early)
+  const skipped = resolveSkips(skip, [...targets.clusters, ...record.clusters], early)
   return { ...record, clusters: targets.clusters, skipped }
 }
 
@@ -60,35 +62,47 @@ export const checkAdminAndSigners = async (run: Run): Promise<void> => {
 
 /**
  * Logs in with each old password on every target, so that a rollback never sets a password that a target didn't have.
+ * A password that a target has refused in an earlier run isn't tried anywhere.
  * @returns why a rollback isn't safe; empty if it is
  */
 export const checkOldPasswords = async (run: Run, passwords: readonly UserPasswords[]): Promise<readonly Problem[]> => {
   const problems: Problem[] = []
   const indexes = new Map(run.recorder.state.record.users.map((user, index) => [user, index]))
-  const check = async (state: TargetState, { inUse: user, old: password, typed, labels }: UserPasswords) => {
+  const labelFor = ({ typed, labels }: UserPasswords) => labelOf(typed ? null : labels.current)
+  const isStored = ({ labels }: UserPasswords) => Boolean(labels.current?.password)
+  const noteRefusal = (target: Target, ofUser: UserPasswords, at: string | null) => {
+    const { inUse: user, typed, labels } = ofUser
+    const overwritten = labels.current?.overwrites !== undefined
+    const where = whereOf(target)
+    problems.push({ code: 'OLD_PASSWORD_REFUSED', where, user, typed, stored: isStored(ofUser), overwritten, at })
+  }
+
+  const recall = async ({ target }: TargetState) => {
+    for (const ofUser of passwords) {
+      const at = await run.gate.refusedAt(parseUserRef(ofUser.inUse), target, labelFor(ofUser))
+      if (at !== null) return noteRefusal(target, ofUser, at)
+    }
+  }
+  await allSettled(run.targets.all.map(recall))
+
+  const check = async (state: TargetState, ofUser: UserPasswords) => {
+    const { inUse: user, old: password } = ofUser
     const progress = state.users[indexes.get(user) ?? -1]
     if (!progress?.row || isMissing(progress.row) || password === null) return
-    const stored = Boolean(labels.current?.password)
-    const overwritten = labels.current?.overwrites !== undefined
     let sent = false
     try {
       const onSend = () => {
         sent = true
       }
       const job = { state, progress, user, password, which: 'old' } as const
-      const result = await logIn(run, job, progress.row, { oneFirst: true, onSend })
-      const refusingTarget = typeof result === 'string' ? state.target : result
-      if (result !== 'accepted')
-        problems.push({
-          code: 'OLD_PASSWORD_REFUSED',
-          where: whereOf(refusingTarget),
-          user,
-          typed,
-          stored,
-          overwritten,
-        })
+      const result = await logIn(run, job, progress.row, { oneFirst: true, onSend, label: labelFor(ofUser) })
+      if (result !== 'accepted') noteRefusal(result === 'refused' ? state.target : result, ofUser, null)
     } catch (error) {
-      if (error instanceof ProblemError) return void problems.push(error.problem)
+      if (error instanceof ProblemError) {
+        const { problem } = error
+        const isOfGate = problem.code === 'USER_LOCKED' || problem.code === 'LOCKOUT_RISK'
+        return void problems.push(isOfGate ? { ...problem, stored: isStored(ofUser) } : problem)
+      }
       // It may have been a failed login, so it isn't repeated.
       throw sent && error instanceof HsmFailure ? new ProblemError(problemOfFailure(error)) : error
     }

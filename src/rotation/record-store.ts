@@ -1,81 +1,101 @@
 import { hash } from 'node:crypto'
-import type { UserKey } from '../common/hsm-user.js'
+import * as z from 'zod'
+import { OperatorError } from '../common/errors.js'
+import { sameName, type UserKey } from '../common/hsm-user.js'
 import type { RotationId } from '../common/ids.js'
-import type { Store, Version } from '../store/store.js'
-import type { Ending, PendingRecord } from './pending-record.js'
+import { invalidField, userKeySchema } from '../common/schemas.js'
+import type { SecretState, Store, Version } from '../store/store.js'
+import { type Ending, endingSchema, type PendingRecord, recordSchema } from './pending-record.js'
 import { ProblemError } from './problem.js'
 
-/** What the pending versions of the other users contain instead of the record. */
-export interface RecordPointer {
-  readonly firstUser: UserKey
-}
+// Records and endings come out of the store only through this file.
 
-/** The record in a pending version, if it's the first user's. */
-export const recordIn = (pending: Version | null): PendingRecord | null => {
-  const record = pending?.record as Partial<PendingRecord> | undefined
-  return record?.owner === undefined ? null : (record as PendingRecord)
+const pointerSchema = z.strictObject({ firstUser: userKeySchema })
+
+/** What the pending versions of the other users contain instead of the record. */
+export type RecordPointer = z.infer<typeof pointerSchema>
+
+const isPointer = (json: unknown): json is RecordPointer =>
+  typeof json === 'object' && json !== null && 'firstUser' in json && pointerSchema.safeParse(json).success
+
+/**
+ * The record in a version of this user's secret. Null if it has none, or a pointer.
+ * @throws {ProblemError} `RECORD_DAMAGED`
+ */
+export const recordIn = (user: UserKey, version: Version | null): PendingRecord | null => {
+  if (version?.record === undefined || isPointer(version.record)) return null
+  const damaged = (field: string) => new ProblemError({ code: 'RECORD_DAMAGED', user, field })
+  const { data: record, error } = recordSchema.safeParse(version.record)
+  if (error !== undefined) throw damaged(invalidField(error))
+  if (record.rotationId !== version.rotationId) throw damaged('rotationId')
+  if (!record.users.some((own) => sameName(own, user))) throw damaged('users')
+  return record
 }
 
 /**
- * Reads the first user's labels, and the record as it is now.
- * @throws {ProblemError} `TAKEN_OVER` if it has another owner than `known`, or none
+ * Reads the first user's labels.
+ * @throws {ProblemError} `TAKEN_OVER` if the record has another owner than `known`, or none; `RECORD_DAMAGED`
  */
 export const readOwned = async (store: Store, known: PendingRecord) => {
-  const { pending, ...labels } = await store.read(known.users[0] as UserKey)
-  const found = recordIn(pending)
+  const firstUser = known.users[0] as UserKey
+  const { pending, ...labels } = await store.read(firstUser)
+  const found = recordIn(firstUser, pending)
   if (pending !== null && found?.owner.runId === known.owner.runId) return { ...labels, pending, found }
   throw new ProblemError({ code: 'TAKEN_OVER', owner: found?.owner ?? null })
 }
 
-/** The record of the rotation that a pending version belongs to; null if that rotation has ended. */
-export const recordFor = async (store: Store, pending: Version | null): Promise<PendingRecord | null> => {
-  const firstUser = (pending?.record as Partial<RecordPointer> | undefined)?.firstUser
-  const record = recordIn(firstUser === undefined ? pending : (await store.read(firstUser)).pending)
+/**
+ * The record of the rotation that a user's pending version belongs to; null if that rotation has ended.
+ * @throws {ProblemError} `RECORD_DAMAGED`
+ */
+export const recordFor = async (store: Store, user: UserKey, pending: Version | null) => {
+  const own = recordIn(user, pending)
+  const firstUser = isPointer(pending?.record) ? pending.record.firstUser : own?.users[0]
+  if (firstUser === undefined || sameName(firstUser, user)) return own
+
+  const labels = await store.read(firstUser).catch((error) => {
+    if (!(error instanceof OperatorError) || error.code === 'STORE_UNREADABLE') throw error
+    // Its advice would be about a secret that only this version names.
+    throw new ProblemError({ code: 'RECORD_DAMAGED', user, field: own === null ? 'firstUser' : 'users' })
+  })
+  const record = recordIn(firstUser, labels.pending)
   return record?.rotationId === pending?.rotationId ? record : null
 }
 
-/** The open rotations of these users, or without any, of all users that the store lists. */
+/**
+ * The open rotations of these users, or without any, of all users that the store lists.
+ * @throws {ProblemError} `RECORD_DAMAGED`
+ */
 export const findRecords = async (store: Store, users: readonly UserKey[]): Promise<readonly PendingRecord[]> => {
   const candidates = users.length > 0 ? users : await store.users()
-  const records = await Promise.all(candidates.map(async (user) => recordFor(store, (await store.read(user)).pending)))
-  return [...new Map(records.flatMap((record) => (record === null ? [] : [[record.rotationId, record]]))).values()]
+  const read = async (user: UserKey) => recordFor(store, user, (await store.read(user)).pending)
+  const records = (await Promise.all(candidates.map(read))).filter((record) => record !== null)
+  return [...new Map(records.map((record) => [record.rotationId, record])).values()]
 }
 
 /** A switch to the other user can be rolled back after it has completed. Then a rotation has both endings. */
 const OUTCOMES = ['rolled-back', 'completed'] as const
 
-/** Every host can compute it, so the ending needs no label. */
-const endingId = (rotationId: RotationId, outcome: Ending['outcome']): string =>
+/** The ID of the state that first has an ending. Every host can compute it, and so find it when it's history. */
+export const endingId = (rotationId: RotationId, outcome: Ending['outcome']): string =>
   hash('sha256', `${rotationId} ${outcome}`, 'hex')
 
-/** A rotation that promotes nothing leaves a version with this ID, which names it. */
-const successorId = (rotationId: RotationId | null): string => hash('sha256', `after ${rotationId}`, 'hex')
+/** An ending is history, so one that doesn't pass counts as none. */
+const endingIn = (user: UserKey, state: SecretState | null): Ending | null => {
+  const { data: ending } = endingSchema.safeParse(state?.ending)
+  return ending?.record.users.some((own) => sameName(own, user)) ? ending : null
+}
+
+/** The last ending that was written to a user's secret. */
+export const readLastEnding = async (store: Store, user: UserKey): Promise<Ending | null> =>
+  endingIn(user, await store.readState(user))
 
 /** The newest rotation of a secret that has ended, also if it was rolled back. */
 export const findLastRotation = async (store: Store, user: UserKey): Promise<RotationId | null> => {
-  const { current, previous } = await store.read(user)
-  // After a switch back to the former user, the previous version is the newer one. IDs sort by time.
-  let last =
-    [current, previous]
-      .flatMap((version) => version?.rotationId ?? [])
-      .sort()
-      .at(-1) ?? null
-  for (;;) {
-    const next = (await store.find(user, successorId(last)))?.rotationId
-    if (!next) return last
-    last = next
-  }
-}
-
-/** Lets every host find out how a rotation ended, and that it's the newest. */
-export const writeEnding = async (store: Store, firstUser: UserKey, ending: Ending): Promise<void> => {
-  const { outcome, record, endedAt: createdAt } = ending
-  const { rotationId } = record
-  const version = { password: null, rotationId, clusters: record.clusters.map(({ clusterId }) => clusterId), createdAt }
-  await store.archive(firstUser, { ...version, versionId: endingId(rotationId, outcome), record: ending })
-  if (outcome === 'completed' && !record.repeat) return
-  const last = await findLastRotation(store, firstUser)
-  if (last === null || last < rotationId) await store.archive(firstUser, { ...version, versionId: successorId(last) })
+  const [{ current }, ending] = await Promise.all([store.read(user), readLastEnding(store, user)])
+  // Only the first user's secret gets the ending. IDs sort by time.
+  const ids = [current?.rotationId, ending?.record.rotationId].filter((id) => id !== undefined && id !== null)
+  return ids.sort().at(-1) ?? null
 }
 
 /** @param users may include the rotation's first user; if empty, all users that the store lists */
@@ -84,10 +104,13 @@ export const findEnding = async (
   rotationId: RotationId,
   users: readonly UserKey[],
 ): Promise<Ending | null> => {
+  const isWanted = (ending: Ending | null) => ending?.record.rotationId === rotationId
   for (const user of users.length > 0 ? users : await store.users()) {
-    const versions = await Promise.all(OUTCOMES.map((outcome) => store.find(user, endingId(rotationId, outcome))))
-    const version = versions.find((found) => found !== null)
-    if (version !== undefined) return version.record as Ending
+    const last = await readLastEnding(store, user)
+    if (isWanted(last)) return last
+    const states = await Promise.all(OUTCOMES.map((outcome) => store.findState(user, endingId(rotationId, outcome))))
+    const earlier = states.map((state) => endingIn(user, state)).find(isWanted)
+    if (earlier !== undefined) return earlier
   }
   return null
 }

@@ -15,7 +15,8 @@ import type { RotationPorts, RunOptions } from './ports.js'
 import { readInventory } from './preflight.js'
 import { ProblemError, stopAt } from './problem.js'
 import { readOwned } from './record-store.js'
-import { newOwner, type Run, stopIfInterrupted, withRun } from './run.js'
+import { clusterIdsOf, newOwner, type Run, stopIfInterrupted, withRun } from './run.js'
+import { clustersLeftOut, requireFit, type Scope } from './scope.js'
 import { requireSomethingLeft } from './skips.js'
 import { applyRecord, type RotationState, stateOf } from './state.js'
 import { endingOf, rollbackVerdict } from './summary.js'
@@ -26,6 +27,8 @@ interface ResumeRequest extends RunOptions {
   readonly command: 'resume' | 'rollback'
   /** As `findRecords` returned it. */
   readonly record: PendingRecord
+  /** What may change, as `settleScope` returned it. */
+  readonly scope: Scope
   /** From `resume --new-password`. They replace the pending passwords. */
   readonly replacements: ReadonlyMap<UserKey, Secret>
   /** The new password of a user whose pending one was never stored. */
@@ -47,15 +50,24 @@ export const resumeRotation = (request: ResumeRequest, ports: RotationPorts): Pr
     const firstUser = request.record.users[0] as UserKey
     const labels = await readOwned(ports.store, request.record)
     const { pending, current, found } = labels
+    // It has been read again, and may be another one by now.
+    requireFit(found, request.scope, ports.clock.now())
+    if (subjectOf(found) !== subjectOf(request.record)) throw new ProblemError({ code: 'TAKEN_OVER', owner: null })
 
     const owner = newOwner(ports)
     const promoted = current?.rotationId === found.rotationId
     await recorder.emit({ type: 'run', command: request.command, owner, invocation: request.invocation, record: found })
     if (promoted) await recorder.emit({ type: 'store', user: firstUser, action: 'promoted' })
 
-    if (request.due) stopAt(heldBack(ports.store, found, ports.clock.now())?.problems ?? [])
+    if (request.due) stopAt((await heldBack(ports.store, found, ports.clock.now()))?.problems ?? [])
     await ports.store.checkWritable(secretsOf(found))
-    const decided = { ...found, owner, held: null, ...decide(request, found, promoted) }
+    const decided = {
+      ...found,
+      family: request.scope.family ?? found.family,
+      owner,
+      held: null,
+      ...decide(request, found, promoted),
+    }
     const isReverting = decided.alternate !== null && decided.direction === 'back'
     if (isReverting && promoted && !canSwitchBack(found, labels)) throw new ProblemError({ code: 'CANNOT_ROLL_BACK' })
     // A switch back needs the HSMs only if the switch was made; all else needs them until the promotion.
@@ -77,6 +89,10 @@ export const resumeRotation = (request: ResumeRequest, ports: RotationPorts): Pr
     }
   })
 }
+
+/** What the locks, the admins and the utility of a run were chosen for. No owner changes it after its takeover. */
+const subjectOf = (record: PendingRecord): string =>
+  JSON.stringify([record.rotationId, record.utility, record.users, clusterIdsOf(record), record.skipped])
 
 interface Takeover {
   /** The previous owner's record, and the version that has it. */
@@ -103,7 +119,9 @@ const takeOverAndWork = async (run: Run, request: ResumeRequest, takeover: Takeo
 
   const newPending = async (secret: UserKey) =>
     newVersion(ports, record, await newPassword(run, request, record, secret))
-  await runToEnd(run, { ownership, newPending, quietAt, loggedInAdmins: false }, async () => {
+  const { command, scope } = request
+  const leftOut = clustersLeftOut(record, scope)
+  await runToEnd(run, { command, ownership, newPending, quietAt, leftOut, loggedInAdmins: false }, async () => {
     await announceWait(run, 'unanswered-command', quietAt)
     if (request.due && knownQuiet === null) await waitAsPaused(run, ownership, found.owner, quietAt)
     if (record.direction === 'back') await recorder.emit({ type: 'step', step: 'rollback' })

@@ -6,7 +6,7 @@ import type { HeldLock } from '../locks/cluster-lock.js'
 import type { Labels, Version } from '../store/store.js'
 import { LoginGate } from './login-gate.js'
 import type { Knowledge } from './next-steps.js'
-import type { Owner } from './owner.js'
+import { type Owner, plainName } from './owner.js'
 import type { Ownership } from './ownership.js'
 import type { RotationPorts, RunOptions } from './ports.js'
 import { type Problem, ProblemError } from './problem.js'
@@ -40,7 +40,9 @@ export interface Run extends ReadingRun {
 
 export const newOwner = ({ uuid, process, clock, client }: PlanPorts): Owner => ({
   runId: uuid(),
-  ...process,
+  user: plainName(process.user),
+  host: plainName(process.host),
+  pid: process.pid,
   since: clock.now().toISOString(),
   responseTimeoutMs: client.responseTimeoutMs,
 })
@@ -118,6 +120,7 @@ export const allSettled = async (work: readonly Promise<unknown>[]): Promise<voi
 
 /** A run that owns the pending record, and so may change HSMs and move labels. */
 export interface OwningRun extends Run {
+  readonly command: 'start' | 'resume' | 'rollback'
   readonly ownership: Ownership
   /** Returns the version to store for a user that needs a pending password. */
   readonly newPending: (user: UserKey) => Promise<Version>
@@ -125,8 +128,8 @@ export interface OwningRun extends Run {
   labels: Labels[]
   /** No command that was sent can arrive after this time, in milliseconds since 1970. */
   quietAt: number
-  /** The clusters that may have been changed. Unlike the record, it omits those that refused every write. */
-  readonly changed: Set<ClusterId>
+  /** The clusters of the settings that the record lacks. */
+  readonly leftOut: readonly ClusterId[]
   /** The clusters that earlier runs may have changed. */
   readonly changedEarlier: readonly ClusterId[]
   readonly did: { -readonly [Key in keyof Knowledge['did']]: Knowledge['did'][Key] }

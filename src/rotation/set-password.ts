@@ -9,7 +9,6 @@ import { isMissing } from './inspect.js'
 import { ProblemError, stopAt } from './problem.js'
 import type { OwningRun } from './run.js'
 import type { Job } from './verify.js'
-import { drain } from './waits.js'
 
 /** One command that changes a user. */
 interface Write {
@@ -65,15 +64,20 @@ export const setPassword = async (run: OwningRun, job: Job): Promise<void> => {
     await run.gate.clear(row, target)
     return
   }
-  // CloudHSM CLI doesn't say why a change failed on some HSMs. An application may be logged in to only those.
-  if (answer.kind === 'failed' && needed < 2 && !run.did.drained) return drain(run, progress)
-  if (!progress.inUse) retryOrFail(job, answer.text)
+  const facts = { where: whereOf(target), user }
+  if (answer.kind === 'refused' && answer.reason === 'user-logged-in') {
+    progress.failure = { code: 'USER_LOGGED_IN', ...facts }
+  } else if (!mayRetry(job)) progress.failure = { code: 'CHANGE_FAILED', ...facts, detail: answer.text }
 }
 
 /** The listing may be outdated: the user was deleted, or a quorum was set. */
+const mayRetry = ({ state, progress }: Job): boolean => {
+  state.inspection = null
+  return progress.retries++ < MAX_RETRIES
+}
+
 const retryOrFail = (job: Job, detail: string): void => {
-  job.state.inspection = null
-  if (job.progress.retries++ < MAX_RETRIES) return
+  if (mayRetry(job)) return
   throw new ProblemError({ code: 'CHANGE_FAILED', where: whereOf(job.state.target), user: job.user, detail })
 }
 
@@ -172,16 +176,15 @@ const write = (run: OwningRun, job: Job, { operation, from, needed, send }: Writ
 
     if (answer.kind === 'unknown') throw lostConnection(target, answer.text)
     if (answer.kind === 'refused' && answer.reason === 'busy') throw new HsmFailure('busy', answer.text, where)
-    if (answer.kind === 'refused' && answer.reason === 'user-logged-in') progress.inUse = true
     if (answer.kind === 'done' && operation !== 'create-user') progress.reached = where.hsmIds
     return answer
   })
 
-/** Records what a command that was sent may have done. */
-const noteAnswer = (run: OwningRun, { state, progress }: Job, answer: Answer, sentAt: number): void => {
-  if (answer.kind === 'refused') return
-  run.changed.add(state.target.clusterId)
-  // If it failed on some HSMs, a login doesn't verify it: the utility may check only one of them.
-  Object.assign(progress, { reached: [], verified: false, needsWrite: answer.kind === 'failed' })
-  if (answer.kind === 'unknown') run.quietAt = Math.max(run.quietAt, sentAt + run.ports.client.responseTimeoutMs)
+/** Whatever the answer says, some HSMs may have taken the write: a utility may show only one HSM's refusal. */
+const noteAnswer = (run: OwningRun, { progress }: Job, { kind }: Answer, sentAt: number): void => {
+  progress.reached = []
+  progress.verified = false
+  // After a failure, a login that was refused before would most likely be refused again.
+  if (kind === 'done' || kind === 'unknown') progress.needsWrite = false
+  if (kind === 'unknown') run.quietAt = Math.max(run.quietAt, sentAt + run.ports.client.responseTimeoutMs)
 }

@@ -12,7 +12,6 @@ import { rollbackVerdict } from './summary.js'
 export const resolveSkips = (
   values: readonly string[],
   clusters: readonly KnownCluster[],
-  reason: string | null,
   earlier: readonly Skipped[] = [],
 ): readonly Skipped[] => {
   const skipped = [...earlier]
@@ -27,7 +26,7 @@ export const resolveSkips = (
     }
     for (const { clusterId, hsmId } of named) {
       const isKnown = skipped.some((other) => other.clusterId === clusterId && other.hsmId === hsmId)
-      if (!isKnown) skipped.push({ clusterId, hsmId, reason })
+      if (!isKnown) skipped.push({ clusterId, hsmId })
     }
   }
   return skipped
@@ -37,7 +36,7 @@ export const resolveSkips = (
 export const namesCluster = (value: string, { region, clusterId }: KnownCluster): boolean =>
   value === region || value.split('/').at(-1) === clusterId
 
-const namedBy = (value: string, cluster: KnownCluster): Omit<Skipped, 'reason'>[] => {
+const namedBy = (value: string, cluster: KnownCluster): Skipped[] => {
   const { clusterId, hsmIds } = cluster
   if (namesCluster(value, cluster)) return [{ clusterId, hsmId: null }]
   return hsmIds.filter((hsmId) => hsmId === value).map((hsmId) => ({ clusterId, hsmId }))

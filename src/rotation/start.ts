@@ -1,26 +1,28 @@
 import type { KnownCluster } from '../clusters/cluster.js'
 import type { UserKey } from '../common/hsm-user.js'
 import type { RotationId } from '../common/ids.js'
-import type { Secret } from '../common/secret.js'
 import type { Version } from '../store/store.js'
 import { otherUser } from './alternate.js'
-import { requireDue, type Schedule } from './due.js'
+import { discardPending } from './discard-pending.js'
+import { requireDue, requireNothingBehind, type Schedule } from './due.js'
 import { usersWithMfa } from './eligibility.js'
 import { runToEnd } from './loop.js'
 import { guardStore, Ownership } from './ownership.js'
 import {
-  type NewPassword,
+  type Given,
   newVersion,
   readAsTested,
   readPasswords,
   storeTypedPasswords,
   type UserPasswords,
 } from './passwords.js'
-import { noProgress, type PendingRecord } from './pending-record.js'
+import { NO_PROGRESS, type PendingRecord } from './pending-record.js'
 import type { RotationPorts, RunOptions } from './ports.js'
 import { checkAdminAndSigners, checkOldPasswords, checkTargets, makePlan, readInventory } from './preflight.js'
 import { ProblemError, stopAt } from './problem.js'
+import { requireRoom } from './room.js'
 import {
+  allSettled,
   newOwner,
   type PlanPorts,
   type ReadingRun,
@@ -33,6 +35,7 @@ import { type RotationState, stateOf } from './state.js'
 import { rollbackVerdict } from './summary.js'
 import type { TargetState } from './target-states.js'
 import type { Rollout } from './targets.js'
+import { announceWait } from './waits.js'
 
 interface PlanRequest extends Pick<RunOptions, 'invocation' | 'skip' | 'createMissing' | 'lockoutLimit'> {
   readonly family: string | null
@@ -44,12 +47,7 @@ interface PlanRequest extends Pick<RunOptions, 'invocation' | 'skip' | 'createMi
   readonly rollout: Rollout
 }
 
-interface StartRequest extends PlanRequest, RunOptions {
-  readonly newPasswords: ReadonlyMap<UserKey, NewPassword>
-  /** From `--current-password`. They take precedence over the store's. */
-  readonly typedPasswords: ReadonlyMap<UserKey, Secret>
-  /** Whether it may start without a known old password: by `--no-rollback`, if a person agrees, or not. */
-  readonly noRollback: 'accepted' | 'ask' | 'refused'
+interface StartRequest extends PlanRequest, RunOptions, Given {
   /** With `--due`. */
   readonly schedule?: Schedule | undefined
 }
@@ -91,7 +89,8 @@ export const startRotation = (request: StartRequest, ports: RotationPorts): Prom
     const { inUse: from } = passwords[0] as UserPasswords
     const alternate = request.alternate ? { from, to: repeat ? from : otherUser(request.users, from) } : null
     const checked = await begin(run, { ...draft, repeat, alternate }, request)
-    await checkTargets(run, checked, true)
+    if (request.schedule) await requireNothingBehind(ports.store, request.schedule, checked.skipped)
+    await allSettled([checkTargets(run, checked, true), requireRoom(ports.store, checked)])
     await checkAdminAndSigners(run)
     // A rotation to the current password fixes the targets that would refuse it.
     const knowsOld = repeat || (unknown === undefined && (await acceptsOld(run, passwords, request)))
@@ -105,7 +104,7 @@ export const startRotation = (request: StartRequest, ports: RotationPorts): Prom
     if (answer !== true) throw new ProblemError({ code: answer === null ? 'CONFIRMATION_REQUIRED' : 'DECLINED' })
     stopIfInterrupted(run)
 
-    await storeAndWork(run, record, passwords)
+    await storeAndWork(run, record, passwords, request.discardPending)
   })
 }
 
@@ -124,7 +123,7 @@ const draftRecord = (request: PlanRequest, ports: PlanPorts): PendingRecord => {
     createMissing,
     repeat: false,
     knowsOld: false,
-    ...noProgress(),
+    ...NO_PROGRESS,
     owner,
   }
 }
@@ -144,27 +143,35 @@ const acceptsOld = async (run: Run, passwords: readonly UserPasswords[], request
   return problems.length === 0
 }
 
-const storeAndWork = async (run: Run, record: PendingRecord, passwords: readonly UserPasswords[]): Promise<void> => {
+const storeAndWork = async (
+  run: Run,
+  record: PendingRecord,
+  passwords: readonly UserPasswords[],
+  discards: boolean,
+): Promise<void> => {
   const { ports, recorder, targets } = run
   await recorder.openJournal(ports.journals)
   await recorder.emit({ type: 'step', step: 'store' })
+  const quietAt = discards ? await discardPending(run, record, passwords) : 0
   const first = passwords[0] as UserPasswords
   guardStore(ports, () => readAsTested(ports.store, first).then(() => run.lock.assertHeld()))
-  await storeTypedPasswords(ports, record, passwords)
+  await storeTypedPasswords(run, record, passwords)
 
   const pendingOf = ({ next, restores }: UserPasswords): Version => ({
     ...newVersion(ports, record, next),
     ...(restores !== null && { restores }),
   })
   const byUser = new Map(passwords.map((known) => [known.user, known]))
-  const ownership = await Ownership.take(run, record, pendingOf(first), first.labels.pending)
+  const ownership = await Ownership.take(run, record, pendingOf(first), discards ? null : first.labels.pending)
 
   const newPending = async (user: UserKey) => pendingOf(byUser.get(user) as UserPasswords)
   // No HSM has a new password yet, so a login before the first write would only fail.
   for (const progress of targets.all.flatMap(({ users }) => users)) progress.needsWrite = !record.repeat
-  await runToEnd(run, { ownership, newPending, quietAt: 0, loggedInAdmins: true }, () =>
-    recorder.emit({ type: 'store', user: first.user, action: 'stored' }),
-  )
+  const initial = { command: 'start', ownership, newPending, quietAt, leftOut: [], loggedInAdmins: true } as const
+  await runToEnd(run, initial, async () => {
+    await announceWait(run, 'unanswered-command', quietAt)
+    await recorder.emit({ type: 'store', user: first.user, action: 'stored' })
+  })
 }
 
 /**

@@ -2,6 +2,7 @@ import type { KnownCluster } from '../clusters/cluster.js'
 import type { UserKey } from '../common/hsm-user.js'
 import type { ClusterId, HsmId } from '../common/ids.js'
 import type { Where } from '../hsm/target.js'
+import type { Behind } from './behind.js'
 import type { Entry, RotationEvent, RotationStep } from './events.js'
 import type { PendingRecord } from './pending-record.js'
 import type { Plan } from './plan.js'
@@ -16,8 +17,8 @@ interface HsmUserState {
   readonly verifiedAt: string | null
   /** Null until the HSM has listed its users. */
   readonly locked: boolean | null
-  /** What it was before a write that has no answer yet. */
-  readonly beforeWrite?: HsmUserState
+  /** A login to a cluster of several HSMs took the place of a write. */
+  readonly isClusterOnly?: boolean
 }
 
 type RunEvent = Extract<RotationEvent, { type: 'run' }>
@@ -39,6 +40,8 @@ export interface RotationState {
   begun: boolean
   /** Null if a run was about to move the label of the current password, and the journal doesn't say whether it did. */
   promoted: boolean | null
+  /** What the store had as behind at the end. */
+  behind: readonly Behind[]
   finished: { readonly outcome: 'completed' | 'rolled-back'; readonly at: string } | null
   /** How the last run ended; null while it runs, or if it was killed. */
   stopped: { readonly problems: readonly Problem[]; readonly at: string } | null
@@ -65,6 +68,7 @@ export const stateOf = (record: PendingRecord): RotationState => ({
   answers: new Map(),
   begun: false,
   promoted: false,
+  behind: [],
   finished: null,
   stopped: null,
 })
@@ -103,9 +107,8 @@ export const applyEntry = (before: RotationState | null, { at, event }: Entry): 
       else applyRecord(state, event.record)
       state.promoted ??= false
       state.runs.push(event)
-      // A write that an earlier run left without an answer may have taken effect, whatever the next one's answer is.
-      for (const [key, known] of state.hsmUsers) if (known.beforeWrite) state.hsmUsers.set(key, UNKNOWN)
       state.answers.clear()
+      state.behind = []
       state.finished = state.stopped = null
       break
     case 'record':
@@ -137,14 +140,10 @@ export const applyEntry = (before: RotationState | null, { at, event }: Entry): 
     case 'problem':
       markSilent(state, event.problem)
       break
+    // No answer shows what a write did. Only a login does.
     case 'write':
-      update(event.user, event.where, (known) => ({ ...UNKNOWN, beforeWrite: known.beforeWrite ?? known }))
+      update(event.user, event.where, () => UNKNOWN)
       markWritten(state, event.where)
-      break
-    case 'answer':
-      update(event.user, event.where, ({ beforeWrite = UNKNOWN }) => {
-        return event.answer.kind === 'refused' ? beforeWrite : UNKNOWN
-      })
       break
     case 'login':
       if (event.password !== 'admin') update(event.user, event.where, (known) => afterLogin(known, event, at))
@@ -154,6 +153,9 @@ export const applyEntry = (before: RotationState | null, { at, event }: Entry): 
       if (event.action === 'reverting') state.promoted = null
       if (event.action === 'reverted') state.promoted = false
       if (event.action === 'replaced') forget(state, 'new', UNKNOWN, `${state.record.alternate?.to ?? event.user} `)
+      break
+    case 'behind':
+      state.behind = event.behind
       break
     case 'finished':
       state.finished = { outcome: event.outcome, at }
@@ -173,7 +175,8 @@ const afterLogin = (
   at: string,
 ): HsmUserState => {
   const password = event.password as 'new' | 'old'
-  if (event.result === 'accepted') return { state: password, verifiedAt: at, locked: false }
+  const isClusterOnly = event.insteadOfWrite === true && event.where.hsmIds.length > 1
+  if (event.result === 'accepted') return { state: password, verifiedAt: at, locked: false, isClusterOnly }
   return event.result === 'refused' && known.state === password ? UNKNOWN : known
 }
 

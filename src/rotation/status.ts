@@ -1,11 +1,13 @@
 import { OperatorError } from '../common/errors.js'
 import type { UserKey } from '../common/hsm-user.js'
-import type { RotationId } from '../common/ids.js'
+import type { ClusterId, RotationId } from '../common/ids.js'
 import type { Store } from '../store/store.js'
+import { readBehind } from './behind.js'
 import type { Journals } from './journal/journal.js'
+import { subjectsOf } from './keep-passwords.js'
 import type { Ending, PendingRecord, RunCheckpoint } from './pending-record.js'
 import { type Problem, ProblemError } from './problem.js'
-import { findEnding, findRecords } from './record-store.js'
+import { findEnding, findRecords, readLastEnding } from './record-store.js'
 import { applyEntry, applyRecord, hasRun, type RotationState, stateOf } from './state.js'
 import { endingOf, type Summary, summarize } from './summary.js'
 
@@ -13,6 +15,8 @@ export interface RotationRef {
   readonly rotationId: RotationId
   /** Where to look in the store if there is no journal. If empty, all users that the store lists. */
   readonly users: readonly UserKey[]
+  /** The clusters of the settings. If there are none, those of the rotation count as behind. */
+  readonly clusterIds?: readonly ClusterId[]
 }
 
 export interface Status {
@@ -46,7 +50,7 @@ export const readState = async (
  * @throws {OperatorError} `JOURNAL_BROKEN`, unless the store has the rotation
  */
 export const readStatus = async (
-  { rotationId, users }: RotationRef,
+  { rotationId, users, clusterIds = [] }: RotationRef,
   ports: { journals: Journals; store: Store | null; isRunning(rotationId: RotationId): Promise<boolean> },
 ): Promise<Status> => {
   const { journals, store } = ports
@@ -73,6 +77,10 @@ export const readStatus = async (
 
   if (stored !== null) applyStored(state, stored)
   else if (store !== null) applyNotStored(state)
+  if (store !== null && stored?.ending && (await isLast(store, state.record))) {
+    const subjects = subjectsOf(state.record)
+    state.behind = await readBehind(store, clusterIds.length > 0 ? { ...subjects, clusterIds } : subjects)
+  }
   const journalCheck = damage !== null ? 'modified' : compare(state, hashes, stored?.checkpoint ?? null)
   const summary = summarize(state)
   const modified: Problem[] = journalCheck === 'modified' ? [{ code: 'JOURNAL_MODIFIED' }] : []
@@ -89,6 +97,10 @@ interface Stored {
 
 const isCurrent = async (store: Store, { users, rotationId }: PendingRecord): Promise<boolean> =>
   (await store.read(users[0] as UserKey)).current?.rotationId === rotationId
+
+/** What is behind now says nothing about an earlier rotation. */
+const isLast = async (store: Store, { users, rotationId }: PendingRecord): Promise<boolean> =>
+  (await readLastEnding(store, users[0] as UserKey))?.record.rotationId === rotationId
 
 const readStored = async (store: Store, rotationId: RotationId, users: readonly UserKey[]): Promise<Stored | null> => {
   const record = (await findRecords(store, users)).find((open) => open.rotationId === rotationId)

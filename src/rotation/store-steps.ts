@@ -1,8 +1,11 @@
 import type { UserKey } from '../common/hsm-user.js'
+import type { Labels } from '../store/store.js'
 import { switchesUser, userOf } from './alternate.js'
-import type { PendingRecord, RunCheckpoint } from './pending-record.js'
+import { changeState, readBehind } from './behind.js'
+import { keepReplaced, subjectsOf } from './keep-passwords.js'
+import type { Ending, PendingRecord, RunCheckpoint } from './pending-record.js'
 import { ProblemError } from './problem.js'
-import { type RecordPointer, recordFor, writeEnding } from './record-store.js'
+import { endingId, type RecordPointer, recordFor } from './record-store.js'
 import { allSettled, type OwningRun } from './run.js'
 import { endingOf } from './summary.js'
 import { announceAndWait } from './waits.js'
@@ -30,13 +33,19 @@ export const storePending = async (run: OwningRun, index: number): Promise<void>
   const user = userAt(run, index)
   const before = run.labels[index]?.pending ?? null
   const isOurs = before?.rotationId === rotationId
-  const other = isOurs ? null : await recordFor(store, before)
+  const other = isOurs ? null : await recordFor(store, user, before)
   if (other !== null) throw new ProblemError({ code: 'ROTATION_IN_PROGRESS', rotationId: other.rotationId, user })
 
   const pending = await run.newPending(user)
-  // First, so that the journal never calls a password new that the store has replaced.
-  if (isOurs) await run.recorder.emit({ type: 'store', user, action: 'replaced' })
-  const done = ({ replacing }: PendingRecord) => ({ replacing: replacing.filter((other) => other !== user) })
+  if (isOurs) {
+    await keepReplaced(run, user, run.labels[index] as Labels)
+    // First, so that the journal never calls a password new that the store has replaced.
+    await run.recorder.emit({ type: 'store', user, action: 'replaced' })
+  }
+  const done = ({ replacing }: PendingRecord) => {
+    const left = replacing.filter((other) => other !== user)
+    return { replacing: left, ...(left.length === 0 && { accepted: [] }) }
+  }
   if (index === 0) await run.ownership.update(done, pending)
   else {
     const record: RecordPointer = { firstUser: run.ownership.firstUser }
@@ -133,14 +142,20 @@ const noteEnding = async (run: OwningRun): Promise<void> => {
   const { ownership, ports } = run
   // Without the record, nothing would keep the next rotation from being overwritten by a late command of this one.
   await announceAndWait(run, 'unanswered-command', run.quietAt)
-  // The ending is written only once, so a run that takes over from here must not reach another outcome.
+  // A run that takes over from here must not reach another outcome than the ending says.
   if (isPromoted(run)) await ownership.check()
   else await ownership.update({ finishing: true })
-  const outcome = endingOf(ownership.record, isPromoted(run))
+  const { record, firstUser } = ownership
+  const outcome = endingOf(record, isPromoted(run))
+  const subjects = subjectsOf(record, run.leftOut)
+  const behind = await readBehind(ports.store, subjects)
+  if (behind.length > 0) await run.recorder.emit({ type: 'behind', behind })
   await run.recorder.emit({ type: 'finished', outcome, elsewhere: false })
+
   const endedAt = run.recorder.state.finished?.at ?? ports.clock.now().toISOString()
-  const checkpoint = checkpointOf(run)
-  await writeEnding(ports.store, ownership.firstUser, { outcome, endedAt, record: ownership.record, checkpoint })
+  const json: Ending = { outcome, endedAt, record, checkpoint: checkpointOf(run) }
+  const ending = { versionId: endingId(record.rotationId, outcome), json }
+  await changeState(ports, subjects, firstUser, { ending, guard: () => ownership.guard() })
 }
 
 export const checkpointOf = ({ recorder, ownership }: OwningRun): RunCheckpoint | null => {

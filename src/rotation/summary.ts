@@ -3,6 +3,7 @@ import { groupBy } from '../common/group-by.js'
 import type { UserKey } from '../common/hsm-user.js'
 import type { ClusterId, HsmId, RegionName, RotationId } from '../common/ids.js'
 import { changingUsers, switchesUser } from './alternate.js'
+import { type Behind, behindProblem } from './behind.js'
 import type { RotationStep } from './events.js'
 import type { Alternation, PendingRecord, Skipped } from './pending-record.js'
 import type { RollbackVerdict } from './plan.js'
@@ -22,6 +23,8 @@ export interface HsmUserRow {
   readonly answers: boolean | null
   readonly locked: boolean | null
   readonly verifiedAt: string | null
+  /** The cluster accepted a login, but no write was seen to reach each of these HSMs. */
+  readonly clusterOnly: boolean
 }
 
 /** The JSON of every rotation command, except that `cli/advice` turns `problems` into `error`. Counts are HSMs. */
@@ -50,6 +53,8 @@ export interface Summary {
   /** Of two alternating users, only the one that applications are to use: `to`, or in a rollback `from`. */
   readonly hsmUsers: readonly HsmUserRow[]
   readonly skipped: readonly Skipped[]
+  /** After the end: the clusters that may not have the current password, also from earlier rotations. */
+  readonly behind: readonly Behind[]
   readonly rollback: RollbackVerdict
   /** The first one is the one to show. Empty if nothing is wrong. */
   readonly problems: readonly Problem[]
@@ -97,6 +102,7 @@ export const summarize = (state: RotationState, running = false): Summary => {
     })),
     hsmUsers: users.flatMap((user) => clusters.flatMap((cluster) => rowsOf(state, user, cluster))),
     skipped: record.skipped,
+    behind: state.behind,
     rollback: rollbackOf(state, outcome),
     problems: problemsOf(state, running),
   }
@@ -115,10 +121,12 @@ const inUseOf = ({ promoted }: RotationState, { from, to }: Alternation, outcome
   return promoted === null || outcome === 'completed' ? null : from
 }
 
-const problemsOf = ({ stopped, finished, record, runs }: RotationState, running: boolean): readonly Problem[] => {
+const problemsOf = (state: RotationState, running: boolean): readonly Problem[] => {
+  const { stopped, finished, record, runs } = state
   if (stopped === null) return running ? [] : [{ code: 'KILLED', owner: runs.at(-1)?.owner ?? record.owner }]
-  const hasSkipped = finished !== null && record.skipped.length > 0
-  return hasSkipped ? [...stopped.problems, { code: 'HSMS_SKIPPED' }] : stopped.problems
+  if (finished === null) return stopped.problems
+  const issue = record.skipped.length > 0 ? ({ code: 'HSMS_SKIPPED' } as const) : behindProblem(state.behind)
+  return issue === null ? stopped.problems : [...stopped.problems, issue]
 }
 
 const rollbackOf = (state: RotationState, outcome: Outcome): RollbackVerdict => {
@@ -133,7 +141,8 @@ const rowsOf = (state: RotationState, user: UserKey, { clusterId, region, hsmIds
   const factsOf = (hsmId: HsmId) => {
     const known = hsmUserOf(state, user, clusterId, hsmId)
     const answers = state.answers.get(hsmId) ?? null
-    return { state: known.state, answers, locked: known.locked, verifiedAt: known.verifiedAt }
+    const clusterOnly = known.isClusterOnly ?? false
+    return { state: known.state, answers, locked: known.locked, verifiedAt: known.verifiedAt, clusterOnly }
   }
   return [...groupBy(hsmIds, (hsmId) => Object.values(factsOf(hsmId)).join()).values()].map((same) => ({
     user,

@@ -1,3 +1,4 @@
+import type { KnownCluster } from '../clusters/cluster.js'
 import type { UserKey } from '../common/hsm-user.js'
 import type { Labels, Store } from '../store/store.js'
 import { switchesUser, userOf } from './alternate.js'
@@ -5,7 +6,9 @@ import { guardStore } from './ownership.js'
 import type { PendingRecord } from './pending-record.js'
 import type { RotationPorts } from './ports.js'
 import { ProblemError } from './problem.js'
-import { findEnding } from './record-store.js'
+import { recordIn } from './record-store.js'
+import { clusterIdsOf } from './run.js'
+import { hasCluster, type Scope } from './scope.js'
 import type { RotationRef } from './status.js'
 
 // A rollback after the end of a switch opens that rotation again. From there on, it's a rollback like any other.
@@ -22,18 +25,35 @@ export interface Switch {
   reopen(ports: Pick<RotationPorts, 'uuid' | 'clock'>): Promise<void>
 }
 
-/** Null if it's another kind of rotation, or if its version isn't current any more. */
-export const findSwitch = async (store: Store, { rotationId, users }: RotationRef): Promise<Switch | null> => {
-  const ending = await findEnding(store, rotationId, users)
-  if (ending?.outcome !== 'completed' || !switchesUser(ending.record)) return null
-  const held = { problems: [], quietAt: ending.endedAt, checkpoint: ending.checkpoint }
-  // What the switch skipped may be back, and its applications get the former user too.
-  const record = { ...ending.record, direction: 'back', finishing: false, skipped: [], held } as const
-  const user = record.users[0] as UserKey
+/**
+ * Null if it's another kind of rotation, or if its version isn't current any more. That version has the record.
+ * @throws {ProblemError} `RECORD_DAMAGED`
+ */
+export const findSwitch = async (
+  store: Store,
+  { rotationId, users }: RotationRef,
+  scope: Scope,
+): Promise<Switch | null> => {
+  for (const user of users) {
+    const { current } = await store.read(user)
+    const ended = current?.rotationId === rotationId ? recordIn(user, current) : null
+    if (ended !== null) return switchesUser(ended) ? switchOf(store, ended, scope) : null
+  }
+  return null
+}
 
+const switchOf = async (store: Store, ended: PendingRecord, scope: Scope): Promise<Switch | null> => {
+  const user = ended.users[0] as UserKey
   const labels = await store.read(user)
   const { pending, current } = labels
-  if (pending !== null || current?.rotationId !== rotationId || !canSwitchBack(record, labels)) return null
+  if (pending !== null || current?.rotationId !== ended.rotationId || !canSwitchBack(ended, labels)) return null
+
+  // What the switch skipped may be back, and its applications get the former user too.
+  const isOutside = (cluster: KnownCluster) => scope.family !== null && !hasCluster(scope, cluster)
+  const outside = clusterIdsOf({ clusters: ended.clusters.filter(isOutside) })
+  const skipped = ended.skipped.filter(({ clusterId }) => outside.includes(clusterId))
+  const held = { problems: [], quietAt: current.createdAt, checkpoint: null }
+  const record = { ...ended, direction: 'back', finishing: false, skipped, held } as const
 
   const reopen: Switch['reopen'] = async ({ uuid, clock }) => {
     await store.checkWritable([user])

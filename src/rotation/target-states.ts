@@ -58,7 +58,7 @@ const newProgress = (user: UserKey): UserProgress => ({
   verified: false,
   needsWrite: false,
   refused: false,
-  inUse: false,
+  failure: null,
   error: null,
   row: null,
   sync: 'untried',

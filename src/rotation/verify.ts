@@ -29,9 +29,11 @@ export const verify = async (run: OwningRun, job: Job): Promise<void> => {
   // This login may fail, so the gate needs the failure count as it is now.
   if (!wasSet) await readUsers(run, state)
   if (progress.row === null || isMissing(progress.row)) return void setAgain()
+  // A write that seemed to fail may have restored the old password since it was refused, so a person's rollback looks.
+  const looksAgain = run.command === 'rollback' && progress.failure !== null
   // Each `resume` would add another failed login.
   const label = `${run.ownership.record.rotationId} ${job.which}`
-  if (!wasSet && (await run.gate.hasRefused(progress.row, state.target, label))) return void setAgain()
+  if (!wasSet && !looksAgain && (await run.gate.refusedAt(progress.row, state.target, label))) return void setAgain()
 
   let sent = false
   const onSend = async () => {
@@ -40,7 +42,8 @@ export const verify = async (run: OwningRun, job: Job): Promise<void> => {
     sent = true
   }
   try {
-    if ((await logIn(run, job, progress.row, { onSend, label })) === 'accepted') {
+    if ((await logIn(run, job, progress.row, { onSend, label, insteadOfWrite: !wasSet })) === 'accepted') {
+      run.ownership.noteLogin(state.target.clusterId, job.which)
       return void Object.assign(progress, { reached: hsmIds, verified: true })
     }
   } catch (error) {
@@ -61,6 +64,7 @@ export const verify = async (run: OwningRun, job: Job): Promise<void> => {
 
 interface LoginOptions extends Pick<Login, 'onSend' | 'label'> {
   readonly oneFirst?: boolean
+  readonly insteadOfWrite?: boolean
   readonly whileLoggedIn?: (session: HsmSession) => Promise<void>
 }
 
@@ -73,7 +77,7 @@ export const logIn = (
   run: Run,
   job: Job,
   row: HsmUser,
-  { oneFirst = false, whileLoggedIn, ...options }: LoginOptions,
+  { oneFirst = false, insteadOfWrite = false, whileLoggedIn, ...options }: LoginOptions,
 ): Promise<'accepted' | 'refused' | Target> =>
   run.sessions.use(job.state.target, async (sessions) => {
     const { target } = job.state
@@ -92,7 +96,8 @@ export const logIn = (
     if (answer.kind === 'refused-by') return answer.target
 
     const result = loginResult(answer, target)
-    const journaled = run.recorder.emit({ type: 'login', user, where, password: job.which, result })
+    const event = { type: 'login', user, where, password: job.which, result } as const
+    const journaled = run.recorder.emit(insteadOfWrite ? { ...event, insteadOfWrite } : event)
     const useAndLogOut = async () => {
       await whileLoggedIn?.(session)
       // An HSM refuses to change a user that is logged in. If this fails, closing the session ends the login.

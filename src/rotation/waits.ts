@@ -79,6 +79,6 @@ export const drain = async (run: OwningRun, progress: UserProgress): Promise<voi
   if (leftMs <= 0) run.did.drained = true
   else {
     await clock.wait(Math.min(DRAIN_INTERVAL_MS, leftMs), signal)
-    progress.inUse = false
+    progress.failure = null
   }
 }

@@ -53,6 +53,10 @@ export const requireTypable = (password: Secret, user: string): void => {
   if (reason !== null) throw rulesError(`${subject} ${reason}`, ['Compare it with the one in your vault.'])
 }
 
+/** Whether an HSM can have this password. Only such a password is ever typed into a utility. */
+export const isPossiblePassword = (password: Secret): boolean =>
+  impossible(password.reveal(), MIN_EXISTING_LENGTH) === null
+
 const refuseMistake = (password: Secret, user: string, subject: string): void => {
   const mistake = mistakeIn(password.reveal(), user.slice(user.indexOf(':') + 1))
   if (mistake !== null) throw rulesError(`${subject} ${mistake.reason}`, [mistake.advice])

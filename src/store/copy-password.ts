@@ -49,7 +49,7 @@ interface PasswordRequest {
   readonly clusters: readonly { readonly clusterId: ClusterId }[]
 }
 
-interface Credentials {
+export interface Credentials {
   readonly user: UserKey
   readonly password: Secret
 }

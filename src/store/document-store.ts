@@ -1,17 +1,18 @@
 import { setImmediate } from 'node:timers/promises'
 import type { UserKey } from '../common/hsm-user.js'
 import {
-  archive,
   type Change,
   discard,
+  findState,
   findVersion,
   labelsOf,
   promote,
   put,
+  putState,
   revert,
   StoreDocument,
 } from './document.js'
-import type { Labels, Store, Version } from './store.js'
+import type { Labels, SecretState, Store, Version } from './store.js'
 
 /** Where a document is kept. */
 export interface Medium extends Pick<Store, 'description' | 'checkWritable'> {
@@ -80,8 +81,16 @@ export class DocumentStore implements Store {
     return this.#change(user, discard(versionId))
   }
 
-  async archive(user: UserKey, version: Version): Promise<void> {
-    await this.#change(user, archive(version))
+  async readState(user: UserKey): Promise<SecretState | null> {
+    return (await this.#batch().result).get(user).state
+  }
+
+  async findState(user: UserKey, versionId: string): Promise<SecretState | null> {
+    return findState((await this.#batch().result).get(user), versionId)
+  }
+
+  putState(user: UserKey, state: SecretState, replaces: string | null): Promise<boolean> {
+    return this.#change(user, putState(state, replaces))
   }
 
   async #change(user: UserKey, change: Change): Promise<boolean> {

@@ -1,20 +1,40 @@
 import * as z from 'zod'
 import { parseJson, refusal } from '../common/errors.js'
 import type { UserKey } from '../common/hsm-user.js'
+import {
+  clusterIdSchema,
+  invalidField,
+  listOf,
+  rotationIdSchema,
+  timeSchema,
+  userKeySchema,
+  uuidSchema,
+} from '../common/schemas.js'
 import { Secret } from '../common/secret.js'
-import type { Labels, Version } from './store.js'
+import { truncate } from '../common/text.js'
+import { parseState, revealState } from './state.js'
+import type { Labels, SecretState, Version } from './store.js'
 
 /** All that a store document keeps for one user. The lists are newest first. */
 interface UserSecret extends Labels {
   /** Versions that were previous once. */
   readonly retired: readonly Version[]
-  readonly archived: readonly Version[]
+  readonly state: SecretState | null
+  /** Earlier states, without their passwords. */
+  readonly archived: readonly SecretState[]
 }
 
 /** Returns the same object if there's nothing to do, and null if the compare-and-set fails. */
 export type Change = (secret: UserSecret) => UserSecret | null
 
-const EMPTY_SECRET: UserSecret = { pending: null, current: null, previous: null, retired: [], archived: [] }
+const EMPTY_SECRET: UserSecret = {
+  pending: null,
+  current: null,
+  previous: null,
+  retired: [],
+  state: null,
+  archived: [],
+}
 
 /** A command that restores the previous password retires it, and has to work a second time. */
 const MAX_RETIRED = 2
@@ -23,9 +43,12 @@ const MAX_ARCHIVED = 50
 export const labelsOf = ({ pending, current, previous }: UserSecret): Labels => ({ pending, current, previous })
 
 export const findVersion = (secret: UserSecret, versionId: string): Version | null => {
-  const versions = [secret.pending, secret.current, secret.previous, ...secret.retired, ...secret.archived]
+  const versions = [secret.pending, secret.current, secret.previous, ...secret.retired]
   return versions.find((version) => version?.versionId === versionId) ?? null
 }
+
+export const findState = ({ state, archived }: UserSecret, versionId: string): SecretState | null =>
+  [state, ...archived].find((known) => known?.versionId === versionId) ?? null
 
 /** A pending version that's replaced or discarded is forgotten, unless it has another label. */
 export const put =
@@ -60,12 +83,15 @@ export const discard =
     return secret.pending.versionId === versionId ? { ...secret, pending: null } : null
   }
 
-export const archive =
-  (version: Version): Change =>
-  (secret) =>
-    findVersion(secret, version.versionId) === null
-      ? { ...secret, archived: [version, ...secret.archived].slice(0, MAX_ARCHIVED) }
-      : secret
+export const putState =
+  (state: SecretState, replaces: string | null): Change =>
+  (secret) => {
+    const holder = secret.state?.versionId ?? null
+    if (holder === state.versionId) return secret
+    if (holder !== replaces) return null
+    const archived = secret.state === null ? secret.archived : [{ ...secret.state, kept: [] }, ...secret.archived]
+    return { ...secret, state, archived: archived.slice(0, MAX_ARCHIVED) }
+  }
 
 const FORMAT = 'lockstep-store/1'
 
@@ -92,46 +118,58 @@ export class StoreDocument {
 }
 
 /** The fields of a version that aren't secret. */
-export const metadataSchema = z.object({
-  versionId: z.string(),
-  user: z.string().optional(),
-  standby: z.string().optional(),
-  rotationId: z.string().nullable(),
-  clusters: z.array(z.string()),
-  createdAt: z.string(),
-  restores: z.string().optional(),
+export const metadataSchema = z.strictObject({
+  versionId: uuidSchema,
+  user: userKeySchema.optional(),
+  standby: userKeySchema.optional(),
+  rotationId: rotationIdSchema.nullable(),
+  clusters: listOf(clusterIdSchema),
+  createdAt: timeSchema,
+  /** It may be the ID of another tool's version. */
+  restores: z.string().max(64).optional(),
   record: z.unknown().optional(),
 })
 
 const versionSchema = metadataSchema
   .extend({ password: z.string().nullable() })
   .transform(({ password, ...rest }) => ({ ...rest, password: password === null ? null : new Secret(password) }))
-  .transform((version) => version as unknown as Version)
+  .transform((version) => version as Version)
 
-const documentSchema = z.object({
+const stateSchema = z.looseObject({ versionId: uuidSchema }).transform((state) => parseState(state.versionId, state))
+
+/** History that can't be read is dropped. */
+const historyOf = <Item>(item: z.ZodType<Item>) =>
+  z
+    .array(z.unknown())
+    .catch([])
+    .transform((items) => items.map((json) => item.safeParse(json).data).filter((known) => known !== undefined))
+
+const documentSchema = z.strictObject({
   format: z.literal(FORMAT),
   users: z.record(
-    z.string(),
-    z.object({
+    z.string().refine((user) => userKeySchema.safeParse(user).success),
+    z.strictObject({
       pending: versionSchema.nullable(),
       current: versionSchema.nullable(),
       previous: versionSchema.nullable(),
-      retired: z.array(versionSchema),
-      archived: z.array(versionSchema),
+      retired: historyOf(versionSchema),
+      state: stateSchema.nullable().default(null),
+      archived: historyOf(stateSchema),
     }),
   ),
 })
 
 /** One line of JSON that contains the passwords. */
 export const formatDocument = (document: StoreDocument): string => {
-  const users = document.entries.map(([user, { pending, current, previous, retired, archived }]) => [
+  const users = document.entries.map(([user, { pending, current, previous, retired, state, archived }]) => [
     user,
     {
       pending: reveal(pending),
       current: reveal(current),
       previous: reveal(previous),
       retired: retired.map(reveal),
-      archived: archived.map(reveal),
+      state: state && revealState(state),
+      archived: archived.map(revealState),
     },
   ])
   return JSON.stringify({ format: FORMAT, users: Object.fromEntries(users) })
@@ -141,9 +179,16 @@ const reveal = (version: Version | null) => version && { ...version, password: v
 
 /** @throws {OperatorError} `STORE_MALFORMED` */
 export const parseDocument = (text: string, description: string): StoreDocument => {
-  const { data } = documentSchema.safeParse(parseJson(text))
-  if (data === undefined) {
+  const json = parseJson(text)
+  const { data, error } = documentSchema.safeParse(json)
+  if (data !== undefined) {
+    return new StoreDocument(Object.entries(data.users).map(([user, secret]) => [user as UserKey, secret]))
+  }
+  if ((json as { format?: unknown } | null)?.format !== FORMAT) {
     throw refusal('STORE_MALFORMED', `${description} doesn't contain a lockstep store`, ['Check --store.'])
   }
-  return new StoreDocument(Object.entries(data.users).map(([user, secret]) => [user as UserKey, secret]))
+  throw refusal('STORE_MALFORMED', `${description} is damaged at ${truncate(invalidField(error), 80) || 'its top'}`, [
+    "lockstep didn't write that, so find out who can write the store.",
+    'Restore it from a backup, correct its JSON, or rotate with another --store and --no-rollback.',
+  ])
 }

@@ -10,7 +10,7 @@ export type Label = 'pending' | 'current' | 'previous'
 export interface Version {
   /** 32 to 64 characters, chosen by the writer. In Secrets Manager it's the `VersionId`. */
   readonly versionId: string
-  /** Null if the version only holds a record, or fills an empty secret. */
+  /** Null if the version only fills an empty secret. */
   readonly password: Secret | null
   /** Whose password it is, if two users alternate in one secret. Otherwise it's the secret's own user. */
   readonly user?: UserKey
@@ -26,12 +26,31 @@ export interface Version {
   readonly restores?: string
   /** If another tool wrote this version: lockstep's version, with another password, that it replaced. */
   readonly overwrites?: string
-  /** JSON that belongs to the rotation engine. It has no secrets. */
+  /** JSON that belongs to the rotation engine, which checks it. It has no secrets. */
   readonly record?: unknown
 }
 
 /** One version can be both pending and current. */
 export type Labels = Readonly<Record<Label, Version | null>>
+
+/** All passwords that a user may have on one cluster. */
+export interface KeptPasswords {
+  readonly clusterId: ClusterId
+  readonly user: UserKey
+  /** When the cluster was first left unverified: UTC, ISO 8601. */
+  readonly since: string
+  /** The likeliest first. Null is one that lockstep doesn't know. */
+  readonly passwords: readonly (Secret | null)[]
+}
+
+/** What a secret keeps apart from what applications read. In Secrets Manager it's the version LOCKSTEP_STATE. */
+export interface SecretState {
+  readonly versionId: string
+  /** Null if the version is damaged, or its key is gone. */
+  readonly kept: readonly KeptPasswords[] | null
+  /** JSON that belongs to the rotation engine, or null. It has no secrets. */
+  readonly ending: unknown
+}
 
 export interface StoreWarning {
   readonly message: string
@@ -40,8 +59,8 @@ export interface StoreWarning {
 
 /** Other tools write to Secrets Manager too, it has quotas, and a change takes several requests. */
 interface SecretsManagerOnly {
-  /** It refuses writes after too many versions in a day. */
-  readonly limitsVersions: true
+  /** When a secret will have room for this many more versions: UTC, ISO 8601. Null if it has now. */
+  fullUntil(user: UserKey, versions: number): Promise<string | null>
   /** From now on, `guard` runs just before each request that writes. It may read, and what it throws ends the change. */
   guardWrites(guard: () => Promise<void>): void
   /** Finds a missing permission to write. It changes nothing, but AWS logs the attempts. */
@@ -78,6 +97,10 @@ export interface Store extends Partial<SecretsManagerOnly> {
   revert(user: UserKey, versionId: string, replaces: string): Promise<boolean>
   /** Removes the pending label from this version. */
   discard(user: UserKey, versionId: string): Promise<boolean>
-  /** Adds a version without a label. Does nothing if its ID exists. */
-  archive(user: UserKey, version: Version): Promise<void>
+  /** Null if the secret has none yet. */
+  readState(user: UserKey): Promise<SecretState | null>
+  /** Finds an earlier state, for its ending. It's history, so it's null if it's gone or can't be read. */
+  findState(user: UserKey, versionId: string): Promise<SecretState | null>
+  /** Replaces the state. The ID must be new. */
+  putState(user: UserKey, state: SecretState, replaces: string | null): Promise<boolean>
 }

@@ -8,6 +8,10 @@ import { isPartial } from './drift.js'
 import { type ListedHsms, type UserList, type Visited, visitTargets } from './list.js'
 
 /** The result of a login. With CloudHSM CLI, it fails for the whole cluster if one HSM rejects the password. */
+/** The reasons for which the login gate keeps a password from being tried. */
+export const USER_IS_LOCKED = 'the user is locked'
+export const USER_IS_NEARLY_LOCKED = 'the user is close to being locked'
+
 export interface Verdict {
   readonly target: Target
   readonly result: 'accepted' | 'refused' | 'missing' | 'not-checked'
@@ -37,9 +41,7 @@ export const verifyPassword = (
       return isRefused ? { target, result: 'refused', reason: null } : notChecked(answer.text)
     } catch (error) {
       if (!(error instanceof ProblemError)) throw error
-      return notChecked(
-        error.problem.code === 'USER_LOCKED' ? 'the user is locked' : 'the user is close to being locked',
-      )
+      return notChecked(error.problem.code === 'USER_LOCKED' ? USER_IS_LOCKED : USER_IS_NEARLY_LOCKED)
     }
   }
   return visitTargets(hsms, check)

@@ -313,7 +313,7 @@ test("an admin that doesn't exist, or whose last login failed, is a failure", as
   await at.start([], { env: { ADMIN: 'TEST-wrong-1' } })
   const failed = (await doctor(flags, {}, at)).of('clusters').at(-1)
   expect(failed).toMatchObject({ status: 'failure', code: 'ADMIN_LOGIN_FAILED' })
-  expect(failed?.next.at(-1)?.command).toMatch(/^lockstep rotate start .*--retry-admin/s)
+  expect(failed?.next.at(-1)?.command).toMatch(/^lockstep rotate start .*--retry/s)
 })
 
 test('an HSM that refuses connections is named, with a command that tests its port', async () => {

@@ -89,7 +89,7 @@ test('in fresh containers with --lock, a wrong admin password costs one failed l
 test.each([
   ['--due', 'FLAG_MISSING'],
   ['timeless --due', 'FLAG_MISSING'],
-  ['payments --due --retry-admin', 'USAGE'],
+  ['payments --due --retry', 'USAGE'],
   ['payments --due --new-password current', 'USAGE'],
 ])('rotate start %s is a usage error', async (words, code) => {
   const place = await job('idle', { timeless: {} })

@@ -14,7 +14,7 @@ test("a rotation skips the source's lost Region, which catches up while applicat
   const repair = await loseRegion(site, 'us-east-1')
   const started = await site.start(['--skip=us-east-1', '--reason=outage'])
   expect(endOf(started)).toBe('6 completed HSMS_SKIPPED')
-  expect(started.json.skipped).toEqual([{ clusterId: US, hsmId: null, reason: 'outage' }])
+  expect(started.json.skipped).toEqual([{ clusterId: US, hsmId: null }])
   expect(await site.passwords()).toBe('old new new')
 
   await repair()

@@ -7,7 +7,7 @@ import type { Answer } from '../../src/hsm/hsm-client.js'
 import type { Where } from '../../src/hsm/target.js'
 import type { Entry, RotationEvent, WhichPassword } from '../../src/rotation/events.js'
 import type { Owner } from '../../src/rotation/owner.js'
-import { noProgress, type PendingRecord } from '../../src/rotation/pending-record.js'
+import { NO_PROGRESS, type PendingRecord } from '../../src/rotation/pending-record.js'
 import type { Problem } from '../../src/rotation/problem.js'
 import { applyEntry, type RotationState } from '../../src/rotation/state.js'
 import { type Summary, summarize } from '../../src/rotation/summary.js'
@@ -51,7 +51,7 @@ const RECORD: PendingRecord = {
   repeat: false,
   alternate: null,
   knowsOld: true,
-  ...noProgress(),
+  ...NO_PROGRESS,
   owner: OWNER,
 }
 

@@ -2,17 +2,18 @@ import type { UserKey } from '../../src/common/hsm-user.js'
 import type { ClusterId, RotationId } from '../../src/common/ids.js'
 import { Secret } from '../../src/common/secret.js'
 import {
-  archive,
   type Change,
   discard,
+  findState,
   findVersion,
   labelsOf,
   promote,
   put,
+  putState,
   revert,
   StoreDocument,
 } from '../../src/store/document.js'
-import type { Labels, Store, Version } from '../../src/store/store.js'
+import type { Labels, SecretState, Store, Version } from '../../src/store/store.js'
 
 /** A fixed identity for test stores, because generating one takes as long as a typical test. */
 export const STORE_IDENTITY = 'AGE-SECRET-KEY-1GNLW54N7QNGDZ2H72XA6QMM8PU02E5N7ZM0RN7RMDEGT9S3TTL7SES6M42'
@@ -30,6 +31,20 @@ export const versionOf = (name: string, fields: Partial<Version> = {}): Version 
   clusters: ['cluster-aaaaaaaaaaa' as ClusterId],
   createdAt: '2026-03-01T03:15:00.000Z',
   ...fields,
+})
+
+/** A state that keeps the password `TEST-SECRET-name` for one cluster. Its ending is that name. */
+export const stateOf = (name: string): SecretState => ({
+  versionId: idOf(name),
+  kept: [
+    {
+      clusterId: 'cluster-bbbbbbbbbbb' as ClusterId,
+      user: APP,
+      since: '2026-03-01T03:15:00.000Z',
+      passwords: [new Secret(`TEST-SECRET-${name}`), null],
+    },
+  ],
+  ending: name,
 })
 
 /** The password under each label that has a version, without `TEST-SECRET-`. */
@@ -76,8 +91,16 @@ export class MemoryStore implements Store {
     return this.#change(user, discard(versionId))
   }
 
-  async archive(user: UserKey, version: Version): Promise<void> {
-    this.#change(user, archive(version))
+  async readState(user: UserKey): Promise<SecretState | null> {
+    return this.document.get(user).state
+  }
+
+  async findState(user: UserKey, versionId: string): Promise<SecretState | null> {
+    return findState(this.document.get(user), versionId)
+  }
+
+  async putState(user: UserKey, state: SecretState, replaces: string | null): Promise<boolean> {
+    return this.#change(user, putState(state, replaces))
   }
 
   #change(user: UserKey, change: Change): boolean {

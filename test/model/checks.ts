@@ -1,6 +1,16 @@
 import type { nextSteps, Progress } from '../../src/rotation/next-steps.js'
 import type { Scenario } from './scenarios.js'
-import { at, covers, except, isOwner, isPromoted, listed, type State, wantedPasswords } from './state.js'
+import {
+  at,
+  covers,
+  except,
+  isOwner,
+  isPromoted,
+  listed,
+  type State,
+  storedPasswords,
+  wantedPasswords,
+} from './state.js'
 
 /** What all parts of the model share. */
 export interface Model {
@@ -45,6 +55,23 @@ export const checkClaim = (
   }
 }
 
+/** Passwords that were set by hand, that come from a backup, or that the store never had, can't be in it. */
+const checkNothingIsForgotten = ({ scenario, violations }: Model, state: State): void => {
+  const { alternate, added = [], current = 0, passwords: atFirst = [] } = scenario
+  for (const [user, passwords] of state.passwords.entries()) {
+    const hadOld = current === 0 && (user === 0 || !alternate)
+    for (const [target, hsms] of scenario.targets.entries()) {
+      const stored = storedPasswords(state, user, target, alternate)
+      for (const hsm of except(hsms, added).filter((hsm) => state.hsms[hsm] !== 'absent')) {
+        const password = at(passwords, hsm)
+        const wasStored = password === 0 ? hadOld : password !== 9 && password !== atFirst[hsm]
+        if (wasStored && !stored.includes(password))
+          violations.add('an HSM has a password that the store has forgotten')
+      }
+    }
+  }
+}
+
 /** What must be true in every state. */
 export const checkState = (model: Model, state: State): void => {
   for (const machine of [0, 1].filter((machine) => isOwner(state, machine))) {
@@ -57,6 +84,7 @@ export const checkState = (model: Model, state: State): void => {
   if (model.scenario.alternate && listed(state).some(locksOut)) {
     model.violations.add("applications can't log in with the current version")
   }
+  checkNothingIsForgotten(model, state)
   if (state.record || state.processes.some(Boolean)) return
   if (!state.ranHook) model.violations.add('a rotation has ended, but --after-change never ran')
   if (state.store.some(({ pending }) => pending)) model.violations.add('a pending password has no record')

@@ -16,6 +16,8 @@ export interface Scenario {
   readonly returns?: boolean
   /** A login succeeds if the first HSM of the cluster accepts the password. */
   readonly loginChecksOneHsm?: boolean
+  /** A write can fail on a target although its first HSM takes it. The answer is a refusal like any other. */
+  readonly partial?: boolean
   /** Applications are logged in from the start; or they log in with the new password during a pause. */
   readonly inUse?: boolean
   readonly applications?: boolean
@@ -46,10 +48,13 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   loginChecksOneHsm: { ...threeHsms, loginChecksOneHsm: true, commands: 1 },
   people: { ...common, changed: [0, 1], locked: [0, 1] },
   inUse: { ...common, inUse: true, applications: true },
+  partial: { ...common, targets: [[0, 1], [2]], partial: true, applications: true },
+  partialInUse: { ...common, targets: [[0, 1]], partial: true, inUse: true, commands: 3 },
   canary: { ...common, applications: true },
   quorum: { ...threeHsms, quorum: true },
   quorumInUse: { ...common, quorum: true, applications: true },
   skipped: { ...common, silent: [1], repeat: true, commands: 3 },
+  skippedReplaced: { ...common, silent: [0], newPassword: true, faults: 1, commands: 3 },
   typed: { ...common, current: 7, typed: 0 },
   unknownOld: { ...common, current: null },
   drift: { ...common, passwords: [0, 5], commands: 1 },

@@ -37,6 +37,7 @@ export interface Process {
   current: number
   waited: boolean
   refreshed: boolean
+  keptPasswords: boolean
   ranAfterHook: boolean
 }
 
@@ -72,6 +73,8 @@ export interface State {
   inUse: boolean[]
   keysAreShared: boolean
   store: { pending: Version | null; current: Version; previous?: Version }[]
+  /** By user, then by target: the rows of the store's state. An empty one doesn't exist. */
+  kept: (Password | null)[][][]
   record: ModelRecord | null
   ranHook: boolean
   processes: (Process | null)[]
@@ -106,6 +109,23 @@ export const wantedPasswords = (state: State, { id, back, alternate }: ModelReco
   })
 }
 
+/** The passwords that the store has for a user on a target, under a label or in a row. */
+export const storedPasswords = (state: State, user: number, target: number, alternate = false) => {
+  const { pending, current, previous } = at(state.store, alternate ? 0 : user)
+  const labeled = [pending, current, previous].map((version) => version?.password)
+  return [...labeled, ...at(at(state.kept, user), target)]
+}
+
+/** Gives a target a row, with the pending password if the rotation has written there: `keepPending` of the program. */
+export const keepPending = (state: State, record: ModelRecord, user: number, target: number): void => {
+  const { pending, current, previous } = at(state.store, record.alternate ? 0 : user)
+  const isInUse = !record.alternate || (current.user ?? 0) === user
+  const known = (isInUse ? current : previous)?.password ?? null
+  const row = at(at(state.kept, user), target)
+  const written = record.written.includes(target) ? [known, pending?.password ?? null] : []
+  at(state.kept, user)[target] = [...new Set([...(row.length > 0 ? row : [known]), ...written])].sort()
+}
+
 /** `structuredClone` is ten times slower. */
 export const clone = <T>(value: T): T => {
   if (typeof value !== 'object' || value === null) return value
@@ -125,6 +145,7 @@ export const newProcess = (command: string): Process => ({
   current: 0,
   waited: false,
   refreshed: false,
+  keptPasswords: false,
   ranAfterHook: false,
 })
 
@@ -144,6 +165,7 @@ export const initialState = (scenario: Scenario): State => {
     store: users
       .slice(0, scenario.alternate ? 1 : undefined)
       .map(() => ({ pending: null, current: { id: 0, password: current } })),
+    kept: users.map(() => targets.map(() => [])),
     record: null,
     ranHook: true,
     processes: [newProcess('start'), null],

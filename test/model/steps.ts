@@ -1,7 +1,20 @@
 import { FINALIZE, type Knowledge, type Step, type TargetStep } from '../../src/rotation/next-steps.js'
 import type { Problem } from '../../src/rotation/problem.js'
 import { checkClaim, type Model, within } from './checks.js'
-import { at, covers, except, isOwner, isPromoted, listed, type State, stop, up, wantedPasswords } from './state.js'
+import {
+  at,
+  covers,
+  except,
+  isOwner,
+  isPromoted,
+  keepPending,
+  listed,
+  type State,
+  stop,
+  storedPasswords,
+  up,
+  wantedPasswords,
+} from './state.js'
 import { begin, own } from './takeover.js'
 
 /** `nextSteps` only passes errors on, so their facts don't matter here. */
@@ -24,7 +37,7 @@ const neededOn = (model: Model, state: State, machine: number, target: number) =
 /** The model has no pace and no `--before-change`, and takes the first of the steps that may run in parallel. */
 export const nextStep = (model: Model, state: State, machine: number): Step => {
   const { record, progress, compared } = at(state.journals, machine)
-  const { waited, refreshed, ranAfterHook } = at(state.processes, machine)
+  const { waited, refreshed, keptPasswords, ranAfterHook } = at(state.processes, machine)
   const known: Knowledge = {
     record: { ...record, id: String(record.id) },
     store: state.store.map(({ pending, current }) => ({ pending: pending !== null, currentFrom: String(current.id) })),
@@ -42,6 +55,7 @@ export const nextStep = (model: Model, state: State, machine: number): Step => {
       loggedInAdmins: true,
       waited,
       refreshed,
+      keptPasswords,
       ranAfterHook,
       entered: FINALIZE,
       ranBeforeHook: true,
@@ -78,7 +92,8 @@ const work = (model: Model, state: State, machine: number, hookFails: boolean): 
   } else if (next.step === 'refresh') {
     process.refreshed = String(process.listed) === String(listed(state))
     Object.assign(process, { listed: listed(state), session: up(state) })
-  } else if (next.step === 'promote') {
+  } else if (next.step === 'keep') keep(model, state, machine)
+  else if (next.step === 'promote') {
     if (record.repeat) model.violations.add('the previous password is lost')
     if (!isPromoted(state, record.id)) checkClaim(model, state, machine, 'the new password can become current')
     if (!state.keysAreShared) model.violations.add("applications move to a user that can't use their keys")
@@ -99,6 +114,25 @@ const work = (model: Model, state: State, machine: number, hookFails: boolean): 
     if (next.user === 0) state.record = state.processes[machine] = null
   }
   return label
+}
+
+/** As `keepUnverified` of the program. */
+const keep = (model: Model, state: State, machine: number): void => {
+  const { record } = at(state.journals, machine)
+  const { back, alternate, written, skipped } = record
+  const isCanceled = back && alternate !== null && !isPromoted(state, record.id)
+  for (const { user } of wantedPasswords(state, record)) {
+    for (const [target, hsms] of model.scenario.targets.entries()) {
+      const isSkipped = hsms.some((hsm) => skipped.includes(hsm))
+      const isWritten = written.includes(target)
+      if (isCanceled) {
+        if (isWritten) keepPending(state, record, alternate.to, target)
+      } else if (!isSkipped) {
+        if (!back || alternate || isWritten) at(state.kept, user)[target] = []
+      } else if (!back || (!alternate && isWritten)) keepPending(state, record, user, target)
+    }
+  }
+  at(state.processes, machine).keptPasswords = true
 }
 
 const compareKeys = (model: Model, state: State, machine: number, { user, target }: TargetStep): void => {
@@ -155,23 +189,32 @@ const login = (model: Model, state: State, machine: number, { user, target }: Ta
   }
 }
 
-export type Arrival = 'works' | 'is lost' | 'works, no answer' | 'works, a silent HSM returns' | 'lands late'
+export type Arrival =
+  | 'works'
+  | 'is lost'
+  | 'is refused, but the first HSM takes it'
+  | 'works, no answer'
+  | 'works, a silent HSM returns'
+  | 'lands late'
 
 /** A write that was sent reaches the HSMs, or doesn't. Returns the line for a trace. */
 export const deliverWrite = (model: Model, state: State, index: number, arrival: Arrival): string => {
   const { machine, user, target, password, hsms } = at(state.sent.splice(index, 1), 0)
+  const isPartial = arrival.startsWith('is refused')
   const isRefused = model.scenario.refuses === password
   const inUse = user === 0 && state.inUse[target]
-  const { pending, current, previous } = at(state.store, model.scenario.alternate ? 0 : user)
-  if (![pending, current, previous].some((version) => (version?.password ?? -1) % 10 === password % 10)) {
+  if (!storedPasswords(state, user, target, model.scenario.alternate).includes(password)) {
     model.violations.add("an HSM can get a password that isn't in the store")
   }
   const answering = () => hsms.filter((hsm) => state.hsms[hsm] === 'up')
-  for (const hsm of arrival === 'is lost' || isRefused || inUse ? [] : answering()) {
+  let changing = arrival === 'is lost' || isRefused || inUse ? [] : answering()
+  if (isPartial) changing = answering().slice(0, 1)
+  for (const hsm of changing) {
     at(state.passwords, user)[hsm] = password
     state.locked[hsm] = false
   }
-  const label = `"${'AB'[target]} := P${password}" ${isRefused ? 'is refused' : inUse ? 'is refused, in use' : arrival}`
+  const isPlainRefusal = !isPartial && (isRefused || inUse)
+  const label = `"${'AB'[target]} := P${password}" ${isPlainRefusal ? `is refused${inUse ? ', in use' : ''}` : arrival}`
   if (machine === null) return label
 
   const process = at(state.processes, machine)
@@ -184,11 +227,21 @@ export const deliverWrite = (model: Model, state: State, index: number, arrival:
   // The utility reports success although an HSM was silent. A login that verifies only one HSM would miss that.
   const reached = model.without === 'hsm-info' ? needed : answering()
 
-  if (!inUse) progress.needsWrite = false
-  if (isRefused) progress.error = problem('CHANGE_FAILED')
-  else if (inUse) progress.inUse = true
-  else if ((arrival === 'works' || returns) && covers(reached, needed)) progress.reached = reached.map(String)
+  if (isPartial || isPlainRefusal) {
+    progress.failure = problem(inUse ? 'USER_LOGGED_IN' : 'CHANGE_FAILED')
+    // The refusal is believed: the rollback would leave out a target on which an HSM has the new password.
+    if (model.without === 'failed-write') forgetWrite(state, machine, target)
+    return label
+  }
+  progress.needsWrite = false
+  if ((arrival === 'works' || returns) && covers(reached, needed)) progress.reached = reached.map(String)
   else if (!covers(up(state), needed)) progress.error = problem('HSM_NOT_RESPONDING')
   else process.session = up(state)
   return label
+}
+
+const forgetWrite = (state: State, machine: number, target: number): void => {
+  for (const record of [state.record, at(state.journals, machine).record]) {
+    if (record) record.written = except(record.written, [target])
+  }
 }

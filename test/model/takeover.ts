@@ -5,6 +5,7 @@ import {
   except,
   isPromoted,
   type Journal,
+  keepPending,
   listed,
   type ModelRecord,
   type State,
@@ -21,7 +22,7 @@ const newJournal = ({ scenario }: Model, record: ModelRecord, needsWrite: boolea
   compared: [],
   progress: scenario.targets.map(() =>
     Array.from({ length: scenario.users }, () => {
-      return { reached: [], verified: false, needsWrite, refused: false, inUse: false, error: null }
+      return { reached: [], verified: false, needsWrite, refused: false, failure: null, error: null }
     }),
   ),
 })
@@ -98,7 +99,13 @@ export const own = (model: Model, state: State, machine: number): boolean => {
   }
   if (!isPromoted(state, record.id) && !record.finishing) {
     const replaced = process.command.includes('--new-password') ? state.store : []
-    for (const { pending } of replaced) if (pending?.password) pending.password += 10
+    for (const [secret, { pending }] of replaced.entries()) {
+      // The HSMs that have the replaced password would have one that is nowhere else.
+      for (const target of model.without === 'keep-replaced' ? [] : record.written) {
+        keepPending(state, record, record.alternate?.to ?? secret, target)
+      }
+      if (pending?.password) pending.password += 10
+    }
     state.excused.fill(false)
   }
   if (record.alternate) state.spared = [...new Set([...state.spared, ...record.skipped])].sort()

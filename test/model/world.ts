@@ -59,6 +59,8 @@ const arrivals = (model: Model, state: State): ModelEvent[] =>
     const outcomes: Arrival[] = machine === null ? ['lands late', 'is lost'] : ['works']
     if (machine !== null && state.faults > 0) {
       outcomes.push('is lost', 'works, no answer')
+      const isOfSeveral = at(state.sent, index).hsms.length > 1
+      if (model.scenario.partial && isOfSeveral) outcomes.push('is refused, but the first HSM takes it')
       if (model.scenario.returns && state.hsms.includes('silent')) outcomes.push('works, a silent HSM returns')
     }
     return outcomes.map((arrival) => ({ change: (next: State) => deliverWrite(model, next, index, arrival) }))

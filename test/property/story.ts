@@ -66,7 +66,7 @@ const FLEETS = [[1], [2], [1, 1], [1, 1], [2, 1], [2, 1], [1, 2], [2, 2], [1, 1,
 /** Calls, and roughly how many of each a run makes at most. */
 const HSM_CALL_COUNTS = { open: 6, listUsers: 3, login: 10, logout: 3, setPassword: 3, replicate: 2 }
 const OTHER_CALL_COUNTS = {
-  ...{ '': 120, 'store.read': 20, 'store.put': 6, 'store.promote': 2, 'store.discard': 2, 'store.archive': 1 },
+  ...{ '': 120, 'store.read': 20, 'store.put': 6, 'store.promote': 2, 'store.discard': 2, 'store.state': 2 },
   ...{ 'journal.append': 40, 'failedLogins.update': 12, 'lock.check': 3, inventory: 2, sign: 3 },
   ...{ confirm: 1, 'before-change': 1, 'after-change': 1 },
 }

@@ -12,7 +12,7 @@ const withBrowser = executablePath === null ? describe.skip : describe
 
 const HOSTILE = '<img src=x onerror=document.title="taken">"\'><script>document.title="taken"</script>'
 
-const record = recordOf({ users: [APP, HOSTILE as UserKey], skipped: [{ ...B, hsmId: null, reason: HOSTILE }] })
+const record = recordOf({ users: [APP, HOSTILE as UserKey], skipped: [{ ...B, hsmId: null }] })
 const html = renderHtml(
   reportAfter([
     ...begin('start', record, {

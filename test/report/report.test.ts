@@ -27,7 +27,7 @@ describe('the verdict', () => {
     ],
     [
       'completed without a Region that never answered',
-      completed(recordOf({ clusters: [A, { ...B, hsmIds: [] }], skipped: [{ ...B, hsmId: null, reason: null }] })),
+      completed(recordOf({ clusters: [A, { ...B, hsmIds: [] }], skipped: [{ ...B, hsmId: null }] })),
       'issues',
       'The rotation of CU:app completed with skipped HSMs. The new password is verified on 3 of 3 known HSMs.',
     ],
@@ -81,10 +81,10 @@ describe('the verdict', () => {
   })
 })
 
-test('a skipped HSM has one remark with the reason, and its own row', () => {
+test('a skipped HSM has one remark, and its own row', () => {
   const hsmId = B.hsmIds[0] as HsmId
-  const report = reportAfter(completed(recordOf({ skipped: [{ ...B, hsmId, reason: 'power is out' }] })))
-  expect(report.remarks.slice(1)).toEqual([`Skipped: ${hsmId} of cluster-bbbbbbbbbbb. Reason: power is out`])
+  const report = reportAfter(completed(recordOf({ skipped: [{ ...B, hsmId }] })))
+  expect(report.remarks.slice(1)).toEqual([`Skipped: ${hsmId} of cluster-bbbbbbbbbbb`])
   expect(renderMarkdown(report)).toContain(`| ${hsmId} | unchanged, skipped |`)
 })
 

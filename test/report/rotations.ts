@@ -6,7 +6,7 @@ import type { RotationId } from '../../src/common/ids.js'
 import type { Where } from '../../src/hsm/target.js'
 import { reportOf } from '../../src/report/report.js'
 import type { Entry, Invocation, RotationEvent, WhichPassword } from '../../src/rotation/events.js'
-import { noProgress, type PendingRecord } from '../../src/rotation/pending-record.js'
+import { NO_PROGRESS, type PendingRecord } from '../../src/rotation/pending-record.js'
 import type { Problem } from '../../src/rotation/problem.js'
 import { applyEntry, type RotationState } from '../../src/rotation/state.js'
 import type { Status } from '../../src/rotation/status.js'
@@ -33,7 +33,7 @@ export const recordOf = (change: Partial<PendingRecord> = {}): PendingRecord => 
   repeat: false,
   alternate: null,
   knowsOld: true,
-  ...noProgress(),
+  ...NO_PROGRESS,
   owner: { runId: 'run-1', user: 'alice', host: 'bastion', pid: 4711, since: '', responseTimeoutMs: 1 },
   ...change,
 })
@@ -112,4 +112,4 @@ export const recordOn = (day: number, change: Partial<PendingRecord> = {}) =>
   recordOf({ startedAt: march(day), ...change })
 export const rotated = (day: number, change: Partial<PendingRecord> = {}) =>
   stateAfter(completed(recordOn(day, change)))
-export const WITHOUT_B = { skipped: [{ clusterId: B.clusterId, hsmId: null, reason: null }] }
+export const WITHOUT_B = { skipped: [{ clusterId: B.clusterId, hsmId: null }] }

@@ -53,7 +53,7 @@ test('in an empty secret the first user is in use, and its password is needed ev
   const wrong = await world.A.run(`${START} --no-rollback --current-password env:wrong`)
   expect(wrong.codes).toEqual(['OLD_PASSWORD_REFUSED'])
 
-  await world.A.run(`${START} --current-password env:old --new-password env:new`)
+  await world.A.run(`${START} --current-password env:old --new-password env:new --retry`)
   expect(current(world)).toBe('other new')
   await world.A.run(ROLLBACK)
   expect(current(world)).toBe('app old')
@@ -72,11 +72,11 @@ test('a missing standby is created everywhere, and one pause names the unshared 
   expect([(await world.B.run('resume')).outcome, current(world)]).toEqual(['completed', 'other new'])
 })
 
-test('the pending record keeps only a few of many unshared keys', async () => {
+test('the pending record keeps the number of unshared keys, and none of them', async () => {
   const world = alternating()
   for (let key = 0; key < 100; key++) world.cluster('a').keys.set(`key-${key}`, ['other'])
   await world.A.run(START)
-  expect(world.record?.held?.problems).toMatchObject([{ count: 100, keys: { length: 10 } }])
+  expect(world.record?.held?.problems).toMatchObject([{ count: 100, keys: [] }])
 })
 
 test('a password of the user in use that is refused after preflight costs one failed login in all', async () => {
@@ -184,7 +184,13 @@ test.each([
   const world = alternating()
   await world.A.run(START)
   const scope = { users: users as UserKey[], alternate, clusters: [] }
-  const reading = readPasswords(world.store, scope, { newPasswords: new Map(), typedPasswords: new Map() })
+  const given = {
+    newPasswords: new Map(),
+    typedPasswords: new Map(),
+    noRollback: 'ask',
+    discardPending: false,
+  } as const
+  const reading = readPasswords(world.store, scope, given)
   await expect(reading).rejects.toMatchObject({ problem: { code: 'OTHER_USER_IN_USE', user: 'CU:app' } })
 })
 
@@ -201,7 +207,7 @@ test("a start that is overtaken by a switch back doesn't change the user that is
   expect([current(world), isAcceptedEverywhere(world)]).toEqual(['app new3', true])
 })
 
-const BOUNDARIES: readonly string[] = [...MOVES_LABEL, ...HSM_WRITES, 'store.archive', 'listKeys', 'after-change']
+const BOUNDARIES: readonly string[] = [...MOVES_LABEL, ...HSM_WRITES, 'store.state', 'listKeys', 'after-change']
 
 test.each([
   [START, 'kill-after'],

@@ -47,7 +47,7 @@ test('a frozen run that was about to pause claims nothing after a takeover', asy
 
 test('a rotation keeps the outcome that a killed run has written to the store', async () => {
   const world = watched()
-  world.at('store.archive', 'kill-after')
+  world.at('store.state', 'kill-after')
   await world.A.run('start --new-password current')
   expect((await world.B.run('rollback')).outcome).toBe('completed')
   expect((await world.A.status()).outcome).toBe('completed')

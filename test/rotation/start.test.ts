@@ -37,14 +37,14 @@ test('without a known old password, only --no-rollback starts, and only an unwri
   expect((await world.B.run('rollback')).codes).toEqual(['CANNOT_ROLL_BACK'])
 })
 
-test('a refused admin password is not tried again without --retry-admin', async () => {
+test('a refused admin password is not tried again without --retry', async () => {
   const world = new World({ clusters: [1, 1] })
   world.adminPassword = 'wrong'
   for (let runs = 0; runs < 3; runs++) expect((await world.A.run('start')).codes).toEqual(['ADMIN_LOGIN_FAILED'])
   expect(world.hsms.map((hsm) => hsm.account('admin').failures)).toEqual([1, 0])
 
   world.adminPassword = 'admin'
-  expect((await world.A.run('start --retry-admin')).outcome).toBe('completed')
+  expect((await world.A.run('start --retry')).outcome).toBe('completed')
 })
 
 test('a start is refused with nothing stored if an HSM is silent, unless it is skipped', async () => {

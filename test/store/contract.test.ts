@@ -9,7 +9,16 @@ import { fileStore } from '../../src/store/file-store.js'
 import { secretsManagerStore } from '../../src/store/secrets-manager/secrets-manager-store.js'
 import type { Store } from '../../src/store/store.js'
 import { startSecretsServer } from '../helpers/secrets-server.js'
-import { APP, idOf, MemoryStore, passwordsOf, STORE_IDENTITY, STORE_RECIPIENT, versionOf } from '../helpers/stores.js'
+import {
+  APP,
+  idOf,
+  MemoryStore,
+  passwordsOf,
+  STORE_IDENTITY,
+  STORE_RECIPIENT,
+  stateOf,
+  versionOf,
+} from '../helpers/stores.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 
 const newFolder = tempFolders()
@@ -133,12 +142,17 @@ describe.each(Object.entries(KINDS))('the %s store', (kind, create) => {
     expect(await store.find(OTHER, idOf('a'))).toBeNull()
   })
 
-  test('a store archives a version once, without a label', async () => {
+  test("a store replaces its state by compare-and-set, and finds the earlier one's ending", async () => {
     const open = await create()
-    await open().archive(APP, versionOf('end', { record: 'first' }))
-    await open().archive(APP, versionOf('end', { record: 'second' }))
-    expect((await open().find(APP, idOf('end')))?.record).toBe('first')
+    expect(await open().readState(APP)).toBeNull()
+    expect(await open().putState(APP, stateOf('first'), null)).toBe(true)
+    expect(await open().putState(APP, stateOf('rival'), null)).toBe(false)
+    expect(await open().putState(APP, stateOf('second'), idOf('first'))).toBe(true)
+
+    const state = await open().readState(APP)
+    expect(state?.kept?.[0]?.passwords.map((password) => password?.reveal())).toEqual(['TEST-SECRET-second', undefined])
+    expect((await open().findState(APP, idOf('first')))?.ending).toBe('first')
+    expect(await open().findState(APP, 'short')).toBeNull()
     expect(await passwordsOf(open())).toEqual({})
-    expect(await open().find(APP, 'short')).toBeNull()
   })
 })

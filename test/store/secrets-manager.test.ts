@@ -16,7 +16,7 @@ import { AwsSecret } from '../../src/store/secrets-manager/aws-secret.js'
 import { type SecretsOptions, secretsManagerStore } from '../../src/store/secrets-manager/secrets-manager-store.js'
 import { operatorErrorOf, shownParts } from '../helpers/errors.js'
 import { type Answer, startSecretsServer } from '../helpers/secrets-server.js'
-import { APP, idOf, passwordsOf, versionOf } from '../helpers/stores.js'
+import { APP, idOf, passwordsOf, stateOf, versionOf } from '../helpers/stores.js'
 
 const server = await startSecretsServer()
 const aws = server.client()
@@ -85,13 +85,13 @@ test('after a rotation, applications and secretsmanager:ID#password read the new
   expect((await secretSource().resolve(form, { flag: '--password', what: '' })).reveal()).toBe('TEST-SECRET-new')
 })
 
-test('neither a pending nor an archived version becomes AWSCURRENT of an empty secret', async () => {
+test('neither a pending version nor the state becomes AWSCURRENT of an empty secret', async () => {
   await open().put(APP, 'pending', versionOf('new'), null)
   expect(await currentJson()).toEqual({ username: 'app' })
-  SecretId += '-archive'
+  SecretId += '-state'
   await aws.send(new CreateSecretCommand({ Name: SecretId }))
-  await open().archive(APP, versionOf('end'))
-  expect([await currentJson(), await stages()]).toEqual([{ username: 'app' }, ['AWSCURRENT']])
+  await open().putState(APP, stateOf('end'), null)
+  expect([await currentJson(), await stages()]).toEqual([{ username: 'app' }, ['AWSCURRENT', 'LOCKSTEP_STATE']])
 })
 
 test("another tool's username and password are the old password, and its other keys are kept", async () => {
@@ -161,13 +161,13 @@ test('a secret that contains {} counts as empty', async () => {
   await rotate()
 })
 
-test("a rotation has room next to 15 other labels, and doesn't begin with 16", async () => {
+test("a rotation has room next to 14 other labels, and doesn't begin with 15", async () => {
   await otherToolPuts(
     { username: 'app' },
-    Array.from({ length: 15 }, (_, index) => `L${index}`),
+    Array.from({ length: 14 }, (_, index) => `L${index}`),
   )
   await rotate()
-  await otherToolPuts({ username: 'app' }, ['L15'])
+  await otherToolPuts({ username: 'app' }, ['L14'])
   await expect(open().checkWritable([APP])).rejects.toThrow('too many labels')
 })
 

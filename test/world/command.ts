@@ -8,6 +8,7 @@ import type { NewPassword } from '../../src/rotation/passwords.js'
 import type { RunOptions } from '../../src/rotation/ports.js'
 import { findRecords } from '../../src/rotation/record-store.js'
 import { resumeRotation } from '../../src/rotation/resume.js'
+import { requireFit } from '../../src/rotation/scope.js'
 import { startRotation } from '../../src/rotation/start.js'
 import { type Summary, summarize } from '../../src/rotation/summary.js'
 import { findSwitch } from '../../src/rotation/switch-back.js'
@@ -19,7 +20,7 @@ import type { Process } from './process.js'
 export const FAMILY = 'payments'
 export const EVERY_MS = 24 * 3_600_000
 
-const SWITCHES = ['alternate', 'create-missing', 'no-rollback', 'retry-admin', 'dry-run', 'yes', 'due']
+const SWITCHES = ['alternate', 'create-missing', 'no-rollback', 'retry', 'discard-pending', 'dry-run', 'yes', 'due']
 const VALUES = [
   ...['skip', 'reason', 'rotation', 'store', 'new-password', 'current-password', 'admin-password', 'lockout-limit'],
   ...['rollout', 'pause-before', 'bake-time', 'wait-for-drain', 'lock', 'user'],
@@ -90,7 +91,7 @@ export const runCommand = async (process: Process): Promise<Summary> => {
     bakeMs: milliseconds('bake-time'),
     drainMs: milliseconds('wait-for-drain'),
     lockoutLimit: Number(flag('lockout-limit') ?? optionNamed('lockout-limit')?.default),
-    retryAdmin: flags.has('retry-admin'),
+    retry: flags.has('retry'),
     dryRun: flags.has('dry-run'),
   }
 
@@ -113,6 +114,7 @@ export const runCommand = async (process: Process): Promise<Summary> => {
       newPasswords: byUser('new-password', newPassword, 'generate'),
       schedule: flags.has('due') ? schedule : undefined,
       typedPasswords: byUser('current-password', oldPassword),
+      discardPending: flags.has('discard-pending'),
       noRollback: flags.has('no-rollback') ? 'accepted' : canAsk ? 'ask' : 'refused',
     } as const
     return summarize(await startRotation(request, ports))
@@ -122,10 +124,15 @@ export const runCommand = async (process: Process): Promise<Summary> => {
   if (continuing !== 'resume' && continuing !== 'rollback') throw new Error(`the world has no command ${command}`)
   const [open] = await findRecords(world.store, users)
   const rotationId = (flag('rotation') ?? world.rotationId) as RotationId
-  const mayBeSwitch = open === undefined && command === 'rollback' && flags.has('alternate')
-  const switched = mayBeSwitch ? await findSwitch(ports.store, { rotationId, users }) : null
-  await switched?.reopen(ports)
+  const clusters = world.clusters.map(({ id, region }) => ({ clusterId: id, region }))
+  // Once a start has had it, it counts as a setting of the family.
+  const alternate = world.processes.some((other) => other.commandLine.includes('--alternate'))
+  const scope = { family: FAMILY, users, clusters, alternate }
+  const mayBeSwitch = open === undefined && command === 'rollback' && alternate
+  const switched = mayBeSwitch ? await findSwitch(ports.store, { rotationId, users }, scope) : null
   const record = open ?? switched?.record
+  if (record !== undefined) requireFit(record, scope, world.time.now())
+  await switched?.reopen(ports)
   if (record === undefined) {
     const isRunning = async (id: string) => process.machine.lockHolder?.rotationId === id
     const faultFreePorts = { journals: process.machine.journals, store: world.store, clock: ports.clock, isRunning }
@@ -135,6 +142,7 @@ export const runCommand = async (process: Process): Promise<Summary> => {
     ...options,
     command: continuing,
     record,
+    scope,
     replacements: byUser('new-password', secret),
     newPasswordOf: async () => secret('generate'),
     leased: flags.has('lock'),

@@ -64,7 +64,7 @@ const storeOf = (process: Process, store: Store): Store => {
   const of = (user: UserKey) => ({ user: user.slice(3) })
   return {
     description: store.description,
-    limitsVersions: true,
+    fullUntil: (user, versions) => process.call('store.check', {}, () => process.world.fullUntil(user, versions)),
     checkWritable: (users) => process.call('store.check', {}, () => store.checkWritable(users)),
     users: () => store.users(),
     read: (user) => process.call('store.read', of(user), () => store.read(user)),
@@ -76,7 +76,10 @@ const storeOf = (process: Process, store: Store): Store => {
     promote: (user, id, replaces) => process.call('store.promote', of(user), () => store.promote(user, id, replaces)),
     revert: (user, id, replaces) => process.call('store.revert', of(user), () => store.revert(user, id, replaces)),
     discard: (user, id) => process.call('store.discard', of(user), () => store.discard(user, id)),
-    archive: (user, version) => process.call('store.archive', of(user), () => store.archive(user, version)),
+    readState: (user) => process.call('store.read', of(user), () => store.readState(user)),
+    findState: (user, id) => process.call('store.find', of(user), () => store.findState(user, id)),
+    putState: (user, state, replaces) =>
+      process.call('store.state', of(user), () => store.putState(user, state, replaces)),
   }
 }
 

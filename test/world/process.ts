@@ -15,7 +15,7 @@ export const OTHER_CALLS = [
     'store.promote',
     'store.revert',
     'store.discard',
-    'store.archive',
+    'store.state',
     'store.check',
   ],
   ...['journal.open', 'journal.append', 'failedLogins.read', 'failedLogins.update', 'lock.acquire', 'lock.check'],

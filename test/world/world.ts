@@ -145,6 +145,19 @@ export class World {
     return (this.labels(this.users[0]).pending?.record ?? null) as PendingRecord | null
   }
 
+  /** As in Secrets Manager: a secret has room for 100 versions in a day. */
+  fullUntil(user: UserKey, versions: number): string | null {
+    const adds = (entry: Call) => ADDS_VERSION.includes(entry.name) && entry.result === 'done'
+    const added = this.processes.flatMap(({ calls }) =>
+      calls.filter((call) => adds(call) && call.user === user.slice(3)),
+    )
+    const lastToGo = added
+      .map(({ at }) => at + DAY_MS)
+      .sort()
+      .at(versions - 101)
+    return lastToGo === undefined || lastToGo <= this.time.ms ? null : new Date(lastToGo).toISOString()
+  }
+
   note(text: string): void {
     this.log.push({ at: this.time.ms, text })
   }
@@ -197,6 +210,8 @@ export class World {
 }
 
 export const MOVES_LABEL = ['store.put', 'store.promote', 'store.revert', 'store.discard']
+const ADDS_VERSION = ['store.put', 'store.state']
+const DAY_MS = 24 * 3_600_000
 const UNTRACED = /^(journal|failedLogins|lock|store\.(read|find|check)|quorum|logout|listUsers)/
 
 const missing = (id: string): never => {

@@ -58,11 +58,11 @@ export const ALTERNATE_ROWS: Rows<AlternateProblem> = {
       "the two users can't use the same keys",
       ...keyProblemsOf(situation).map(({ where, keys, count }) => {
         const labels = keys.map(({ label, reference }) => label || reference)
-        return `${counted(count, 'key')} not shared on ${formatWhere(where)}: ${cutShort(labels, ', ', 3)}`
+        return `${counted(count, 'key')} not shared on ${formatWhere(where)}${labels.length > 0 ? ': ' : ''}${cutShort(labels, ', ', 3)}`
       }),
     ],
     next: (_, situation) => {
-      // The pending record has only the first few.
+      // Only the run that has compared them has the keys.
       const isPartial = keyProblemsOf(situation).some(({ keys, count }) => keys.length < count)
       if (isPartial) return [step('To list them all, with the commands that share them', situation.retry())]
       return [
@@ -86,9 +86,10 @@ export const ALTERNATE_ROWS: Rows<AlternateProblem> = {
   OTHER_USER_IN_USE: {
     meaning: 'The secret has the password of a user that alternates with this one',
     message: ({ user, inUse }) => [`two users alternate in the secret of ${user}; ${inUse} is in use`],
-    next: ({ user, inUse, standby = inUse }, situation) => {
+    // Not as a command: only the store names the other user.
+    next: ({ user, inUse, standby = inUse }) => {
       const users = [user, sameName(user, inUse) ? standby : inUse]
-      return [step('Name both, in this order', situation.retry({ user: users, alternate: true }))]
+      return [step(`If that is right, name ${users.join(' and ')} in this order, with --alternate.`)]
     },
   },
 }

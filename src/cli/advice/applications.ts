@@ -46,8 +46,12 @@ export const adviseApplications = (summary: Summary, line: CommandLine, settings
 
   if (outcome === 'rolled-back') {
     if (repeat) return []
-    // The store has discarded the new password.
-    const skipped = byNeed.size > 1 || !byNeed.has('old') ? [step(`${needs} until you catch up.`)] : []
+    const [cluster] = summary.behind.map(({ clusterId }) => clusterId)
+    const until = `${needs} until you catch up`
+    const ofSkipped = cluster
+      ? copy(`${until}. To copy it`, { cluster, to: 'file:cluster-password' })
+      : step(`${until}.`)
+    const skipped = byNeed.size > 1 || !byNeed.has('old') ? [ofSkipped] : []
     const isStored = summary.hsmUsers.some(({ state }) => state === 'old')
     const text = `${applications('old')} need the old password. If you replaced it, copy it back`
     return [...skipped, ...(isStored && byNeed.has('old') ? [copy(text, { to: 'file:old-password' })] : keeps)]

@@ -18,6 +18,9 @@ const NEVER_REPEATED = ['json', 'events', 'verbose']
 /** They don't carry over to another command, where `--yes` would answer a different question. */
 const ONE_COMMAND = ['yes', 'dry-run', 'due', 'to', 'out', 'format']
 
+/** These are for one run by hand, so a command that gets one of them loses its `--due`. */
+const BY_HAND = ['retry', 'discard-pending', 'new-password', 'current-password', 'no-rollback']
+
 /** The values that were typed for a flag. */
 export const typedValues = (line: CommandLine, flag: string): readonly string[] =>
   flagsIn(line.flags).flatMap(({ name, value }) => (name === flag && value !== undefined ? [value] : []))
@@ -27,8 +30,7 @@ export const formatCommand = (line: CommandLine, command: string, changes: FlagC
   const carriesOver = ({ name }: TypedFlag): boolean => {
     const option = optionsOf(command).find((option) => option.name === name)
     if (option === undefined || name in changes || NEVER_REPEATED.includes(name)) return false
-    // These are for one run by hand, so `--due` refuses them.
-    if (name === 'due' && (changes['retry-admin'] || changes['new-password'])) return false
+    if (name === 'due' && BY_HAND.some((flag) => changes[flag])) return false
     // Another command that takes only one user or admin gets it from `changes`.
     return command === line.command || (option.multiple !== false && !ONE_COMMAND.includes(name))
   }

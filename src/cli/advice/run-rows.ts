@@ -14,14 +14,9 @@ const formatOwner = ({ pid, user, host }: Owner): string => `process ${pid} of $
 
 const retry = (text: string) => (_: unknown, situation: Situation) => [step(text, situation.retry())]
 
-const chooseNewPassword = (situation: Situation) => [
-  step('Have a new password generated', situation.retry({ 'new-password': 'generate' })),
-  step('Or enter one', situation.retry({ 'new-password': 'prompt' })),
-]
-
 /** After a rollback, a skipped HSM must catch up only if the rotation may have changed it. */
-const mustCatchUp = ({ outcome, hsmUsers }: Summary): boolean =>
-  outcome === 'completed' || hsmUsers.some(({ state }) => state === 'new' || state === 'unknown')
+const mustCatchUp = ({ outcome, hsmUsers, behind }: Summary): boolean =>
+  behind.length > 0 || outcome === 'completed' || hsmUsers.some(({ state }) => state === 'new' || state === 'unknown')
 
 /** The run as a whole can't begin or continue, or has ended with issues. */
 export const RUN_ROWS: Rows<RunProblem> = {
@@ -87,68 +82,11 @@ export const RUN_ROWS: Rows<RunProblem> = {
       step("List this host's rotations", 'lockstep rotate list'),
     ],
   },
-  OLD_PASSWORD_UNKNOWN: {
-    meaning: "The store doesn't have the old password, and neither `--current-password` nor `--no-rollback` is given",
-    message: ({ user, alternate }) => [
-      `the old password of ${user} isn't known`,
-      alternate ? 'lockstep needs it to compare the keys of the two users.' : "Without it, you can't roll back.",
-    ],
-    next: ({ alternate }, situation) => {
-      const forOthers = situation.typed('current-password').filter((value) => /^\w+:\w+=/.test(value))
-      return [
-        step('Enter it at a prompt', situation.retry({ 'current-password': [...forOthers, 'prompt'] })),
-        !alternate && step('Or rotate without a rollback', situation.retry({ 'no-rollback': true })),
-      ]
-    },
-  },
-  NEW_PASSWORD_MISSING: {
-    meaning: 'The new password never reached the store',
-    message: ({ user }) => [`the store has no new password for ${user}`],
-    next: (_, situation) => chooseNewPassword(situation),
-  },
-  PASSWORD_NOT_IN_STORE: {
-    meaning: "`--new-password current` or `store:VERSION` names a password that the store doesn't have",
-    message: ({ user, version }) => [`the store has no password "${version}" for ${user}`],
-    next: (_, situation) =>
-      situation.retryCommand === 'rotate rollback'
-        ? [step('Restore it in the store, then run', situation.retry())]
-        : chooseNewPassword(situation),
-  },
   CANNOT_REPLACE_PASSWORD: {
     meaning: '`resume --new-password` is too late, or the rotation sets no new password',
     exitCode: EXIT.refused,
     message: () => ["this rotation's password can't be replaced", 'Finish this rotation, then start another.'],
     next: retry('Finish it'),
-  },
-  STORE_OF_OTHER_CLUSTERS: {
-    meaning: "The store's password is for other clusters",
-    message: ({ user, clusters }) => [
-      `the stored password of ${user} is for other clusters`,
-      `It is for ${cutShort(clusters)}.`,
-    ],
-    next: (_, situation) => [
-      step('Name those clusters too, or use another --store.'),
-      step('Then run', situation.retry()),
-    ],
-  },
-  ROTATION_IN_PROGRESS: {
-    meaning: 'The store already has a pending password for the user',
-    exitCode: EXIT.paused,
-    rollback: false,
-    message: ({ rotationId, user }) => [
-      rotationId === null
-        ? `another tool has added a pending password for ${user}`
-        : `rotation ${rotationId} of ${user} isn't finished`,
-    ],
-    next: ({ rotationId, user }, situation) => {
-      if (rotationId === null) return [step('Let it finish, or remove that label. Then run', situation.retry())]
-      const otherRotation = { rotation: rotationId, user, source: false, destination: false }
-      const droppedFlags = { skip: false, reason: false, ticket: false, 'pause-before': false, 'create-missing': false }
-      return [
-        step('Continue it', situation.onRotation('rotate resume', { ...otherRotation, ...droppedFlags })),
-        step('Or see how far it got', situation.onRotation('rotate status', otherRotation)),
-      ]
-    },
   },
   OWNER_MAY_BE_RUNNING: {
     meaning: 'A process on another host may still be working on the rotation',
@@ -191,7 +129,7 @@ export const RUN_ROWS: Rows<RunProblem> = {
     message: ({ hook, detail, isMissing }) =>
       isMissing
         ? ["the --after-change command failed earlier, and this run doesn't have it"]
-        : [`the --${hook} command ${detail}`],
+        : [`the --${hook} command ${detail || 'failed'}`],
     next: ({ hook, isMissing }, situation) =>
       isMissing
         ? [
@@ -220,13 +158,11 @@ export const RUN_ROWS: Rows<RunProblem> = {
       const users = Object.keys(versions) as UserKey[]
       // Skipped HSMs may still be down, and they have the old password.
       const skip = (situation.summary?.skipped ?? []).map(({ clusterId, hsmId }) => hsmId ?? clusterId)
-      if (users.length === 0) {
+      if (users.length === 0 || users.length < (situation.summary?.users.length ?? 0)) {
         return [step('Enter the old password for a new rotation', situation.startAgain('prompt', { skip }))]
       }
       const passwords = users.map((user) => situation.forUser(user, `store:${versions[user]}`))
-      return [
-        step('Restore the old password with a new rotation', situation.startAgain(passwords, { user: users, skip })),
-      ]
+      return [step('Restore the old password with a new rotation', situation.startAgain(passwords, { skip }))]
     },
   },
   HSMS_SKIPPED: {
@@ -241,18 +177,6 @@ export const RUN_ROWS: Rows<RunProblem> = {
         step('When the skipped HSMs are back, catch up', situation.startAgain('current')),
     ],
   },
-  RECORD_MISSING: {
-    meaning: "The store has neither the rotation's pending record nor how it ended",
-    rollback: false,
-    message: () => ['the store has no record of this rotation', 'Check that it is the right store.'],
-    next: (_, situation) => [
-      step("Set the store's current password on every HSM", situation.startAgain('current')),
-      step(
-        'Or see which HSMs accept a password',
-        situation.onClusters('users verify', { user: situation.summary?.users.slice(0, 1) ?? [], password: 'prompt' }),
-      ),
-    ],
-  },
   JOURNAL_MODIFIED: {
     meaning: "The journal doesn't match the checkpoint in the store",
     message: () => [
@@ -263,7 +187,7 @@ export const RUN_ROWS: Rows<RunProblem> = {
   },
   EXTERNAL: {
     meaning: 'The store, the journal, a lock or this host failed; the error has the code of that failure',
-    message: ({ cause }) => [cause.message],
+    message: ({ cause }) => [cause.message || `stopped by the error ${cause.code}`],
     next: ({ cause }, situation) => [
       ...nextSteps(cause.next, (flags) => formatCommand(situation.line, situation.line.command, flags)),
       step(

@@ -31,7 +31,7 @@ export const step = (text: string, command: string | null = null): NextStep => (
 /** A line with the message of AWS, a utility or a signer. */
 export const reason = (detail: string): string => detail && `Reason: ${detail}`
 
-const ONE_RUN = { 'new-password': false, 'dry-run': false, 'retry-admin': false }
+const ONE_RUN = { 'new-password': false, 'dry-run': false, retry: false }
 
 /** Builds the commands that work in the state that a rotation is in. */
 export class Situation {
@@ -103,15 +103,18 @@ export class Situation {
 
   /** A new rotation after this one, on all of its HSMs. */
   startAgain(newPassword: string | readonly string[], changes: FlagChanges = {}): string {
+    // With a family, the settings say what changes. Others can write what the summary is made from.
+    const { users, alternate } = (this.line.family === null && this.summary) || {}
     return this.onClusters('rotate start', {
       skip: false,
       reason: false,
       'pause-before': false,
       'current-password': false,
       'no-rollback': false,
-      'retry-admin': false,
-      user: this.summary?.users ?? [],
-      ...(this.summary?.alternate && { alternate: true }),
+      'discard-pending': false,
+      retry: false,
+      ...(users && { user: users }),
+      ...(alternate && { alternate: true }),
       'new-password': newPassword,
       ...changes,
     })

@@ -33,13 +33,13 @@ export const TARGET_ROWS: Rows<TargetProblem> = {
   CLUSTER_NOT_ACTIVE: {
     meaning: "A cluster isn't ACTIVE, or has no HSMs",
     skip: true,
-    message: ({ where, state }) => [`${where.clusterId} (${where.region}) is ${state}`],
+    message: ({ where, state }) => [`${where.clusterId} (${where.region}) is ${state || 'not ACTIVE'}`],
     next: retryWhen('when the cluster has an ACTIVE HSM'),
   },
   HSM_NOT_ACTIVE: {
     meaning: "An HSM isn't ACTIVE",
     skip: true,
-    message: ({ where, state }) => [`${formatHsms(where)} is ${state}`],
+    message: ({ where, state }) => [`${formatHsms(where)} is ${state || 'not ACTIVE'}`],
     next: retryWhen('when the HSM is ACTIVE'),
   },
   HSM_UNREACHABLE: {

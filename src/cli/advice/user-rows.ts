@@ -12,21 +12,18 @@ const NOT_ROTATABLE = {
   'quorum-key': 'It has a quorum key, which a password change would remove.',
 }
 
-/** The advice if the old password can't be verified. Setting a password also unlocks the user. */
-const withoutOldPassword = (
-  situation: Situation,
-  isTyped = situation.typed('current-password').length > 0,
-): readonly NextStep[] => {
+/**
+ * The ways around an old password that can't be verified. Setting a password also unlocks the user.
+ * @param stored whether the store has a current password; undefined outside a start
+ */
+const withoutOldPassword = (situation: Situation, stored: boolean | undefined): readonly (NextStep | false)[] => {
   if (situation.hasBegun) return [step('Fix the applications, then set the password again', situation.retry())]
-  if (situation.retryCommand !== 'rotate start') {
-    return [step('A rotation sets the password and resets the failed logins.')]
-  }
+  if (stored === undefined) return [step('A rotation sets the password and resets the failed logins.')]
+  const repair = situation.retry({ 'current-password': false, 'new-password': 'current' })
   const withoutRollback = situation.retry({ 'current-password': false, 'no-rollback': true })
   return [
-    isTyped
-      ? step('Check --current-password, then run', situation.retry())
-      : step("Set the store's current password on every HSM first", situation.retry({ 'new-password': 'current' })),
-    ...(situation.summary?.alternate ? [] : [step('Or rotate without a rollback', withoutRollback)]),
+    stored && step("Set the store's current password on every HSM first", repair),
+    !situation.summary?.alternate && step(`${stored ? 'Or rotate' : 'Rotate'} without a rollback`, withoutRollback),
   ]
 }
 
@@ -71,7 +68,7 @@ export const ADMIN_ROWS: Rows<AdminProblem> = {
       at === null ? '' : `That was at ${formatTime(at)}. This run didn't try the password.`,
       "lockstep won't retry by itself, because failed logins lock the admin.",
     ],
-    next: (_, situation) => [step('Check the password, then run', situation.retry({ 'retry-admin': true }))],
+    next: (_, situation) => [step('Check the password, then run', situation.retry({ retry: true }))],
   },
   LOCKOUT_RISK: {
     meaning: 'Another failed login would bring a user or an admin too close to being locked',
@@ -80,14 +77,13 @@ export const ADMIN_ROWS: Rows<AdminProblem> = {
       `lockstep counts ${counted(failures, 'failed login')}, and didn't try another.`,
       unanswered > 0 ? `${unanswered} of them got no answer, and may have succeeded.` : '',
     ],
-    next: ({ isAdmin, failures }, situation) => {
-      if (!isAdmin) return withoutOldPassword(situation)
+    next: ({ isAdmin, failures, stored }, situation) => {
+      const oneMore = situation.retry({ 'lockout-limit': String(failures + 3), retry: true })
       return [
-        step("Warning: a wrong password may lock the admin, and a cluster's only admin can't be unlocked."),
-        step(
-          'If you are sure of the password, allow one more login',
-          situation.retry({ 'lockout-limit': String(failures + 3), 'retry-admin': true }),
-        ),
+        ...(isAdmin
+          ? [step("Warning: a wrong password may lock the admin, and a cluster's only admin can't be unlocked.")]
+          : withoutOldPassword(situation, stored)),
+        step('If you are sure of the password, allow one more login', oneMore),
       ]
     },
   },
@@ -95,7 +91,7 @@ export const ADMIN_ROWS: Rows<AdminProblem> = {
     meaning: 'A quorum must approve, and `--approver` names too few admins',
     message: ({ where, needed, approvers }) => [
       `${formatWhere(where)} needs the approval of ${needed} admins`,
-      approvers.length === 0 ? 'No approver is available.' : `Available approvers: ${approvers.join(', ')}.`,
+      approvers.length === 0 ? '' : `Available approvers: ${approvers.join(', ')}.`,
     ],
     next: addSigners,
   },
@@ -168,7 +164,7 @@ export const USER_ROWS: Rows<UserProblem> = {
     skip: true,
     message: ({ user, where, attributes }) => [
       `${user} differs between HSMs on ${formatWhere(where)}`,
-      `What differs: ${attributes.join(', ')}.`,
+      attributes.length === 0 ? '' : `What differs: ${attributes.join(', ')}.`,
     ],
     next: (_, situation) => [step("Make them the same with AWS's utility, then run", situation.retry())],
   },
@@ -176,26 +172,41 @@ export const USER_ROWS: Rows<UserProblem> = {
     meaning: 'Failed logins have locked a user or an admin',
     skip: true,
     message: ({ user, where }) => [`${user} is locked on ${formatWhere(where)}`],
-    next: ({ isAdmin }, situation) =>
-      isAdmin
-        ? [step('Have another admin change its password, then run', situation.retry({ 'retry-admin': true }))]
-        : withoutOldPassword(situation),
+    next: ({ isAdmin, stored }, situation) => {
+      const afterChange = situation.retry({ retry: true })
+      if (isAdmin) return [step('Have another admin change its password, then run', afterChange)]
+      const ways = withoutOldPassword(situation, stored).filter((way) => way !== false)
+      return ways.length > 0 ? ways : [step("Set its password with AWS's utility, then run", afterChange)]
+    },
   },
   OLD_PASSWORD_REFUSED: {
-    meaning: "An HSM rejected the old password, so a rollback couldn't restore it",
-    message: ({ user, where, typed }) => [
-      `${formatWhere(where)} rejected the old password of ${user}`,
-      `lockstep tried ${typed ? '--current-password' : "the store's current password"}, which a rollback would set.`,
-    ],
+    meaning: "An HSM rejected the old password, now or in an earlier run, so a rollback couldn't restore it",
+    message: ({ user, where, typed, at }) => {
+      const password = typed ? '--current-password' : "the store's current password"
+      return [
+        `${formatWhere(where)} rejected the old password of ${user}`,
+        at === null
+          ? `lockstep tried ${password}, which a rollback would set.`
+          : `That was at ${formatTime(at)}. This run didn't try ${password}, because failed logins lock the user.`,
+      ]
+    },
     next: ({ typed, stored, overwritten }, situation) => {
+      const tryAgain = situation.retry(typed ? { retry: true } : { 'current-password': false, retry: true })
       // Setting that password would stop the applications, for a value that may be a mistake.
       if (overwritten && !typed) {
         const doctor = situation.onClusters('doctor')
-        return [step("Another tool wrote that password. To see how to restore lockstep's, run", doctor)]
+        return [
+          step("Another tool wrote that password. To see how to restore lockstep's, run", doctor),
+          step('Or, if the HSMs have it by now', tryAgain),
+        ]
       }
+      if (!typed) return [...withoutOldPassword(situation, stored), step('Or, if the HSMs have it by now', tryAgain)]
       return [
-        typed && stored === true && step("Use the store's password", situation.retry({ 'current-password': false })),
-        ...withoutOldPassword(situation, typed),
+        step('Correct --current-password, then run', tryAgain),
+        stored
+          ? step("Or use the store's password", situation.retry({ 'current-password': false }))
+          : !situation.summary?.alternate &&
+            step('Or rotate without a rollback', situation.retry({ 'current-password': false, 'no-rollback': true })),
       ]
     },
   },

@@ -8,7 +8,7 @@ import { ProblemError } from '../../rotation/problem.js'
 import { type Difference, type DriftField, distinctUsers, findName } from '../../users/drift.js'
 import type { UserList } from '../../users/list.js'
 import { planSync, type SyncChoice, type SyncPlan } from '../../users/sync-plan.js'
-import type { Verdict } from '../../users/verify.js'
+import { USER_IS_LOCKED, USER_IS_NEARLY_LOCKED, type Verdict } from '../../users/verify.js'
 import type { ErrorReport, NextStep } from '../error-report.js'
 import type { Settings } from '../options/settings.js'
 import { type CommandLine, formatCommand } from './command-line.js'
@@ -180,7 +180,9 @@ export const adviseOnVerdicts = (user: HsmUserRef, verdicts: readonly Verdict[],
   if (has('refused') && !has('accepted')) {
     return [step('Check the password before you try again. Each failed login counts toward locking the user.')]
   }
-  return has('refused') || has('missing') ? [setPasswordStep(context, user, has('missing'))] : []
+  // A user that is locked, or close to it, isn't tried. Setting its password resets the count.
+  const isBarred = verdicts.some(({ reason }) => reason === USER_IS_LOCKED || reason === USER_IS_NEARLY_LOCKED)
+  return has('refused') || has('missing') || isBarred ? [setPasswordStep(context, user, has('missing'))] : []
 }
 
 /**

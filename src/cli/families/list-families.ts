@@ -1,11 +1,12 @@
 import pLimit from 'p-limit'
 import { withSource } from '../../aws/access.js'
-import { OperatorError } from '../../common/errors.js'
+import { OperatorError, refusal } from '../../common/errors.js'
 import type { RotationId } from '../../common/ids.js'
 import { readDue } from '../../rotation/due.js'
-import { hasSkipped, isCompleted, type RotationFilter, rotationsOf } from '../../rotation/history.js'
-import type { RotationState } from '../../rotation/state.js'
+import type { RotationFilter } from '../../rotation/history.js'
+import { ProblemError } from '../../rotation/problem.js'
 import { optionalSecrets } from '../../secrets/secret-source.js'
+import { headlineOf } from '../advice/advise.js'
 import { type ErrorReport, type NextStep, reportOf } from '../error-report.js'
 import { openStore } from '../inputs/open-store.js'
 import { rotationFilterOf, scheduleOf } from '../inputs/rotation-filter.js'
@@ -34,25 +35,25 @@ const KEY_TIMEOUT_MS = 30_000
 
 /**
  * Reads the store of each family, with that family's identity. It never prompts for a store's key.
- * @param rotations of this host, oldest first
  */
-export const listFamilies = (path: string, families: readonly Family[], rotations: readonly RotationState[]) =>
+export const listFamilies = (path: string, families: readonly Family[]) =>
   pLimit(FAMILIES_AT_ONCE).map(families, async (family): Promise<ListedFamily> => {
     const { name } = family
     const { clusterIds, users } = rotationFilterOf(family.settings)
     try {
-      const { changedAt, dueAt, isDue, open } = await readStore(family)
+      const { changedAt, dueAt, isDue, open, behind } = await readStore(family)
       const step = (text: string, words: string) => [{ text: `${name} ${text}`, command: commandWithFile(words, path) }]
       const nextOf = () => {
         if (open !== null) return step('has an unfinished rotation. Continue it', `rotate resume ${name}`)
-        if (isDue) return step('is due. Change its password', `rotate start ${name}`)
-        if (!hasSkippedSince(rotations, { clusterIds, users }, changedAt)) return []
-        return step('has skipped HSMs. Catch them up', `rotate start ${name} --new-password current`)
+        if (behind.length > 0)
+          return step('has skipped HSMs. Catch them up', `rotate start ${name} --new-password current`)
+        return isDue ? step('is due. Change its password', `rotate start ${name}`) : []
       }
       const next = nextOf()
       const facts = { changedAt, dueAt, open: open === null ? [] : [open.rotationId] }
       return { name, clusterIds, users, ...facts, due: next.length > 0, next, error: null }
-    } catch (error) {
+    } catch (thrown) {
+      const error = thrown instanceof ProblemError ? refusal(thrown.problem.code, headlineOf(thrown.problem)) : thrown
       if (!(error instanceof OperatorError) || error.code === 'INTERRUPTED') throw error
       const doctor = commandWithFile(`doctor ${name}`, path)
       const next = [
@@ -73,21 +74,7 @@ const readStore = async ({ name, settings, everyMs }: Family) => {
     if (error.code === 'STORE_MISSING' && String(flags['store']).startsWith('file:')) return null
     throw error
   })
-  if (store === null) return { changedAt: null, dueAt: null, isDue: everyMs !== null, open: null }
+  if (store === null) return { changedAt: null, dueAt: null, isDue: everyMs !== null, open: null, behind: [] }
   const users = schedule.users.length > 0 ? schedule.users : await store.users()
   return readDue(store, { ...schedule, users }, new Date())
 }
-
-/** A catch-up adds no label to the store, so only journals show it. One that is older than the password is outdated. */
-const hasSkippedSince = (
-  rotations: readonly RotationState[],
-  { clusterIds, users }: Omit<RotationFilter, 'rotationId'>,
-  changedAt: string | null,
-): boolean =>
-  clusterIds.some((clusterId) => {
-    // A rollback concerns only the clusters that were changed.
-    const last = rotationsOf(rotations, { clusterIds: [clusterId], users }).findLast(
-      (state) => isCompleted(state) || state.record.written.includes(clusterId),
-    )
-    return last !== undefined && hasSkipped(last, clusterId) && (last.finished?.at ?? '') >= (changedAt ?? '')
-  })

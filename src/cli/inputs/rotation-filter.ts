@@ -2,6 +2,7 @@ import { parseUserRef, userKey } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
 import type { Schedule } from '../../rotation/due.js'
 import type { RotationFilter } from '../../rotation/history.js'
+import type { Scope } from '../../rotation/scope.js'
 import { parseClusterRef, parseRotationId } from '../options/values.js'
 
 /** Flags, or the settings of a family. */
@@ -24,4 +25,18 @@ export const rotationFilterOf = (values: Values): RotationFilter => ({
 export const scheduleOf = (values: Values, everyMs: number | null): Schedule => {
   const { users, clusterIds } = rotationFilterOf(values)
   return { users, alternate: values['alternate'] === true, clusterIds, everyMs }
+}
+
+/**
+ * What may change. Flags replace the settings of a family for a new rotation, but may also pick one of the family's.
+ * @param family its name and its own settings
+ */
+export const scopeOf = (flags: Values, family: { readonly name: string; readonly settings: Values } | null): Scope => {
+  const both = [flags, family?.settings ?? {}]
+  return {
+    family: family?.name ?? null,
+    users: both.flatMap((values) => rotationFilterOf(values).users),
+    clusters: both.flatMap(clusterTextsOf).map(parseClusterRef),
+    alternate: flags['alternate'] === true,
+  }
 }

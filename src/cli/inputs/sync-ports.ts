@@ -61,7 +61,7 @@ export const openSyncPorts = async (
     signal,
     gate: new LoginGate(failedLogins, {
       lockoutLimit: flags['lockout-limit'],
-      retryAdmin: flags['retry-admin'],
+      retry: flags['retry'],
       now: clock.now,
     }),
     approvals: openApprovals({

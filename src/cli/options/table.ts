@@ -162,6 +162,17 @@ export const OPTIONS = {
       choices: ['pending', 'current', 'previous'],
       default: 'current',
     },
+    cluster: {
+      commands: ['store get'],
+      help: 'Copy the password that this cluster has, also if it is behind',
+      value: 'CLUSTER',
+    },
+    candidate: {
+      commands: ['store get'],
+      help: 'If the cluster may have several, which one (default: 1)',
+      value: 'N',
+      range: [1, 999],
+    },
     force: { commands: ['store get'], help: 'Replace an existing file' },
     out: {
       commands: ['rotate plan', 'config generate', 'report'],
@@ -223,7 +234,8 @@ export const OPTIONS = {
       key: true,
     },
     'no-rollback': { commands: START, help: "Continue even if you won't be able to roll back" },
-    'retry-admin': { commands: WRITES, help: "Try the admin's password again after a failed login" },
+    retry: { commands: WRITES, help: 'Try a password again that a cluster has refused' },
+    'discard-pending': { commands: START, help: "Replace a rotation that can't be resumed or rolled back" },
     'lockout-limit': {
       commands: [...WRITES, 'rotate plan', 'users drift', 'users verify', 'doctor'],
       help: 'Failed logins that lock a user',

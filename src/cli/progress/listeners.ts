@@ -84,9 +84,11 @@ export const openListeners = async ({ flags, line, json, note }: Options): Promi
       notifier = null
     },
     end: async (document, exitCode) => {
-      if (!('dueAt' in document)) safely('--notify', () => notifier?.end(document, exitCode))
-      notifier = null
       const { error } = document
+      // A run that isn't due has something to say only if the store knows of something wrong.
+      const news = 'dueAt' in document ? error && { error } : document
+      if (news) safely('--notify', () => notifier?.end(news, exitCode))
+      notifier = null
       // The document goes to stdout, which a job may not keep.
       const lastLine = error && `Exit code ${exitCode}, ${error.code}: ${error.message.split('\n')[0]}`
       if (json && lastLine) safely('the progress display', () => display.note(lastLine))

@@ -59,17 +59,17 @@ export class Notifier {
 
     const problem = error?.message.split('\n')[0]
     const headline = 'outcome' in document ? headlineOfRotation(document) : `Error: ${problem}`
-    const issue = exitCode === EXIT.issues ? `. With issues: ${problem}` : ''
+    const isBehind = outcome === 'refused' && error?.code === 'CLUSTERS_BEHIND'
+    const hasIssues = exitCode === EXIT.issues && !isBehind
+    const issue = hasIssues ? `. With issues: ${problem}` : ''
     const isDown = outcome === 'paused' && this.#ranBeforeChange
     const down = isDown ? '. Applications that --before-change stopped are still down' : ''
     const command = error?.next.find((next) => next.command !== null)
     const next = command === undefined ? '' : `. ${command.text}: ${command.command}`
-    this.#notify(
-      exitCode === EXIT.issues ? `${outcome}-with-issues` : outcome,
-      `${headline}${issue}${down}${next}`,
-      document,
-      { exitCode },
-    )
+    const event = isBehind ? 'behind' : outcome
+    this.#notify(hasIssues ? `${event}-with-issues` : event, `${headline}${issue}${down}${next}`, document, {
+      exitCode,
+    })
   }
 
   #notify(event: string, text: string, document: FinalDocument, more: object = {}): void {

@@ -8,6 +8,7 @@ import type { StoreSettings } from '../advice/applications.js'
 import type { CommandLine } from '../advice/command-line.js'
 import { exitCodeOfRotation } from '../advice/exit-code.js'
 import type { Output } from '../base-command.js'
+import { renderError } from '../error-report.js'
 import { stopOnInterrupt } from '../graceful-stop.js'
 import { leaveOnInterrupt } from '../interrupts.js'
 import type { SomeFlagValues } from '../options/flags.js'
@@ -56,9 +57,11 @@ export const withProgress = async (
     throw error
   }
   if (summary.outcome === 'not-due') {
-    await listeners.end(summary, EXIT.done)
+    process.exitCode = summary.error === null ? EXIT.done : EXIT.issues
+    await listeners.end(summary, process.exitCode)
     const show = json ? note : screen.log
     show(`${summary.family} isn't due until ${summary.dueAt && formatTime(summary.dueAt)}.`)
+    if (summary.error !== null && !json) note(renderError(summary.error))
     return summary
   }
   if (!flags['dry-run']) noteWorkDone()

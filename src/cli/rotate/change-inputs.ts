@@ -1,6 +1,6 @@
 import { isSkipped } from '../../clusters/choose-clusters.js'
 import type { UtilityName } from '../../clusters/choose-utility.js'
-import type { ClusterRef } from '../../clusters/cluster.js'
+import { type ClusterRef, showCluster } from '../../clusters/cluster.js'
 import type { HsmUserRef } from '../../common/hsm-user.js'
 import { formatDuration } from '../../common/text.js'
 import { checkStateFolder } from '../../host/folders.js'
@@ -8,6 +8,8 @@ import { canAsk } from '../../host/terminal/prompt.js'
 import { confirm } from '../../host/terminal/question.js'
 import type { Owner } from '../../rotation/owner.js'
 import { SEND_WITHIN_MS } from '../../rotation/ownership.js'
+import type { PendingRecord } from '../../rotation/pending-record.js'
+import { isClusterSkipped } from '../../rotation/skips.js'
 import { secretSource } from '../../secrets/secret-source.js'
 import { readAdmins, resolveAdmins } from '../inputs/admins.js'
 import { rotationState } from '../inputs/locks.js'
@@ -56,4 +58,19 @@ export const askToTakeOver = async (flags: RunFlags, owner: Owner, { listeners }
   )
   await listeners.beforeQuestion()
   return ask(flags, 'Take over, and stop it from changing anything more?')
+}
+
+/** Null without a terminal. `--yes` doesn't count, because it was typed by a person who hadn't seen this. */
+export const askAboutScope = async (record: PendingRecord, { listeners }: Run): Promise<boolean | null> => {
+  if (!canAsk()) return null
+  const clusters = record.clusters.filter(({ clusterId }) => !isClusterSkipped(record.skipped, clusterId))
+  listeners.note(
+    [
+      `No family says what rotation ${record.rotationId} may change. The store says:`,
+      `  Users     ${record.users.join(', ')}`,
+      `  Clusters  ${clusters.map(showCluster).join(', ')}`,
+    ].join('\n'),
+  )
+  await listeners.beforeQuestion()
+  return confirm('Change the passwords of these users on these clusters?')
 }

@@ -1,13 +1,17 @@
 import { usageError } from '../../common/errors.js'
 import { parseUserRef, type UserKey } from '../../common/hsm-user.js'
 import { requirePreparedStateFolder } from '../../host/folders.js'
+import { type Behind, behindProblem } from '../../rotation/behind.js'
 import { heldBack, readDue } from '../../rotation/due.js'
+import { requireFit } from '../../rotation/scope.js'
 import type { RotationState } from '../../rotation/state.js'
-import { formatCommand } from '../advice/command-line.js'
+import { errorOf } from '../advice/advise.js'
+import { type CommandLine, formatCommand } from '../advice/command-line.js'
+import type { ErrorReport } from '../error-report.js'
 import { readLock } from '../inputs/locks.js'
 import { openStore } from '../inputs/open-store.js'
 import { readNewPasswords } from '../inputs/passwords.js'
-import { scheduleOf } from '../inputs/rotation-filter.js'
+import { scheduleOf, scopeOf } from '../inputs/rotation-filter.js'
 import { type FlagValues, requireFlags } from '../options/flags.js'
 import { formatTime } from '../progress/notices.js'
 import type { Run } from '../progress/with-progress.js'
@@ -17,10 +21,10 @@ type Flags = FlagValues<'rotate start'>
 /** The JSON of a run that had nothing to do. It has the keys of a rotation, so that a script needs no second case. */
 export type NotDue = ReturnType<typeof notDue>
 
-const notDue = (family: string | null, users: readonly UserKey[], changedAt: string | null, dueAt: string | null) => ({
+const notDue = ({ line }: Run, users: readonly UserKey[], { changedAt, dueAt, behind }: Due) => ({
   schemaVersion: 1,
   rotationId: null,
-  family,
+  family: line.family,
   users,
   alternate: null,
   direction: null,
@@ -34,9 +38,19 @@ const notDue = (family: string | null, users: readonly UserKey[], changedAt: str
   clusters: [],
   hsmUsers: [],
   skipped: [],
+  behind,
   rollback: { possible: null, reason: 'not-checked' },
-  error: null,
+  error: errorIfBehind(behind, line),
 })
+
+type Due = Awaited<ReturnType<typeof readDue>>
+
+const errorIfBehind = (behind: readonly Behind[], line: CommandLine): ErrorReport | null => {
+  const problem = behindProblem(behind)
+  if (problem === null) return null
+  const { code, message, next } = errorOf(problem, line)
+  return { code, message, next }
+}
 
 /** `rotate start --due`: resumes an open rotation, starts one that is due, or only reads the store. */
 export const runDue = async (flags: Flags, run: Run, everyMs: number | null): Promise<RotationState | NotDue> => {
@@ -50,7 +64,9 @@ export const runDue = async (flags: Flags, run: Run, everyMs: number | null): Pr
   let due = await readDue(store, schedule, new Date())
   let state: RotationState | null = null
   if (due.open !== null) {
-    const held = heldBack(store, due.open, new Date())
+    const scope = scopeOf(flags, family === null ? null : { name: family, settings: {} })
+    requireFit(due.open, scope, new Date())
+    const held = await heldBack(store, due.open, new Date())
     if (held !== null) {
       const until = held.until && `${formatTime(held.until)}, because it has tried so often`
       run.listeners.note(`--due leaves this rotation as it is until ${until ?? 'an operator continues it'}.`)
@@ -58,7 +74,7 @@ export const runDue = async (flags: Flags, run: Run, everyMs: number | null): Pr
       run.listeners.stopNotifying()
     }
     const { runResume } = await import('./resume-rotation.js')
-    state = await runResume(flags, run, { command: 'resume', record: due.open, store })
+    state = await runResume(flags, run, { command: 'resume', record: due.open, scope, store })
   } else if (due.isDue) {
     const { runStart } = await import('./start-rotation.js')
     state = await runStart(flags, run, { store, schedule })
@@ -71,7 +87,7 @@ export const runDue = async (flags: Flags, run: Run, everyMs: number | null): Pr
   const cameLate = problem?.code === 'TAKEN_OVER' && state?.runs.at(-1)?.owner.pid !== process.pid
   if (cameLate) due = await readDue(store, schedule, new Date())
   if (state !== null && (due.isDue || due.open !== null)) return state
-  return notDue(family, schedule.users, due.changedAt, due.dueAt)
+  return notDue(run, schedule.users, due)
 }
 
 const withoutEvery = ({ line }: Run) =>
@@ -86,9 +102,10 @@ const withoutEvery = ({ line }: Run) =>
 /** A job that can't rotate fails on its first day, not when the password is due. */
 const checkFlags = (flags: Flags): void => {
   requireFlags(flags, 'source', 'user', 'admin', 'new-password', 'store')
-  if (flags['retry-admin']) {
-    throw usageError('USAGE', "--retry-admin can't be used with --due", [
-      'A job that repeats it would lock the admin.',
+  const byHand = (['retry', 'discard-pending'] as const).find((flag) => flags[flag])
+  if (byHand !== undefined) {
+    throw usageError('USAGE', `--${byHand} can't be used with --due`, [
+      `A job that repeats it would ${byHand === 'retry' ? 'lock the admin or the user' : 'discard every paused rotation'}.`,
       { text: 'Run it once by hand', flags: { due: false } },
     ])
   }

@@ -35,7 +35,7 @@ export const readRunOptions = (flags: RunFlags): Omit<RunOptions, 'invocation'> 
     bakeMs: parseTime(flags['bake-time'] ?? '0s', '--bake-time'),
     drainMs: parseTime(flags['wait-for-drain'] ?? '0s', '--wait-for-drain'),
     lockoutLimit: flags['lockout-limit'],
-    retryAdmin: flags['retry-admin'] ?? false,
+    retry: flags['retry'] ?? false,
     dryRun: flags['dry-run'] ?? false,
   }
 }

@@ -8,13 +8,14 @@ import { journalDirectory } from '../../rotation/journal/journal-directory.js'
 import type { PendingRecord } from '../../rotation/pending-record.js'
 import { ProblemError } from '../../rotation/problem.js'
 import { findLastRotation, findRecords } from '../../rotation/record-store.js'
+import { requireFit, type Scope } from '../../rotation/scope.js'
 import type { RotationState } from '../../rotation/state.js'
 import { readState, readStatus } from '../../rotation/status.js'
 import type { Store } from '../../store/store.js'
 import { type CommandLine, formatCommand, typedValues } from '../advice/command-line.js'
 import { BaseCommand, type Given } from '../base-command.js'
 import { rotationLocks } from '../inputs/locks.js'
-import { rotationFilterOf } from '../inputs/rotation-filter.js'
+import { rotationFilterOf, scopeOf } from '../inputs/rotation-filter.js'
 import type { FlagValues } from '../options/flags.js'
 import type { Settings } from '../options/settings.js'
 import { flagsIn, wordsOf } from '../options/typed-flags.js'
@@ -65,6 +66,12 @@ export abstract class ExistingRotationCommand extends BaseCommand {
     return { ...this.line, family: this.line.family ?? earlier.family, flags: wordsOf(flags) }
   }
 
+  /** What the family and the flags allow a rotation to change. */
+  protected scope(flags: Flags): Scope {
+    const { family: name } = this.line
+    return scopeOf(flags, name === null || this.family === null ? null : { name, settings: this.family })
+  }
+
   protected async openStore(flags: Flags, mayPrompt: boolean): Promise<Store> {
     const { openStore } = await import('../inputs/open-store.js')
     const alternate = flags.alternate || Boolean(this.journal?.record.alternate)
@@ -82,24 +89,27 @@ export abstract class ExistingRotationCommand extends BaseCommand {
 
   /**
    * Finds the open rotation in the store. Without one, it's the newest rotation that the journals or the store know.
-   * @throws {ProblemError} `NO_ROTATION`
+   * @throws {ProblemError} `NO_ROTATION`, `RECORD_DAMAGED`, `RECORD_DOES_NOT_FIT`
    */
   protected async locate(flags: Flags, store: Store | null) {
     const criteria = rotationFilterOf(flags)
     const listed = criteria.users.length === 0 && store !== null ? await store.users() : []
     const users = [...new Set([...this.#usersOf(flags), ...listed])]
+    // A record in the secret of a named user is in the way, whatever clusters it names.
+    const filter = criteria.users.length > 0 ? { ...criteria, clusterIds: [] } : criteria
     const records =
-      store === null ? [] : (await findRecords(store, users)).filter((found) => matchesFilter(criteria, found))
+      store === null ? [] : (await findRecords(store, users)).filter((found) => matchesFilter(filter, found))
     const own = records.find(({ rotationId }) => rotationId === this.journal?.record.rotationId)
     if (own === undefined && records.length > 1) throw severalRotations(records, this.line)
     const record = own ?? records[0]
+    if (record !== undefined && this.family !== null) requireFit(record, this.scope(flags), new Date())
     this.recorded = record?.clusters ?? this.recorded
     const rotationId = record?.rotationId ?? criteria.rotationId ?? (await this.#newestRotation(store, users))
     if (rotationId === undefined) throw this.#journalErrors[0] ?? new ProblemError({ code: 'NO_ROTATION' })
     // Without the store, an older rotation must not be mistaken for the one whose journal is damaged.
     if (store === null && this.#journalErrors[0] !== undefined) throw this.#journalErrors[0]
     for (const { message } of this.#journalErrors) this.note(`Warning: ${message}`)
-    return { record, rotationId, users: record?.users ?? users }
+    return { record, rotationId, users: record?.users ?? users, clusterIds: criteria.clusterIds }
   }
 
   /** Reads the journal and the locks, and the store if it can be opened. */

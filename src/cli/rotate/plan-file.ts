@@ -24,13 +24,13 @@ const PlanFile = z.object({
     users: z.array(z.object({ user: z.string() })).min(1),
     alternate: z.unknown(),
     clusters: z.array(Cluster).min(1),
-    skipped: z.array(z.object({ clusterId: z.string(), hsmId: z.string().nullable(), reason: z.string().nullable() })),
+    skipped: z.array(z.object({ clusterId: z.string(), hsmId: z.string().nullable() })),
     rollout: z.enum(ROLLOUTS),
     missing: z.array(z.unknown()),
   }),
 })
 
-type Typed = SomeFlagValues<'plan' | 'skip' | 'reason'>
+type Typed = SomeFlagValues<'plan' | 'skip'>
 
 /** @throws {OperatorError} exit 2: `PLAN_UNREADABLE`, `PLAN_MALFORMED` */
 export const readPlan = async (typed: Typed, line: CommandLine) => {
@@ -67,7 +67,6 @@ const flagsOfPlan = (plan: Plan, typed: Typed) => {
     utility: plan.utility,
     rollout: plan.rollout,
     skip: [...plan.skipped.map(({ clusterId, hsmId }) => hsmId ?? clusterId), ...(typed.skip ?? [])],
-    reason: typed.reason ?? plan.skipped[0]?.reason ?? undefined,
     'create-missing': plan.missing.length > 0,
   }
 }

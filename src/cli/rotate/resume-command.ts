@@ -22,13 +22,14 @@ export abstract class ResumeCommand extends ExistingRotationCommand {
       this.#requireStore(flags)
       const store = await this.openStore(flags, true)
       const { record, ...located } = await this.locate(flags, store)
-      const switched = record === undefined && command === 'rollback' ? await findSwitch(store, located) : null
+      const scope = this.scope(flags)
+      const switched = record === undefined && command === 'rollback' ? await findSwitch(store, located, scope) : null
       // A dry run must not open the switch again.
       const open = record === undefined ? !flags['dry-run'] && switched : { record }
       if (open) {
         this.#warnAboutMissingHooks(flags)
         const replacing = this.typed['new-password'] as readonly string[] | undefined
-        return summarize(await runResume(flags, run, { ...open, command, store, replacing }))
+        return summarize(await runResume(flags, run, { ...open, command, scope, store, replacing }))
       }
 
       const isRunning = await this.runningCheck(flags)

@@ -8,6 +8,7 @@ import type { PendingRecord } from '../../rotation/pending-record.js'
 import type { Question } from '../../rotation/ports.js'
 import { ProblemError } from '../../rotation/problem.js'
 import { resumeRotation } from '../../rotation/resume.js'
+import { type Scope, settleScope } from '../../rotation/scope.js'
 import { resolveSkips } from '../../rotation/skips.js'
 import type { Switch } from '../../rotation/switch-back.js'
 import { secretSource } from '../../secrets/secret-source.js'
@@ -15,7 +16,7 @@ import type { Store } from '../../store/store.js'
 import { readNewPasswords, resolveNewPasswords } from '../inputs/passwords.js'
 import type { FlagValues } from '../options/flags.js'
 import type { Run } from '../progress/with-progress.js'
-import { askToTakeOver, readAdminsAndApprovers, writingPorts } from './change-inputs.js'
+import { askAboutScope, askToTakeOver, readAdminsAndApprovers, writingPorts } from './change-inputs.js'
 import { awsFor, identitiesFor, invocationOf, type RunFlags, readingPorts, readRunOptions } from './engine-inputs.js'
 
 type Flags = FlagValues<'APPROVALS'> & RunFlags
@@ -23,6 +24,8 @@ type Flags = FlagValues<'APPROVALS'> & RunFlags
 interface OpenRotation {
   readonly command: 'resume' | 'rollback'
   readonly record: PendingRecord
+  /** What the operator has named. */
+  readonly scope: Scope
   /** For a switch that has ended: writes that record. */
   readonly reopen?: Switch['reopen']
   readonly store: Store
@@ -34,12 +37,13 @@ interface OpenRotation {
 export const runResume = async (flags: Flags, run: Run, rotation: OpenRotation) => {
   const { command, record, store } = rotation
   const options = readRunOptions(flags)
+  const scope = await settleScope(record, rotation.scope, new Date(), () => askAboutScope(record, run))
   // A mistyped value must not leave a switch open.
-  if (rotation.reopen) resolveSkips(options.skip, record.clusters, null)
+  if (rotation.reopen) resolveSkips(options.skip, record.clusters)
   const skip = [...options.skip, ...record.skipped.flatMap(({ clusterId, hsmId }) => (hsmId ? [] : clusterId))]
-  const scope = { clusters: record.clusters.map(refOf), skip, users: record.users.map(parseUserRef) }
-  const aws = await awsFor(flags, scope.clusters, run)
-  const admins = await readAdminsAndApprovers(flags, scope)
+  const subjects = { clusters: record.clusters.map(refOf), skip, users: record.users.map(parseUserRef) }
+  const aws = await awsFor(flags, subjects.clusters, run)
+  const admins = await readAdminsAndApprovers(flags, subjects)
   const passwords = await readPasswords(flags, rotation)
   const used = record.clusters.filter((cluster) => !isSkipped(cluster, skip))
   const [identities, reading, writing] = await Promise.all([
@@ -53,7 +57,16 @@ export const runResume = async (flags: Flags, run: Run, rotation: OpenRotation) 
     question.about === 'takeover' ? askToTakeOver(flags, question.owner, run) : true
   await rotation.reopen?.(reading)
   return resumeRotation(
-    { ...options, ...passwords, command, record, invocation, leased: Boolean(flags.lock), due: flags.due ?? false },
+    {
+      ...options,
+      ...passwords,
+      command,
+      record,
+      scope,
+      invocation,
+      leased: Boolean(flags.lock),
+      due: flags.due ?? false,
+    },
     { ...reading, ...writing, ...admins.ports, store, inventory: awsInventory(aws), confirm, ...run.begin() },
   )
 }

@@ -66,12 +66,21 @@ export const runStart = async (typed: StartFlags, run: Run, due?: Due): Promise<
     if (question.about === 'takeover') return askToTakeOver(flags, question.owner, run)
     await showPlan(question.plan, invocation, [...warningsFor(question.plan), ...ofStore])
     const isFinal = question.plan.rollback.possible === false
+    if (flags['discard-pending'])
+      run.listeners.note('The pending rotation in the store is discarded first, if there is one.')
     return ask(flags, isFinal ? "You won't be able to roll back. Continue?" : 'Change the password?')
   }
   const withoutFlag = !flags.yes && canAsk() ? 'ask' : 'refused'
   const noRollback = flags['no-rollback'] ? 'accepted' : withoutFlag
   const state = await startRotation(
-    { ...request, ...passwords, invocation, noRollback, schedule: due?.schedule },
+    {
+      ...request,
+      ...passwords,
+      invocation,
+      noRollback,
+      discardPending: flags['discard-pending'] ?? false,
+      schedule: due?.schedule,
+    },
     { ...ports, ...admins.ports, ...(await writingPorts(flags, utility, run)), store, confirm, ...run.begin() },
   )
   const { plan, stopped } = state

@@ -87,9 +87,7 @@ const exceptionsOf = (plan: Plan, { bakeMs = 0, verbose }: PlanContext): Facts =
   return {
     Users: users.length > 2 || plan.alternate === true ? [cutShort(users, ', ', verbose ? users.length : 20)] : [],
     Creates: [...groupBy(plan.missing, ({ user }) => user)].map(([user, some]) => `${user} on ${list(some)}`),
-    Skipped: plan.skipped.map(
-      ({ clusterId, hsmId, reason }) => `${hsmId ?? clusterId} keeps its password${reason ? ` (${reason})` : ''}`,
-    ),
+    Skipped: plan.skipped.map(({ clusterId, hsmId }) => `${hsmId ?? clusterId} keeps its password`),
     Approvals: signatures.length > 0 ? [...signatures, 'A rollback needs the same signatures again.'] : [],
     'Bake time': bakeMs > 0 ? [`${formatDuration(bakeMs)} between the numbered steps`] : [],
     Utility: verbose ? [`${plan.utility} ${plan.utilityVersion ?? ''}`.trim()] : [],

@@ -6,7 +6,6 @@ import { counted, cutShort, formatDuration } from '../../common/text.js'
 import { columns, marks, paint, widthOf } from '../../host/terminal/style.js'
 import { formatPasswordState } from '../../report/user-groups.js'
 import { changingUsers, formatRotation } from '../../rotation/alternate.js'
-import type { PasswordState } from '../../rotation/state.js'
 import type { HsmUserRow, Summary } from '../../rotation/summary.js'
 import { advise, type RotationDocument } from '../advice/advise.js'
 import { adviseApplications, type StoreSettings } from '../advice/applications.js'
@@ -72,6 +71,10 @@ export const headlineOfRotation = (rotation: RotationDocument): string => {
     case 'completed': {
       // A host that didn't do the work knows the outcome from the store, but saw no logins.
       if (changed === 0) return `The ${formatRotation(rotation)} is completed${took}`
+      if (rotation.hsmUsers.some(({ clusterOnly }) => clusterOnly)) {
+        const accepting = clusters.filter((cluster) => cluster.new > 0).length
+        return `${accepting} of ${counted(clusters.length, 'cluster')} accepted the ${password} of ${formatUsers(users)}${took}`
+      }
       const hasUnknown = clusters.some(({ hsms }) => hsms === 0)
       const hsms = formatChanged(changed, all, hasUnknown)
       return `${formatUsers(users)} ${users.length === 1 ? 'has' : 'have'} the ${password} on ${hsms}${took}`
@@ -164,7 +167,7 @@ const rowsOfCluster = (summary: Summary, { region, clusterId, hsms }: Cluster, v
 
 /** @param rows one for each user of an HSM */
 const formatPassword = (summary: Summary, rows: readonly HsmUserRow[], isSkipped: boolean): string => {
-  const byState = groupBy(rows, ({ state }) => formatState(summary, state, isSkipped))
+  const byState = groupBy(rows, (row) => formatState(summary, row, isSkipped))
   const usersOf = (some: readonly HsmUserRow[]) => formatUsers(some.map(({ user }) => user))
   const locked = rows.filter((row) => row.locked === true)
   return [
@@ -174,8 +177,13 @@ const formatPassword = (summary: Summary, rows: readonly HsmUserRow[], isSkipped
   ].join(', ')
 }
 
-const formatState = (summary: Summary, state: PasswordState, isSkipped: boolean): string => {
+const formatState = (summary: Summary, { state, clusterOnly }: HsmUserRow, isSkipped: boolean): string => {
   const { outcome, repeat, clusters, alternate, direction } = summary
+  if (clusterOnly) {
+    const password =
+      alternate !== null && direction === 'back' ? `password of ${alternate.from}` : formatPasswordState(state, repeat)
+    return paint(STYLES[state], `the cluster accepted the ${password}`)
+  }
   // These rows are those of the former user, which the rotation didn't change.
   if (alternate !== null && direction === 'back') {
     const text = state === 'unknown' ? 'not checked' : formatPasswordState(state, false)
@@ -185,7 +193,7 @@ const formatState = (summary: Summary, state: PasswordState, isSkipped: boolean)
   // The store knows how the rotation ended, but this host's journal doesn't have the logins.
   if (hasEnded && state === 'unknown' && !isSkipped) {
     const password = outcome === 'completed' ? 'new' : 'old'
-    return paint(password, `${repeat ? "store's" : password} password, set by another run`)
+    return paint(password, `${repeat ? "store's" : password} password, verified by another run`)
   }
   if (outcome === 'completed' && clusters.every((cluster) => cluster.new === cluster.hsms)) {
     return paint('new', 'login succeeded')

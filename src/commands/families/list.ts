@@ -3,8 +3,6 @@ import { FAMILIES_FILE } from '../../cli/families/family-arg.js'
 import { flagsOf } from '../../cli/options/flags.js'
 import { renderFamilies } from '../../cli/views/families.js'
 import { EXIT } from '../../common/errors.js'
-import { readRotations } from '../../rotation/history.js'
-import { journalDirectory } from '../../rotation/journal/journal-directory.js'
 
 export default class FamiliesList extends BaseCommand {
   static override summary = 'List the families in lockstep.yaml, and what is due.'
@@ -19,9 +17,8 @@ export default class FamiliesList extends BaseCommand {
     const { readFamilies, refuseOverlaps } = await import('../../cli/families/families.js')
     const families = await readFamilies(path)
     refuseOverlaps(path, families)
-    const rotations = await readRotations(journalDirectory(), (text) => this.note(text))
     const { listFamilies } = await import('../../cli/families/list-families.js')
-    const all = await listFamilies(path, families, rotations)
+    const all = await listFamilies(path, families)
     const shown = all.filter(({ due }) => !flags.due || due !== false)
     this.log(renderFamilies(shown))
     if (all.some(({ due }) => due === null)) process.exitCode = EXIT.refused

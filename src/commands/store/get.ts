@@ -1,11 +1,14 @@
+import { formatCommand } from '../../cli/advice/command-line.js'
 import { BaseCommand } from '../../cli/base-command.js'
 import { familyArg } from '../../cli/families/family-arg.js'
 import { openStore } from '../../cli/inputs/open-store.js'
 import { clusterTextsOf, rotationFilterOf } from '../../cli/inputs/rotation-filter.js'
 import { flagsOf, requireFlags } from '../../cli/options/flags.js'
 import { parseClusterRef } from '../../cli/options/values.js'
+import { usageError } from '../../common/errors.js'
 import { noteWorkDone } from '../../host/terminal/output.js'
-import { copyPassword, findPassword, onlyUser, parseDestination } from '../../store/copy-password.js'
+import { findClusterPassword } from '../../rotation/cluster-passwords.js'
+import { type Credentials, copyPassword, findPassword, onlyUser, parseDestination } from '../../store/copy-password.js'
 import { findSharedSecret } from '../../store/shared-secret.js'
 
 export default class StoreGet extends BaseCommand {
@@ -15,6 +18,7 @@ export default class StoreGet extends BaseCommand {
   static override examples = [
     'lockstep store get payments --to file:app-password',
     'lockstep store get payments --to command:./start-app',
+    'lockstep store get payments --cluster cluster-bbbbbbbbbbb --to file:old-password',
   ]
   static override args = familyArg
   static override flags = flagsOf('store get')
@@ -23,7 +27,10 @@ export default class StoreGet extends BaseCommand {
     const { args, flags } = await this.parse(StoreGet)
     requireFlags(flags, 'store', 'to')
     const { label, to } = flags
-    const destination = parseDestination(to)
+    parseDestination(to)
+    if (flags.cluster === undefined ? flags.candidate !== undefined : 'label' in this.typed) {
+      throw usageError('USAGE', 'choose a password by --label, or by --cluster and --candidate')
+    }
     const clusters = clusterTextsOf(this.family ?? {}).map(parseClusterRef)
     // In a family whose users alternate, its first user names the secret, and --user can't name another.
     const typedUser = flags.alternate && this.family !== null ? undefined : flags.user
@@ -38,15 +45,34 @@ export default class StoreGet extends BaseCommand {
     const secret = shared?.user ?? users[0] ?? onlyUser(await store.users())
     // With a typed --alternate, --user names the secret, not the password.
     const [wanted] = 'alternate' in this.typed ? [] : rotationFilterOf({ user: this.typed['user'] }).users
+    if (flags.cluster !== undefined) {
+      const { clusterId } = parseClusterRef(flags.cluster)
+      const candidate = flags.candidate ?? 1
+      const found = await findClusterPassword(store, { secret, wanted, clusterId, candidate })
+      const { user, candidates, isCurrent } = found
+      await this.#copy(found, `the password of ${user} on ${clusterId}`, flags)
+      if (!isCurrent) this.note("It isn't the store's current password.")
+      if (candidate < candidates) {
+        const next = formatCommand(this.line, 'store get', { candidate: String(candidate + 1), force: true })
+        this.note(
+          `The cluster may have any of ${candidates} passwords. If it refuses this one, copy the next:\n  ${next}`,
+        )
+      }
+      return { user, clusterId, candidate, candidates, isCurrent, to }
+    }
+
     const found = await findPassword(store, { secret, wanted, label, clusters })
     const { user, versionId, rotationId, isBeingReplaced } = found
-
-    const warning = await copyPassword(found, destination, flags.force)
-    noteWorkDone()
-    if (!this.jsonEnabled()) this.note(`Copied the ${label} password of ${user} to ${to}`)
-    if (warning !== null) this.note(warning)
+    await this.#copy(found, `the ${label} password of ${user}`, flags)
     if (isBeingReplaced)
       this.note('A rotation is in progress. HSMs that it has changed accept only the pending password.')
     return { user, label, versionId, rotationId, to }
+  }
+
+  async #copy(credentials: Credentials, what: string, { to, force }: { to: string; force: boolean }): Promise<void> {
+    const warning = await copyPassword(credentials, parseDestination(to), force)
+    noteWorkDone()
+    if (!this.jsonEnabled()) this.note(`Copied ${what} to ${to}`)
+    if (warning !== null) this.note(warning)
   }
 }

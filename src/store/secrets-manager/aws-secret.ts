@@ -3,6 +3,7 @@ import {
   type DescribeSecretResponse,
   GetSecretValueCommand,
   PutSecretValueCommand,
+  paginateListSecretVersionIds,
   type SecretsManagerClient,
   UpdateSecretVersionStageCommand,
 } from '@aws-sdk/client-secrets-manager'
@@ -18,6 +19,7 @@ const AWS_LABELS = {
   previous: 'AWSPREVIOUS',
   /** Backs up AWSPENDING on the current version, from which AWS removes it when another tool adds a version. */
   promoted: 'LOCKSTEP_PROMOTED',
+  state: 'LOCKSTEP_STATE',
 } as const
 
 type Label = keyof typeof AWS_LABELS
@@ -29,6 +31,13 @@ type Label = keyof typeof AWS_LABELS
 const TEMPORARY_LABEL = 'LOCKSTEP_NEW'
 
 export const OWN_LABELS: readonly string[] = [...Object.values(AWS_LABELS), TEMPORARY_LABEL]
+
+/**
+ * A secret has 100 versions at most. To make room, AWS deletes only those that have no label and are a day old.
+ * Source: AWS Secrets Manager User Guide, quotas.
+ */
+const MAX_VERSIONS = 100
+const KEPT_MS = 24 * 3_600_000
 
 /** The pauses before further attempts if AWS throttles, or doesn't show a write yet. */
 const RETRY_MS = [50, 200, 800, 2000]
@@ -110,6 +119,26 @@ export class AwsSecret {
     }
   }
 
+  /**
+   * Like `value`, for a version that lockstep can do without. It's null if AWS can't decrypt it: after a change of the
+   * KMS key, only the versions with AWS's own labels are encrypted again.
+   */
+  valueIfDecryptable(versionId: string | null): Promise<SecretValue | null> {
+    return this.value(versionId).catch((error: Error) => {
+      if ((error.cause as Error | undefined)?.name.startsWith('DecryptionFailure')) return null
+      throw error
+    })
+  }
+
+  /** Like `find`, for a version that may have no label. That is history, so it's null if it can't be read. */
+  findInHistory(versionId: string | undefined): Promise<SecretValue | null> {
+    return this.find(versionId).catch((error: Error) => {
+      const { $fault, name } = (error.cause ?? {}) as { $fault?: string; name?: string }
+      if ($fault === 'client' && name !== 'ThrottlingException') return null
+      throw error
+    })
+  }
+
   /** Like `find`, but waits for a version that's known to exist. */
   async value(versionId: string | null): Promise<SecretValue | null> {
     if (versionId === null) return null
@@ -152,7 +181,28 @@ export class AwsSecret {
     return holder === to
   }
 
-  /** Sends writes that lack what to write. AWS checks the permission before it refuses them. */
+  /** When it will have room for this many more versions, in milliseconds since 1970. That may be in the past. */
+  async roomAt(versions: number): Promise<number> {
+    const list = async (client: SecretsManagerClient) => {
+      const pages = paginateListSecretVersionIds(
+        { client },
+        { SecretId: this.id, IncludeDeprecated: true, MaxResults: 100 },
+      )
+      const listed = []
+      for await (const { Versions = [] } of pages) listed.push(...Versions)
+      return listed
+    }
+    const all = await this.#send(list).catch((error) => {
+      throw this.#failure(error, 'read')
+    })
+    const excess = all.length + versions - MAX_VERSIONS
+    const unlabeled = all.filter(({ VersionStages = [] }) => VersionStages.length === 0)
+    const dates = unlabeled.map(({ CreatedDate }) => CreatedDate?.getTime() ?? 0).sort((a, b) => a - b)
+    const lastToGo = dates.slice(0, Math.max(0, excess)).at(-1)
+    return lastToGo === undefined ? 0 : lastToGo + KEPT_MS
+  }
+
+  /** Sends writes that lack what to write. AWS checks the permission before it refuses them. Also lists versions. */
   async checkPermissions(): Promise<void> {
     const { client } = this.aws
     const put = client.send(new PutSecretValueCommand({ SecretId: this.id, VersionStages: [TEMPORARY_LABEL] }))
@@ -161,6 +211,7 @@ export class AwsSecret {
       const error = result.status === 'rejected' ? result.reason : null
       if (error?.name === 'AccessDeniedException') throw this.#failure(error, 'write')
     }
+    await this.roomAt(0)
   }
 
   async #describe(): Promise<Holders> {
@@ -180,6 +231,7 @@ export class AwsSecret {
       current: holder('current'),
       previous: holder('previous'),
       promoted: holder('promoted'),
+      state: holder('state'),
     }
   }
 
@@ -230,8 +282,10 @@ export class AwsSecret {
     const { name, message } = error as Error
     const secret = `the secret ${this.id} (${this.aws.region})`
     const code = action === 'read' ? 'STORE_UNREADABLE' : 'STORE_UNWRITABLE'
+    // AWS's message about a write may quote the value.
+    const cause = action === 'read' ? error : undefined
     const failure = (reason: string, ...advice: Advice[]) =>
-      refusal(code, `can't ${action} ${secret}\n${reason}`, advice)
+      refusal(code, `can't ${action} ${secret}\n${reason}`, advice, cause)
     if (error instanceof NoAccess) return failure(message, ...error.advice)
     if (name === 'ResourceNotFoundException' && action === 'read') {
       if (this.id.startsWith('arn:')) return refusal('STORE_MISSING', `${secret} doesn't exist`, ['Check the ARN.'])
@@ -243,7 +297,7 @@ export class AwsSecret {
     if (name === 'AccessDeniedException') {
       return failure(
         `Access denied: ${message}`,
-        'Allow secretsmanager:DescribeSecret, GetSecretValue, PutSecretValue and UpdateSecretVersionStage on it.',
+        'Allow secretsmanager:DescribeSecret, ListSecretVersionIds, GetSecretValue, PutSecretValue and UpdateSecretVersionStage on it.',
         'With your own KMS key, also allow kms:Decrypt and kms:GenerateDataKey.',
       )
     }
@@ -253,7 +307,6 @@ export class AwsSecret {
         'AWS limits the versions of a secret, and deletes only those that are a day old. Wait for that.',
       )
     }
-    // AWS's message about a write may quote the value.
     const reason = action === 'read' ? `${name}: ${message}` : name
     if (/^(De|En)cryptionFailure/.test(name)) return failure(reason, 'Check that its KMS key is enabled.')
     if ((error as { $fault?: string }).$fault === 'client') return failure(reason)

@@ -60,7 +60,10 @@ export const refuseOutdated = async ({ secret, replicas }: Snapshot, name: Store
 /** @throws {OperatorError} `STORE_UNWRITABLE`, `FOREIGN_PENDING` */
 export const refuseOtherTools = ({ secret, pending, holders }: Snapshot): void => {
   const remove = (text: string, label: string, versionId: string | null) =>
-    secret.advice(text, `update-secret-version-stage --version-stage ${label} --remove-from-version-id ${versionId}`)
+    secret.advice(
+      text,
+      `update-secret-version-stage --version-stage ${label} --remove-from-version-id ${shellWord(versionId ?? '')}`,
+    )
   if (secret.details.RotationEnabled) {
     throw refusal('STORE_UNWRITABLE', `AWS's automatic rotation is on for the secret ${secret.name}`, [
       secret.advice('Turn it off', 'cancel-rotate-secret'),
@@ -95,7 +98,7 @@ export const replicaWarning = (secret: AwsSecret, [source, ...others]: readonly 
 
 export const overwrittenWarning = ({ secret, labels: { current } }: Snapshot): StoreWarning | null => {
   if (current?.overwrites === undefined) return null
-  const move = `--version-stage AWSCURRENT --remove-from-version-id ${current.versionId} --move-to-version-id ${current.overwrites}`
+  const move = `--version-stage AWSCURRENT --remove-from-version-id ${shellWord(current.versionId)} --move-to-version-id ${current.overwrites}`
   return {
     message: `another tool has replaced the password in the secret ${secret.name}`,
     next: [secret.advice("If the HSMs don't have that one, restore lockstep's", `update-secret-version-stage ${move}`)],

@@ -1,9 +1,11 @@
 import * as z from 'zod'
 import { parseJson } from '../../common/errors.js'
 import { type UserKey, userName } from '../../common/hsm-user.js'
+import { listOf, regionSchema, userKeySchema } from '../../common/schemas.js'
 import { Secret } from '../../common/secret.js'
 import { metadataSchema } from '../document.js'
-import type { Version } from '../store.js'
+import { parseState, revealState } from '../state.js'
+import type { SecretState, Version } from '../store.js'
 
 /** What lockstep notes about the secret when it writes a version. */
 interface Context {
@@ -32,9 +34,9 @@ export interface SecretValue extends Context {
 
 const valueSchema = z.looseObject({ username: z.string() })
 const ownFieldsSchema = metadataSchema.extend({
-  user: z.string(),
-  base: z.string().optional(),
-  replicas: z.array(z.string()).optional(),
+  user: userKeySchema,
+  base: z.string().max(64).optional(),
+  replicas: listOf(regionSchema).optional(),
 })
 
 /** The key `lockstep` is a string, because some consumers accept no nested JSON. */
@@ -58,14 +60,23 @@ export const parseValue = (versionId: string, text: string, createdAt: string): 
   if (data === undefined) return { ...common, user: null, version: null, otherKeys: {}, isEmpty: text.trim() === '{}' }
   const { username, password: plain, lockstep, ...otherKeys } = data
   const password = typeof plain === 'string' && plain !== '' ? new Secret(plain) : null
-  const ownFields = ownFieldsSchema.safeParse(parseJson(String(lockstep))).data
+  const ownFields = ownFieldsSchema.safeParse(typeof lockstep === 'string' ? parseJson(lockstep) : null).data
   // A tool that edits a secret copies our key into its own version.
   if (ownFields?.versionId === versionId) {
     const { user, base, replicas, ...others } = ownFields
     const metadata = others.standby === undefined ? others : { ...others, user }
-    const version = { ...metadata, password } as unknown as Version
-    return { ...common, user: user as UserKey, version, isOurs: true, otherKeys, base, replicas }
+    const version = { ...metadata, password } as Version
+    return { ...common, user, version, isOurs: true, otherKeys, base, replicas }
   }
   const version = password && { versionId, password, rotationId: null, clusters: [], createdAt }
   return { ...common, user: `CU:${username}` as UserKey, version, otherKeys, copiedFrom: ownFields?.versionId }
+}
+
+/** It has no `username` and no `password`, so that an application that reads it by mistake can't log in. */
+export const formatState = (state: SecretState): string => JSON.stringify({ lockstepState: revealState(state) })
+
+/** @param value null if it can't be read */
+export const stateIn = (versionId: string, value: SecretValue | null): SecretState => {
+  const json = parseJson(value?.text.reveal() ?? '') as { lockstepState?: unknown } | null
+  return parseState(versionId, json?.lockstepState)
 }

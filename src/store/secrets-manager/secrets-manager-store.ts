@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util'
 import pLimit from 'p-limit'
 import { usageError } from '../../common/errors.js'
 import { isUserText, type UserKey, userName } from '../../common/hsm-user.js'
-import type { Labels, Store, StoreWarning, Version } from '../store.js'
+import type { Labels, SecretState, Store, StoreWarning, Version } from '../store.js'
 import { AwsSecret, type Connection } from './aws-secret.js'
 import {
   overwrittenWarning,
@@ -14,7 +14,7 @@ import {
   replicaWarning,
   type StoreName,
 } from './secret-checks.js'
-import { formatValue } from './secret-value.js'
+import { formatState, formatValue, stateIn } from './secret-value.js'
 import { isOtherUser, isSameLogin, type Snapshot, snapshotOf, usersOf, valuesOf } from './snapshot.js'
 
 export interface SecretsOptions extends Omit<Connection, 'wait'> {
@@ -55,7 +55,6 @@ export const secretsManagerStore = (id: string, options: SecretsOptions): Store 
 }
 
 class SecretsManagerStore implements Store {
-  readonly limitsVersions = true
   readonly #secrets = new Map<string, AwsSecret>()
   readonly #limit = pLimit(USERS_AT_ONCE)
   /** The guard reads while changes wait for it. */
@@ -108,7 +107,7 @@ class SecretsManagerStore implements Store {
   }
 
   async find(user: UserKey, versionId: string): Promise<Version | null> {
-    const value = await this.#limit(() => this.#secret(user).find(versionId))
+    const value = await this.#limit(() => this.#secret(user).findInHistory(versionId))
     return value && !isOtherUser(value, usersOf(user, this.sharing, [value])) ? value.version : null
   }
 
@@ -172,12 +171,32 @@ class SecretsManagerStore implements Store {
     })
   }
 
-  archive(user: UserKey, version: Version): Promise<void> {
-    return this.#with(user, async (snapshot) => {
-      if ((await snapshot.secret.find(version.versionId)) !== null) return
-      await fillIfEmpty(snapshot)
-      await snapshot.secret.add(version.versionId, formatValue(user, version), async () => {})
+  readState(user: UserKey): Promise<SecretState | null> {
+    return this.#readLimit(async () => {
+      const secret = this.#secret(user)
+      const { state } = await secret.holders()
+      return state === null ? null : stateIn(state, await secret.valueIfDecryptable(state))
     })
+  }
+
+  async findState(user: UserKey, versionId: string): Promise<SecretState | null> {
+    const value = await this.#limit(() => this.#secret(user).findInHistory(versionId))
+    return value && stateIn(versionId, value)
+  }
+
+  putState(user: UserKey, state: SecretState, replaces: string | null): Promise<boolean> {
+    const { versionId } = state
+    return this.#with(user, async (snapshot) => {
+      const { secret, holders } = snapshot
+      if (holders.state === versionId || holders.state !== replaces) return holders.state === versionId
+      await fillIfEmpty(snapshot)
+      return secret.add(versionId, formatState(state), () => secret.move('state', replaces, versionId))
+    })
+  }
+
+  async fullUntil(user: UserKey, versions: number): Promise<string | null> {
+    const roomAt = await this.#limit(() => this.#secret(user).roomAt(versions))
+    return roomAt > Date.now() ? new Date(roomAt).toISOString() : null
   }
 
   #readAll(users: readonly UserKey[]): Promise<Snapshot[]> {

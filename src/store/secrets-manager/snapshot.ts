@@ -61,13 +61,13 @@ const lastGoodOf = async (secret: AwsSecret, values: Awaited<ReturnType<typeof v
   if (current === null || current.isOurs) return asLabeled
   // Without AWSPENDING, the pending version was current until another tool wrote.
   const tested = holders.pending === null ? pending : await secret.find(pending?.base)
-  const replaced = tested ?? (await secret.find(current.copiedFrom)) ?? previous
+  const replaced = tested ?? (await secret.findInHistory(current.copiedFrom)) ?? previous
   if (replaced === null || replaced.versionId === current.versionId || replaced.storedAt > current.storedAt) {
     return asLabeled
   }
   // During a rotation, only what preflight has tested counts, because a rollback sets it.
   if (tested?.version || current.version === null || isSameLogin(current, replaced)) {
-    return [replaced, await secret.find(replaced.base)] as const
+    return [replaced, await secret.findInHistory(replaced.base)] as const
   }
   // It may be right: a person can change the HSMs too. The next preflight tests it.
   const ours = replaced.isOurs && { clusters: replaced.version?.clusters ?? [], overwrites: replaced.versionId }

@@ -78,7 +78,7 @@ test('a rollback may skip everything', () => {
 })
 
 test('skipped HSMs catch up by a start on all clusters, also after a resume without a family', () => {
-  const skipped = [{ clusterId: EU.clusterId, hsmId: null, reason: null }]
+  const skipped = [{ clusterId: EU.clusterId, hsmId: null }]
   const line = lineOf('rotate resume', '--rotation r-1 --skip cluster-b --store file:s', null)
   expect(commandsAfter([...begun({ skipped }), ...change(US), finished('completed'), stopped()], line)).toEqual([
     'start --store file:s --source us-east-1/cluster-a --destination eu-west-1/cluster-b --user CU:app --new-password current',
@@ -110,7 +110,7 @@ test('an external failure keeps its own code and next', () => {
 test('outside a rotation, the same command is advised, with a limit that allows one more login', () => {
   const problem: Problem = { code: 'LOCKOUT_RISK', where: US, user: APP, isAdmin: true, failures: 3, unanswered: 0 }
   expect(errorOf(problem, lineOf('users sync', '--from hsm-a1 --lockout-limit 5')).next.at(-1)?.command).toBe(
-    'lockstep users sync payments --from hsm-a1 --lockout-limit 6 --retry-admin',
+    'lockstep users sync payments --from hsm-a1 --lockout-limit 6 --retry',
   )
 })
 

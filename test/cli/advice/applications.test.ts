@@ -26,7 +26,7 @@ const COMPLETED = [finished('completed'), stopped()]
 const ROLLED_BACK = [finished('rolled-back'), stopped()]
 const UNANSWERED = { kind: 'unknown', text: '' } as const
 const skipping = (hsmId: (typeof EU.hsmIds)[number] | null = null) =>
-  begun({ skipped: [{ clusterId: EU.clusterId, hsmId, reason: null }] })
+  begun({ skipped: [{ clusterId: EU.clusterId, hsmId }] })
 
 test.each<[string, RotationEvent[], string[]]>([
   ['a pause before the first write', [...begun(), PAUSED], ['Applications keep the old password.']],
@@ -111,7 +111,7 @@ test('applications of alternating users are never told to stop, or to use a pend
 })
 
 test('after a switch without a cluster, its applications must keep the former user', () => {
-  const skipped = [{ clusterId: EU.clusterId, hsmId: null, reason: null }]
+  const skipped = [{ clusterId: EU.clusterId, hsmId: null }]
   expect(adviceAfter([...begun({ ...SWITCH, skipped }), ...change(US, OTHER), ...COMPLETED])).toEqual([
     'Move your applications to CU:other. Copy its password: payments --to file:app-password',
     'CU:app keeps its password until the next rotation.',

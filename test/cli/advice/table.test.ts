@@ -77,15 +77,7 @@ test('resume repeats every typed flag that it accepts, except for those meant fo
   const [resume] = advise(summaryAfter([...begun(), stopped({ code: 'INTERRUPTED' })]), line)?.next ?? []
   const accepted = Object.keys((await load('rotate resume')).flags).map((name) => `--${name}`)
   const dropped = accepted.filter((flag) => line.flags.includes(flag) && !resume?.command?.split(' ').includes(flag))
-  expect(dropped.sort()).toEqual([
-    '--dry-run',
-    '--events',
-    '--json',
-    '--new-password',
-    '--retry-admin',
-    '--verbose',
-    '--yes',
-  ])
+  expect(dropped.sort()).toEqual(['--dry-run', '--events', '--json', '--new-password', '--retry', '--verbose', '--yes'])
 })
 
 test('every message begins with a fragment of at most 80 characters', () => {

@@ -79,7 +79,7 @@ test('a missing families file is refused with the command that writes it', async
 test.each([
   'yes',
   'dry-run',
-  'retry-admin',
+  'retry',
   'no-rollback',
   'skip',
   'reason',

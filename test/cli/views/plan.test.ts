@@ -64,7 +64,7 @@ test('a plan shows all that is unusual before you confirm it', () => {
   const plan: Plan = {
     ...PLAN,
     missing: [{ user: APP, where: EU }],
-    skipped: [{ clusterId: EU.clusterId, hsmId: null, reason: 'outage' }],
+    skipped: [{ clusterId: EU.clusterId, hsmId: null }],
     quorums: [{ where: US, needed: 2 }],
     rollback: { possible: false, reason: 'old-password-unknown' },
   }

@@ -40,7 +40,7 @@ test('a completed rotation shows each cluster, and how to get the password', () 
 
 test('a rotation that skipped a Region with unknown HSMs never says "all"', () => {
   const clusters = [US, { ...EU, hsmIds: [] }].map((where) => ({ ...where, account: null, profile: null }))
-  const skipped = [{ clusterId: EU.clusterId, hsmId: null, reason: null }]
+  const skipped = [{ clusterId: EU.clusterId, hsmId: null }]
   expect(screenOf(...begun({ clusters, skipped }), ...change(US), finished('completed'), stopped())).toContain(
     'CU:app has the new password on 2 HSMs, but not on the skipped ones (6 s)',
   )
@@ -116,7 +116,7 @@ test('after a kill, a write without an answer is not known, and users that diffe
 })
 
 test('a rotation that skipped a cluster begins with that, and claims only the others', () => {
-  const skipped = [{ clusterId: EU.clusterId, hsmId: null, reason: null }]
+  const skipped = [{ clusterId: EU.clusterId, hsmId: null }]
   expect(screenOf(...begun({ skipped }), ...change(US), finished('completed'), stopped()).slice(0, 4)).toEqual([
     'Completed with issues: skipped cluster-b',
     'CU:app has the new password on 2 of 4 HSMs (6 s)',
@@ -131,7 +131,7 @@ test('a start that a check refused says that nothing changed', () => {
     "lockstep won't retry by itself, because failed logins lock the admin.",
     'Nothing changed.',
     'Check the password, then run:',
-    '  lockstep rotate start payments --retry-admin',
+    '  lockstep rotate start payments --retry',
     'Code: ADMIN_LOGIN_FAILED',
   ])
 })

@@ -1,0 +1,173 @@
+import { EXIT } from '../../common/errors.js'
+import { sameName } from '../../common/hsm-user.js'
+import { cutShort, truncate } from '../../common/text.js'
+import type { StoreProblem } from '../../rotation/problem.js'
+import { formatTime } from '../progress/notices.js'
+import { formatCommand } from './command-line.js'
+import { type Rows, type Situation, step } from './situation.js'
+
+const chooseNewPassword = (situation: Situation) => [
+  step('Have a new password generated', situation.retry({ 'new-password': 'generate' })),
+  step('Or enter one', situation.retry({ 'new-password': 'prompt' })),
+]
+
+/** It names nothing that the record has, so it changes only what the settings name. */
+const discardAndRepair = ({ line }: Situation) =>
+  step(
+    "Discard it, and set the store's current password on every HSM",
+    formatCommand(line, 'rotate start', { 'discard-pending': true, 'new-password': 'current' }),
+  )
+
+const CHECK_WRITERS = step("If it isn't yours, find out who can write the store, and rotate the password afterward.")
+
+/** The store doesn't have what a rotation needs, or has what it can't use. */
+export const STORE_ROWS: Rows<StoreProblem> = {
+  OLD_PASSWORD_UNKNOWN: {
+    meaning: "The store doesn't have the old password, and neither `--current-password` nor `--no-rollback` is given",
+    message: ({ user, alternate }) => [
+      `the old password of ${user} isn't known`,
+      alternate ? 'lockstep needs it to compare the keys of the two users.' : "Without it, you can't roll back.",
+    ],
+    next: ({ alternate }, situation) => {
+      const forOthers = situation.typed('current-password').filter((value) => /^\w+:\w+=/.test(value))
+      return [
+        step('Enter it at a prompt', situation.retry({ 'current-password': [...forOthers, 'prompt'] })),
+        !alternate && step('Or rotate without a rollback', situation.retry({ 'no-rollback': true })),
+      ]
+    },
+  },
+  NEW_PASSWORD_MISSING: {
+    meaning: 'The new password never reached the store',
+    message: ({ user }) => [`the store has no new password for ${user}`],
+    next: (_, situation) => chooseNewPassword(situation),
+  },
+  PASSWORD_NOT_IN_STORE: {
+    meaning: "`--new-password current` or `store:VERSION` names a password that the store doesn't have",
+    message: ({ user, version }) => [`the store has no password ${version && `"${version}" `}for ${user}`],
+    next: (_, situation) =>
+      situation.retryCommand === 'rotate rollback'
+        ? [step('Restore it in the store, then run', situation.retry())]
+        : chooseNewPassword(situation),
+  },
+  STORE_OF_OTHER_CLUSTERS: {
+    meaning: "The store's password is for other clusters",
+    message: ({ user, clusters }) => [
+      `the stored password of ${user} is for other clusters`,
+      `It is for ${cutShort(clusters)}.`,
+    ],
+    next: (_, situation) => [
+      step('Name those clusters too, or use another --store.'),
+      step('Then run', situation.retry()),
+    ],
+  },
+  ROTATION_IN_PROGRESS: {
+    meaning: 'The store already has a pending password for the user',
+    exitCode: EXIT.paused,
+    rollback: false,
+    message: ({ rotationId, user }) => [
+      rotationId === null
+        ? `another tool has added a pending password for ${user}`
+        : `rotation ${rotationId} of ${user} isn't finished`,
+    ],
+    next: ({ rotationId, user }, situation) => {
+      if (rotationId === null) return [step('Let it finish, or remove that label. Then run', situation.retry())]
+      // A command with a user that only the store names would let the record change that user.
+      const isOwn = situation.summary?.users.some((own) => sameName(own, user)) ?? true
+      if (!isOwn) return [step('Resume it with its own family or flags. Then run', situation.retry())]
+      const otherRotation = { rotation: rotationId }
+      const droppedFlags = { skip: false, reason: false, ticket: false, 'pause-before': false, 'create-missing': false }
+      return [
+        step('Continue it', situation.onRotation('rotate resume', { ...otherRotation, ...droppedFlags })),
+        step('Or see how far it got', situation.onRotation('rotate status', otherRotation)),
+      ]
+    },
+  },
+  RECORD_MISSING: {
+    meaning: "The store has neither the rotation's pending record nor how it ended",
+    rollback: false,
+    message: () => ['the store has no record of this rotation', 'Check that it is the right store.'],
+    next: (_, situation) => [
+      step("Set the store's current password on every HSM", situation.startAgain('current')),
+      step(
+        'Or see which HSMs accept a password',
+        situation.onClusters('users verify', { user: situation.summary?.users.slice(0, 1) ?? [], password: 'prompt' }),
+      ),
+    ],
+  },
+  STORED_PASSWORD_INVALID: {
+    meaning: 'A password in the store has a control character, or is too short or too long for an HSM',
+    message: ({ user, label }) => [
+      `the store's ${label} password of ${user} can't be an HSM's`,
+      "It has an invisible character or an impossible length, so lockstep didn't use it.",
+    ],
+    next: ({ user, label }, situation) => {
+      if (label === 'pending') return chooseNewPassword(situation)
+      const typed = { 'current-password': situation.forUser(user, 'prompt'), 'new-password': 'generate' }
+      if (!situation.hasBegun) return [step('Enter the one that the HSMs have', situation.retry(typed))]
+      const replace = situation.startAgain('generate', { ...typed, 'discard-pending': true })
+      return [step('Replace this rotation by a new one, and enter the password that the HSMs had', replace)]
+    },
+  },
+  STORE_FULL: {
+    meaning: 'The secret has too many versions of the last day for a rotation and its rollback',
+    message: ({ user }) => [
+      `the secret of ${user} has no room for a rotation and its rollback`,
+      'AWS keeps 100 versions of a secret, and deletes none that is less than a day old.',
+    ],
+    next: ({ until }, situation) => [
+      step(`Stop other tools that write the secret. After ${formatTime(until)}, run`, situation.retry()),
+      step('If that is too late, create another secret for the applications, and name it with --store.'),
+    ],
+  },
+  RECORD_DAMAGED: {
+    meaning: "The store has a record of a rotation that lockstep can't have written",
+    exitCode: EXIT.refused,
+    rollback: false,
+    message: ({ user, field }) => [
+      `the record of a rotation of ${user} in the store is damaged`,
+      field && `The field "${truncate(field, 60)}" isn't valid.`,
+    ],
+    next: (_, situation) => [CHECK_WRITERS, discardAndRepair(situation)],
+  },
+  RECORD_DOES_NOT_FIT: {
+    meaning: "The store's rotation has other users or clusters than the family, or differs in `--alternate`",
+    exitCode: EXIT.refused,
+    rollback: false,
+    message: ({ extra, alternation }, { line }) => [
+      `the rotation in the store doesn't fit ${line.family === null ? 'these flags' : `family ${line.family}`}`,
+      extra.length > 0 ? `It would also change ${cutShort(extra)}.` : '',
+      alternation ? 'Only one of the two has users that alternate.' : '',
+    ],
+    next: (_, situation) => [
+      step('If you started it with --user, --source, --destination or --alternate, repeat those flags.'),
+      CHECK_WRITERS,
+      discardAndRepair(situation),
+    ],
+  },
+  SCOPE_NOT_CONFIRMED: {
+    meaning: "No family says what may change, and there is no terminal to ask on; `--yes` doesn't answer that",
+    message: ({ users, clusters }) => [
+      'only the store says what this rotation may change',
+      `It would change ${cutShort(users)} on ${cutShort(clusters)}.`,
+    ],
+    next: () => [
+      step('Name the family, or repeat the --user, --source, --destination and --alternate of your start.'),
+      step('Or run this command in a terminal, which asks you.'),
+    ],
+  },
+  CLUSTERS_BEHIND: {
+    meaning: 'The store says that a cluster was skipped, and may not have the current password',
+    exitCode: EXIT.issues,
+    message: ({ clusters }) => [
+      `${cutShort(clusters, ', ', 1)} ${clusters.length === 1 ? 'is' : 'are'} behind`,
+      "An earlier rotation left HSMs there unverified, so they may refuse the store's current password.",
+    ],
+    next: ({ clusters: [cluster = ''] }, situation) => [
+      step('Set the current password on every HSM', situation.startAgain('current', { due: false })),
+      step(
+        'Until then, to copy the password that it has',
+        formatCommand(situation.line, 'store get', { cluster, to: 'file:cluster-password' }),
+      ),
+    ],
+  },
+}

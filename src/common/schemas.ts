@@ -1,0 +1,32 @@
+import * as z from 'zod'
+import { isUserText, type UserKey } from './hsm-user.js'
+import { type ClusterId, type HsmId, isRegionName, isRotationId, type RegionName, type RotationId } from './ids.js'
+
+// The fields of what others can write: records, journals and the versions of a store. What passes is one word for a
+// shell and for the utilities.
+
+const word = <T extends string>(isValid: (text: string) => boolean) =>
+  z.custom<T>((value) => typeof value === 'string' && isValid(value))
+
+/** Whether AWS has such an ID shows when it's asked. A leading `-` would make it a flag. */
+const isId = (text: string): boolean => /^[0-9a-z][\w-]{0,63}$/.test(text)
+
+export const clusterIdSchema = word<ClusterId>(isId)
+export const hsmIdSchema = word<HsmId>(isId)
+export const regionSchema = word<RegionName>(isRegionName)
+export const rotationIdSchema = word<RotationId>(isRotationId)
+
+/** Only as `userKey` writes it, so `admin:NAME` doesn't pass. */
+export const userKeySchema = word<UserKey>((text) => /^[A-Z]+:/.test(text) && isUserText(text))
+
+/** The ID of a run, or of a version that lockstep wrote. */
+export const uuidSchema = word<string>(isId)
+
+/** UTC, ISO 8601, with a year of four digits. */
+export const timeSchema = z.iso.datetime()
+
+/** A list that is read-only for its readers. */
+export const listOf = <Item extends z.ZodType>(item: Item) => z.array(item).readonly()
+
+/** Where the first mismatch is, for example `owner.pid`. Empty if it's the whole, or a key that is too many. */
+export const invalidField = ({ issues: [issue] }: z.ZodError): string => issue?.path.join('.') ?? ''

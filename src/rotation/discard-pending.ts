@@ -1,0 +1,38 @@
+import { OperatorError } from '../common/errors.js'
+import { keepDiscarded } from './keep-passwords.js'
+import { SEND_WITHIN_MS } from './ownership.js'
+import type { UserPasswords } from './passwords.js'
+import type { PendingRecord } from './pending-record.js'
+import { ProblemError } from './problem.js'
+import { recordFor } from './record-store.js'
+import type { Run } from './run.js'
+import { waitsTooLong } from './scope.js'
+
+/**
+ * `--discard-pending`, the way out of a record that can't be continued: it removes the pending versions that preflight
+ * has read. Their passwords stay in the store, and every cluster is behind until a rotation has verified it.
+ * @param record of the start that does this
+ * @returns when the discarded rotation's commands can't arrive any more, in milliseconds since 1970
+ * @throws {ProblemError} `TAKEN_OVER` if a pending version has changed since
+ */
+export const discardPending = async (run: Run, record: PendingRecord, passwords: readonly UserPasswords[]) => {
+  const { store, clock } = run.ports
+  let quietAt = 0
+  // The first user's last, because the others point to its record.
+  for (const { user, labels } of passwords.toReversed()) {
+    if (labels.pending === null) continue
+    const discarded = await recordFor(store, user, labels.pending).catch((error) => {
+      // No run can work with a record that it can't read.
+      if (error instanceof ProblemError || error instanceof OperatorError) return null
+      throw error
+    })
+    await keepDiscarded(run, record, user, labels)
+    if (!(await store.discard(user, labels.pending.versionId))) {
+      throw new ProblemError({ code: 'TAKEN_OVER', owner: null })
+    }
+    if (discarded === null || waitsTooLong(discarded, clock.now())) continue
+    const lastCommandAt = clock.now().getTime() + discarded.owner.responseTimeoutMs + SEND_WITHIN_MS
+    quietAt = Math.max(quietAt, discarded.held === null ? lastCommandAt : Date.parse(discarded.held.quietAt))
+  }
+  return quietAt
+}

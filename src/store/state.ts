@@ -1,0 +1,33 @@
+import * as z from 'zod'
+import { clusterIdSchema, listOf, timeSchema, userKeySchema } from '../common/schemas.js'
+import { Secret } from '../common/secret.js'
+import type { SecretState } from './store.js'
+
+// How every kind of store writes down the state of a secret.
+
+const passwordSchema = z.string().transform((text) => new Secret(text))
+
+const keptSchema = listOf(
+  z.strictObject({
+    clusterId: clusterIdSchema,
+    user: userKeySchema,
+    since: timeSchema,
+    passwords: listOf(passwordSchema.nullable()),
+  }),
+)
+
+const stateSchema = z.strictObject({ versionId: z.string(), kept: keptSchema.nullable(), ending: z.unknown() })
+
+/** A value for `JSON.stringify` that contains the passwords. */
+export const revealState = ({ versionId, kept, ending }: SecretState): object => ({
+  versionId,
+  kept: kept?.map((row) => ({ ...row, passwords: row.passwords.map((known) => known?.reveal() ?? null) })) ?? null,
+  ending,
+})
+
+/** The inverse of `revealState`. Whatever else is found in its place is a state that can't be read. */
+export const parseState = (versionId: string, json: unknown): SecretState => {
+  const { data } = stateSchema.safeParse(json)
+  // A copy of an earlier state would hide what has fallen behind since.
+  return data?.versionId === versionId ? data : { versionId, kept: null, ending: null }
+}
