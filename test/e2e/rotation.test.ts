@@ -12,7 +12,7 @@ test('a rotation changes one user on every HSM, stores the password and prints t
 
   await expectCompleted(site, started)
   const time = expect.stringMatching(/^\d{4}-.*Z$/)
-  const verified = { user: USER, state: 'new', answers: true, locked: false, verifiedAt: time }
+  const verified = { user: USER, state: 'new', answers: true, locked: false, verifiedAt: time, clusterOnly: false }
   expect(started.json).toEqual({
     schemaVersion: 1,
     repeat: false,
@@ -34,6 +34,7 @@ test('a rotation changes one user on every HSM, stores the password and prints t
       { ...verified, clusterId: EU, region: 'eu-west-1', hsmIds: [EU_1] },
     ],
     skipped: [],
+    behind: [],
     rollback: { possible: false, reason: 'too-late' },
     error: null,
   })

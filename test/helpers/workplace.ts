@@ -37,7 +37,7 @@ export interface Workplace {
   start(args?: readonly string[], options?: LockstepOptions): Promise<Ended>
   /** The same without `--current-password`: the old password is in the store, or unknown. */
   startWithoutOld(args?: readonly string[], options?: LockstepOptions): Promise<Ended>
-  /** `rotate resume --json` with admin and store. */
+  /** `rotate resume --json` with admin, store, clusters, and the users of the last start. */
   resume(args?: readonly string[], options?: LockstepOptions): Promise<Ended>
   rollback(args?: readonly string[], options?: LockstepOptions): Promise<Ended>
   /** `rotate status --json`. */
@@ -101,13 +101,17 @@ export const workplace = async (fleet: RunningFleet, family: TestFamily): Promis
   const hsmStates = async (options = {}) => ofFamily((await fleet.state(options)).hsms)
   const store = async () =>
     fileStore(storePath, await ageCipher({ recipients: [STORE_RECIPIENT], identity: new Secret(STORE_IDENTITY) }))
-  const startWithoutOld: Workplace['start'] = (args = [], options) =>
-    run(
+  const USER_FLAG = '--user=CU:app_crypto'
+  /** The users of the last start. Without a family, they have to be named again. */
+  let userFlags: readonly string[] = [USER_FLAG]
+  const startWithoutOld: Workplace['start'] = (args = [], options) => {
+    const named = args.filter((arg, index) => /^--(user|alternate)\b(?!-)/.test(arg) || args[index - 1] === '--user')
+    userFlags = named.length > 0 ? named : [USER_FLAG]
+    return run(
       [
         'rotate',
         'start',
-        ...(hasFlag(args, '--plan') ? [] : withoutGiven(clusterFlags, args)),
-        ...(hasFlag(args, '--user') || hasFlag(args, '--plan') ? [] : ['--user=CU:app_crypto']),
+        ...(hasFlag(args, '--plan') ? [] : withoutGiven([...clusterFlags, USER_FLAG], args)),
         ...(hasFlag(args, '--new-password') ? [] : ['--new-password=env:NEW']),
         ...adminAndStore(args),
         '--yes',
@@ -116,6 +120,14 @@ export const workplace = async (fleet: RunningFleet, family: TestFamily): Promis
       ],
       options,
     )
+  }
+  const takeOver =
+    (command: string): Workplace['resume'] =>
+    (args = [], options) => {
+      const clusters = withoutGiven(clusterFlags, args).filter((flag) => !flag.startsWith('--region'))
+      const scope = [...clusters, ...(hasFlag(args, '--user') ? [] : userFlags)]
+      return run(['rotate', command, ...scope, ...adminAndStore(args), '--json', ...args], options)
+    }
   return {
     folder,
     stateDir,
@@ -133,8 +145,8 @@ export const workplace = async (fleet: RunningFleet, family: TestFamily): Promis
     start: (args = [], options) =>
       startWithoutOld([...withoutGiven(['--current-password=env:OLD'], args), ...args], options),
     startWithoutOld,
-    resume: (args = [], options) => run(['rotate', 'resume', ...adminAndStore(args), '--json', ...args], options),
-    rollback: (args = [], options) => run(['rotate', 'rollback', ...adminAndStore(args), '--json', ...args], options),
+    resume: takeOver('resume'),
+    rollback: takeOver('rollback'),
     status: (args = []) => run(['rotate', 'status', '--json', ...args]),
     hsmStates,
     hsmIds: async () => {

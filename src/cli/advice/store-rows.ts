@@ -102,10 +102,13 @@ export const STORE_ROWS: Rows<StoreProblem> = {
     ],
     next: ({ user, label }, situation) => {
       if (label === 'pending') return chooseNewPassword(situation)
-      const typed = { 'current-password': situation.forUser(user, 'prompt'), 'new-password': 'generate' }
-      if (!situation.hasBegun) return [step('Enter the one that the HSMs have', situation.retry(typed))]
-      const replace = situation.startAgain('generate', { ...typed, 'discard-pending': true })
-      return [step('Replace this rotation by a new one, and enter the password that the HSMs had', replace)]
+      if (!situation.hasBegun) {
+        const typed = { 'current-password': situation.forUser(user, 'prompt'), 'new-password': 'generate' }
+        return [step('Enter the one that the HSMs have', situation.retry(typed))]
+      }
+      // The HSMs may differ by now, so no old password would pass the checks of a start.
+      const replace = situation.startAgain('generate', { 'discard-pending': true, 'no-rollback': true })
+      return [step("Replace this rotation by a new one, which can't be rolled back", replace)]
     },
   },
   STORE_FULL: {

@@ -88,9 +88,7 @@ test('skipped HSMs catch up by a start on all clusters, also after a resume with
 
 test('a rollback that is too late names the old password by its version', () => {
   const events = [...begun(), finished('completed'), stopped({ code: 'ROLLBACK_TOO_LATE', versions: { [APP]: 'v1' } })]
-  expect(commandsAfter(events, lineOf('rotate rollback'))).toEqual([
-    'start payments --user CU:app --new-password store:v1',
-  ])
+  expect(commandsAfter(events, lineOf('rotate rollback'))).toEqual(['start payments --new-password store:v1'])
 })
 
 test('an external failure keeps its own code and next', () => {

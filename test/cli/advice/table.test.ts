@@ -14,6 +14,7 @@ const FACTS = {
   ...{ state: 'DEGRADED', failures: 3, unanswered: 1, needed: 2, approvers: [], similar: [], attributes: ['mfa'] },
   ...{ reason: 'kms', clones: [EU], value: 'x', known: ['y'], version: 'v', clusters: ['c'], before: 'canary' },
   ...{ hook: 'after-change', versions: { [APP]: 'v1' }, rotationId: 'r-2', inUse: 'CU:other', count: 1 },
+  ...{ label: 'current', field: 'owner', extra: ['x'], users: [APP], until: '2026-03-01T03:15:00Z', stored: true },
   keys: [{ reference: '0x1', label: 'signing', owner: 'app', shareWith: 'other' }],
   cause: { code: 'STORE_UNREADABLE', message: 'why', next: [], exitCode: EXIT.refused },
 }
@@ -22,7 +23,7 @@ const problemsOf = (code: string) =>
   [true, false].map((isAdmin) => ({ ...FACTS, code, isAdmin, typed: isAdmin }) as unknown as Problem)
 
 /** Codes that occur only before a rotation has begun, and only after. */
-const BEFORE_ONLY = /^(CLONE_NOT|OLD_PASSWORD|CONFIRMATION|STORE_OF|USER_NOT_FOUND)/
+const BEFORE_ONLY = /^(CLONE_NOT|OLD_PASSWORD|CONFIRMATION|STORE_OF|STORE_FULL|USER_NOT_FOUND)/
 const AFTER_ONLY = /^(NEW_PASSWORD_MISSING|ROLLBACK_TOO_LATE|HSMS_SKIPPED|RECORD_MISSING)/
 
 const summariesOf = (problem: Problem, command: string) => {

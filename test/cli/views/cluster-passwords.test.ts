@@ -13,6 +13,6 @@ test('a narrow terminal drops the number of HSMs, and never splits what is known
 test("a rotation that another host completed doesn't claim a login", () => {
   const summary = summaryAfter([...begun({ written: [US.clusterId, EU.clusterId] }), finished('completed'), stopped()])
   expect(clusterPasswords(summary, false, 80)[0]).toBe(
-    '  us-east-1  cluster-a  2 HSMs  new password, set by another run',
+    '  us-east-1  cluster-a  2 HSMs  new password, verified by another run',
   )
 })

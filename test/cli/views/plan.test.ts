@@ -70,7 +70,7 @@ test('a plan shows all that is unusual before you confirm it', () => {
   }
   expect(renderPlan(plan, { locations, store: '', bakeMs: 300_000 }).split('\n').slice(4, 11)).toEqual([
     'Creates    CU:app on cluster-b (eu-west-1)',
-    'Skipped    cluster-b keeps its password (outage)',
+    'Skipped    cluster-b keeps its password',
     'Approvals  2 admins sign each change on cluster-a (us-east-1)',
     '           A rollback needs the same signatures again.',
     'Bake time  5 min between the numbered steps',

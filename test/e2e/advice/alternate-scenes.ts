@@ -52,7 +52,6 @@ export const ALTERNATE_SCENES: readonly Scene[] = [
       await alternate(site, BATCH_USER)
       return site.startWithoutOld(['--new-password=generate'])
     },
-    state: inUse,
-    results: [`0 ${USER} true true`],
+    results: [],
   },
 ]

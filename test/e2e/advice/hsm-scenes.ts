@@ -24,6 +24,12 @@ const ADMIN_WITH_MFA = { type: 'CO', name: 'admin', password: ADMIN_PASSWORD, mf
 
 const keysOf = (dir: string, names: readonly string[]) => names.map((name) => `${name}=${keyOf(dir, name, 'pem')}`)
 
+/** A start after a fault that no one repairs: the printed commands have to work despite it. */
+const startDespite = (fault: string) => async (site: Stage) => {
+  await site.fleet.fault(...fault.split(' '))
+  return site.start()
+}
+
 /** A resume whose utility prints nonsense in eu-west-1. */
 const resumeWithBrokenUtility = async (site: Stage) => {
   await site.start(['--pause-before=canary'])
@@ -133,7 +139,8 @@ export const HSM_SCENES: readonly Scene[] = [
     code: 'LOCKOUT_RISK',
     when: 'user',
     site: { utility: 'cmu' },
-    stage: startWith(`failures --user ${USER} --count 3`),
+    stage: startDespite(`failures --user ${USER} --count 3`),
+    // Without a rollback, or with one more login.
     results: [COMPLETED, COMPLETED],
   },
   {
@@ -190,8 +197,18 @@ export const HSM_SCENES: readonly Scene[] = [
   {
     code: 'USER_LOCKED',
     when: 'user',
-    stage: startWith(`failures --user ${USER} --count 5 ${IN_EU}`),
-    results: [COMPLETED, COMPLETED, SOURCE_ONLY],
+    stage: startDespite(`failures --user ${USER} --count 5 ${IN_EU}`),
+    results: [COMPLETED, SOURCE_ONLY],
+  },
+  {
+    code: 'USER_LOCKED',
+    when: 'user with a stored password',
+    stage: async (site) => {
+      await site.start()
+      await site.fleet.fault('failures', '--user', USER, '--count', '5', '--region', 'eu-west-1')
+      return site.startWithoutOld(['--new-password=generate'])
+    },
+    results: [COMPLETED, GENERATED, '6 other new'],
   },
   {
     code: 'USER_LOCKED',
@@ -212,7 +229,17 @@ export const HSM_SCENES: readonly Scene[] = [
       await site.start([`--skip=${EU}`])
       return site.startWithoutOld(['--new-password=generate'])
     },
-    results: [COMPLETED, GENERATED],
+    // The last one is for an HSM that has been repaired by hand.
+    results: [COMPLETED, GENERATED, '3 new old'],
+  },
+  {
+    code: 'OLD_PASSWORD_REFUSED',
+    when: 'in an earlier run of a job',
+    stage: async (site) => {
+      await site.start([], { env: { OLD: 'TEST-wrong' } })
+      return site.start()
+    },
+    results: [COMPLETED, COMPLETED],
   },
   {
     code: 'CHANGE_FAILED',

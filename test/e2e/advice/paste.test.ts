@@ -5,8 +5,9 @@ import { ALTERNATE_SCENES } from './alternate-scenes.js'
 import { HSM_SCENES } from './hsm-scenes.js'
 import { RUN_SCENES } from './run-scenes.js'
 import { paste, pasteSteps, type Scene, type Stage } from './scene.js'
+import { STORE_SCENES } from './store-scenes.js'
 
-const SCENES = [...HSM_SCENES, ...RUN_SCENES, ...ALTERNATE_SCENES]
+const SCENES = [...HSM_SCENES, ...RUN_SCENES, ...STORE_SCENES, ...ALTERNATE_SCENES]
 
 /** Sets up the scene on its own site, and pastes one of the commands that are printed. */
 const runScene = async (scene: Scene, index: number): Promise<void> => {
@@ -23,7 +24,8 @@ const runScene = async (scene: Scene, index: number): Promise<void> => {
   if (scene.steps) commands.unshift(commands.splice(0, scene.steps).join('\n'))
   expect(commands).toHaveLength(scene.results.length)
 
-  const command = commands[index] ?? ''
+  const command = commands[index]
+  if (command === undefined) return
   // --skip has to work while the fault lasts.
   if (!command.includes('--skip')) for (const repair of repairs) await repair()
   const { exitCode, screen } = await (command.includes('\n') ? pasteSteps : paste)(site, command)
@@ -37,7 +39,7 @@ test('every code of the advice table has a scene', () => {
 })
 
 const CASES = SCENES.flatMap((scene) =>
-  scene.results.map((result, index) => {
+  (scene.results.length > 0 ? scene.results : ['no command']).map((result, index) => {
     const name = scene.when === undefined ? scene.code : `${scene.code} (${scene.when})`
     return { name, number: index + 1, result, scene }
   }),

@@ -1,0 +1,102 @@
+import { CreateSecretCommand, PutSecretValueCommand, SecretsManagerClient } from '@aws-sdk/client-secrets-manager'
+import type { UserKey } from '../../../src/common/hsm-user.js'
+import { Secret } from '../../../src/common/secret.js'
+import type { Version } from '../../../src/store/store.js'
+import { EU, USER } from '../../helpers/site.js'
+import { GENERATED, ROLLED_BACK, type Scene, type Stage } from './scene.js'
+
+const FAMILY = ['payments', '--json']
+
+const writeFamily = (site: Stage, more: object = {}) => {
+  const [source, destination] = site.clusterFlags.map((flag) => flag.split('=')[1])
+  const admin = { admin: 'admin', 'admin-password': 'env:ADMIN' }
+  const store = { store: `file:${site.storePath}`, 'store-identity': 'env:STORE_KEY' }
+  const payments = { source, destination, user: USER, ...admin, ...store, 'new-password': 'generate', ...more }
+  return site.write('lockstep.yaml', JSON.stringify({ version: 1, families: { payments } }))
+}
+
+/** Pauses a rotation after the source, changes one of its versions as another writer of the store, and resumes. */
+const resumeAfter = (
+  label: 'pending' | 'current',
+  change: (version: Version) => Partial<Version>,
+  command = 'resume',
+) => {
+  return async (site: Stage) => {
+    await writeFamily(site)
+    await site.start(['--pause-before=canary'])
+    const version = (await site.stored(label)) as Version
+    const changed = { ...version, ...change(version), versionId: 'forged' }
+    await (await site.store()).put(USER as UserKey, label, changed, version.versionId)
+    return site.run(['rotate', command, ...FAMILY])
+  }
+}
+
+const withRecord = (fields: object) => (version: Version) => ({ record: { ...(version.record as object), ...fields } })
+const withControlCharacter = () => ({ password: new Secret('TEST-old-1\rlogout') })
+
+/** The store has what lockstep can't use. */
+export const STORE_SCENES: readonly Scene[] = [
+  { code: 'RECORD_DAMAGED', stage: resumeAfter('pending', withRecord({ clusters: null })), results: [ROLLED_BACK] },
+  {
+    code: 'RECORD_DOES_NOT_FIT',
+    stage: resumeAfter('pending', withRecord({ users: [USER, 'CO:backdoor'] })),
+    results: [ROLLED_BACK],
+  },
+  {
+    code: 'SCOPE_NOT_CONFIRMED',
+    stage: async (site) => {
+      await site.start(['--pause-before=canary'])
+      return site.run(['rotate', 'resume', ...site.resumeFlags, '--yes', '--json'])
+    },
+    results: [],
+  },
+  {
+    code: 'STORED_PASSWORD_INVALID',
+    when: 'pending',
+    stage: resumeAfter('pending', withControlCharacter),
+    results: [GENERATED, '0 new new', ROLLED_BACK],
+  },
+  {
+    code: 'STORED_PASSWORD_INVALID',
+    when: 'current, at a start',
+    stage: async (site) => {
+      const createdAt = '2026-01-01T00:00:00.000Z'
+      const version = { versionId: 'forged', rotationId: null, clusters: [], createdAt, ...withControlCharacter() }
+      await (await site.store()).put(USER as UserKey, 'current', version, null)
+      return site.startWithoutOld()
+    },
+    results: [GENERATED],
+  },
+  {
+    code: 'STORED_PASSWORD_INVALID',
+    when: 'current, in a rollback',
+    stage: resumeAfter('current', withControlCharacter, 'rollback'),
+    results: [GENERATED],
+  },
+  {
+    code: 'STORE_FULL',
+    stage: async (site) => {
+      const { endpoint } = site.fleet.ready
+      const credentials = { accessKeyId: site.env['AWS_ACCESS_KEY_ID'] ?? '', secretAccessKey: 'unused' }
+      const aws = new SecretsManagerClient({ endpoint, region: 'us-east-1', credentials })
+      await aws.send(new CreateSecretCommand({ Name: 'hsm/full' }))
+      const put = new PutSecretValueCommand({ SecretId: 'hsm/full', SecretString: '{"username":"app_crypto"}' })
+      for (let versions = 0; versions < 90; versions++) await aws.send(put)
+      aws.destroy()
+      await writeFamily(site, { store: 'secretsmanager:hsm/full', 'store-identity': undefined })
+      return site.run(['rotate', 'start', ...FAMILY, '--current-password=env:OLD', '--yes'])
+    },
+    // It's for the next day.
+    results: ['3 old old'],
+  },
+  {
+    code: 'CLUSTERS_BEHIND',
+    stage: async (site) => {
+      await writeFamily(site, { every: '90d' })
+      await site.start([`--skip=${EU}`])
+      await site.run(['doctor', 'payments'])
+      return site.run(['rotate', 'start', ...FAMILY, '--due', '--yes'])
+    },
+    results: ['0 new new', '0 new old'],
+  },
+]
