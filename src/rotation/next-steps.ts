@@ -12,6 +12,8 @@ export interface Progress {
   refused: boolean
   /** Why the last write failed, once repeating it at once doesn't help. Some HSMs may still have taken it. */
   failure: Problem | null
+  /** A login has followed a write that failed. */
+  checkedFailure: boolean
   /** Why this run can't continue here. */
   error: Problem | null
 }
@@ -171,7 +173,7 @@ const targetSteps = (known: Knowledge, back: boolean): { steps: readonly Step[];
     for (const [user, progress] of target.users.entries()) {
       // Applications would lose the password that they use.
       if (onlyUser !== null && user !== onlyUser) continue // [standby]
-      const next = target.error ?? userStep(target, progress, { drained: did.drained, switchesBack })
+      const next = target.error ?? userStep(target, progress, { drained: did.drained, back, switchesBack })
       if (next === 'done') continue
       openGroup ??= group
       if (next === 'setPassword' || next === 'login' || next === 'drain') {
@@ -199,8 +201,8 @@ const keySteps = ({ record: { alternate }, targets }: Knowledge): readonly Targe
 
 const userStep = (
   { hsms, quorum }: KnownTarget,
-  { reached, verified, needsWrite, refused, failure, error }: Progress,
-  { drained, switchesBack }: { readonly drained: boolean; readonly switchesBack: boolean },
+  { reached, verified, needsWrite, refused, failure, checkedFailure, error }: Progress,
+  { drained, back, switchesBack }: Readonly<Record<'drained' | 'back' | 'switchesBack', boolean>>,
 ): Exclude<TargetStep['step'], 'compareKeys'> | Obstacle['reason'] | 'done' => {
   if (error !== null) return error
 
@@ -220,6 +222,8 @@ const userStep = (
   if (switchesBack) loginFirst = true // [login-before-revert]
   if (loginFirst && !needsWrite) return 'login'
   if (failure === null) return 'setPassword'
+  // The HSMs that refused the login have taken the write since. An application on the others would block the rollback.
+  if (back && !checkedFailure) return 'login' // [login-after-failed-rollback]
   // Any failure may come from a logged-in user. But approvers don't sign again and again for a guess.
   const mayDrain = !drained && (!quorum || failure.code === 'USER_LOGGED_IN')
   return mayDrain ? 'drain' : failure

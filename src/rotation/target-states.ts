@@ -59,6 +59,7 @@ const newProgress = (user: UserKey): UserProgress => ({
   needsWrite: false,
   refused: false,
   failure: null,
+  checkedFailure: false,
   error: null,
   row: null,
   sync: 'untried',

@@ -26,6 +26,7 @@ export const verify = async (run: OwningRun, job: Job): Promise<void> => {
   const wasSet = hsmIds.every((hsmId) => progress.reached.includes(hsmId))
   const setAgain = () => Object.assign(progress, { reached: [], verified: false, needsWrite: true })
 
+  if (progress.failure !== null) progress.checkedFailure = true
   // This login may fail, so the gate needs the failure count as it is now.
   if (!wasSet) await readUsers(run, state)
   if (progress.row === null || isMissing(progress.row)) return void setAgain()

@@ -190,7 +190,7 @@ test('an open rotation is found in the journal or the store, with a command that
   await at.start(['--pause-before=canary'])
   expect((await doctor(at.clusterFlags, {}, at)).brief('journals')).toEqual(['warning ROTATION_IN_PROGRESS'])
   expect((await doctor(place.clusterFlags, {}, at)).brief('journals')).toEqual([])
-  const flags = [...at.clusterFlags, ...at.resumeFlags]
+  const flags = [...at.clusterFlags, '--user=CU:app_crypto', ...at.resumeFlags]
   const otherHost = await doctor(flags, { LOCKSTEP_STATE_DIR: join(at.folder, 'other') }, at)
   expect(otherHost.brief('store')).toEqual(['failure ROTATION_IN_PROGRESS'])
   const resume = otherHost.of('store')[0]?.next[0]?.command ?? ''

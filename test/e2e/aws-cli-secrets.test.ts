@@ -46,7 +46,7 @@ test('an empty secret gets the old password first, and the replica that the plan
   expect(endOf(await site.rotate('resume'))).toBe('0 completed')
   expect(await site.read(REPLICA)).toMatchObject({ username: 'app_crypto', password: NEW_PASSWORD })
   const labels = await site.aws('list-secret-version-ids --query "sort(Versions[].VersionStages[])" --output text')
-  expect(labels).toBe('AWSCURRENT\tAWSPREVIOUS\n')
+  expect(labels).toBe('AWSCURRENT\tAWSPREVIOUS\tLOCKSTEP_STATE\n')
 })
 
 test('a replica can be read, and written once the printed command has promoted it', async () => {
@@ -106,7 +106,7 @@ test("a secret of other clusters is refused, although a person's version is on t
     user: 'CU:app_crypto',
     rotationId: null,
     clusters: ['cluster-otherxxxxxx'],
-    createdAt: '',
+    createdAt: '2026-01-01T00:00:00.000Z',
   }
   const SecretString = JSON.stringify({
     username: 'app_crypto',

@@ -50,6 +50,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   inUse: { ...common, inUse: true, applications: true },
   partial: { ...common, targets: [[0, 1], [2]], partial: true, applications: true },
   partialInUse: { ...common, targets: [[0, 1]], partial: true, inUse: true, commands: 3 },
+  partialQuorum: { ...common, targets: [[0, 1]], partial: true, inUse: true, quorum: true },
   canary: { ...common, applications: true },
   quorum: { ...threeHsms, quorum: true },
   quorumInUse: { ...common, quorum: true, applications: true },

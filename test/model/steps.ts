@@ -1,4 +1,4 @@
-import { FINALIZE, type Knowledge, type Step, type TargetStep } from '../../src/rotation/next-steps.js'
+import { FINALIZE, type Knowledge, type Obstacle, type Step, type TargetStep } from '../../src/rotation/next-steps.js'
 import type { Problem } from '../../src/rotation/problem.js'
 import { checkClaim, type Model, within } from './checks.js'
 import {
@@ -72,6 +72,8 @@ const work = (model: Model, state: State, machine: number, hookFails: boolean): 
   const label = `${next.step}${'target' in next ? ` ${'AB'[next.target]}` : ''}${'user' in next && next.user ? ' user 2' : ''}`
   const secret = at(state.store, 'user' in next && !record.alternate ? next.user : 0)
 
+  if (next.step === 'pause' && record.back && isOwner(state, machine)) checkPause(model, state, machine, next.obstacles)
+
   // This machine slept and another one took over: the record is read before each step that changes something.
   const readsRecord = !['wait', 'login', 'compareKeys', 'refresh'].includes(next.step) && model.without !== 'owner'
   if (next.step === 'pause' || (readsRecord && !isOwner(state, machine))) stop(state, machine)
@@ -114,6 +116,16 @@ const work = (model: Model, state: State, machine: number, hookFails: boolean): 
     if (next.user === 0) state.record = state.processes[machine] = null
   }
   return label
+}
+
+const checkPause = (model: Model, state: State, machine: number, obstacles: readonly Obstacle[]): void => {
+  for (const { user, target, reason } of obstacles) {
+    const hasOld = (hsm: number) => at(state.passwords, user)[hsm] === at(state.store, user).current.password
+    const isInUse = typeof reason !== 'string' && reason.code === 'USER_LOGGED_IN'
+    if (isInUse && neededOn(model, state, machine, target).every(hasOld)) {
+      model.violations.add('a rollback stops an application that has the old password')
+    }
+  }
 }
 
 /** As `keepUnverified` of the program. */
@@ -175,6 +187,9 @@ const login = (model: Model, state: State, machine: number, { user, target }: Ta
   const wasSet = covers(progress.reached, needed.map(String))
   const accepts = (hsm: number) => at(state.passwords, user)[hsm] === password
 
+  const followsWrite = progress.failure !== null && !progress.checkedFailure
+  if (followsWrite) progress.checkedFailure = true
+
   // `user list` shows a locked user, and a write unlocks it.
   if (hsms.some((hsm) => state.locked[hsm])) Object.assign(progress, { reached: [], verified: false, needsWrite: true })
   else if (!covers(hsms, needed)) progress.error = problem('HSM_NOT_RESPONDING')
@@ -184,7 +199,8 @@ const login = (model: Model, state: State, machine: number, { user, target }: Ta
     const answerable = [...progress.reached.map(Number), ...(model.scenario.added ?? [])]
     if (isOwner(state, machine)) for (const hsm of answerable) state.excused[hsm] = false
   } else {
-    if (progress.needsWrite) model.violations.add('two logins are refused without a write between them')
+    if (progress.needsWrite && !followsWrite)
+      model.violations.add('two logins are refused without a write between them')
     Object.assign(progress, { reached: [], verified: false, needsWrite: true, refused: wasSet })
   }
 }

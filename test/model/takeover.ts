@@ -22,7 +22,15 @@ const newJournal = ({ scenario }: Model, record: ModelRecord, needsWrite: boolea
   compared: [],
   progress: scenario.targets.map(() =>
     Array.from({ length: scenario.users }, () => {
-      return { reached: [], verified: false, needsWrite, refused: false, failure: null, error: null }
+      return {
+        reached: [],
+        verified: false,
+        needsWrite,
+        refused: false,
+        failure: null,
+        checkedFailure: false,
+        error: null,
+      }
     }),
   ),
 })

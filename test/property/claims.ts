@@ -1,9 +1,12 @@
 import { exitCodeOfRotation } from '../../src/cli/advice/exit-code.js'
+import type { UserKey } from '../../src/common/hsm-user.js'
+import { readBehind } from '../../src/rotation/behind.js'
+import { findClusterPassword } from '../../src/rotation/cluster-passwords.js'
 import { ProblemError } from '../../src/rotation/problem.js'
 import type { HsmUserRow, Summary } from '../../src/rotation/summary.js'
 import type { Hsm } from '../world/fleet.js'
 import type { Machine } from '../world/machine.js'
-import { PASSWORD_MARK } from '../world/passwords.js'
+import { nameOf, PASSWORD_MARK } from '../world/passwords.js'
 import { type Call, fails, type Process } from '../world/process.js'
 import { MOVES_LABEL } from '../world/world.js'
 import { isWrite } from './calls.js'
@@ -28,12 +31,36 @@ export class Claims {
   async check(process: Process): Promise<void> {
     const { world } = this.witness
     if (process.state === 'ended') this.#checkCommand(process)
+    if (world.record === null) await this.#checkBehind()
     const owner = this.witness.rotation?.record.owner
     if (owner === undefined) return
     for (const machine of [world.A, world.B]) {
       await this.#checkStatus(machine, true)
       // Without the store, a machine can't know what the other one has done.
       if (machine.name === owner.host) await this.#checkStatus(machine, false)
+    }
+  }
+
+  /** Between rotations, a cluster with another password is behind, and `store get --cluster` gives that password. */
+  async #checkBehind(): Promise<void> {
+    const { world } = this.witness
+    const differing = this.witness
+      .knownPasswords()
+      .filter(({ user, password }) => password !== world.stored(user).current)
+    if (differing.length === 0) return
+    const behind = await readBehind(world.store, {
+      users: world.userKeys,
+      clusterIds: world.clusters.map(({ id }) => id),
+    })
+    for (const { hsm, user, password } of differing) {
+      const request = { secret: `CU:${user}` as UserKey, clusterId: hsm.cluster.id }
+      if (!behind.some((row) => row.clusterId === request.clusterId && row.user === request.secret)) {
+        return this.witness.report(`${hsm.id} has another password of ${user}, and isn't behind`)
+      }
+      const candidate = world.kept(hsm.cluster.id, user).filter(Boolean).indexOf(password) + 1
+      const found = candidate > 0 && (await findClusterPassword(world.store, { ...request, candidate }))
+      if (!found || nameOf(found.password) !== password)
+        this.witness.report(`store get doesn't give the password of ${hsm.id}`)
     }
   }
 

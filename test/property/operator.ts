@@ -1,9 +1,11 @@
 import { advise } from '../../src/cli/advice/advise.js'
+import type { ErrorReport } from '../../src/cli/error-report.js'
 import type { Summary } from '../../src/rotation/summary.js'
 import { FAMILY } from '../world/command.js'
 import type { Process } from '../world/process.js'
 import type { World } from '../world/world.js'
 import { hasSlept } from './calls.js'
+import type { Rotation } from './rotations.js'
 
 /** What the simulated operator reads: the code, and the commands that the world can run. */
 export interface Advice {
@@ -15,7 +17,11 @@ const PRINTED = new RegExp(`^lockstep rotate (start|resume|rollback|status) ${FA
 
 const adviceOf = (summary: Summary, command: string, flags: readonly string[]): Advice | null => {
   const advice = advise(summary, { command: `rotate ${command}`, family: FAMILY, flags })
-  if (advice === null) return null
+  return advice && runnable(advice)
+}
+
+/** Keeps the commands that the world can run. */
+export const runnable = (advice: ErrorReport): Advice => {
   const commands = advice.next.flatMap(
     ({ command }) =>
       PRINTED.exec(command ?? '')
@@ -43,12 +49,30 @@ export const readAdvice = async (process: Process): Promise<Advice | null> => {
   return status.outcome === 'running' ? { code: 'RUNNING', commands: ['resume'] } : adviceOf(status, 'status', flags)
 }
 
+/** The codes whose advice is to stop an application. */
+const STOP_APPLICATION = ['USER_LOGGED_IN', 'CHANGE_FAILED']
+
+/** Without faults, a rollback gets past an application on a cluster that has the old password. Returns a violation. */
+export const needlessStop = (process: Process, rotation: Rotation | undefined): string | null => {
+  const [problem] =
+    process.state === 'ended' && process.commandLine.startsWith('rollback') ? process.summary.problems : []
+  if (!problem || !STOP_APPLICATION.includes(problem.code) || !('where' in problem && 'user' in problem)) return null
+  const user = problem.user.slice(3)
+  const isRight = (hsmId: string) => {
+    const account = process.world.hsm(hsmId).accounts.get(user)
+    return account !== undefined && account.password === rotation?.old.get(user) && account.failures === 0
+  }
+  const { cluster } = process.world.hsm(problem.where.hsmIds[0] ?? '')
+  const hsmIds = process.world.utility === 'cmu' ? problem.where.hsmIds : cluster.hsms.map(({ id }) => id)
+  return hsmIds.every(isRight) ? 'a rollback stops an application that has the old password' : null
+}
+
 /** Makes the manual fix that the advice asks for. */
 export const fixByHand = (world: World, { code, commands }: Advice): void => {
   const mustCreate =
     code === 'USER_NOT_FOUND' || (code === 'USER_MISSING' && !commands[0]?.includes('--create-missing'))
   for (const hsm of world.hsms) {
-    if (code === 'USER_LOGGED_IN') hsm.logins.delete('application')
+    if (STOP_APPLICATION.includes(code)) hsm.logins.delete('application')
     if (code === 'USER_LOCKED') hsm.account('admin').failures = 0
     if (!mustCreate) continue
     for (const [user, account] of hsm.cluster.backup) {

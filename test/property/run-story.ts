@@ -4,8 +4,9 @@ import type { Process } from '../world/process.js'
 import { World } from '../world/world.js'
 import { CHANGES } from './changes.js'
 import { Claims } from './claims.js'
-import { type Advice, fixByHand, readAdvice } from './operator.js'
-import { type Event, Random, type Story, type Turn } from './story.js'
+import { runHostileStory } from './hostile-story.js'
+import { type Advice, fixByHand, needlessStop, readAdvice } from './operator.js'
+import { type Event, Random, type Story, stage, type Turn } from './story.js'
 import { Witness } from './witness.js'
 
 /** After the faults are over, the advice must end the rotation within this many commands. */
@@ -19,6 +20,7 @@ export interface StoryResult {
 
 /** Runs a story to its end, or to the first violation. */
 export const runStory = async (story: Story): Promise<StoryResult> => {
+  if (story.hostile) return runHostileStory(story)
   const runner = new StoryRunner(story)
   const { world, witness } = runner
   try {
@@ -45,14 +47,14 @@ class StoryRunner {
   #last: Process | null = null
   #advice: Advice | null = null
 
-  constructor({ seed, setup, syncUser }: Story) {
+  constructor(story: Story) {
+    const { seed, setup } = story
     this.world = new World(setup)
     this.witness = new Witness(this.world)
     // The search for passwords is slow, and a leak would be in most stories.
     this.#claims = new Claims(this.witness, seed % 16 === 0)
     this.#random = new Random(~seed)
-    this.world.syncUser = syncUser ?? 'overwrites'
-    this.world.latency = () => 50 + this.#random.below(200)
+    stage(this.world, story, this.#random)
   }
 
   async rotate(turns: readonly Turn[]): Promise<void> {
@@ -97,7 +99,7 @@ class StoryRunner {
     const tried = new Map<string, number>()
     for (let commands = 0; witness.violations.length === 0; commands += 1) {
       const hasEnded =
-        ['HSMS_SKIPPED', 'ROLLBACK_TOO_LATE'].includes(this.#advice?.code ?? '') ||
+        ['HSMS_SKIPPED', 'ROLLBACK_TOO_LATE', 'CLUSTERS_BEHIND'].includes(this.#advice?.code ?? '') ||
         ['completed', 'rolled-back'].includes(this.#last?.outcome ?? '')
       if (world.record === null && (hasEnded || this.#advice === null)) return
       const { code, commands: offered } = this.#advice ?? { code: 'no advice', commands: [] }
@@ -109,6 +111,7 @@ class StoryRunner {
         choices[times % choices.length] ?? (code === 'USER_NOT_FOUND' ? this.#last?.commandLine : undefined)
       if (command === undefined || commands === MAX_COMMANDS) return witness.report(`the operator is stuck at ${code}`)
       await this.#run(this.#random.pick(['A', 'B'] as const), command)
+      witness.report(needlessStop(this.#last as Process, witness.rotation))
     }
   }
 

@@ -33,6 +33,10 @@ export interface Story {
   readonly seed: number
   readonly setup: Setup
   readonly syncUser?: World['syncUser']
+  /** Whether some or all refusals are in unknown words. A partial write may give any reason. */
+  readonly nonsense?: 'some' | 'all'
+  /** Another program writes the store, too. */
+  readonly hostile?: true
   readonly rotations: readonly (readonly Turn[])[]
 }
 
@@ -123,5 +127,19 @@ export const randomStory = (utility: UtilityName, seed: number): Story => {
       turn(start()),
       ...random.times([0, 1, 1, 2, 3, 4], () => turn(random.oneIn(2) ? random.pick(unadvised) : undefined)),
     ]),
+    ...random.pick([{}, { nonsense: 'some' }, { nonsense: 'all' }] as const),
+    ...(random.oneIn(8) && { hostile: true }),
+  }
+}
+
+const REASONS = ['user-logged-in', 'no-such-user', 'inconsistent', 'quorum', 'busy'] as const
+
+/** Applies the parts of a story that aren't in its turns. */
+export const stage = (world: World, { syncUser, nonsense }: Story, random: Random): void => {
+  world.syncUser = syncUser ?? 'overwrites'
+  world.latency = () => 50 + random.below(200)
+  world.wording = (answer, isPartial) => {
+    if (nonsense === 'all' || (nonsense === 'some' && random.oneIn(2))) return { kind: 'failed', text: 'nonsense' }
+    return isPartial && random.oneIn(2) ? { kind: 'refused', reason: random.pick(REASONS), text: 'one HSM' } : answer
   }
 }

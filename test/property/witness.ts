@@ -27,7 +27,13 @@ export class Witness implements Observer {
   /** The rotation whose record is in the store. */
   #open: Rotation | undefined
 
+  readonly #firstHsms: readonly Hsm[]
+  /** Whether the store began with the password that the HSMs began with. */
+  readonly #hadOld: boolean
+
   constructor(readonly world: World) {
+    this.#firstHsms = world.hsms
+    this.#hadOld = world.stored().current === 'old'
     world.observer = this
     this.#followStore()
   }
@@ -62,6 +68,7 @@ export class Witness implements Observer {
     if (name === 'inventory') this.#listings.add(call)
     if (name === 'after-change') this.#checkHook(call)
     if (result === 'done' && MOVES_LABEL.includes(name)) this.#checkStore(process)
+    if (isWrite(call) || name === 'store.state' || MOVES_LABEL.includes(name)) this.#checkNothingIsForgotten()
   }
 
   waits(process: Process, silent: string): void {
@@ -77,6 +84,27 @@ export class Witness implements Observer {
   /** After an outage starts or ends, another wait is legitimate. */
   forgetWaits(): void {
     this.#waits.clear()
+  }
+
+  /** The passwords on HSMs that lockstep must know: those that it has set, and stored ones that it has left alone. */
+  knownPasswords(): readonly { readonly hsm: Hsm; readonly user: string; readonly password: string }[] {
+    return this.world.hsms.flatMap((hsm) =>
+      this.world.users.flatMap((user) => {
+        const account = hsm.accounts.get(user)
+        // An HSM that AWS adds may come from any backup, at any time.
+        if (account === undefined || !this.#firstHsms.includes(hsm)) return []
+        const { password, setBy } = account
+        const isKnown = setBy !== null || (password === 'old' && this.#hadOld)
+        return isKnown && this.#stored.has(`${user} ${password}`) ? [{ hsm, user, password }] : []
+      }),
+    )
+  }
+
+  #checkNothingIsForgotten(): void {
+    for (const { hsm, user, password } of this.knownPasswords()) {
+      const stored = [...Object.values(this.world.stored(user)), ...this.world.kept(hsm.cluster.id, user)]
+      if (!stored.includes(password)) this.report(`${hsm.id} has a password of ${user} that the store has forgotten`)
+    }
   }
 
   #passwordViolation({ name, process, user = '', password, detail = '' }: Call, hsm: Hsm): string | null {

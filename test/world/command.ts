@@ -8,7 +8,7 @@ import type { NewPassword } from '../../src/rotation/passwords.js'
 import type { RunOptions } from '../../src/rotation/ports.js'
 import { findRecords } from '../../src/rotation/record-store.js'
 import { resumeRotation } from '../../src/rotation/resume.js'
-import { requireFit } from '../../src/rotation/scope.js'
+import { requireFit, type Scope } from '../../src/rotation/scope.js'
 import { startRotation } from '../../src/rotation/start.js'
 import { type Summary, summarize } from '../../src/rotation/summary.js'
 import { findSwitch } from '../../src/rotation/switch-back.js'
@@ -16,6 +16,7 @@ import type { Rollout, Stage } from '../../src/rotation/targets.js'
 import { secretOf } from './passwords.js'
 import { portsOf } from './ports.js'
 import type { Process } from './process.js'
+import type { World } from './world.js'
 
 export const FAMILY = 'payments'
 export const EVERY_MS = 24 * 3_600_000
@@ -37,6 +38,14 @@ export const flagsOf = (commandLine: string): Map<string, string[]> => {
   }
   return flags
 }
+
+/** The family's settings. Once a start has had `--alternate`, that is one of them. */
+export const scopeOf = ({ userKeys, clusters, processes }: World): Scope => ({
+  family: FAMILY,
+  users: userKeys,
+  clusters: clusters.map(({ id, region }) => ({ clusterId: id, region })),
+  alternate: processes.some(({ commandLine }) => commandLine.includes('--alternate')),
+})
 
 /**
  * Does for `start`, `resume` and `rollback` what the command line does around the engine.
@@ -124,11 +133,8 @@ export const runCommand = async (process: Process): Promise<Summary> => {
   if (continuing !== 'resume' && continuing !== 'rollback') throw new Error(`the world has no command ${command}`)
   const [open] = await findRecords(world.store, users)
   const rotationId = (flag('rotation') ?? world.rotationId) as RotationId
-  const clusters = world.clusters.map(({ id, region }) => ({ clusterId: id, region }))
-  // Once a start has had it, it counts as a setting of the family.
-  const alternate = world.processes.some((other) => other.commandLine.includes('--alternate'))
-  const scope = { family: FAMILY, users, clusters, alternate }
-  const mayBeSwitch = open === undefined && command === 'rollback' && alternate
+  const scope = scopeOf(world)
+  const mayBeSwitch = open === undefined && command === 'rollback' && scope.alternate
   const switched = mayBeSwitch ? await findSwitch(ports.store, { rotationId, users }, scope) : null
   const record = open ?? switched?.record
   if (record !== undefined) requireFit(record, scope, world.time.now())

@@ -1,11 +1,14 @@
+import type { UserKey } from '../../src/common/hsm-user.js'
 import type { RotationId } from '../../src/common/ids.js'
 import type { Entry } from '../../src/rotation/events.js'
 import type { Journals } from '../../src/rotation/journal/journal.js'
 import type { Checkpoint } from '../../src/rotation/pending-record.js'
+import { findLastRotation, findRecords } from '../../src/rotation/record-store.js'
+import { requireFit } from '../../src/rotation/scope.js'
 import { readStatus } from '../../src/rotation/status.js'
 import type { Summary } from '../../src/rotation/summary.js'
 import { memoryFailedLogins } from '../helpers/memory-failed-logins.js'
-import { runCommand } from './command.js'
+import { runCommand, scopeOf } from './command.js'
 import { Process } from './process.js'
 import type { World } from './world.js'
 
@@ -45,6 +48,17 @@ export class Machine {
     const isRunning = async (id: string) => this.lockHolder?.rotationId === id
     return (await readStatus(rotation, { journals: this.journals, store: store ? this.world.store : null, isRunning }))
       .summary
+  }
+
+  /**
+   * The same for a command line that knows only the family, and finds the rotation in the store.
+   * @throws {ProblemError}
+   */
+  async statusOfFamily(): Promise<Summary> {
+    const { store, userKeys, time } = this.world
+    const [open] = await findRecords(store, userKeys)
+    if (open !== undefined) requireFit(open, scopeOf(this.world), time.now())
+    return this.status({ rotationId: open?.rotationId ?? (await findLastRotation(store, userKeys[0] as UserKey)) })
   }
 
   loseJournals(): void {

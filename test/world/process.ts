@@ -1,6 +1,7 @@
 import { OperatorError } from '../../src/common/errors.js'
 import type { Target } from '../../src/hsm/target.js'
 import type { Entry } from '../../src/rotation/events.js'
+import { ProblemError } from '../../src/rotation/problem.js'
 import type { Summary } from '../../src/rotation/summary.js'
 import type { Machine } from './machine.js'
 import type { World } from './world.js'
@@ -110,6 +111,13 @@ export class Process {
     if (this.#end === null) throw new Error(`"${this.commandLine}" has no summary: it's ${this.state}`)
     if ('error' in this.#end) throw this.#end.error
     return this.#end.summary
+  }
+
+  /** What stopped the command before it had a rotation. @throws any other error of the command */
+  get refusal(): ProblemError | null {
+    if (this.#end === null || !('error' in this.#end)) return null
+    if (this.#end.error instanceof ProblemError) return this.#end.error
+    throw this.#end.error
   }
 
   get outcome(): Summary['outcome'] | 'killed' | 'asleep' {

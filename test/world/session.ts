@@ -177,12 +177,16 @@ export class Session implements HsmSession {
       const needsApproval = name !== 'replicate' && this.process.world.cluster(target.clusterId).quorum > 1
       if (needsApproval && options.approval?.id !== target.id) return refused('quorum')
       const isInUse = ({ logins, accounts }: Hsm) => accounts.has(user) && [...logins.values()].includes(user)
-      if (name !== 'createUser' && hsms.some(isInUse)) return refused('user-logged-in')
+      // Each HSM answers for itself, and the utility shows one refusal.
+      const inUse = name === 'createUser' ? [] : hsms.filter(isInUse)
+      if (inUse.length === hsms.length) return refused('user-logged-in')
       return change(hsms, (changing, to) => {
-        for (const hsm of call.fault === 'partial' ? changing.slice(0, -1) : changing) {
+        const willing = changing.filter((hsm) => !inUse.includes(hsm))
+        for (const hsm of call.fault === 'partial' ? willing.slice(0, -1) : willing) {
           const kept = hsm.ignoresChanges ? hsm.accounts.get(user) : undefined
           hsm.accounts.set(user, { ...(kept ?? { ...to(hsm), setBy: this.process.rotationId }), failures: 0 })
         }
+        if (inUse.length > 0) return refused('user-logged-in')
         return call.fault === 'partial' ? { kind: 'failed', text: 'failed on one HSM' } : DONE
       })
     }
@@ -232,7 +236,11 @@ export class Session implements HsmSession {
     if (onlyReads && fault === 'busy') throw this.#break('busy', target)
     if (onlyReads && fault === 'no-answer') throw this.#break('not-understood', target)
     if (this.#state === 'busy') this.#state = 'idle'
-    return fault === 'no-answer' ? { kind: 'unknown', text: 'no clear answer' } : answer
+    if (fault === 'no-answer') return { kind: 'unknown', text: 'no clear answer' }
+    if (answer.kind === 'done') return answer
+    const worded = process.world.wording(answer, fault === 'partial' && name !== 'login')
+    // A login that fails in unknown words counts as refused.
+    return name === 'login' && worded.kind === 'failed' ? refused('login-refused') : worded
   }
 
   /** The result of `cluster hsm-info`: null if every HSM is connected, otherwise those that refuse connections. */

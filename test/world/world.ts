@@ -1,8 +1,10 @@
 import type { UtilityName } from '../../src/clusters/choose-utility.js'
 import type { UserKey } from '../../src/common/hsm-user.js'
+import type { Answer } from '../../src/hsm/hsm-client.js'
 import type { PendingRecord } from '../../src/rotation/pending-record.js'
 import { labelsOf } from '../../src/store/document.js'
 import type { Label, Labels } from '../../src/store/store.js'
+import { FOREIGN } from '../helpers/mutations.js'
 import { MemoryStore } from '../helpers/stores.js'
 import { type Cluster, type Hsm, makeClusters } from './fleet.js'
 import { Machine } from './machine.js'
@@ -57,6 +59,8 @@ export class World {
   readonly B = new Machine(this, 'B')
   readonly utility: UtilityName
   readonly clusters: readonly Cluster[]
+  /** `cluster-e` isn't the family's, but has the same admin. Like all, it has the user `evil`, which isn't either. */
+  readonly outsider: Cluster
   readonly users: readonly string[]
   readonly userKeys: readonly UserKey[]
   readonly processes: Process[] = []
@@ -73,6 +77,8 @@ export class World {
   mfaSigners: readonly string[]
   /** What `syncUser` does with a user that exists. AWS doesn't document it. */
   syncUser: 'overwrites' | 'refuses' | 'ignores' = 'overwrites'
+  /** How the utility words a refusal. By default it gives the true reason, and none for a partial write. */
+  wording: (answer: Answer, isPartial: boolean) => Answer = (answer) => answer
   /** How many milliseconds the next command to an HSM takes. */
   latency = (): number => 100
   observer: Observer | null = null
@@ -84,7 +90,10 @@ export class World {
 
   constructor({ utility, clusters = [2, 1], users = ['app'], stored = 'old', quorum = 0, mfa = [] }: Setup = {}) {
     this.utility = utility ?? 'cloudhsm-cli'
-    this.clusters = makeClusters(clusters, users, mfa)
+    const sizes = [0, 1, 2, 3].map((index) => clusters[index] ?? 0)
+    const all = makeClusters([...sizes, 1], [...users, FOREIGN], mfa)
+    this.clusters = all.slice(0, clusters.length)
+    this.outsider = all[4] as Cluster
     for (const cluster of this.clusters) cluster.quorum = quorum
     this.users = users
     this.userKeys = users.map((user) => `CU:${user}` as UserKey)
@@ -122,7 +131,8 @@ export class World {
 
   /** @param id `cluster-a` or `a` */
   cluster(id: string): Cluster {
-    return this.clusters['abcde'.indexOf(id.at(-1) ?? '?')] ?? missing(id)
+    if (id.endsWith('-e') || id === 'e') return this.outsider
+    return this.clusters['abcd'.indexOf(id.at(-1) ?? '?')] ?? missing(id)
   }
 
   /** What each HSM has, for example `{ a1: 'new', b1: 'old' }`. */
@@ -139,6 +149,13 @@ export class World {
     const labels = this.labels(user)
     const password = (label: Label) => (labels[label]?.password ? nameOf(labels[label].password) : null)
     return { pending: password('pending'), current: password('current'), previous: password('previous') }
+  }
+
+  /** The passwords that the store keeps for one cluster, apart from its labels. */
+  kept(cluster: string, user = 'app'): readonly (string | null)[] {
+    const rows = this.store.document.entries.flatMap(([, { state }]) => state?.kept ?? [])
+    const row = rows.find((row) => row.clusterId === this.cluster(cluster).id && row.user === `CU:${user}`)
+    return row?.passwords.map((password) => password && nameOf(password)) ?? []
   }
 
   get record(): PendingRecord | null {

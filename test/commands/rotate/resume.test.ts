@@ -76,7 +76,8 @@ test('without a name a command takes the only open rotation, and list shows all 
   const sameHost = { env: { LOCKSTEP_STATE_DIR: older.stateDir } }
   const first = (await older.start(PAUSE)).json.rotationId
   const second = (await newer.start(PAUSE, sameHost)).json.rotationId
-  expect(await older.rollback()).toMatchObject({ exitCode: 2, json: { error: { code: 'SEVERAL_ROTATIONS' } } })
+  const unnamed = await older.run(['rotate', 'rollback', ...older.resumeFlags, '--json'])
+  expect(unnamed).toMatchObject({ exitCode: 2, json: { error: { code: 'SEVERAL_ROTATIONS' } } })
   expect(await newer.resume([`--rotation=${second}`], sameHost)).toMatchObject(COMPLETED)
   expect((await older.rollback()).json).toMatchObject({ rotationId: first, outcome: 'rolled-back' })
   expect((await older.resume(older.clusterFlags)).json).toMatchObject({ rotationId: first, outcome: 'rolled-back' })
