@@ -1,9 +1,9 @@
-import { stat } from 'node:fs/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { createPatch, FILE_HEADERS_ONLY } from 'diff'
 import { usageError } from '../common/errors.js'
-import { readText } from '../host/files/decode-text.js'
+import { decodeText, readText } from '../host/files/decode-text.js'
 import { formatFileError } from '../host/files/file-error.js'
+import { readWholeFile } from '../host/files/open-file.js'
 import { requireOwnKind, writeOut } from '../host/files/out-file.js'
 import { parseDocument } from '../host/files/parse-document.js'
 import { type CliConfigDocument, type CmuConfigDocument, cliSchema, cmuSchema } from './schemas.js'
@@ -12,6 +12,8 @@ import { type CliConfigDocument, type CmuConfigDocument, cliSchema, cmuSchema } 
 export type ClientConfig =
   | { readonly utility: 'cmu'; readonly document: CmuConfigDocument }
   | { readonly utility: 'cloudhsm-cli'; readonly document: CliConfigDocument }
+
+const MAX_BYTES = 4 * 1024 * 1024
 
 /** The file that `config generate` writes. */
 interface ConfigFile {
@@ -24,13 +26,13 @@ interface ConfigFile {
 }
 
 /** @throws {OperatorError} `CONFIG_UNREADABLE`, `CONFIG_MALFORMED` (exit 2) */
-export const readConfig = async (path: string): Promise<ClientConfig> => parseConfig(path, await textOf(path))
+export const readConfig = async (path: string): Promise<ClientConfig> =>
+  parseConfig(path, await readText(path).catch((error) => Promise.reject(unreadable(path, error))))
 
 /** @throws {OperatorError} those of `readConfig`; `OUT_UNWRITABLE` (exit 2) if the file isn't a client config */
 export const openConfigFile = async (path: string): Promise<ConfigFile> => {
-  await requireOwnKind(path, 'configuration')
-  const stats = await stat(path).catch(() => null)
-  const text = stats === null ? '' : await textOf(path)
+  const exists = (await requireOwnKind(path, 'configuration')) !== null
+  const { stats, text } = exists ? readExisting(path) : { stats: null, text: '' }
   const config = text === '' ? null : parseConfig(path, text)
   const indent = /^[ \t]+(?=\S)/m.exec(text)?.[0] ?? 4
   const render = ({ document }: ClientConfig) => {
@@ -50,12 +52,20 @@ export const openConfigFile = async (path: string): Promise<ConfigFile> => {
   }
 }
 
-const textOf = (path: string): Promise<string> =>
-  readText(path).catch((error) => {
-    throw usageError('CONFIG_UNREADABLE', `the client config ${path} ${formatFileError(error)}`, [
-      'Check its path, permissions and encoding.',
-    ])
-  })
+/** The new file gets the content, owner and mode of this one, so they must not come from another account's link. */
+const readExisting = (path: string) => {
+  try {
+    const { bytes, stats } = readWholeFile(path, MAX_BYTES)
+    return { stats, text: decodeText(bytes) }
+  } catch (error) {
+    throw unreadable(path, error)
+  }
+}
+
+const unreadable = (path: string, error: unknown) =>
+  usageError('CONFIG_UNREADABLE', `the client config ${path} ${formatFileError(error)}`, [
+    'Check its path, permissions and encoding.',
+  ])
 
 const parseConfig = (path: string, text: string): ClientConfig => {
   const utility = /"clusters"\s*:/.test(text) ? 'cloudhsm-cli' : 'cmu'

@@ -40,7 +40,7 @@ const SHARED = 0o077
 
 export const checkState: Check = async () => {
   await checkStateFolder()
-  prepareStateFolder()
+  await prepareStateFolder()
   const folder = stateDirectory()
   if (((await modeOf(folder)) & SHARED) === 0) return [ok(`prepared the state folder ${folder}`)]
   const fix = { text: 'Make it private', command: `chmod 700 ${shellWord(folder)}` }

@@ -1,9 +1,10 @@
-import { existsSync, mkdirSync, mkdtempSync, rmdirSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, rmdirSync } from 'node:fs'
 import { homedir, tmpdir } from 'node:os'
 import { dirname, isAbsolute, join, resolve } from 'node:path'
 import { type OperatorError, refusal, tryOrNull } from '../common/errors.js'
 import { formatFileError } from './files/file-error.js'
-import { probeFolderOf } from './files/write-atomically.js'
+import { findPlace } from './files/held-folder.js'
+import { probeFolderOf, writeAtomically } from './files/write-atomically.js'
 
 /** The home of accounts that have none, by Debian's convention. */
 const NO_HOME = '/nonexistent'
@@ -50,9 +51,9 @@ export const checkStateFolder = async (): Promise<void> => {
 /** Only `doctor` writes this file, so a folder that has it has outlived a run. */
 const preparedMark = (): string => join(stateDirectory(), 'prepared')
 
-export const prepareStateFolder = (): void => {
+export const prepareStateFolder = async (): Promise<void> => {
   makeFolder(stateDirectory())
-  if (!existsSync(preparedMark())) writeFileSync(preparedMark(), '', { mode: 0o600 })
+  if (!existsSync(preparedMark())) await writeAtomically(preparedMark(), '', { mode: 0o600 })
 }
 
 /** @throws {OperatorError} `STATE_NOT_PREPARED` */
@@ -82,11 +83,20 @@ export const makeTempFolder = (prefix: string): string => {
   }
 }
 
-/** Node's own `recursive` never returns below `/proc`. */
+/**
+ * Creates a private folder and its parents, by the rule for links. Node's own `recursive` never returns below `/proc`.
+ * @throws {UnusableFile} and the system's own errors
+ */
 export const makeFolder = (path: string): void => {
   if (existsSync(path)) return
   makeFolder(dirname(path))
-  mkdirSync(path, { mode: 0o700 })
+  using place = findPlace(path)
+  try {
+    mkdirSync(place.folder.pathOf(place.name), { mode: 0o700 })
+  } catch (error) {
+    // Another process was first.
+    if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
+  }
 }
 
 export const tempUnwritable = (error: unknown): OperatorError =>

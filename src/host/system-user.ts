@@ -11,15 +11,19 @@ const NO_LOGIN = '4294967295'
 /** `alice`, or `alice as root` after `sudo` or `su`. The kernel's login UID overrides the variable of `sudo`. */
 export const operatorName = (): string => {
   const uid = readSystemFile('/proc/self/loginuid')
-  const login = !uid || uid === NO_LOGIN || uid === process.env['SUDO_UID'] ? process.env['SUDO_USER'] : nameOf(uid)
+  const login =
+    !uid || uid === NO_LOGIN || uid === process.env['SUDO_UID'] ? process.env['SUDO_USER'] : accountName(uid)
   const user = systemUser()
   return login && login !== user ? `${login} as ${user}` : user
 }
 
-const nameOf = (uid: string): string => {
-  const accounts = (readSystemFile('/etc/passwd') ?? '').split('\n').map((line) => line.split(':'))
-  return accounts.find((fields) => fields[2] === uid)?.[0] ?? `uid ${uid}`
-}
+/** The name of an account, or `uid 123` if this host doesn't list it. */
+export const accountName = (uid: string): string =>
+  readSystemTable('/etc/passwd').find((fields) => fields[2] === uid)?.[0] ?? `uid ${uid}`
+
+/** The fields of each line of a file such as `/etc/passwd`. */
+export const readSystemTable = (path: string): readonly string[][] =>
+  (readSystemFile(path) ?? '').split('\n').map((line) => line.split(':'))
 
 /** Null if this host doesn't have the file, or hides it. */
 export const readSystemFile = (path: string): string | null => tryOrNull(() => readFileSync(path, 'utf8').trim())

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto'
-import { readFile, realpath } from 'node:fs/promises'
+import { realpath } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { EXIT, OperatorError, refusal } from '../common/errors.js'
@@ -7,6 +7,8 @@ import { sha256Of } from '../common/sha256.js'
 import { shellWord } from '../common/text.js'
 import { listenOn } from '../host/abstract-socket.js'
 import { formatFileError, formatWriteError } from '../host/files/file-error.js'
+import type { Place } from '../host/files/held-folder.js'
+import { readFileAt, readWholeFile } from '../host/files/open-file.js'
 import { probeFolderOf, requireReplaceable, writeAtomically } from '../host/files/write-atomically.js'
 import { announce, announcedIn } from '../host/socket-file.js'
 import type { AgeCipher } from './age.js'
@@ -14,6 +16,7 @@ import { formatDocument, parseDocument, StoreDocument } from './document.js'
 import { DocumentStore, type Medium } from './document-store.js'
 import type { Store } from './store.js'
 
+const MAX_BYTES = 256 * 1024 * 1024
 const LOCK_TIMEOUT_MS = 10_000
 const LOCK_POLL_MS = 40
 
@@ -37,7 +40,7 @@ class AgeFile implements Medium {
   }
 
   async load(): Promise<StoreDocument> {
-    const bytes = await this.#readBytes()
+    const bytes = this.#readBytes()
     if (bytes === null) {
       this.#known = null
       return new StoreDocument()
@@ -51,12 +54,12 @@ class AgeFile implements Medium {
 
   async save(document: StoreDocument): Promise<void> {
     const bytes = await this.cipher.encrypt(formatDocument(document), this.#known?.bytes)
-    const verify = async (draft: string) => {
-      if (!bytes.equals(await readFile(draft))) {
+    const verify = async (draft: Place) => {
+      if (!bytes.equals(readFileAt(draft, MAX_BYTES).bytes)) {
         throw refusal('STORE_NOT_READ_BACK', `${this.description} didn't return what was written`, ['Check the disk.'])
       }
       // The lock doesn't reach other hosts.
-      const now = await this.#readBytes()
+      const now = this.#readBytes()
       if (now !== null && !this.#known?.bytes.equals(now)) {
         throw refusal('STORE_CHANGED', `another program changed ${this.description} during a write`, [
           'Write to this file from only one host at a time.',
@@ -83,11 +86,9 @@ class AgeFile implements Medium {
     })
   }
 
-  async #readBytes(): Promise<Buffer | null> {
+  #readBytes(): Buffer | null {
     try {
-      // Reading a device or a pipe might never end.
-      await requireReplaceable(this.path)
-      return await readFile(this.path)
+      return readWholeFile(this.path, MAX_BYTES).bytes
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null
       throw refusal('STORE_UNREADABLE', `the store ${this.path} ${formatFileError(error)}`, ['Check --store.'])

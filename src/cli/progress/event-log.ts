@@ -1,8 +1,9 @@
-import { closeSync, constants, fstatSync, openSync, writeFileSync } from 'node:fs'
+import { closeSync, fstatSync, writeFileSync } from 'node:fs'
 import { Socket } from 'node:net'
 import { dirname } from 'node:path'
 import { usageError } from '../../common/errors.js'
 import { formatFileError } from '../../host/files/file-error.js'
+import { openStream } from '../../host/files/open-file.js'
 
 /** How long the reader of a pipe has for the last lines. */
 const LAST_LINES_MS = 2_000
@@ -57,8 +58,7 @@ export const openEventLog = (path: string, onLost: (reason: string) => void): Ev
 
 const open = (path: string): number => {
   try {
-    // Without O_NONBLOCK, opening a pipe waits until it has a reader.
-    return openSync(path, constants.O_WRONLY | constants.O_CREAT | constants.O_APPEND | constants.O_NONBLOCK, 0o600)
+    return openStream(path)
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException
     const subject = code === 'ENOENT' ? `the folder ${dirname(path)}` : 'it'

@@ -1,11 +1,13 @@
-import { readFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import * as z from 'zod'
-import { parseJson } from '../../common/errors.js'
+import { parseJson, tryOrNull } from '../../common/errors.js'
+import { readWholeFile } from '../../host/files/open-file.js'
 import { writeAtomically } from '../../host/files/write-atomically.js'
 import { makeFolder } from '../../host/folders.js'
 import type { BackupRecordCache } from '../discovery/ports.js'
 import { type BackupRecord, backupKey } from './backup.js'
+
+const MAX_BYTES = 64 * 1024 * 1024
 
 const Stored = z.object({
   backupId: z.string(),
@@ -29,7 +31,7 @@ export class BackupRecordFile implements BackupRecordCache {
   }
 
   async load(): Promise<readonly BackupRecord[]> {
-    const text = await readFile(this.#path, 'utf8').catch(() => '')
+    const text = tryOrNull(() => readWholeFile(this.#path, MAX_BYTES).bytes.toString()) ?? ''
     return text.split('\n').flatMap(parseLine)
   }
 

@@ -30,6 +30,5 @@ export const formatFileError = (error: unknown): string => {
 /** Files are replaced by renaming a draft, so the system's errors are about the folder. */
 export const formatWriteError = (path: string, error: unknown): string => {
   if (error instanceof NotFlushed) return `${path} ${error.message}`
-  const isAboutFile = error instanceof UnusableFile || (error as NodeJS.ErrnoException).path === path
-  return `can't write ${path}: ${isAboutFile ? 'it' : 'its folder'} ${formatFileError(error)}`
+  return `can't write ${path}: ${error instanceof UnusableFile ? 'it' : 'its folder'} ${formatFileError(error)}`
 }

@@ -1,3 +1,4 @@
+import type { Stats } from 'node:fs'
 import { type OperatorError, usageError } from '../../common/errors.js'
 import { formatWriteError } from './file-error.js'
 import {
@@ -25,16 +26,17 @@ export const requireOut = async (path: string, written: Written): Promise<void> 
 
 /**
  * Checks that the extension fits the content, and that an existing file may be replaced.
+ * @returns that file, or null if there is none
  * @throws {OperatorError} `OUT_UNWRITABLE`
  */
-export const requireOwnKind = async (path: string, written: Written): Promise<void> => {
+export const requireOwnKind = async (path: string, written: Written): Promise<Stats | null> => {
   const [extension, asked] = [EXTENSIONS[written], UNSUPPORTED.exec(path)?.[0]]
   if (extension !== undefined && asked !== undefined) {
     throw usageError('OUT_UNWRITABLE', `can't write ${path}: lockstep doesn't write ${asked.toLowerCase()} files`, [
       { text: `Write a ${extension} file instead`, flags: { out: path.replace(UNSUPPORTED, extension) } },
     ])
   }
-  await requireReplaceable(path, written).catch((error) => Promise.reject(unwritable(path, error)))
+  return requireReplaceable(path, written).catch((error) => Promise.reject(unwritable(path, error)))
 }
 
 /** @throws {OperatorError} `OUT_UNWRITABLE` */

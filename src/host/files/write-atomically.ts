@@ -1,8 +1,9 @@
 import { randomBytes } from 'node:crypto'
-import type { Stats } from 'node:fs'
-import { link, lstat, open, realpath, rename, rm, stat, writeFile } from 'node:fs/promises'
-import { basename, dirname, join } from 'node:path'
-import { NotFlushed, UnusableFile } from './file-error.js'
+import { constants, type Stats } from 'node:fs'
+import { link, open, rename, unlink, writeFile } from 'node:fs/promises'
+import { formatFileError, NotFlushed, UnusableFile } from './file-error.js'
+import { findPlace, type Place } from './held-folder.js'
+import { readHeadAt, requireRegular } from './open-file.js'
 
 export type Content = string | Uint8Array
 
@@ -15,7 +16,7 @@ export interface AtomicWrite {
   /** Fails with EEXIST if the file exists. */
   readonly exclusive?: boolean
   /** Gets the finished draft. If it throws, the old file stays. */
-  readonly verify?: (draft: string) => Promise<void>
+  readonly verify?: (draft: Place) => Promise<void>
 }
 
 /** These mean that data may be lost. Shares that lack an operation answer with EINVAL, ENOTSUP, EPERM and others. */
@@ -26,49 +27,58 @@ const ignoreUnsupported = (error: NodeJS.ErrnoException): void => {
 }
 
 /**
- * Replaces a file, or the target of a link. Readers see the old content or the new, even after a crash.
+ * Replaces a file. It follows a link of this account or root, and replaces any other. Readers see the old content or
+ * the new, even after a crash.
  * @throws {UnusableFile} and the system's own errors; no draft is left behind
  */
 export const writeAtomically = async (path: string, content: Content, options: AtomicWrite): Promise<void> => {
-  if (!options.exclusive) await requireReplaceable(path, options.written)
-  const target = await realpath(path).catch(() => path)
-  const draft = draftOf(target)
+  using place = findPlace(path)
+  await writeAt(place, content, options)
+}
+
+/** Like `writeAtomically`, but it follows no link. */
+export const writeAt = async (place: Place, content: Content, options: AtomicWrite): Promise<void> => {
+  if (!options.exclusive) requireReplaceableAt(place, options.written)
+  const { folder, name } = place
+  const draftName = draftOf(name)
+  const [draft, target] = [folder.pathOf(draftName), folder.pathOf(name)]
   try {
     await writeDraft(draft, content, options)
-    await options.verify?.(draft)
+    await options.verify?.({ folder, name: draftName })
     await (options.exclusive ? moveIfMissing(draft, target) : rename(draft, target))
   } finally {
-    await rm(draft, { force: true }).catch(() => undefined)
+    await unlink(draft).catch(() => undefined)
   }
-  await syncFolder(dirname(target)).catch(({ code }: NodeJS.ErrnoException) => {
+  await syncFolder(folder.pathOf('.')).catch(({ code }: NodeJS.ErrnoException) => {
     throw new NotFlushed(`was written, but flushing its folder failed with ${code}`)
   })
 }
 
 /**
  * Does beside `path` what `writeAtomically` does. Permission bits wouldn't reveal a full or read-only file system.
- * @throws {NodeJS.ErrnoException}
+ * @throws {UnusableFile} and the system's own errors
  */
 export const probeFolderOf = async (path: string): Promise<void> => {
-  const target = await realpath(path).catch(() => path)
-  const [draft, renamed] = [draftOf(target), draftOf(target)]
+  using place = findPlace(path)
+  const { folder, name } = place
+  const [draft, renamed] = [folder.pathOf(draftOf(name)), folder.pathOf(draftOf(name))]
   try {
     await writeDraft(draft, '\n', { mode: 0o600 })
     await rename(draft, renamed)
-    await syncFolder(dirname(target))
+    await syncFolder(folder.pathOf('.'))
   } finally {
-    for (const file of [draft, renamed]) await rm(file, { force: true }).catch(() => undefined)
+    for (const file of [draft, renamed]) await unlink(file).catch(() => undefined)
   }
 }
 
 /** A new or renamed file survives a power failure only if its folder is on disk too. */
 export const syncFolder = (folder: string): Promise<void> =>
-  open(folder, 'r')
+  open(folder, constants.O_RDONLY | constants.O_DIRECTORY)
     .then((handle) => handle.sync().finally(() => handle.close()))
     .catch(ignoreUnsupported)
 
 /** Random, because processes in different containers can have the same ID. */
-const draftOf = (path: string): string => join(dirname(path), `.${basename(path)}.${randomBytes(6).toString('hex')}`)
+const draftOf = (name: string): string => `.${name}.${randomBytes(6).toString('hex')}`
 
 const writeDraft = async (path: string, content: Content, { mode, owner }: AtomicWrite): Promise<void> => {
   const file = await open(path, 'wx', mode)
@@ -114,42 +124,31 @@ export type Written = Exclude<keyof typeof KINDS, 'key'> | 'secret'
 const HEAD_BYTES = 64 * 1024
 
 /**
- * Checks that the path is missing, an empty file, or a file of this kind. It follows links.
+ * Checks that the path is missing, another account's link, an empty file, or a file of this kind.
  * @param written if omitted, any content is accepted
+ * @returns the file that a write would replace; null if there is none, or only such a link
  * @throws {UnusableFile} and the system's own errors
  */
-export const requireReplaceable = async (path: string, written?: Written): Promise<void> => {
-  const stats = await statsOf(path)
-  if (stats === null) return
-  if (!stats.isFile()) throw new UnusableFile(`is ${typeOf(stats)}`)
-  const head = written === undefined ? '' : await headOf(path)
-  if (written === undefined || head === '') return
-  const [kind = 'secret', found] = Object.entries(KINDS).find(([, { pattern }]) => pattern.test(head)) ?? []
-  if (kind === written) return
-  const wanted = written === 'secret' ? 'a password' : KINDS[written].name
-  throw new UnusableFile(found ? `is ${found.name}, not ${wanted}` : `exists and isn't ${wanted}`)
-}
-
-const statsOf = async (path: string): Promise<Stats | null> => {
+export const requireReplaceable = async (path: string, written?: Written): Promise<Stats | null> => {
   try {
-    return await stat(path)
+    using place = findPlace(path)
+    return requireReplaceableAt(place, written)
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
-    // The link may lead to a disk that isn't mounted. A new file in its place would hide the real one.
-    if (await lstat(path).catch(() => null)) throw new UnusableFile('is a broken link')
-    return null
+    const { code } = error as NodeJS.ErrnoException
+    if (code === 'ENOENT') return null
+    throw code === undefined ? error : new UnusableFile(formatFileError(error))
   }
 }
 
-const typeOf = (stats: Stats): string => {
-  if (stats.isDirectory()) return 'a folder'
-  if (stats.isFIFO()) return 'a pipe'
-  return stats.isSocket() ? 'a socket' : 'a device'
-}
-
-/** Without zero bytes: UTF-16 has them between letters, and a power failure can leave a file full of them. */
-const headOf = async (path: string): Promise<string> => {
-  const file = await open(path, 'r')
-  const { buffer, bytesRead } = await file.read(Buffer.alloc(HEAD_BYTES), 0, HEAD_BYTES, 0).finally(() => file.close())
-  return buffer.toString('latin1', 0, bytesRead).replaceAll('\0', '')
+const requireReplaceableAt = (place: Place, written?: Written): Stats | null => {
+  const stats = place.folder.stat(place.name)
+  if (stats === null || stats.isSymbolicLink()) return null
+  requireRegular(stats)
+  if (written === undefined) return stats
+  // Without zero bytes: UTF-16 has them between letters, and a power failure can leave a file full of them.
+  const head = readHeadAt(place, HEAD_BYTES).bytes.toString('latin1').replaceAll('\0', '')
+  const [kind = 'secret', found] = Object.entries(KINDS).find(([, { pattern }]) => pattern.test(head)) ?? []
+  if (head === '' || kind === written) return stats
+  const wanted = written === 'secret' ? 'a password' : KINDS[written].name
+  throw new UnusableFile(found ? `is ${found.name}, not ${wanted}` : `exists and isn't ${wanted}`)
 }

@@ -1,5 +1,4 @@
-import { readFileSync } from 'node:fs'
-import { mkdir, rm } from 'node:fs/promises'
+import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { refusal } from '../../common/errors.js'
@@ -7,11 +6,15 @@ import type { HsmUserRef } from '../../common/hsm-user.js'
 import { sha256Of } from '../../common/sha256.js'
 import { listenOn } from '../../host/abstract-socket.js'
 import { formatFileError } from '../../host/files/file-error.js'
-import { writeAtomically } from '../../host/files/write-atomically.js'
+import { findPlace } from '../../host/files/held-folder.js'
+import { readWholeFile } from '../../host/files/open-file.js'
+import { writeAt } from '../../host/files/write-atomically.js'
+import { makeFolder } from '../../host/folders.js'
 import type { Target } from '../../hsm/target.js'
 import { type FailedLogins, type Failures, NO_FAILURES } from './failures.js'
 
 const LOCK_WAIT_MS = 2_000
+const MAX_BYTES = 4096
 
 type TargetRef = Pick<Target, 'id'>
 
@@ -61,10 +64,11 @@ export class FailureFiles implements FailedLogins {
 
   async #write(path: string, failures: Failures, sharedIn: string | null): Promise<void> {
     try {
+      makeFolder(this.folder)
+      using place = findPlace(path)
       // No fsync: if a power failure brings the file back, the count is too high, which is safe.
-      if (isClear(failures)) return await rm(path, { force: true })
-      await mkdir(this.folder, { recursive: true, mode: 0o700 })
-      await writeAtomically(path, `${JSON.stringify({ ...failures, sharedIn })}\n`, { mode: 0o600 })
+      if (isClear(failures)) return await rm(place.folder.pathOf(place.name), { force: true })
+      await writeAt(place, `${JSON.stringify({ ...failures, sharedIn })}\n`, { mode: 0o600 })
     } catch (error) {
       throw refusal('STATE_UNWRITABLE', `can't count failed logins: ${this.folder} ${formatFileError(error)}`, [
         'Free some space, or make the folder writable for this user.',
@@ -80,7 +84,9 @@ export class FailureFiles implements FailedLogins {
 /** Synchronous, because it runs several times for each login and the file is tiny. */
 const readFailures = (path: string): { failures: Failures; sharedIn: string | null } => {
   try {
-    const { refused, unanswered, refusedAt, label, sharedIn } = JSON.parse(readFileSync(path, 'utf8'))
+    const { refused, unanswered, refusedAt, label, sharedIn } = JSON.parse(
+      readWholeFile(path, MAX_BYTES).bytes.toString(),
+    )
     if (!Number.isInteger(refused) || !Number.isInteger(unanswered)) throw new Error('no counts')
     return { failures: { refused, unanswered, refusedAt, label }, sharedIn }
   } catch (error) {

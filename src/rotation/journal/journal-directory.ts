@@ -1,10 +1,12 @@
-import { mkdir, open, readdir, rename, truncate } from 'node:fs/promises'
+import { readdir, rename } from 'node:fs/promises'
 import { join } from 'node:path'
 import { OperatorError, refusal } from '../../common/errors.js'
 import { isRotationId, type RotationId } from '../../common/ids.js'
-import { formatFileError } from '../../host/files/file-error.js'
+import { formatFileError, UnusableFile } from '../../host/files/file-error.js'
+import { findPlace } from '../../host/files/held-folder.js'
+import { openFile } from '../../host/files/open-file.js'
 import { syncFolder } from '../../host/files/write-atomically.js'
-import { stateDirectory } from '../../host/folders.js'
+import { makeFolder, stateDirectory } from '../../host/folders.js'
 import type { Checkpoint } from '../pending-record.js'
 import type { Journals, OnEntry } from './journal.js'
 import { EMPTY, type JournalEnd, JournalFile, parseLine, readLines, unwritable } from './journal-file.js'
@@ -35,11 +37,11 @@ export const journalDirectory = (folder = defaultFolder()): Journals => ({
   async open(rotationId) {
     const path = journalPath(rotationId, folder)
     try {
-      await mkdir(folder, { recursive: true, mode: 0o700 })
+      makeFolder(folder)
       const end = await prepare(path)
-      await (await open(path, 'a', 0o600)).close()
+      await (await openFile(path, 'append')).close()
       await syncFolder(folder)
-      return new JournalFile(path, await open(path, 'a'), end)
+      return new JournalFile(path, await openFile(path, 'append'), end)
     } catch (error) {
       throw unwritable(path, error)
     }
@@ -70,20 +72,25 @@ const readJournal = async (path: string, onEntry: OnEntry, after: Checkpoint) =>
 const prepare = async (path: string): Promise<JournalEnd> => {
   try {
     const end = await readJournal(path, () => undefined, EMPTY)
-    if (end.tornBytes > 0) await truncate(path, end.bytes)
+    if (end.tornBytes > 0) {
+      const file = await openFile(path, 'append')
+      await file.truncate(end.bytes).finally(() => file.close())
+    }
     return end
   } catch (error) {
-    if (!(error instanceof OperatorError && error.code === 'JOURNAL_BROKEN')) throw error
-    await rename(path, `${path}.broken-${new Date().toISOString().replaceAll(/[-:.]/g, '')}`)
+    if (!(error instanceof OperatorError)) throw error
+    if (error.code !== 'JOURNAL_BROKEN' && !(error.cause instanceof UnusableFile)) throw error
+    using place = findPlace(path)
+    const file = place.folder.pathOf(place.name)
+    await rename(file, `${file}.broken-${new Date().toISOString().replaceAll(/[-:.]/g, '')}`)
     return NO_JOURNAL
   }
 }
 
 const ifMissing = <T>(path: string, error: unknown, fallback: T): T => {
   const { code, syscall } = error as NodeJS.ErrnoException
-  if (syscall === undefined) throw error
+  if (syscall === undefined && !(error instanceof UnusableFile)) throw error
   if (code === 'ENOENT') return fallback
-  throw refusal('JOURNAL_UNREADABLE', `can't read a journal: ${path} ${formatFileError(error)}`, [
-    'Make it readable for this user, or set LOCKSTEP_STATE_DIR to the folder that has your journals.',
-  ])
+  const next = ['Make it readable for this user, or set LOCKSTEP_STATE_DIR to the folder that has your journals.']
+  throw refusal('JOURNAL_UNREADABLE', `can't read a journal: ${path} ${formatFileError(error)}`, next, error)
 }

@@ -1,7 +1,8 @@
 import { hash } from 'node:crypto'
-import { type FileHandle, open } from 'node:fs/promises'
+import type { FileHandle } from 'node:fs/promises'
 import { type OperatorError, refusal } from '../../common/errors.js'
-import { formatFileError } from '../../host/files/file-error.js'
+import { formatFileError, UnusableFile } from '../../host/files/file-error.js'
+import { openFile } from '../../host/files/open-file.js'
 import type { Entry } from '../events.js'
 import type { Checkpoint } from '../pending-record.js'
 import type { Journal } from './journal.js'
@@ -100,6 +101,7 @@ export const parseLine = (line: Buffer, last: Checkpoint): { entry: Entry; check
 
 const LINE_FEED = 0x0a
 const CHUNK_BYTES = 256 * 1024
+const MAX_LINE_BYTES = 128 * 1024 * 1024
 
 /**
  * Calls `onLine` for each complete line of a file, without its line end. The bytes are valid only during the call.
@@ -109,12 +111,13 @@ export const readLines = async (
   path: string,
   onLine: (line: Buffer) => void,
 ): Promise<{ readonly bytes: number; readonly tornBytes: number }> => {
-  const file = await open(path)
+  const file = await openFile(path, 'read')
   try {
     let buffer = Buffer.allocUnsafe(CHUNK_BYTES)
     let bytes = 0
     let tornBytes = 0
     for (;;) {
+      if (tornBytes >= MAX_LINE_BYTES) throw new UnusableFile('has a line that is too long')
       if (tornBytes === buffer.length) buffer = Buffer.concat([buffer], 2 * buffer.length)
       const { bytesRead } = await file.read(buffer, tornBytes, buffer.length - tornBytes)
       if (bytesRead === 0) return { bytes, tornBytes }
