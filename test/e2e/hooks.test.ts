@@ -37,3 +37,10 @@ test("a hook doesn't inherit the terminals of the admin's sessions", async () =>
   expect(inherited.length).toBeGreaterThanOrEqual(3)
   expect(inherited.filter((path) => path.includes('ptmx'))).toEqual([])
 })
+
+test("a hook doesn't inherit CLOUDHSM_PIN", async () => {
+  await using site = await openSite()
+  const env = { CLOUDHSM_PIN: 'app:TEST-pin-1', SRC_CLOUDHSM_PIN: 'app:TEST-pin-2' }
+  await site.start(['--before-change=echo "pin:$CLOUDHSM_PIN$SRC_CLOUDHSM_PIN" >> hooks.log'], { env })
+  expect(await logOf(site)).toEqual(['pin:'])
+})

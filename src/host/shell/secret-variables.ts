@@ -2,9 +2,11 @@
 const ENV_FORM =
   /^(?:--[a-z][a-z-]*=)?(?:(?:CU|CO|PCO|PRECO|AU|crypto-user|admin):\w+=|(?:(?:[^:/=]+:)?[^:/=]+\/)?[\w-]{11,}=|webhook:)?env:([A-Za-z_][A-Za-z0-9_]*)$/
 
-/** The variables that secrets come from, according to these arguments. */
+/** The variables that secrets come from: those that these arguments name, and those that always have one. */
 export const secretVariables = (words: readonly string[]): readonly string[] => [
   'LOCKSTEP_STORE_PASSPHRASE',
+  // AWS's utility and libraries log in with these. An application that a hook starts would try an outdated password.
+  ...Object.keys(process.env).filter((name) => name.endsWith('CLOUDHSM_PIN')),
   ...words.flatMap((word) => ENV_FORM.exec(word)?.[1] ?? []),
 ]
 
