@@ -1,7 +1,14 @@
 import { stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { nearest, shellWord } from '../common/text.js'
-import { absolutePath, checkStateFolder, checkTempFolder, prepareStateFolder, stateDirectory } from '../host/folders.js'
+import {
+  absolutePath,
+  checkStateFolder,
+  checkTempFolder,
+  isProtected,
+  prepareStateFolder,
+  stateDirectory,
+} from '../host/folders.js'
 import { canAsk } from '../host/terminal/prompt.js'
 import { type Finding, ok, warning } from './finding.js'
 import { type Check, orNull } from './job.js'
@@ -47,7 +54,12 @@ export const checkState: Check = async () => {
   return [warning(`other users have access to the state folder ${folder}`, fix)]
 }
 
-export const checkTemp: Check = async () => [ok(`can write temporary files in ${checkTempFolder()}`)]
+export const checkTemp: Check = async () => {
+  const folder = checkTempFolder()
+  if (isProtected(folder)) return [ok(`can write temporary files in ${folder}`)]
+  const fix = 'Unless this host or container has only one account, set TMPDIR to a private folder.'
+  return [warning(`other users can replace temporary files in ${folder}`, fix)]
+}
 
 const WRITABLE_BY_OTHERS = 0o022
 const STICKY = 0o1000

@@ -1,9 +1,10 @@
-import { existsSync, mkdirSync, mkdtempSync, rmdirSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, rmdirSync, statSync } from 'node:fs'
 import { homedir, tmpdir } from 'node:os'
 import { dirname, isAbsolute, join, resolve } from 'node:path'
 import { type OperatorError, refusal, tryOrNull } from '../common/errors.js'
 import { formatFileError } from './files/file-error.js'
-import { findPlace } from './files/held-folder.js'
+import { findPlace, HeldFolder } from './files/held-folder.js'
+import { isTrusted, othersCanWrite } from './files/owners.js'
 import { probeFolderOf, writeAtomically } from './files/write-atomically.js'
 
 /** The home of accounts that have none, by Debian's convention. */
@@ -40,13 +41,14 @@ export const checkStateFolder = async (): Promise<void> => {
     throw refusal('STATE_UNWRITABLE', "can't create the state folder: this account has no home folder", next)
   }
   for (const path of [folder, join(folder, 'rotations'), join(folder, 'failed-logins')]) {
-    let existing = path
-    while (!existsSync(existing)) existing = dirname(existing)
+    const existing = nearestExisting(path)
     await probeFolderOf(join(existing, 'probe')).catch((error: unknown) => {
       throw refusal('STATE_UNWRITABLE', `can't write the state folder: ${existing} ${formatFileError(error)}`, next)
     })
   }
 }
+
+const nearestExisting = (path: string): string => (existsSync(path) ? path : nearestExisting(dirname(path)))
 
 /** Only `doctor` writes this file, so a folder that has it has outlived a run. */
 const preparedMark = (): string => join(stateDirectory(), 'prepared')
@@ -66,21 +68,40 @@ export const requirePreparedStateFolder = (doctorCommand: string): void => {
   ])
 }
 
+const STICKY = 0o1000
+
+/** Whether no other account can rename what this one creates in a folder, or swap the folder itself. */
+export const isProtected = (folder: string): boolean => {
+  const isProtectedFrom = (path: string): boolean => {
+    const stats = statSync(path)
+    if (!isTrusted(stats) || (othersCanWrite(stats) && !(stats.mode & STICKY))) return false
+    return path === '/' || isProtectedFrom(dirname(path))
+  }
+  return tryOrNull(() => isProtectedFrom(realFolder(nearestExisting(folder)))) ?? false
+}
+
+const realFolder = (path: string): string => {
+  using folder = HeldFolder.open(path)
+  return folder.path
+}
+
 /**
- * Creates a private folder in TMPDIR or, if that fails, in the state folder.
+ * Creates a private folder in TMPDIR or else in the state folder, and prefers one that is protected. If neither is,
+ * that can't be an error: Kubernetes lets all accounts write a volume, although its pod has only one.
  * @throws {OperatorError} `TEMP_UNWRITABLE`
  */
 export const makeTempFolder = (prefix: string): string => {
-  try {
-    return mkdtempSync(join(tmpdir(), prefix))
-  } catch (error) {
+  const [temp, state] = [tmpdir(), stateDirectory()]
+  let tempError: unknown
+  for (const parent of !isProtected(temp) && isProtected(state) ? [state, temp] : [temp, state]) {
     try {
-      makeFolder(stateDirectory())
-      return mkdtempSync(join(stateDirectory(), prefix))
-    } catch {
-      throw tempUnwritable(error)
+      if (parent === state) makeFolder(state)
+      return mkdtempSync(join(realFolder(parent), prefix))
+    } catch (error) {
+      if (parent === temp) tempError = error
     }
   }
+  throw tempUnwritable(tempError)
 }
 
 /**

@@ -1,4 +1,4 @@
-import { mkdir } from 'node:fs/promises'
+import { chmod, mkdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
 import { projectPath } from '../helpers/lockstep.js'
@@ -27,4 +27,13 @@ test("oclif's plugins in the home folder aren't read", async () => {
   await site.write('lockstep/package.json', 'not JSON')
   const { stderr } = await site.run(['rotate', 'list'], { env: { XDG_DATA_HOME: site.folder }, ownProcess: true })
   expect(stderr).toBe('')
+})
+
+test("sessions don't use a TMPDIR in which other accounts can rename their folders", async () => {
+  await using site = await openSite()
+  const TMPDIR = join(site.folder, 'shared')
+  await mkdir(TMPDIR)
+  await chmod(TMPDIR, 0o777)
+  await expectCompleted(site, await site.start(['--before-change=ls $TMPDIR > seen'], { env: { TMPDIR } }))
+  expect(await readFile(join(site.folder, 'seen'), 'utf8')).toBe('')
 })

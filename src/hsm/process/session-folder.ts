@@ -1,10 +1,11 @@
 import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
-import { readdir, rm, stat } from 'node:fs/promises'
+import { lstat, readdir, rm } from 'node:fs/promises'
 import { hostname } from 'node:os'
 import { dirname, join } from 'node:path'
 import { tryOrNull } from '../../common/errors.js'
 import { sha256Of } from '../../common/sha256.js'
-import { makeTempFolder, tempUnwritable } from '../../host/folders.js'
+import { isOwn } from '../../host/files/owners.js'
+import { isProtected, makeTempFolder, tempUnwritable } from '../../host/folders.js'
 import { isRunning } from '../../host/process-identity.js'
 import { NotUnderstood } from '../hsm-client.js'
 
@@ -74,17 +75,25 @@ export class SessionFolder {
   }
 }
 
-/** Removes the folders of processes that were killed. */
+const SHARED = 0o077
+
+/**
+ * Removes the folders of this account's processes that were killed. A recursive removal can be led elsewhere by an
+ * account that can change the folder meanwhile, so it leaves all such folders alone.
+ */
 export const removeAbandoned = async (parent: string): Promise<void> => {
+  if (!isProtected(parent)) return
   for (const name of await readdir(parent)) {
     const [pid, namespace] = name.startsWith(PREFIX) ? name.slice(PREFIX.length).split('-') : []
     if (!/^\d+$/.test(pid ?? '') || isRunning(Number(pid))) continue
     const path = join(parent, name)
     try {
-      const isAbandoned = namespace === NAMESPACE || Date.now() - (await stat(path)).mtimeMs > ABANDONED_AFTER_MS
+      const stats = await lstat(path)
+      if (!stats.isDirectory() || !isOwn(stats) || stats.mode & SHARED) continue
+      const isAbandoned = namespace === NAMESPACE || Date.now() - stats.mtimeMs > ABANDONED_AFTER_MS
       if (isAbandoned) await rm(path, { recursive: true, force: true })
     } catch {
-      // It belongs to another account, or another run has removed it.
+      // Another run has removed it.
     }
   }
 }
