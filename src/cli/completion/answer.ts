@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { REGIONS } from '../../aws/regions.js'
 import { tryOrNull } from '../../common/errors.js'
 import { isRotationId } from '../../common/ids.js'
+import { readSettingsFile } from '../../host/files/settings-file.js'
 import { stateDirectory } from '../../host/folders.js'
 import { type Choices, complete } from './complete.js'
 
@@ -22,10 +23,11 @@ export const answerCompletion = (typed: readonly string[], read: (path: string) 
 
 /** The least indented keys below `families:`. A YAML parser would take too long to load for a Tab. */
 const families = (): readonly string[] => {
-  const text = tryOrNull(() => readFileSync(process.env['LOCKSTEP_FILE'] ?? 'lockstep.yaml', 'utf8')) ?? ''
+  const named = process.env['LOCKSTEP_FILE']
+  const text = tryOrNull(() => (named ? readFileSync(named, 'utf8') : readSettingsFile('lockstep.yaml'))) ?? ''
   const [, block = ''] = /^families:[^\n]*\n((?:[ #][^\n]*\n?|\n)*)/m.exec(text) ?? []
   const [indent = ''] = /^ +(?=[^ #])/m.exec(block) ?? []
-  return [...block.matchAll(/^( +)["']?([^\s"'#:]+)["']?:/gm)].flatMap(([, blanks, name = '']) =>
+  return [...block.matchAll(/^( +)["']?([\w-]+)["']?:/gm)].flatMap(([, blanks, name = '']) =>
     blanks === indent ? [name] : [],
   )
 }

@@ -1,8 +1,9 @@
 import { dirname, resolve } from 'node:path'
-import { usageError } from '../../common/errors.js'
+import { OperatorError, usageError } from '../../common/errors.js'
 import { cutShort, nearest } from '../../common/text.js'
 import { readText } from '../../host/files/decode-text.js'
 import { formatFileError } from '../../host/files/file-error.js'
+import { readSettingsFile } from '../../host/files/settings-file.js'
 import { takeMoreSecretVariables } from '../../host/shell/secret-variables.js'
 import { type CommandLine, formatCommand } from '../advice/command-line.js'
 import { clustersOf } from '../inputs/rotation-filter.js'
@@ -24,11 +25,13 @@ export interface Family {
 
 /**
  * Reads `lockstep.yaml`.
+ * @param named the file of `--file` or `LOCKSTEP_FILE`, which may be any account's
  * @param line limits the check of values to the flags of its command
- * @throws {OperatorError} exit 2: `FAMILIES_MISSING`, `FAMILIES_UNREADABLE`, `BAD_FAMILIES`
+ * @throws {OperatorError} exit 2: `FAMILIES_MISSING`, `FAMILIES_UNREADABLE`, `FAMILIES_UNTRUSTED`, `BAD_FAMILIES`
  */
-export const readFamilies = async (path: string, line?: CommandLine): Promise<readonly Family[]> => {
-  const text = await readFile(path, line?.family)
+export const readFamilies = async (named: string | undefined, line?: CommandLine): Promise<readonly Family[]> => {
+  const path = named ?? FAMILIES_FILE
+  const text = await readFile(named).catch((error) => Promise.reject(unreadable(path, error, line?.family)))
   const { value, lineOf } = parseFamiliesFile(path, text, await familiesSchema(line?.command))
   const { defaults = {}, families } = value
   // Hooks must not see the password variables of other families either.
@@ -45,24 +48,28 @@ export const readFamilies = async (path: string, line?: CommandLine): Promise<re
   })
 }
 
-const readFile = (path: string, family?: string | null): Promise<string> =>
-  readText(path).catch((error: NodeJS.ErrnoException) => {
-    const message = `${path} ${formatFileError(error)}`
-    const elsewhere = 'To use another file, add --file FILE or set LOCKSTEP_FILE.'
-    if (error.code !== 'ENOENT') throw usageError('FAMILIES_UNREADABLE', message, [elsewhere])
-    const command = commandWithFile(`families init${family ? ` ${family}` : ''}`, path)
-    throw usageError('FAMILIES_MISSING', path === FAMILIES_FILE ? `${message} in this folder` : message, [
-      elsewhere,
-      { text: 'Or write it from the clusters that AWS lists', command },
-    ])
-  })
+const readFile = async (named: string | undefined): Promise<string> =>
+  named === undefined ? readSettingsFile(FAMILIES_FILE) : readText(named)
+
+const unreadable = (path: string, error: NodeJS.ErrnoException, family?: string | null): OperatorError => {
+  if (error instanceof OperatorError) return error
+  const message = `${path} ${formatFileError(error)}`
+  const elsewhere = 'To use another file, add --file FILE or set LOCKSTEP_FILE.'
+  if (error.code !== 'ENOENT') return usageError('FAMILIES_UNREADABLE', message, [elsewhere])
+  const command = commandWithFile(`families init${family ? ` ${family}` : ''}`, path)
+  return usageError('FAMILIES_MISSING', path === FAMILIES_FILE ? `${message} in this folder` : message, [
+    elsewhere,
+    { text: 'Or write it from the clusters that AWS lists', command },
+  ])
+}
 
 /**
  * The family that a command names.
  * @throws {OperatorError} `UNKNOWN_FAMILY` (exit 2), and those of `readFamilies`
  */
-export const familyNamed = async (line: CommandLine & { family: string }, path = FAMILIES_FILE): Promise<Family> => {
-  const families = await readFamilies(path, line)
+export const familyNamed = async (line: CommandLine & { family: string }, named?: string): Promise<Family> => {
+  const path = named ?? FAMILIES_FILE
+  const families = await readFamilies(named, line)
   const family = families.find(({ name }) => name === line.family)
   if (family !== undefined) return family
   const names = families.map(({ name }) => name)
@@ -77,8 +84,8 @@ export const familyNamed = async (line: CommandLine & { family: string }, path =
 }
 
 /** The typed command with a family's name. Null if there is no family to suggest. */
-export const suggestFamily = async (line: CommandLine, path = FAMILIES_FILE) => {
-  const names = (await readFamilies(path, line).catch(() => [])).map(({ name }) => name)
+export const suggestFamily = async (line: CommandLine, named?: string) => {
+  const names = (await readFamilies(named, line).catch(() => [])).map(({ name }) => name)
   if (names[0] === undefined) return null
   const text = names.length === 1 ? 'Add it to the command' : `Choose one of ${cutShort(names)}`
   return { text, command: formatCommand({ ...line, family: names[0] }, line.command) }

@@ -15,7 +15,7 @@ export default class FamiliesList extends BaseCommand {
     const { flags } = await this.parse(FamiliesList)
     const path = flags.file ?? FAMILIES_FILE
     const { readFamilies, refuseOverlaps } = await import('../../cli/families/families.js')
-    const families = await readFamilies(path)
+    const families = await readFamilies(flags.file)
     refuseOverlaps(path, families)
     const { listFamilies } = await import('../../cli/families/list-families.js')
     const all = await listFamilies(path, families)
