@@ -1,4 +1,4 @@
-import { usageError } from '../../common/errors.js'
+import { EXIT, usageError } from '../../common/errors.js'
 import type { Where } from '../../hsm/target.js'
 import { readNotifying } from '../../notifications/notify-form.js'
 import type { Outbox } from '../../notifications/outbox.js'
@@ -21,8 +21,8 @@ export interface Listeners {
   note(text: string): void
   /** Frees the terminal until the next entry. Call it before you print or ask anything. */
   beforeQuestion(): Promise<void>
-  /** For a repeated run that has no news. */
-  stopNotifying(): void
+  /** For a repeated run that has no other news than that a lock is in its way. */
+  notifyOnlyIfBlocked(): void
   /** Frees the terminal, sends the last event and notification, and waits briefly for them. Later calls send nothing. */
   end(document: FinalDocument | NotDue, exitCode: number): Promise<void>
   /** For a program that is about to exit. It sends no notification. */
@@ -52,6 +52,7 @@ export const openListeners = async ({ flags, line, json, note }: Options): Promi
     for (const outbox of outboxes) outbox.add(notification)
   }
   let notifier = outboxes.length === 0 ? null : new Notifier(line, send)
+  let isQuiet = false
 
   const printed = new Set<string>()
   const printOnce = (text: string) => {
@@ -75,15 +76,16 @@ export const openListeners = async ({ flags, line, json, note }: Options): Promi
     onEvent: (entry, state) => {
       events?.write(entry)
       safely('the progress display', () => display.onEvent(entry, state))
-      safely('--notify', () => notifier?.onEvent(entry, state))
+      if (!isQuiet) safely('--notify', () => notifier?.onEvent(entry, state))
     },
     onWaiting: (where, giveUpAt) => printOnce(waitingFor(where, giveUpAt)),
     note: display.note,
     beforeQuestion: display.pause,
-    stopNotifying: () => {
-      notifier = null
+    notifyOnlyIfBlocked: () => {
+      isQuiet = true
     },
     end: async (document, exitCode) => {
+      if (isQuiet && exitCode !== EXIT.locked) notifier = null
       const { error } = document
       // A run that isn't due has something to say only if the store knows of something wrong.
       const news = 'dueAt' in document ? error && { error } : document

@@ -71,7 +71,7 @@ export const runDue = async (flags: Flags, run: Run, everyMs: number | null): Pr
       const until = held.until && `${formatTime(held.until)}, because it has tried so often`
       run.listeners.note(`--due leaves this rotation as it is until ${until ?? 'an operator continues it'}.`)
       // The run that paused has sent the notification.
-      run.listeners.stopNotifying()
+      run.listeners.notifyOnlyIfBlocked()
     }
     const { runResume } = await import('./resume-rotation.js')
     state = await runResume(flags, run, { command: 'resume', record: due.open, scope, store })
@@ -81,8 +81,6 @@ export const runDue = async (flags: Flags, run: Run, everyMs: number | null): Pr
   }
 
   const problem = state?.stopped?.problems[0]
-  // The run that has the lock reports for itself.
-  if (problem?.code === 'EXTERNAL' && problem.cause.code === 'LOCKED') run.listeners.stopNotifying()
   // Another run may have done the work before this one had the lock.
   const cameLate = problem?.code === 'TAKEN_OVER' && state?.runs.at(-1)?.owner.pid !== process.pid
   if (cameLate) due = await readDue(store, schedule, new Date())
