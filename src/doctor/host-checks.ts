@@ -6,10 +6,12 @@ import {
   checkStateFolder,
   checkTempFolder,
   isProtected,
+  locksFolder,
   prepareStateFolder,
   stateDirectory,
 } from '../host/folders.js'
 import { canAsk } from '../host/terminal/prompt.js'
+import { checkLockFolder } from '../locks/machine-locks.js'
 import { type Finding, ok, warning } from './finding.js'
 import { type Check, orNull } from './job.js'
 
@@ -47,6 +49,7 @@ const SHARED = 0o077
 
 export const checkState: Check = async () => {
   await checkStateFolder()
+  await checkLockFolder(locksFolder())
   await prepareStateFolder()
   const folder = stateDirectory()
   if (((await modeOf(folder)) & SHARED) === 0) return [ok(`prepared the state folder ${folder}`)]

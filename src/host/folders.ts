@@ -30,6 +30,9 @@ export const stateDirectory = (env: NodeJS.ProcessEnv = process.env): string => 
   return join(xdg && isAbsolute(xdg) ? xdg : join(homeFolder(), '.local', 'state'), 'lockstep')
 }
 
+/** The folder for this host's locks. It isn't created here. */
+export const locksFolder = (): string => join(stateDirectory(), 'locks')
+
 /**
  * Checks that the state folder can be written, or created.
  * @throws {OperatorError} `STATE_UNWRITABLE`
@@ -40,7 +43,7 @@ export const checkStateFolder = async (): Promise<void> => {
   if (folder.startsWith(`${NO_HOME}/`)) {
     throw refusal('STATE_UNWRITABLE', "can't create the state folder: this account has no home folder", next)
   }
-  for (const path of [folder, join(folder, 'rotations'), join(folder, 'failed-logins')]) {
+  for (const path of [folder, join(folder, 'rotations'), join(folder, 'failed-logins'), locksFolder()]) {
     const existing = nearestExisting(path)
     await probeFolderOf(join(existing, 'probe')).catch((error: unknown) => {
       throw refusal('STATE_UNWRITABLE', `can't write the state folder: ${existing} ${formatFileError(error)}`, next)

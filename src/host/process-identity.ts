@@ -44,7 +44,8 @@ export const killGroup = (pid: number): void => {
   if (kill(-pid) === null) kill(pid)
 }
 
-const bootId = (): string | null => readSystemFile('/proc/sys/kernel/random/boot_id')
+/** Changes with each boot, and differs between hosts. Null if it's unknown. */
+export const bootId = (): string | null => readSystemFile('/proc/sys/kernel/random/boot_id')
 
 /** Field 22 of `stat`, or `ended` for a zombie. */
 const startTicks = (pid: number): string | null => {

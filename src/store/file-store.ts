@@ -1,16 +1,14 @@
-import { randomUUID } from 'node:crypto'
-import { realpath } from 'node:fs/promises'
-import { basename, dirname, join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
+import { dirname } from 'node:path'
 import { EXIT, OperatorError, refusal } from '../common/errors.js'
 import { sha256Of } from '../common/sha256.js'
 import { shellWord } from '../common/text.js'
-import { listenOn } from '../host/abstract-socket.js'
 import { formatFileError, formatWriteError } from '../host/files/file-error.js'
-import type { Place } from '../host/files/held-folder.js'
+import { findPlace, type Place } from '../host/files/held-folder.js'
 import { readFileAt, readWholeFile } from '../host/files/open-file.js'
+import { isTrusted } from '../host/files/owners.js'
 import { probeFolderOf, requireReplaceable, writeAtomically } from '../host/files/write-atomically.js'
-import { announce, announcedIn } from '../host/socket-file.js'
+import { locksFolder, makeFolder } from '../host/folders.js'
+import { type Claim, type SocketLock, waitForLock } from '../host/socket-file.js'
 import type { AgeCipher } from './age.js'
 import { formatDocument, parseDocument, StoreDocument } from './document.js'
 import { DocumentStore, type Medium } from './document-store.js'
@@ -18,7 +16,6 @@ import type { Store } from './store.js'
 
 const MAX_BYTES = 256 * 1024 * 1024
 const LOCK_TIMEOUT_MS = 10_000
-const LOCK_POLL_MS = 40
 
 /** @param path absolute */
 export const fileStore = (path: string, cipher: AgeCipher): Store => new DocumentStore(new AgeFile(path, cipher))
@@ -71,15 +68,8 @@ class AgeFile implements Medium {
   }
 
   async withLock<T>(work: () => Promise<T>): Promise<T> {
-    const real = await realpath(this.path)
-      .catch(async () => join(await realpath(dirname(this.path)), basename(this.path)))
-      .catch(unwritable(this.path))
-    for (const start = performance.now(); performance.now() - start < LOCK_TIMEOUT_MS; ) {
-      const release = await tryLock(real)
-      if (release !== null) return work().finally(release)
-      // Random, because two containers that try at the same moment both fail.
-      await sleep(Math.random() * LOCK_POLL_MS)
-    }
+    const lock = await lockStore(this.path).catch(unwritable(this.path))
+    if (lock !== null) return work().finally(() => lock.release())
     throw new OperatorError('STORE_BUSY', `another process is writing to ${this.description}`, {
       next: ['Try again when that process has ended.'],
       exitCode: EXIT.locked,
@@ -96,21 +86,25 @@ class AgeFile implements Medium {
   }
 }
 
-/** Locks a file against this host's other processes and containers. Returns how to release it, or null if it's in use. */
-const tryLock = async (path: string): Promise<(() => void) | null> => {
-  const lock = await listenOn(`lockstep-store/${sha256Of(path)}`)
-  if (lock === null) return null
-  // Containers may mount the folder at different paths.
-  const file = sha256Of(basename(path))
-  const own = `${file}-${randomUUID()}`
-  const shown = await announce(dirname(path), own)
-  const release = () => {
-    shown.close()
-    lock.close()
+/** Locks a file against this host's other processes and containers. Returns null if it stays in use. */
+const lockStore = async (path: string): Promise<SocketLock | null> => {
+  using place = findPlace(path)
+  const { folder, name } = place
+  // Only they can read the store, so no other account has a reason to lock it.
+  const counts = (claim: Claim) => isTrusted(claim) || claim.uid === ownerOf(place)
+  try {
+    // Without the folder's path, because containers may mount it at different ones.
+    return await waitForLock({ folder: folder.path, name: sha256Of(name), counts }, LOCK_TIMEOUT_MS)
+  } catch {
+    // Some shares take no sockets.
+    makeFolder(locksFolder())
+    return waitForLock({ folder: locksFolder(), name: sha256Of(`${folder.path}/${name}`) }, LOCK_TIMEOUT_MS)
   }
-  if (!(await announcedIn(dirname(path))).some((name) => name !== own && name.startsWith(file))) return release
-  release()
-  return null
+}
+
+const ownerOf = ({ folder, name }: Place): number | null => {
+  const stats = folder.stat(name)
+  return stats?.isFile() ? stats.uid : null
 }
 
 /**

@@ -4,6 +4,8 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { CreateSecretCommand, PutSecretValueCommand, SecretsManagerClient } from '@aws-sdk/client-secrets-manager'
 import { expect, test } from '@jest/globals'
+import type { ClusterId } from '../../src/common/ids.js'
+import { machineLocks } from '../../src/locks/machine-locks.js'
 import { secretsClient } from '../helpers/application.js'
 import { testFamily } from '../helpers/families.js'
 import { lockTables } from '../helpers/lock-tables.js'
@@ -12,6 +14,7 @@ import { sharedFleet } from '../helpers/shared-fleet.js'
 import { endOf } from '../helpers/site.js'
 
 const families = {
+  blocked: testFamily('blocked'),
   cron: testFamily('cron'),
   fresh: testFamily('fresh'),
   idle: testFamily('idle'),
@@ -20,7 +23,7 @@ const families = {
 const OTHER = { account: '444455556666', accessKeyId: 'AKIAOTHEROTHEROTHER2' }
 const fleet = sharedFleet(families, {
   accounts: [{ account: '111122223333' }, OTHER],
-  secrets: ['hsm/cron', 'hsm/fresh', 'hsm/idle', 'hsm/skip', 'hsm/pair'],
+  secrets: ['hsm/blocked', 'hsm/cron', 'hsm/fresh', 'hsm/idle', 'hsm/skip', 'hsm/pair'],
 })
 const tables = lockTables()
 
@@ -84,6 +87,22 @@ test('in fresh containers with --lock, a wrong admin password costs one failed l
 
   const advised = second.json.error.next[0].command.split(' ').slice(1)
   expect((await place.run(advised, container('3'))).exitCode).toBe(0)
+})
+
+test('a --due that a lock blocks notifies, also if it would have left a pause as it is', async () => {
+  const place = await job('blocked')
+  await place.run(['doctor'])
+  const whileLocked = async () => {
+    const clusterId = families.blocked.source.split('/').at(-1) as ClusterId
+    const held = await machineLocks(join(place.stateDir, 'locks')).acquire([clusterId], null)
+    const notified = await place.write('notified', '')
+    const { exitCode } = await place.run(DUE)
+    await held.release()
+    return [exitCode, await readFile(notified, 'utf8')]
+  }
+  expect(await whileLocked()).toEqual([5, '\n'])
+  await place.run(['rotate', 'start', 'payments', '--yes', '--pause-before=canary'])
+  expect(await whileLocked()).toEqual([5, '\n'])
 })
 
 test.each([

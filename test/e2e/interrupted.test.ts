@@ -10,12 +10,12 @@ const WRITE_PID = '--admin-password=command:echo $PPID > pid; echo TEST-officer-
 
 const pressCtrlC = (pid: number) => process.kill(pid, 'SIGINT')
 
-test('a second run exits with 5 and names the first, also from another state folder', async () => {
+test('a second run exits with 5 and names the first, also with another store', async () => {
   await using site = await openSite()
   const hold = holdBeforeChange(site)
   const first = site.start([hold.flag])
   await hold.reached()
-  const refused = [await site.rollback(['--yes']), await site.start(['--store=file:other.age'], site.machineB)]
+  const refused = [await site.rollback(['--yes']), await site.start(['--store=file:other.age'])]
   await hold.release()
 
   const completed = await first

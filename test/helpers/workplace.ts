@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { UserKey } from '../../src/common/hsm-user.js'
 import { Secret } from '../../src/common/secret.js'
+import { machineLocks } from '../../src/locks/machine-locks.js'
 import type { FleetState } from '../../src/simulator/server/control-server.js'
 import { ageCipher } from '../../src/store/age.js'
 import { fileStore } from '../../src/store/file-store.js'
@@ -12,7 +13,6 @@ import type { Ended, LockstepOptions } from './lockstep.js'
 import { lockstepInWorker } from './lockstep.js'
 import type { RunningFleet } from './simulator.js'
 import { STORE_IDENTITY, STORE_RECIPIENT } from './stores.js'
-import { clustersInUse } from './unique-names.js'
 
 export const NEW_PASSWORD = 'TEST-new-1'
 
@@ -160,7 +160,7 @@ export const workplace = async (fleet: RunningFleet, family: TestFamily): Promis
     kept: async () => ({
       rotations: await filesIn(join(stateDir, 'rotations')),
       store: (await filesIn(folder)).includes('credentials.age'),
-      locks: (await clustersInUse(fleet.ready.endpoint)).filter((id) => clusterIds.includes(id)),
+      locks: (await machineLocks(join(stateDir, 'locks')).find()).map(({ clusterId }) => clusterId),
     }),
     remove: async () => {
       const left = await readdir(tempDir)

@@ -1,49 +1,54 @@
 import { spawnSync } from 'node:child_process'
-import { mkdir, readdir } from 'node:fs/promises'
+import { mkdir, readdir, rename, symlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
-import type { ClusterId } from '../../src/common/ids.js'
-import { announce, announcedIn } from '../../src/host/socket-file.js'
-import { machineLocks } from '../../src/locks/machine-locks.js'
+import { findClaims, type SocketLock, tryLock } from '../../src/host/socket-file.js'
 import { projectPath } from '../helpers/lockstep.js'
 import { tempFolders } from '../helpers/temp-folder.js'
-import { uniqueEndpoint } from '../helpers/unique-names.js'
 
 const newFolder = tempFolders()
 
-test('a name shows until it is closed, even in a folder with a long path', async () => {
+const lockIn = (folder: string) => tryLock({ folder, name: 'name' }) as Promise<SocketLock>
+const namesIn = async (folder: string) => (await findClaims(folder, () => true)).map(({ name }) => name)
+
+/** A folder with the lock of a process that was killed. */
+const abandoned = async () => {
+  const folder = await newFolder()
+  const script = `const { tryLock } = await import('${projectPath('dist/src/host/socket-file.js')}')
+    await tryLock({ folder: '${folder}', name: 'name' })
+    process.kill(process.pid, 'SIGKILL')`
+  spawnSync(process.execPath, ['--input-type=module', '--eval', script])
+  const [file = ''] = await readdir(folder)
+  expect(file).toContain('name')
+  return { folder, file }
+}
+
+test('a lock shows until it is released, even in a folder with a long path', async () => {
   const folder = join(await newFolder(), 'long'.repeat(40))
   await mkdir(folder)
-  const shown = await announce(folder, 'a/name')
-  expect(await announcedIn(folder)).toEqual(['a/name'])
-  shown.close()
+  const lock = await lockIn(folder)
+  expect(await namesIn(folder)).toEqual(['name'])
+  lock.release()
   expect(await readdir(folder)).toEqual([])
 })
 
-test('the name of a killed process is ignored and removed', async () => {
-  const folder = await newFolder()
-  const script = `const { announce } = await import('${projectPath('dist/src/host/socket-file.js')}')
-    await announce('${folder}', 'name')
-    process.kill(process.pid, 'SIGKILL')`
-  spawnSync(process.execPath, ['--input-type=module', '--eval', script])
+test('the lock of a killed process is ignored and removed', async () => {
+  const { folder } = await abandoned()
+  expect([await namesIn(folder), await readdir(folder)]).toEqual([[], []])
+})
+
+test('the lock of another host on a share is ignored, but not removed', async () => {
+  const { folder, file } = await abandoned()
+  await rename(join(folder, file), join(folder, file.replace(/\w{8},$/, '00000000,')))
+  expect(await namesIn(folder)).toEqual([])
   expect(await readdir(folder)).toHaveLength(1)
-  expect([await announcedIn(folder), await readdir(folder)]).toEqual([[], []])
 })
 
-test('a folder that takes no sockets shows no names, without an error', async () => {
-  const shown = await announce('/proc', 'name')
-  expect(await announcedIn('/proc')).toEqual([])
-  shown.close()
-})
-
-test("a cluster that another container has locked in the state folder is found, and can't be locked", async () => {
-  const [folder, service] = [await newFolder(), uniqueEndpoint()]
-  const clusterId = 'cluster-ofcontainer' as ClusterId
-  const label = `lockstep/${clusterId}/${new URL(service).host}/${process.pid}/my3ihjx8/r-20261225-213740-3f0e/app`
-  const otherLock = await announce(folder, label)
-  const locks = machineLocks(service, folder)
-  expect(await locks.find()).toContainEqual(expect.objectContaining({ clusterId }))
-  await expect(locks.acquire([clusterId], null)).rejects.toMatchObject({ code: 'LOCKED' })
-  otherLock.close()
-  await (await locks.acquire([clusterId], null)).release()
+test("a link to a socket that listens isn't a lock", async () => {
+  const [folder, other] = [await newFolder(), await newFolder()]
+  const lock = await lockIn(other)
+  const [file = ''] = await readdir(other)
+  await symlink(join(other, file), join(folder, file))
+  expect(await namesIn(folder)).toEqual([])
+  lock.release()
 })

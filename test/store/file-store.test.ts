@@ -7,11 +7,12 @@ import { expect, test } from '@jest/globals'
 import type { UserKey } from '../../src/common/hsm-user.js'
 import { Secret } from '../../src/common/secret.js'
 import { sha256Of } from '../../src/common/sha256.js'
-import { announce } from '../../src/host/socket-file.js'
+import { type SocketLock, tryLock } from '../../src/host/socket-file.js'
 import { ageCipher } from '../../src/store/age.js'
 import { fileStore } from '../../src/store/file-store.js'
 import { operatorErrorOf, shownParts } from '../helpers/errors.js'
 import { hasProgram } from '../helpers/has-program.js'
+import { giveAway, testAsRoot } from '../helpers/other-account.js'
 import { APP, idOf, passwordsOf, STORE_IDENTITY, STORE_RECIPIENT, versionOf } from '../helpers/stores.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 
@@ -112,9 +113,12 @@ testWithAge('the age program opens a store, and the password is where the docs s
   expect(JSON.parse(text.toString()).users['CU:app'].current.password).toBe('TEST-SECRET-old')
 })
 
+const lockAsAnother = (path: string) =>
+  tryLock({ folder: dirname(path), name: sha256Of('store.age') }) as Promise<SocketLock>
+
 test('a write waits while another container has the store locked', async () => {
   const path = await filledStore()
-  const theirs = await announce(dirname(path), `${sha256Of('store.age')}-theirs`)
+  const theirs = await lockAsAnother(path)
   const watcher = watch(dirname(path))
   const order: string[] = []
   const write = fileStore(path, cipher)
@@ -127,7 +131,16 @@ test('a write waits while another container has the store locked', async () => {
   }
   watcher.close()
   order.push('released')
-  theirs.close()
+  theirs.release()
   await write
   expect(order).toEqual(['released', 'written'])
+})
+
+testAsRoot("another account's socket beside the store doesn't block a write", async () => {
+  const path = await filledStore()
+  const theirs = await lockAsAnother(path)
+  for (const name of await readdir(dirname(path))) if (name !== 'store.age') await giveAway(join(dirname(path), name))
+  await fileStore(path, cipher).put(APP, 'pending', versionOf('new'), null)
+  theirs.release()
+  expect(await passwordsOf(fileStore(path, cipher))).toEqual({ pending: 'new', current: 'old' })
 })

@@ -1,9 +1,8 @@
 import { join } from 'node:path'
-import { endpointOf } from '../../aws/endpoint.js'
 import type { UtilityName } from '../../clusters/choose-utility.js'
 import { readClusterRef } from '../../clusters/cluster.js'
 import { systemClock } from '../../common/clock.js'
-import { stateDirectory } from '../../host/folders.js'
+import { locksFolder, stateDirectory } from '../../host/folders.js'
 import { responseTimeoutMs } from '../../hsm/open-client.js'
 import { type ClusterLocks, type LockFinder, locksTogether } from '../../locks/cluster-lock.js'
 import { leaseTimes, sharedLocks } from '../../locks/dynamodb/shared-locks.js'
@@ -33,8 +32,7 @@ export const rotationState = async (
   utility: UtilityName,
   notice: (text: string) => void,
 ): Promise<State> => {
-  const profile = readClusterRef(flags.source ?? '')?.profile ?? flags.profile?.[0] ?? null
-  const locks = localLocks(await endpointOf('cloudhsm_v2', { profile, endpointUrl: flags['endpoint-url'] }))
+  const locks = machineLocks(locksFolder())
   const files = new FailureFiles(join(stateDirectory(), 'failed-logins'))
   const local = { clock: systemClock, journals: journalDirectory(), locks, failedLogins: files }
   const table = await lockTableOf(flags)
@@ -50,11 +48,10 @@ export const rotationState = async (
 
 /** Finds this host's locks, and those in the table of `--lock`. */
 export const rotationLocks = async (flags: Flags = {}): Promise<LockFinder> => {
+  const local = machineLocks(locksFolder())
   const table = await lockTableOf(flags)
-  return table === null ? localLocks() : locksTogether(localLocks(), sharedLocks({ table, times: leaseTimes(0) }))
+  return table === null ? local : locksTogether(local, sharedLocks({ table, times: leaseTimes(0) }))
 }
-
-const localLocks = (endpoint?: string) => machineLocks(endpoint, join(stateDirectory(), 'locks'))
 
 const lockTableOf = async (flags: Flags) => {
   const form = readLock(flags)

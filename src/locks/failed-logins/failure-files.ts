@@ -1,15 +1,14 @@
 import { rm } from 'node:fs/promises'
-import { join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
+import { basename, dirname, join } from 'node:path'
 import { refusal } from '../../common/errors.js'
 import type { HsmUserRef } from '../../common/hsm-user.js'
 import { sha256Of } from '../../common/sha256.js'
-import { listenOn } from '../../host/abstract-socket.js'
 import { formatFileError } from '../../host/files/file-error.js'
 import { findPlace } from '../../host/files/held-folder.js'
 import { readWholeFile } from '../../host/files/open-file.js'
 import { writeAt } from '../../host/files/write-atomically.js'
 import { makeFolder } from '../../host/folders.js'
+import { type SocketLock, waitForLock } from '../../host/socket-file.js'
 import type { Target } from '../../hsm/target.js'
 import { type FailedLogins, type Failures, NO_FAILURES } from './failures.js'
 
@@ -58,7 +57,7 @@ export class FailureFiles implements FailedLogins {
       const failures = change(readFailures(path).failures)
       await this.#write(path, failures, sharedIn)
     } finally {
-      lock?.close()
+      lock?.release()
     }
   }
 
@@ -100,10 +99,11 @@ const readFailures = (path: string): { failures: Failures; sharedIn: string | nu
 }
 
 /** Returns null if it can't get the lock: counting without it is better than not counting. */
-const lockFile = async (path: string) => {
-  for (const since = performance.now(); performance.now() - since < LOCK_WAIT_MS; await sleep(2)) {
-    const lock = await listenOn(`lockstep-logins/${sha256Of(path)}`).catch(() => undefined)
-    if (lock !== null) return lock ?? null
+const lockFile = async (path: string): Promise<SocketLock | null> => {
+  try {
+    makeFolder(dirname(path))
+    return await waitForLock({ folder: dirname(path), name: sha256Of(basename(path)) }, LOCK_WAIT_MS)
+  } catch {
+    return null
   }
-  return null
 }

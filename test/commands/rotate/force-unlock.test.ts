@@ -1,13 +1,19 @@
-import { expect, test } from '@jest/globals'
+import { beforeEach, expect, test } from '@jest/globals'
 import type { ClusterId } from '../../../src/common/ids.js'
+import { locksFolder } from '../../../src/host/folders.js'
 import { leaseTimes, sharedLocks } from '../../../src/locks/dynamodb/shared-locks.js'
 import { machineLocks } from '../../../src/locks/machine-locks.js'
 import { lockTables, openTable } from '../../helpers/lock-tables.js'
 import { run } from '../../helpers/run-command.js'
-import { uniqueEndpoint, uniqueRotationId } from '../../helpers/unique-names.js'
+import { tempFolders } from '../../helpers/temp-folder.js'
+import { uniqueRotationId } from '../../helpers/unique-names.js'
 
 const [clusterA, clusterB] = ['cluster-aaaaaaaaaaa', 'cluster-bbbbbbbbbbb'] as [ClusterId, ClusterId]
 const tables = lockTables()
+const newFolder = tempFolders()
+beforeEach(async () => {
+  process.env['LOCKSTEP_STATE_DIR'] = await newFolder()
+})
 
 const forceUnlock = async (...argv: string[]) => {
   const { stdout, exitCode } = await run(['rotate', 'force-unlock', '--json', ...argv])
@@ -17,7 +23,7 @@ const forceUnlock = async (...argv: string[]) => {
 
 test('force-unlock refuses while the rotation runs on this host', async () => {
   const rotation = uniqueRotationId()
-  const held = await machineLocks(uniqueEndpoint()).acquire([clusterA], rotation)
+  const held = await machineLocks(locksFolder()).acquire([clusterA], rotation)
   expect(await forceUnlock('--rotation', rotation, '--yes')).toEqual([5, 'LOCKED'])
   await held.release()
   expect(await forceUnlock('--rotation', rotation)).toEqual([0, []])

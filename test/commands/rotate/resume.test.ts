@@ -2,8 +2,6 @@ import { appendFile, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
 import { Decrypter, Encrypter } from 'age-encryption'
-import type { ClusterId, RotationId } from '../../../src/common/ids.js'
-import { machineLocks } from '../../../src/locks/machine-locks.js'
 import { testFamily } from '../../helpers/families.js'
 import type { Ended } from '../../helpers/lockstep.js'
 import { sharedFleet } from '../../helpers/shared-fleet.js'
@@ -111,11 +109,7 @@ test("status answers from the journal if the store fails, and says that it wasn'
   })
 })
 
-test('status --watch follows a running rotation to its end, while another state folder has one too', async () => {
-  const other = await machineLocks().acquire(
-    [`cluster-${process.pid}` as ClusterId],
-    'r-20260301-031500-k7q2' as RotationId,
-  )
+test('status --watch follows a running rotation to its end', async () => {
   const place = await fleet.at('watched')
   const gate = join(place.folder, 'gate')
   let watching: Promise<Ended> | undefined
@@ -126,7 +120,6 @@ test('status --watch follows a running rotation to its end, while another state 
         watching ??= place.run(['rotate', 'status', '--watch', '--json'], { onStderr: openGate })
     },
   })
-  await other.release()
   expect(await watching).toMatchObject({ ...COMPLETED, stderr: expect.stringContaining('canary') })
 })
 
