@@ -78,7 +78,7 @@ export const checkLock: Check = async ({ lock, clusters }) => {
   if (lock === null) return []
   const { checkLockTable } = await import('../locks/dynamodb/lock-table.js')
   const clusterIds = clusters.map(({ clusterId }) => clusterId)
-  await checkLockTable(lock, clusterIds)
+  if (!(await checkLockTable(lock, clusterIds))) return [notChecked('the lock table, because no cluster is named')]
   return [ok(`can read and write the lock table ${lock.table}`)]
 }
 

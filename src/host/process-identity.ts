@@ -1,6 +1,6 @@
 import { hostname } from 'node:os'
 import { tryOrNull } from '../common/errors.js'
-import { readSystemFile } from './system-user.js'
+import { plainName, readSystemFile } from './system-user.js'
 
 /** Identifies a process even after its ID has been reused. */
 export interface ProcessIdentity {
@@ -13,7 +13,7 @@ export interface ProcessIdentity {
 }
 
 export const ownIdentity = (): ProcessIdentity => ({
-  host: hostname(),
+  host: plainName(hostname()),
   bootId: bootId(),
   pid: process.pid,
   startTicks: startTicks(process.pid),
@@ -21,7 +21,7 @@ export const ownIdentity = (): ProcessIdentity => ({
 
 /** Whether a process has certainly ended. That is never known of a process on another host. */
 export const isGone = (identity: ProcessIdentity): boolean => {
-  if (identity.host !== hostname()) return false
+  if (identity.host !== plainName(hostname())) return false
   if (identity.bootId !== null && bootId() !== null && identity.bootId !== bootId()) return true
   if (!isRunning(identity.pid)) return true
   const ticks = startTicks(identity.pid)

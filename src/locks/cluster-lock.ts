@@ -32,18 +32,22 @@ export interface ClusterLocks {
 }
 
 /** A lock that is held, or that a killed process left in the lock table. */
-interface FoundLock {
+export interface FoundLock {
   readonly clusterId: ClusterId
-  readonly holder: LockHolder
-  /** `unknown`: it's on another host, and its lease has expired. */
+  /** Null for a damaged item of the table. */
+  readonly holder: LockHolder | null
+  /** `unknown`: it's on another host and its lease has expired, or its item is damaged. */
   readonly process: 'runs' | 'gone' | 'unknown'
   /** Removes a lease. Returns false if it has another holder by now. Null for a lock that only its process can end. */
   readonly remove: (() => Promise<boolean>) | null
 }
 
 export interface LockFinder {
-  /** The locks of one rotation, or all. */
-  find(rotationId?: RotationId): Promise<readonly FoundLock[]>
+  /**
+   * The locks of one rotation, or all. A damaged one may be any rotation's.
+   * @param clusterIds the items to read in a lock table, where an account may have no access to others
+   */
+  find(rotationId?: RotationId, clusterIds?: readonly ClusterId[]): Promise<readonly FoundLock[]>
 }
 
 export const lockedBy = (clusterId: ClusterId, holder: LockHolder, advice: readonly Advice[] = []): OperatorError => {
@@ -53,6 +57,16 @@ export const lockedBy = (clusterId: ClusterId, holder: LockHolder, advice: reado
     next: [`Wait for process ${pid} of ${user} on ${host} to end. It has held the lock since ${since}.`, ...advice],
   })
 }
+
+/** For an item of the lock table that is different at every attempt to write it. */
+export const keepsChanging = (clusterId: ClusterId, table: string): OperatorError =>
+  new OperatorError('LOCKED', `another program keeps changing the item of ${clusterId} in ${table}`, {
+    exitCode: EXIT.locked,
+    next: [
+      'Find out who can write the lock table.',
+      { text: "Until then, make sure that no other host is rotating, and don't use it", flags: { lock: '' } },
+    ],
+  })
 
 export const lockLost = (message: string): OperatorError =>
   new OperatorError('LOCK_LOST', message, {
@@ -81,7 +95,7 @@ export const locksTogether = (local: Locks, shared: Locks): Locks => ({
       },
     }
   },
-  async find(rotationId) {
-    return [...(await local.find(rotationId)), ...(await shared.find(rotationId))]
+  async find(rotationId, clusterIds) {
+    return [...(await local.find(rotationId)), ...(await shared.find(rotationId, clusterIds))]
   },
 })

@@ -6,12 +6,12 @@ import dynalite from 'dynalite'
 export interface LockTables {
   /** Points lockstep at it. */
   readonly env: Readonly<Record<string, string>>
+  readonly client: DynamoDBClient
   /** Creates a table with this key, and returns `REGION/TABLE`. */
   create(key?: string): Promise<string>
 }
 
 export interface RunningLockTables extends LockTables {
-  readonly client: DynamoDBClient
   stop(): Promise<void>
 }
 

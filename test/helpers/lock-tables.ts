@@ -24,6 +24,9 @@ export const lockTables = (): LockTables => {
     get env() {
       return running.env
     },
+    get client() {
+      return running.client
+    },
     create: (key) => running.create(key),
   }
 }

@@ -42,6 +42,8 @@ describe('failed logins in the state folder', () => {
     '{"refused":',
     'null',
     '{}',
+    '{"refused":-9,"unanswered":0,"refusedAt":null,"sharedIn":null}',
+    '{"refused":1,"unanswered":0,"refusedAt":"$(reboot)","sharedIn":null}',
   ])('a file that has only %j is an error, not a count of zero', async (text) => {
     const folder = await newFolder()
     await refuse(new FailureFiles(folder))

@@ -37,7 +37,7 @@ const TIME = { value: 'TIME', key: true, parser: values('parseTime') } as const
 
 /** Every flag of every command, in the order of `--help`. */
 export const OPTIONS = {
-  CLUSTERS: section(ON_CLUSTERS, 'main', {
+  CLUSTERS: section([...ON_CLUSTERS, 'rotate force-unlock'], 'main', {
     source: {
       ...CLUSTER,
       help: 'First cluster, as REGION/CLUSTER-ID',
@@ -313,7 +313,7 @@ export const OPTIONS = {
       variants: { 'rotate force-unlock': { group: 'main' } },
     },
     file: {
-      commands: [...ON_FAMILIES, 'families list'],
+      commands: [...ON_FAMILIES, 'families list', 'rotate force-unlock'],
       help: 'File to use instead of lockstep.yaml',
       value: 'FILE',
       env: 'LOCKSTEP_FILE',

@@ -14,8 +14,8 @@ import { openListeners } from './listeners.js'
 const POLL_MS = 250
 
 /**
- * A start has its locks from the preflight on, but a journal only once its question is answered. A rotation of another
- * state folder never gets one here, so the first journal ends the wait.
+ * A start has its locks from the preflight on, but a journal only once its question is answered. The first journal
+ * ends the wait.
  */
 export const awaitJournal = async (criteria: RotationFilter, { note }: Output) => {
   const { rotationId, clusterIds } = criteria
@@ -24,7 +24,7 @@ export const awaitJournal = async (criteria: RotationFilter, { note }: Output) =
     const [found, journals] = [await locks.find(rotationId ?? undefined), await journalDirectory().list()]
     const running = found
       .filter(({ clusterId }) => clusterIds.length === 0 || clusterIds.includes(clusterId))
-      .flatMap(({ holder }) => holder.rotationId ?? [])
+      .flatMap(({ holder }) => holder?.rotationId ?? [])
     if (running.length === 0 || running.some((id) => journals.includes(id))) return
     if (polls === 0) note('Waiting for a rotation that is about to start.')
     await sleep(POLL_MS)

@@ -15,7 +15,7 @@ import type { Store } from '../../store/store.js'
 import { type CommandLine, formatCommand, typedValues } from '../advice/command-line.js'
 import { BaseCommand, type Given } from '../base-command.js'
 import { rotationLocks } from '../inputs/locks.js'
-import { rotationFilterOf, scopeOf } from '../inputs/rotation-filter.js'
+import { clustersOf, rotationFilterOf, scopeOf } from '../inputs/rotation-filter.js'
 import type { FlagValues } from '../options/flags.js'
 import type { Settings } from '../options/settings.js'
 import { flagsIn, wordsOf } from '../options/typed-flags.js'
@@ -137,7 +137,8 @@ export abstract class ExistingRotationCommand extends BaseCommand {
   protected async runningCheck(flags: Flags): Promise<(rotationId: RotationId) => Promise<boolean>> {
     const [all, local] = await Promise.all([rotationLocks(flags), rotationLocks()])
     return async (rotationId) => {
-      const locks = await all.find(rotationId).catch(() => local.find(rotationId))
+      const clusterIds = [...clustersOf(flags), ...this.recorded.map(({ clusterId }) => clusterId)]
+      const locks = await all.find(rotationId, clusterIds).catch(() => local.find(rotationId))
       return locks.some(({ process }) => process === 'runs')
     }
   }

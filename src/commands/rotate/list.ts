@@ -20,7 +20,7 @@ export default class RotateList extends BaseCommand {
     const journals = journalDirectory()
     // The locks first: a run writes its last entry before it releases them.
     const locks = await (await rotationLocks()).find()
-    const running = locks.filter(({ process }) => process === 'runs').map(({ holder }) => holder.rotationId)
+    const running = locks.filter(({ process }) => process === 'runs').map(({ holder }) => holder?.rotationId)
     const rotations = []
     const unreadable = []
     for (const rotationId of await journals.list()) {

@@ -1,43 +1,18 @@
-import {
-  type AttributeValue,
-  DynamoDBClient,
-  GetItemCommand,
-  paginateScan,
-  UpdateItemCommand,
-} from '@aws-sdk/client-dynamodb'
+import { type AttributeValue, DynamoDBClient, GetItemCommand, UpdateItemCommand } from '@aws-sdk/client-dynamodb'
 import { type AwsAccess, accessTo, awsCliAdvice, formatFlags } from '../../aws/access.js'
 import { clientOptions } from '../../aws/client-options.js'
 import { toFailure } from '../../aws/failure.js'
-import { type Advice, OperatorError, refusal } from '../../common/errors.js'
-import type { ClusterId } from '../../common/ids.js'
-import type { ProcessIdentity } from '../../host/process-identity.js'
-import type { LockHolder } from '../cluster-lock.js'
+import { type Advice, EXIT, OperatorError, refusal } from '../../common/errors.js'
+import type { ClusterId, RotationId } from '../../common/ids.js'
+import { formatList } from '../../common/text.js'
 import type { LockForm } from '../lock-form.js'
+import { type DamagedItem, type LockItem, parseItem, type RawItem, type SharedHolder } from './lock-item.js'
 
-export interface SharedHolder extends LockHolder, ProcessIdentity {
-  /** A process ID has a meaning only within it. Null if the system doesn't say. */
-  readonly pidNamespace: string | null
-  /** Identifies one attempt to take the lock, in case its response is lost. */
-  readonly claim: string
-  readonly heartbeatMs: number
+interface Update {
+  readonly set: string
+  readonly condition: string
+  readonly values: RawItem | undefined
 }
-
-/** One cluster's item. It stays when the lock is released, so that the fencing token never decreases. */
-export interface LockItem {
-  readonly clusterId: ClusterId
-  /** Null if the lock is free. */
-  readonly holder: SharedHolder | null
-  /** The fencing token: how often the lock was taken. */
-  readonly fence: number
-  /** How often the current holder has renewed it. */
-  readonly renewals: number
-  /** Milliseconds since 1970, by the holder's clock. */
-  readonly leaseUntil: number
-  /** JSON, or null if no login was ever counted. */
-  readonly failedLogins: string | null
-}
-
-type Item = Record<string, AttributeValue>
 
 const TIMEOUTS = { connectionTimeout: 3_000, requestTimeout: 5_000 }
 const STILL_HELD = 'fence = :fence AND attribute_exists(holder)'
@@ -55,21 +30,30 @@ export class LockTable {
     this.name = form.table
   }
 
-  /** Null if the table has no item for the cluster. */
+  /**
+   * Null if the table has no item for the cluster.
+   * @throws {OperatorError} `LOCK_DAMAGED` (exit 5)
+   */
   async get(clusterId: ClusterId): Promise<LockItem | null> {
-    const command = new GetItemCommand({ TableName: this.form.id, Key: keyOf(clusterId), ConsistentRead: true })
-    const { Item } = await this.#call((client) => client.send(command))
-    return Item === undefined ? null : itemOf(Item)
+    const item = await this.inspect(clusterId)
+    return item && this.#requireIntact(item)
   }
 
-  /** Every cluster that was ever locked. */
-  all(): Promise<readonly LockItem[]> {
-    return this.#call(async (client) => {
-      const items: LockItem[] = []
-      const pages = paginateScan({ client }, { TableName: this.form.id, ConsistentRead: true })
-      for await (const { Items = [] } of pages) items.push(...Items.map(itemOf))
-      return items
+  /** Like `get`, but it returns a damaged item too. */
+  async inspect(clusterId: ClusterId): Promise<LockItem | DamagedItem | null> {
+    const command = new GetItemCommand({ TableName: this.form.id, Key: keyOf(clusterId), ConsistentRead: true })
+    const { Item } = await this.#call((client) => client.send(command))
+    return Item === undefined ? null : parseItem(clusterId, Item)
+  }
+
+  /** Frees the lock, and removes what is damaged. Returns false if the lock has another holder by now. */
+  async repair({ clusterId, damaged, raw: { holder } }: DamagedItem): Promise<boolean> {
+    const item = await this.#update(clusterId, {
+      set: `REMOVE ${[...new Set(['holder', 'leaseUntil', ...damaged])].join(', ')}`,
+      condition: holder === undefined ? 'attribute_not_exists(holder)' : 'holder = :holder',
+      values: holder && { ':holder': holder },
     })
+    return item !== null
   }
 
   /**
@@ -88,7 +72,7 @@ export class LockTable {
         ...(seen !== null && { ':fence': number(seen.fence), ':renewals': number(seen.renewals) }),
       },
     })
-    return item === null ? null : itemOf(item).fence
+    return item === null ? null : (await this.#requireIntact(parseItem(clusterId, item))).fence
   }
 
   /** Returns false if the lock has another fencing token by now. */
@@ -114,15 +98,33 @@ export class LockTable {
     return item !== null
   }
 
-  /** The flags with which a command that has no family reaches this table. */
-  async flags(): Promise<string> {
+  /** The command that removes these clusters' locks. It needs no family. */
+  async unlockCommand(clusterIds: readonly ClusterId[], rotationId: RotationId | null): Promise<string> {
     const { profile, roleArn, endpointUrl } = (await this.#connect()).access
+    const clusters = clusterIds.map((clusterId, index) => `--${index === 0 ? 'source' : 'destination'} ${clusterId}`)
     const lock = `dynamodb:${this.form.text}`
-    return formatFlags({ lock, profile, 'role-arn': roleArn, 'endpoint-url': endpointUrl })
+    const flags = formatFlags({ rotation: rotationId, lock, profile, 'role-arn': roleArn, 'endpoint-url': endpointUrl })
+    return ['lockstep rotate force-unlock', flags, ...clusters].join(' ')
+  }
+
+  /** The error for an item that lockstep can't have written. It repeats nothing of the item. */
+  async damagedError({ clusterId, damaged }: DamagedItem, clusterIds = [clusterId]): Promise<OperatorError> {
+    return new OperatorError('LOCK_DAMAGED', `the item of ${clusterId} in ${this.name} is damaged`, {
+      exitCode: EXIT.locked,
+      next: [
+        `lockstep can't have written its ${formatList(damaged)}. Find out who can write the lock table.`,
+        { text: 'To remove that, and the lock', command: await this.unlockCommand(clusterIds, null) },
+      ],
+    })
+  }
+
+  async #requireIntact(item: LockItem | DamagedItem): Promise<LockItem> {
+    if ('damaged' in item) throw await this.damagedError(item)
+    return item
   }
 
   /** Returns null if the condition isn't met. */
-  #update(clusterId: ClusterId, update: { set: string; condition: string; values: Item }): Promise<Item | null> {
+  #update(clusterId: ClusterId, update: Update): Promise<RawItem | null> {
     const command = new UpdateItemCommand({
       TableName: this.form.id,
       Key: keyOf(clusterId),
@@ -159,12 +161,20 @@ export class LockTable {
 
 /**
  * Makes every call that a lock needs. It changes nothing, because fencing tokens start at 1.
- * @throws {OperatorError} `LOCK_TABLE`, `LOCK_UNREACHABLE` (exit 3)
+ * @returns false if no cluster is named, and a policy allows only the items of certain clusters
+ * @throws {OperatorError} `LOCK_TABLE`, `LOCK_UNREACHABLE` (exit 3); `LOCK_DAMAGED` (exit 5)
  */
-export const checkLockTable = async (form: LockForm, clusterIds: readonly ClusterId[]): Promise<void> => {
+export const checkLockTable = async (form: LockForm, clusterIds: readonly ClusterId[]): Promise<boolean> => {
   const table = new LockTable(form)
-  const clusterId = clusterIds[0] ?? ('cluster-aaaaaaaaaaa' as ClusterId)
-  await Promise.all([table.get(clusterId), table.all(), table.free(clusterId, -1)])
+  const tried = clusterIds.length > 0 ? clusterIds : ['cluster-aaaaaaaaaaa' as ClusterId]
+  try {
+    await Promise.all(tried.flatMap((clusterId) => [table.get(clusterId), table.free(clusterId, -1)]))
+    return true
+  } catch (error) {
+    const { cause } = error as Error
+    if (clusterIds.length === 0 && cause instanceof Error && toFailure(cause).kind === 'denied') return false
+    throw error
+  }
 }
 
 const tableError = (error: Error, table: string, access: AwsAccess): OperatorError => {
@@ -180,15 +190,14 @@ const tableError = (error: Error, table: string, access: AwsAccess): OperatorErr
     ])
   }
   const { kind, message, advice } = toFailure(error)
-  return refusal('LOCK_UNREACHABLE', `can't use the lock table ${table}\n${message}`, [
-    ...advice,
+  const fix: Advice =
     kind === 'denied'
-      ? 'Allow dynamodb:GetItem, UpdateItem and Scan on the table.'
+      ? 'Allow dynamodb:GetItem and UpdateItem on the table, for the items of these clusters.'
       : {
           text: "If its Region is down, make sure that no other host is rotating, and don't use it",
           flags: { lock: '' },
-        },
-  ])
+        }
+  return refusal('LOCK_UNREACHABLE', `can't use the lock table ${table}\n${message}`, [...advice, fix], error)
 }
 
 const SCHEMA = [
@@ -200,15 +209,6 @@ const SCHEMA = [
 const createTable = (text: string, name: string, access: AwsAccess): Advice =>
   awsCliAdvice(text, `dynamodb create-table --table-name ${name} ${SCHEMA}`, access)
 
-const keyOf = (clusterId: ClusterId): Item => ({ clusterId: { S: clusterId } })
+const keyOf = (clusterId: ClusterId): RawItem => ({ clusterId: { S: clusterId } })
 
 const number = (value: number): AttributeValue => ({ N: String(value) })
-
-const itemOf = (item: Item): LockItem => ({
-  clusterId: (item['clusterId']?.S ?? '') as ClusterId,
-  holder: item['holder']?.S === undefined ? null : (JSON.parse(item['holder'].S) as SharedHolder),
-  fence: Number(item['fence']?.N ?? 0),
-  renewals: Number(item['renewals']?.N ?? 0),
-  leaseUntil: Number(item['leaseUntil']?.N ?? 0),
-  failedLogins: item['failedLogins']?.S ?? null,
-})

@@ -3,10 +3,11 @@ import { readlinkSync } from 'node:fs'
 import { tryOrNull } from '../../common/errors.js'
 import type { ClusterId } from '../../common/ids.js'
 import { isGone, ownIdentity } from '../../host/process-identity.js'
-import { systemUser } from '../../host/system-user.js'
-import { type ClusterLocks, type LockFinder, lockedBy } from '../cluster-lock.js'
+import { plainName, systemUser } from '../../host/system-user.js'
+import { type ClusterLocks, type FoundLock, keepsChanging, type LockFinder, lockedBy } from '../cluster-lock.js'
 import { Lease, type LeaseClock, type LeaseTimes, systemClock } from './lease.js'
-import type { LockItem, LockTable, SharedHolder } from './lock-table.js'
+import type { DamagedItem, LockItem, SharedHolder } from './lock-item.js'
+import type { LockTable } from './lock-table.js'
 
 export interface SharedLocksParts {
   readonly table: LockTable
@@ -19,6 +20,9 @@ export interface SharedLocksParts {
 }
 
 type Self = Pick<SharedHolder, 'host' | 'bootId' | 'pid' | 'startTicks' | 'pidNamespace' | 'user'>
+
+/** An attempt fails only if another process has changed the item since it was read. */
+const MAX_ATTEMPTS = 5
 
 /** The lease outlasts an HSM command even after a few missed heartbeats. */
 export const leaseTimes = (commandMs: number): LeaseTimes => ({
@@ -37,34 +41,40 @@ export const sharedLocks = (parts: SharedLocksParts): ClusterLocks & LockFinder 
   /** One process holds the leases of all its clusters, so one wait is enough. */
   const silentClaims = new Set<string>()
 
-  const take = async (clusterId: ClusterId, holder: SharedHolder): Promise<number> => {
-    for (;;) {
-      const leaseUntil = () => clock.wall() + times.leaseMs
-      const fence = await table.take(clusterId, holder, leaseUntil(), null)
-      if (fence !== null) return fence
-      const item = await table.get(clusterId)
-      if (item === null || item.holder === null) continue
+  /** @param all the run's clusters, since what holds one of them probably holds the others too */
+  const take = async (clusterId: ClusterId, holder: SharedHolder, all: ClusterId[]): Promise<number> => {
+    for (let attempt = 1; attempt <= MAX_ATTEMPTS; attempt += 1) {
+      const item = await table.inspect(clusterId)
+      if (item !== null && 'damaged' in item) throw await table.damagedError(item, all)
       // This process took it, but the response was lost.
-      if (item.holder.claim === holder.claim) return item.fence
-      if (!(await isDead(item, item.holder))) {
-        const expiry = new Date(item.leaseUntil).toISOString()
-        const { rotationId } = item.holder
-        const command = `lockstep rotate force-unlock --rotation ${rotationId} ${await table.flags()}`
+      if (item?.holder?.claim === holder.claim) return item.fence
+      if (item?.holder && !(await isDead(item, item.holder))) {
         throw lockedBy(clusterId, item.holder, [
-          `If that process has stopped, its lease expires at ${expiry}.`,
-          ...(rotationId === null ? [] : [{ text: 'To remove its lock now', command }]),
+          `If that process has stopped, its lease expires at ${new Date(item.leaseUntil).toISOString()}.`,
+          { text: 'To remove its lock now', command: await table.unlockCommand(all, item.holder.rotationId) },
         ])
       }
-      const taken = await table.take(clusterId, holder, leaseUntil(), item)
-      if (taken !== null) return taken
+      const fence = await table.take(clusterId, holder, clock.wall() + times.leaseMs, item?.holder ? item : null)
+      if (fence !== null) return fence
     }
+    throw keepsChanging(clusterId, table.name)
+  }
+
+  const lockOf = (item: LockItem | DamagedItem): FoundLock | null => {
+    const { clusterId } = item
+    if ('damaged' in item) return { clusterId, holder: null, process: 'unknown', remove: () => table.repair(item) }
+    const { holder, fence } = item
+    if (holder === null) return null
+    const remove = () => table.free(clusterId, fence)
+    if (isOnThisHost(holder, self)) return { clusterId, holder, process: isGone(holder) ? 'gone' : 'runs', remove }
+    return { clusterId, holder, process: clock.wall() <= item.leaseUntil ? 'runs' : 'unknown', remove }
   }
 
   const isDead = async (item: LockItem, holder: SharedHolder): Promise<boolean> => {
     if (isOnThisHost(holder, self)) return isGone(holder)
     if (clock.wall() <= item.leaseUntil) return false
     if (silentClaims.has(holder.claim)) return true
-    const waitMs = 2 * holder.heartbeatMs
+    const waitMs = 2 * Math.min(holder.heartbeatMs, times.heartbeatMs)
     notice(
       `The lease of ${holder.host} on ${item.clusterId} has expired. Waiting ${Math.ceil(waitMs / 1000)} s in case it's renewed.`,
     )
@@ -86,9 +96,8 @@ export const sharedLocks = (parts: SharedLocksParts): ClusterLocks & LockFinder 
       }
       const fences = new Map<ClusterId, number>()
       try {
-        for (const clusterId of [...new Set(clusterIds)].sort()) {
-          fences.set(clusterId, await take(clusterId, holder))
-        }
+        const all = [...new Set(clusterIds)].sort()
+        for (const clusterId of all) fences.set(clusterId, await take(clusterId, holder, all))
       } catch (error) {
         await Promise.allSettled([...fences].map(([clusterId, fence]) => table.free(clusterId, fence)))
         throw error
@@ -96,18 +105,12 @@ export const sharedLocks = (parts: SharedLocksParts): ClusterLocks & LockFinder 
       return new Lease(table, times, clock, fences, since)
     },
 
-    async find(rotationId) {
-      const items = (await table.all()).toSorted((a, b) => (a.clusterId < b.clusterId ? -1 : 1))
-      return items.flatMap((item) => {
-        const { clusterId, holder, fence } = item
-        if (holder === null) return []
-        if (rotationId !== undefined && holder.rotationId !== rotationId) return []
-        const here = isOnThisHost(holder, self)
-        const isAlive = here ? !isGone(holder) : clock.wall() <= item.leaseUntil
-        const process = isAlive ? 'runs' : here ? 'gone' : 'unknown'
-        const remove = () => table.free(clusterId, fence)
-        return [{ clusterId, holder, process, remove } as const]
-      })
+    async find(rotationId, clusterIds = []) {
+      const items = await Promise.all([...new Set(clusterIds)].sort().map((clusterId) => table.inspect(clusterId)))
+      return items
+        .map((item) => item && lockOf(item))
+        .filter((lock) => lock !== null)
+        .filter(({ holder }) => rotationId === undefined || holder === null || holder.rotationId === rotationId)
     },
   }
 }
@@ -119,6 +122,6 @@ const isOnThisHost = (holder: SharedHolder, self: Self): boolean =>
   holder.bootId === self.bootId &&
   holder.pidNamespace === self.pidNamespace
 
-const thisProcess = (): Self => ({ ...ownIdentity(), user: systemUser(), pidNamespace: pidNamespace() })
+const thisProcess = (): Self => ({ ...ownIdentity(), user: plainName(systemUser()), pidNamespace: pidNamespace() })
 
 const pidNamespace = (): string | null => tryOrNull(() => readlinkSync('/proc/self/ns/pid'))

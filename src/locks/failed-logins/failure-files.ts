@@ -1,19 +1,23 @@
 import { rm } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
+import * as z from 'zod'
 import { refusal } from '../../common/errors.js'
 import type { HsmUserRef } from '../../common/hsm-user.js'
 import { sha256Of } from '../../common/sha256.js'
-import { formatFileError } from '../../host/files/file-error.js'
+import { shellWord } from '../../common/text.js'
+import { formatFileError, UnusableFile } from '../../host/files/file-error.js'
 import { findPlace } from '../../host/files/held-folder.js'
 import { readWholeFile } from '../../host/files/open-file.js'
 import { writeAt } from '../../host/files/write-atomically.js'
 import { makeFolder } from '../../host/folders.js'
 import { type SocketLock, waitForLock } from '../../host/socket-file.js'
 import type { Target } from '../../hsm/target.js'
-import { type FailedLogins, type Failures, NO_FAILURES } from './failures.js'
+import { type FailedLogins, type Failures, failuresSchema, NO_FAILURES } from './failures.js'
 
 const LOCK_WAIT_MS = 2_000
 const MAX_BYTES = 4096
+
+const fileSchema = failuresSchema.extend({ sharedIn: z.string().nullable() })
 
 type TargetRef = Pick<Target, 'id'>
 
@@ -83,17 +87,15 @@ export class FailureFiles implements FailedLogins {
 /** Synchronous, because it runs several times for each login and the file is tiny. */
 const readFailures = (path: string): { failures: Failures; sharedIn: string | null } => {
   try {
-    const { refused, unanswered, refusedAt, label, sharedIn } = JSON.parse(
-      readWholeFile(path, MAX_BYTES).bytes.toString(),
-    )
-    if (!Number.isInteger(refused) || !Number.isInteger(unanswered)) throw new Error('no counts')
-    return { failures: { refused, unanswered, refusedAt, label }, sharedIn }
+    const { sharedIn, ...failures } = fileSchema.parse(JSON.parse(readWholeFile(path, MAX_BYTES).bytes.toString()))
+    return { failures, sharedIn }
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException
     if (code === 'ENOENT') return { failures: NO_FAILURES, sharedIn: null }
-    const reason = code === undefined ? 'is damaged' : formatFileError(error)
+    const reason = code === undefined && !(error instanceof UnusableFile) ? 'is damaged' : formatFileError(error)
     throw refusal('FAILED_LOGINS_UNREADABLE', `can't read the count of failed logins: ${path} ${reason}`, [
-      "Restore the file. If you know that the user isn't close to being locked, you can delete it.",
+      'Restore the file.',
+      { text: "If you know that the user isn't close to being locked, delete it", command: `rm -r ${shellWord(path)}` },
     ])
   }
 }

@@ -1,3 +1,4 @@
+import * as z from 'zod'
 import type { HsmUserRef } from '../../common/hsm-user.js'
 import type { Target } from '../../hsm/target.js'
 
@@ -11,6 +12,22 @@ export interface Failures {
   /** The `label` of that login, if it had one. */
   readonly label?: string | undefined
 }
+
+/** Far more than the failed logins that lock a user. */
+const count = z.int().min(0).max(1_000)
+
+/** What a file or the lock table may say about failures. Others can write both. */
+export const failuresSchema = z.strictObject({
+  refused: count,
+  unanswered: count,
+  refusedAt: z.iso.datetime().max(24).nullable(),
+  // A label may be a version ID that a writer of the store chose. An odd one is forgotten, so that the counts stay.
+  label: z
+    .string()
+    .regex(/^[\w :-]{1,128}$/)
+    .optional()
+    .catch(undefined),
+}) satisfies z.ZodType<Failures>
 
 export const NO_FAILURES: Failures = { refused: 0, unanswered: 0, refusedAt: null }
 

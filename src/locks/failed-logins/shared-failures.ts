@@ -1,13 +1,18 @@
 import type { HsmUserRef } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
 import type { Target } from '../../hsm/target.js'
+import { keepsChanging } from '../cluster-lock.js'
+import type { LockItem } from '../dynamodb/lock-item.js'
 import type { LockTable } from '../dynamodb/lock-table.js'
 import { type FailureFiles, failureKey, isClear, sameFailures } from './failure-files.js'
 import { type FailedLogins, type Failures, NO_FAILURES } from './failures.js'
 
 type TargetRef = Pick<Target, 'id' | 'clusterId'>
 
-const parse = (text: string | null): Record<string, Failures> => JSON.parse(text ?? '{}')
+type Counted = LockItem['failedLogins']
+
+/** Each attempt fails only if another update succeeded, and a cluster has at most a few dozen at once. */
+const MAX_ATTEMPTS = 100
 
 /**
  * Failed logins in the lock table, in the item of their cluster. The files get a copy for commands without `--lock`.
@@ -17,12 +22,12 @@ export const sharedFailures = (
   files: FailureFiles,
 ): FailedLogins => {
   /** Saves a read before each update. A write succeeds only if the table still has this text. */
-  const lastSeen = new Map<ClusterId, string | null>()
+  const lastSeen = new Map<ClusterId, Counted>()
 
-  const fetch = async (clusterId: ClusterId): Promise<string | null> => {
-    const text = (await table.get(clusterId))?.failedLogins ?? null
-    lastSeen.set(clusterId, text)
-    return text
+  const fetch = async (clusterId: ClusterId): Promise<Counted> => {
+    const counted = (await table.get(clusterId))?.failedLogins ?? null
+    lastSeen.set(clusterId, counted)
+    return counted
   }
 
   /** If the table once had the file's count and has less now, a login from another host has succeeded since. */
@@ -35,20 +40,24 @@ export const sharedFailures = (
   const updateTable = async (user: HsmUserRef, target: TargetRef, change: (failures: Failures) => Failures) => {
     const { clusterId } = target
     const key = failureKey(user, target)
-    for (let seen = lastSeen.get(clusterId); ; seen = undefined) {
-      if (seen === undefined) seen = await fetch(clusterId)
-      const { [key]: before = NO_FAILURES, ...others } = parse(seen)
+    for (let attempt = 1; attempt <= MAX_ATTEMPTS; attempt += 1) {
+      let seen = lastSeen.get(clusterId)
+      if (seen === undefined || attempt > 1) seen = await fetch(clusterId)
+      const { [key]: before = NO_FAILURES, ...others } = seen?.counts ?? {}
       const after = change(await merge(user, target, before))
       if (sameFailures(before, after)) return after
-      const text = JSON.stringify(isClear(after) ? others : { ...others, [key]: after })
-      if (!(await table.setFailedLogins(clusterId, text, seen))) continue
-      lastSeen.set(clusterId, text)
+      const counts = isClear(after) ? others : { ...others, [key]: after }
+      const text = JSON.stringify(counts)
+      if (!(await table.setFailedLogins(clusterId, text, seen?.text ?? null))) continue
+      lastSeen.set(clusterId, { text, counts })
       return after
     }
+    throw keepsChanging(clusterId, table.name)
   }
 
   return {
-    read: async (user, target) => merge(user, target, parse(await fetch(target.clusterId))[failureKey(user, target)]),
+    read: async (user, target) =>
+      merge(user, target, (await fetch(target.clusterId))?.counts[failureKey(user, target)]),
     async update(user, target, change) {
       const after = await updateTable(user, target, change).catch(async (error: unknown) => {
         await files.update(user, target, change)

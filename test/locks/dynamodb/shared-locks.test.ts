@@ -59,7 +59,7 @@ describe('a lock in a DynamoDB table', () => {
     expect([error.code, error.exitCode, error.message]).toEqual(['LOCKED', 5, `${clusterA} is in use by ${ROTATION}`])
     expect(error.next.join()).toMatch(/process 4711 of operator-alpha on alpha.*expires at 2026-03-01T03:16:00/)
     expect(error.next[2]).toMatchObject({
-      command: `lockstep rotate force-unlock --rotation ${ROTATION} --lock dynamodb:${table}`,
+      command: `lockstep rotate force-unlock --rotation ${ROTATION} --lock dynamodb:${table} --source ${clusterA} --destination ${clusterB}`,
     })
     await held.release()
     const again = await locksOf(table, 'beta').acquire([clusterB, clusterA], ROTATION)
@@ -220,18 +220,21 @@ describe('a lock in a DynamoDB table', () => {
   test("a rotation's leases are found with their holder's state, and can be removed", async () => {
     const table = await tables.create()
     await locksOf(table, 'alpha').acquire([clusterB, clusterA], ROTATION)
-    expect((await locksOf(table, 'beta').find(ROTATION)).map(({ clusterId, process }) => [clusterId, process])).toEqual(
-      [
-        [clusterA, 'runs'],
-        [clusterB, 'runs'],
-      ],
-    )
+    expect(
+      (await locksOf(table, 'beta').find(ROTATION, [clusterA, clusterB])).map(({ clusterId, process }) => [
+        clusterId,
+        process,
+      ]),
+    ).toEqual([
+      [clusterA, 'runs'],
+      [clusterB, 'runs'],
+    ])
     const late = manualClock()
     late.pass(TIMES.leaseMs + 1)
-    const found = await locksOf(table, 'beta', { clock: late.clock }).find(ROTATION)
+    const found = await locksOf(table, 'beta', { clock: late.clock }).find(ROTATION, [clusterA, clusterB])
     expect(found.map(({ process }) => process)).toEqual(['unknown', 'unknown'])
     expect(await Promise.all(found.map((lock) => lock.remove?.()))).toEqual([true, true])
     expect(await Promise.all(found.map((lock) => lock.remove?.()))).toEqual([false, false])
-    expect(await locksOf(table, 'beta').find(ROTATION)).toEqual([])
+    expect(await locksOf(table, 'beta').find(ROTATION, [clusterA, clusterB])).toEqual([])
   })
 })
