@@ -5,6 +5,9 @@ Parameters:
   CallerRoleArns:
     Type: CommaDelimitedList
     Description: The roles that run lockstep, such as the task's and your operators'
+  ClusterIds:
+    Type: CommaDelimitedList
+    Description: The clusters of this account's families, with all clones
   LockTableArn:
     Type: String
   TopicArn:
@@ -65,8 +68,10 @@ Resources:
                     kms:EncryptionContext:SecretARN: ['arn:*:secret:hsm/*']
               - Sid: ShareLocks
                 Effect: Allow
-                Action: [dynamodb:GetItem, dynamodb:UpdateItem, dynamodb:Scan]
+                Action: [dynamodb:GetItem, dynamodb:UpdateItem]
                 Resource: !Ref LockTableArn
+                Condition:
+                  ForAllValues:StringEquals: { dynamodb:LeadingKeys: !Ref ClusterIds }
               - Sid: Notify
                 Effect: Allow
                 Action: [sns:Publish]

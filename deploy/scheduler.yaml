@@ -154,14 +154,17 @@ Resources:
       ResourcePolicy:
         PolicyDocument:
           Version: '2012-10-17'
+          # Edit this: one statement for each member account, with the clusters of its families.
+          # The limit in member-role.yaml isn't enough, because that account can change its own role.
           Statement:
             - Effect: Allow
               Principal: { AWS: '*' }
-              Action: [dynamodb:GetItem, dynamodb:UpdateItem, dynamodb:Scan]
+              Action: [dynamodb:GetItem, dynamodb:UpdateItem]
               Resource: !Sub arn:${AWS::Partition}:dynamodb:${AWS::Region}:${AWS::AccountId}:table/lockstep
               Condition:
                 StringEquals: { aws:PrincipalOrgID: !Ref OrganizationId }
-                ArnLike: { aws:PrincipalArn: !Sub 'arn:${AWS::Partition}:iam::*:role/lockstep' }
+                ArnLike: { aws:PrincipalArn: !Sub 'arn:${AWS::Partition}:iam::444455556666:role/lockstep' }
+                ForAllValues:StringEquals: { dynamodb:LeadingKeys: [cluster-aaaaaaaaaaa, cluster-bbbbbbbbbbb] }
 
   Topic:
     Type: AWS::SNS::Topic

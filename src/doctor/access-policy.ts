@@ -36,6 +36,10 @@ export const leastPolicy = async (job: Job, family: string | null): Promise<Acce
   const passwords = job.secrets.flatMap(({ form }) => (form.kind === 'secretsmanager' ? form.id : []))
   const [stored, read] = [await secretArns(storeSecrets(job, family), job), await secretArns(passwords, job)]
   const tables = job.lock === null ? [] : [await arnOf('dynamodb', 'table/', job.lock)]
+  const clusterIds = job.clusters.map(({ clusterId }) => clusterId)
+  const ownItems = clusterIds.length > 0 && {
+    Condition: { 'ForAllValues:StringEquals': { 'dynamodb:LeadingKeys': clusterIds } },
+  }
   const topics = job.notifying.forms.flatMap((form) => (form.kind === 'sns' ? parseResource(form.arn).id : []))
   const statements = [
     allow('AssumeRoles', 'sts', ['AssumeRole'], roles),
@@ -45,7 +49,7 @@ export const leastPolicy = async (job: Job, family: string | null): Promise<Acce
     allow('ReadPasswords', 'secretsmanager', ['GetSecretValue'], read),
     allowKeys('DecryptSecrets', 'Decrypt', [...stored, ...read]),
     allowKeys('EncryptSecrets', 'GenerateDataKey', stored),
-    allow('ShareLocks', 'dynamodb', ['GetItem', 'UpdateItem', 'Scan'], tables),
+    { ...allow('ShareLocks', 'dynamodb', ['GetItem', 'UpdateItem'], tables), ...ownItems },
     allow('Notify', 'sns', ['Publish'], topics),
   ]
   return { Version: '2012-10-17', Statement: statements.filter(({ Resource }) => Resource.length > 0) }

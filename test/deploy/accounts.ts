@@ -5,7 +5,7 @@ import { CreateTableCommand, DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { CreateSecretCommand, GetSecretValueCommand, SecretsManagerClient } from '@aws-sdk/client-secrets-manager'
 import { startLockTables } from '../helpers/dynamodb.js'
 import { simulate } from '../helpers/simulator.js'
-import { deployFile, stackOf } from './files.js'
+import { type Document, deployFile, stackOf } from './files.js'
 
 // What deploy/lockstep.yaml describes: one account that runs lockstep, and one with the family.
 
@@ -42,6 +42,8 @@ export const startAccounts = async () => {
   await secrets.send(new CreateSecretCommand({ Name: STORE }))
   return {
     fleet,
+    /** The calls that the lock table's policy has denied. */
+    denied: table.denied,
     /** All that a job gets beyond its own file, except for AWS credentials. */
     endpoints: { AWS_ENDPOINT_URL: fleet.ready.endpoint, AWS_ENDPOINT_URL_DYNAMODB: table.endpoint },
     credentials: {
@@ -62,17 +64,30 @@ export const startAccounts = async () => {
   }
 }
 
-/** The table of scheduler.yaml. dynalite knows a table only by its name, so a proxy shortens the ARN. */
+/** Whether a policy's statement allows a call to DynamoDB, by its action and its key. */
+export const allowsCall = ({ Action, Condition }: Document, action: string, clusterId: string | undefined): boolean => {
+  const keys: string[] | undefined = Condition?.['ForAllValues:StringEquals']?.['dynamodb:LeadingKeys']
+  // As in IAM, ForAllValues holds for a call that has no key.
+  return Action.includes(`dynamodb:${action}`) && (clusterId === undefined || (keys?.includes(clusterId) ?? true))
+}
+
+/** The table of scheduler.yaml. A proxy applies its policy, and shortens the ARN to the name that dynalite knows. */
 const startLockTable = async () => {
   const dynalite = await startLockTables()
   const endpoint = dynalite.env['AWS_ENDPOINT_URL_DYNAMODB'] ?? ''
   const credentials = { accessKeyId: 'TESTKEY', secretAccessKey: 'TESTKEY' }
   const client = new DynamoDBClient({ region: 'us-east-1', endpoint, credentials })
-  const { ResourcePolicy: _, ...table } = stackOf(deployFile('scheduler.yaml')).LockTable
+  const { ResourcePolicy, ...table } = stackOf(deployFile('scheduler.yaml')).LockTable
   await client.send(new CreateTableCommand(table)).finally(() => client.destroy())
 
+  const denied: string[] = []
   const proxy = createServer(async (request, response) => {
     const body = (await text(request)).replace('arn:aws:dynamodb:us-east-1:111122223333:table/', '')
+    const [, action = ''] = String(request.headers['x-amz-target']).split('.')
+    if (!allowsCall(ResourcePolicy.PolicyDocument.Statement[0], action, JSON.parse(body).Key?.clusterId.S)) {
+      denied.push(action)
+      return void response.writeHead(400).end(JSON.stringify({ __type: 'AccessDeniedException', message: 'denied' }))
+    }
     const names = ['authorization', 'content-type', 'x-amz-date', 'x-amz-target']
     const headers = Object.fromEntries(names.map((name) => [name, String(request.headers[name])]))
     const answer = await fetch(endpoint, { method: 'POST', headers, body })
@@ -81,6 +96,7 @@ const startLockTable = async () => {
   await new Promise<void>((resolve) => proxy.listen(0, '127.0.0.1', resolve))
   return {
     endpoint: `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`,
+    denied,
     stop: async () => {
       proxy.closeAllConnections()
       await new Promise((resolve) => proxy.close(resolve))
