@@ -1,21 +1,21 @@
-import { readdir, readFile } from 'node:fs/promises'
+import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import * as z from 'zod'
-import { type Advice, refusal, tryOrNull, usageError } from '../common/errors.js'
+import { type Advice, parseJson, refusal, tryOrNull, usageError } from '../common/errors.js'
 import { sameName } from '../common/hsm-user.js'
 import type { Secret } from '../common/secret.js'
-import { formatFileError } from '../host/files/file-error.js'
-import { writeAtomically } from '../host/files/write-atomically.js'
-import * as cli from '../hsm/cloudhsm-cli/tokens.js'
-import * as cmu from '../hsm/cmu/tokens.js'
+import { formatFileError, UnusableFile } from '../host/files/file-error.js'
 import { readPrivateKey } from './key-file.js'
+import { readInFolder, writeInFolder } from './request-folder.js'
 import { parseSignatures, signDigest } from './signature.js'
 import { commandSigner, signerFailed } from './signers.js'
-import { CLOSED, digestsOf, formatRequest, REQUEST, type SigningRequest } from './signing-request.js'
+import { CLOSED, describeRequest, digestsOf, formatRequest, REQUEST, type SigningRequest } from './signing-request.js'
+import { digestsOfKind } from './token-kind.js'
 
-const REQUEST_FILE = REQUEST.extend({ version: z.literal(1) })
+const REQUEST_FILE = REQUEST.safeExtend({ version: z.literal(1) })
 
-const TOKEN_READERS = [cli.readQuorumToken, cli.readMfaToken, cmu.readQuorumToken, cmu.readMfaToken]
+const MAX_FILE_BYTES = 256 * 1024
+const MAX_SUGGESTIONS = 5
 
 const LOOK_FOR_NEWER = 'If the operator is still waiting, there is a newer request next to this one.'
 
@@ -32,19 +32,31 @@ export const readRequest = async (
   now: Date,
   approveCommand: ApproveCommand,
 ): Promise<SigningRequest> => {
-  const read = (file: string) =>
-    readFile(join(folder, file)).catch(async (error: unknown) => {
-      const message = `${folder} isn't a signing request\n${file} ${formatFileError(error)}.`
-      throw usageError('REQUEST_UNREADABLE', message, await suggestRequestsIn(folder, approveCommand))
-    })
-  const text = String(await read('REQUEST.txt'))
+  try {
+    return checkRequest(folder, now)
+  } catch (error) {
+    if (!(error instanceof UnusableFile)) throw error
+    const message = `${folder} isn't a signing request\n${error.message}.`
+    throw usageError('REQUEST_UNREADABLE', message, await suggestRequestsIn(folder, now, approveCommand))
+  }
+}
+
+const checkRequest = (folder: string, now: Date): SigningRequest => {
+  const read = (file: string) => {
+    try {
+      return readInFolder(folder, file, MAX_FILE_BYTES)
+    } catch (error) {
+      throw new UnusableFile(`${file} ${formatFileError(error)}`)
+    }
+  }
+  const text = String(read('REQUEST.txt'))
   if (text.startsWith(CLOSED)) throw refusal('REQUEST_CLOSED', 'this signing request is closed', [LOOK_FOR_NEWER])
-  const [json, token] = [String(await read('request.json')), await read('token')]
-  const request = tryOrNull(() => REQUEST_FILE.parse(JSON.parse(json)))
-  if (request === null || text !== formatRequest(request)) throw modified("REQUEST.txt and request.json don't agree")
-  const digests = Buffer.concat(digestsOf(request))
-  const tokens = TOKEN_READERS.flatMap((readToken) => tryOrNull(() => readToken(token)) ?? [])
-  if (!tokens.some((found) => digests.equals(Buffer.concat(found.digests.map(({ digest }) => digest))))) {
+  const request = REQUEST_FILE.safeParse(parseJson(String(read('request.json')))).data
+  if (request === undefined) throw modified("request.json isn't valid")
+  if (text !== formatRequest(request)) throw modified("REQUEST.txt and request.json don't agree")
+  const digests = digestsOfKind(request.kind, read('token'))
+  if (digests === null) throw modified("its token isn't of the kind that it names")
+  if (!Buffer.concat(digests).equals(Buffer.concat(digestsOf(request)))) {
     throw modified("its digests aren't those of its token")
   }
   if (Date.parse(request.expiresAt) > now.getTime()) return request
@@ -56,14 +68,21 @@ const modified = (detail: string) =>
     "Don't sign it. Notify the operator, and find out who can write to its folder.",
   ])
 
-const suggestRequestsIn = async (directory: string, approveCommand: ApproveCommand): Promise<readonly Advice[]> => {
+/** Only requests that pass every check, so that no text of the folder's own is shown as advice. */
+const suggestRequestsIn = async (
+  directory: string,
+  now: Date,
+  approveCommand: ApproveCommand,
+): Promise<readonly Advice[]> => {
+  const names = (await readdir(directory).catch(() => [])).filter((name) => /^\w[\w.-]*$/.test(name))
   const commands: Advice[] = []
-  for (const name of (await readdir(directory).catch(() => [])).sort().reverse()) {
+  for (const name of names.sort().reverse()) {
     const folder = join(directory, name)
-    const text = await readFile(join(folder, 'REQUEST.txt'), 'utf8').catch(() => CLOSED)
-    if (!text.startsWith(CLOSED)) commands.push({ text: text.split('.\n')[0] ?? '', command: approveCommand(folder) })
+    const request = tryOrNull(() => checkRequest(folder, now))
+    if (request !== null) commands.push({ text: describeRequest(request), command: approveCommand(folder) })
+    if (commands.length === MAX_SUGGESTIONS) break
   }
-  return commands.length > 0 ? commands.slice(0, 5) : ['Name the folder that contains REQUEST.txt.']
+  return commands.length > 0 ? commands : ['Name the folder that contains REQUEST.txt.']
 }
 
 /** An approver at their own machine. */
@@ -91,7 +110,7 @@ export const signRequest = async (folder: string, request: SigningRequest, signe
   }
   const lines = (await sign(request, { ...signer, name })).map((signature) => `${signature.toString('base64')}\n`)
   const signature = join(folder, `${name}.sig`)
-  await writeAtomically(signature, lines.join(''), { mode: 0o644 }).catch((error: unknown) => {
+  await writeInFolder(folder, `${name}.sig`, lines.join('')).catch((error: unknown) => {
     throw refusal('REQUEST_UNWRITABLE', `can't write the signature: ${signature} ${formatFileError(error)}`)
   })
   return { name, signature }

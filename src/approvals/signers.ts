@@ -1,11 +1,19 @@
-import { access, constants, lstat, mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
+import { access, constants } from 'node:fs/promises'
 import { join } from 'node:path'
-import { refusal, usageError } from '../common/errors.js'
-import { formatFileError, UnusableFile } from '../host/files/file-error.js'
-import { writeAtomically } from '../host/files/write-atomically.js'
+import { refusal, tryOrNull, usageError } from '../common/errors.js'
+import { formatFileError } from '../host/files/file-error.js'
+import { HeldFolder } from '../host/files/held-folder.js'
 import { runShell } from '../host/shell/run-shell.js'
+import { createFolder, listFiles, readInFolder, writeInFolder } from './request-folder.js'
 import type { NamedKey } from './signature.js'
-import { CLOSED, codeOf, describeRequest, formatRequest, type SigningRequest } from './signing-request.js'
+import {
+  CLOSED,
+  codeOf,
+  describeEffect,
+  describeRequest,
+  formatRequest,
+  type SigningRequest,
+} from './signing-request.js'
 
 /** `command:CMD`. */
 export interface ProgramSigner {
@@ -52,6 +60,7 @@ export const commandSigner = (command: string): ProgramSigner => ({
     for (const { hsmId, sha256 } of request.digests) {
       const variables = {
         LOCKSTEP_REQUEST_SENTENCE: describeRequest(request),
+        LOCKSTEP_REQUEST_EFFECT: describeEffect(request).replaceAll('\n', ' '),
         LOCKSTEP_REQUEST_CODE: codeOf(request),
         LOCKSTEP_REQUEST_ROTATION: request.rotationId ?? '',
         LOCKSTEP_REQUEST_KIND: request.kind,
@@ -81,6 +90,8 @@ export const signerFailed = (ending: string) =>
 
 /** Each of at most 32 HSMs needs 345 bytes. */
 const MAX_ANSWER_BYTES = 16 * 1024
+/** Each wrong file is a line on the screen and in the journal. */
+const MAX_ANSWERS = 100
 
 /**
  * Writes a folder for each signing request into `directory`, and reads the signatures that people add to it.
@@ -101,52 +112,38 @@ export const directorySigner = async (directory: string): Promise<DirectorySigne
         answers: () => readAnswers(folder),
         close: async (reason) => {
           const text = `${CLOSED}: ${reason}.\n\n${describeRequest(request)}.\n`
-          await writeAtomically(join(folder, 'REQUEST.txt'), text, { mode: 0o644 }).catch(() => undefined)
+          await writeInFolder(folder, 'REQUEST.txt', text).catch(() => undefined)
         },
       }
     },
   }
 }
 
-/** The owner of a link could redirect requests. */
 const requireWritable = async (directory: string): Promise<void> => {
-  const found = await lstat(directory)
-  if (found.isSymbolicLink()) throw new UnusableFile('is a link')
-  if (!found.isDirectory()) throw new UnusableFile("isn't a directory")
-  await access(directory, constants.W_OK)
+  using held = HeldFolder.openExactly(directory)
+  await access(held.pathOf('.'), constants.W_OK)
 }
 
-/** The folder appears complete, and the newest sorts last. */
+/** The newest folder sorts last. */
 const writeFolder = async (directory: string, request: SigningRequest, token: Uint8Array): Promise<string> => {
-  await requireWritable(directory)
   const time = new Date().toISOString().replace(/[-:.]/g, '')
   const name = `${time}-${request.number}-${request.clusterId}-${request.operation}`
-  const [draft, folder] = [join(directory, `.${name}`), join(directory, name)]
-  const files = {
+  await createFolder(directory, name, {
     'REQUEST.txt': formatRequest(request),
     'request.json': `${JSON.stringify({ version: 1, ...request }, null, 2)}\n`,
     token,
-  }
-  await mkdir(draft)
-  try {
-    for (const [file, content] of Object.entries(files)) await writeFile(join(draft, file), content, { flag: 'wx' })
-    await rename(draft, folder)
-    return folder
-  } finally {
-    await rm(draft, { recursive: true, force: true })
-  }
+  })
+  return join(directory, name)
 }
 
 /** Skips what can't be read yet. Some file systems change the case of names. */
 const readAnswers = async (folder: string): Promise<ReadonlyMap<string, Uint8Array>> => {
   const answers = new Map<string, Uint8Array>()
-  for (const file of await readdir(folder).catch(() => [])) {
-    const path = join(folder, file)
-    const found = /^[^.].*\.sig$/i.test(file) ? await lstat(path).catch(() => null) : null
-    if (!found?.isFile() || found.size === 0) continue
-    const answer = found.size > MAX_ANSWER_BYTES ? Buffer.alloc(0) : await readFile(path).catch(() => null)
+  const files = (await listFiles(folder).catch(() => [])).filter((file) => /^[^.].*\.sig$/i.test(file))
+  for (const file of files.slice(0, MAX_ANSWERS)) {
+    const answer = tryOrNull(() => readInFolder(folder, file, MAX_ANSWER_BYTES))
     // The name is shown on the screen.
-    if (answer !== null) answers.set(file.slice(0, -'.sig'.length).replace(/[^\w .()-]/g, '?'), answer)
+    if (answer?.length) answers.set(file.slice(0, -'.sig'.length).replace(/[^\w .()-]/g, '?'), answer)
   }
   return answers
 }

@@ -1,33 +1,42 @@
 import * as z from 'zod'
+import { isClusterId, isHsmId, isRegionName, isRotationId } from '../common/ids.js'
 import { sha256Of } from '../common/sha256.js'
 import { counted } from '../common/text.js'
 
-/** Names and IDs only, so that no value can imitate another line of `REQUEST.txt`. */
-const word = z.string().regex(/^[\w:.-]+$/)
+/** Names and IDs only, so that no value can imitate another line of `REQUEST.txt`, or mean anything to a shell. */
+const word = z.string().regex(/^\w[\w:.-]{0,63}$/)
+
+const id = (isValid: (text: string) => boolean) => word.refine(isValid)
+
+/** More than a cluster can have HSMs, or users. */
+const MAX_ITEMS = 1_024
 
 const digest = z.strictObject({ hsmId: word.nullable(), sha256: z.string().regex(/^[0-9a-f]{64}$/) })
 
 /** One thing to sign, as `request.json` has it. */
-export const REQUEST = z.strictObject({
-  /** Counted from 1 in each run. */
-  number: z.int().min(1),
-  rotationId: word.nullable(),
-  kind: z.enum(['quorum', 'mfa']),
-  operation: z.enum(['login', 'set-password', 'create-user', 'replicate']),
-  user: word,
-  password: z.enum(['new', 'old']).nullable(),
-  region: word,
-  clusterId: word,
-  hsmIds: z.array(word).min(1).readonly(),
-  /** The admin who makes the change, or the user that logs in. */
-  requester: word,
-  /** Who may sign, and how many of them must. */
-  signers: z.array(word).min(1),
-  needed: z.int().min(1),
-  /** One for all HSMs, or one for each. */
-  digests: z.array(digest).min(1),
-  expiresAt: z.iso.datetime(),
-})
+export const REQUEST = z
+  .strictObject({
+    /** Counted from 1 in each run. */
+    number: z.int().min(1),
+    rotationId: id(isRotationId).nullable(),
+    kind: z.enum(['quorum', 'mfa']),
+    operation: z.enum(['login', 'set-password', 'create-user', 'replicate']),
+    user: word,
+    password: z.enum(['new', 'old']).nullable(),
+    region: id(isRegionName),
+    clusterId: id(isClusterId),
+    hsmIds: z.array(id(isHsmId)).min(1).max(MAX_ITEMS).readonly(),
+    /** The admin who makes the change, or the user that logs in. */
+    requester: word,
+    /** Who may sign, and how many of them must. */
+    signers: z.array(word).min(1).max(MAX_ITEMS),
+    needed: z.int().min(1),
+    /** One for all HSMs, or one for each. */
+    digests: z.array(digest).min(1).max(MAX_ITEMS),
+    expiresAt: z.iso.datetime().max(24),
+  })
+  .refine(({ kind, operation }) => kind === 'mfa' || operation !== 'login')
+  .refine(({ needed, signers }) => needed <= signers.length)
 
 export type SigningRequest = Readonly<z.infer<typeof REQUEST>>
 
@@ -49,6 +58,17 @@ export const describeRequest = (request: SigningRequest): string => {
   return `${requester} needs ${signature} from ${names} to ${change} on ${where}`
 }
 
+/** What a signature is good for. An HSM knows the token, but nothing of the request that came with it. */
+export const describeEffect = ({ kind, requester, user }: SigningRequest): string =>
+  kind === 'quorum'
+    ? `The HSMs don't enforce this description. With enough signatures, they allow
+any one change to users, such as creating an admin. Sign only if you trust
+${requester} with that.`
+    : `The HSMs don't enforce this description. With your signature and the password,
+they allow a login as ${user}, and all that this user can do.
+If your key is also a quorum key, the signature could instead approve
+any one change to users, such as creating an admin.`
+
 /** The first lines of `REQUEST.txt`, and of the screen of `approve`. */
 export const formatFacts = (request: SigningRequest): string => `${describeRequest(request)}.
 
@@ -61,6 +81,8 @@ export const formatRequest = (request: SigningRequest): string => {
   const [name] = request.signers
   const digests = digestsOf(request).map((digest) => digest.toString('base64'))
   return `${formatFacts(request)}
+
+${describeEffect(request)}
 
 Sign only if you expect this request, and the operator's screen shows the code
 that this command prints:
@@ -77,7 +99,7 @@ Then sign in this folder:
 
 Or, without lockstep:
 
-  for d in ${digests.join(' ')}; do echo $d | openssl base64 -d | openssl pkeyutl -sign -inkey "\${KEY:?}" -pkeyopt digest:sha256 | openssl base64 -A; echo; done > "\${NAME:?}.sig"
+  rm -f "\${NAME:?}.sig"; for d in ${digests.join(' ')}; do echo $d | openssl base64 -d | openssl pkeyutl -sign -inkey "\${KEY:?}" -pkeyopt digest:sha256 | openssl base64 -A; echo; done > "\${NAME:?}.sig"
 
 Both write a file with your name, such as ${name}.sig. lockstep reads it from here.
 `

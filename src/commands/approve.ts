@@ -1,6 +1,6 @@
 import { Args } from '@oclif/core'
 import { readRequest, signRequest } from '../approvals/approve.js'
-import { codeOf, formatFacts } from '../approvals/signing-request.js'
+import { codeOf, describeEffect, formatFacts } from '../approvals/signing-request.js'
 import { formatCommand } from '../cli/advice/command-line.js'
 import { BaseCommand } from '../cli/base-command.js'
 import { flagsOf, requireFlags } from '../cli/options/flags.js'
@@ -29,7 +29,9 @@ export default class Approve extends BaseCommand {
       formatCommand({ ...this.line, family: folder }, 'approve'),
     )
     const code = paint('heading', codeOf(request))
-    this.note(`${formatFacts(request)}\nCode     ${code}\nSign only if the operator's screen shows this code.`)
+    this.note(
+      `${formatFacts(request)}\nCode     ${code}\n\n${describeEffect(request)}\n\nSign only if the operator's screen shows this code.`,
+    )
     const signed = await signRequest(args.dir, request, {
       name,
       key,

@@ -1,4 +1,4 @@
-import { mkdir, symlink, writeFile } from 'node:fs/promises'
+import { mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
 import { commandSigner, directorySigner } from '../../src/approvals/signers.js'
@@ -35,4 +35,18 @@ test.each(['link', 'missing'])('dir:%s is refused', async (name) => {
   await mkdir(join(folder, 'real'))
   await symlink('real', join(folder, 'link'))
   await expect(directorySigner(join(folder, name))).rejects.toMatchObject({ code: 'REQUEST_UNWRITABLE' })
+})
+
+test.each([
+  ['its folder', '.'],
+  ['its REQUEST.txt', 'REQUEST.txt'],
+])("a request follows no link in place of %s, even the operator's own", async (_, name) => {
+  const home = await newFolder()
+  for (const file of ['REQUEST.txt', 'alice.sig']) await writeFile(join(home, file), 'TEST-kept')
+  const posted = await (await directorySigner(await newFolder())).post(requestOf(), TOKEN)
+  await rm(join(posted.folder, name), { recursive: true })
+  await symlink(join(home, name), join(posted.folder, name))
+  expect((await posted.answers()).size).toBe(0)
+  await posted.close('expired')
+  expect(await readFile(join(home, 'REQUEST.txt'), 'utf8')).toBe('TEST-kept')
 })

@@ -69,7 +69,7 @@ export class HeldFolder implements Disposable {
    * @throws {UnusableFile} and the system's own errors
    */
   openFolder(name: string): HeldFolder {
-    if (this.stat(name)?.isSymbolicLink()) throw new UnusableFile('is a link')
+    if (this.stat(name)?.isSymbolicLink()) throw new UnusableFile(`needs the folder ${name}, which is a link`)
     return new HeldFolder(join(this.path, name), this.pathOf(name))
   }
 
