@@ -1,21 +1,21 @@
-import { randomUUID } from 'node:crypto'
-import { readFile, realpath } from 'node:fs/promises'
-import { basename, dirname, join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
+import { dirname } from 'node:path'
 import { EXIT, OperatorError, refusal } from '../common/errors.js'
 import { sha256Of } from '../common/sha256.js'
 import { shellWord } from '../common/text.js'
-import { listenOn } from '../host/abstract-socket.js'
 import { formatFileError, formatWriteError } from '../host/files/file-error.js'
+import { findPlace, type Place } from '../host/files/held-folder.js'
+import { readFileAt, readWholeFile } from '../host/files/open-file.js'
+import { isTrusted } from '../host/files/owners.js'
 import { probeFolderOf, requireReplaceable, writeAtomically } from '../host/files/write-atomically.js'
-import { announce, announcedIn } from '../host/socket-file.js'
+import { locksFolder, makeFolder } from '../host/folders.js'
+import { type Claim, type SocketLock, waitForLock } from '../host/socket-file.js'
 import type { AgeCipher } from './age.js'
 import { formatDocument, parseDocument, StoreDocument } from './document.js'
 import { DocumentStore, type Medium } from './document-store.js'
 import type { Store } from './store.js'
 
+const MAX_BYTES = 256 * 1024 * 1024
 const LOCK_TIMEOUT_MS = 10_000
-const LOCK_POLL_MS = 40
 
 /** @param path absolute */
 export const fileStore = (path: string, cipher: AgeCipher): Store => new DocumentStore(new AgeFile(path, cipher))
@@ -37,7 +37,7 @@ class AgeFile implements Medium {
   }
 
   async load(): Promise<StoreDocument> {
-    const bytes = await this.#readBytes()
+    const bytes = this.#readBytes()
     if (bytes === null) {
       this.#known = null
       return new StoreDocument()
@@ -51,12 +51,12 @@ class AgeFile implements Medium {
 
   async save(document: StoreDocument): Promise<void> {
     const bytes = await this.cipher.encrypt(formatDocument(document), this.#known?.bytes)
-    const verify = async (draft: string) => {
-      if (!bytes.equals(await readFile(draft))) {
+    const verify = async (draft: Place) => {
+      if (!bytes.equals(readFileAt(draft, MAX_BYTES).bytes)) {
         throw refusal('STORE_NOT_READ_BACK', `${this.description} didn't return what was written`, ['Check the disk.'])
       }
       // The lock doesn't reach other hosts.
-      const now = await this.#readBytes()
+      const now = this.#readBytes()
       if (now !== null && !this.#known?.bytes.equals(now)) {
         throw refusal('STORE_CHANGED', `another program changed ${this.description} during a write`, [
           'Write to this file from only one host at a time.',
@@ -68,26 +68,17 @@ class AgeFile implements Medium {
   }
 
   async withLock<T>(work: () => Promise<T>): Promise<T> {
-    const real = await realpath(this.path)
-      .catch(async () => join(await realpath(dirname(this.path)), basename(this.path)))
-      .catch(unwritable(this.path))
-    for (const start = performance.now(); performance.now() - start < LOCK_TIMEOUT_MS; ) {
-      const release = await tryLock(real)
-      if (release !== null) return work().finally(release)
-      // Random, because two containers that try at the same moment both fail.
-      await sleep(Math.random() * LOCK_POLL_MS)
-    }
+    const lock = await lockStore(this.path).catch(unwritable(this.path))
+    if (lock !== null) return work().finally(() => lock.release())
     throw new OperatorError('STORE_BUSY', `another process is writing to ${this.description}`, {
       next: ['Try again when that process has ended.'],
       exitCode: EXIT.locked,
     })
   }
 
-  async #readBytes(): Promise<Buffer | null> {
+  #readBytes(): Buffer | null {
     try {
-      // Reading a device or a pipe might never end.
-      await requireReplaceable(this.path)
-      return await readFile(this.path)
+      return readWholeFile(this.path, MAX_BYTES).bytes
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null
       throw refusal('STORE_UNREADABLE', `the store ${this.path} ${formatFileError(error)}`, ['Check --store.'])
@@ -95,21 +86,25 @@ class AgeFile implements Medium {
   }
 }
 
-/** Locks a file against this host's other processes and containers. Returns how to release it, or null if it's in use. */
-const tryLock = async (path: string): Promise<(() => void) | null> => {
-  const lock = await listenOn(`lockstep-store/${sha256Of(path)}`)
-  if (lock === null) return null
-  // Containers may mount the folder at different paths.
-  const file = sha256Of(basename(path))
-  const own = `${file}-${randomUUID()}`
-  const shown = await announce(dirname(path), own)
-  const release = () => {
-    shown.close()
-    lock.close()
+/** Locks a file against this host's other processes and containers. Returns null if it stays in use. */
+const lockStore = async (path: string): Promise<SocketLock | null> => {
+  using place = findPlace(path)
+  const { folder, name } = place
+  // Only they can read the store, so no other account has a reason to lock it.
+  const counts = (claim: Claim) => isTrusted(claim) || claim.uid === ownerOf(place)
+  try {
+    // Without the folder's path, because containers may mount it at different ones.
+    return await waitForLock({ folder: folder.path, name: sha256Of(name), counts }, LOCK_TIMEOUT_MS)
+  } catch {
+    // Some shares take no sockets.
+    makeFolder(locksFolder())
+    return waitForLock({ folder: locksFolder(), name: sha256Of(`${folder.path}/${name}`) }, LOCK_TIMEOUT_MS)
   }
-  if (!(await announcedIn(dirname(path))).some((name) => name !== own && name.startsWith(file))) return release
-  release()
-  return null
+}
+
+const ownerOf = ({ folder, name }: Place): number | null => {
+  const stats = folder.stat(name)
+  return stats?.isFile() ? stats.uid : null
 }
 
 /**

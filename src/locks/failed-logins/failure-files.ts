@@ -1,17 +1,23 @@
-import { readFileSync } from 'node:fs'
-import { mkdir, rm } from 'node:fs/promises'
-import { join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
+import { rm } from 'node:fs/promises'
+import { basename, dirname, join } from 'node:path'
+import * as z from 'zod'
 import { refusal } from '../../common/errors.js'
 import type { HsmUserRef } from '../../common/hsm-user.js'
 import { sha256Of } from '../../common/sha256.js'
-import { listenOn } from '../../host/abstract-socket.js'
-import { formatFileError } from '../../host/files/file-error.js'
-import { writeAtomically } from '../../host/files/write-atomically.js'
+import { shellWord } from '../../common/text.js'
+import { formatFileError, UnusableFile } from '../../host/files/file-error.js'
+import { findPlace } from '../../host/files/held-folder.js'
+import { readWholeFile } from '../../host/files/open-file.js'
+import { writeAt } from '../../host/files/write-atomically.js'
+import { makeFolder } from '../../host/folders.js'
+import { type SocketLock, waitForLock } from '../../host/socket-file.js'
 import type { Target } from '../../hsm/target.js'
-import { type FailedLogins, type Failures, NO_FAILURES } from './failures.js'
+import { type FailedLogins, type Failures, failuresSchema, NO_FAILURES } from './failures.js'
 
 const LOCK_WAIT_MS = 2_000
+const MAX_BYTES = 4096
+
+const fileSchema = failuresSchema.extend({ sharedIn: z.string().nullable() })
 
 type TargetRef = Pick<Target, 'id'>
 
@@ -55,16 +61,17 @@ export class FailureFiles implements FailedLogins {
       const failures = change(readFailures(path).failures)
       await this.#write(path, failures, sharedIn)
     } finally {
-      lock?.close()
+      lock?.release()
     }
   }
 
   async #write(path: string, failures: Failures, sharedIn: string | null): Promise<void> {
     try {
+      makeFolder(this.folder)
+      using place = findPlace(path)
       // No fsync: if a power failure brings the file back, the count is too high, which is safe.
-      if (isClear(failures)) return await rm(path, { force: true })
-      await mkdir(this.folder, { recursive: true, mode: 0o700 })
-      await writeAtomically(path, `${JSON.stringify({ ...failures, sharedIn })}\n`, { mode: 0o600 })
+      if (isClear(failures)) return await rm(place.folder.pathOf(place.name), { force: true })
+      await writeAt(place, `${JSON.stringify({ ...failures, sharedIn })}\n`, { mode: 0o600 })
     } catch (error) {
       throw refusal('STATE_UNWRITABLE', `can't count failed logins: ${this.folder} ${formatFileError(error)}`, [
         'Free some space, or make the folder writable for this user.',
@@ -80,24 +87,25 @@ export class FailureFiles implements FailedLogins {
 /** Synchronous, because it runs several times for each login and the file is tiny. */
 const readFailures = (path: string): { failures: Failures; sharedIn: string | null } => {
   try {
-    const { refused, unanswered, refusedAt, label, sharedIn } = JSON.parse(readFileSync(path, 'utf8'))
-    if (!Number.isInteger(refused) || !Number.isInteger(unanswered)) throw new Error('no counts')
-    return { failures: { refused, unanswered, refusedAt, label }, sharedIn }
+    const { sharedIn, ...failures } = fileSchema.parse(JSON.parse(readWholeFile(path, MAX_BYTES).bytes.toString()))
+    return { failures, sharedIn }
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException
     if (code === 'ENOENT') return { failures: NO_FAILURES, sharedIn: null }
-    const reason = code === undefined ? 'is damaged' : formatFileError(error)
+    const reason = code === undefined && !(error instanceof UnusableFile) ? 'is damaged' : formatFileError(error)
     throw refusal('FAILED_LOGINS_UNREADABLE', `can't read the count of failed logins: ${path} ${reason}`, [
-      "Restore the file. If you know that the user isn't close to being locked, you can delete it.",
+      'Restore the file.',
+      { text: "If you know that the user isn't close to being locked, delete it", command: `rm -r ${shellWord(path)}` },
     ])
   }
 }
 
 /** Returns null if it can't get the lock: counting without it is better than not counting. */
-const lockFile = async (path: string) => {
-  for (const since = performance.now(); performance.now() - since < LOCK_WAIT_MS; await sleep(2)) {
-    const lock = await listenOn(`lockstep-logins/${sha256Of(path)}`).catch(() => undefined)
-    if (lock !== null) return lock ?? null
+const lockFile = async (path: string): Promise<SocketLock | null> => {
+  try {
+    makeFolder(dirname(path))
+    return await waitForLock({ folder: dirname(path), name: sha256Of(basename(path)) }, LOCK_WAIT_MS)
+  } catch {
+    return null
   }
-  return null
 }
