@@ -25,6 +25,7 @@ const SLOW = [
   'e2e/variants',
   'hsm/damaged-output',
   'test/model/',
+  'property/every-field',
 ]
 const hasPattern = process.argv.slice(2).some((arg) => !arg.startsWith('-'))
 

@@ -8,19 +8,22 @@ import { type ClusterId, type HsmId, isRegionName, isRotationId, type RegionName
 const word = <T extends string>(isValid: (text: string) => boolean) =>
   z.custom<T>((value) => typeof value === 'string' && isValid(value))
 
-/** Whether AWS has such an ID shows when it's asked. A leading `-` would make it a flag. */
-const isId = (text: string): boolean => /^[0-9a-z][\w-]{0,63}$/.test(text)
+/** Whether AWS has such an ID shows when it's asked. Emulators return UUIDs. */
+const idSchema = <T extends string>(prefix: string) => {
+  const form = new RegExp(`^(${prefix}-[0-9a-zA-Z]{1,40}|[0-9a-f][0-9a-f-]{35})$`)
+  return word<T>((text) => form.test(text))
+}
 
-export const clusterIdSchema = word<ClusterId>(isId)
-export const hsmIdSchema = word<HsmId>(isId)
+export const clusterIdSchema = idSchema<ClusterId>('cluster')
+export const hsmIdSchema = idSchema<HsmId>('hsm')
 export const regionSchema = word<RegionName>(isRegionName)
 export const rotationIdSchema = word<RotationId>(isRotationId)
 
 /** Only as `userKey` writes it, so `admin:NAME` doesn't pass. */
 export const userKeySchema = word<UserKey>((text) => /^[A-Z]+:/.test(text) && isUserText(text))
 
-/** The ID of a run, or of a version that lockstep wrote. */
-export const uuidSchema = word<string>(isId)
+/** The ID of a run, or of a version that lockstep wrote. A leading `-` would make it a flag. */
+export const uuidSchema = z.string().regex(/^[0-9a-z][\w-]{0,63}$/)
 
 /** UTC, ISO 8601, with a year of four digits. */
 export const timeSchema = z.iso.datetime()

@@ -12,8 +12,10 @@ import { lockTables } from '../helpers/lock-tables.js'
 import { projectPath } from '../helpers/lockstep.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
 import { endOf } from '../helpers/site.js'
+import { NEW_PASSWORD } from '../helpers/workplace.js'
 
 const families = {
+  behind: testFamily('behind'),
   blocked: testFamily('blocked'),
   cron: testFamily('cron'),
   fresh: testFamily('fresh'),
@@ -23,7 +25,7 @@ const families = {
 const OTHER = { account: '444455556666', accessKeyId: 'AKIAOTHEROTHEROTHER2' }
 const fleet = sharedFleet(families, {
   accounts: [{ account: '111122223333' }, OTHER],
-  secrets: ['hsm/blocked', 'hsm/cron', 'hsm/fresh', 'hsm/idle', 'hsm/skip', 'hsm/pair'],
+  secrets: ['hsm/behind', 'hsm/blocked', 'hsm/cron', 'hsm/fresh', 'hsm/idle', 'hsm/skip', 'hsm/pair'],
 })
 const tables = lockTables()
 
@@ -159,4 +161,26 @@ test('after --due --skip, families list advises a catch-up until one was made', 
   expect(await nextCommands()).toEqual(['lockstep rotate start payments --new-password current'])
   await place.run(['rotate', 'start', 'payments', '--new-password=current', '--yes'])
   expect(await nextCommands()).toEqual([])
+})
+
+test('after a rollback without a changed Region, every host gets its password, and --due exits 6 and notifies', async () => {
+  const place = await job('behind', { payments: { every: '90d', notify: ['command:cat > notified'] } })
+  const cluster = families.behind.source
+  await place.run(['rotate', 'start', 'payments', '--yes', '--pause-before=canary', '--new-password=env:NEW'])
+  await place.run(['rotate', 'rollback', 'payments', `--skip=${cluster}`])
+
+  const otherHost = { env: { LOCKSTEP_STATE_DIR: join(place.folder, 'other') } }
+  const copy = await place.run(
+    ['store', 'get', 'payments', `--cluster=${cluster}`, '--to=file:pin', '--json'],
+    otherHost,
+  )
+  expect(copy.json).toMatchObject({ candidate: 1, candidates: 2, isCurrent: false })
+  expect(await readFile(join(place.folder, 'pin'), 'utf8')).toBe(NEW_PASSWORD)
+
+  await place.run(['doctor', 'payments'], otherHost)
+  expect(endOf(await place.run(DUE, otherHost))).toBe('6 refused CLUSTERS_BEHIND')
+  expect(JSON.parse(await readFile(join(place.folder, 'notified'), 'utf8'))).toMatchObject({
+    event: 'behind',
+    exitCode: 6,
+  })
 })

@@ -37,7 +37,9 @@ test('applications sign without an error through three rotations and a rollback'
     expect(endOf(await start(site, ALTERNATE))).toBe('0 completed')
     await bothSignAs(username)
   }
-  expect(endOf(await site.run(['rotate', 'rollback', ...FLAGS, ...ALTERNATE, '--json']))).toBe('0 rolled-back')
+  expect(endOf(await site.run(['rotate', 'rollback', ...site.clusterFlags, ...FLAGS, ...ALTERNATE, '--json']))).toBe(
+    '0 rolled-back',
+  )
   await bothSignAs('app_crypto')
 
   for (const { errors, phases } of [us, eu]) {

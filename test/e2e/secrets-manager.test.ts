@@ -66,7 +66,7 @@ test("a start whose password a person has replaced doesn't advise setting that o
   const refused = await site.rotate('start', '--new-password=generate')
   expect([endOf(refused), commandsOf(refused)]).toEqual([
     '3 refused OLD_PASSWORD_REFUSED',
-    [expect.stringMatching(/^lockstep doctor payments/)],
+    [expect.stringMatching(/^lockstep doctor payments/), expect.stringMatching(/generate --retry$/)],
   ])
 })
 

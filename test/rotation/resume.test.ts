@@ -1,4 +1,5 @@
 import { expect, test } from '@jest/globals'
+import { clusterPasswords } from '../../src/cli/views/rotation.js'
 import type { Process } from '../world/process.js'
 import { RESPONSE_TIMEOUT_MS } from '../world/session.js'
 import { World } from '../world/world.js'
@@ -68,4 +69,29 @@ test('a resume that would skip every HSM is refused', async () => {
   await world.A.run('start --pause-before source')
   expect((await world.A.run('resume --skip cluster-a')).codes).toEqual(['EVERYTHING_SKIPPED'])
   expect(world.stored().current).toBe('old')
+})
+
+test('a write that one HSM refuses counts as written, so that the rollback restores the others', async () => {
+  const world = new World({ clusters: [2, 1] })
+  world.hsm('a2').logins.set('application', 'app')
+  const start = await world.A.run('start')
+  expect([start.codes, world.passwords()]).toEqual([['USER_LOGGED_IN'], { a1: 'new', a2: 'old', b1: 'old' }])
+  expect(start.summary.hsmUsers[0]?.state).toBe('unknown')
+
+  const rollback = await world.B.run('rollback')
+  expect([rollback.outcome, rollback.codes]).toEqual(['rolled-back', []])
+  expect(world.passwords()).toEqual({ a1: 'old', a2: 'old', b1: 'old' })
+  expect(clusterPasswords(rollback.summary, false, 100)[0]).toContain('the cluster accepted the old password')
+})
+
+test.each([
+  'cloudhsm-cli',
+  'cmu',
+] as const)('with %s and nonsense for errors, a rollback leaves an application logged in', async (utility) => {
+  const world = new World({ utility })
+  world.wording = () => ({ kind: 'failed', text: 'nonsense' })
+  for (const hsm of world.hsms) hsm.logins.set('application', 'app')
+  expect((await world.A.run('start')).codes).toEqual(['CHANGE_FAILED'])
+  expect((await world.A.run('rollback --wait-for-drain 600s')).outcome).toBe('rolled-back')
+  expect(world.hsms.map((hsm) => hsm.account().failures)).toEqual([0, 0, 0])
 })

@@ -1,4 +1,6 @@
 import { expect, test } from '@jest/globals'
+import type { UserKey } from '../../src/common/hsm-user.js'
+import { secretOf } from '../world/passwords.js'
 import { Session } from '../world/session.js'
 import { World } from '../world/world.js'
 
@@ -124,4 +126,44 @@ test('no more than 24 sessions are open at once', async () => {
   world.at('login', count, { times: Number.POSITIVE_INFINITY })
   expect((await process.stopped()).outcome).toBe('completed')
   expect(most).toBeLessThanOrEqual(24)
+})
+
+test.each([
+  ['a typed', null, 'start --current-password env:wrong'],
+  ['a stored', 'outdated', 'start'],
+])('%s old password that was refused is tried again only with --retry', async (_, stored, start) => {
+  const world = new World({ stored })
+  await world.A.run(start)
+  const again = await world.A.run(start)
+  expect(again.summary.problems).toMatchObject([{ code: 'OLD_PASSWORD_REFUSED', at: expect.any(String) }])
+  expect(again.callsOf('login app')).toEqual([])
+  expect((await world.A.run(`${start} --retry`)).callsOf('login app')).toHaveLength(1)
+})
+
+test("a stored password with a control character is never typed, and doesn't stop applications", async () => {
+  const world = new World({ stored: 'old\rlogout' })
+  const refused = await world.A.run('start --dry-run')
+  expect([refused.codes, refused.callsOf('login')]).toEqual([['STORED_PASSWORD_INVALID'], []])
+
+  await world.A.run('start --no-rollback --new-password env:new --pause-before source')
+  const { pending } = world.labels()
+  if (pending === null) throw new Error('nothing is pending')
+  const forged = { ...pending, versionId: 'forged', password: secretOf('new\rlogout') }
+  await world.store.put('CU:app' as UserKey, 'pending', forged, pending.versionId)
+  const resumed = await world.A.run('resume')
+  expect([resumed.codes, resumed.callsOf('before-change')]).toEqual([['STORED_PASSWORD_INVALID'], []])
+})
+
+test('rotations begin only while the secret has room, and the last one can pause, resume and roll back', async () => {
+  const world = new World()
+  const codes: string[] = []
+  while (codes.length === 0) {
+    const start = await world.A.run('start --pause-before canary')
+    if (start.outcome === 'refused') codes.push(...start.codes)
+    else for (const command of ['resume --pause-before finalize', 'rollback']) await world.A.run(command)
+    expect(world.fullUntil('CU:app' as UserKey, 1)).toBeNull()
+  }
+  expect(codes).toEqual(['STORE_FULL'])
+  await world.time.pass(24 * 3_600_000)
+  expect((await world.A.run('start')).outcome).toBe('completed')
 })

@@ -378,3 +378,59 @@ test('a switch back keeps the keys that another tool has edited since the switch
   expect(await currentJson()).toMatchObject({ username: 'app', password: 'TEST-SECRET-old', host: 'edited' })
   expect((await store.read(APP)).previous?.versionId).toBe(idOf('new'))
 })
+
+/** Makes AWS fail for one version, as it does for one that is encrypted with a key that is gone. */
+const failFor = (versionId: string, __type: string) =>
+  intercept('GetSecretValue', async (pass, { VersionId }) => (VersionId === versionId ? { __type } : pass()))
+
+test('the kept passwords have a label of their own, and are in no version that applications read', async () => {
+  await rotate()
+  await open().putState(APP, stateOf('kept'), null)
+  expect(await stages()).toEqual(['AWSCURRENT', 'AWSPREVIOUS', 'LOCKSTEP_STATE'])
+  expect(JSON.stringify(await currentJson())).not.toContain('TEST-SECRET-kept')
+})
+
+test("a state that is damaged or can't be decrypted is unreadable, but a passing failure is an error", async () => {
+  await open().putState(APP, stateOf('kept'), null)
+  failFor(idOf('kept'), 'DecryptionFailure')
+  expect((await open().readState(APP))?.kept).toBeNull()
+  failFor(idOf('kept'), 'AccessDeniedException')
+  await expect(open().readState(APP)).rejects.toThrow('Access denied')
+  await otherToolPuts({ lockstepState: { kept: [] } }, ['LOCKSTEP_STATE'])
+  expect((await open().readState(APP))?.kept).toBeNull()
+})
+
+test("an earlier state that can't be read counts as gone", async () => {
+  await open().putState(APP, stateOf('first'), null)
+  await open().putState(APP, stateOf('second'), idOf('first'))
+  failFor(idOf('first'), 'DecryptionFailure')
+  expect(await open().findState(APP, idOf('first'))).toBeNull()
+})
+
+test('a secret is full until enough of its unlabeled versions are a day old', async () => {
+  const hoursAgo = (hours: number) => Math.round(Date.now() / 1000) - hours * 3600
+  const [old, young] = [hoursAgo(25), hoursAgo(1)]
+  const versions = (count: number, version: object) => Array<object>(count).fill(version)
+  const Versions = [
+    ...versions(2, { CreatedDate: old, VersionStages: ['KEEP'] }),
+    ...versions(5, { CreatedDate: old }),
+    ...versions(88, { CreatedDate: young }),
+  ]
+  intercept('ListSecretVersionIds', async () => ({ Versions }))
+  expect(await open().fullUntil?.(APP, 10)).toBeNull()
+  expect(await open().fullUntil?.(APP, 11)).toBe(new Date((young + 24 * 3600) * 1000).toISOString())
+})
+
+test("a version whose key lockstep doesn't pass counts as another tool's, and its ID is quoted", async () => {
+  const versionId = `$(${'evil'.padEnd(30, 'l')})`
+  const lockstep = JSON.stringify({ user: APP, versionId, rotationId: null, clusters: [], createdAt: 'never' })
+  await rotate()
+  const SecretString = JSON.stringify({ username: 'app', password: 'TEST-SECRET-forged', lockstep })
+  const forged = { SecretId, SecretString, ClientRequestToken: versionId, VersionStages: ['AWSPENDING'] }
+  await aws.send(new PutSecretValueCommand(forged))
+  const error = await operatorErrorOf(() => open().checkWritable([APP]))
+  expect(error).toMatchObject({
+    code: 'FOREIGN_PENDING',
+    next: [{ command: expect.stringContaining(` '${versionId}' `) }],
+  })
+})

@@ -120,14 +120,18 @@ export class AwsSecret {
   }
 
   /**
-   * Like `value`, for a version that lockstep can do without. It's null if AWS can't decrypt it: after a change of the
-   * KMS key, only the versions with AWS's own labels are encrypted again.
+   * Like `value`, but null only if AWS can't decrypt it: after a change of the KMS key, only the versions with AWS's own
+   * labels are encrypted again. Any other failure may pass, so it must not look like a loss.
    */
-  valueIfDecryptable(versionId: string | null): Promise<SecretValue | null> {
-    return this.value(versionId).catch((error: Error) => {
-      if ((error.cause as Error | undefined)?.name.startsWith('DecryptionFailure')) return null
+  async valueIfDecryptable(versionId: string): Promise<SecretValue | null> {
+    try {
+      const value = await this.value(versionId)
+      if (value === null) throw this.#notReadBack()
+      return value
+    } catch (error) {
+      if (((error as Error).cause as Error | undefined)?.name.startsWith('DecryptionFailure')) return null
       throw error
-    })
+    }
   }
 
   /** Like `find`, for a version that may have no label. That is history, so it's null if it can't be read. */

@@ -1,0 +1,139 @@
+import { expect, test } from '@jest/globals'
+import type { UserKey } from '../../src/common/hsm-user.js'
+import { readBehind } from '../../src/rotation/behind.js'
+import { findClusterPassword } from '../../src/rotation/cluster-passwords.js'
+import { EVERY_MS, scopeOf } from '../world/command.js'
+import { nameOf } from '../world/passwords.js'
+import { World } from '../world/world.js'
+
+const APP = 'CU:app' as UserKey
+const WITHOUT_B = 'start --skip cluster-b'
+
+const behindIn = async (world: World, clusterIds = world.clusters.map(({ id }) => id)) =>
+  (await readBehind(world.store, { ...scopeOf(world), clusterIds })).map(({ clusterId }) => clusterId)
+
+/** What `store get --cluster` gives, for example `app old`, from the first candidate to the last. */
+const candidatesFor = async (world: World, cluster: string): Promise<string[]> => {
+  const find = (candidate: number) =>
+    findClusterPassword(world.store, { secret: APP, clusterId: world.cluster(cluster).id, candidate })
+  const { candidates } = await find(1)
+  const all = await Promise.all(Array.from({ length: candidates }, (_, index) => find(index + 1)))
+  return all.map(({ user, password }) => `${user.slice(3)} ${nameOf(password)}`)
+}
+
+test('a cluster that ten rotations skip keeps its one password, until it is repaired', async () => {
+  const world = new World()
+  for (let rotations = 0; rotations < 10; rotations++) await world[rotations % 2 ? 'A' : 'B'].run(WITHOUT_B)
+  expect(await behindIn(world)).toEqual(['cluster-b'])
+  expect([await candidatesFor(world, 'a'), await candidatesFor(world, 'b')]).toEqual([['app new10'], ['app old']])
+
+  expect((await world.B.run('start --new-password current')).codes).toEqual([])
+  expect([await behindIn(world), world.kept('b')]).toEqual([[], []])
+})
+
+test('a rollback without a changed cluster keeps the new password, and gives it first', async () => {
+  const world = new World()
+  await world.A.run('start --pause-before canary')
+  expect(await candidatesFor(world, 'a')).toEqual(['app new', 'app old'])
+  await world.B.run('rollback --skip cluster-a')
+  expect([await behindIn(world), await candidatesFor(world, 'a')]).toEqual([['cluster-a'], ['app new', 'app old']])
+})
+
+test('a cluster that went silent during its write most likely has the old password', async () => {
+  const world = new World()
+  world.at('setPassword cluster-b', 'lost')
+  await world.A.run('start')
+  await world.A.run('resume --skip cluster-b')
+  expect(await candidatesFor(world, 'b')).toEqual(['app old', 'app new'])
+})
+
+test('a password that resume --new-password replaces is kept for the cluster that has it', async () => {
+  const world = new World()
+  await world.A.run('start --pause-before canary')
+  await world.A.run('resume --new-password generate --skip cluster-a')
+  expect((await candidatesFor(world, 'a'))[0]).toBe('app new')
+})
+
+test("the store's password that --current-password replaces is kept for a skipped cluster", async () => {
+  const world = new World()
+  for (const hsm of world.cluster('a').hsms) hsm.setByHand('typed')
+  await world.A.run(`${WITHOUT_B} --current-password env:typed`)
+  expect(await candidatesFor(world, 'b')).toEqual(['app typed', 'app old'])
+})
+
+test.each([
+  ['a rollback that never changed it', [`${WITHOUT_B} --pause-before finalize`, 'rollback']],
+  ['a repair', [`${WITHOUT_B} --new-password current`]],
+])("a cluster isn't behind because %s skips it", async (_, commands) => {
+  const world = new World()
+  for (const command of commands) await world.A.run(command)
+  expect(await behindIn(world)).toEqual([])
+})
+
+test("a cluster whose old password was never stored is behind, and store get says that it isn't known", async () => {
+  const world = new World({ stored: null })
+  await world.A.run(`${WITHOUT_B} --no-rollback`)
+  expect(await behindIn(world)).toEqual(['cluster-b'])
+  await expect(candidatesFor(world, 'b')).rejects.toThrow("the store doesn't know the password")
+})
+
+test("a cluster that has left the family isn't behind", async () => {
+  const world = new World()
+  await world.A.run(WITHOUT_B)
+  expect(await behindIn(world, [world.cluster('a').id])).toEqual([])
+})
+
+test('a rotation that is rolled back still says what an earlier one left behind, on every host', async () => {
+  const world = new World()
+  await world.A.run(WITHOUT_B)
+  await world.A.run('start --no-rollback --pause-before source')
+  expect((await world.A.run('rollback')).codes).toEqual(['CLUSTERS_BEHIND'])
+  expect((await world.B.status()).behind).toMatchObject([{ clusterId: 'cluster-b', user: APP }])
+})
+
+test('--due changes nothing while a cluster is behind, unless it is told to skip that cluster', async () => {
+  const world = new World()
+  await world.A.run(WITHOUT_B)
+  await world.time.pass(EVERY_MS)
+  const refused = await world.B.run('start --due')
+  expect([refused.codes, refused.callsOf('login')]).toEqual([['CLUSTERS_BEHIND'], []])
+  expect((await world.B.run('start --due --skip cluster-b')).outcome).toBe('completed')
+})
+
+test("if the state can't be read, every cluster is behind until it is repaired", async () => {
+  const world = new World()
+  await world.store.putState(APP, { versionId: 'damaged', kept: null, ending: null }, null)
+  expect(await behindIn(world)).toEqual(['cluster-a', 'cluster-b'])
+  await world.A.run(`${WITHOUT_B} --new-password current`)
+  expect(await behindIn(world)).toEqual(['cluster-b'])
+})
+
+test('with two users, the store keeps both passwords of a cluster that three switches skip', async () => {
+  const world = new World({ users: ['app', 'other'] })
+  await world.A.run('start --alternate')
+  for (let switches = 0; switches < 3; switches++) await world.A.run(`${WITHOUT_B} --alternate`)
+  expect([await behindIn(world), await candidatesFor(world, 'b')]).toEqual([['cluster-b'], ['app old', 'other new']])
+})
+
+test("a switch that is canceled keeps the standby's password, and leaves no cluster behind", async () => {
+  const world = new World({ users: ['app', 'other'] })
+  await world.A.run('start --alternate --pause-before canary')
+  await world.A.run('rollback')
+  expect([await behindIn(world), world.kept('a', 'other')[0]]).toEqual([[], 'new'])
+})
+
+test('--discard-pending keeps the password of the rotation that it discards', async () => {
+  const world = new World()
+  await world.A.run('start --pause-before canary')
+  await world.B.run('start --discard-pending --new-password current --skip cluster-a')
+  expect([await behindIn(world), await candidatesFor(world, 'a')]).toEqual([['cluster-a'], ['app old', 'app new']])
+})
+
+test("--discard-pending waits for a killed run's last command", async () => {
+  const world = new World()
+  world.at('setPassword cluster-b', 'kill-late')
+  await world.A.run('start')
+  await world.B.run('start --discard-pending --new-password current')
+  await world.time.pass(EVERY_MS)
+  expect(world.passwords()).toEqual({ a1: 'old', a2: 'old', b1: 'old' })
+})
