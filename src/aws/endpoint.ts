@@ -51,10 +51,3 @@ export const checkEndpoint = (text: string | undefined): string | undefined => {
     "Check --endpoint-url, the AWS_ENDPOINT_URL variables, and the profile's endpoint_url.",
   ])
 }
-
-/** The simulator listens on a loopback address. Any other endpoint may lead to AWS. */
-export const isSimulator = (endpoint: string | undefined): endpoint is string =>
-  endpoint !== undefined && /^(127\.[\d.]+|localhost|\[::1\])$/.test(new URL(endpoint).hostname)
-
-export const usesSimulator = async (access: AwsAccess, service: Service = 'cloudhsm_v2'): Promise<boolean> =>
-  isSimulator(await endpointOf(service, access))

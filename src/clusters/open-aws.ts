@@ -1,9 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type AwsAccess, type AwsResource, accessTo, accountOf } from '../aws/access.js'
-import { type Service, usesSimulator } from '../aws/endpoint.js'
+import type { Service } from '../aws/endpoint.js'
 import { ApiFailure } from '../aws/failure.js'
 import type { AwsLocation, AwsLocations } from '../aws/location.js'
 import { signInProfile } from '../aws/profiles.js'
+import { usesSimulator } from '../aws/provider.js'
 import type { Advice } from '../common/errors.js'
 import { AwsCloudHsmApi, type OnWaiting } from './cloudhsm-api/aws-cloudhsm-api.js'
 import {
@@ -107,7 +108,8 @@ const locate = async (
   profile: signInProfile(access.profile),
   roleArn: access.roleArn ?? null,
   region: access.region,
-  isSimulator: await usesSimulator(access, service),
+  // The simulator has no DynamoDB.
+  isSimulator: service !== 'dynamodb' && (await usesSimulator(access, service)),
 })
 
 const DELETED: Listing = { kind: 'listed', state: 'DELETED', hsms: [] }

@@ -1,4 +1,4 @@
-import { usesSimulator } from '../aws/endpoint.js'
+import { usesSimulator } from '../aws/provider.js'
 import { documentOf, headlineOf } from '../cli/advice/advise.js'
 import { familyArg } from '../cli/families/family-arg.js'
 import { flagsOf } from '../cli/options/flags.js'

@@ -1,5 +1,5 @@
 import { X509Certificate } from 'node:crypto'
-import { usesSimulator } from '../aws/endpoint.js'
+import { usesSimulator } from '../aws/provider.js'
 import { CLI_DEFAULTS } from '../client-config/cloudhsm-cli.js'
 import type { ClientConfig } from '../client-config/config-file.js'
 import { type Cluster, showCluster } from '../clusters/cluster.js'

@@ -1,4 +1,4 @@
-import { usesSimulator } from '../aws/endpoint.js'
+import { usesSimulator } from '../aws/provider.js'
 import { CLI_PORT } from '../client-config/cloudhsm-cli.js'
 import { CMU_PORT } from '../client-config/cmu.js'
 import { outOfSupport, type UtilityName } from '../clusters/choose-utility.js'

@@ -23,6 +23,7 @@ export const SWITCHES = {
   sharedUserSeesUsers: z.boolean().default(true),
 
   // AWS
+  posesAsAws: z.boolean().default(false),
   secretVersionsOverQuota: z.enum(['keep', 'refuse']).default('keep'),
 
   // Both utilities

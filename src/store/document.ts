@@ -124,6 +124,7 @@ export const metadataSchema = z.strictObject({
   standby: userKeySchema.optional(),
   rotationId: rotationIdSchema.nullable(),
   clusters: listOf(clusterIdSchema),
+  provider: z.enum(['aws', 'simulator']).optional(),
   createdAt: timeSchema,
   /** It may be the ID of another tool's version. */
   restores: z.string().max(64).optional(),

@@ -1,3 +1,4 @@
+import type { Provider } from '../aws/provider.js'
 import type { Advice } from '../common/errors.js'
 import type { UserKey } from '../common/hsm-user.js'
 import type { ClusterId, RotationId } from '../common/ids.js'
@@ -20,6 +21,8 @@ export interface Version {
   readonly rotationId: RotationId | null
   /** The clusters that the password is for; empty if only other tools have written. */
   readonly clusters: readonly ClusterId[]
+  /** Whether those clusters are on AWS or in the simulator. `keepApart` sets it, so other tools' versions lack it. */
+  readonly provider?: Provider
   /** UTC, ISO 8601. */
   readonly createdAt: string
   /** The version whose password this one restores. */

@@ -1,7 +1,8 @@
 import { beforeEach, expect, test } from '@jest/globals'
 import nock from 'nock'
 import { clockAhead } from '../../src/aws/clock.js'
-import { endpointOf, usesSimulator } from '../../src/aws/endpoint.js'
+import { endpointOf } from '../../src/aws/endpoint.js'
+import { findProvider } from '../../src/aws/provider.js'
 import { awsEnvironment } from '../helpers/aws-environment.js'
 import { useNock } from '../helpers/nock.js'
 
@@ -35,11 +36,18 @@ test.each([
   expect([await endpointOf('cloudhsm_v2', access, env), await endpointOf('sns', access, env)]).toEqual(expected)
 })
 
-test('the simulator is recognized by the endpoint that is really used', async () => {
-  expect(await usesSimulator({ profile: 'local' })).toBe(true)
-  process.env['AWS_ENDPOINT_URL_CLOUDHSM_V2'] = 'https://127.example.com'
-  expect(await usesSimulator({ profile: 'local' })).toBe(false)
-  expect(await usesSimulator({ profile: 'local' }, 'dynamodb')).toBe(true)
+test.each([
+  [400, { 'x-lockstep-simulator': 'true' }, 'simulator'],
+  [400, {}, 'aws'],
+  [502, {}, null],
+])('a loopback endpoint that answers %d with %j counts as %s', async (status, headers, provider) => {
+  nock('http://127.0.0.1:4566').get('/').reply(status, '', headers)
+  expect(await findProvider({ profile: 'local' })).toBe(provider)
+})
+
+test("AWS isn't asked whether it's the simulator, also at a custom endpoint", async () => {
+  expect(await findProvider({ profile: null })).toBe('aws')
+  expect(await findProvider({ profile: null, endpointUrl: 'https://vpce-1.example.com' })).toBe('aws')
 })
 
 test.each([

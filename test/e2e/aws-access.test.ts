@@ -42,7 +42,7 @@ test("--profile alone reaches the store, a password's secret, the lock table and
   expect(JSON.parse((await place.run(['report', '--format=json'])).stdout).locations).toMatchObject({
     clusters: [location, location],
     store: { ...location, region: 'us-east-1' },
-    lock: { ...location, table },
+    lock: { ...location, isSimulator: false, table },
   })
 })
 

@@ -33,6 +33,7 @@ export const startSecretsServer = async (): Promise<SecretsServer> => {
     awsFaults: new AwsFaults(),
     secrets: new Secrets(),
     messages: [],
+    posesAsAws: false,
   })
   const forward = async ({ headers }: IncomingMessage, input: Answer) => {
     const passed = ['authorization', 'content-type', 'x-amz-target'].map((name) => [name, String(headers[name])])

@@ -12,6 +12,7 @@ import { readLock } from '../inputs/locks.js'
 import { openStore } from '../inputs/open-store.js'
 import { readNewPasswords } from '../inputs/passwords.js'
 import { scheduleOf, scopeOf } from '../inputs/rotation-filter.js'
+import { storeForChange } from '../inputs/store-for-change.js'
 import { type FlagValues, requireFlags } from '../options/flags.js'
 import { formatTime } from '../progress/notices.js'
 import type { Run } from '../progress/with-progress.js'
@@ -60,7 +61,8 @@ export const runDue = async (flags: Flags, run: Run, everyMs: number | null): Pr
   if (readLock(flags) === null) requirePreparedStateFolder(formatCommand(run.line, 'doctor'))
 
   const schedule = scheduleOf(flags, everyMs)
-  const store = await openStore(flags, { family, users: schedule.users, mayCreate: true, note: run.listeners.note })
+  const use = { family, users: schedule.users, mayCreate: true, note: run.listeners.note }
+  const store = await storeForChange(await openStore(flags, use), flags, use.users)
   let due = await readDue(store, schedule, new Date())
   let state: RotationState | null = null
   if (due.open !== null) {

@@ -6,6 +6,7 @@ import { readStatus } from '../../rotation/status.js'
 import { summarize } from '../../rotation/summary.js'
 import { findSwitch } from '../../rotation/switch-back.js'
 import { formatCommand } from '../advice/command-line.js'
+import { storeForChange } from '../inputs/store-for-change.js'
 import type { FlagValues } from '../options/flags.js'
 import { withProgress } from '../progress/with-progress.js'
 import { type RunFlags, readRunOptions } from './engine-inputs.js'
@@ -20,8 +21,9 @@ export abstract class ResumeCommand extends ExistingRotationCommand {
     return withProgress(this.output, flags, async (run) => {
       readRunOptions(flags)
       this.#requireStore(flags)
-      const store = await this.openStore(flags, true)
-      const { record, ...located } = await this.locate(flags, store)
+      const opened = await this.openStore(flags, true)
+      const { record, ...located } = await this.locate(flags, opened)
+      const store = await storeForChange(opened, flags, located.users, this.recorded)
       const scope = this.scope(flags)
       const switched = record === undefined && command === 'rollback' ? await findSwitch(store, located, scope) : null
       // A dry run must not open the switch again.

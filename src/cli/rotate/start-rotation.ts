@@ -19,6 +19,7 @@ import {
   resolveCurrentPasswords,
   resolveNewPasswords,
 } from '../inputs/passwords.js'
+import { storeForChange } from '../inputs/store-for-change.js'
 import { type FlagValues, requireFlags, requireValueFor } from '../options/flags.js'
 import type { Run } from '../progress/with-progress.js'
 import { renderPlan } from '../views/plan.js'
@@ -101,7 +102,7 @@ const readSecrets = async (flags: StartFlags, { named, users, options }: NewRota
   const clusters = [...named, ...skip.flatMap((value) => readClusterRef(value) ?? [])]
   // The store first, so that the prompts come in the same order as in `resume`.
   const use = { family: run.line.family, users: users.map(userKey), mayCreate: true, note: run.listeners.note }
-  const store = opened ?? (await openStore(flags, use))
+  const store = opened ?? (await storeForChange(await openStore(flags, use), flags, use.users))
   const admins = await readAdminsAndApprovers(flags, { clusters, skip, users })
   const first = use.users[0] as UserKey
   // Of two alternating users, one has the current password and the other gets the new one.

@@ -16,6 +16,7 @@ const MAX_CLOCK_SKEW_MS = 5 * 60_000
 const CREDENTIAL = /^AWS4-HMAC-SHA256 .*Credential=([^/,\s]+)\/\d{8}\/([a-z0-9-]+)\/([a-z0-9-]+)\/aws4_request/
 
 export interface AwsState extends CloudHsmState {
+  readonly posesAsAws: boolean
   readonly accounts: Accounts
   readonly awsFaults: AwsFaults
   readonly secrets: Secrets
@@ -41,6 +42,8 @@ const respond = async (state: AwsState, request: IncomingMessage, response: Serv
       'content-type': type,
       'content-length': Buffer.byteLength(text),
       'x-amzn-requestid': requestId,
+      // lockstep reads this in the answer to an unsigned request, which no fault affects.
+      ...(!state.posesAsAws && { 'x-lockstep-simulator': 'true' }),
       date: new Date(awsFaults.now()).toUTCString(),
     })
     response.end(text)

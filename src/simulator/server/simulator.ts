@@ -53,6 +53,10 @@ export class Simulator implements AwsState {
     await Promise.all([stopListening(this.#endpoint), ...this.servers.map((server) => server.stop())])
   }
 
+  get posesAsAws(): boolean {
+    return this.fleet.switches.posesAsAws
+  }
+
   get endpointUrl(): string {
     return `http://${this.block.host}:${(this.#endpoint.address() as AddressInfo).port}`
   }

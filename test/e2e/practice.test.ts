@@ -1,0 +1,48 @@
+import { readFile } from 'node:fs/promises'
+import { expect, test } from '@jest/globals'
+import { openSecretSite, SecretId } from '../helpers/secret-site.js'
+import { BATCH_USER, endOf, openSite, type Site } from '../helpers/site.js'
+
+const AS_AWS = { fleet: { behaviour: { posesAsAws: true } } }
+
+const storeOf = ({ storePath }: Site) => `--store=file:${storePath}`
+
+test.each([
+  ['a rehearsal refuses a real store', AS_AWS, {}, '3 STORE_OF_AWS'],
+  ['a run on AWS refuses a practice store', {}, AS_AWS, '3 STORE_OF_SIMULATOR'],
+])('%s, also for another user, and changes nothing', async (_, ownerOptions, otherOptions, refused) => {
+  await using owner = await openSite(ownerOptions)
+  await using other = await openSite(otherOptions)
+  expect(endOf(await owner.start(['--pause-before=finalize']))).toBe('4 paused PAUSE_REQUESTED')
+  const before = await readFile(owner.storePath)
+  const [source, destination] = other.clusterFlags.map((flag) => flag.split('=')[1])
+  const payments = { source, destination: [destination], every: '30d' }
+  await other.write('lockstep.yaml', JSON.stringify({ version: 1, families: { payments } }))
+
+  expect(endOf(await other.resume([storeOf(owner)]))).toBe(refused)
+  expect(endOf(await other.rollback([storeOf(owner)]))).toBe(refused)
+  expect(endOf(await other.start([storeOf(owner), 'payments', '--due', '--lock=dynamodb:us-east-1/locks']))).toBe(
+    refused,
+  )
+  expect(endOf(await other.start([storeOf(owner), `--user=${BATCH_USER}`]))).toBe(refused)
+  expect(await readFile(owner.storePath)).toEqual(before)
+  expect(await other.passwords()).toBe('old old')
+})
+
+test('a rehearsal refuses a real secret that lockstep has never written', async () => {
+  await using aws = await openSite({ fleet: { ...AS_AWS.fleet, secrets: [SecretId] } })
+  const practice = await openSecretSite()
+  await using _ = practice
+  const env = { AWS_ENDPOINT_URL_SECRETS_MANAGER: aws.fleet.ready.endpoint }
+  const flags = ['--yes', '--json', '--current-password=env:OLD', '--new-password=env:NEW']
+  expect(endOf(await practice.run(['rotate', 'start', 'payments', ...flags], { env }))).toBe('3 ENDPOINTS_MIXED')
+  expect(await practice.passwords()).toBe('old old')
+})
+
+test("an endpoint that may be the simulator and doesn't answer stops a rollback, but not a status", async () => {
+  await using site = await openSite(AS_AWS)
+  await site.start(['--pause-before=finalize'])
+  const nowhere = '--endpoint-url=http://127.0.0.1:1'
+  expect(endOf(await site.rollback([nowhere]))).toBe('3 ENDPOINT_UNKNOWN')
+  expect(endOf(await site.status([nowhere, ...site.storeFlags]))).toBe('4 paused PAUSE_REQUESTED')
+})
