@@ -27,6 +27,7 @@ export const SWITCHES = {
   secretVersionsOverQuota: z.enum(['keep', 'refuse']).default('keep'),
 
   // Both utilities
+  errorTexts: z.enum(['known', 'nonsense']).default('known'),
   ownerCertificateChecked: z.boolean().default(false),
 
   // CloudHSM CLI
@@ -39,6 +40,7 @@ export const SWITCHES = {
   cliConfigOption: z.boolean().default(true),
   cliDiscovery: z.boolean().default(true),
   cliUnreachable: z.enum(['skip', 'fail']).default('skip'),
+  cliPartialFailure: z.enum(['one-refusal', 'count']).default('one-refusal'),
   cliLoginRefusedByOne: z.enum(['failure', 'success']).default('failure'),
   cliLostInHsmInfo: z.enum(['left-out', 'listed']).default('left-out'),
   cliReadingLogsIn: z.boolean().default(true),

@@ -99,7 +99,7 @@ export class ClusterConnection {
     const allHave = (code: number): boolean => refusals.every((refusal) => refusal.code === code)
     if (someAccepted) await this.send({ op: 'logout' })
     else if (allHave(LOST.code)) throw fatal(TEXTS.disconnected)
-    if (allHave(STATUS.busy.code)) checkNotBusy(replies)
+    if (allHave(STATUS.busy.code) || this.settings.cliPartialFailure === 'one-refusal') checkNotBusy(replies)
     throw new CommandFailed(allHave(STATUS.mfaMissing.code) ? ASSUMED.mfaMissing : ASSUMED.loginFailed)
   }
 

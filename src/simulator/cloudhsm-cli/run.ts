@@ -1,3 +1,4 @@
+import { errorText } from '../utility/error-text.js'
 import { flushAndExit, type Host } from '../utility/host.js'
 import { Terminal } from '../utility/terminal.js'
 import { isRole, type Login } from './cluster-connection.js'
@@ -22,7 +23,8 @@ export const run = async (host: Host, [settingsPath = '', ...args]: readonly str
     flushAndExit(host, await mode(host, settings, values, command))
   } catch (error) {
     if (!(error instanceof PlainOutput)) throw error
-    host[error.exitCode === 0 ? 'stdout' : 'stderr'].write(error.message)
+    if (error.exitCode === 0) host.stdout.write(error.message)
+    else host.stderr.write(errorText(settings, error.message))
     flushAndExit(host, error.exitCode)
   }
 }
@@ -70,12 +72,12 @@ const runLine = async (program: Program, terminal: Terminal, line: string): Prom
     const words = splitWords(line)
     if (words.length === 0) return
     const { command, values } = parseCommand(words, INTERACTIVE_COMMANDS, program.settings)
-    const { json } = await toResponse(() => command.run(program, values))
+    const { json } = await toResponse(program.settings, () => command.run(program, values))
     if (!program.hasQuit) terminal.print(json)
   } catch (error) {
     if (!(error instanceof PlainOutput)) throw error
     if (error.exitCode === 0) terminal.print(error.message)
-    else program.host.stderr.write(error.message)
+    else program.host.stderr.write(errorText(program.settings, error.message))
   }
 }
 
@@ -83,7 +85,7 @@ const runSingleCommand = async (host: Host, settings: Settings, values: Values, 
   const clusters = clustersFor(values, settings)
   const program = new Program(host, settings, clusters, new Prompts(host, settings.cliPromptStream))
   if (settings.cliLogNoise > 0) host.stderr.write(new LogNoise(settings.cliLogNoise).insertInto('\n'))
-  const { errorCode, json } = await toResponse(() => {
+  const { errorCode, json } = await toResponse(settings, () => {
     if (!command.name.startsWith('login')) {
       program.logins = { source: readLogin(host, ''), destination: readLogin(host, 'DESTINATION_') }
     }
@@ -104,14 +106,14 @@ const readLogin = ({ env }: Host, prefix: string): Login | undefined => {
   return { role, username, password }
 }
 
-const toResponse = async (runCommand: () => Promise<unknown>) => {
+const toResponse = async (settings: Settings, runCommand: () => Promise<unknown>) => {
   const response = (errorCode: number, data: unknown) => {
     return { errorCode, json: `${JSON.stringify({ error_code: errorCode, data }, null, 2)}\n` }
   }
   try {
     return response(0, await runCommand())
   } catch (error) {
-    if (error instanceof CommandFailed) return response(1, error.message)
+    if (error instanceof CommandFailed) return response(1, errorText(settings, error.message))
     throw error
   }
 }

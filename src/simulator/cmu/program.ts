@@ -1,5 +1,6 @@
 import type { HsmReply, Refusal } from '../hsm/status.js'
 import type { Switches } from '../switches.js'
+import { errorText } from '../utility/error-text.js'
 import type { Host } from '../utility/host.js'
 import type { Terminal } from '../utility/terminal.js'
 import type { Server } from './servers.js'
@@ -45,12 +46,18 @@ export class Program {
     this.terminal.print(text)
   }
 
+  printError(text: string): void {
+    this.print(errorText(this.settings, text))
+  }
+
   printSuccess(command: string, server: Server): void {
     this.print(this.selected ? `${command} success\n` : `${command} success on server ${server.name}\n`)
   }
 
   printFailure(command: string, server: Server, { status }: Refusal, namesServer = true): void {
-    this.print(`${command} failed: ${status.text}\n${namesServer ? ASSUMED.failedOnServer(command, server.name) : ''}`)
+    this.printError(
+      `${command} failed: ${status.text}\n${namesServer ? ASSUMED.failedOnServer(command, server.name) : ''}`,
+    )
   }
 
   printResult(command: string, server: Server, reply: HsmReply, failureNamesServer = true): void {

@@ -30,7 +30,7 @@ export const readNewPassword = async (program: Program, argument: string): Promi
   const first = await program.terminal.askHidden(TEXTS.enterNewPassword)
   const second = await program.terminal.askHidden(TEXTS.reenterNewPassword)
   if (first !== null && first === second) return first
-  program.print(ASSUMED.passwordsDiffer)
+  program.printError(ASSUMED.passwordsDiffer)
   return null
 }
 
@@ -73,7 +73,7 @@ export const askMfa = async (program: Program, args: readonly string[]): Promise
       signatures: new Map(digests.map(([server, digest]) => [server, signatureOf(digest)])),
     }
   } catch (error) {
-    program.print(ASSUMED.unreadable(signedPath, (error as Error).message))
+    program.printError(ASSUMED.unreadable(signedPath, (error as Error).message))
     return null
   }
 }

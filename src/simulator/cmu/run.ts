@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import type { Switches } from '../switches.js'
+import { errorText } from '../utility/error-text.js'
 import { flushAndExit, type Host } from '../utility/host.js'
 import { Terminal } from '../utility/terminal.js'
 import { findCommands } from './commands/index.js'
@@ -19,7 +20,7 @@ export const run = async (host: Host, [settingsPath = '', configPath, ...extra]:
       ? ASSUMED.usage('cloudhsm_mgmt_util <configuration file>')
       : readServers(configPath)
   if (typeof servers === 'string') {
-    terminal.print(servers)
+    terminal.print(errorText(settings, servers))
     return flushAndExit(host, 1)
   }
   if (!(await connectServers(host, settings, servers))) return flushAndExit(host, 1)
@@ -37,11 +38,12 @@ const runCommand = async (program: Program, word: string, args: readonly string[
   const matches = findCommands(word)
   const names = matches.map(({ name }) => name)
   const [command] = matches
-  if (!command) return program.print(ASSUMED.unknownCommand(word))
-  if (matches.length > 1) return program.print(ASSUMED.ambiguousCommand(word, names))
+  if (!command) return program.printError(ASSUMED.unknownCommand(word))
+  if (matches.length > 1) return program.printError(ASSUMED.ambiguousCommand(word, names))
   const { name, mode, argumentCount: [min, max] = [0, 0] } = command
-  if (!command.run) return program.print(ASSUMED.notSimulated(name))
-  if (mode && mode !== (program.selected ? 'server' : 'global')) return program.print(ASSUMED.wrongMode(name, mode))
-  if (args.length < min || args.length > max) return program.print(ASSUMED.usage(syntaxOf(command)))
+  if (!command.run) return program.printError(ASSUMED.notSimulated(name))
+  if (mode && mode !== (program.selected ? 'server' : 'global'))
+    return program.printError(ASSUMED.wrongMode(name, mode))
+  if (args.length < min || args.length > max) return program.printError(ASSUMED.usage(syntaxOf(command)))
   await command.run(program, args)
 }

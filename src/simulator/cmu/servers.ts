@@ -2,6 +2,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import type { HsmRequest } from '../hsm/protocol.js'
 import { type HsmReply, refused, STATUS } from '../hsm/status.js'
 import type { Switches } from '../switches.js'
+import { errorText } from '../utility/error-text.js'
 import type { Host } from '../utility/host.js'
 import { type HsmAddress, HsmConnection } from '../utility/hsm-connection.js'
 import { ASSUMED, TEXTS } from './texts.js'
@@ -74,21 +75,23 @@ const parseEntry = (entry: Record<string, unknown> | null, index: number): Serve
 /** Connects in the order of the config. @returns false if a failure ends the utility */
 export const connectServers = async (host: Host, settings: Switches, servers: readonly Server[]): Promise<boolean> => {
   const print = (text: string) => host.stdout.write(text)
+  const printError = (text: string) => print(errorText(settings, text))
   print(`${settings.ignoringE2eLine ? TEXTS.ignoringE2e : ''}${TEXTS.banner}`)
   for (const server of servers) {
     const { hostname, label, port, ownerCertificate } = server.config
     print(`Connecting to server '${label}': hostname '${hostname}', port ${port}...\n`)
     const connection = await connect(host, server.config, settings.connectTimeoutMs)
     if (typeof connection === 'string') {
-      print(`Connection to server ${hostname}(${hostname}) on port ${port} failed:${connection}\n`)
+      printError(`Connection to server ${hostname}(${hostname}) on port ${port} failed:${connection}\n`)
       if (!settings.unreachableEndsUtility) continue
-      print(TEXTS.oneServerFailed)
+      printError(TEXTS.oneServerFailed)
       return false
     }
     print(`Connected to server '${label}': hostname '${hostname}', port ${port}.\n`)
     server.connection = connection
     server.isLimited = connection.hello.limited || server.isOwnerCertificateMissing(settings)
-    print(server.isLimited ? TEXTS.limitedMode(server.name, ownerCertificate) : '\n')
+    if (server.isLimited) printError(TEXTS.limitedMode(server.name, ownerCertificate))
+    else print('\n')
   }
   for (const { connection, isLimited, name } of servers) {
     if (settings.e2eLines && connection?.isOpen && !isLimited) print(TEXTS.e2eEnabled(name))

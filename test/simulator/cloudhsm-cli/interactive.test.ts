@@ -80,7 +80,7 @@ describe('interactive mode', () => {
     const change = 'user change-password --username app_batch --role crypto-user --password TEST-lost-12'
     const output = await session.run(change, CLI_PROMPT)
     await cli.sim.fault('drop', '--hsm', hsm?.hsmId ?? '', '--off')
-    expect(output).toContain('failed on 1 of 3 connections')
+    expect(output).toContain('HSM is disconnected')
     expect(await cli.matches('CU:app_batch', 'TEST-lost-12')).toEqual([false, true, true, false, false])
   })
 })

@@ -115,7 +115,7 @@ describe('changing', () => {
     const { answer, code } = await cli.run(changeTo('TEST-new-12'))
     await cli.sim.fault('partial', '--cluster', A, '--operation', 'change', '--count', '1', '--off')
     expect([code, answer?.error_code]).toEqual([1, 1])
-    expect(answer?.data).toBe('User change password failed on 1 of 3 connections')
+    expect(answer?.data).toBe('HSM Error: operation failed')
     expect(await cli.matches('CU:app_crypto', 'TEST-new-12')).toEqual([false, true, true, false, false])
   })
 
@@ -124,7 +124,7 @@ describe('changing', () => {
     await cli.sim.fault('partial', '--cluster', A, '--operation', 'create', '--count', '2', '--nth', '1')
     expect((await cli.run(create)).answer).toEqual({
       error_code: 1,
-      data: 'User create failed on 2 of 3 connections',
+      data: 'HSM Error: operation failed',
     })
     expect((await cli.run(create)).answer).toEqual({
       error_code: 0,

@@ -46,6 +46,20 @@ describe('switches of CloudHSM CLI', () => {
     expect(await held('CU:app_crypto', 'TEST-new-12')).toEqual(matches)
   })
 
+  test.each([
+    [{}, 'Received error response code from Server. Response Code: 187'],
+    [{ cliPartialFailure: 'count' }, 'User change password failed on 1 of 3 connections'],
+    [{ errorTexts: 'nonsense' }, 'Twas brillig, and the slithy toves'],
+  ])('with %j, a change that one busy HSM refuses shows "%s", and the others keep it', async (behaviour, text) => {
+    const runner = await start(behaviour)
+    const session = await runner.open('--cluster-id', A)
+    await session.run('login --username admin --role admin --password TEST-officer-1', CLI_PROMPT)
+    const [hsm] = (await runner.sim.state()).hsms
+    await runner.sim.fault('busy', '--hsm', hsm?.hsmId ?? '')
+    expect(await session.run(changeTo('TEST-new-12'), CLI_PROMPT)).toContain(`"data": "${text}"`)
+    expect(await runner.matches('CU:app_crypto', 'TEST-new-12')).toEqual([false, true, true, false, false])
+  })
+
   test('with cliExitStatus zero, a failed command exits with 0', async () => {
     const { run } = bound(await start({ cliExitStatus: 'zero' }))
     const { answer, code } = await run(changeTo('TEST-new-12', 'unknown'))
@@ -131,7 +145,7 @@ describe('switches of CloudHSM CLI', () => {
     const { sim, run } = bound(await start({ cliTimeoutMs: 300 }))
     const [hsm] = (await sim.state()).hsms
     await sim.fault('die-after', '--hsm', hsm?.hsmId ?? '', '--operation', 'change')
-    expect((await run(changeTo('TEST-new-12'))).answer?.data).toMatch(/failed on 1 of 3 connections$/)
+    expect((await run(changeTo('TEST-new-12'))).answer?.data).toBe('HSM is disconnected')
   })
 
   test('cliVersion removes user replicate before 5.15, and multiple clusters before 5.12', async () => {

@@ -2,7 +2,7 @@ import { type HsmReply, type HsmStatus, OK, STATUS } from '../../hsm/status.js'
 import { ROLE_TYPES } from '../cluster-connection.js'
 import { CommandFailed } from '../errors.js'
 import type { Command, Program } from '../program.js'
-import { checkAllSucceeded } from '../replies.js'
+import { checkAllSucceeded, failureFor, refusalsIn } from '../replies.js'
 import { ASSUMED, TEXTS } from '../texts.js'
 import { askMfaSignatures, readFile, submitApproval } from '../token-files.js'
 import { APPROVAL, CLUSTER_ID, optional, PASSWORD, ROLE, TOKEN, USERNAME, userOf, userResponse } from './options.js'
@@ -15,12 +15,21 @@ const readNewPassword = async ({ prompts }: Program, optionValue: string | undef
 }
 
 /** @param alreadyDone counts as success if any HSM succeeded, so that repeating a command completes a partial one */
-const checkChanged = (command: string, replies: readonly HsmReply[], alreadyDone?: HsmStatus): void => {
+const checkChanged = (
+  { settings }: Program,
+  command: string,
+  replies: readonly HsmReply[],
+  alreadyDone?: HsmStatus,
+): void => {
   const anySucceeded = replies.some(({ ok }) => ok)
-  checkAllSucceeded(
-    replies.map((reply) => (anySucceeded && !reply.ok && reply.status.code === alreadyDone?.code ? OK : reply)),
-    (failures, connections) => ASSUMED.changeFailed(command, failures, connections),
+  const results = replies.map((reply) =>
+    anySucceeded && !reply.ok && reply.status.code === alreadyDone?.code ? OK : reply,
   )
+  checkAllSucceeded(results, (failures, connections) => {
+    const [first] = refusalsIn(results)
+    if (first && settings.cliPartialFailure === 'one-refusal') return failureFor(first).message
+    return ASSUMED.changeFailed(command, failures, connections)
+  })
 }
 
 /** Never asks for the old password. */
@@ -42,7 +51,7 @@ export const changePassword: Command = {
     const { name, role } = userOf(values)
     await submitApproval(program, cluster, values['approval'])
     const replies = await cluster.sendForRole(role, (type) => ({ op: 'change', type, name, password }))
-    checkChanged('User change password', replies)
+    checkChanged(program, 'User change password', replies)
     return userResponse(values)
   },
 }
@@ -71,7 +80,7 @@ export const changeMfa: Command = {
       const mfa = { publicKey, signature: signatures[index] ?? '', isQuorumKey: 'change-quorum' in values }
       return { op: 'change', type, name, password, mfa }
     })
-    checkChanged('User change password', replies)
+    checkChanged(program, 'User change password', replies)
     return userResponse(values)
   },
 }
@@ -89,7 +98,7 @@ export const createUser: Command = {
     const password = await readNewPassword(program, values['password'])
     await submitApproval(program, cluster, values['approval'])
     const replies = await cluster.send({ op: 'create', type: ROLE_TYPES[role][0], name, password })
-    checkChanged('User create', replies, STATUS.nameTaken)
+    checkChanged(program, 'User create', replies, STATUS.nameTaken)
     return userResponse(values)
   },
 }
@@ -103,7 +112,7 @@ export const deleteUser: Command = {
     const { name, role } = userOf(values)
     await submitApproval(program, cluster, values['approval'])
     const replies = await cluster.sendForRole(role, (type) => ({ op: 'delete', type, name }))
-    checkChanged('User delete', replies, STATUS.noSuchUser)
+    checkChanged(program, 'User delete', replies, STATUS.noSuchUser)
     return userResponse(values)
   },
 }

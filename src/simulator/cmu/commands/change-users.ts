@@ -43,7 +43,7 @@ export const changePassword: Command = {
       const mfa = signed && { publicKey: signed.publicKey, signature, isQuorumKey: false }
       const reply = await server.send({ op: 'change', type, name, password, mfa })
       if (!reply.ok) {
-        program.print(`changePswd failed: ${reply.status.text}\nChanging password on node ${server.name} failed\n`)
+        program.printError(`changePswd failed: ${reply.status.text}\nChanging password on node ${server.name} failed\n`)
       } else if (program.settings.successLines) program.printSuccess('changePswd', server)
       return reply.ok
     })
@@ -57,14 +57,14 @@ export const createUser: Command = {
   run: async (program, args) => {
     const [type = '', name = '', argument = ''] = args
     const { successLines, createUserWording } = program.settings
-    if (args.includes('-2fa')) return program.print(ASSUMED.notSimulated('createUser with -2fa'))
+    if (args.includes('-2fa')) return program.printError(ASSUMED.notSimulated('createUser with -2fa'))
     const password = await readNewPassword(program, argument)
     if (password === null || !(await confirm(program))) return
     program.print(`Creating User ${name}(${type}) on ${program.targets.length} nodes\n`)
     await changeEachServer(program, ABORT_MENU, async (server) => {
       const reply = await server.send({ op: 'create', type, name, password })
       const sentence = `creating user on server ${server.name}`
-      if (!reply.ok) program.print(`createUser failed: ${reply.status.text}\n${sentence} failed\n`)
+      if (!reply.ok) program.printError(`createUser failed: ${reply.status.text}\n${sentence} failed\n`)
       else if (successLines && createUserWording === 'command') program.printSuccess('createUser', server)
       else if (successLines) program.print(`${sentence} success\n`)
       return reply.ok
@@ -89,7 +89,8 @@ export const deleteUser: Command = {
     if (choice !== 'B') return
     for (const [server, object] of deleted) {
       const reply = await server.send({ op: 'restore', object })
-      program.print(reply.ok ? ASSUMED.rolledBack(server.name) : ASSUMED.rollBackFailed(server.name, reply.status.text))
+      if (reply.ok) program.print(ASSUMED.rolledBack(server.name))
+      else program.printError(ASSUMED.rollBackFailed(server.name, reply.status.text))
     }
   },
 }
@@ -103,11 +104,11 @@ export const syncUser: Command = {
   run: async (program, [userId = '', destinationId = '']) => {
     const { selected: source, settings } = program
     const destination = program.findServer(destinationId)
-    if (!source || !destination) return program.print(ASSUMED.unknownServer(destinationId))
-    if (!/^\d+$/.test(userId)) return program.print(ASSUMED.invalidUserId)
+    if (!source || !destination) return program.printError(ASSUMED.unknownServer(destinationId))
+    if (!/^\d+$/.test(userId)) return program.printError(ASSUMED.invalidUserId)
     const extracted = await source.send<{ object: string }>({ op: 'extract', userId: Number(userId) })
     program.print(`ExtractMaskedObject: ${formatCode(extracted)} !\n`)
-    if (!extracted.ok) return program.print(ASSUMED.syncFailed)
+    if (!extracted.ok) return program.printError(ASSUMED.syncFailed)
     const adminsDiffer = source.loggedInUser?.toLowerCase() !== destination.loggedInUser?.toLowerCase()
     const inserted =
       adminsDiffer && settings.syncUserOfficers === 'same'
@@ -115,7 +116,7 @@ export const syncUser: Command = {
         : await destination.send({ op: 'insert', object: extracted.object })
     program.print(`InsertMaskedObject: ${formatCode(inserted)} !\n`)
     if (inserted.ok) program.print(settings.syncUserWording === 'aws' ? 'syncUser success\n' : 'User sync Success\n')
-    else program.print(`${settings.syncRefusalLine ? `${inserted.status.text}\n` : ''}${ASSUMED.syncFailed}`)
+    else program.printError(`${settings.syncRefusalLine ? `${inserted.status.text}\n` : ''}${ASSUMED.syncFailed}`)
   },
 }
 

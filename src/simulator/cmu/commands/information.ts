@@ -42,8 +42,8 @@ export const info: Command = {
   argumentCount: [2, 2],
   run: (program, [subject, id = '']) => {
     const server = program.findServer(id)
-    if (subject !== 'server') return program.print(ASSUMED.usage(syntaxOf(info)))
-    if (!server) return program.print(ASSUMED.unknownServer(id))
+    if (subject !== 'server') return program.printError(ASSUMED.usage(syntaxOf(info)))
+    if (!server) return program.printError(ASSUMED.unknownServer(id))
     const { hostname, label, port } = server.config
     const state = server.connection?.isOpen ? 'Connected' : 'Disconnected'
     const login = server.loggedInUser === null ? ASSUMED.notLoggedIn : `Logged in as '${server.loggedInUser}'`
@@ -59,7 +59,8 @@ export const getHsmInfo: Command = {
     for (const server of program.targets) {
       // Any read will do: the request only shows whether the HSM responds.
       const reply = await server.send({ op: 'quorum', service: SERVICE.userManagement })
-      program.print(reply.ok ? formatHsmInfo(server) : ASSUMED.infoFailed(server.name, reply.status.text))
+      if (reply.ok) program.print(formatHsmInfo(server))
+      else program.printError(ASSUMED.infoFailed(server.name, reply.status.text))
     }
   },
 }

@@ -15,7 +15,7 @@ export const getMValue: Command = {
   argumentCount: [1, 1],
   run: async (program, [service = '']) => {
     const name = SERVICE_NAMES[service]
-    if (name === undefined) return program.print(ASSUMED.usage(syntaxOf(getMValue)))
+    if (name === undefined) return program.printError(ASSUMED.usage(syntaxOf(getMValue)))
     for (const server of program.targets) {
       const reply = await server.send<{ value: number }>({ op: 'quorum', service: Number(service) })
       if (reply.ok) program.print(`MValue of service ${service}[${name}] on server ${server.id} : [${reply.value}]\n`)
@@ -54,7 +54,7 @@ export const approveToken: Command = {
     try {
       request = readApprovalFile(program.host, path)
     } catch (error) {
-      return program.print(ASSUMED.unreadable(path, (error as Error).message))
+      return program.printError(ASSUMED.unreadable(path, (error as Error).message))
     }
     for (const server of program.targets) program.printResult('approveToken', server, await server.send(request))
   },
@@ -112,7 +112,7 @@ export const deleteToken: Command = {
   syntax: '<service> <user> <flag>',
   argumentCount: [3, 3],
   run: async (program, [, , flag]) => {
-    if (flag !== '4') return program.print(ASSUMED.notSimulated(`delToken with flag ${flag}`))
+    if (flag !== '4') return program.printError(ASSUMED.notSimulated(`delToken with flag ${flag}`))
     for (const server of program.targets) {
       program.printResult('delToken', server, await server.send({ op: 'delete-tokens', scope: 'user' }))
     }

@@ -40,9 +40,8 @@ export const enableE2e: Command = {
     for (const server of program.targets) {
       const reply = await server.send<{ limited: boolean }>({ op: 'e2e' })
       server.isLimited = !reply.ok || reply.limited || server.isOwnerCertificateMissing(program.settings)
-      program.print(
-        server.isLimited ? ASSUMED.failedOnServer('Enabling E2E', server.name) : TEXTS.e2eEnabled(server.name),
-      )
+      if (server.isLimited) program.printError(ASSUMED.failedOnServer('Enabling E2E', server.name))
+      else program.print(TEXTS.e2eEnabled(server.name))
     }
   },
 }
@@ -54,7 +53,7 @@ export const enterServer: Command = {
   argumentCount: [1, 1],
   run: (program, [id = '']) => {
     const server = program.findServer(id)
-    if (!server) return program.print(ASSUMED.unknownServer(id))
+    if (!server) return program.printError(ASSUMED.unknownServer(id))
     program.selected = server
     program.print(`\nServer is in '${program.settings.modeText}' mode...\n`)
   },
