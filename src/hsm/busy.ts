@@ -15,9 +15,11 @@ const FIRST_WAIT_MS = 500
 
 export const isBusy = (text: string): boolean => BUSY.test(text) && !LOST.test(text)
 
+export const isBusyAnswer = (answer: Answer): boolean => answer.kind === 'refused' && answer.reason === 'busy'
+
 /** Repeats a command while it's refused as `busy`. @param signal ends the retries */
 export const retryBusyAnswer = (attempt: () => Promise<Answer>, signal?: AbortSignal): Promise<Answer> =>
-  retry(attempt, (answer) => answer.kind === 'refused' && answer.reason === 'busy', signal)
+  retry(attempt, isBusyAnswer, signal)
 
 /** Repeats a read while it fails as `busy`. @param signal ends the retries */
 export const retryBusyFailure = async <T>(attempt: () => Promise<T>, signal?: AbortSignal): Promise<T> => {

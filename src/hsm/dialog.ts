@@ -1,12 +1,12 @@
 import { setMaxListeners } from 'node:events'
 import { Secret } from '../common/secret.js'
-import { retryBusyAnswer, retryBusyFailure } from './busy.js'
+import { isBusyAnswer, retryBusyAnswer, retryBusyFailure } from './busy.js'
 import { type Answer, HsmFailure, type HsmFailureKind, NotUnderstood } from './hsm-client.js'
 import type { Input, Reply } from './process/output.js'
 import type { SessionFolder } from './process/session-folder.js'
 import { NoPrompt, type TerminalDriver } from './process/terminal-driver.js'
 import { findUnreachable, formatHsms, whereAmong } from './reachability.js'
-import { type Target, type Where, whereOf } from './target.js'
+import { hasSeveralHsms, type Target, type Where, whereOf } from './target.js'
 
 export interface Timeouts {
   /** For the first prompt. */
@@ -81,9 +81,25 @@ export class Dialog<Name extends string> {
     })
   }
 
-  /** Runs a login or a write, and repeats it while it's refused as `busy`. The signal only ends the retries. */
-  async attempt(targets: readonly Target[], work: () => Promise<Answer>): Promise<Answer> {
-    const answer = await this.run(targets, () => retryBusyAnswer(work, this.options.signal))
+  /**
+   * Runs a login or a write, and repeats it while it's refused as `busy`. The signal only ends the retries.
+   * @param confirm throws unless every HSM of a target answers. It runs if the command didn't succeed.
+   */
+  async attempt(
+    targets: readonly Target[],
+    work: () => Promise<Answer>,
+    { confirm, mayRepeat = true }: { confirm: (target: Target) => Promise<unknown>; mayRepeat?: boolean },
+  ): Promise<Answer> {
+    const { signal } = this.options
+    const isOneHsm = targets.length === 1 && !targets.some(hasSeveralHsms)
+    const once = async () => {
+      const answer = await work()
+      // If there is only one HSM, its busy code is an answer.
+      if (answer.kind === 'done' || (isOneHsm && isBusyAnswer(answer))) return answer
+      for (const target of targets) await retryBusyFailure(() => confirm(target), signal)
+      return answer
+    }
+    const answer = await this.run(targets, mayRepeat ? () => retryBusyAnswer(once, signal) : once)
     return answer.kind === 'done' ? answer : { ...answer, text: this.driver.redact(answer.text) }
   }
 

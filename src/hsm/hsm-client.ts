@@ -25,8 +25,7 @@ export interface HsmClient {
 }
 
 /**
- * A running utility. Commands run one at a time, and are repeated for a while if an HSM is busy.
- * `done` and `refused` mean that every HSM of the target was still connected after the command.
+ * A running utility. Commands run one at a time. Reads and writes are repeated for a while if an HSM is busy.
  * Every method but `close` throws `HsmFailure` if the session breaks; after that it can only be closed.
  */
 export interface HsmSession {
@@ -36,7 +35,11 @@ export interface HsmSession {
   listKeys?(target: Target): Promise<readonly TokenKey[]>
   /** Needs no login. */
   quorum(target: Target): Promise<Quorum>
-  /** One attempt. Call it through the `LoginGate` only. */
+  /**
+   * Call it through the `LoginGate` only. If it doesn't succeed after the password was typed, and every HSM answers
+   * afterward, it's `login-refused` in whatever words. Only AWS's documented messages make it `busy`. On a target with
+   * several HSMs, the others may have counted such a login as failed, so it's never repeated there.
+   */
   login(target: Target, user: HsmUserRef, password: Secret, options: CommandOptions): Promise<Answer>
   /** Ends every login of this session. */
   logout(): Promise<void>
@@ -89,18 +92,24 @@ export interface Quorum {
   readonly replicate: number
 }
 
-/** What a target answered. `text` is the utility's own message, without secrets. */
+/**
+ * What a target answered. `text` is the utility's own message, without secrets.
+ * The kind follows from what was seen, and the utility's words can only make it more cautious. After `refused` and
+ * `failed`, every HSM of the target was seen to answer, so nothing more can take effect. Neither says which HSMs have
+ * changed: CloudHSM CLI may show the refusal of one HSM while the others took the write.
+ */
 export type Answer =
+  /** The utility reported success, and was still connected to every HSM of the target. */
   | { readonly kind: 'done' }
-  /** No HSM of the target changed. */
+  /** It didn't succeed, and the message is a known one. For a write, the reason is only a hint. */
   | { readonly kind: 'refused'; readonly reason: RefusalReason; readonly text: string }
-  /** Every HSM answered, and some or all of them failed. Nothing more can take effect. */
+  /** It didn't succeed, for a reason that isn't known. */
   | { readonly kind: 'failed'; readonly text: string }
   /** The command may have taken effect, and still may. */
   | { readonly kind: 'unknown'; readonly text: string }
 
 export type RefusalReason =
-  /** The password is wrong or the user is locked; an HSM doesn't say which. It counts as a failed login. */
+  /** Most likely the password is wrong or the user is locked. It counts as a failed login. */
   | 'login-refused'
   | 'user-logged-in'
   | 'no-such-user'
@@ -111,7 +120,7 @@ export type RefusalReason =
   | 'inconsistent'
   /** The operation needs approvals, or other ones than it got. */
   | 'quorum'
-  /** Still busy after the retries. It doesn't count as a failed login. */
+  /** An HSM was busy. That one has done nothing, and hasn't counted a login. */
   | 'busy'
 
 /** A file that the utility wrote for signing. */
@@ -155,7 +164,7 @@ export type HsmFailureKind =
   /** The utility printed something unknown, or runs in limited commands mode. */
   | 'not-understood'
 
-/** A session broke. If `beforeSend` was called, the command may have taken effect. */
+/** A session broke. If `beforeSend` was called, the command may have taken effect, and still may. */
 export class HsmFailure extends Error {
   override readonly name = 'HsmFailure'
 

@@ -22,6 +22,9 @@ export const targetsOf = (utility: UtilityName, cluster: Omit<Target, 'id'>): re
   return cluster.hsms.map((hsm) => ({ ...cluster, id: hsm.hsmId, hsms: [hsm], ignored: [] }))
 }
 
+/** Whether one command may reach several HSMs. Then the refusal that it shows may be that of only one. */
+export const hasSeveralHsms = ({ hsms, ignored }: Target): boolean => hsms.length + ignored.length > 1
+
 /** Some HSMs of one cluster, as messages and journals name them. */
 export interface Where {
   readonly region: RegionName

@@ -1,7 +1,7 @@
 import { type HsmUser, type HsmUserRef, userKey } from '../common/hsm-user.js'
 import type { Secret } from '../common/secret.js'
 import type { Answer, CommandOptions, HsmSession } from '../hsm/hsm-client.js'
-import { type Target, whereOf } from '../hsm/target.js'
+import { hasSeveralHsms, type Target, whereOf } from '../hsm/target.js'
 import { type FailedLogins, type Failures, NO_FAILURES } from '../locks/failed-logins/failures.js'
 import type { Version } from '../store/store.js'
 import { ProblemError } from './problem.js'
@@ -87,6 +87,8 @@ export class LoginGate {
 
     if (answer.kind === 'done') await this.clear(user, target)
     if (answer.kind !== 'refused') return answer
+    // One busy HSM can hide that the others rejected the password, so this login stays counted.
+    if (answer.reason === 'busy' && hasSeveralHsms(target)) return answer
     await this.memory.update(user, target, (before) => {
       const failures = noted ? count(-1)(before) : before
       if (answer.reason !== 'login-refused') return failures

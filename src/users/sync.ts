@@ -3,7 +3,7 @@ import { OperatorError, refusal } from '../common/errors.js'
 import { sameUser, type UserKey, userKey } from '../common/hsm-user.js'
 import type { ClusterId } from '../common/ids.js'
 import { type Answer, HsmFailure, type HsmSession } from '../hsm/hsm-client.js'
-import { type Target, type TargetId, whereOf } from '../hsm/target.js'
+import { hasSeveralHsms, type Target, type TargetId, whereOf } from '../hsm/target.js'
 import { adminLogin, loginResult, requireClear, signerProblems } from '../rotation/admin-login.js'
 import { readRotations } from '../rotation/history.js'
 import type { Journals } from '../rotation/journal/journal.js'
@@ -73,7 +73,8 @@ export const syncUser = async (choice: SyncChoice, dryRun: boolean, ports: SyncP
         lastArrivalAt = clock.now().getTime() + client.responseTimeoutMs
       }
       await replicator.replicate(target, beforeSend, ({ kind }) => {
-        if (kind === 'refused') written.delete(target.id)
+        // The refusal may be that of one HSM, while the others took the write.
+        if (kind === 'refused' && !hasSeveralHsms(target)) written.delete(target.id)
         if (kind !== 'unknown') lastArrivalAt = 0
       })
       written.set(target.id, 'replicated')

@@ -5,6 +5,7 @@ import { cmuFamily, OLD_PASSWORD, testFamily } from '../helpers/families.js'
 import { projectPath } from '../helpers/lockstep.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
 import { APPROVERS, signingFlags } from '../helpers/signers.js'
+import { EU, openSite, US } from '../helpers/site.js'
 import type { Workplace } from '../helpers/workplace.js'
 
 const USER = 'CU:app_crypto'
@@ -117,4 +118,14 @@ test('the plan of users sync has a line for each cluster, the account and the ne
     'Nothing changed. To replicate it:',
     expect.stringMatching(/^ {2}lockstep users sync .* --yes$/),
   ])
+})
+
+test("users sync doesn't call a cluster of several HSMs unchanged after a refusal", async () => {
+  await using site = await openSite({ destination: 2 })
+  await site.fault(`missing-user --user ${USER} --cluster ${EU}`)
+  await site.fault(`refuse --operation replicate --cluster ${EU}`)
+  const flags = [...site.clusterFlags, `--user=${USER}`, `--from=${US}`, ...ADMIN, '--json']
+  const { exitCode, json } = await site.run(['users', 'sync', ...flags])
+  expect(exitCode).toBe(6)
+  expect(json.to).toMatchObject([{ clusterId: EU, result: 'unknown' }])
 })

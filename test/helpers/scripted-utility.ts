@@ -103,10 +103,10 @@ export const untilPasswordPrompt = (server: ScriptedHsm): ScriptStep[] => [
   { print: 'Enter password:' },
 ]
 
-/** CloudHSM CLI fails a login for a reason other than the password. It prints byte by byte. */
+/** CloudHSM CLI fails a login and the check after it, so that lockstep shows the reason. It prints byte by byte. */
 export const failedLogin = (server: ScriptedHsm, reason: string): ScriptStep[] => [
   { split: `\n${cliAnswer(`Login failed on 1 of 1 connections: ${reason}`, 1)}` },
   ...hsmInfo(server),
   { waitFor: '^quorum token-sign list-quorum-values' },
-  { print: cliAnswer({ user: 1 }) },
+  { split: cliAnswer(reason, 1) },
 ]

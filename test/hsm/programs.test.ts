@@ -147,7 +147,9 @@ describe('cloudhsm-cli', () => {
 
   test('a wrapper that shows the help but refuses the session is quoted, and no HSM is blamed', async () => {
     const path = await script('case "$*" in *.cfg) echo Not allowed; exit 1 ;; *) echo --config ;; esac')
-    const error = await operatorErrorOf(() => openWith('cloudhsm-cli', path))
+    const { a } = await startFleet('cloudhsm-cli')
+    const client = await clientWith('cloudhsm-cli', path)
+    const error = await operatorErrorOf(() => client.open([a], new AbortController().signal))
     expect(error).toMatchObject({ code: 'UTILITY_NO_ANSWER', message: expect.stringContaining('  | Not allowed') })
   })
 

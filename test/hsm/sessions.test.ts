@@ -101,11 +101,11 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
   })
 
   test('a write to a busy HSM is retried, with beforeSend before each attempt', async () => {
-    const { sim, a, open } = await startFleet(utility)
-    const session = await open([a])
+    const { sim, a, openAsAdmin } = await startFleet(utility)
+    const session = await openAsAdmin(a)
     await sim.fault('busy', '--cluster', A, '--times', '1')
     const beforeSend = jest.fn(SEND.beforeSend)
-    expect(await session.login(a, ADMIN, ADMIN_PASSWORD, { beforeSend })).toEqual(DONE)
+    expect(await session.setPassword(a, APP, NEW, { beforeSend })).toEqual(DONE)
     expect(beforeSend).toHaveBeenCalledTimes(2)
     await sim.fault('busy', '--cluster', A, '--times', '1')
     expect((await session.listUsers()).get(a.id)).not.toHaveLength(0)

@@ -4,7 +4,7 @@ import { retryBusyFailure } from '../busy.js'
 import { Dialog, type Timeouts } from '../dialog.js'
 import type { HsmClient, HsmFailure } from '../hsm-client.js'
 import { installedConfig } from '../installed-config.js'
-import { noSession, runOf } from '../process/program.js'
+import { cannotRun, noSession, runOf } from '../process/program.js'
 import { SessionFolder } from '../process/session-folder.js'
 import { startInTerminal } from '../process/terminal.js'
 import { TerminalDriver } from '../process/terminal-driver.js'
@@ -47,8 +47,12 @@ export const cliClient = async (env: NodeJS.ProcessEnv, timeouts: Timeouts): Pro
     const check = new HsmCheck(dialog, seen)
     try {
       const explain = async (error: unknown) => {
-        const notStarted = noSession(runOf(program, args, dialog.driver), OWN_OUTPUT)
-        throw notStarted ?? (await startFailure(dialog, targets)) ?? error
+        const run = runOf(program, args, dialog.driver)
+        const notStarted = noSession(run, OWN_OUTPUT)
+        if (notStarted === null) throw (await startFailure(dialog, targets)) ?? error
+        // Unknown words may also be the program's own, about HSMs that it can't reach.
+        const unreachable = run.exitCode === null ? null : await dialog.probe(targets)
+        throw cannotRun(run) ?? unreachable ?? notStarted
       }
       await dialog.read(targets, () => dialog.begin()).catch(explain)
       for (const target of targets) await dialog.read([target], () => check.connect(target))

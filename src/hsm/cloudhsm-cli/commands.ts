@@ -28,7 +28,8 @@ export const findPrompt = (line: string, isOwnLine: boolean): CliPrompt | null =
 
 export type CliDialog = Dialog<CliPrompt>
 
-/** The message of a command that didn't reach some HSM. */
+const QUORUMS = 'quorum token-sign list-quorum-values'
+/** With these words a new session is worth a try, even if the program has reconnected. */
 const LOST = /disconnect|connection|communication|lost/i
 
 /** Runs a command that asks no questions. */
@@ -42,10 +43,18 @@ export const runOn = async (dialog: CliDialog, { clusterId }: Target, command: s
 export const isSuccess = (answer: CliAnswer): answer is CliAnswer & { kind: 'answered' } =>
   answer.kind === 'answered' && answer.errorCode === 0
 
-/** @throws {HsmFailure} if the answer says that a connection was lost */
-export const requireConnection = async (dialog: CliDialog, target: Target, answer: CliAnswer): Promise<void> => {
-  if (isSuccess(answer) || !LOST.test(failureText(answer))) return
-  throw await dialog.diagnose('disconnected', failureText(answer), [target])
+/**
+ * Runs a command that needs no login, and succeeds only if every HSM answers. `cluster hsm-info` may still list one
+ * that was lost.
+ * @returns the quorum values
+ * @throws {HsmFailure}
+ */
+export const askEveryHsm = async (dialog: CliDialog, target: Target): Promise<unknown> => {
+  const answer = await runOn(dialog, target, QUORUMS)
+  if (isSuccess(answer)) return answer.data
+  const message = `"${QUORUMS}" failed: ${failureText(answer)}`
+  if (isBusy(message)) throw dialog.failure('busy', message, whereAmong([target]))
+  throw await dialog.diagnose('disconnected', message, [target])
 }
 
 /**
@@ -58,7 +67,8 @@ export const dataOf = async (dialog: CliDialog, target: Target, command: string,
   if (isSuccess(answer)) return answer.data
   const message = `"${command}" failed: ${failureText(answer)}`
   if (isBusy(message)) throw dialog.failure('busy', message, whereAmong([target]))
-  await requireConnection(dialog, target, answer)
+  if (LOST.test(failureText(answer))) throw await dialog.diagnose('disconnected', failureText(answer), [target])
+  await askEveryHsm(dialog, target)
   if (orElse !== undefined) return orElse
   throw dialog.failure('not-understood', message, whereAmong([target]))
 }

@@ -8,7 +8,7 @@ import { inconsistentKeys, LISTED_USER, sameRole, type TypedUser } from './list-
 
 const PARTIAL = /failed on (\d+) of (\d+) connections?\b/i
 /**
- * Messages of a write that changed nothing. The one about a logged-in user is CMU's; this program's isn't known.
+ * Known reasons why an HSM refuses a write. The one about a logged-in user is CMU's; this program's isn't known.
  * Source: AWS CloudHSM User Guide, `quorum-auth-chsm-cli-admin`, `troubleshoot-sdk5-user-replicate-failures`;
  * public measurements.
  */
@@ -24,9 +24,6 @@ const REFUSALS: readonly (readonly [RegExp, RefusalReason])[] = [
  * Source: the same SDK in Java says "Incorrect authentication credentials".
  */
 const LOGIN_REFUSAL = /credential|password|authenticat|login.?failure|\blocked\b/i
-/** With any of these, the login may have failed for another reason. */
-const NO_LOGIN_REFUSAL =
-  /connection|disconnect|communication|lost|partial|quorum|token|mfa|time.?out|timed out|already logged|failed on/i
 
 /** An HSM was lost, or may still be working. */
 const UNANSWERED = /connect|communication|lost|time.?out|timed out/i
@@ -35,7 +32,7 @@ const ECHO = z.looseObject({ username: z.string(), role: z.string() })
 const REPLICATED = z.looseObject({ user: LISTED_USER })
 
 /**
- * Only a message about the password is a refusal. After any other, the HSMs may or may not have counted the login.
+ * The caller must see every HSM answer afterward, because a lost HSM may cause the same message as a wrong password.
  * @param asked whether the password was typed
  * @throws {NotUnderstood} if it succeeded for another user
  */
@@ -44,8 +41,7 @@ export const loginResult = (answer: CliAnswer, user: TypedUser, asked: boolean):
   const text = failureText(answer)
   // If an HSM also rejected the password, it counted the login, and a retry would count again.
   if (isBusy(text) && !PARTIAL.test(text) && !LOGIN_REFUSAL.test(text)) return { kind: 'refused', reason: 'busy', text }
-  const isRefused = answer.kind === 'answered' && asked && LOGIN_REFUSAL.test(text) && !NO_LOGIN_REFUSAL.test(text)
-  return isRefused ? { kind: 'refused', reason: 'login-refused', text } : failedOrUnknown(answer)
+  return asked ? { kind: 'refused', reason: 'login-refused', text } : { kind: 'failed', text }
 }
 
 /**
@@ -56,7 +52,7 @@ export const changeResult = (answer: CliAnswer, user: TypedUser): Answer =>
   isSuccess(answer) ? echoed('the change', answer.data, user) : writeFailure(answer)
 
 /**
- * @param connections how many HSMs the destination has. If as many connections failed, none of them changed.
+ * @param connections how many HSMs the destination has. If as many connections failed, all of them refused.
  * @throws {NotUnderstood} if it succeeded for another user
  */
 export const replicateResult = (answer: CliAnswer, user: TypedUser, connections: number): Answer => {
@@ -75,17 +71,10 @@ export const replicateResult = (answer: CliAnswer, user: TypedUser, connections:
 
 const writeFailure = (answer: CliAnswer): Answer => {
   const text = failureText(answer)
-  if (isBusy(text) && !PARTIAL.test(text)) return { kind: 'refused', reason: 'busy', text }
-  const known = answer.kind === 'answered' && !PARTIAL.test(text)
-  const reason = known ? REFUSALS.find(([pattern]) => pattern.test(text))?.[1] : undefined
-  return reason === undefined ? failedOrUnknown(answer) : { kind: 'refused', reason, text }
-}
-
-/** An answer without JSON comes before or instead of the HSMs' answers, so it says nothing about them. */
-const failedOrUnknown = (answer: CliAnswer): Answer => {
-  const text = failureText(answer)
-  const isOpen = answer.kind === 'plain' || UNANSWERED.test(text.replace(PARTIAL, ''))
-  return { kind: isOpen ? 'unknown' : 'failed', text }
+  if (UNANSWERED.test(text.replace(PARTIAL, ''))) return { kind: 'unknown', text }
+  if (PARTIAL.test(text)) return { kind: 'failed', text }
+  const reason = isBusy(text) ? 'busy' : REFUSALS.find(([pattern]) => pattern.test(text))?.[1]
+  return reason === undefined ? { kind: 'failed', text } : { kind: 'refused', reason, text }
 }
 
 /** A success counts only if it names the user. */

@@ -14,8 +14,8 @@ import {
   type TokenKey,
 } from '../hsm-client.js'
 import type { SessionFolder } from '../process/session-folder.js'
-import type { Target, TargetId } from '../target.js'
-import { type CliDialog, type CliPrompt, dataOf, requireConnection, runOn } from './commands.js'
+import { hasSeveralHsms, type Target, type TargetId } from '../target.js'
+import { askEveryHsm, type CliDialog, type CliPrompt, dataOf } from './commands.js'
 import type { HsmCheck } from './hsm-check.js'
 import { type CliAnswer, parseAnswer } from './json-answer.js'
 import { listKeys } from './list-keys.js'
@@ -33,7 +33,6 @@ import {
 
 /** A quorum token's default lifetime. Source: AWS CloudHSM User Guide, `quorum-auth-chsm-cli`. */
 const TOKEN_SECONDS = 600
-const QUORUMS = 'quorum token-sign list-quorum-values'
 
 /** CloudHSM CLI in interactive mode. Every command names its cluster, and passwords are typed at prompts. */
 export class CliSession implements HsmSession {
@@ -71,7 +70,7 @@ export class CliSession implements HsmSession {
 
   /** AWS doesn't document a quorum for `user replicate`, which takes no approval. */
   async quorum(target: Target): Promise<Quorum> {
-    const data = await this.dialog.read([target], () => dataOf(this.dialog, target, QUORUMS, null))
+    const data = await this.dialog.read([target], () => askEveryHsm(this.dialog, target))
     return { change: parseQuorumValues(data), replicate: 0 }
   }
 
@@ -83,7 +82,9 @@ export class CliSession implements HsmSession {
     const line = `login ${userFlags(user)}${withMfa} --cluster-id ${target.clusterId}`
     const questions: Question<CliPrompt>[] = [{ prompts: ['password'], answer: password }]
     if (mfa) questions.push(this.#signing(token, mfa))
-    const answer = await this.#send([target], { line, questions, beforeSend }, (printed, answered) =>
+    // One busy HSM can hide that the others rejected the password, and each repetition would count there.
+    const mayRepeat = !hasSeveralHsms(target)
+    const answer = await this.#send([target], { line, questions, beforeSend, mayRepeat }, (printed, answered) =>
       loginResult(printed, typed, answered > 0),
     )
     if (answer.kind === 'done') this.#loggedIn.set(target.id, target)
@@ -173,23 +174,19 @@ export class CliSession implements HsmSession {
   /** Sends a login or a write, and checks that every HSM was still there afterward. */
   #send(
     targets: readonly Target[],
-    command: Omit<Command<CliPrompt>, 'ends'>,
+    { mayRepeat = true, ...command }: Omit<Command<CliPrompt>, 'ends'> & { readonly mayRepeat?: boolean },
     interpret: (printed: CliAnswer, answered: number) => Answer,
   ): Promise<Answer> {
-    return this.dialog.attempt(targets, async () => {
+    const work = async () => {
       const { reply, answered } = await this.dialog.send({ ...command, ends: ['command'] })
       const answer = interpret(parseAnswer(reply.text, reply.verbatim), answered)
       if (answer.kind === 'done' && answered < command.questions.length) {
         throw new NotUnderstood('the command succeeded before it had all of its input')
       }
-      for (const target of targets) {
-        await this.check.confirm(target)
-        if (answer.kind === 'done') continue
-        // A lost HSM causes the same message, and hsm-info may still list it. This command reaches every HSM.
-        await requireConnection(this.dialog, target, await runOn(this.dialog, target, QUORUMS))
-      }
+      for (const target of targets) await this.check.confirm(target)
       return answer
-    })
+    }
+    return this.dialog.attempt(targets, work, { mayRepeat, confirm: (target) => askEveryHsm(this.dialog, target) })
   }
 
   #signing(token: string, { sign }: Mfa): Question<CliPrompt> {

@@ -1,4 +1,4 @@
-import { isBusy } from '../busy.js'
+import { isBusy, isBusyAnswer } from '../busy.js'
 import { type Answer, NotUnderstood, type RefusalReason } from '../hsm-client.js'
 
 /** A server as the utility names it: its place in the client config, and its address. */
@@ -7,7 +7,7 @@ export interface ServerName {
   readonly label: string
 }
 
-/** Messages that mean that the HSM did nothing. The first match wins. */
+/** Known reasons why an HSM refuses a command. The first match wins. */
 const REASONS: readonly (readonly [RegExp, RefusalReason])[] = [
   [/logged in User is denied/i, 'user-logged-in'],
   [/RET_MXN_AUTH_FAILED/, 'quorum'],
@@ -18,16 +18,16 @@ const REASONS: readonly (readonly [RegExp, RefusalReason])[] = [
 const FAILURE = /\bfailed\b|HSM Error|\bError:/i
 const LOST = /connection|communication|disconnect|\blost\b/i
 /** The HSM may still be working. */
-const UNFINISHED = /time|busy|queue|progress/i
+const UNFINISHED = /time.?out|timed out|in progress/i
 /** A row of a listing, in which a user may have any name. */
 const LISTED_USER = /^\d+\s+[A-Z]+\s/
 /** Lines that repeat a user's name. */
-const ANNOUNCEMENT = /^\s*(?:Changing password for|Creating User) \S+\(\w+\) on \d+ nodes\s*$/gm
+const ANNOUNCEMENT = /^\s*(?:Changing password for|Creating User) \S+ ?\(\w+\) on \d+ nodes\s*$/gm
 const MASKED_OBJECT = /^\s*(Extract|Insert)MaskedObject: (0x[0-9a-f]+) !\s*$/gim
 
 const linesOf = (text: string): string[] => text.split('\n').flatMap((line) => line.trim() || [])
 
-/** The refusal in `text`, if its message is known. After any other failure, it isn't known what the HSM did. */
+/** The refusal in `text`, if its message is known. */
 export const refusalIn = (text: string): (Answer & { kind: 'refused' }) | null => {
   const lines = linesOf(text)
   for (const [pattern, reason] of REASONS) {
@@ -46,7 +46,8 @@ export const lostIn = (text: string): string | undefined =>
  * The result of a command that went to one server. Global mode prints `<command> success on server N(<label>)`, or
  * `<command> on server N(<label>) success` in one public transcript. Server mode prints `<command> success`.
  * Sources: AWS CloudHSM User Guide, `syncUser`, `syncKey`; a sibling product's guide for `loginHSM`.
- * @param needsSuccessLine false for `changePswd` and `createUser`, whose samples in the guide end without one
+ * @param needsSuccessLine false for `changePswd` and `createUser`, whose samples in the guide end without one. Then
+ *   nothing else may be printed in its place.
  * @throws {NotUnderstood} if it names another server
  */
 export const parseResult = (reply: string, command: string, server: ServerName, needsSuccessLine = true): Answer => {
@@ -57,7 +58,19 @@ export const parseResult = (reply: string, command: string, server: ServerName, 
   }
   const named = String.raw`on server \d+\([^)]*\)`
   const success = new RegExp(String.raw`^\s*${command} (?:success(?: ${named})?|${named} success)\s*$`, 'im')
-  return resultOf(text, !needsSuccessLine || success.test(text))
+  return resultOf(text, success.test(text) || (!needsSuccessLine && text.trim() === ''))
+}
+
+/**
+ * The result of `loginHSM`. The caller must see the HSM answer afterward, because a lost connection may cause the same
+ * message as a wrong password.
+ * @param asked whether the password was typed
+ * @throws {NotUnderstood} as `parseResult`
+ */
+export const parseLogin = (reply: string, server: ServerName, asked: boolean): Answer => {
+  const answer = parseResult(reply, 'loginHSM', server)
+  if (answer.kind === 'done' || isBusyAnswer(answer) || !asked) return answer
+  return { kind: 'refused', reason: 'login-refused', text: answer.text }
 }
 
 /**
@@ -72,8 +85,8 @@ export const parseSyncUser = (text: string): Answer => {
 
 const resultOf = (text: string, looksDone: boolean): Answer => {
   const refusal = refusalIn(text)
-  if (refusal !== null) return refusal
-  if (looksDone && !FAILURE.test(text)) return { kind: 'done' }
-  const isFinal = /HSM Error/i.test(text) && !LOST.test(text) && !UNFINISHED.test(text)
-  return { kind: isFinal ? 'failed' : 'unknown', text: linesOf(text).join(' | ') }
+  if (looksDone && refusal === null && !FAILURE.test(text)) return { kind: 'done' }
+  const message = linesOf(text).join(' | ')
+  if (LOST.test(text)) return { kind: 'unknown', text: message }
+  return refusal ?? { kind: UNFINISHED.test(text) ? 'unknown' : 'failed', text: message }
 }

@@ -1,8 +1,10 @@
+import type { HsmUser } from '../../common/hsm-user.js'
 import type { Dialog, WaitingFor } from '../dialog.js'
 import { NotUnderstood } from '../hsm-client.js'
 import type { Reply } from '../process/output.js'
 import { formatHsms } from '../reachability.js'
-import { type Target, whereOf } from '../target.js'
+import { type Target, type TargetId, whereOf } from '../target.js'
+import { UserListings } from './list-users.js'
 import { lostIn, refusalIn, type ServerName } from './results.js'
 import { type CmuPrompt, parseBanner, parseInfoServer, serverOfPrompt } from './screens.js'
 
@@ -71,25 +73,51 @@ export class Servers {
 
   /**
    * Runs a command that asks no questions, on one target or on all.
-   * @throws {HsmFailure} if an HSM is busy or was lost
+   * @throws {HsmFailure} if the reply says that an HSM is busy or was lost
    */
   async query(line: string, target?: Target): Promise<string> {
-    if (target === undefined) await this.selectAll()
-    const prompt = target === undefined ? 'global' : await this.select(target)
+    const prompt = await this.#reach(target)
     const text = this.textOf(await this.dialog.enter({ line }, [prompt]))
-    await this.requireAnswers(text)
+    await this.#requireAnswers(text)
     return text
   }
 
-  /** @throws {HsmFailure} if `text` says that an HSM is busy or was lost */
-  async requireAnswers(text: string): Promise<void> {
-    const refusal = refusalIn(text)
-    if (refusal?.reason === 'busy') throw this.dialog.failure('busy', `an HSM is busy: ${refusal.text}`)
-    await this.requireConnection(text)
+  /**
+   * Lists the users of one target or of all. It needs no login, so it also shows that an HSM still answers.
+   * @throws {HsmFailure} unless each of them answers
+   */
+  async listUsers(only?: Target): Promise<ReadonlyMap<TargetId, readonly HsmUser[]>> {
+    const targets = only === undefined ? this.targets : [only]
+    const prompt = await this.#reach(only)
+    const printed = new UserListings()
+    const waitingFor = () => (only ? [only] : targets.slice(printed.waitingFor, printed.waitingFor + 1))
+    await this.dialog.enter({ line: 'listUsers', take: (lines) => printed.read(lines) }, [prompt], waitingFor)
+    await this.#requireAnswers(printed.otherLines)
+    const listings = printed.close()
+    if (listings.length > targets.length) throw new NotUnderstood('listUsers shows more servers than it should reach')
+    const users = new Map<TargetId, readonly HsmUser[]>()
+    for (const target of targets) {
+      const name = this.nameOf(target)
+      const listing = listings.find(({ serverId, label }) => serverId === name.serverId && label === name.label)
+      if (listing === undefined) {
+        throw await this.dialog.diagnose('disconnected', `listUsers shows nothing for ${target.id}`, [target])
+      }
+      users.set(target.id, listing.users)
+    }
+    return users
   }
 
-  /** @throws {HsmFailure} if `text` says that an HSM was lost */
-  async requireConnection(text: string): Promise<void> {
+  /** Selects one target, or all. @returns the prompt that ends the next command */
+  async #reach(target: Target | undefined): Promise<'global' | 'server'> {
+    if (target !== undefined) return this.select(target)
+    await this.selectAll()
+    return 'global'
+  }
+
+  /** @throws {HsmFailure} if `text` says that an HSM is busy or was lost */
+  async #requireAnswers(text: string): Promise<void> {
+    const refusal = refusalIn(text)
+    if (refusal?.reason === 'busy') throw this.dialog.failure('busy', `an HSM is busy: ${refusal.text}`)
     const line = lostIn(text)
     if (line === undefined) return
     const named = this.targets.filter((target) => line.includes(`(${addressOf(target)})`))

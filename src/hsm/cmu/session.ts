@@ -14,10 +14,9 @@ import {
 } from '../hsm-client.js'
 import type { SessionFolder } from '../process/session-folder.js'
 import type { Target, TargetId } from '../target.js'
-import { UserListings } from './list-users.js'
-import { parseResult, parseSyncUser } from './results.js'
+import { parseLogin, parseResult, parseSyncUser } from './results.js'
 import type { CmuPrompt } from './screens.js'
-import { addressOf, type CmuDialog, type Servers } from './servers.js'
+import type { CmuDialog, Servers } from './servers.js'
 import {
   approvalFile,
   parseMValue,
@@ -45,28 +44,17 @@ export class CmuSession implements HsmSession {
   }
 
   listUsers(): Promise<ReadonlyMap<TargetId, readonly HsmUser[]>> {
-    const { targets } = this.servers
-    return this.dialog.read(targets, async () => {
-      await this.servers.selectAll()
-      const printed = new UserListings()
-      const waitingFor = () => targets.slice(printed.waitingFor, printed.waitingFor + 1)
-      await this.dialog.enter({ line: 'listUsers', take: (lines) => printed.read(lines) }, ['global'], waitingFor)
-      await this.servers.requireAnswers(printed.otherLines)
-      const listings = printed.close()
-      if (listings.length > targets.length) throw new NotUnderstood('listUsers shows more servers than the session has')
-      const usersOn = (target: Target, id: number) => {
-        const listing = listings.find(({ serverId, label }) => serverId === id && label === addressOf(target))
-        if (listing === undefined) throw new NotUnderstood(`listUsers shows nothing for ${target.id}`)
-        return listing.users
-      }
-      return new Map(targets.map((target, id) => [target.id, usersOn(target, id)]))
-    })
+    return this.dialog.read(this.servers.targets, () => this.servers.listUsers())
   }
 
   quorum(target: Target): Promise<Quorum> {
     const { serverId } = this.servers.nameOf(target)
-    const approvals = async (service: number) =>
-      parseMValue(await this.servers.query(`getMValue ${service}`), service).get(serverId) ?? 0
+    const approvals = async (service: number) => {
+      const value = parseMValue(await this.servers.query(`getMValue ${service}`), service).get(serverId)
+      // No value means no quorum, but only if the HSM is still there.
+      if (value === undefined) await this.servers.listUsers(target)
+      return value ?? 0
+    }
     return this.dialog.read([target], async () => ({
       change: await approvals(SERVICE.change),
       replicate: await approvals(SERVICE.replicate),
@@ -78,7 +66,9 @@ export class CmuSession implements HsmSession {
     const line = `loginHSM ${user.type} ${user.name} -hpswd${mfa ? ` -2fa ${token}` : ''}`
     const questions: Question<CmuPrompt>[] = [{ prompts: ['password'], answer: password }]
     if (mfa) questions.push(this.#signing(token, mfa, null))
-    return this.#send([target], { line, questions, beforeSend }, (text) => this.#result(text, 'loginHSM', target))
+    return this.#send([target], { line, questions, beforeSend }, (text, answered) =>
+      parseLogin(text, this.servers.nameOf(target), answered > 0),
+    )
   }
 
   async logout(): Promise<void> {
@@ -107,7 +97,10 @@ export class CmuSession implements HsmSession {
       const id = this.#folder.newTokenName()
       const text = await this.servers.query(`getToken ${service} ${name} ${id}`, target)
       const answer = this.#result(text, 'getToken', target)
-      if (answer.kind !== 'done') throw new NotUnderstood(`getToken failed: ${answer.text}`)
+      if (answer.kind !== 'done') {
+        await this.servers.listUsers(target)
+        throw new NotUnderstood(`getToken failed: ${answer.text}`)
+      }
       const token = readQuorumToken(this.#folder.read(id))
       return { ...token, id, leftMs: Math.min(TOKEN_SECONDS, ...(await validities())) * 1000 }
     })
@@ -147,8 +140,8 @@ export class CmuSession implements HsmSession {
       { prompts: ['continue'], answer: 'y' },
     ]
     if (mfa) questions.push(this.#signing(token, mfa, mfa.publicKey))
-    return this.#send([target], { line, questions, beforeSend }, (text, wasSent) =>
-      parseResult(text, command, this.servers.nameOf(target), !wasSent),
+    return this.#send([target], { line, questions, beforeSend }, (text, answered) =>
+      parseResult(text, command, this.servers.nameOf(target), answered < questions.length),
     )
   }
 
@@ -156,23 +149,20 @@ export class CmuSession implements HsmSession {
   #send(
     targets: readonly [Target, ...Target[]],
     command: Omit<Command<CmuPrompt>, 'ends'>,
-    interpret: (text: string, wasSent: boolean) => Answer,
+    interpret: (text: string, answered: number) => Answer,
     on = targets[0],
   ): Promise<Answer> {
-    return this.dialog.attempt(targets, async () => {
+    const work = async () => {
       const mode = await this.servers.select(on)
       const { reply, answered } = await this.dialog.send({ ...command, ends: [mode, 'retryIgnoreAbort'] })
       // The menu follows a failure. With one server, aborting changes nothing more.
       const aborted = reply.prompt === mode ? null : await this.dialog.enter({ line: 'A' }, [mode])
       const text = `${aborted ? `${reply.text}\n` : ''}${this.servers.textOf(aborted ?? reply)}`
-      await this.servers.requireConnection(text)
-      const wasSent = answered === command.questions.length
-      const answer = interpret(text, wasSent)
-      const unreachable = answer.kind === 'unknown' ? await this.dialog.probe(targets) : null
-      if (unreachable !== null) throw unreachable
-      if (answer.kind !== 'done' || (wasSent && !aborted)) return answer
+      const answer = interpret(text, answered)
+      if (answer.kind !== 'done' || (answered === command.questions.length && !aborted)) return answer
       throw new NotUnderstood('the command ended early without an error')
-    })
+    }
+    return this.dialog.attempt(targets, work, { confirm: (target) => this.servers.listUsers(target) })
   }
 
   #result(text: string, command: string, target: Target): Answer {

@@ -79,9 +79,9 @@ test.each([
   ['loginHSM success on server 0(10.0.2.9)', 'done'],
   ['loginHSM on server 0(10.0.2.9) success', 'done'],
   ['loginHSM success', 'done'],
-  ['', 'unknown'],
-  ['Hello loginHSM success(CU)', 'unknown'],
-  ['loginHSM success\nloginHSM failed: something new', 'unknown'],
+  ['', 'failed'],
+  ['Hello loginHSM success(CU)', 'failed'],
+  ['loginHSM success\nloginHSM failed: something new', 'failed'],
   ['loginHSM failed: HSM Error: operation failed', 'failed'],
   ['HSM Error: Communication with the device was lost', 'unknown'],
   ['HSM Error: timeout', 'unknown'],
@@ -111,9 +111,9 @@ test.each([
 
 test.each([
   ['0x0', 'syncUser success', 'done'],
-  ['0x0', '', 'unknown'],
-  ['0xa8', 'syncUser success', 'unknown'],
-  ['0xa8', 'syncUser failed', 'unknown'],
+  ['0x0', '', 'failed'],
+  ['0xa8', 'syncUser success', 'failed'],
+  ['0xa8', 'syncUser failed', 'failed'],
 ])('syncUser with the code %s and %j is %s', (code, line, kind) => {
   expect(parseSyncUser(`ExtractMaskedObject: 0x0 !\nInsertMaskedObject: ${code} !\n${line}`).kind).toBe(kind)
 })
