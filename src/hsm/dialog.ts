@@ -7,6 +7,7 @@ import type { SessionFolder } from './process/session-folder.js'
 import { NoPrompt, type TerminalDriver } from './process/terminal-driver.js'
 import { findUnreachable, formatHsms, whereAmong } from './reachability.js'
 import { hasSeveralHsms, type Target, type Where, whereOf } from './target.js'
+import { requireOneLine } from './typable.js'
 
 export interface Timeouts {
   /** For the first prompt. */
@@ -137,6 +138,8 @@ export class Dialog<Name extends string> {
   /** @returns the last reply, and how many questions were answered before it */
   async send(command: Command<Name>): Promise<{ readonly reply: Reply<Name>; readonly answered: number }> {
     const { questions, ends } = command
+    // The driver would refuse it too, but only when the command is half typed.
+    for (const { answer } of questions) if (answer instanceof Secret) requireOneLine(answer.reveal(), true)
     let input: Input = { line: command.line }
     for (const [answered, { prompts, answer }] of questions.entries()) {
       const reply = await this.enter(input, [...prompts, ...ends])

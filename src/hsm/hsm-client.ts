@@ -26,6 +26,7 @@ export interface HsmClient {
 
 /**
  * A running utility. Commands run one at a time. Reads and writes are repeated for a while if an HSM is busy.
+ * A password with a control character, or a name that isn't one word, is the `OperatorError` `NOT_TYPABLE`.
  * Every method but `close` throws `HsmFailure` if the session breaks; after that it can only be closed.
  */
 export interface HsmSession {

@@ -10,7 +10,7 @@ import { openClient } from '../../src/hsm/open-client.js'
 import { type Target, targetsOf } from '../../src/hsm/target.js'
 import { operatorErrorOf } from '../helpers/errors.js'
 import { tempFolders } from '../helpers/temp-folder.js'
-import { A, APP, failureOf, NEW, SEND, startFleet } from './fleet.js'
+import { A, failureOf, SEND, startFleet } from './fleet.js'
 
 const newFolder = tempFolders()
 const RESPONSE_MS = 4_500
@@ -158,13 +158,11 @@ describe('cloudhsm-cli', () => {
     expect(error.code).toBe('CLI_TOO_OLD')
   })
 
-  test('CloudHSM CLI 5.14 lists users but refuses "user replicate", and a name with a blank', async () => {
+  test('CloudHSM CLI 5.14 lists users but refuses "user replicate"', async () => {
     const { a, b, open } = await startFleet('cloudhsm-cli', { behaviour: { cliVersion: '5.14.0' } })
     const session = await open([a, b])
     const [user] = (await session.listUsers()).get(a.id) ?? []
     expect((await operatorErrorOf(() => user && session.replicate(a, b, user, SEND))).code).toBe('CLI_TOO_OLD')
-    const login = () => session.login(a, { ...APP, name: 'app --password' }, NEW, SEND)
-    expect((await operatorErrorOf(login)).code).toBe('USER_NOT_TYPEABLE')
   })
 
   test('a program without --config works once its fixed client config lists the cluster', async () => {

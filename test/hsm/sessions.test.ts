@@ -1,6 +1,8 @@
 import { afterAll, describe, expect, jest, test } from '@jest/globals'
 import { signDigest } from '../../src/approvals/signature.js'
 import { findUser, type HsmUser } from '../../src/common/hsm-user.js'
+import type { ClusterId } from '../../src/common/ids.js'
+import { Secret } from '../../src/common/secret.js'
 import type { Mfa } from '../../src/hsm/hsm-client.js'
 import { runUtilitiesInProcess } from '../helpers/in-process-utilities.js'
 import { keysOf } from '../helpers/rsa-keys.js'
@@ -14,6 +16,8 @@ const mfa: Mfa = {
   isQuorumKey: false,
   sign: async ({ digests }) => digests.map(({ digest }) => signDigest(key, digest)),
 }
+
+const NOT_TYPABLE = { code: 'NOT_TYPABLE' }
 
 /** Other interpretations of what AWS documents. */
 const VARIANTS = {
@@ -91,6 +95,22 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
     expect(findUser((await admin.listUsers()).get(a.id) ?? [], alice)).toMatchObject({ mfa: true })
   })
 
+  test('a password with a control character is refused before its command is sent', async () => {
+    const { a, open } = await startFleet(utility)
+    const beforeSend = jest.fn(SEND.beforeSend)
+    const login = (await open([a])).login(a, APP, new Secret(`${OLD.reveal()}\rlogout`), { beforeSend })
+    await expect(login).rejects.toMatchObject(NOT_TYPABLE)
+    expect(beforeSend).not.toHaveBeenCalled()
+  })
+
+  test("a user's name can't add words to a command", async () => {
+    const { a, openAsAdmin } = await startFleet(utility)
+    const session = await openAsAdmin(a)
+    const user = { ...APP, name: 'app TEST-chosen-1' }
+    await expect(session.login(a, user, NEW, SEND)).rejects.toMatchObject(NOT_TYPABLE)
+    await expect(session.setPassword(a, user, NEW, SEND)).rejects.toMatchObject(NOT_TYPABLE)
+  })
+
   test('if beforeSend throws, nothing is written and the session has ended', async () => {
     const { a, openAsAdmin, changed } = await startFleet(utility)
     const session = await openAsAdmin(a)
@@ -157,7 +177,22 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
   })
 })
 
+test("a cluster's ID can't add words to a command of CloudHSM CLI", async () => {
+  const { a, open } = await startFleet('cloudhsm-cli')
+  await expect(open([{ ...a, clusterId: `${A} --help` as ClusterId }])).rejects.toMatchObject(NOT_TYPABLE)
+})
+
 describe('cmu', () => {
+  test("an admin's name can't add words to getToken, nor an approver's lines to the approval file", async () => {
+    const { a, openAsAdmin } = await startFleet('cmu')
+    const session = await openAsAdmin(a)
+    const request = session.requestApproval(a, 'change', { ...ADMIN, name: 'admin /tmp/token' })
+    await expect(request).rejects.toMatchObject(NOT_TYPABLE)
+    const token = { id: 'token', file: new Uint8Array(), digests: [], leftMs: 0 }
+    const signatures = [{ name: 'alice;\nApproval File = /etc/shadow', signature: new Uint8Array() }]
+    await expect(session.approve(a, token, signatures)).rejects.toMatchObject(NOT_TYPABLE)
+  })
+
   test('CMU in limited commands mode is refused although a prompt follows', async () => {
     const { sim, a, open } = await startFleet('cmu')
     await sim.fault('limited', '--hsm', a.id)

@@ -9,6 +9,7 @@ import { SessionFolder } from '../process/session-folder.js'
 import { startInTerminal } from '../process/terminal.js'
 import { TerminalDriver } from '../process/terminal-driver.js'
 import type { Target } from '../target.js'
+import { oneWord } from '../typable.js'
 import { type CliDialog, findPrompt } from './commands.js'
 import { requireFixedConfig } from './fixed-config.js'
 import { connectFailure, HsmCheck, SeenHsms } from './hsm-check.js'
@@ -68,6 +69,8 @@ export const cliClient = async (env: NodeJS.ProcessEnv, timeouts: Timeouts): Pro
     responseTimeoutMs: timeouts.responseMs,
     version: async () => (await inspected).version,
     async open(targets, signal) {
+      // Every command names its cluster.
+      for (const { clusterId } of targets) oneWord(clusterId)
       const program = await inspected
       if (program.configOption === null) await requireFixedConfig(env, targets)
       return retryBusyFailure(() => connect(program, targets, signal), signal)

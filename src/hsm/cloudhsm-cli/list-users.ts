@@ -2,6 +2,7 @@ import * as z from 'zod'
 import { refusal } from '../../common/errors.js'
 import { type HsmUser, type HsmUserRef, type HsmUserType, userKey } from '../../common/hsm-user.js'
 import { NotUnderstood, understood } from '../hsm-client.js'
+import { oneWord } from '../typable.js'
 
 /** Roles that can be typed. Source: AWS CloudHSM User Guide, `cloudhsm_cli-login`. */
 type CliRole = 'admin' | 'crypto-user'
@@ -26,18 +27,14 @@ export const typeOf = (role: string): HsmUserType | null => TYPES.get(folded(rol
 
 export const sameRole = (printed: string, typed: CliRole): boolean => folded(printed) === typed
 
-/**
- * Refuses names that the program's shell-like parser could take for something else.
- * @throws {OperatorError} `USER_NOT_TYPEABLE`
- */
+/** @throws {OperatorError} `NOT_TYPABLE` */
 export const typedUser = (user: HsmUserRef): TypedUser => {
-  const role = user.type === 'CU' ? 'crypto-user' : user.type === 'CO' || user.type === 'PCO' ? 'admin' : null
-  if (role === null || !/^\w[\w.-]{0,30}$/.test(user.name)) {
-    throw refusal('USER_NOT_TYPEABLE', `CloudHSM CLI doesn't accept the user ${userKey(user)}`, [
-      'Name an admin (CO) or a crypto user (CU). A name has up to 31 letters, digits and "_".',
-    ])
-  }
-  return { name: user.name, role }
+  const name = oneWord(user.name)
+  if (user.type === 'CU') return { name, role: 'crypto-user' }
+  if (user.type === 'CO' || user.type === 'PCO') return { name, role: 'admin' }
+  throw refusal('NOT_TYPABLE', `CloudHSM CLI doesn't accept the user ${userKey(user)}`, [
+    'Name an admin (CO) or a crypto user (CU).',
+  ])
 }
 
 /** Every page shows strings, which may become booleans. */

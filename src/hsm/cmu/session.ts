@@ -14,6 +14,7 @@ import {
 } from '../hsm-client.js'
 import type { SessionFolder } from '../process/session-folder.js'
 import type { Target, TargetId } from '../target.js'
+import { oneWord } from '../typable.js'
 import { parseLogin, parseResult, parseSyncUser } from './results.js'
 import type { CmuPrompt } from './screens.js'
 import type { CmuDialog, Servers } from './servers.js'
@@ -61,9 +62,14 @@ export class CmuSession implements HsmSession {
     }))
   }
 
-  login(target: Target, user: HsmUserRef, password: Secret, { mfa, beforeSend }: CommandOptions): Promise<Answer> {
+  async login(
+    target: Target,
+    user: HsmUserRef,
+    password: Secret,
+    { mfa, beforeSend }: CommandOptions,
+  ): Promise<Answer> {
     const token = this.#folder.newTokenName()
-    const line = `loginHSM ${user.type} ${user.name} -hpswd${mfa ? ` -2fa ${token}` : ''}`
+    const line = `loginHSM ${userWords(user)} -hpswd${mfa ? ` -2fa ${token}` : ''}`
     const questions: Question<CmuPrompt>[] = [{ prompts: ['password'], answer: password }]
     if (mfa) questions.push(this.#signing(token, mfa, null))
     return this.#send([target], { line, questions, beforeSend }, (text, answered) =>
@@ -89,7 +95,8 @@ export class CmuSession implements HsmSession {
     return this.#send([to, from], { line, questions: [], beforeSend }, parseSyncUser, from)
   }
 
-  requestApproval(target: Target, operation: keyof Quorum, { name }: HsmUserRef): Promise<ApprovalToken> {
+  async requestApproval(target: Target, operation: keyof Quorum, admin: HsmUserRef): Promise<ApprovalToken> {
+    const name = oneWord(admin.name)
     const service = SERVICE[operation]
     const validities = async () => validitiesOf(await this.servers.query('listTokens', target), name, service)
     return this.dialog.read([target], async () => {
@@ -125,7 +132,7 @@ export class CmuSession implements HsmSession {
     await this.dialog.close()
   }
 
-  #change(
+  async #change(
     command: 'changePswd' | 'createUser',
     target: Target,
     user: HsmUserRef,
@@ -133,7 +140,7 @@ export class CmuSession implements HsmSession {
     { mfa, beforeSend }: CommandOptions,
   ): Promise<Answer> {
     const token = this.#folder.newTokenName()
-    const line = `${command} ${user.type} ${user.name} -hpswd${mfa ? ` -2fa ${token}` : ''}`
+    const line = `${command} ${userWords(user)} -hpswd${mfa ? ` -2fa ${token}` : ''}`
     const questions: Question<CmuPrompt>[] = [
       { prompts: ['newPassword', 'password'], answer: password },
       { prompts: ['repeatPassword'], answer: password },
@@ -175,3 +182,5 @@ export class CmuSession implements HsmSession {
     return { prompts: ['filename'], answer: () => this.#folder.sign(token, signed) }
   }
 }
+
+const userWords = ({ type, name }: HsmUserRef): string => `${oneWord(type)} ${oneWord(name)}`

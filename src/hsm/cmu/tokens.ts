@@ -3,6 +3,7 @@ import { parseJson } from '../../common/errors.js'
 import type { HsmId } from '../../common/ids.js'
 import { sha256 } from '../../common/sha256.js'
 import { type ApproverSignature, type UnsignedToken, understood } from '../hsm-client.js'
+import { oneWord } from '../typable.js'
 
 /**
  * A quorum token holds a record for each HSM, and is signed as a whole.
@@ -24,7 +25,7 @@ export const approvalFile = (
     `Number of Approvals = ${signatures.length};`,
     ...signatures.flatMap(({ name, file }) => [
       'Approver Type = 2;',
-      `Approver Name = ${name};`,
+      `Approver Name = ${oneWord(name)};`,
       `Approval File = ${file};`,
     ]),
     '',

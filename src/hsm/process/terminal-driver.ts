@@ -1,4 +1,5 @@
 import { truncate } from '../../common/text.js'
+import { requireOneLine } from '../typable.js'
 import { type Input, MAX_TRANSCRIPT, Output, type Reply, type Syntax } from './output.js'
 import type { Terminal } from './terminal.js'
 
@@ -100,7 +101,9 @@ export class TerminalDriver<Name extends string> {
     return this.#redactor.redact(text)
   }
 
+  /** @throws {OperatorError} `NOT_TYPABLE` */
   send(input: Input): void {
+    requireOneLine(input.line, input.hidden)
     this.#hasInput = true
     if (input.hidden) this.#redactor.add(input.line)
     this.#earlier = `${this.#earlier}${this.lastOutput()}`.slice(-MAX_TRANSCRIPT)

@@ -15,7 +15,7 @@ const startDriver = () => {
   const onOutput = jest.fn<(listener: (piece: string) => void) => void>()
   const terminal = { type: jest.fn(), kill: jest.fn(), onExit: jest.fn(), onOutput }
   const driver = new TerminalDriver(terminal, { findPrompt, withoutLog })
-  return { driver, print: (piece: string) => onOutput.mock.calls[0]?.[0](piece) }
+  return { driver, terminal, print: (piece: string) => onOutput.mock.calls[0]?.[0](piece) }
 }
 
 test.each([
@@ -37,6 +37,16 @@ test("time in which this process was frozen doesn't count as silence", async () 
   await jest.advanceTimersByTimeAsync(1_000)
   print(PROMPT)
   expect((await reply).prompt).toBe('command')
+})
+
+test("the driver types no control character, and its error doesn't show the line", () => {
+  const { driver, terminal } = startDriver()
+  const codes = Array.from({ length: 0xa0 }, (_, code) => code).filter((code) => code < 0x20 || code >= 0x7f)
+  for (const code of codes) {
+    const line = `TEST-${String.fromCharCode(code)}quit`
+    expect(() => driver.send({ line, hidden: true })).toThrow(/^a password for AWS's utility has a control character$/)
+  }
+  expect(terminal.type).not.toHaveBeenCalled()
 })
 
 test('a line without end ends the wait at once', async () => {

@@ -1,0 +1,30 @@
+import { refusal } from '../common/errors.js'
+import { truncate } from '../common/text.js'
+
+/** A terminal or a line editor acts on these: they end the line, erase it, complete a word or send a signal. */
+const CONTROL = /[\p{Cc}\p{Zl}\p{Zp}]/u
+/** No blank, quote or separator, and no `-` at the start, which would make it an option. */
+const WORD = /^\w[\w.-]{0,63}$/
+
+/**
+ * Refuses a line that could type more than itself.
+ * @throws {OperatorError} `NOT_TYPABLE`, which never shows the line
+ */
+export const requireOneLine = (line: string, isSecret = false): void => {
+  if (!CONTROL.test(line)) return
+  const what = isSecret ? 'a password' : 'a command'
+  throw refusal('NOT_TYPABLE', `${what} for AWS's utility has a control character`, [
+    "lockstep didn't type it. Check where it came from, and who can write there.",
+  ])
+}
+
+/**
+ * A name or an ID that was read somewhere, as one word of a command or of a file that the utility reads.
+ * @throws {OperatorError} `NOT_TYPABLE`
+ */
+export const oneWord = (text: string): string => {
+  if (WORD.test(text)) return text
+  throw refusal('NOT_TYPABLE', `${JSON.stringify(truncate(text, 32))} isn't a name for AWS's utility`, [
+    'A name has only letters, digits and "_". Check where it came from, and who can write there.',
+  ])
+}
