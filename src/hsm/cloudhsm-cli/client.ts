@@ -19,7 +19,7 @@ import { type CliProgram, inspectCli } from './program.js'
 import { CliSession } from './session.js'
 
 /** How the program itself reports that it can't start. */
-const OWN_OUTPUT = /^\s*error:|"error_code"|panicked at/im
+const OWN_OUTPUT = /^[ \t]*error:|"error_code"|panicked at/im
 
 /**
  * Runs `cloudhsm-cli`, one process for each session. A process outlives lockstep until its command has finished. Then

@@ -1,6 +1,7 @@
 import * as z from 'zod'
 import { parseJson } from '../../common/errors.js'
 import { NotUnderstood, understood } from '../hsm-client.js'
+import { matchLines } from '../process/output.js'
 
 /** What one command printed. */
 export type CliAnswer =
@@ -11,11 +12,11 @@ export type CliAnswer =
 
 const ANSWER = z.looseObject({ error_code: z.int(), data: z.unknown() })
 /** A second document or an error after the JSON would contradict it. */
-const MORE = /^\s*[{[]|\berror\b|\bfailed\b/im
+const MORE = /^[ \t]*[{[]|\berror\b|\bfailed\b/im
 /** The deepest answer that is known has four levels. */
 const MAX_DEPTH = 64
 /** Strings (and whether they are keys), brackets, and an unclosed quote. */
-const TOKENS = /"[^"\\]*(?:\\.[^"\\]*)*"(\s*:)?|"|[{}[\]]/gs
+const TOKENS = /"[^"\\\n]*(?:\\[^\n][^"\\\n]*)*"(\s*:)?|"|[{}[\]]/g
 
 /**
  * The JSON begins at the first `{` that begins a line.
@@ -30,7 +31,8 @@ export const parseAnswer = (printed: string, verbatim = printed): CliAnswer => {
   if (length === null) throw new NotUnderstood('the JSON of the answer ends too early')
   if (MORE.test(printed.slice(start + length))) throw new NotUnderstood('more follows after the JSON of the answer')
   const text = printed.slice(start, start + length)
-  if (!verbatim.includes(text)) throw new NotUnderstood('the JSON of the answer has control characters')
+  if (!verbatim.startsWith(text, startIn(verbatim, printed.slice(0, start))))
+    throw new NotUnderstood('the JSON of the answer has control characters')
   const document = parseJson(text)
   if (document === null) throw new NotUnderstood("the answer isn't valid JSON")
   // Of two values for one key, the parser would silently take the second.
@@ -47,13 +49,19 @@ export const failureText = (answer: CliAnswer): string => {
 
 /** The line of an uncaught error without its quotes, or else all of the output. */
 export const errorLine = (printed: string): string => {
-  const line = /^\s*error: *(.*)$/im.exec(printed)?.[1]?.trim()
+  const line = matchLines(printed, /^error:(.*)/i)[0]?.[1]?.trim()
   return oneLine(line === undefined || line === '' ? printed : line.replace(/^"(.*)"$/, '$1'))
 }
 
 const oneLine = (text: string): string => {
   const lines = text.split(/[\p{Cc}\u2028\u2029]+/u).map((line) => line.trim())
   return lines.filter((line) => line !== '').join(' | ')
+}
+
+/** Where the JSON begins in `verbatim`, which has the same lines as the text before it. */
+const startIn = (verbatim: string, before: string): number => {
+  const lines = verbatim.split('\n', before.split('\n').length - 1)
+  return verbatim.indexOf('{', lines.join('\n').length)
 }
 
 /** The length of the JSON object that `text` begins with. Null if it doesn't end or is nested too deeply. */

@@ -32,6 +32,7 @@ const PAGE = z.object({
  */
 export const listKeys = async (dialog: CliDialog, target: Target): Promise<readonly TokenKey[]> => {
   const keys: ListedKey[] = []
+  const references = new Set<string>()
   for (;;) {
     const last = keys.pop()
     const command = last === undefined ? KEY_LIST : `${KEY_LIST} --starting-token ${keys.length}`
@@ -39,8 +40,11 @@ export const listKeys = async (dialog: CliDialog, target: Target): Promise<reado
     if (last !== undefined && last['key-reference'] !== page.matched_keys[0]?.['key-reference']) {
       throw dialog.failure('busy', 'keys were created or deleted while "key list" read them')
     }
-    keys.push(...page.matched_keys)
-    const counted = new Set(keys.map((key) => key['key-reference'])).size
+    for (const key of page.matched_keys) {
+      keys.push(key)
+      references.add(key['key-reference'])
+    }
+    const counted = references.size
     const isConsistent = counted === keys.length && page.returned_key_count === page.matched_keys.length
     if (isConsistent && counted === page.total_key_count && !page.next_token) break
     if (!isConsistent || counted >= page.total_key_count || page.matched_keys.length < 2) {

@@ -5,7 +5,7 @@ import { plainText } from '../process/output.js'
 const COLOR = String.raw`\u001b\[[\d;]*m`
 const TIME = String.raw`\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z`
 const LEVEL = '(?:ERROR|WARN|INFO|DEBUG|TRACE)'
-const RECORD = `(?:${COLOR})*${TIME}(?:${COLOR}| )+${LEVEL}(?:${COLOR}| )`
+const RECORD = `(?:${COLOR}){0,4}${TIME}(?:${COLOR}| )+${LEVEL}(?:${COLOR}| )`
 /** A panic of the main thread ends the program, so it stays. Newer versions print the message on its own line. */
 const PANIC = String.raw`thread '(?!main')[^'\n]*'(?: \(\d+\))? panicked at `
 const OTHERS = [
@@ -13,11 +13,13 @@ const OTHERS = [
   String.raw`Error writing to log file\. Falling back to standard error\.`,
 ]
 
-const LOG = new RegExp(
-  String.raw`(?:${[RECORD, ...OTHERS].join('|')})[^\n]*\n|${PANIC}(?:[^\n]*:\d+:\d+:\r*\n[^\n]*\n|[^\n]*[^:\r\n]\r*\n)`,
-  'g',
-)
-const UNFINISHED = new RegExp(String.raw`${PANIC}[^\n]*:\r*\n$`)
+const LOG = new RegExp(String.raw`(?:${[RECORD, ...OTHERS].join('|')})[^\n]*\n|${PANIC}(?:[^\n]*:\r*\n)?[^\n]*\n`, 'g')
+const HAS_PANIC = new RegExp(PANIC)
+
+const endsInPanic = (text: string): boolean => {
+  const lastLine = text.slice(text.lastIndexOf('\n', text.length - 2) + 1)
+  return /:\r*\n$/.test(lastLine) && HAS_PANIC.test(lastLine)
+}
 
 /**
  * Removes the program's log from its output. If it can't write its log file, or `log_type` is `term`, log lines come at
@@ -26,7 +28,7 @@ const UNFINISHED = new RegExp(String.raw`${PANIC}[^\n]*:\r*\n$`)
  * @param text whole lines
  * @returns null if it ends between the two lines of a panic
  */
-export const withoutLog = (text: string): string | null => (UNFINISHED.test(text) ? null : text.replace(LOG, ''))
+export const withoutLog = (text: string): string | null => (endsInPanic(text) ? null : text.replace(LOG, ''))
 
 const NAME = 'session.log'
 /** A program that keeps retrying may log without end, so only this many bytes are read. */
@@ -41,7 +43,7 @@ export const loggedErrors = (folder: string): readonly string[] => {
     // The program may add a date to the name.
     const logs = readdirSync(folder).filter((name) => name.startsWith(NAME))
     const lines = logs.sort().flatMap((name) => endOf(join(folder, name)).split('\n'))
-    const errors = lines.flatMap((line) => /Z\s+ERROR\s+(.*\S)/.exec(line)?.[1] ?? [])
+    const errors = lines.flatMap((line) => /Z\s+ERROR\s+(\S.*)/.exec(line)?.[1]?.trimEnd() ?? [])
     return [...new Set(errors)].slice(-LINES).map((error) => `log: ${plainText(error)}`)
   } catch {
     return []

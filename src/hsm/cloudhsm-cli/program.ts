@@ -19,7 +19,7 @@ const SINCE = {
 } as const
 
 /** A wrapper's banner may have other versions. CloudHSM CLI is part of Client SDK 5, so it has no lower one. */
-const VERSION = /^(?:.*cloudhsm[^\d\n]*)?([5-9]\.\d{1,4}\.\d{1,4})(?![\d.])/gim
+const VERSION = /(?:^|cloudhsm[^\d\n]{0,80})([5-9]\.\d{1,4}\.\d{1,4})(?![\d.])/gim
 
 type Probe = (...args: string[]) => Promise<ProgramRun>
 

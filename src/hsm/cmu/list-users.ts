@@ -14,6 +14,8 @@ const COUNT = /^Number of users found ?: ?(\d+)$/
 const BLANK = '[ \t]'
 const COLUMNS = ['[0-9]+', 'CO|CU|AU|PCO|PRECO', '[^ \t]+', 'YES|NO', '[0-9]+', 'YES|NO']
 const ROW = new RegExp(`^${BLANK}*${COLUMNS.map((column) => `(${column})`).join(`${BLANK}+`)}${BLANK}*$`)
+/** Real rows have about 120 characters. A Map hashes very long keys only by their length, which makes it quadratic. */
+const MAX_ROW = 1_000
 
 /**
  * Reads the reply of `listUsers` as it arrives, because 28 HSMs with 1,024 users each are megabytes. Column offsets
@@ -132,7 +134,7 @@ class OpenListing {
 
 const parseRow = (line: string): HsmUser => {
   const [, id, type, name, mofnPubKey, failures, mfa] = ROW.exec(line) ?? []
-  if (name === undefined) {
+  if (name === undefined || line.length > MAX_ROW) {
     throw new NotUnderstood(`a row of listUsers doesn't have the six known columns: "${line.trim().slice(0, 200)}"`)
   }
   return {

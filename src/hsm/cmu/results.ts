@@ -1,5 +1,6 @@
 import { isBusy, isBusyAnswer } from '../busy.js'
 import { type Answer, NotUnderstood, type RefusalReason } from '../hsm-client.js'
+import { linesOf, matchLines } from '../process/output.js'
 
 /** A server as the utility names it: its place in the client config, and its address. */
 export interface ServerName {
@@ -22,10 +23,10 @@ const UNFINISHED = /time.?out|timed out|in progress/i
 /** A row of a listing, in which a user may have any name. */
 const LISTED_USER = /^\d+\s+[A-Z]+\s/
 /** Lines that repeat a user's name. */
-const ANNOUNCEMENT = /^\s*(?:Changing password for|Creating User) \S+ ?\(\w+\) on \d+ nodes\s*$/gm
-const MASKED_OBJECT = /^\s*(Extract|Insert)MaskedObject: (0x[0-9a-f]+) !\s*$/gim
+const ANNOUNCEMENT = /^(?:Changing password for|Creating User) \S+ ?\(\w+\) on \d+ nodes$/
+const MASKED_OBJECT = /^(Extract|Insert)MaskedObject: (0x[0-9a-f]+) !$/i
 
-const linesOf = (text: string): string[] => text.split('\n').flatMap((line) => line.trim() || [])
+const withoutAnnouncement = (text: string): string[] => linesOf(text).filter((line) => !ANNOUNCEMENT.test(line))
 
 /** The refusal in `text`, if its message is known. */
 export const refusalIn = (text: string): (Answer & { kind: 'refused' }) | null => {
@@ -40,7 +41,7 @@ export const refusalIn = (text: string): (Answer & { kind: 'refused' }) | null =
 
 /** The line that reports a lost connection, if any. */
 export const lostIn = (text: string): string | undefined =>
-  FAILURE.test(text) ? linesOf(text.replace(ANNOUNCEMENT, '')).find((line) => LOST.test(line)) : undefined
+  FAILURE.test(text) ? withoutAnnouncement(text).find((line) => LOST.test(line)) : undefined
 
 /**
  * The result of a command that went to one server. Global mode prints `<command> success on server N(<label>)`, or
@@ -51,14 +52,14 @@ export const lostIn = (text: string): string | undefined =>
  * @throws {NotUnderstood} if it names another server
  */
 export const parseResult = (reply: string, command: string, server: ServerName, needsSuccessLine = true): Answer => {
-  const text = reply.replace(ANNOUNCEMENT, '')
-  for (const [, serverId, label] of text.matchAll(/\bon (?:server|node) (\d+)\(([^)]*)\)/g)) {
+  const text = withoutAnnouncement(reply).join('\n')
+  for (const [, serverId, label] of text.matchAll(/\bon (?:server|node) (\d+)\(([^()]*)\)/g)) {
     if (Number(serverId) === server.serverId && label === server.label) continue
     throw new NotUnderstood(`${command} answered for another server: ${serverId}(${label})`)
   }
   const named = String.raw`on server \d+\([^)]*\)`
-  const success = new RegExp(String.raw`^\s*${command} (?:success(?: ${named})?|${named} success)\s*$`, 'im')
-  return resultOf(text, success.test(text) || (!needsSuccessLine && text.trim() === ''))
+  const success = new RegExp(`^${command} (?:success(?: ${named})?|${named} success)$`, 'i')
+  return resultOf(text, matchLines(text, success).length > 0 || (!needsSuccessLine && text === ''))
 }
 
 /**
@@ -78,8 +79,8 @@ export const parseLogin = (reply: string, server: ServerName, asked: boolean): A
  * Source: AWS CloudHSM User Guide, `syncUser`; a sibling product's guide for the other wording.
  */
 export const parseSyncUser = (text: string): Answer => {
-  const codes = new Map([...text.matchAll(MASKED_OBJECT)].map(([, step, code]) => [step?.toLowerCase(), Number(code)]))
-  const hasSuccessLine = /^\s*(?:syncUser success|User sync Success)\s*$/im.test(text)
+  const codes = new Map(matchLines(text, MASKED_OBJECT).map(([, step, code]) => [step?.toLowerCase(), Number(code)]))
+  const hasSuccessLine = matchLines(text, /^(?:syncUser success|User sync Success)$/i).length > 0
   return resultOf(text, hasSuccessLine && codes.get('extract') === 0 && codes.get('insert') === 0)
 }
 

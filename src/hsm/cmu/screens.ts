@@ -1,5 +1,6 @@
 import type { HsmId } from '../../common/ids.js'
 import { NotUnderstood } from '../hsm-client.js'
+import { matchLines } from '../process/output.js'
 
 /**
  * Every known prompt. Each is a whole line, because its words may also be in an echo, a reply or a user's name.
@@ -39,19 +40,20 @@ interface Banner {
   readonly limited: boolean
 }
 
-const CONNECTING = /^\s*Connecting to server '[^']*': hostname '([^']*)'/gm
-const CONNECTED = /^\s*Connected to server '[^']*': hostname '([^']*)', port \d+/gm
-const FAILED = /^\s*Connection to server ([^\s(]+)\s*(?:\(([^)]*)\))? on port \d+ failed/gm
+const CONNECTING = /^Connecting to server '[^']*': hostname '([^']*)'/
+const CONNECTED = /^Connected to server '[^']*': hostname '([^']*)', port \d+/
+const FAILED = /^Connection to server ([^\s(]+)\s*(?:\(([^)]*)\))? on port \d+ failed/
 const LIMITED = /limited commands mode|E2E Session failed|Enabling E2E failed/
 
 /**
  * Source: AWS CloudHSM User Guide, getting started; an older page for the failure; public transcripts for limited mode.
  */
 export const parseBanner = (text: string): Banner => {
-  const addresses = (pattern: RegExp) => [...text.matchAll(pattern)].map((match) => match[2] ?? match[1] ?? '')
+  const addresses = (pattern: RegExp) => matchLines(text, pattern).map((match) => match[2] ?? match[1] ?? '')
   const connected = addresses(CONNECTED)
   const failed = addresses(FAILED)
-  const connecting = addresses(CONNECTING).find((address) => ![...connected, ...failed].includes(address)) ?? null
+  const finished = new Set([...connected, ...failed])
+  const connecting = addresses(CONNECTING).find((address) => !finished.has(address)) ?? null
   return { connected, failed, connecting, limited: LIMITED.test(text) }
 }
 
@@ -64,7 +66,7 @@ interface ServerInfo {
 }
 
 /** Id, name, host name, port, state, partition (the HSM ID), login state; blanks and TABs mixed. */
-const ROW = /^\s*\d+\s+(\S+)\s+(\S+)\s+\d+\s+(\S+)\s+(hsm-[0-9a-zA-Z]+)\b/m
+const ROW = /^\d+\s+(\S+)\s+(\S+)\s+\d+\s+(\S+)\s+(hsm-[0-9a-zA-Z]+)\b/
 
 /**
  * Reads the reply of `info server N`. Its first column isn't used, because a documented sample shows 0 for server 1.
@@ -72,7 +74,7 @@ const ROW = /^\s*\d+\s+(\S+)\s+(\S+)\s+\d+\s+(\S+)\s+(hsm-[0-9a-zA-Z]+)\b/m
  * @throws {NotUnderstood} if no row has an HSM ID
  */
 export const parseInfoServer = (text: string): ServerInfo => {
-  const row = ROW.exec(text)
-  if (row === null) throw new NotUnderstood(`"info server" didn't show which HSM answers`)
+  const [row] = matchLines(text, ROW)
+  if (row === undefined) throw new NotUnderstood(`"info server" didn't show which HSM answers`)
   return { hostname: row[2] ?? '', state: row[3] ?? '', hsmId: (row[4] ?? '') as HsmId }
 }

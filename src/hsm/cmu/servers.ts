@@ -52,7 +52,7 @@ export class Servers {
     if (this.#current === serverId) return 'server'
     await this.selectAll()
     const reply = await this.dialog.enter({ line: `server ${serverId}` }, ['server', 'global'])
-    if (serverOfPrompt(reply.promptLine) !== serverId || !/Server is in '.*' mode/.test(reply.text)) {
+    if (serverOfPrompt(reply.promptLine) !== serverId || !/Server is in '[^']*' mode/.test(reply.text)) {
       throw await this.dialog.diagnose('disconnected', `"server ${serverId}" didn't select that server`, [target])
     }
     this.#current = serverId

@@ -25,7 +25,7 @@ import {
   readQuorumToken,
   SERVICE,
   signedMfaToken,
-  validitiesOf,
+  validityOf,
 } from './tokens.js'
 
 /** A quorum token's default lifetime. Source: AWS CloudHSM User Guide, quorum authentication. */
@@ -98,9 +98,9 @@ export class CmuSession implements HsmSession {
   async requestApproval(target: Target, operation: keyof Quorum, admin: HsmUserRef): Promise<ApprovalToken> {
     const name = oneWord(admin.name)
     const service = SERVICE[operation]
-    const validities = async () => validitiesOf(await this.servers.query('listTokens', target), name, service)
+    const validity = async () => validityOf(await this.servers.query('listTokens', target), name, service)
     return this.dialog.read([target], async () => {
-      if ((await validities()).length > 0) await this.servers.query(`delToken ${service} ${name} ${DELETE_ALL}`, target)
+      if ((await validity()) !== null) await this.servers.query(`delToken ${service} ${name} ${DELETE_ALL}`, target)
       const id = this.#folder.newTokenName()
       const text = await this.servers.query(`getToken ${service} ${name} ${id}`, target)
       const answer = this.#result(text, 'getToken', target)
@@ -109,7 +109,7 @@ export class CmuSession implements HsmSession {
         throw new NotUnderstood(`getToken failed: ${answer.text}`)
       }
       const token = readQuorumToken(this.#folder.read(id))
-      return { ...token, id, leftMs: Math.min(TOKEN_SECONDS, ...(await validities())) * 1000 }
+      return { ...token, id, leftMs: Math.min(TOKEN_SECONDS, (await validity()) ?? TOKEN_SECONDS) * 1000 }
     })
   }
 

@@ -1,8 +1,10 @@
 import * as z from 'zod'
 import { parseJson } from '../../common/errors.js'
+import { sameName } from '../../common/hsm-user.js'
 import type { HsmId } from '../../common/ids.js'
 import { sha256 } from '../../common/sha256.js'
 import { type ApproverSignature, type UnsignedToken, understood } from '../hsm-client.js'
+import { matchLines } from '../process/output.js'
 import { oneWord } from '../typable.js'
 
 /**
@@ -62,13 +64,22 @@ export const signedMfaToken = (
   return JSON.stringify({ ...document, ...(publicKey === null ? {} : { PublicKey: publicKey }), Data }, null, 2)
 }
 
-const LISTED = /^Service:(\d+)\n[\s\S]*?^User:(.*)\n[\s\S]*?^Token Validity: (\d+) sec$/gm
-
-/** How many seconds each of an admin's tokens is still valid. Source: AWS CloudHSM User Guide, `listTokens`. */
-export const validitiesOf = (text: string, admin: string, service: number): readonly number[] =>
-  [...text.matchAll(LISTED)].flatMap(([, number, user, seconds]) =>
-    Number(number) === service && user?.trim().toLowerCase() === admin.toLowerCase() ? [Number(seconds)] : [],
-  )
+/**
+ * How many seconds the admin's token is still valid; of several, the shortest. Null if there is none.
+ * Source: AWS CloudHSM User Guide, `listTokens`.
+ */
+export const validityOf = (text: string, admin: string, service: number): number | null => {
+  let shortest: number | null = null
+  let token = { service: Number.NaN, user: '' }
+  for (const [, key, value = ''] of matchLines(text, /^(Service|User|Token Validity):(.*)/)) {
+    if (key === 'Service') token = { service: Number(value), user: '' }
+    if (key === 'User') token.user = value.trim()
+    const seconds = key === 'Token Validity' ? /^ (\d+) sec$/.exec(value)?.[1] : undefined
+    if (seconds === undefined || token.service !== service || !sameName(token.user, admin)) continue
+    shortest = Math.min(Number(seconds), shortest ?? Number.POSITIVE_INFINITY)
+  }
+  return shortest
+}
 
 /**
  * Service 3 covers creating, deleting and changing users. AWS doesn't document service 2, but the vendor's published
@@ -76,7 +87,7 @@ export const validitiesOf = (text: string, admin: string, service: number): read
  */
 export const SERVICE = { change: 3, replicate: 2 } as const
 
-const LINE = /^\s*MValue of service (\d+)\[\w*\] on server (\d+) : \[(\d+)\]\s*$/gm
+const LINE = /^MValue of service (\d+)\[\w*\] on server (\d+) : \[(\d+)\]$/
 
 /**
  * Reads the reply of `getMValue <service>`: approvals needed, by server ID. A server without a readable line is left
@@ -85,7 +96,7 @@ const LINE = /^\s*MValue of service (\d+)\[\w*\] on server (\d+) : \[(\d+)\]\s*$
  */
 export const parseMValue = (text: string, service: number): ReadonlyMap<number, number> =>
   new Map(
-    [...text.matchAll(LINE)]
+    matchLines(text, LINE)
       .filter((match) => Number(match[1]) === service)
       .map((match) => [Number(match[2]), Number(match[3])]),
   )

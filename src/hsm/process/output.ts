@@ -1,5 +1,3 @@
-import { stripVTControlCharacters } from 'node:util'
-
 /** How a utility's output is read. */
 export interface Syntax<Name extends string> {
   /**
@@ -129,7 +127,7 @@ export class Output<Name extends string> {
   #reopenPrompt(): void {
     const last = this.#pieces.at(-1) ?? ''
     const start = last.trimEnd().lastIndexOf('\n') + 1
-    const line = last.slice(start).replace(/[\r\n]+$/, '')
+    const line = last.slice(start).replace(/(?<![\r\n])[\r\n]+$/, '')
     this.#checkedAt = this.#piecesLength
     if (this.#findPrompt(line, true) === null) return
     this.#pieces.splice(-1, 1, last.slice(0, start))
@@ -152,12 +150,41 @@ const withoutEcho = (text: string, typed: string | undefined): string => {
   return body.startsWith(`${typed}\n`) ? body.slice(typed.length + 1) : text
 }
 
-/** Removes terminal sequences and control characters, except tab and line feed. */
-export const plainText = (text: string): string => {
-  const plain = text.includes('\u001b') || text.includes('\u009b') ? stripVTControlCharacters(text) : text
-  // biome-ignore lint/suspicious/noControlCharactersInRegex: removing them is the point
-  return plain.replace(/[\u0000-\u0008\u000b-\u001f\u007f-\u009f]/g, '')
-}
+const ESCAPE = String.raw`\u001b`
+/**
+ * Control sequences, commands such as a window's title, and short sequences. None spans lines. Node's own pattern takes
+ * quadratic time.
+ * Source: ECMA-48, sections 5.3 to 5.6.
+ */
+const SEQUENCE = new RegExp(
+  [
+    String.raw`(?:${ESCAPE}\[|\u009b)[0-?]*[ -/]*[@-~]`,
+    String.raw`${ESCAPE}\][ -~\u00a0-\uffff]*(?:\u0007|\u009c|${ESCAPE}\\)`,
+    `${ESCAPE}[ -/]*[0-~]`,
+  ].join('|'),
+  'g',
+)
 
-/** Removes only the carriage returns before line feeds. */
-const withPlainLineEnds = (text: string): string => text.replace(/\r+\n/g, '\n')
+/** Removes terminal sequences and control characters, except tab and line feed. */
+export const plainText = (text: string): string =>
+  // biome-ignore lint/suspicious/noControlCharactersInRegex: removing them is the point
+  text.replace(SEQUENCE, '').replace(/[\u0000-\u0008\u000b-\u001f\u007f-\u009f]+/g, '')
+
+/** Removes only the carriage returns before line feeds. The look-behind keeps a long run of them linear. */
+const withPlainLineEnds = (text: string): string => text.replace(/(?<!\r)\r+\n/g, '\n')
+
+/**
+ * The lines that aren't blank, trimmed. Match these one by one: a pattern that begins with `^\s*` scans all following
+ * blank lines again from each of them.
+ */
+export const linesOf = (text: string): string[] =>
+  text
+    .split(/\n+/)
+    .map((line) => line.trim())
+    .filter((line) => line !== '')
+
+/** The matches of a pattern in `linesOf`. */
+export const matchLines = (text: string, pattern: RegExp): RegExpExecArray[] =>
+  linesOf(text)
+    .map((line) => pattern.exec(line))
+    .filter((match) => match !== null)

@@ -5,7 +5,7 @@ import type { UtilityName } from '../../clusters/choose-utility.js'
 import { type Advice, type OperatorError, refusal } from '../../common/errors.js'
 import { shellWord } from '../../common/text.js'
 import { LOCATIONS, programPath } from '../installed-config.js'
-import type { Syntax } from './output.js'
+import { linesOf, type Syntax } from './output.js'
 import { SessionFolder } from './session-folder.js'
 import { type Program, startInTerminal } from './terminal.js'
 import { TerminalDriver } from './terminal-driver.js'
@@ -34,7 +34,7 @@ const { SIGILL, SIGABRT, SIGBUS, SIGFPE, SIGSEGV, SIGSYS } = constants.signals
 const CRASHED = [SIGILL, SIGABRT, SIGBUS, SIGFPE, SIGSEGV].map((signal) => 128 + signal)
 /** A shell reads a file that isn't a program as a script, and reports a syntax error. */
 const SYSTEM_ERRORS =
-  /error while loading shared libraries|version `[^']*' not found|exec format error|\d: syntax error/i
+  /error while loading shared libraries|version `[^'`]*' not found|exec format error|\d: syntax error/i
 
 /** @throws {OperatorError} `UTILITY_NOT_FOUND`, `UTILITY_NOT_EXECUTABLE` */
 export const findProgram = async (utility: UtilityName, ownEnv: NodeJS.ProcessEnv): Promise<Program> => {
@@ -132,7 +132,7 @@ const formatRun = ({ path, exitCode, output, isAsking }: ProgramRun): string => 
   const unfinished = isAsking ? 'asked a question' : "didn't finish in time"
   const ended = CRASHED.includes(exitCode ?? 0) ? 'crashed' : `ended with exit code ${exitCode}`
   const what = `${path} ${exitCode === null ? unfinished : ended}`
-  const lines = output.split('\n').flatMap((line) => line.trim().slice(0, 200) || [])
+  const lines = linesOf(output).map((line) => line.slice(0, 200))
   if (lines.length === 0) return `${what}, and printed nothing.`
   return [`${what}. It printed:`, ...lines.slice(-SHOWN_LINES).map((line) => `  | ${line}`)].join('\n')
 }

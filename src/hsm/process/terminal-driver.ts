@@ -31,7 +31,7 @@ const TICK_MS = 250
 /** If a tick takes this long, this process was frozen (SIGSTOP, `docker pause`), and that time isn't the HSM's. */
 const FROZEN_MS = 1_000
 /** What `sudo`, `su` and `ssh` ask before they start a program. lockstep has no answer to any of it. */
-const WRAPPER_QUESTION = /(?:\bpass(?:word|phrase)(?: for .*)?:|\(yes\/no.*\)\?) ?$/i
+const WRAPPER_QUESTION = /(?:\bpass(?:word|phrase)(?: for .{0,200})?:|\(yes\/no.{0,40}\)\?) ?$/i
 
 /**
  * Waits for a prompt, types one line and waits for the next prompt. There is no type-ahead, because a utility reads
