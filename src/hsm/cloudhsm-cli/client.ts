@@ -4,11 +4,12 @@ import { retryBusyFailure } from '../busy.js'
 import { Dialog, type Timeouts } from '../dialog.js'
 import type { HsmClient, HsmFailure } from '../hsm-client.js'
 import { installedConfig } from '../installed-config.js'
-import { noSession, runOf } from '../process/program.js'
+import { cannotRun, noSession, runOf } from '../process/program.js'
 import { SessionFolder } from '../process/session-folder.js'
 import { startInTerminal } from '../process/terminal.js'
 import { TerminalDriver } from '../process/terminal-driver.js'
 import type { Target } from '../target.js'
+import { oneWord } from '../typable.js'
 import { type CliDialog, findPrompt } from './commands.js'
 import { requireFixedConfig } from './fixed-config.js'
 import { connectFailure, HsmCheck, SeenHsms } from './hsm-check.js'
@@ -18,7 +19,7 @@ import { type CliProgram, inspectCli } from './program.js'
 import { CliSession } from './session.js'
 
 /** How the program itself reports that it can't start. */
-const OWN_OUTPUT = /^\s*error:|"error_code"|panicked at/im
+const OWN_OUTPUT = /^[ \t]*error:|"error_code"|panicked at/im
 
 /**
  * Runs `cloudhsm-cli`, one process for each session. A process outlives lockstep until its command has finished. Then
@@ -47,8 +48,12 @@ export const cliClient = async (env: NodeJS.ProcessEnv, timeouts: Timeouts): Pro
     const check = new HsmCheck(dialog, seen)
     try {
       const explain = async (error: unknown) => {
-        const notStarted = noSession(runOf(program, args, dialog.driver), OWN_OUTPUT)
-        throw notStarted ?? (await startFailure(dialog, targets)) ?? error
+        const run = runOf(program, args, dialog.driver)
+        const notStarted = noSession(run, OWN_OUTPUT)
+        if (notStarted === null) throw (await startFailure(dialog, targets)) ?? error
+        // Unknown words may also be the program's own, about HSMs that it can't reach.
+        const unreachable = run.exitCode === null ? null : await dialog.probe(targets)
+        throw cannotRun(run) ?? unreachable ?? notStarted
       }
       await dialog.read(targets, () => dialog.begin()).catch(explain)
       for (const target of targets) await dialog.read([target], () => check.connect(target))
@@ -64,6 +69,8 @@ export const cliClient = async (env: NodeJS.ProcessEnv, timeouts: Timeouts): Pro
     responseTimeoutMs: timeouts.responseMs,
     version: async () => (await inspected).version,
     async open(targets, signal) {
+      // Every command names its cluster.
+      for (const { clusterId } of targets) oneWord(clusterId)
       const program = await inspected
       if (program.configOption === null) await requireFixedConfig(env, targets)
       return retryBusyFailure(() => connect(program, targets, signal), signal)

@@ -1,4 +1,5 @@
 import { truncate } from '../../common/text.js'
+import { requireOneLine } from '../typable.js'
 import { type Input, MAX_TRANSCRIPT, Output, type Reply, type Syntax } from './output.js'
 import type { Terminal } from './terminal.js'
 
@@ -30,7 +31,7 @@ const TICK_MS = 250
 /** If a tick takes this long, this process was frozen (SIGSTOP, `docker pause`), and that time isn't the HSM's. */
 const FROZEN_MS = 1_000
 /** What `sudo`, `su` and `ssh` ask before they start a program. lockstep has no answer to any of it. */
-const WRAPPER_QUESTION = /(?:\bpass(?:word|phrase)(?: for .*)?:|\(yes\/no.*\)\?) ?$/i
+const WRAPPER_QUESTION = /(?:\bpass(?:word|phrase)(?: for .{0,200})?:|\(yes\/no.{0,40}\)\?) ?$/i
 
 /**
  * Waits for a prompt, types one line and waits for the next prompt. There is no type-ahead, because a utility reads
@@ -100,7 +101,9 @@ export class TerminalDriver<Name extends string> {
     return this.#redactor.redact(text)
   }
 
+  /** @throws {OperatorError} `NOT_TYPABLE` */
   send(input: Input): void {
+    requireOneLine(input.line, input.hidden)
     this.#hasInput = true
     if (input.hidden) this.#redactor.add(input.line)
     this.#earlier = `${this.#earlier}${this.lastOutput()}`.slice(-MAX_TRANSCRIPT)
