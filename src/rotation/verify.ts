@@ -1,8 +1,9 @@
 import type { HsmUser, UserKey } from '../common/hsm-user.js'
 import type { Secret } from '../common/secret.js'
-import type { HsmSession } from '../hsm/hsm-client.js'
-import { type Target, whereOf } from '../hsm/target.js'
+import { HsmFailure, type HsmSession } from '../hsm/hsm-client.js'
+import { hasSeveralHsms, type Target, whereOf } from '../hsm/target.js'
 import { loginResult, requireClear } from './admin-login.js'
+import { MAX_RETRIES } from './attempt.js'
 import type { WhichPassword } from './events.js'
 import { isMissing, readUsers } from './inspect.js'
 import { isLocked, type Login } from './login-gate.js'
@@ -51,6 +52,9 @@ export const verify = async (run: OwningRun, job: Job): Promise<void> => {
     // A write unlocks the user and clears its failed logins, also one that got no answer.
     const isDenied = error instanceof ProblemError && ['USER_LOCKED', 'LOCKOUT_RISK'].includes(error.problem.code)
     if (sent) setAgain()
+    // The driver doesn't repeat this login, because the other HSMs may have counted it. After another write it's safe.
+    const isBusy = error instanceof HsmFailure && error.kind === 'busy' && hasSeveralHsms(state.target)
+    if (isBusy && wasSet && progress.retries++ < MAX_RETRIES) return
     if (!isDenied) throw error
   }
 

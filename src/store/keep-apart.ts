@@ -20,22 +20,24 @@ const CHECK_ENDPOINTS = "Check --endpoint-url, the AWS_ENDPOINT_URL variables, a
 
 /**
  * Keeps practice on the simulator apart from production. Every command that writes a store, or sets or tries its
- * passwords, must use the store that this returns. It marks each version that it writes, and refuses to return one of
- * the other provider.
+ * passwords, must use the store that this returns. It marks each version that it writes. A file or command store refuses
+ * to return one of the other provider.
  * @throws {OperatorError} `STORE_OF_AWS`, `STORE_OF_SIMULATOR`, `ENDPOINTS_MIXED`, `ENDPOINT_UNKNOWN`
  */
 export const keepApart = async (store: Store, { identities, secret, users }: Purpose): Promise<Store> => {
   const ofClusters = await Promise.all(identities.map((identity) => findProvider(identity)))
   const provider = onlyProvider(ofClusters, 'CloudHSM')
-  const guarded = guard(store, provider)
   if (secret === null) {
+    const guarded = marking(store, provider, (version) => {
+      if (version?.provider !== undefined && version.provider !== provider) throw mixed(store, version.provider)
+    })
     // One document has all users, and is rewritten as a whole.
     await Promise.all([...users, ...(await store.users())].map((user) => guarded.read(user)))
     return guarded
   }
-  // A secret that lockstep has never written has no mark, but applications read it.
+  // Where a secret is says more than a mark: one that lockstep has never written has none, and others can forge one.
   const ofSecret = await findProvider(await accessTo(parseResource(secret)), 'secrets_manager')
-  if (onlyProvider([ofSecret], 'Secrets Manager') === provider) return guarded
+  if (onlyProvider([ofSecret], 'Secrets Manager') === provider) return marking(store, provider)
   throw refusal('ENDPOINTS_MIXED', `the clusters belong to ${NAMES[provider]}, but the store's secret doesn't`, [
     'Send CloudHSM and Secrets Manager to the same place.',
     CHECK_ENDPOINTS,
@@ -58,10 +60,8 @@ const onlyProvider = (answers: readonly (Provider | null)[], service: string): P
   ])
 }
 
-const guard = (store: Store, provider: Provider): Store => {
-  const check = (version: Version | null): void => {
-    if (version?.provider !== undefined && version.provider !== provider) throw mixed(store, version.provider)
-  }
+/** Marks each version that is written, and lets `check` see each that is read. */
+const marking = (store: Store, provider: Provider, check: (version: Version | null) => void = () => {}): Store => {
   const overrides: Pick<Store, 'read' | 'find' | 'put'> = {
     async read(user) {
       const labels = await store.read(user)

@@ -167,3 +167,9 @@ test('rotations begin only while the secret has room, and the last one can pause
   await world.time.pass(24 * 3_600_000)
   expect((await world.A.run('start')).outcome).toBe('completed')
 })
+
+test("one login that a cluster is too busy for doesn't pause a rotation", async () => {
+  const world = new World({ clusters: [2] })
+  world.at('login app new', 'busy')
+  expect((await world.A.run('start')).outcome).toBe('completed')
+})
