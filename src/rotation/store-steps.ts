@@ -78,7 +78,7 @@ export const promote = async (run: OwningRun, index: number): Promise<void> => {
   if (pending?.rotationId !== run.ownership.record.rotationId) {
     // A run that was taken over may still have promoted this user.
     if (current?.rotationId === run.ownership.record.rotationId) return
-    throw new ProblemError({ code: 'RECORD_MISSING' })
+    throw new ProblemError({ code: 'RECORD_DAMAGED', user, field: '' })
   }
   await requireWon(run, await run.ports.store.promote(user, pending.versionId, current?.versionId ?? null))
   await readLabels(run, index)

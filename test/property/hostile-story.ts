@@ -113,7 +113,7 @@ export const runHostileStory = async (story: Story): Promise<StoryResult> => {
     await world.time.pass(1000)
     const startedAt = world.time.ms
     const process = await world[machine].run(command)
-    if (process.state === 'asleep') await process.wake().stopped()
+    while (process.state === 'asleep') await process.wake().stopped()
     const advice = process.state === 'ended' ? limits.adviceOf(process, startedAt) : null
     world.note(`${machine}${process.pid}: ${process.state} ${advice?.code ?? ''}`)
     await limits.adviceOfStatus(world[machine])

@@ -124,7 +124,6 @@ export const STORE_ROWS: Rows<StoreProblem> = {
   },
   RECORD_DAMAGED: {
     meaning: "The store has a record of a rotation that lockstep can't have written",
-    exitCode: EXIT.refused,
     rollback: false,
     message: ({ user, field }) => [
       `the record of a rotation of ${user} in the store is damaged`,
@@ -134,7 +133,6 @@ export const STORE_ROWS: Rows<StoreProblem> = {
   },
   RECORD_DOES_NOT_FIT: {
     meaning: "The store's rotation has other users or clusters than the family, or differs in `--alternate`",
-    exitCode: EXIT.refused,
     rollback: false,
     message: ({ extra, alternation }, { line }) => [
       `the rotation in the store doesn't fit ${line.family === null ? 'these flags' : `family ${line.family}`}`,
