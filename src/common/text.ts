@@ -48,3 +48,6 @@ export const shellWord = (text: string): string =>
 /** `a, b and c`. */
 export const formatList = (items: readonly string[], conjunction: 'and' | 'or' = 'and'): string =>
   items.length < 2 ? items.join('') : `${items.slice(0, -1).join(', ')} ${conjunction} ${items.at(-1)}`
+
+/** Ends a text where the command of a `command:` value begins, because that may contain a token. */
+export const hideCommand = (text: string): string => text.replace(/command:(?!CMD\b).*/s, 'command:CMD')

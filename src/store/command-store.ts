@@ -1,6 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
 import { parseJson, refusal } from '../common/errors.js'
-import { shellWord } from '../common/text.js'
 import { runShell } from '../host/shell/run-shell.js'
 import { formatDocument, parseDocument, StoreDocument } from './document.js'
 import { DocumentStore } from './document-store.js'
@@ -8,11 +7,12 @@ import type { Store } from './store.js'
 
 const TIMEOUT_MS = 60_000
 const MAX_BYTES = 16 * 1024 * 1024
+const SEE_ERRORS = 'To see its errors, run it with LOCKSTEP_STORE_ACTION=read. It prints passwords, so add >/dev/null.'
 
 /** A store behind a shell command; docs/stores.md has the protocol. It has no lock, so two writers can collide. */
 export const commandStore = (command: string): Store => {
-  const description = `command:${command}`
-  const readCommand = `LOCKSTEP_STORE_ACTION=read sh -c ${shellWord(command)} >/dev/null`
+  // The command may contain a token, and messages are recorded and sent.
+  const description = 'command:CMD'
 
   const run = async (action: 'read' | 'write', input = ''): Promise<string> => {
     const { error, stdout } = await runShell(command, {
@@ -25,7 +25,7 @@ export const commandStore = (command: string): Store => {
     throw refusal(
       action === 'read' ? 'STORE_UNREADABLE' : 'STORE_UNWRITABLE',
       `can't ${action} the store: its command ${error}`,
-      [action === 'read' ? { text: 'To see its errors', command: readCommand } : `The store is ${description}.`],
+      [action === 'read' ? SEE_ERRORS : 'Check the command of --store.'],
     )
   }
 

@@ -6,6 +6,7 @@ import type { Notification } from '../../notifications/receiver.js'
 import type { Entry } from '../../rotation/events.js'
 import type { RotationState } from '../../rotation/state.js'
 import type { CommandLine } from '../advice/command-line.js'
+import { forOthers } from '../advice/for-others.js'
 import type { SomeFlagValues } from '../options/flags.js'
 import type { NotDue } from '../rotate/due-rotation.js'
 import { plainDisplay, terminalDisplay } from './displays.js'
@@ -69,7 +70,7 @@ export const openListeners = async ({ flags, line, json, note }: Options): Promi
   const endEvents = (document: FinalDocument | NotDue, exitCode: number) => {
     const log = events
     events = null
-    log?.write({ at: new Date().toISOString(), event: { type: 'ended', exitCode, document } })
+    log?.write({ at: new Date().toISOString(), event: { type: 'ended', exitCode, document: forOthers(document) } })
     return log?.close()
   }
   return {

@@ -8,6 +8,7 @@ import type { RotationState } from '../../rotation/state.js'
 import { summarize } from '../../rotation/summary.js'
 import { documentOf, type RotationDocument } from '../advice/advise.js'
 import type { CommandLine } from '../advice/command-line.js'
+import { forOthers } from '../advice/for-others.js'
 import type { ErrorReport } from '../error-report.js'
 import { headlineOfRotation } from '../views/rotation.js'
 import { describeRequest } from './notices.js'
@@ -34,7 +35,7 @@ export class Notifier {
   ) {}
 
   onEvent({ event }: Entry, state: RotationState): void {
-    const document = () => documentOf(summarize(state, true), this.line)
+    const document = () => forOthers(documentOf(summarize(state, true), this.line))
     if (event.type === 'record' && !this.#ownsRecord) {
       this.#ownsRecord = true
       const [beginning, what] = BEGINNINGS[state.runs.at(-1)?.command ?? 'start']
@@ -48,7 +49,8 @@ export class Notifier {
     }
   }
 
-  end(document: FinalDocument, exitCode: number): void {
+  end(original: FinalDocument, exitCode: number): void {
+    const document = forOthers(original)
     const { error } = document
     const outcome = 'outcome' in document ? document.outcome : exitCode === EXIT.unexpected ? 'failed' : 'refused'
     // A secret that can't be fetched exits with 2 as well, but it can happen to a job that used to work.

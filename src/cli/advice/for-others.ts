@@ -1,0 +1,31 @@
+import { hideCommand } from '../../common/text.js'
+import type { ErrorReport, NextStep } from '../error-report.js'
+
+/** One word of a command that `formatCommand` has written. */
+const WORD = /(?:'[^']*'|\\'|[^\s'])+/g
+
+const HOOK_FLAGS = ['--before-change', '--after-change']
+
+/**
+ * A document for others than the operator who typed the command: events, notifications and reports. Hooks and
+ * `command:` values may contain tokens, so it has `CMD` in their place. A command with that in it fails if it's pasted,
+ * whereas one without the flag would run without its hook.
+ */
+export const forOthers = <Document extends { readonly error: ErrorReport | null }>(document: Document): Document => {
+  const { error } = document
+  if (error === null) return document
+  return { ...document, error: { ...error, message: hideCommand(error.message), next: error.next.map(hideIn) } }
+}
+
+const hideIn = ({ text, command }: NextStep): NextStep => {
+  let previous = ''
+  const hidden = command?.replace(WORD, (word) => {
+    const isHook = HOOK_FLAGS.includes(previous)
+    previous = word
+    if (isHook) return word === 'true' ? word : 'CMD'
+    // What precedes a command is a name or a cluster, which needs no quotes.
+    return word.includes('command:') ? hideCommand(word).replace(/[^\w@%+=:,./-]/g, '') : word
+  })
+  if (hidden === undefined || hidden === command) return { text: hideCommand(text), command }
+  return { text: `${hideCommand(text)} (with your command in place of CMD)`, command: hidden }
+}
