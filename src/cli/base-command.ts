@@ -52,7 +52,7 @@ export abstract class BaseCommand extends Command {
   /** The flags that the command line or the environment set. */
   protected typed: Values = {}
 
-  /** The clusters of the rotation that the command is about, once its journal or record was read. */
+  /** The clusters of the rotation that the command is about, once its record was read from the store. */
   protected recorded: readonly KnownCluster[] = []
 
   /** The command as it was typed, for commands that repeat it. */

@@ -43,6 +43,10 @@ export const renderError = ({ code, message, next }: ErrorReport): string =>
     `Code: ${code}`,
   ].join('\n')
 
+/** For an error that doesn't stop the command. */
+export const renderWarning = ({ message, next }: ErrorReport): string =>
+  [`Warning: ${message}`, ...renderNext(next)].join('\n')
+
 /** Each command is on a line of its own, so that you can paste it. Commands with the same text share it. */
 export const renderNext = (next: readonly NextStep[]): readonly string[] =>
   next.flatMap(({ text, command }, index) => {

@@ -1,14 +1,15 @@
 import { usesSimulator } from '../aws/provider.js'
 import { documentOf, headlineOf } from '../cli/advice/advise.js'
+import { forOthers } from '../cli/advice/for-others.js'
 import { familyArg } from '../cli/families/family-arg.js'
 import { flagsOf } from '../cli/options/flags.js'
 import { ExistingRotationCommand } from '../cli/rotate/existing-rotation-command.js'
 import { usageError } from '../common/errors.js'
 import { requireOwnKind, writeOut } from '../host/files/out-file.js'
 import { noteWorkDone, writePieces } from '../host/terminal/output.js'
+import { journalFieldsOf } from '../report/journal-text.js'
 import { formatOf, renderReport } from '../report/render-report.js'
-import { readJournal, reportOf } from '../report/report.js'
-import { journalDirectory } from '../rotation/journal/journal-directory.js'
+import { reportOf } from '../report/report.js'
 
 export default class Report extends ExistingRotationCommand {
   static override summary = 'Write the report of a rotation, for an auditor or a ticket.'
@@ -31,11 +32,11 @@ export default class Report extends ExistingRotationCommand {
         { text: 'Write it to a file', flags: { out: 'evidence.tar' } },
       ])
     }
-    const { line, ...status } = await this.status(flags)
+    const status = await this.status(flags, { coveredOnly: true })
     const locations = status.state.runs.at(-1)?.invocation.locations ?? null
-    const document = { ...documentOf(status.summary, line), journalCheck: status.journalCheck, locations }
-    const journal = await readJournal(journalDirectory(), status.summary.rotationId)
-    const report = reportOf(status, journal, {
+    const { schemaVersion, ...facts } = forOthers(documentOf(status.summary, this.line))
+    const document = { schemaVersion, ...journalFieldsOf(status.evidence), ...facts, locations }
+    const report = reportOf(status, {
       describe: headlineOf,
       next: document.error?.next ?? [],
       isSimulator: await usesSimulator({ profile: flags.profile?.[0] ?? null, endpointUrl: flags['endpoint-url'] }),
@@ -47,6 +48,7 @@ export default class Report extends ExistingRotationCommand {
       // Nothing in it is secret, so the umask decides who may read it.
       await writeOut(out, content, { mode: 0o666, written })
       noteWorkDone()
+      if (report.warning !== null) this.note(`Warning: ${report.warning}`)
       this.log(`${report.headline}\nWrote ${out}`)
     } else if (!this.jsonEnabled()) writePieces([content.toString()])
     return document

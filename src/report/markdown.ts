@@ -1,5 +1,6 @@
 import { formatUsers } from '../common/hsm-user.js'
-import { counted, cutShort } from '../common/text.js'
+import { cutShort } from '../common/text.js'
+import { describeJournal } from './journal-text.js'
 import { code, codeBlock, table, text } from './markdown-text.js'
 import { type Report, SIMULATOR_NOTICE } from './report.js'
 import { formatClock } from './runs.js'
@@ -12,7 +13,7 @@ const SIGNS = { good: '✅', 'rolled-back': '↩️', issues: '⚠️', open: '�
 
 /** For a ticket or a chat, in GitHub's Markdown. */
 export const renderMarkdown = (report: Report): string => {
-  const { summary, checkpoint } = report
+  const { summary, warning, evidence } = report
   const clock = (at: string) => formatClock(at, summary.startedAt)
   const rows = report.userGroups.flatMap((group) =>
     group.rows.map((row) => [
@@ -28,6 +29,7 @@ export const renderMarkdown = (report: Report): string => {
   })
   const paragraphs = [
     report.isSimulator ? `**${SIMULATOR_NOTICE}**` : '',
+    warning === null ? '' : `**${text(warning)}**`,
     `**${SIGNS[report.status]} ${text(report.headline)}**`,
     list(report.remarks),
     table(['Users', 'Cluster', 'HSMs', 'State', 'Verified (UTC)'], rows.slice(0, MAX_ITEMS)),
@@ -38,9 +40,8 @@ export const renderMarkdown = (report: Report): string => {
     `Rotation ${code(summary.rotationId)}:`,
     list([...report.facts, ...report.locations].map(([name, value]) => `${name}: ${value}`)),
     incidents.length === 0 ? '' : `Pauses and errors (UTC):\n\n${list(incidents)}`,
-    checkpoint === null
-      ? 'This host has no journal of the rotation.'
-      : `Journal: ${counted(checkpoint.entries, 'line')}, last hash ${code(checkpoint.sha256)}. ${report.journalCheck}`,
+    describeJournal(evidence),
+    evidence.sha256 === null ? '' : `SHA-256 of line ${evidence.entries.length}: ${code(evidence.sha256)}`,
   ]
   return `${paragraphs.filter((paragraph) => paragraph !== '').join('\n\n')}\n`
 }

@@ -53,23 +53,22 @@ export const renderReport = async (
 const renderJson = (document: object): string => [...jsonPieces(document)].join('')
 
 const renderBundle = async (report: Report, document: object): Promise<Buffer> => {
-  const { runs, checkpoint } = report
-  const { rotationId } = report.summary
-  const lastRun = runs.at(-1)
-  if (lastRun === undefined || checkpoint === null) {
-    throw refusal('NO_JOURNAL', `this host has no journal of ${rotationId}`, [
+  const { runs, evidence } = report
+  const { rotationId, startedAt } = report.summary
+  if (evidence.lines === 0) {
+    throw refusal('NO_JOURNAL', `this host has no readable journal of ${rotationId}`, [
       'Write the bundle on a host that ran the rotation.',
     ])
   }
   // Only the run that started the rotation has a plan.
   const plan = runs.flatMap(({ entries }) => eventsOf(entries, 'plan')).at(-1)?.plan
   const files = {
-    'journal.jsonl': firstLines(await readFile(journalPath(rotationId)), checkpoint.entries),
+    'journal.jsonl': firstLines(await readFile(journalPath(rotationId)), evidence.lines),
     ...(plan !== undefined && { 'plan.json': renderJson(plan) }),
     'report.html': renderHtml(report),
     'report.json': renderJson(document),
   }
-  return bundleOf(rotationId, files, lastRun.until)
+  return bundleOf(rotationId, files, runs.at(-1)?.until ?? startedAt)
 }
 
 /** A running rotation may have added lines since the report read the journal. */

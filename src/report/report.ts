@@ -1,15 +1,14 @@
 import { type AwsLocation, formatAccount } from '../aws/location.js'
 import { formatUsers } from '../common/hsm-user.js'
-import type { RotationId } from '../common/ids.js'
-import { counted, formatDuration } from '../common/text.js'
+import { counted, cutShort, formatDuration } from '../common/text.js'
 import { changingUsers, formatRotation } from '../rotation/alternate.js'
 import type { Entry, Invocation } from '../rotation/events.js'
-import type { Journals } from '../rotation/journal/journal.js'
-import type { Checkpoint } from '../rotation/pending-record.js'
+import type { Evidence } from '../rotation/evidence.js'
 import { hasRun, type PasswordState, type RotationState } from '../rotation/state.js'
 import type { Status } from '../rotation/status.js'
 import type { Summary } from '../rotation/summary.js'
 import { type DescribeProblem, type Incident, incidentsOf } from './incidents.js'
+import { journalWarningOf } from './journal-text.js'
 import { eventsOf, formatTime, millisecondsBetween, type Run, runsOf } from './runs.js'
 import { type UserGroup, userGroupsOf } from './user-groups.js'
 
@@ -20,6 +19,8 @@ export interface Report {
   readonly summary: Summary
   readonly status: 'good' | 'rolled-back' | 'issues' | 'open'
   readonly isSimulator: boolean
+  /** What doesn't verify the journal, or what of it isn't shown. It comes before everything else. */
+  readonly warning: string | null
   /** The outcome in one sentence. */
   readonly headline: string
   /** What the logins showed, and what stopped or was skipped. */
@@ -31,14 +32,7 @@ export interface Report {
   readonly userGroups: readonly UserGroup[]
   readonly runs: readonly Run[]
   readonly incidents: readonly Incident[]
-  /** Null if this host has no journal of the rotation. */
-  readonly checkpoint: Checkpoint | null
-  readonly journalCheck: string
-}
-
-interface JournalContent {
-  readonly entries: readonly Entry[]
-  readonly checkpoint: Checkpoint | null
+  readonly evidence: Evidence
 }
 
 export const SIMULATOR_NOTICE = 'SIMULATOR: this rotation used a local endpoint instead of AWS.'
@@ -51,53 +45,48 @@ interface ReportContext {
   readonly isSimulator: boolean
 }
 
-const JOURNAL_CHECKS = {
-  intact: 'The journal matches the checkpoint in the store.',
-  modified: "The journal was modified: it doesn't match the checkpoint in the store.",
-  'not-checked': "The journal wasn't compared with a checkpoint in the store.",
-} as const
-
-export const readJournal = async (journals: Journals, rotationId: RotationId): Promise<JournalContent> => {
-  const entries: Entry[] = []
-  let checkpoint: Checkpoint | null = null
-  await journals.read(rotationId, (entry, reached) => {
-    entries.push(entry)
-    checkpoint = reached
-  })
-  return { entries, checkpoint }
-}
-
-export const reportOf = (status: Status, journal: JournalContent, context: ReportContext): Report => {
-  const { state, summary, journalCheck } = status
-  const runs = runsOf(journal.entries)
-  const isModified = journalCheck === 'modified'
-  const [headline, evidence] = isModified
-    ? ['The journal of this rotation was modified.', "Don't rely on this report."]
-    : verdictOf(summary, state)
+/** @param status as `readStatus` returns it with `coveredOnly` */
+export const reportOf = ({ state, summary, evidence }: Status, context: ReportContext): Report => {
+  const runs = runsOf(evidence.entries)
+  const [headline, logins] =
+    evidence.finding === 'modified'
+      ? ['The journal of this rotation was modified.', "Don't rely on this report."]
+      : verdictOf(summary, state)
   // Skipped HSMs have their own remarks.
   const problem = summary.problems.find(({ code }) => code !== 'HSMS_SKIPPED')
   const problems = problem === undefined ? [] : [`Problem: ${context.describe(problem)}`]
   const clusters = runs.flatMap(({ invocation }) => invocation.locations.clusters)
   return {
     summary,
-    status: isModified ? 'open' : statusOf(summary),
+    status: statusOf(summary, evidence),
     isSimulator: clusters.length === 0 ? context.isSimulator : clusters.some(({ isSimulator }) => isSimulator),
+    warning: journalWarningOf(evidence),
     headline,
-    remarks: [evidence, ...problems, ...skipsOf(summary)],
+    remarks: [logins, ...problems, ...skipsOf(summary)],
     next: context.next,
-    facts: factsOf(summary, runs, journal),
+    facts: factsOf(summary, runs, evidence.entries),
     locations: locationsOf(state),
     userGroups: userGroupsOf(summary),
     runs,
-    incidents: incidentsOf(runs, context.describe),
-    checkpoint: journal.checkpoint,
-    journalCheck: JOURNAL_CHECKS[journalCheck],
+    incidents: incidentsOf(runsOf([...evidence.entries, ...pauseOf(state, evidence)]), context.describe),
+    evidence,
   }
 }
 
-const statusOf = ({ outcome, problems }: Summary): Report['status'] => {
+/** The line that ends a paused run follows its checkpoint, so the store supplies what only that line has. */
+const pauseOf = ({ record }: RotationState, { finding, entries }: Evidence): readonly Entry[] => {
+  const lastRun = runsOf(entries).at(-1)
+  const isCovered = finding === 'intact' || finding === 'partly-covered'
+  if (!isCovered || lastRun === undefined || record.held === null) return []
+  const known = eventsOf(lastRun.entries, 'problem').map(({ problem }) => problem.code)
+  const problems = record.held.problems.filter(({ code }) => !known.includes(code))
+  return [{ at: lastRun.until, event: { type: 'stopped', problems } }]
+}
+
+const statusOf = ({ outcome, problems, journalOnly }: Summary, { finding }: Evidence): Report['status'] => {
+  if (finding === 'modified') return 'open'
   if (outcome !== 'completed' && outcome !== 'rolled-back') return 'open'
-  if (problems.length > 0) return 'issues'
+  if (problems.length > 0 || journalOnly || finding === 'run-missing') return 'issues'
   return outcome === 'completed' ? 'good' : outcome
 }
 
@@ -118,7 +107,10 @@ const verdictOf = (summary: Summary, state: RotationState): readonly [string, st
     return [`The ${formatRotation(summary)} didn't start.`, 'It changed no HSM.']
   }
   const password = repeat ? "store's current password" : 'new password'
-  if (outcome === 'completed' && count('new') === total && skipped.length === 0) {
+  // There, a login took the place of a write, and one HSM can accept a login for the whole cluster.
+  const accepting = [...new Set(hsmUsers.filter(({ clusterOnly }) => clusterOnly).map(({ clusterId }) => clusterId))]
+  const isOnEveryHsm = count('new') === total && accepting.length === 0
+  if (outcome === 'completed' && isOnEveryHsm && skipped.length === 0) {
     const everywhere = total === 1 ? 'the only HSM' : `all ${hsms}`
     return [
       `The ${repeat ? `${password} of ${users} is` : `password of ${users} was changed`} on ${everywhere}.`,
@@ -136,6 +128,10 @@ const verdictOf = (summary: Summary, state: RotationState): readonly [string, st
   if (!hasRun(state, owner)) {
     return [headline, `${owner.user} on ${owner.host} ran it last. For the logins, write a report on that host.`]
   }
+  if (accepting.length > 0) {
+    const accepted = `${cutShort(accepting)} accepted a login with the ${direction === 'forward' ? password : 'old password'}.`
+    return [headline, `${accepted} That speaks for the cluster, not for each of its HSMs.`]
+  }
   if (direction === 'forward') return [headline, `The ${password} is verified on ${count('new')} of ${hsms}.`]
   const restored = count('old', 'unchanged')
   const check = restored === count('old') ? 'verified' : 'verified or was never changed'
@@ -152,7 +148,7 @@ const distinct = (values: readonly (string | null)[]): string =>
 export const knownFacts = (facts: Readonly<Record<string, string>>): readonly Fact[] =>
   Object.entries(facts).filter(([, value]) => value !== '')
 
-const factsOf = (summary: Summary, runs: readonly Run[], { entries }: JournalContent): readonly Fact[] => {
+const factsOf = (summary: Summary, runs: readonly Run[], entries: readonly Entry[]): readonly Fact[] => {
   const { family, startedAt, endedAt, clusters } = summary
   const failedLogins = eventsOf(entries, 'login').filter(({ result }) => result === 'refused')
   return knownFacts({

@@ -53,7 +53,10 @@ const STATES: Readonly<Record<PasswordState, string>> = {
 export const formatPasswordState = (state: PasswordState, repeat: boolean): string =>
   repeat && (state === 'new' || state === 'old') ? "store's password" : STATES[state]
 
-export const conditionsOf = ({ locked, answers, skipped }: Row): readonly string[] =>
-  [locked === true && 'locked', answers === false && "doesn't answer", skipped && 'skipped'].filter(
-    (condition) => condition !== false,
-  )
+export const conditionsOf = ({ clusterOnly, locked, answers, skipped }: Row): readonly string[] =>
+  [
+    clusterOnly && 'the cluster accepted it',
+    locked === true && 'locked',
+    answers === false && "doesn't answer",
+    skipped && 'skipped',
+  ].filter((condition) => condition !== false)

@@ -19,7 +19,7 @@ export const concludeRotation = async (
 ): Promise<Status> => {
   const status = await readStatus(request, ports)
   const { state, summary } = status
-  const local = status.journalCheck === 'modified' ? null : await readState(ports.journals, request.rotationId)
+  const local = status.evidence.finding === 'modified' ? null : await readState(ports.journals, request.rotationId)
   const isOpenHere = local !== null && isOpen(local)
 
   if (isOpenHere && state.stopped !== null && !['paused', 'running'].includes(summary.outcome)) {

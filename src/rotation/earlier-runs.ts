@@ -2,8 +2,9 @@ import { OperatorError } from '../common/errors.js'
 import type { Entry } from './events.js'
 import { type Owner, plainName } from './owner.js'
 import { SEND_WITHIN_MS } from './ownership.js'
-import type { PendingRecord } from './pending-record.js'
+import { haveSameSubjects, type PendingRecord } from './pending-record.js'
 import type { RotationPorts } from './ports.js'
+import { MAX_QUIET_MS } from './scope.js'
 import { applyEntry, applyRecord, forgetPromotion, hasRun, type RotationState } from './state.js'
 
 // A run reads earlier runs from its journal only to skip the confirmation and the wait of a takeover.
@@ -15,7 +16,7 @@ interface History {
   readonly entries: readonly Entry[]
 }
 
-/** Adds the journal to a state that has only the record. A damaged journal counts as none. */
+/** Adds the journal to a state that has only the record. One that is damaged, or of other subjects, counts as none. */
 export const readHistory = async ({ journals }: RotationPorts, state: RotationState): Promise<History> => {
   const { record } = state
   const entries: Entry[] = []
@@ -25,6 +26,8 @@ export const readHistory = async ({ journals }: RotationPorts, state: RotationSt
     if (!(error instanceof OperatorError)) throw error
     entries.length = 0
   }
+  const first = entries[0]?.event
+  if (first?.type === 'run' && !haveSameSubjects(first.record, record)) entries.length = 0
   for (const entry of entries) applyEntry(state, entry)
   applyRecord(state, record)
   // Not known until the run has read the store.
@@ -38,11 +41,15 @@ export const ranHere = (owner: Owner, { state }: History, host: string): boolean
 
 /**
  * When the previous owner's commands can't arrive any more, in milliseconds since 1970.
- * @returns null if neither the record nor the journal says
+ * @returns null if neither the record nor the journal says, or if the journal asks for more than any run can cause
  */
-export const knownQuietAt = ({ owner, held }: PendingRecord, history: History, host: string): number | null => {
+export const knownQuietAt = (
+  { owner, held }: PendingRecord,
+  history: History,
+  { process, clock }: Pick<RotationPorts, 'process' | 'clock'>,
+): number | null => {
   if (held !== null) return Date.parse(held.quietAt)
-  if (!ranHere(owner, history, host)) return null
+  if (!ranHere(owner, history, process.host)) return null
 
   const unanswered = new Map<string, number>()
   let quietAt = 0
@@ -65,7 +72,8 @@ export const knownQuietAt = ({ owner, held }: PendingRecord, history: History, h
       unanswered.delete(keyOf(event))
     }
   }
-  return isTakingOver ? null : Math.max(quietAt, ...unanswered.values())
+  for (const until of unanswered.values()) quietAt = Math.max(quietAt, until)
+  return isTakingOver || quietAt > clock.now().getTime() + MAX_QUIET_MS ? null : quietAt
 }
 
 const keyOf = ({ user, where }: Extract<Entry['event'], { type: 'write' | 'answer' }>) => `${user} ${where.hsmIds}`

@@ -132,19 +132,34 @@ const fieldsSchema = z.strictObject({
 /** All that a host needs to continue a rotation. It's part of the first user's pending version in the store. */
 export type PendingRecord = Readonly<z.infer<typeof fieldsSchema>>
 
+/** Whether a problem names no other user or cluster than the record's, except for an admin. */
+export const isProblemOf = ({ users, clusters }: PendingRecord, problem: Problem): boolean => {
+  const isOfAdmin = 'isAdmin' in problem && problem.isAdmin
+  // An HSM may list a name in another case, and an admin as PCO.
+  const isOfUser = !('user' in problem) || users.some((own) => sameName(userName(own), userName(problem.user)))
+  if (!isOfUser && !isOfAdmin) return false
+  if (!('where' in problem)) return true
+  const { where } = problem
+  return clusters.some(({ clusterId, region }) => clusterId === where.clusterId && region === where.region)
+}
+
+type Clusters = PendingRecord['clusters']
+
+/** Whether two lists have the same clusters in the same order. Their HSMs may differ. */
+export const haveSameClusters = (first: Clusters, second: Clusters): boolean =>
+  first.length === second.length &&
+  first.every(({ clusterId, region }, at) => clusterId === second[at]?.clusterId && region === second[at].region)
+
+/** Whether two records have the same users and clusters, as all records of one rotation do. */
+export const haveSameSubjects = (first: PendingRecord, second: PendingRecord): boolean =>
+  first.users.join() === second.users.join() && haveSameClusters(first.clusters, second.clusters)
+
 /** For each field that names users or clusters: whether they are the record's own. */
 const consistencyOf = (record: PendingRecord): Readonly<Partial<Record<keyof PendingRecord, boolean>>> => {
   const { users, alternate, repeat, held } = record
   const clusterIds = record.clusters.map(({ clusterId }) => clusterId)
   const isUser = (user: string) => users.some((own) => own === user)
   const isCluster = (clusterId: string) => clusterIds.some((own) => own === clusterId)
-  const isOwn = (problem: Problem) => {
-    const isOfAdmin = 'isAdmin' in problem && problem.isAdmin
-    // An HSM may list a name in another case, and an admin as PCO.
-    const isOfUser = !('user' in problem) || users.some((own) => sameName(userName(own), userName(problem.user)))
-    if (!isOfUser && !isOfAdmin) return false
-    return !('where' in problem) || isCluster(problem.where.clusterId)
-  }
   return {
     users: new Set(users.map((user) => user.toLowerCase())).size === users.length,
     clusters: new Set(clusterIds).size === clusterIds.length,
@@ -159,7 +174,7 @@ const consistencyOf = (record: PendingRecord): Readonly<Partial<Record<keyof Pen
     accepted: record.accepted.every(isCluster),
     mfa: record.mfa.every(({ user }) => isUser(user)),
     replacing: record.replacing.every(isUser),
-    held: held === null || held.problems.every(isOwn),
+    held: held === null || held.problems.every((problem) => isProblemOf(record, problem)),
   }
 }
 

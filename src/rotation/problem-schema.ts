@@ -142,7 +142,7 @@ export const externalProblemSchema = of(['EXTERNAL'], {
     code: z.string().regex(/^[A-Z_]{1,40}$/),
     message: text,
     next: listOf(z.never()),
-    exitCode: z.enum(EXIT),
+    exitCode: z.enum(EXIT).exclude(['done', 'unexpected']),
   }),
 })
 

@@ -28,6 +28,7 @@ export type Problem = TargetProblem | AdminProblem | UserProblem | AlternateProb
 export const withoutCommands = (problem: Problem): Problem => {
   if (problem.code === 'EXTERNAL') return { ...problem, cause: { ...problem.cause, next: [] } }
   if (problem.code === 'KEYS_NOT_SHARED') return { ...problem, keys: [] }
+  if (problem.code === 'ROLLBACK_TOO_LATE') return { code: problem.code, versions: {} }
   return problem
 }
 

@@ -1,4 +1,4 @@
-import type { Entry, RotationEvent } from './events.js'
+import { asRecorded, type Entry, type RotationEvent } from './events.js'
 import type { Journal, Journals } from './journal/journal.js'
 import type { Checkpoint } from './pending-record.js'
 import type { RotationPorts } from './ports.js'
@@ -18,8 +18,10 @@ export class Recorder {
 
   /** Returns when the event is on disk. Until the journal is opened, events are kept for it. */
   async emit(event: RotationEvent): Promise<void> {
-    const entry = { at: this.ports.clock.now().toISOString(), event }
-    this.ports.onEvent(entry, applyEntry(this.state, entry))
+    const at = this.ports.clock.now().toISOString()
+    const entry = { at, event: asRecorded(event) }
+    // Only the state has the advice, which this run shows when it ends.
+    this.ports.onEvent(entry, applyEntry(this.state, { at, event }))
     if (this.#journal === null) this.#unwritten.push(entry)
     else this.checkpoint = await this.#journal.append(entry)
   }

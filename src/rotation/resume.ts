@@ -80,7 +80,7 @@ export const resumeRotation = (request: ResumeRequest, ports: RotationPorts): Pr
     if (changing) requireSomethingLeft(record)
     if (request.dryRun) return
 
-    const knownQuiet = knownQuietAt(found, history, ports.process.host)
+    const knownQuiet = knownQuietAt(found, history, ports)
     await takeOverAndWork(run, request, { found, pending, record, changing, knownQuiet })
 
     const wantsRollback = request.command === 'rollback' || record.direction === 'back'

@@ -18,7 +18,7 @@ export interface Scope {
 }
 
 /** The longest response timeout, and a quarter of an hour for the clock of another host. */
-const MAX_QUIET_MS = MAX_RESPONSE_TIMEOUT_MS + 15 * 60_000
+export const MAX_QUIET_MS = MAX_RESPONSE_TIMEOUT_MS + 15 * 60_000
 
 export const hasCluster = ({ clusters }: Scope, { clusterId, region }: PendingRecord['clusters'][number]): boolean =>
   clusters.some((named) => named.clusterId === clusterId && (named.region ?? region) === region)
@@ -33,6 +33,16 @@ const misfitOf = (record: PendingRecord, scope: Scope) => {
   const alternation = (record.alternate !== null) !== scope.alternate
   return extra.length > 0 || alternation ? ({ code: 'RECORD_DOES_NOT_FIT', extra, alternation } as const) : null
 }
+
+/**
+ * Whether a record that only a journal has may be shown with a family's advice. Its skipped clusters count too,
+ * because commands name them. Without a family, there is nothing to compare it with.
+ */
+export const isWithin = ({ users, clusters, alternate }: PendingRecord, scope: Scope): boolean =>
+  scope.family === null ||
+  (users.every((user) => scope.users.some((named) => sameName(named, user))) &&
+    clusters.every((cluster) => hasCluster(scope, cluster)) &&
+    (alternate === null || scope.alternate))
 
 /** Whether a paused record asks for a longer wait than any run can have caused. */
 export const waitsTooLong = ({ held }: PendingRecord, now: Date): boolean =>

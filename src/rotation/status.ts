@@ -1,13 +1,16 @@
-import { OperatorError } from '../common/errors.js'
+import { type OperatorError, refusal } from '../common/errors.js'
 import type { UserKey } from '../common/hsm-user.js'
 import type { ClusterId, RotationId } from '../common/ids.js'
 import type { Store } from '../store/store.js'
 import { readBehind } from './behind.js'
+import type { Entry } from './events.js'
+import { compareWithStore, type Evidence, readJournalLines, type Stored, unverified } from './evidence.js'
 import type { Journals } from './journal/journal.js'
 import { subjectsOf } from './keep-passwords.js'
-import type { Ending, PendingRecord, RunCheckpoint } from './pending-record.js'
+import type { PendingRecord } from './pending-record.js'
 import { type Problem, ProblemError } from './problem.js'
 import { findEnding, findRecords, readLastEnding } from './record-store.js'
+import { isWithin, type Scope } from './scope.js'
 import { applyEntry, applyRecord, hasRun, type RotationState, stateOf } from './state.js'
 import { endingOf, type Summary, summarize } from './summary.js'
 
@@ -17,83 +20,108 @@ export interface RotationRef {
   readonly users: readonly UserKey[]
   /** The clusters of the settings. If there are none, those of the rotation count as behind. */
   readonly clusterIds?: readonly ClusterId[]
+  /** With a family, a journal that names anything else counts only if the store has the same. */
+  readonly scope?: Scope
 }
 
 export interface Status {
   readonly state: RotationState
   readonly summary: Summary
-  /** The result of comparing the journal with the checkpoint in the store. */
-  readonly journalCheck: 'intact' | 'modified' | 'not-checked'
+  readonly evidence: Evidence
 }
+
+/** Where `readStatus` looks. */
+export interface StatusPorts {
+  readonly journals: Journals
+  readonly store: Store | null
+  /** The name of this host. Without it, a checkpoint whose run the journal lacks counts as another host's. */
+  readonly host?: string
+  isRunning(rotationId: RotationId): Promise<boolean>
+}
+
+/** What entries say; null if there are none. */
+export const stateAfter = (entries: readonly Entry[]): RotationState | null =>
+  entries.reduce<RotationState | null>(applyEntry, null)
 
 /**
  * What this host's journal says; null if it has none.
- * @param onHash is called with the hash of each line
  * @throws {OperatorError} `JOURNAL_BROKEN`, `JOURNAL_UNREADABLE`
  */
-export const readState = async (
-  journals: Journals,
-  rotationId: RotationId,
-  onHash?: (sha256: string) => void,
-): Promise<RotationState | null> => {
+export const readState = async (journals: Journals, rotationId: RotationId): Promise<RotationState | null> => {
   let state: RotationState | null = null
-  await journals.read(rotationId, (entry, { sha256 }) => {
+  await journals.read(rotationId, (entry) => {
     state = applyEntry(state, entry)
-    onHash?.(sha256)
   })
   return state
 }
 
 /**
- * What the journal and the store say together. Only the store shows what other hosts did.
+ * What the journal and the store say together. Only the store shows what other hosts did. If it has a checkpoint of
+ * this journal, later lines don't count.
+ * @param coveredOnly omits the words of AWS and the utility in the line that ends a paused run, which follows its checkpoint
  * @throws {ProblemError} `NO_ROTATION`
- * @throws {OperatorError} `JOURNAL_BROKEN`, unless the store has the rotation
+ * @throws {OperatorError} `JOURNAL_BROKEN`, `JOURNAL_DOES_NOT_FIT`, unless the store has the rotation
  */
-export const readStatus = async (
-  { rotationId, users, clusterIds = [] }: RotationRef,
-  ports: { journals: Journals; store: Store | null; isRunning(rotationId: RotationId): Promise<boolean> },
-): Promise<Status> => {
-  const { journals, store } = ports
+export const readStatus = async (ref: RotationRef, ports: StatusPorts, coveredOnly = false): Promise<Status> => {
+  const { rotationId, users, clusterIds = [], scope } = ref
+  const { journals, store, host = null } = ports
   // The lock first: a run writes its last line before it releases its lock.
   const running = await ports.isRunning(rotationId)
-  const hashes: string[] = []
-  let damage: OperatorError | null = null
-  const local = await readState(journals, rotationId, (sha256) => hashes.push(sha256)).catch((error) => {
-    if (!(error instanceof OperatorError) || error.code !== 'JOURNAL_BROKEN') throw error
-    damage = error
-    return null
-  })
+  let journal = await readJournalLines(journals, rotationId)
+  const claimed = journal.damage === null ? stateAfter(journal.entries) : null
+  const local = claimed !== null && (scope === undefined || isWithin(claimed.record, scope)) ? claimed : null
   const stored = store && (await readStored(store, rotationId, local?.record.users.slice(0, 1) ?? users))
 
-  const state = local ?? (stored && stateOf(stored.record))
-  if (state === null) throw damage ?? new ProblemError({ code: 'NO_ROTATION' })
-  // While a run on this host works, its journal is the best source. A frozen run may have been taken over.
-  const isOwner = stored === null || (stored.ending === null && hasRun(state, stored.record.owner))
-  if (running && local?.stopped === null && isOwner) {
-    // The store gets each record before the journal does.
-    if (stored !== null) applyRecord(state, stored.record)
-    return { state, summary: summarize(state, true), journalCheck: 'not-checked' }
+  if (stored === null) {
+    if (claimed === null) throw journal.damage ?? new ProblemError({ code: 'NO_ROTATION' })
+    if (local === null) throw journalDoesNotFit(rotationId, scope?.family ?? null)
+    const isAtWork = running && local.stopped === null
+    if (store !== null && !isAtWork) applyNotStored(local)
+    local.behind = ownBehind(local, clusterIds)
+    const evidence = unverified(journal, store === null ? 'no-store' : 'no-checkpoint')
+    return { state: local, summary: { ...summaryOf(local, isAtWork), journalOnly: true }, evidence }
   }
 
-  if (stored !== null) applyStored(state, stored)
-  else if (store !== null) applyNotStored(state)
-  if (store !== null && stored?.ending && (await isLast(store, state.record))) {
+  // The store may have a checkpoint of lines that were written while it was read.
+  if (running) journal = await readJournalLines(journals, rotationId)
+  const evidence = compareWithStore(journal, stored, host)
+  const state = stateAfter([...evidence.entries, ...(coveredOnly ? [] : evidence.closing)]) ?? stateOf(stored.record)
+  // While a run on this host works, its journal is the best source. A frozen run may have been taken over.
+  const isOwner = stored.ending === null && hasRun(state, stored.record.owner)
+  if (running && local?.stopped === null && isOwner) {
+    // The store gets each record before the journal does.
+    applyRecord(state, stored.record)
+    return { state, summary: summarize(state, true), evidence }
+  }
+
+  applyStored(state, stored)
+  state.behind = ownBehind(state, clusterIds)
+  if (store !== null && stored.ending !== null && (await isLast(store, state.record))) {
     const subjects = subjectsOf(state.record)
     state.behind = await readBehind(store, clusterIds.length > 0 ? { ...subjects, clusterIds } : subjects)
   }
-  const journalCheck = damage !== null ? 'modified' : compare(state, hashes, stored?.checkpoint ?? null)
-  const summary = summarize(state)
-  const modified: Problem[] = journalCheck === 'modified' ? [{ code: 'JOURNAL_MODIFIED' }] : []
-  const outcome = summary.problems[0]?.code === 'OWNER_MAY_BE_RUNNING' ? 'running' : summary.outcome
-  return { state, summary: { ...summary, outcome, problems: [...modified, ...summary.problems] }, journalCheck }
+  const summary = summaryOf(state, false)
+  const modified: Problem[] = evidence.finding === 'modified' ? [{ code: 'JOURNAL_MODIFIED' }] : []
+  return { state, summary: { ...summary, problems: [...modified, ...summary.problems] }, evidence }
 }
 
-interface Stored {
-  readonly record: PendingRecord
-  readonly promoted: boolean
-  readonly ending: Ending | null
-  readonly checkpoint: RunCheckpoint | null
+const summaryOf = (state: RotationState, running: boolean): Summary => {
+  const summary = summarize(state, running)
+  return summary.problems[0]?.code === 'OWNER_MAY_BE_RUNNING' ? { ...summary, outcome: 'running' } : summary
 }
+
+/** A command names these clusters. They may be of the settings without being the record's. */
+const ownBehind = ({ behind, record }: RotationState, clusterIds: readonly ClusterId[]) => {
+  const own = clusterIds.length > 0 ? clusterIds : record.clusters.map(({ clusterId }) => clusterId)
+  return behind.filter(({ clusterId }) => own.includes(clusterId))
+}
+
+/** For a journal that isn't within a family's scope. */
+export const journalDoesNotFit = (rotationId: RotationId, family: string | null): OperatorError =>
+  refusal('JOURNAL_DOES_NOT_FIT', `the journal of ${rotationId} doesn't fit family ${family}`, [
+    "It has other users or clusters, and the store doesn't confirm them.",
+    'If they are right, add them with --user, --source, --destination and --alternate.',
+  ])
 
 const isCurrent = async (store: Store, { users, rotationId }: PendingRecord): Promise<boolean> =>
   (await store.read(users[0] as UserKey)).current?.rotationId === rotationId
@@ -126,7 +154,7 @@ const applyStored = (state: RotationState, { record, promoted, ending }: Stored)
     state.finished = { outcome: ending.outcome, at: ending.endedAt }
     state.stopped = { problems: [], at: ending.endedAt }
   } else if (record.held !== null) {
-    const at = state.stopped?.at ?? record.owner.since
+    const at = state.stopped?.at ?? state.finished?.at ?? record.owner.since
     state.finished = record.finishing ? { outcome: endingOf(record, promoted), at } : null
     if (!isLocal || state.stopped === null) state.stopped = { problems: record.held.problems, at }
   } else if (!isLocal) {
@@ -144,9 +172,4 @@ const applyNotStored = (state: RotationState): void => {
     state.promoted = null
     state.stopped = { problems: [{ code: 'RECORD_MISSING' }], at }
   }
-}
-
-const compare = (state: RotationState, hashes: readonly string[], checkpoint: RunCheckpoint | null) => {
-  if (checkpoint === null || !hasRun(state, checkpoint)) return 'not-checked'
-  return hashes[checkpoint.entries - 1] === checkpoint.sha256 ? 'intact' : 'modified'
 }

@@ -58,6 +58,8 @@ export interface Summary {
   readonly rollback: RollbackVerdict
   /** The first one is the one to show. Empty if nothing is wrong. */
   readonly problems: readonly Problem[]
+  /** Only a journal says so, and the store doesn't. Then its users and clusters aren't part of any command. */
+  readonly journalOnly?: true
 }
 
 /** How a rotation ends once every target is verified. */

@@ -38,7 +38,12 @@ test('a rotation changes one user on every HSM, stores the password and prints t
     rollback: { possible: false, reason: 'too-late' },
     error: null,
   })
-  expect((await site.status(site.storeFlags)).json).toEqual({ ...started.json, journalCheck: 'intact' })
+  expect((await site.status(site.storeFlags)).json).toEqual({
+    ...started.json,
+    journalCheck: 'intact',
+    journalWarning: null,
+    uncoveredLines: 0,
+  })
   expect(await site.passwords(BATCH_USER)).toBe('old old old')
   expect(await site.failedLogins()).toBe(0)
   expect((await site.stored('current'))?.password?.reveal()).toBe(NEW_PASSWORD)

@@ -62,7 +62,7 @@ test('the store get commands of a pause and of a rollback copy the passwords tha
     return readFile(join(place.folder, file), 'utf8')
   }
   await place.start(['--pause-before=canary'])
-  expect(await paste(await place.run(['rotate', 'status']), 'new-password')).toBe(NEW_PASSWORD)
+  expect(await paste(await place.run(['rotate', 'status', ...place.storeFlags]), 'new-password')).toBe(NEW_PASSWORD)
   const rollback = ['rotate', 'rollback', ...place.clusterFlags, '--user=CU:app_crypto', ...place.resumeFlags]
   expect(await paste(await place.run(rollback), 'old-password')).toBe(OLD_PASSWORD)
 })

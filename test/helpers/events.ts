@@ -61,8 +61,7 @@ export const run = (record: Partial<PendingRecord> = {}): RotationEvent => ({
   command: 'start',
   owner: OWNER,
   invocation: {
-    family: null,
-    flags: [],
+    hooks: [],
     version: '',
     store: '',
     admins: [],

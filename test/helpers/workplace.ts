@@ -9,6 +9,7 @@ import { ageCipher } from '../../src/store/age.js'
 import { fileStore } from '../../src/store/file-store.js'
 import type { Label, Store, Version } from '../../src/store/store.js'
 import { ADMIN_PASSWORD, OLD_BATCH_PASSWORD, OLD_PASSWORD, type TestFamily } from './families.js'
+import { findRejectedLines } from './journals.js'
 import type { Ended, LockstepOptions } from './lockstep.js'
 import { lockstepInWorker } from './lockstep.js'
 import type { RunningFleet } from './simulator.js'
@@ -52,6 +53,7 @@ export interface Workplace {
   stored(label: Label, user?: string): Promise<Version | null>
   /** What lockstep has created: journals, the store file and locks. */
   kept(): Promise<{ readonly rotations: string[]; readonly store: boolean; readonly locks: string[] }>
+  /** Also throws if a line that lockstep wrote into a journal doesn't pass its schema. */
   remove(): Promise<void>
 }
 
@@ -164,7 +166,9 @@ export const workplace = async (fleet: RunningFleet, family: TestFamily): Promis
     }),
     remove: async () => {
       const left = await readdir(tempDir)
+      const rejected = await findRejectedLines(stateDir)
       await rm(folder, { recursive: true, force: true })
+      if (rejected.length > 0) throw new Error(`the program can't read back what it wrote: ${rejected}`)
       if (left.length > 0) throw new Error(`the program left ${left.join(', ')} in its temporary folder`)
     },
   }

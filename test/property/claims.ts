@@ -2,6 +2,7 @@ import { exitCodeOfRotation } from '../../src/cli/advice/exit-code.js'
 import type { UserKey } from '../../src/common/hsm-user.js'
 import { readBehind } from '../../src/rotation/behind.js'
 import { findClusterPassword } from '../../src/rotation/cluster-passwords.js'
+import { entryParser } from '../../src/rotation/journal/entry-parser.js'
 import { ProblemError } from '../../src/rotation/problem.js'
 import type { HsmUserRow, Summary } from '../../src/rotation/summary.js'
 import type { Hsm } from '../world/fleet.js'
@@ -24,7 +25,8 @@ export class Claims {
 
   constructor(
     private readonly witness: Witness,
-    private readonly searchesPasswords = true,
+    /** Also searches for passwords, and parses the journals. Both are too slow for every story. */
+    private readonly isThorough = true,
   ) {}
 
   /** Call it when a process has stopped, before time passes. */
@@ -32,6 +34,7 @@ export class Claims {
     const { world } = this.witness
     if (process.state === 'ended') this.#checkCommand(process)
     if (world.record === null) await this.#checkBehind()
+    if (this.isThorough) await this.#checkJournals(process.machine)
     const owner = this.witness.rotation?.record.owner
     if (owner === undefined) return
     for (const machine of [world.A, world.B]) {
@@ -64,15 +67,22 @@ export class Claims {
     }
   }
 
+  async #checkJournals({ journals }: Machine): Promise<void> {
+    for (const rotationId of await journals.list()) {
+      const parse = entryParser(rotationId)
+      await journals.read(rotationId, (entry) => {
+        const line = JSON.stringify(entry)
+        if (parse(JSON.parse(line)) === null) this.witness.report(`a journal can't be read back: ${line}`)
+      })
+    }
+  }
+
   #checkCommand(process: Process): void {
     const { witness } = this
     const { summary, calls } = process
     const command = process.commandLine.split(' ')[0] ?? ''
     if (process.resources.size > 0) witness.report(`${command} leaves a session, a journal or a lock open`)
-    if (
-      this.searchesPasswords &&
-      JSON.stringify([summary, process.events, witness.world.record]).includes(PASSWORD_MARK)
-    ) {
+    if (this.isThorough && JSON.stringify([summary, process.events, witness.world.record]).includes(PASSWORD_MARK)) {
       witness.report(`${command} shows a password`)
     }
     const rotation = witness.rotations.get(summary.rotationId)

@@ -32,6 +32,12 @@ describe('the verdict', () => {
       'The rotation of CU:app completed with skipped HSMs. The new password is verified on 3 of 3 known HSMs.',
     ],
     [
+      'cluster-only',
+      [...begin('start'), ...change(A), { ...login(B, 'accepted'), insteadOfWrite: true }, ...finish()],
+      'good',
+      'The rotation of CU:app completed. cluster-bbbbbbbbbbb accepted a login with the new password. That speaks for the cluster, not for each of its HSMs.',
+    ],
+    [
       'paused between two users',
       [
         ...begin('start', recordOf({ users: [APP, BATCH] })),

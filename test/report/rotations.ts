@@ -6,10 +6,10 @@ import type { RotationId } from '../../src/common/ids.js'
 import type { Where } from '../../src/hsm/target.js'
 import { reportOf } from '../../src/report/report.js'
 import type { Entry, Invocation, RotationEvent, WhichPassword } from '../../src/rotation/events.js'
+import type { Finding } from '../../src/rotation/evidence.js'
 import { NO_PROGRESS, type PendingRecord } from '../../src/rotation/pending-record.js'
 import type { Problem } from '../../src/rotation/problem.js'
 import { applyEntry, type RotationState } from '../../src/rotation/state.js'
-import type { Status } from '../../src/rotation/status.js'
 import { summarize } from '../../src/rotation/summary.js'
 import { twoClones } from '../helpers/clusters.js'
 
@@ -45,7 +45,7 @@ export const begin = (
   { found = record, ...change }: Partial<Invocation> & { found?: PendingRecord } = {},
 ): RotationEvent[] => {
   const invocation: Invocation = {
-    ...{ family: 'payments', flags: [], version: '1.0.0', store: 'file:passwords.age' },
+    ...{ hooks: [], version: '1.0.0', store: 'file:passwords.age' },
     ...{ admins: ['admin'], identities: [], locations: NO_LOCATIONS, reason: null, ticket: null, ...change },
   }
   return [
@@ -95,16 +95,19 @@ export const entriesOf = (events: readonly RotationEvent[]): Entry[] => {
 export const stateAfter = (events: readonly RotationEvent[]) =>
   entriesOf(events).reduce<RotationState | null>(applyEntry, null) as RotationState
 
-export const reportAfter = (events: readonly RotationEvent[], journalCheck: Status['journalCheck'] = 'intact') => {
+export const reportAfter = (events: readonly RotationEvent[], finding: Finding = 'intact') => {
   const state = stateAfter(events)
   const summary = summarize(state)
-  const journal = { entries: entriesOf(events), checkpoint: { entries: events.length, sha256: 'c'.repeat(64) } }
+  const evidence = { finding, entries: entriesOf(events), sha256: 'c'.repeat(64), closing: [], lines: events.length }
   const { error } = documentOf(summary, { command: 'report', family: 'payments', flags: [] })
-  return reportOf({ state, summary, journalCheck }, journal, {
-    describe: headlineOf,
-    next: error?.next ?? [],
-    isSimulator: false,
-  })
+  return reportOf(
+    { state, summary, evidence },
+    {
+      describe: headlineOf,
+      next: error?.next ?? [],
+      isSimulator: false,
+    },
+  )
 }
 
 export const march = (day: number, time = '03:15') => `2026-03-${String(day).padStart(2, '0')}T${time}:00.000Z`

@@ -4,6 +4,7 @@ import type { UserKey } from '../../src/common/hsm-user.js'
 import type { RotationId } from '../../src/common/ids.js'
 import { concludeRotation } from '../../src/rotation/conclude.js'
 import { readDue } from '../../src/rotation/due.js'
+import { HOOKS } from '../../src/rotation/events.js'
 import type { NewPassword } from '../../src/rotation/passwords.js'
 import type { RunOptions } from '../../src/rotation/ports.js'
 import { findRecords } from '../../src/rotation/record-store.js'
@@ -54,7 +55,7 @@ export const scopeOf = ({ userKeys, clusters, processes }: World): Scope => ({
  */
 export const runCommand = async (process: Process): Promise<Summary> => {
   const { world, commandLine } = process
-  const [command, ...words] = commandLine.split(' ')
+  const [command] = commandLine.split(' ')
   const flags = flagsOf(commandLine)
   const flag = (name: string) => flags.get(name)?.at(-1)
   const milliseconds = (name: string) => Number.parseInt(flag(name) ?? '0', 10) * 1000
@@ -84,8 +85,7 @@ export const runCommand = async (process: Process): Promise<Summary> => {
 
   const options: RunOptions = {
     invocation: {
-      family: FAMILY,
-      flags: words,
+      hooks: HOOKS,
       version: '1.0.0',
       store: world.store.description,
       admins: ['admin'],
@@ -142,7 +142,7 @@ export const runCommand = async (process: Process): Promise<Summary> => {
   if (record === undefined) {
     const isRunning = async (id: string) => process.machine.lockHolder?.rotationId === id
     const faultFreePorts = { journals: process.machine.journals, store: world.store, clock: ports.clock, isRunning }
-    return (await concludeRotation({ rotationId, users, command: continuing }, faultFreePorts)).summary
+    return (await concludeRotation({ rotationId, users, scope, command: continuing }, faultFreePorts)).summary
   }
   const request = {
     ...options,

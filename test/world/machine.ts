@@ -46,8 +46,14 @@ export class Machine {
   async status({ store = true, rotationId = this.world.rotationId } = {}): Promise<Summary> {
     const rotation = { rotationId: rotationId as RotationId, users: this.world.userKeys }
     const isRunning = async (id: string) => this.lockHolder?.rotationId === id
-    return (await readStatus(rotation, { journals: this.journals, store: store ? this.world.store : null, isRunning }))
-      .summary
+    return (
+      await readStatus(rotation, {
+        journals: this.journals,
+        store: store ? this.world.store : null,
+        host: this.name,
+        isRunning,
+      })
+    ).summary
   }
 
   /**
@@ -68,7 +74,7 @@ export class Machine {
 
 let lines = 0
 
-/** Unlike `MemoryJournals`, these neither hash nor parse, which would take a third of a story's time. */
+/** These neither hash nor parse, which would take a third of a story's time. */
 const plainJournals = (): Journals => {
   const files = new Map<RotationId, [Entry, Checkpoint][]>()
   return {

@@ -17,7 +17,7 @@ export interface Advice extends ErrorReport {
 }
 
 /** The JSON of every rotation command. */
-export interface RotationDocument extends Omit<Summary, 'problems'> {
+export interface RotationDocument extends Omit<Summary, 'problems' | 'journalOnly'> {
   readonly error: ErrorReport | null
 }
 
@@ -38,7 +38,7 @@ export const errorOf = (problem: Problem, line: CommandLine, others: readonly Pr
 })
 
 export const documentOf = (summary: Summary, line: CommandLine): RotationDocument => {
-  const { problems, ...facts } = summary
+  const { problems, journalOnly: _journalOnly, ...facts } = summary
   return { ...facts, error: problems[0] === undefined ? null : explain(problems[0], new Situation(summary, line)) }
 }
 
@@ -58,17 +58,17 @@ const explain = (problem: Problem, situation: Situation, verbose = true): ErrorR
   const others = [...new Set(unshown.map(headlineOf))].filter((other) => other !== headline)
 
   const offersRollback = row.rollback !== false && situation.offersRollback
+  const next = [
+    ...row.next(problem, situation),
+    obstacles.length > 0 && skipStep(obstacles, situation),
+    offersRollback && step(rollbackTextOf(summary), situation.onRotation('rotate rollback')),
+  ].filter((step) => step !== false)
   return {
     code: problem.code === 'EXTERNAL' ? problem.cause.code : problem.code,
     message: [headline, ...sentences, ...details, ...formatOthers(others, verbose ? 5 : 1)]
       .filter((line) => line !== '')
       .join('\n'),
-    next: [
-      situation.lacksAdmin && step('Add --admin and --admin-password to these commands.'),
-      ...row.next(problem, situation),
-      obstacles.length > 0 && skipStep(obstacles, situation),
-      offersRollback && step(rollbackTextOf(summary), situation.onRotation('rotate rollback')),
-    ].filter((next) => next !== false),
+    next: situation.complete(next),
   }
 }
 

@@ -131,15 +131,16 @@ const namesOf = ({ clusters: all }: Summary, clusters: readonly Cluster[]): stri
 }
 
 export const storeGet = (summary: Summary, line: CommandLine, settings: StoreSettings, flags: FlagChanges): string => {
-  const { users, clusters, alternate } = summary
+  const { subjects, firstUser } = new Situation(summary, line)
+  const { clusters = [], alternate = null } = subjects ?? {}
   const isFamilys = line.family !== null && typedValues(line, 'user').length === 0
-  const isFamilysUser = isFamilys && (alternate !== null || settings.user?.join() === users[0])
+  const isFamilysUser = isFamilys && (alternate !== null || settings.user?.join() === firstUser[0])
   // `store get` has no `--source`, so without a family it needs the Region of a secret that has no ARN.
   const needsRegion =
     line.family === null && /^secretsmanager:(?!arn:)/.test(settings.store ?? typedValues(line, 'store').join())
   return formatCommand(line, 'store get', {
-    ...(needsRegion && { region: clusters.slice(0, 1).map(({ region }) => region) }),
-    user: isFamilysUser ? false : users.slice(0, 1),
+    ...(needsRegion && clusters.length > 0 && { region: clusters.slice(0, 1).map(({ region }) => region) }),
+    user: isFamilysUser ? false : firstUser,
     ...(alternate !== null && !isFamilysUser && { alternate: true }),
     ...flags,
     // The file may be left from an earlier rotation.

@@ -3,7 +3,7 @@ import { shellWord } from '../../common/text.js'
 import { optionsOf } from '../options/table.js'
 import { flagsIn, type TypedFlag, wordsOf } from '../options/typed-flags.js'
 
-/** How lockstep was called. For `status` and reports, `flags` are those of the rotation's last run. */
+/** How lockstep was called. */
 export interface CommandLine {
   /** For example `rotate start`. */
   readonly command: string

@@ -63,10 +63,24 @@ export class Situation {
     return isOpen && summary.rollback.possible === true && this.retryCommand !== 'rotate rollback'
   }
 
-  /** `status` with nothing but `--store` can't know who makes the change. */
-  get lacksAdmin(): boolean {
-    const { command, family } = this.line
-    return this.summary !== null && command === 'rotate status' && family === null && this.typed('admin').length === 0
+  /** Says what to add to these steps' commands. Without a family, only the operator knows the rotation's flags. */
+  complete(steps: readonly NextStep[]): readonly NextStep[] {
+    const { summary, line } = this
+    const onlyReads = line.command === 'rotate status' || line.command === 'report'
+    const lacksClusters = this.subjects === null && this.typed('source').length === 0
+    const isIncomplete = summary !== null && line.family === null && (onlyReads || lacksClusters)
+    if (!isIncomplete || steps.every(({ command }) => command === null)) return steps
+    return [step('Add the family to these commands, or else the flags of the start that they lack.'), ...steps]
+  }
+
+  /** The rotation, if commands may name its users and clusters. Neither the store nor a family confirms a journal's. */
+  get subjects(): Summary | null {
+    return this.summary?.journalOnly && this.line.family === null ? null : this.summary
+  }
+
+  /** For a command that takes only one user. Empty if no command may name one. */
+  get firstUser(): readonly string[] {
+    return (this.subjects?.users ?? this.typed('user')).slice(0, 1)
   }
 
   typed(flag: string): readonly string[] {
@@ -95,7 +109,7 @@ export class Situation {
 
   /** Another command for the clusters of this rotation. */
   onClusters(command: string, changes: FlagChanges = {}): string {
-    const [source, ...destination] = (this.summary?.clusters ?? []).map(showCluster)
+    const [source, ...destination] = (this.subjects?.clusters ?? []).map(showCluster)
     const isFamily = this.line.family !== null && this.typed('plan').length === 0
     const clusters = isFamily || source === undefined ? {} : { source, destination, plan: false }
     return formatCommand(this.line, command, { ...clusters, ...changes })
@@ -104,7 +118,7 @@ export class Situation {
   /** A new rotation after this one, on all of its HSMs. */
   startAgain(newPassword: string | readonly string[], changes: FlagChanges = {}): string {
     // With a family, the settings say what changes. Others can write what the summary is made from.
-    const { users, alternate } = (this.line.family === null && this.summary) || {}
+    const { users, alternate } = (this.line.family === null && this.subjects) || {}
     return this.onClusters('rotate start', {
       skip: false,
       reason: false,

@@ -90,7 +90,7 @@ export const STORE_ROWS: Rows<StoreProblem> = {
       step("Set the store's current password on every HSM", situation.startAgain('current')),
       step(
         'Or see which HSMs accept a password',
-        situation.onClusters('users verify', { user: situation.summary?.users.slice(0, 1) ?? [], password: 'prompt' }),
+        situation.onClusters('users verify', { user: situation.firstUser, password: 'prompt' }),
       ),
     ],
   },

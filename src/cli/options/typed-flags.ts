@@ -11,15 +11,12 @@ export interface TypedFlag {
 /** Any URL may be a secret, as those of chat services are. */
 export const isLiteralWebhook = (value: string): boolean => /^webhook:https?:/i.test(value)
 
-/**
- * Flags as the words of a command line, without the URL of a webhook. Journals, reports and printed commands use them.
- * @param folder makes paths absolute
- */
-export const wordsOf = (flags: readonly TypedFlag[], folder?: string): string[] =>
+/** Flags as the words of a command line, for printed commands. They don't have the URL of a webhook. */
+export const wordsOf = (flags: readonly TypedFlag[]): string[] =>
   flags.flatMap(({ name, value }) => {
     if (value === undefined) return [`--${name}`]
     if (isLiteralWebhook(value)) return []
-    return [`--${name}`, folder === undefined ? value : absoluteValue(name, value, folder)]
+    return [`--${name}`, value]
   })
 
 /** The inverse of `wordsOf`. */

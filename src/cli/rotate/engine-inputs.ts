@@ -6,15 +6,15 @@ import type { ClusterRef, KnownCluster } from '../../clusters/cluster.js'
 import { type Aws, findLocations, openAws, placesFor } from '../../clusters/open-aws.js'
 import { systemClock } from '../../common/clock.js'
 import { usageError } from '../../common/errors.js'
+import { hideCommand } from '../../common/text.js'
 import { operatorName } from '../../host/system-user.js'
 import { openClient } from '../../hsm/open-client.js'
-import type { Invocation } from '../../rotation/events.js'
+import { HOOKS, type Invocation } from '../../rotation/events.js'
 import type { RunOptions } from '../../rotation/ports.js'
 import { parseStoreForm } from '../../store/store-form.js'
 import { discoveryScope } from '../inputs/clusters.js'
 import { readLock } from '../inputs/locks.js'
 import type { FlagValues, SomeFlagValues } from '../options/flags.js'
-import { flagsIn, wordsOf } from '../options/typed-flags.js'
 import { parseResponseTimeout, parseTime } from '../options/values.js'
 import { formatTime } from '../progress/notices.js'
 import type { Run } from '../progress/with-progress.js'
@@ -62,7 +62,7 @@ export const identitiesFor = async (aws: Aws, clusters: readonly Omit<KnownClust
 /** How this run was called, and where its clusters, store and lock table are. */
 export const invocationOf = async (
   flags: RunFlags,
-  { line, output }: Run,
+  { output }: Run,
   { aws, clusters }: { readonly aws: Aws; readonly clusters: readonly KnownCluster[] },
   facts: Pick<Invocation, 'store' | 'admins' | 'identities'>,
 ): Promise<Invocation> => {
@@ -71,9 +71,9 @@ export const invocationOf = async (
   return {
     version: output.version,
     ...facts,
+    store: hideCommand(facts.store),
     locations: await findLocations(aws, clusters, { secret, lock: readLock(flags) }),
-    family: line.family,
-    flags: wordsOf(flagsIn(line.flags), process.cwd()),
+    hooks: HOOKS.filter((hook) => flags[hook]),
     reason: flags.reason ?? null,
     ticket: flags.ticket ?? null,
   }

@@ -1,24 +1,25 @@
+import { hostname } from 'node:os'
 import { OperatorError, usageError } from '../../common/errors.js'
 import { sameName, type UserKey } from '../../common/hsm-user.js'
 import type { RotationId } from '../../common/ids.js'
-import { takeMoreSecretVariables } from '../../host/shell/secret-variables.js'
+import { readJournalLines } from '../../rotation/evidence.js'
 import { isOpen, matchesFilter, type RotationFilter } from '../../rotation/history.js'
 import type { Journals } from '../../rotation/journal/journal.js'
 import { journalDirectory } from '../../rotation/journal/journal-directory.js'
 import type { PendingRecord } from '../../rotation/pending-record.js'
 import { ProblemError } from '../../rotation/problem.js'
 import { findLastRotation, findRecords } from '../../rotation/record-store.js'
-import { requireFit, type Scope } from '../../rotation/scope.js'
+import { isWithin, requireFit, type Scope } from '../../rotation/scope.js'
 import type { RotationState } from '../../rotation/state.js'
-import { readState, readStatus } from '../../rotation/status.js'
+import { journalDoesNotFit, readStatus, stateAfter } from '../../rotation/status.js'
 import type { Store } from '../../store/store.js'
-import { type CommandLine, formatCommand, typedValues } from '../advice/command-line.js'
+import { type CommandLine, formatCommand } from '../advice/command-line.js'
 import { BaseCommand, type Given } from '../base-command.js'
+import { renderWarning, reportOf } from '../error-report.js'
 import { rotationLocks } from '../inputs/locks.js'
 import { clustersOf, rotationFilterOf, scopeOf } from '../inputs/rotation-filter.js'
 import type { FlagValues } from '../options/flags.js'
 import type { Settings } from '../options/settings.js'
-import { flagsIn, wordsOf } from '../options/typed-flags.js'
 
 type Flags = FlagValues<
   'STORE' | 'AWS' | 'source' | 'destination' | 'user' | 'alternate' | 'file' | 'lock' | 'rotation'
@@ -28,48 +29,46 @@ type Flags = FlagValues<
 export abstract class ExistingRotationCommand extends BaseCommand {
   /** This host's journal of the rotation, as it was when the flags were parsed. */
   protected journal: RotationState | null = null
+  /** The rotation of a journal that would be that one, but has other users or clusters than the family. */
+  #misfit: RotationId | undefined
   #journalErrors: readonly OperatorError[] = []
 
-  /** Without FAMILY, the journal names the family. */
+  /** Without FAMILY, the journal picks one of the operator's families. Nothing else in it becomes a setting. */
   protected override async familyFor(given: Given): Promise<Settings | null> {
     const named = await super.familyFor(given)
     const criteria = rotationFilterOf({ ...named, ...given.flags })
     if (given.flags['watch']) await (await import('../progress/watch.js')).awaitJournal(criteria, this.output)
-    const { state, errors } = await findJournal(journalDirectory(), criteria, this.line)
-    this.journal = state
-    this.recorded = state?.record.clusters ?? []
+    const { state, errors, strays } = await findJournal(journalDirectory(), criteria, this.line)
     this.#journalErrors = errors
+    for (const stray of strays) this.note(renderWarning(reportOf(stray)))
     if (state === null) return named
-    takeMoreSecretVariables(state.runs.flatMap(({ invocation }) => invocation.flags))
-    // The rotation's profile stays in use, so the commands that this one prints need it too.
-    const profiles = 'profile' in given.flags ? [] : typedValues(this.earlierLine(), 'profile')
-    this.line = { ...this.line, flags: [...this.line.flags, ...profiles.flatMap((profile) => ['--profile', profile])] }
-    const name = state.record.family
+
     // With a typed store, the command may be meant for a newer rotation that began on another host.
     const mayMeanAnother = 'store' in given.flags && criteria.rotationId === null && !isOpen(state)
-    if (named !== null || name === null || mayMeanAnother) return named
-    const file = given.flags['file'] ?? typedValues(this.earlierLine(), 'file')[0]
-    return super.familyFor({ args: { family: name }, flags: { file } }).catch((error) => {
+    const family = named ?? (mayMeanAnother ? null : await this.#familyNamedIn(state, given))
+    const scope = this.#scopeOf({ ...family, ...given.flags }, family)
+    if (isWithin(state.record, scope)) this.journal = state
+    else this.#misfit = state.record.rotationId
+    return family
+  }
+
+  async #familyNamedIn({ record: { family: name } }: RotationState, { flags }: Given): Promise<Settings | null> {
+    if (name === null) return null
+    return super.familyFor({ args: { family: name }, flags }).catch((error) => {
       if (!(error instanceof OperatorError)) throw error
       this.note(`Warning: can't use the settings of family ${name}: ${error.message}`)
       return null
     })
   }
 
-  /** How this host's last run was called, without the flags for scripts. Without a journal, this command's line. */
-  protected earlierLine(): CommandLine {
-    const earlier = this.journal?.runs.at(-1)?.invocation
-    if (earlier === undefined) return this.line
-    const typed = flagsIn(this.line.flags)
-    const dropped = ['yes', 'json', 'events', ...typed.map(({ name }) => name)]
-    const flags = [...flagsIn(earlier.flags).filter(({ name }) => !dropped.includes(name)), ...typed]
-    return { ...this.line, family: this.line.family ?? earlier.family, flags: wordsOf(flags) }
-  }
-
   /** What the family and the flags allow a rotation to change. */
   protected scope(flags: Flags): Scope {
+    return this.#scopeOf(flags, this.family)
+  }
+
+  #scopeOf(flags: Given['flags'], settings: Settings | null): Scope {
     const { family: name } = this.line
-    return scopeOf(flags, name === null || this.family === null ? null : { name, settings: this.family })
+    return scopeOf(flags, name === null || settings === null ? null : { name, settings })
   }
 
   protected async openStore(flags: Flags, mayPrompt: boolean): Promise<Store> {
@@ -78,7 +77,7 @@ export abstract class ExistingRotationCommand extends BaseCommand {
     return openStore(
       { ...flags, alternate },
       {
-        family: this.line.family ?? this.journal?.record.family ?? null,
+        family: this.line.family,
         users: this.#usersOf(flags),
         mayCreate: false,
         mayPrompt,
@@ -108,17 +107,27 @@ export abstract class ExistingRotationCommand extends BaseCommand {
     if (rotationId === undefined) throw this.#journalErrors[0] ?? new ProblemError({ code: 'NO_ROTATION' })
     // Without the store, an older rotation must not be mistaken for the one whose journal is damaged.
     if (store === null && this.#journalErrors[0] !== undefined) throw this.#journalErrors[0]
-    for (const { message } of this.#journalErrors) this.note(`Warning: ${message}`)
-    return { record, rotationId, users: record?.users ?? users, clusterIds: criteria.clusterIds }
+    for (const error of this.#journalErrors) this.note(renderWarning(reportOf(error)))
+    if (this.#misfit !== undefined && this.#misfit !== rotationId) {
+      this.note(renderWarning(reportOf(journalDoesNotFit(this.#misfit, this.line.family))))
+    }
+    return {
+      record,
+      rotationId,
+      users: record?.users ?? users,
+      clusterIds: criteria.clusterIds,
+      scope: this.scope(flags),
+    }
   }
 
   /** Reads the journal and the locks, and the store if it can be opened. */
-  protected async status(flags: Flags, mayPrompt = 'store' in this.typed) {
+  protected async status(flags: Flags, { mayPrompt = 'store' in this.typed, coveredOnly = false }) {
     const isRunning = await this.runningCheck(flags)
     const read = async (store: Store | null) => {
       const criteria = await this.locate(flags, store)
-      const status = await readStatus(criteria, { journals: journalDirectory(), store, isRunning })
-      return { ...status, line: this.earlierLine(), storeCompared: store !== null }
+      const ports = { journals: journalDirectory(), store, host: hostname(), isRunning }
+      const status = await readStatus(criteria, ports, coveredOnly)
+      return { ...status, storeCompared: store !== null }
     }
     if (flags.store === undefined) return read(null)
     try {
@@ -156,36 +165,42 @@ export abstract class ExistingRotationCommand extends BaseCommand {
     const { journal } = this
     const own = journal?.record.rotationId
     const isOpenHere = journal !== null && isOpen(journal)
+    if (store === null) return own ?? this.#misfit
     // If a run was killed before it wrote its record, or after it removed it, another host may have rotated since.
-    if (store === null || (isOpenHere && journal.begun && journal.finished === null)) return own
+    if (isOpenHere && journal.begun && journal.finished === null) return own
     const stored = await Promise.all(users.map((user) => findLastRotation(store, user)))
     const isOfStore = journal?.runs.some(({ invocation }) => invocation.store === store.description)
-    const ids = [isOpenHere || isOfStore ? own : null, ...stored]
+    const ids = [isOpenHere || isOfStore ? own : null, ...stored].flatMap((id) => id ?? [])
     // IDs sort by time.
-    return ids
-      .flatMap((id) => id ?? [])
-      .sort()
-      .at(-1)
+    return ids.sort().at(-1) ?? this.#misfit
   }
 }
 
 /**
  * The journal that a command refers to: the named one, the family's newest, the only open one, or else the newest.
  * A start that stored nothing counts only if there is nothing else.
- * @returns also the errors of newer journals that can't be read, and might be the one
+ * @returns also the `errors` of newer journals that can't be read and might be the one, and those of `strays`, which
+ * don't even begin like a journal
  * @throws {OperatorError} `SEVERAL_ROTATIONS` (exit 2)
  */
 const findJournal = async (journals: Journals, criteria: RotationFilter, line: CommandLine) => {
   const isNarrow = criteria.clusterIds.length + criteria.users.length > 0
   const states: RotationState[] = []
   const errors: OperatorError[] = []
+  const strays: OperatorError[] = []
   const ids = criteria.rotationId === null ? (await journals.list()).toReversed() : [criteria.rotationId]
   for (const rotationId of ids) {
-    const state = await readState(journals, rotationId).catch((error) => {
+    const isNewer = !states.some(({ begun }) => begun)
+    try {
+      const { entries, record, damage } = await readJournalLines(journals, rotationId)
+      if (record === null && damage !== null && isNewer) strays.push(damage)
+      if (record === null || !matchesFilter(criteria, record)) continue
+      if (damage !== null) throw damage
+      states.push(stateAfter(entries) as RotationState)
+    } catch (error) {
       if (!(error instanceof OperatorError)) throw error
-      if (!states.some(({ begun }) => begun)) errors.push(error)
-    })
-    if (state && matchesFilter(criteria, state.record)) states.push(state)
+      if (isNewer) errors.push(error)
+    }
     if (isNarrow && states.at(-1)?.begun) break
   }
   const begun = states.filter((state) => state.begun)
@@ -196,7 +211,7 @@ const findJournal = async (journals: Journals, criteria: RotationFilter, line: C
   const records = open.map(({ record }) => record)
   if (records.length > 1) throw severalRotations(records, line)
   const newest = states.find((state) => state.begun || isOpen(state))
-  return { state: open[0] ?? newest ?? states[0] ?? null, errors }
+  return { state: open[0] ?? newest ?? states[0] ?? null, errors, strays }
 }
 
 const subjectOf = ({ clusters, users }: PendingRecord): RotationFilter => ({

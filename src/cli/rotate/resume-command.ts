@@ -1,11 +1,11 @@
 import { systemClock } from '../../common/clock.js'
 import { usageError } from '../../common/errors.js'
 import { concludeRotation } from '../../rotation/conclude.js'
+import { HOOKS } from '../../rotation/events.js'
 import { journalDirectory } from '../../rotation/journal/journal-directory.js'
 import { readStatus } from '../../rotation/status.js'
 import { summarize } from '../../rotation/summary.js'
 import { findSwitch } from '../../rotation/switch-back.js'
-import { formatCommand } from '../advice/command-line.js'
 import { storeForChange } from '../inputs/store-for-change.js'
 import type { FlagValues } from '../options/flags.js'
 import { withProgress } from '../progress/with-progress.js'
@@ -43,22 +43,14 @@ export abstract class ResumeCommand extends ExistingRotationCommand {
   }
 
   #warnAboutMissingHooks(flags: Flags): void {
-    for (const hook of ['before-change', 'after-change'] as const) {
-      const wasTyped = this.journal?.runs.some(({ invocation }) => invocation.flags.includes(`--${hook}`))
-      if (wasTyped && flags[hook] === undefined)
-        this.note(`Warning: an earlier run had --${hook}, and this one doesn't.`)
+    for (const hook of HOOKS) {
+      const hadIt = this.journal?.runs.some(({ invocation }) => invocation.hooks.includes(hook))
+      if (hadIt && flags[hook] === undefined) this.note(`Warning: an earlier run had --${hook}, and this one doesn't.`)
     }
   }
 
-  /** A journal has no settings, but it has the flags of the last run. */
   #requireStore(flags: Flags): void {
     if (flags.store !== undefined) return
-    const earlier = { ...this.earlierLine(), command: 'rotate start' }
-    const command = formatCommand(earlier, this.line.command, { rotation: this.journal?.record.rotationId ?? false })
-    throw usageError('FLAG_MISSING', '--store is missing', [
-      earlier.flags.includes('--store')
-        ? { text: 'Repeat the flags of the last run', command }
-        : 'Name the family, or add the --store and --admin of the start.',
-    ])
+    throw usageError('FLAG_MISSING', '--store is missing', ['Name the family, or repeat the flags of the start.'])
   }
 }

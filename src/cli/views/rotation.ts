@@ -30,7 +30,8 @@ export const renderRotation = (summary: Summary, context: RotationContext): stri
   const next = renderNext(advice?.next ?? nextWithoutProblem(summary, line))
   // If you want the old password back, advice to copy the new one would mislead.
   const wantsOld = advice?.code === 'ROLLBACK_TOO_LATE' && summary.outcome === 'completed'
-  const applications = wantsOld ? [] : renderNext(adviseApplications(summary, line, context))
+  const needs = wantsOld ? [] : adviseApplications(summary, line, context)
+  const applications = renderNext(next.length === 0 ? new Situation(summary, line).complete(needs) : needs)
   const mayBeStopped = summary.outcome === 'paused' && applications.length > 0 && context['before-change']
   return [
     ...headingOf(summary, advice),
@@ -113,7 +114,7 @@ const withColoredLabel = (headline: string): string => headline.replace(/^[^:]+:
 const nextWithoutProblem = (summary: Summary, line: CommandLine): readonly NextStep[] => {
   const situation = new Situation(summary, line)
   if (summary.outcome === 'running') return [step('Follow it', situation.onRotation('rotate status', { watch: true }))]
-  return summary.outcome === 'paused' ? [step('Continue', situation.retry())] : []
+  return summary.outcome === 'paused' ? situation.complete([step('Continue', situation.retry())]) : []
 }
 
 const detailsOf = (summary: Summary, { journal }: RotationContext): readonly string[] => {

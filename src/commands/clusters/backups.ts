@@ -1,10 +1,9 @@
 import { BaseCommand } from '../../cli/base-command.js'
 import { familyArg } from '../../cli/families/family-arg.js'
 import { discoveryScope } from '../../cli/inputs/clusters.js'
-import { rotationFilterOf } from '../../cli/inputs/rotation-filter.js'
+import { rotationFilterOf, scopeOf } from '../../cli/inputs/rotation-filter.js'
 import { flagsOf } from '../../cli/options/flags.js'
 import { renderBackups, renderProblems } from '../../cli/views/clusters.js'
-import { refOf } from '../../clusters/cluster.js'
 import { clusterSource } from '../../clusters/discovery/cluster-source.js'
 import { isGap } from '../../clusters/discovery/region-problems.js'
 import { scopeForClusters } from '../../clusters/discovery/scope.js'
@@ -31,11 +30,17 @@ export default class ClustersBackups extends BaseCommand {
       const next = [{ text: 'See its rotations', command: 'lockstep rotate list' }]
       throw refusal('NO_COMPLETED_ROTATION', message, next)
     }
-    const { rotationId, users, clusters } = rotation.record
+    // A journal is no source of settings: it chooses no profile, and with a family no cluster.
+    const named = scopeOf({ ...this.family, ...flags }, null).clusters
+    const recorded = rotation.record.clusters.map(({ clusterId, region }) => ({ clusterId, region }))
+    const refs = named.length > 0 ? named : recorded
+    const clusters = rotation.record.clusters.filter(({ clusterId }) => refs.some((ref) => ref.clusterId === clusterId))
+    const changed = { ...rotation, record: { ...rotation.record, clusters } }
+    const { rotationId, users } = rotation.record
 
-    const scope = scopeForClusters(await discoveryScope(flags), clusters.map(refOf))
+    const scope = scopeForClusters(await discoveryScope(flags), refs)
     const discovery = await clusterSource.discover({ ...scope, withEveryBackup: true })
-    const backups = listBackups(discovery, passwordChangeOf(rotation, all.slice(all.indexOf(rotation) + 1)))
+    const backups = listBackups(discovery, passwordChangeOf(changed, all.slice(all.indexOf(rotation) + 1)))
     this.log(renderBackups(rotationId, backups, discovery).join('\n'))
     for (const text of renderProblems(discovery)) this.note(text)
     if (backups.some(({ password }) => password !== 'new') || discovery.problems.some(isGap)) {

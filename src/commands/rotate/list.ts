@@ -1,5 +1,5 @@
 import { BaseCommand } from '../../cli/base-command.js'
-import { reportOf } from '../../cli/error-report.js'
+import { renderWarning, reportOf } from '../../cli/error-report.js'
 import { rotationLocks } from '../../cli/inputs/locks.js'
 import { flagsOf } from '../../cli/options/flags.js'
 import { EXIT, OperatorError } from '../../common/errors.js'
@@ -42,7 +42,7 @@ export default class RotateList extends BaseCommand {
       const command = `lockstep rotate status --rotation ${paused.rotationId}`
       this.log(`This is what this host knows. Another host may have finished since. To check:\n  ${command}`)
     }
-    for (const { error } of unreadable) this.note(`Warning: ${error.message}`)
+    for (const { error } of unreadable) this.note(renderWarning(error))
     if (unreadable.length > 0) process.exitCode = EXIT.issues
     return { rotations, unreadable }
   }

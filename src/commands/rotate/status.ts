@@ -3,6 +3,7 @@ import { familyArg } from '../../cli/families/family-arg.js'
 import { flagsOf } from '../../cli/options/flags.js'
 import { ExistingRotationCommand } from '../../cli/rotate/existing-rotation-command.js'
 import { showRotation } from '../../cli/rotate/show-rotation.js'
+import { journalFieldsOf } from '../../report/journal-text.js'
 import { hasRun } from '../../rotation/state.js'
 
 export default class RotateStatus extends ExistingRotationCommand {
@@ -21,17 +22,21 @@ export default class RotateStatus extends ExistingRotationCommand {
       await watch(this.journal.record.rotationId, await this.runningCheck(flags), this.output)
     }
     const mayPrompt = args.family !== undefined || 'store' in this.typed
-    const { state, summary, journalCheck, line, storeCompared } = await this.status(flags, mayPrompt)
+    const { line } = this
+    const { state, summary, evidence, storeCompared } = await this.status(flags, { mayPrompt })
+    const journal = journalFieldsOf(evidence)
+    if (evidence.finding === 'partly-covered' || evidence.finding === 'run-missing')
+      this.note(`Warning: ${journal.journalWarning}`)
     if (!storeCompared && summary.outcome !== 'running' && !flags.watch) {
       const text = "The store wasn't read, so another host may have changed this since. To check"
       const command = flags.store && formatCommand(line, 'rotate status', line.family ? {} : { store: flags.store })
       this.note(command ? `${text}:\n  ${command}` : `${text}, add --store.`)
     }
-    const document = showRotation({ ...this.output, line }, summary, flags)
+    const document = showRotation(this.output, summary, flags)
     const { owner } = state.record
     if (!hasRun(state, owner) && summary.endedAt === null && summary.hsmUsers.some((row) => row.state === 'unknown')) {
       this.note(`The journal on ${owner.host} has the logins. If that host is up, run status there.`)
     }
-    return { ...document, journalCheck }
+    return { ...document, ...journal }
   }
 }

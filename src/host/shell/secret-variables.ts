@@ -21,7 +21,7 @@ export const takeSecretVariables = (argv: readonly string[]): void => {
   takeMoreSecretVariables(argv)
 }
 
-/** The same for values that are read later, from lockstep.yaml or a journal. */
+/** The same for values that are read later, from lockstep.yaml. */
 export const takeMoreSecretVariables = (words: readonly string[]): void => {
   for (const name of secretVariables(words)) {
     const value = process.env[name]

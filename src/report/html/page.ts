@@ -1,9 +1,9 @@
 import { formatUsers } from '../../common/hsm-user.js'
 import { sha256 } from '../../common/sha256.js'
-import { counted } from '../../common/text.js'
 import { formatWhere } from '../../hsm/target.js'
 import type { PasswordState } from '../../rotation/state.js'
 import type { Incident } from '../incidents.js'
+import { describeJournal } from '../journal-text.js'
 import { type Fact, knownFacts, type Report, SIMULATOR_NOTICE } from '../report.js'
 import { formatClock, formatTime, type Run, signingRequestsOf } from '../runs.js'
 import { conditionsOf, formatPasswordState, type UserGroup } from '../user-groups.js'
@@ -43,9 +43,10 @@ ${journalSection(report)}
 </html>
 `.text
 
-const header = ({ summary, status, isSimulator, headline, remarks, facts, locations }: Report): Markup =>
+const header = ({ summary, status, isSimulator, warning, headline, remarks, facts, locations }: Report): Markup =>
   markup`<header class="${status}">
 ${isSimulator && markup`<p class="simulator">${SIMULATOR_NOTICE}</p>`}
+${warning !== null && markup`<p class="warning">${warning}</p>`}
 <p class="over">AWS CloudHSM password rotation <code>${summary.rotationId}</code></p>
 <h1><svg class="sign" viewBox="0 0 32 32" aria-hidden="true">${SIGNS[status]}</svg><span>${headline}</span></h1>
 <ul class="remarks">${remarks.map((remark) => markup`<li>${remark}</li>`)}</ul>
@@ -109,15 +110,12 @@ ${resolution !== undefined && markup`<p class="resolution">${time(resolution.at)
   )
 }
 
-const journalSection = ({ checkpoint, journalCheck }: Report): Markup =>
-  section(
-    'journal',
-    'Journal',
-    checkpoint === null
-      ? markup`<p>This host has no journal of the rotation. The report shows only what the store says.</p>`
-      : markup`<p>The journal has ${counted(checkpoint.entries, 'line')}, each with the hash of the one before it. ${journalCheck}</p>
-<dl class="facts"><div><dt>SHA-256 of the last line</dt><dd><code>${checkpoint.sha256}</code></dd></div></dl>`,
-  )
+const journalSection = ({ evidence }: Report): Markup =>
+  section('journal', 'Journal', [
+    markup`<p>${describeJournal(evidence)}</p>`,
+    evidence.sha256 !== null &&
+      markup`<dl class="facts"><div><dt>SHA-256 of line ${evidence.entries.length}</dt><dd><code>${evidence.sha256}</code></dd></div></dl>`,
+  ])
 
 /** Each state has its own shape, so that color isn't needed to tell them apart. */
 const SHAPES: Readonly<Record<PasswordState, Markup>> = {

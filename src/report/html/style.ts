@@ -24,7 +24,8 @@ small { font-size: .8667rem; color: var(--soft); font-weight: 400; }
 p, ul, ol, dl, dd { margin: 0; padding: 0; }
 ul, ol { list-style: none; }
 
-.simulator { margin-bottom: 1.25rem; padding: .5rem .8rem; border: 2px solid; color: var(--work); font-weight: 600; }
+.simulator, .warning { margin-bottom: 1.25rem; padding: .5rem .8rem; border: 2px solid; color: var(--work); font-weight: 600; }
+.warning { color: var(--issues); }
 .over { color: var(--soft); font-size: .8667rem; }
 .over code { margin-left: .6em; white-space: nowrap; color: var(--ink); }
 h1 { display: flex; gap: 1rem; margin: .9rem 0 0; font-size: 1.72rem; line-height: 1.27; font-weight: 600; letter-spacing: -.014em; text-wrap: pretty; }

@@ -1,13 +1,15 @@
 import { readdir, rename } from 'node:fs/promises'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { OperatorError, refusal } from '../../common/errors.js'
 import { isRotationId, type RotationId } from '../../common/ids.js'
+import { shellWord } from '../../common/text.js'
 import { formatFileError, UnusableFile } from '../../host/files/file-error.js'
 import { findPlace } from '../../host/files/held-folder.js'
 import { openFile } from '../../host/files/open-file.js'
 import { syncFolder } from '../../host/files/write-atomically.js'
 import { makeFolder, stateDirectory } from '../../host/folders.js'
 import type { Checkpoint } from '../pending-record.js'
+import { entryParser } from './entry-parser.js'
 import type { Journals, OnEntry } from './journal.js'
 import { EMPTY, type JournalEnd, JournalFile, parseLine, readLines, unwritable } from './journal-file.js'
 
@@ -48,19 +50,25 @@ export const journalDirectory = (folder = defaultFolder()): Journals => ({
   },
 })
 
+const broken = (path: string, message: string): OperatorError =>
+  refusal('JOURNAL_BROKEN', message, [
+    'The journal is damaged or was modified. If you have a copy, restore it.',
+    'lockstep can resume or roll back without it, from the store.',
+    { text: 'To set it aside', command: `mv ${shellWord(path)} ${shellWord(`${path}.broken`)}` },
+  ])
+
 const readJournal = async (path: string, onEntry: OnEntry, after: Checkpoint) => {
+  const parseEntry = entryParser(basename(path, SUFFIX) as RotationId)
   let checkpoint = after
   let lineNumber = 0
   const onLine = (line: Buffer) => {
     lineNumber += 1
-    if (lineNumber <= after.entries) return
-    const parsed = parseLine(line, checkpoint)
-    if (parsed === null) {
-      throw refusal('JOURNAL_BROKEN', `line ${lineNumber} of ${path} doesn't follow from the line before it`, [
-        'The journal is damaged or was modified. If you have a copy, restore it.',
-        'lockstep can resume or roll back without it, from the store.',
-      ])
-    }
+    const isSkipped = lineNumber <= after.entries
+    // The first line says what the others must fit.
+    if (isSkipped && lineNumber > 1) return
+    const parsed = parseLine(line, isSkipped ? EMPTY : checkpoint, parseEntry)
+    if ('fault' in parsed) throw broken(path, `line ${lineNumber} of ${path} ${parsed.fault}`)
+    if (isSkipped) return
     checkpoint = parsed.checkpoint
     onEntry(parsed.entry, checkpoint)
   }

@@ -1,10 +1,11 @@
 import { hash } from 'node:crypto'
 import type { FileHandle } from 'node:fs/promises'
-import { type OperatorError, refusal } from '../../common/errors.js'
+import { type OperatorError, parseJson, refusal } from '../../common/errors.js'
 import { formatFileError, UnusableFile } from '../../host/files/file-error.js'
 import { openFile } from '../../host/files/open-file.js'
 import type { Entry } from '../events.js'
 import type { Checkpoint } from '../pending-record.js'
+import type { ParseEntry } from './entry-parser.js'
 import type { Journal } from './journal.js'
 
 type AppendableFile = Pick<FileHandle, 'appendFile' | 'datasync' | 'close'> & {
@@ -87,16 +88,16 @@ export const formatLine = ({ at, event }: Entry, last: Checkpoint): { line: stri
   return { line, checkpoint: advance(last, line) }
 }
 
-/** @returns null if the line doesn't follow from `last` */
-export const parseLine = (line: Buffer, last: Checkpoint): { entry: Entry; checkpoint: Checkpoint } | null => {
-  try {
-    const { seq, at, event, previous } = JSON.parse(line.toString())
-    if (seq !== last.entries + 1 || previous !== last.sha256) return null
-    if (typeof at !== 'string' || typeof event.type !== 'string') return null
-    return { entry: { at, event }, checkpoint: advance(last, line) }
-  } catch {
-    return null
-  }
+/** Returns a line's entry, or else why the line can't come after `last`, as the rest of a sentence about it. */
+export const parseLine = (
+  line: Buffer,
+  last: Checkpoint,
+  parseEntry: ParseEntry,
+): { entry: Entry; checkpoint: Checkpoint } | { fault: string } => {
+  const { seq, previous, ...json } = Object(parseJson(line.toString()))
+  if (seq !== last.entries + 1 || previous !== last.sha256) return { fault: "doesn't follow from the line before it" }
+  const entry = parseEntry(json)
+  return entry === null ? { fault: "isn't an entry of this rotation" } : { entry, checkpoint: advance(last, line) }
 }
 
 const LINE_FEED = 0x0a

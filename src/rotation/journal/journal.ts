@@ -22,7 +22,8 @@ export interface Journals {
   /**
    * Reads a journal, except for a torn last line. Calls `onEntry` for no entry if there is no journal.
    * @param after skips the entries up to this checkpoint, to follow a journal that is being written
-   * @throws {OperatorError} `JOURNAL_BROKEN` at a line that doesn't follow from the one before; `JOURNAL_UNREADABLE`
+   * @throws {OperatorError} `JOURNAL_BROKEN` at a line that doesn't follow from the one before, or doesn't pass
+   * `entryParser`; `JOURNAL_UNREADABLE`
    */
   read(rotationId: RotationId, onEntry: OnEntry, after?: Checkpoint): Promise<void>
   /**

@@ -34,7 +34,7 @@ test('a start with flags only is resumed by the printed command, also on another
   const paused = await place.start(PAUSE)
   const bare = await place.run(['rotate', 'resume', '--json'])
   expect(bare).toMatchObject({ exitCode: 2, json: { error: { code: 'FLAG_MISSING' } } })
-  expect(await place.run([...nextCommand(bare), '--dry-run'])).toMatchObject({
+  expect(await place.run([...nextCommand(paused), '--dry-run'])).toMatchObject({
     exitCode: 0,
     json: { outcome: 'paused' },
   })
@@ -52,12 +52,12 @@ test("without FAMILY the journal names the family, whose new-password doesn't re
     ...{ admin: 'admin', 'admin-password': 'env:ADMIN', 'current-password': 'env:OLD', 'new-password': 'generate' },
     ...{ store: 'file:credentials.age', 'store-recipient': STORE_RECIPIENT, 'store-identity': 'env:STORE_KEY' },
   }
-  await place.write('ours.yaml', JSON.stringify({ version: 1, families: { payments: family } }))
-  await place.run(['rotate', 'start', 'payments', '--file=ours.yaml', '--new-password=env:NEW', '--yes', ...PAUSE])
+  await place.write('lockstep.yaml', JSON.stringify({ version: 1, families: { payments: family } }))
+  await place.run(['rotate', 'start', 'payments', '--new-password=env:NEW', '--yes', ...PAUSE])
   expect(await place.run(['rotate', 'resume', '--json'])).toMatchObject(COMPLETED)
   expect(await place.holds('CU:app_crypto', NEW_PASSWORD)).toEqual([true, true])
 
-  const status = ['rotate', 'status', 'payments', '--file=ours.yaml', '--json']
+  const status = ['rotate', 'status', 'payments', '--json']
   expect((await place.run(status)).json.journalCheck).toBe('intact')
   expect(await place.run(status, onOtherHost(place))).toMatchObject(COMPLETED)
 })

@@ -94,13 +94,12 @@ test('--plan is refused if an HSM was added since', async () => {
   })
 })
 
-test('the journal has the typed flags with absolute paths, and no URL of a webhook', async () => {
+test('neither the journal nor a printed command has the URL of a webhook', async () => {
   const place = await fleet.at('still')
   const hooks = ['--notify=webhook:http://127.0.0.1:1/plain-words', '--notify=webhook:env:HOOK']
   const { json, stderr } = await place.start(['--pause-before=source', '--store=file:other.age', ...hooks])
   const journal = await readFile(join(place.stateDir, 'rotations', `${json.rotationId}.jsonl`), 'utf8')
-  expect(journal).toContain(`"--store","file:${join(place.folder, 'other.age')}"`)
-  expect(journal).toContain('"--notify","webhook:env:HOOK"')
+  expect(json.error.next[0].command).toContain('--notify webhook:env:HOOK')
   expect(journal + JSON.stringify(json) + stderr).not.toContain('plain-words')
   expect(stderr).toContain("printed commands won't repeat it")
 })

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals'
 import { ADVICE } from '../../../src/cli/advice/table.js'
-import { openSite } from '../../helpers/site.js'
+import { openSite, USER } from '../../helpers/site.js'
 import { ALTERNATE_SCENES } from './alternate-scenes.js'
 import { HSM_SCENES } from './hsm-scenes.js'
 import { RUN_SCENES } from './run-scenes.js'
@@ -24,8 +24,13 @@ const runScene = async (scene: Scene, index: number): Promise<void> => {
   if (scene.steps) commands.unshift(commands.splice(0, scene.steps).join('\n'))
   expect(commands).toHaveLength(scene.results.length)
 
-  const command = commands[index]
-  if (command === undefined) return
+  const printed = commands[index]
+  if (printed === undefined) return
+  // Without a family, `status` knows only its own flags, and says so.
+  const ofStart = [...site.clusterFlags, `--user=${USER}`, ...site.resumeFlags]
+  const isLacking = (flag: string) =>
+    error.next[0].text.startsWith('Add the family') && !printed.includes(`${flag.split('=')[0]} `)
+  const command = [printed, ...ofStart.filter(isLacking)].join(' ')
   // --skip has to work while the fault lasts.
   if (!command.includes('--skip')) for (const repair of repairs) await repair()
   const { exitCode, screen } = await (command.includes('\n') ? pasteSteps : paste)(site, command)

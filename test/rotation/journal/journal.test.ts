@@ -1,19 +1,26 @@
+import { execSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { appendFile, readdir, readFile, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, test } from '@jest/globals'
-import type { RotationId } from '../../../src/common/ids.js'
+import type { UserKey } from '../../../src/common/hsm-user.js'
+import type { ClusterId, RotationId } from '../../../src/common/ids.js'
 import type { Entry } from '../../../src/rotation/events.js'
 import { journalDirectory, journalPath } from '../../../src/rotation/journal/journal-directory.js'
 import { EMPTY, JournalFile } from '../../../src/rotation/journal/journal-file.js'
 import type { Checkpoint } from '../../../src/rotation/pending-record.js'
+import { chained } from '../../helpers/journals.js'
 import { tempFolders } from '../../helpers/temp-folder.js'
+import { A, begin, recordOf, stop } from '../../report/rotations.js'
 
 const newFolder = tempFolders()
 const ID = 'r-20260301-031500-k7q2' as RotationId
-const entry = (error: string): Entry => ({
-  at: '2026-03-01T03:15:00.000Z',
-  event: { type: 'hook', hook: 'before-change', error },
+const AT = '2026-03-01T03:15:00.000Z'
+const RECORD = recordOf({ rotationId: ID, owner: { ...recordOf().owner, since: AT } })
+const OTHER = { region: A.region, clusterId: 'cluster-other' as ClusterId, hsmIds: [] }
+const entry = (reason: string, record = RECORD): Entry => ({
+  at: AT,
+  event: begin('start', record, { reason })[0] as Entry['event'],
 })
 
 const directoryWith = async (...texts: string[]) => {
@@ -47,7 +54,7 @@ describe('the journal directory', () => {
   test('read returns long entries whole, and only those after a checkpoint', async () => {
     const texts = ['a', 'ü'.repeat(400_000), 'c']
     const { read, checkpoints } = await directoryWith(...texts)
-    expect(await read()).toEqual(texts.map(entry))
+    expect(await read()).toEqual(texts.map((text) => entry(text)))
     expect(await read(checkpoints[1])).toEqual([entry('c')])
   })
 
@@ -81,6 +88,25 @@ describe('the journal directory', () => {
     expect([await journals.list(), await read()]).toEqual([[ID], [entry('c')]])
     const kept = (await readdir(folder)).find((name) => name.includes('.broken-'))
     expect(await readFile(join(folder, kept ?? ''), 'utf8')).toBe(damaged)
+  })
+
+  test.each<[string, readonly object[]]>([
+    ['a first entry that is no run', [{ at: AT, event: { type: 'step', step: 'store' } }]],
+    ['a run of another rotation', [entry('a', { ...RECORD, rotationId: 'r-20260301-031500-else' as RotationId })]],
+    ['an incomplete event', [entry('a'), { at: AT, event: { type: 'login' } }]],
+    [
+      'a problem of another cluster',
+      [entry('a'), { at: AT, event: stop({ code: 'CLUSTER_NOT_FOUND', where: OTHER }) }],
+    ],
+    ['a time that is none', [{ ...entry('a'), at: 'x' }]],
+    ['a later record of other users', [entry('a'), entry('b', { ...RECORD, users: ['CO:other' as UserKey] })]],
+  ])('a journal with a valid chain and %s is broken, and the error says how to set it aside', async (_, entries) => {
+    const { path, journals, read } = await directoryWith()
+    await writeFile(path, chained(entries))
+    const error = await read().catch((thrown) => thrown)
+    expect(error).toMatchObject({ code: 'JOURNAL_BROKEN', message: expect.stringMatching(`^line ${entries.length} `) })
+    execSync(error.next.at(-1).command)
+    expect(await journals.list()).toEqual([])
   })
 
   test('a writer stops if another process has appended since it opened the journal', async () => {
