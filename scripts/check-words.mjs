@@ -26,7 +26,7 @@ const WORDS = {
 const root = join(import.meta.dirname, '..')
 const files = ['src', 'test', 'docs', 'deploy']
   .flatMap((folder) => readdirSync(join(root, folder), { recursive: true }).map((file) => join(folder, file)))
-  .concat('README.md', 'CONTRIBUTING.md')
+  .concat('README.md', 'CONTRIBUTING.md', 'SECURITY.md')
   .filter((file) => /\.(ts|mjs|md)$/.test(file))
 
 for (const file of files) {
