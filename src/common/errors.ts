@@ -67,5 +67,16 @@ export const tryOrNull = <T>(call: () => T): T | null => {
   }
 }
 
-/** Null if the text isn't JSON. The parser's error is dropped because it quotes the text. */
-export const parseJson = (text: string): unknown => tryOrNull(() => JSON.parse(text))
+/** JSON that is nested thousands of levels deep overflows the stack of whatever compares or writes it. */
+const MAX_JSON_DEPTH = 64
+
+const isWithinDepth = (json: unknown, depth: number): boolean =>
+  typeof json !== 'object' ||
+  json === null ||
+  (depth > 0 && Object.values(json).every((value) => isWithinDepth(value, depth - 1)))
+
+/** Null if the text isn't JSON, or is nested too deeply. The parser's error is dropped because it quotes the text. */
+export const parseJson = (text: string): unknown => {
+  const json: unknown = tryOrNull(() => JSON.parse(text))
+  return isWithinDepth(json, MAX_JSON_DEPTH) ? json : null
+}

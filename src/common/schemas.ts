@@ -33,3 +33,6 @@ export const listOf = <Item extends z.ZodType>(item: Item) => z.array(item).read
 
 /** Where the first mismatch is, for example `owner.pid`. Empty if it's the whole, or a key that is too many. */
 export const invalidField = ({ issues: [issue] }: z.ZodError): string => issue?.path.join('.') ?? ''
+
+/** Whether a label or a version ID that another tool has chosen may be printed in a command. */
+export const isPlainId = (text: string): boolean => /^\w[\w-]{0,63}$/.test(text)

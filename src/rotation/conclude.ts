@@ -1,5 +1,6 @@
 import type { UserKey } from '../common/hsm-user.js'
 import type { RotationId } from '../common/ids.js'
+import { isPlainId } from '../common/schemas.js'
 import type { Store } from '../store/store.js'
 import { isOpen } from './history.js'
 import type { PendingRecord } from './pending-record.js'
@@ -51,7 +52,8 @@ export const tooLateToRollBack = async (store: Store, record: PendingRecord): Pr
   }
   for (const user of record.knowsOld ? record.users : []) {
     const { current, previous } = await store.read(user)
-    if (current?.rotationId === record.rotationId && previous?.password) versions[user] = previous.versionId
+    if (current?.rotationId !== record.rotationId || !previous?.password) continue
+    if (isPlainId(previous.versionId)) versions[user] = previous.versionId
   }
   return { code: 'ROLLBACK_TOO_LATE', versions }
 }

@@ -1,6 +1,6 @@
 import { OperatorError } from '../common/errors.js'
 import { keepDiscarded } from './keep-passwords.js'
-import { SEND_WITHIN_MS } from './ownership.js'
+import { quietAfter } from './ownership.js'
 import type { UserPasswords } from './passwords.js'
 import type { PendingRecord } from './pending-record.js'
 import { ProblemError } from './problem.js'
@@ -31,8 +31,8 @@ export const discardPending = async (run: Run, record: PendingRecord, passwords:
       throw new ProblemError({ code: 'TAKEN_OVER', owner: null })
     }
     if (discarded === null || waitsTooLong(discarded, clock.now())) continue
-    const lastCommandAt = clock.now().getTime() + discarded.owner.responseTimeoutMs + SEND_WITHIN_MS
-    quietAt = Math.max(quietAt, discarded.held === null ? lastCommandAt : Date.parse(discarded.held.quietAt))
+    const { held, owner } = discarded
+    quietAt = Math.max(quietAt, held === null ? quietAfter(owner, clock.now()) : Date.parse(held.quietAt))
   }
   return quietAt
 }

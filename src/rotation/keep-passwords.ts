@@ -6,6 +6,7 @@ import { changeState, type KeptRows, labeledPasswords, type Subjects, usersIn } 
 import type { UserPasswords } from './passwords.js'
 import type { PendingRecord } from './pending-record.js'
 import { allSettled, clusterIdsOf, type OwningRun, type Run } from './run.js'
+import { isClusterSkipped } from './skips.js'
 
 // The four moments at which a password loses its label while an HSM may have it. See `behind.ts`.
 
@@ -41,43 +42,38 @@ export const keepPending = (
   }
 }
 
+/** Others can write the list of a version's clusters, and the rows of a long one would fill the state. */
+const MAX_FORMER_CLUSTERS = 50
+
+/** Which clusters a rotation that ends has verified for the user that it changes, and which it leaves in doubt. */
+const outcomeOf = ({ ownership, leftOut }: OwningRun, { current }: Labels, isPromoted: boolean) => {
+  const { record } = ownership
+  const { direction, alternate, written, skipped } = record
+  const unskipped = clusterIdsOf(record).filter((id) => !skipped.some(({ clusterId }) => clusterId === id))
+  const isWritten = (clusterId: ClusterId) => written.includes(clusterId)
+  // Flags may name fewer clusters than the current password is for.
+  const all = new Set([...clusterIdsOf(record), ...leftOut, ...(current?.clusters.slice(0, MAX_FORMER_CLUSTERS) ?? [])])
+  const others = [...all].filter((id) => !unskipped.includes(id))
+
+  if (direction === 'forward') return { verified: unskipped, inDoubt: others }
+  if (alternate === null) return { verified: unskipped.filter(isWritten), inDoubt: others.filter(isWritten) }
+  // A switch back only swaps two labels. A switch that is canceled leaves the standby as it is.
+  return isPromoted ? { verified: unskipped, inDoubt: [] } : { verified: [], inDoubt: written }
+}
+
 /** Before a rotation moves or removes a label at its end: what it hasn't verified is kept, and the rest forgotten. */
 export const keepUnverified = async (run: OwningRun, isPromoted: boolean): Promise<void> => {
   const { record } = run.ownership
-  const { direction, alternate, written, skipped } = record
-  const unskipped = clusterIdsOf(record).filter((id) => !skipped.some(({ clusterId }) => clusterId === id))
-  const unverified = subjectsOf(record, run.leftOut).clusterIds.filter((id) => !unskipped.includes(id))
-
-  const change = (rows: KeptRows, secret: UserKey, labels: Labels) => {
-    const user = alternate === null ? secret : (changingUsers(record)[0] as UserKey)
-    const forget = (clusterIds: readonly ClusterId[]) => {
-      for (const clusterId of clusterIds) rows.forget(clusterId, user)
-    }
-    if (direction === 'forward') {
-      forget(unskipped)
-      keepPending(rows, record, secret, labels, unverified)
-    } else if (alternate === null) {
-      forget(unskipped.filter((id) => written.includes(id)))
-      keepPending(
-        rows,
-        record,
-        secret,
-        labels,
-        unverified.filter((id) => written.includes(id)),
-      )
-    } else if (isPromoted) {
-      // A switch back only swaps two labels.
-      forget(unskipped)
-    } else {
-      // A switch that is canceled leaves the standby as it is.
-      keepPending(rows, record, secret, labels, written)
-    }
+  const ofSecret = (secret: UserKey, index: number) => {
+    const labels = run.labels[index] as Labels
+    const user = record.alternate === null ? secret : (changingUsers(record)[0] as UserKey)
+    const { verified, inDoubt } = outcomeOf(run, labels, isPromoted)
+    return changeRows(run, secret, (rows) => {
+      for (const clusterId of verified) rows.forget(clusterId, user)
+      keepPending(rows, record, secret, labels, inDoubt)
+    })
   }
-  await allSettled(
-    secretsOf(record).map((secret, index) =>
-      changeRows(run, secret, (rows) => change(rows, secret, run.labels[index] as Labels)),
-    ),
-  )
+  await allSettled(secretsOf(record).map(ofSecret))
   run.did.keptPasswords = true
 }
 
@@ -93,17 +89,30 @@ type Starting = Pick<Run, 'ports' | 'lock'>
 const changeRowsAtStart = (run: Starting, record: PendingRecord, secret: UserKey, change: (rows: KeptRows) => void) =>
   changeState(run.ports, subjectsOf(record), secret, { change, guard: () => run.lock.assertHeld() })
 
-/** Before `--current-password` becomes current. Only the HSMs that aren't skipped were seen to accept it. */
-export const keepBeforeTyped = (run: Starting, record: PendingRecord, passwords: UserPasswords): Promise<void> => {
-  const { user: secret, inUse, labels, old } = passwords
+/**
+ * Before a start changes any label. It keeps what preflight has found out, and what only the present labels say: the
+ * password that `--current-password` replaces, and lockstep's own if another tool has replaced that.
+ */
+export const keepAtStart = (run: Starting, record: PendingRecord, passwords: UserPasswords): Promise<void> => {
+  const { user: secret, inUse, labels, old, typed } = passwords
+  const { current, previous } = labels
   const sharing = usersIn(record, secret)
   const standby = otherUser(sharing, inUse)
+  const isTested = record.knowsOld && !record.repeat
+  const storesTyped = isTested && typed
+  const labeled = labeledPasswords(labels, sharing, inUse)
+  const labelsChange = current?.overwrites !== undefined || (storesTyped && Boolean(current?.password))
+  const hasStandby = standby !== inUse && previous !== null && userOf(sharing, previous) === standby
+
   return changeRowsAtStart(run, record, secret, (rows) => {
-    for (const { clusterId } of labels.current?.password ? record.skipped : []) {
-      rows.keep(clusterId, inUse, labeledPasswords(labels, sharing, inUse), { first: [old] })
+    for (const clusterId of clusterIdsOf(record)) {
+      const hasRow = rows.passwordsOf(clusterId, inUse) !== undefined
+      const wasAsked = isTested && !isClusterSkipped(record.skipped, clusterId)
+      const isUncertain = !isTested || record.skipped.some((skipped) => skipped.clusterId === clusterId)
+      if (isUncertain && labelsChange) rows.keep(clusterId, inUse, labeled, { first: storesTyped ? [old] : [] })
+      if (wasAsked && hasRow) rows.keep(clusterId, inUse, labeled, { first: [old] })
+      if (storesTyped && hasStandby) rows.keep(clusterId, standby, [previous.password])
     }
-    if (standby === inUse || labels.previous === null || userOf(sharing, labels.previous) !== standby) return
-    for (const clusterId of clusterIdsOf(record)) rows.keep(clusterId, standby, [labels.previous.password])
   })
 }
 

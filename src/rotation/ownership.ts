@@ -3,6 +3,7 @@ import type { UserKey } from '../common/hsm-user.js'
 import type { ClusterId } from '../common/ids.js'
 import type { Version } from '../store/store.js'
 import type { WhichPassword } from './events.js'
+import type { Owner } from './owner.js'
 import type { PendingRecord } from './pending-record.js'
 import type { RotationPorts } from './ports.js'
 import { ProblemError } from './problem.js'
@@ -11,6 +12,10 @@ import type { Recorder } from './recorder.js'
 
 /** A command is sent at most this long after the record was read. A new owner waits that much longer. */
 export const SEND_WITHIN_MS = 5_000
+
+/** When no command of an owner that loses its record now can arrive any more, in milliseconds since 1970. */
+export const quietAfter = ({ responseTimeoutMs }: Owner, now: Date): number =>
+  now.getTime() + responseTimeoutMs + SEND_WITHIN_MS
 
 /** One slow attempt may be a frozen process, or the first write to a cluster. After that many, the store is too slow. */
 const MAX_ATTEMPTS = 3

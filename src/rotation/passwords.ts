@@ -4,7 +4,7 @@ import { isPossiblePassword } from '../secrets/password.js'
 import { findSharedSecret } from '../store/shared-secret.js'
 import type { Label, Labels, Store, Version } from '../store/store.js'
 import { otherUser, secretsOf, userOf } from './alternate.js'
-import { keepBeforeTyped } from './keep-passwords.js'
+import { keepAtStart } from './keep-passwords.js'
 import type { PendingRecord } from './pending-record.js'
 import type { RotationPorts } from './ports.js'
 import { ProblemError } from './problem.js'
@@ -166,9 +166,9 @@ export const storeTypedPasswords = async (
   const confirm = async (known: UserPasswords): Promise<void> => {
     const { user, old } = known
     const current = await readAsTested(store, known)
+    await keepAtStart(run, record, known)
     if (!record.knowsOld || record.repeat || old === null || current?.password?.equals(old)) return
 
-    await keepBeforeTyped(run, record, known)
     const typed = { ...newVersion(ports, record, old, record.alternate?.from), rotationId: null }
     if (await store.put(user, 'current', typed, current?.versionId ?? null)) return
     // Two starts could each store one user's password, and both give up. Only the record decides between them.

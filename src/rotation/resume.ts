@@ -8,7 +8,7 @@ import { knownQuietAt, ranHere, readHistory } from './earlier-runs.js'
 import { putResponsiveFirst } from './inspect.js'
 import { runToEnd } from './loop.js'
 import type { Owner } from './owner.js'
-import { guardStore, Ownership, SEND_WITHIN_MS } from './ownership.js'
+import { guardStore, Ownership, quietAfter } from './ownership.js'
 import { newVersion } from './passwords.js'
 import type { PendingRecord } from './pending-record.js'
 import type { RotationPorts, RunOptions } from './ports.js'
@@ -52,7 +52,7 @@ export const resumeRotation = (request: ResumeRequest, ports: RotationPorts): Pr
     const { pending, current, found } = labels
     // It has been read again, and may be another one by now.
     requireFit(found, request.scope, ports.clock.now())
-    if (subjectOf(found) !== subjectOf(request.record)) throw new ProblemError({ code: 'TAKEN_OVER', owner: null })
+    if (preparedFor(found) !== preparedFor(request.record)) throw new ProblemError({ code: 'TAKEN_OVER', owner: null })
 
     const owner = newOwner(ports)
     const promoted = current?.rotationId === found.rotationId
@@ -91,7 +91,7 @@ export const resumeRotation = (request: ResumeRequest, ports: RotationPorts): Pr
 }
 
 /** What the locks, the admins and the utility of a run were chosen for. No owner changes it after its takeover. */
-const subjectOf = (record: PendingRecord): string =>
+const preparedFor = (record: PendingRecord): string =>
   JSON.stringify([record.rotationId, record.utility, record.users, clusterIdsOf(record), record.skipped])
 
 interface Takeover {
@@ -115,12 +115,12 @@ const takeOverAndWork = async (run: Run, request: ResumeRequest, takeover: Takeo
   guardStore(ports, () => readOwned(ports.store, found))
   const ownership = await Ownership.take(run, record, pending, pending)
   // Until now, an owner that is still running could send commands.
-  const quietAt = knownQuiet ?? ports.clock.now().getTime() + found.owner.responseTimeoutMs + SEND_WITHIN_MS
+  const quietAt = knownQuiet ?? quietAfter(found.owner, ports.clock.now())
 
   const newPending = async (secret: UserKey) =>
     newVersion(ports, record, await newPassword(run, request, record, secret))
   const { command, scope } = request
-  const leftOut = clustersLeftOut(record, scope)
+  const leftOut = clustersLeftOut(record, scope.clusters)
   await runToEnd(run, { command, ownership, newPending, quietAt, leftOut, loggedInAdmins: false }, async () => {
     await announceWait(run, 'unanswered-command', quietAt)
     if (request.due && knownQuiet === null) await waitAsPaused(run, ownership, found.owner, quietAt)

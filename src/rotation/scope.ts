@@ -23,13 +23,17 @@ export const MAX_QUIET_MS = MAX_RESPONSE_TIMEOUT_MS + 15 * 60_000
 export const hasCluster = ({ clusters }: Scope, { clusterId, region }: PendingRecord['clusters'][number]): boolean =>
   clusters.some((named) => named.clusterId === clusterId && (named.region ?? region) === region)
 
-/** Null if a record would change only what the scope has. A cluster that it skips isn't changed. */
+const otherUsers = ({ users }: PendingRecord, scope: Scope) =>
+  users.filter((user) => !scope.users.some((named) => sameName(named, user)))
+
+/** A cluster that a record skips isn't changed. */
+const changingClusters = ({ clusters, skipped }: PendingRecord) =>
+  clusters.filter(({ clusterId }) => !isClusterSkipped(skipped, clusterId))
+
+/** Null if a record would change only what the scope has. */
 const misfitOf = (record: PendingRecord, scope: Scope) => {
-  const users = record.users.filter((user) => !scope.users.some((named) => sameName(named, user)))
-  const clusters = record.clusters.filter(
-    (cluster) => !hasCluster(scope, cluster) && !isClusterSkipped(record.skipped, cluster.clusterId),
-  )
-  const extra = [...users, ...clusters.map(showCluster)]
+  const clusters = changingClusters(record).filter((cluster) => !hasCluster(scope, cluster))
+  const extra = [...otherUsers(record, scope), ...clusters.map(showCluster)]
   const alternation = (record.alternate !== null) !== scope.alternate
   return extra.length > 0 || alternation ? ({ code: 'RECORD_DOES_NOT_FIT', extra, alternation } as const) : null
 }
@@ -38,11 +42,11 @@ const misfitOf = (record: PendingRecord, scope: Scope) => {
  * Whether a record that only a journal has may be shown with a family's advice. Its skipped clusters count too,
  * because commands name them. Without a family, there is nothing to compare it with.
  */
-export const isWithin = ({ users, clusters, alternate }: PendingRecord, scope: Scope): boolean =>
+export const isWithin = (record: PendingRecord, scope: Scope): boolean =>
   scope.family === null ||
-  (users.every((user) => scope.users.some((named) => sameName(named, user))) &&
-    clusters.every((cluster) => hasCluster(scope, cluster)) &&
-    (alternate === null || scope.alternate))
+  (otherUsers(record, scope).length === 0 &&
+    record.clusters.every((cluster) => hasCluster(scope, cluster)) &&
+    (record.alternate === null || scope.alternate))
 
 /** Whether a paused record asks for a longer wait than any run can have caused. */
 export const waitsTooLong = ({ held }: PendingRecord, now: Date): boolean =>
@@ -70,10 +74,9 @@ export const settleScope = async (
   now: Date,
   ask: () => Promise<boolean | null>,
 ): Promise<Scope> => {
-  const { users, clusters, alternate } = record
+  const { users, alternate } = record
   const mustAsk = named.family === null && misfitOf(record, named) !== null
-  const changing = clusters.filter(({ clusterId }) => !isClusterSkipped(record.skipped, clusterId))
-  const refs = changing.map(({ clusterId, region }) => ({ clusterId, region }))
+  const refs = changingClusters(record).map(({ clusterId, region }) => ({ clusterId, region }))
   const scope = mustAsk ? { family: null, users, clusters: refs, alternate: alternate !== null } : named
   requireFit(record, scope, now)
   if (!mustAsk) return scope
@@ -85,7 +88,10 @@ export const settleScope = async (
 }
 
 /** The clusters of the settings that a record lacks. Its rotation leaves them behind, as if it had skipped them. */
-export const clustersLeftOut = (record: PendingRecord, { clusters }: Scope): readonly ClusterId[] => {
+export const clustersLeftOut = (
+  record: Pick<PendingRecord, 'clusters'>,
+  clusters: readonly ClusterRef[],
+): readonly ClusterId[] => {
   const named = new Set(clusters.map(({ clusterId }) => clusterId))
   return [...named].filter((clusterId) => !record.clusters.some((cluster) => cluster.clusterId === clusterId))
 }

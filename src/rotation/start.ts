@@ -1,4 +1,4 @@
-import type { KnownCluster } from '../clusters/cluster.js'
+import type { ClusterRef, KnownCluster } from '../clusters/cluster.js'
 import type { UserKey } from '../common/hsm-user.js'
 import type { RotationId } from '../common/ids.js'
 import type { Version } from '../store/store.js'
@@ -31,6 +31,7 @@ import {
   withReadingRun,
   withRun,
 } from './run.js'
+import { clustersLeftOut } from './scope.js'
 import { type RotationState, stateOf } from './state.js'
 import { rollbackVerdict } from './summary.js'
 import type { TargetState } from './target-states.js'
@@ -48,6 +49,8 @@ interface PlanRequest extends Pick<RunOptions, 'invocation' | 'skip' | 'createMi
 }
 
 interface StartRequest extends PlanRequest, RunOptions, Given {
+  /** The clusters of the family's own settings. Flags may name fewer, which leaves the others behind. */
+  readonly familyClusters: readonly ClusterRef[]
   /** With `--due`. */
   readonly schedule?: Schedule | undefined
 }
@@ -104,7 +107,7 @@ export const startRotation = (request: StartRequest, ports: RotationPorts): Prom
     if (answer !== true) throw new ProblemError({ code: answer === null ? 'CONFIRMATION_REQUIRED' : 'DECLINED' })
     stopIfInterrupted(run)
 
-    await storeAndWork(run, record, passwords, request.discardPending)
+    await storeAndWork(run, record, passwords, request)
   })
 }
 
@@ -147,7 +150,7 @@ const storeAndWork = async (
   run: Run,
   record: PendingRecord,
   passwords: readonly UserPasswords[],
-  discards: boolean,
+  { discardPending: discards, familyClusters }: StartRequest,
 ): Promise<void> => {
   const { ports, recorder, targets } = run
   await recorder.openJournal(ports.journals)
@@ -167,7 +170,8 @@ const storeAndWork = async (
   const newPending = async (user: UserKey) => pendingOf(byUser.get(user) as UserPasswords)
   // No HSM has a new password yet, so a login before the first write would only fail.
   for (const progress of targets.all.flatMap(({ users }) => users)) progress.needsWrite = !record.repeat
-  const initial = { command: 'start', ownership, newPending, quietAt, leftOut: [], loggedInAdmins: true } as const
+  const leftOut = clustersLeftOut(record, familyClusters)
+  const initial = { command: 'start', ownership, newPending, quietAt, leftOut, loggedInAdmins: true } as const
   await runToEnd(run, initial, async () => {
     await announceWait(run, 'unanswered-command', quietAt)
     await recorder.emit({ type: 'store', user: first.user, action: 'stored' })

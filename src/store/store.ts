@@ -68,6 +68,8 @@ interface SecretsManagerOnly {
   guardWrites(guard: () => Promise<void>): void
   /** Finds a missing permission to write. It changes nothing, but AWS logs the attempts. */
   checkPermissions(users: readonly UserKey[]): Promise<void>
+  /** Throws if another tool has a pending version. It may have taken the label from a paused rotation. */
+  checkPending(users: readonly UserKey[]): Promise<void>
   /** For the plan. @param regions of the clusters, the source's first */
   warnings(users: readonly UserKey[], regions: readonly string[]): Promise<readonly StoreWarning[]>
   /** If another tool has replaced the current password during a rotation, gives applications the right one again. */

@@ -1,5 +1,6 @@
 import {
   CreateSecretCommand,
+  GetSecretValueCommand,
   PutSecretValueCommand,
   StopReplicationToReplicaCommand,
 } from '@aws-sdk/client-secrets-manager'
@@ -68,6 +69,17 @@ test("a start whose password a person has replaced doesn't advise setting that o
     '3 refused OLD_PASSWORD_REFUSED',
     [expect.stringMatching(/^lockstep doctor payments/), expect.stringMatching(/generate --retry$/)],
   ])
+})
+
+test("lockstep's password is kept for a skipped cluster, although a person has replaced it", async () => {
+  await using site = await openSecretSite()
+  await site.client().send(new CreateSecretCommand({ Name: SecretId }))
+  await site.rotate('start', OLD, NEW)
+  const SecretString = JSON.stringify({ username: 'app_crypto', password: 'TEST-theirs-1' })
+  await site.client().send(new PutSecretValueCommand({ SecretId, SecretString }))
+  await site.rotate('start', '--new-password=generate', '--no-rollback', `--skip=${REPLICA}`)
+  const command = new GetSecretValueCommand({ SecretId, VersionStage: 'LOCKSTEP_STATE' })
+  expect((await site.client().send(command)).SecretString?.includes(NEW_PASSWORD)).toBe(true)
 })
 
 test('mistakes after a switch change nothing, and another start warns about cached passwords', async () => {

@@ -137,3 +137,23 @@ test("--discard-pending waits for a killed run's last command", async () => {
   await world.time.pass(EVERY_MS)
   expect(world.passwords()).toEqual({ a1: 'old', a2: 'old', b1: 'old' })
 })
+
+test('a password that preflight has tested is kept for a cluster that was behind with another', async () => {
+  const world = new World()
+  await world.A.run(WITHOUT_B)
+  for (const hsm of world.cluster('b').hsms) hsm.setByHand('new')
+  await world.A.run('start --pause-before canary')
+  await world.A.run('resume --skip cluster-b')
+  expect(await candidatesFor(world, 'b')).toEqual(['app new', 'app old'])
+})
+
+test.each([
+  ['the family', '', ['CLUSTERS_BEHIND']],
+  ['only the current password', ' --no-family', []],
+])('a cluster that flags leave out is behind if %s names it', async (_, flag, codes) => {
+  const world = new World()
+  await world.A.run('start')
+  expect((await world.A.run(`start --without cluster-b${flag}`)).codes).toEqual(codes)
+  await world.A.run(`start --without cluster-b${flag}`)
+  expect([await behindIn(world), await candidatesFor(world, 'b')]).toEqual([['cluster-b'], ['app new']])
+})

@@ -226,6 +226,7 @@ test("another tool's pending password blocks a rotation, but not a read", async 
   await otherToolPuts({ username: 'app', password: 'TEST-SECRET-theirs' }, ['AWSPENDING'])
   const refused = { code: 'FOREIGN_PENDING' }
   await expect(open().checkWritable([APP])).rejects.toMatchObject(refused)
+  await expect(open().checkPending?.([APP])).rejects.toMatchObject(refused)
   await expect(open().put(APP, 'pending', versionOf('new'), null)).rejects.toMatchObject(refused)
   expect(await passwordsOf(open())).toEqual({ current: 'old' })
 })
@@ -421,7 +422,7 @@ test('a secret is full until enough of its unlabeled versions are a day old', as
   expect(await open().fullUntil?.(APP, 11)).toBe(new Date((young + 24 * 3600) * 1000).toISOString())
 })
 
-test("a version whose key lockstep doesn't pass counts as another tool's, and its ID is quoted", async () => {
+test("a version whose key lockstep doesn't pass counts as another tool's, and its ID isn't printed", async () => {
   const versionId = `$(${'evil'.padEnd(30, 'l')})`
   const lockstep = JSON.stringify({ user: APP, versionId, rotationId: null, clusters: [], createdAt: 'never' })
   await rotate()
@@ -431,6 +432,32 @@ test("a version whose key lockstep doesn't pass counts as another tool's, and it
   const error = await operatorErrorOf(() => open().checkWritable([APP]))
   expect(error).toMatchObject({
     code: 'FOREIGN_PENDING',
-    next: [{ command: expect.stringContaining(` '${versionId}' `) }],
+    next: [{ command: expect.stringMatching(/^aws secretsmanager describe-secret [^$]*$/) }],
   })
+})
+
+test("lockstep's own label on another tool's version doesn't block a rotation", async () => {
+  await otherToolPuts({ username: 'app' })
+  await otherToolPuts({ username: 'app', password: 'TEST-SECRET-theirs' }, ['LOCKSTEP_PROMOTED'])
+  await rotate()
+})
+
+test("a rotation doesn't begin if other keys or the state leave its versions too little room", async () => {
+  const begin = () => open().put(APP, 'pending', versionOf('new'), null)
+  await otherToolPuts({ username: 'app', truststore: 'x'.repeat(60_000) })
+  await expect(begin()).rejects.toThrow('the keys of other tools leave no room')
+
+  await otherToolPuts({ username: 'app' })
+  await open().putState(APP, { ...stateOf('large'), ending: 'x'.repeat(60_000) }, null)
+  expect(await operatorErrorOf(begin)).toMatchObject({
+    next: [expect.any(String), { command: expect.stringContaining('--version-stage LOCKSTEP_STATE') }],
+  })
+})
+
+test('a version that is nested too deeply to compare counts as one without a password', async () => {
+  await open().put(APP, 'current', versionOf('old'), null)
+  await otherToolPuts(
+    `{"username":"app","password":"TEST-SECRET-deep","deep":${'['.repeat(20_000)}${']'.repeat(20_000)}}`,
+  )
+  expect(await passwordsOf(open())).toEqual({ current: 'old' })
 })

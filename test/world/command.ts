@@ -22,8 +22,19 @@ import type { World } from './world.js'
 export const FAMILY = 'payments'
 export const EVERY_MS = 24 * 3_600_000
 
-const SWITCHES = ['alternate', 'create-missing', 'no-rollback', 'retry', 'discard-pending', 'dry-run', 'yes', 'due']
+const SWITCHES = [
+  'no-family',
+  'alternate',
+  'create-missing',
+  'no-rollback',
+  'retry',
+  'discard-pending',
+  'dry-run',
+  'yes',
+  'due',
+]
 const VALUES = [
+  'without',
   ...['skip', 'reason', 'rotation', 'store', 'new-password', 'current-password', 'admin-password', 'lockout-limit'],
   ...['rollout', 'pause-before', 'bake-time', 'wait-for-drain', 'lock', 'user'],
 ]
@@ -51,6 +62,7 @@ export const scopeOf = ({ userKeys, clusters, processes }: World): Scope => ({
 /**
  * Does for `start`, `resume` and `rollback` what the command line does around the engine.
  * A password is `env:NAME` for the password NAME, or `generate` for `new`, `new2`, …. A time is in seconds.
+ * `--without CLUSTER` starts with flags that don't name it, and `--no-family` without settings that do.
  * `--new-password` and `--current-password` may have `USER=` before the value.
  */
 export const runCommand = async (process: Process): Promise<Summary> => {
@@ -108,7 +120,8 @@ export const runCommand = async (process: Process): Promise<Summary> => {
   const schedule = { users, clusterIds: world.clusters.map(({ id }) => id), everyMs: EVERY_MS }
   const isResumed = flags.has('due') && (await readDue(world.store, schedule, world.time.now())).open !== null
   if (command === 'start' && !isResumed) {
-    const clusters = world.clusters.map(({ id, region, listed, hsms }) => {
+    const named = world.clusters.filter(({ id }) => id !== flag('without'))
+    const clusters = named.map(({ id, region, listed, hsms }) => {
       const hsmIds = listed ? hsms.map((hsm) => hsm.id) : []
       return { clusterId: id, region, profile: null, account: '111122223333', hsmIds }
     })
@@ -117,6 +130,7 @@ export const runCommand = async (process: Process): Promise<Summary> => {
       ...options,
       family: FAMILY,
       clusters,
+      familyClusters: flags.has('no-family') ? [] : scopeOf(world).clusters,
       users,
       alternate: flags.has('alternate'),
       rollout: (flag('rollout') ?? 'one-region-at-a-time') as Rollout,

@@ -161,10 +161,17 @@ export const STORE_ROWS: Rows<StoreProblem> = {
     exitCode: EXIT.issues,
     message: ({ clusters }) => [
       `${cutShort(clusters, ', ', 1)} ${clusters.length === 1 ? 'is' : 'are'} behind`,
-      "An earlier rotation left HSMs there unverified, so they may refuse the store's current password.",
+      "A rotation has left HSMs there unverified, so they may refuse the store's current password.",
     ],
     next: ({ clusters: [cluster = ''] }, situation) => [
-      step('Set the current password on every HSM', situation.startAgain('current', { due: false })),
+      step(
+        'Set the current password on every HSM',
+        // Flags that name fewer clusters than the family would leave it behind again.
+        situation.startAgain('current', {
+          due: false,
+          ...(situation.line.family !== null && { source: false, destination: false }),
+        }),
+      ),
       step(
         'Until then, to copy the password that it has',
         formatCommand(situation.line, 'store get', { cluster, to: 'file:cluster-password' }),

@@ -1,3 +1,4 @@
+import type { ClusterRef } from '../../clusters/cluster.js'
 import { parseUserRef, userKey } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
 import type { Schedule } from '../../rotation/due.js'
@@ -12,8 +13,10 @@ type Values = Readonly<Record<string, unknown>>
 export const clusterTextsOf = ({ source, destination }: Values): readonly string[] =>
   [source, destination].flat().filter((text) => typeof text === 'string')
 
+export const clusterRefsOf = (values: Values): readonly ClusterRef[] => clusterTextsOf(values).map(parseClusterRef)
+
 export const clustersOf = (values: Values): readonly ClusterId[] =>
-  clusterTextsOf(values).map((text) => parseClusterRef(text).clusterId)
+  clusterRefsOf(values).map(({ clusterId }) => clusterId)
 
 /** Two families may have the same clusters and different users. */
 export const rotationFilterOf = (values: Values): RotationFilter => ({
@@ -36,7 +39,7 @@ export const scopeOf = (flags: Values, family: { readonly name: string; readonly
   return {
     family: family?.name ?? null,
     users: both.flatMap((values) => rotationFilterOf(values).users),
-    clusters: both.flatMap(clusterTextsOf).map(parseClusterRef),
+    clusters: both.flatMap(clusterRefsOf),
     alternate: flags['alternate'] === true,
   }
 }

@@ -1,6 +1,8 @@
+import type { ClusterRef } from '../../clusters/cluster.js'
 import { usageError } from '../../common/errors.js'
 import { parseUserRef, type UserKey } from '../../common/hsm-user.js'
 import { requirePreparedStateFolder } from '../../host/folders.js'
+import { secretsOf } from '../../rotation/alternate.js'
 import { type Behind, behindProblem } from '../../rotation/behind.js'
 import { heldBack, readDue } from '../../rotation/due.js'
 import { requireFit } from '../../rotation/scope.js'
@@ -54,7 +56,12 @@ const errorIfBehind = (behind: readonly Behind[], line: CommandLine): ErrorRepor
 }
 
 /** `rotate start --due`: resumes an open rotation, starts one that is due, or only reads the store. */
-export const runDue = async (flags: Flags, run: Run, everyMs: number | null): Promise<RotationState | NotDue> => {
+export const runDue = async (
+  flags: Flags,
+  run: Run,
+  familyClusters: readonly ClusterRef[],
+  everyMs: number | null,
+): Promise<RotationState | NotDue> => {
   const { family } = run.line
   if (everyMs === null) throw withoutEvery(run)
   checkFlags(flags)
@@ -66,7 +73,8 @@ export const runDue = async (flags: Flags, run: Run, everyMs: number | null): Pr
   let due = await readDue(store, schedule, new Date())
   let state: RotationState | null = null
   if (due.open !== null) {
-    const scope = scopeOf(flags, family === null ? null : { name: family, settings: {} })
+    const named = scopeOf(flags, family === null ? null : { name: family, settings: {} })
+    const scope = { ...named, clusters: [...named.clusters, ...familyClusters] }
     requireFit(due.open, scope, new Date())
     const held = await heldBack(store, due.open, new Date())
     if (held !== null) {
@@ -79,8 +87,8 @@ export const runDue = async (flags: Flags, run: Run, everyMs: number | null): Pr
     state = await runResume(flags, run, { command: 'resume', record: due.open, scope, store })
   } else if (due.isDue) {
     const { runStart } = await import('./start-rotation.js')
-    state = await runStart(flags, run, { store, schedule })
-  }
+    state = await runStart(flags, run, familyClusters, { store, schedule })
+  } else await store.checkPending?.(secretsOf(schedule))
 
   const problem = state?.stopped?.problems[0]
   // Another run may have done the work before this one had the lock.

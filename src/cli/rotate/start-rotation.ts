@@ -1,4 +1,4 @@
-import { readClusterRef } from '../../clusters/cluster.js'
+import { type ClusterRef, readClusterRef } from '../../clusters/cluster.js'
 import { usageError } from '../../common/errors.js'
 import { type UserKey, userKey } from '../../common/hsm-user.js'
 import { Secret } from '../../common/secret.js'
@@ -8,6 +8,7 @@ import type { Schedule } from '../../rotation/due.js'
 import type { Invocation } from '../../rotation/events.js'
 import type { Plan } from '../../rotation/plan.js'
 import type { Question } from '../../rotation/ports.js'
+import { clustersLeftOut } from '../../rotation/scope.js'
 import { startRotation } from '../../rotation/start.js'
 import type { RotationState } from '../../rotation/state.js'
 import { secretSource } from '../../secrets/secret-source.js'
@@ -37,7 +38,12 @@ interface Due {
 }
 
 /** `rotate start`, from its flags to the engine. A dry run without an admin or a store only plans. */
-export const runStart = async (typed: StartFlags, run: Run, due?: Due): Promise<RotationState> => {
+export const runStart = async (
+  typed: StartFlags,
+  run: Run,
+  familyClusters: readonly ClusterRef[],
+  due?: Due,
+): Promise<RotationState> => {
   const { output } = run
   const saved = typed.plan === undefined ? null : await (await import('./plan-file.js')).readPlan(typed, run.line)
   const flags = { ...typed, ...saved?.flags }
@@ -46,7 +52,8 @@ export const runStart = async (typed: StartFlags, run: Run, due?: Due): Promise<
     await run.listeners.beforeQuestion()
     const show = flags['dry-run'] && flags.events !== '-' && !output.json ? output.log : output.note
     const context = { ...invocation, bakeMs: readRunOptions(flags).bakeMs, verbose: flags.verbose }
-    show([renderPlan(plan, context), ...warnings].join('\n'))
+    const leftOut = clustersLeftOut(plan, familyClusters).map((id) => `Warning: this rotation leaves ${id} behind.`)
+    show([renderPlan(plan, context), ...leftOut, ...warnings].join('\n'))
   }
   if (flags['dry-run'] && (flags.admin === undefined || flags.store === undefined)) {
     const { state, invocation, warnings } = await planOnly(flags, run)
@@ -78,6 +85,7 @@ export const runStart = async (typed: StartFlags, run: Run, due?: Due): Promise<
       ...request,
       ...passwords,
       invocation,
+      familyClusters,
       noRollback,
       discardPending: flags['discard-pending'] ?? false,
       schedule: due?.schedule,

@@ -1,5 +1,6 @@
 import { BaseCommand } from '../../cli/base-command.js'
 import { familyArg } from '../../cli/families/family-arg.js'
+import { clusterRefsOf } from '../../cli/inputs/rotation-filter.js'
 import { flagsOf } from '../../cli/options/flags.js'
 import { withProgress } from '../../cli/progress/with-progress.js'
 import type { Plan } from '../../rotation/plan.js'
@@ -17,10 +18,11 @@ export default class RotateStart extends BaseCommand {
     const { flags } = await this.parse(RotateStart)
     let plan: Plan | null = null
     const document = await withProgress(this.output, flags, async (run) => {
+      const ofFamily = clusterRefsOf(this.family ?? {})
       // A run that isn't due doesn't load the engine.
       const state = flags.due
-        ? await (await import('../../cli/rotate/due-rotation.js')).runDue(flags, run, this.everyMs)
-        : await (await import('../../cli/rotate/start-rotation.js')).runStart(flags, run)
+        ? await (await import('../../cli/rotate/due-rotation.js')).runDue(flags, run, ofFamily, this.everyMs)
+        : await (await import('../../cli/rotate/start-rotation.js')).runStart(flags, run, ofFamily)
       if ('outcome' in state) return state
       plan = state.plan
       return summarize(state)

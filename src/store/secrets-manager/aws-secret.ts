@@ -10,6 +10,7 @@ import {
 import { type AwsAccess, awsCliAdvice, formatIdentity } from '../../aws/access.js'
 import { NoAccess } from '../../aws/failure.js'
 import { type Advice, type OperatorError, refusal } from '../../common/errors.js'
+import { isPlainId } from '../../common/schemas.js'
 import { Secret } from '../../common/secret.js'
 import { parseValue, type SecretValue } from './secret-value.js'
 
@@ -92,6 +93,14 @@ export class AwsSecret {
   /** Advice to run a command of the AWS CLI on this secret. */
   advice(text: string, action: string, flag = '--secret-id'): Advice {
     return awsCliAdvice(text, `secretsmanager ${action} ${flag} ${this.id}`, this.aws)
+  }
+
+  /** Advice to remove a label. If the label or the ID is more than a word, the command only shows them. */
+  adviceToUnlabel(text: string, label: string, versionId: string): Advice {
+    const remove = `update-secret-version-stage --version-stage ${label} --remove-from-version-id ${versionId}`
+    return [label, versionId].every(isPlainId)
+      ? this.advice(text, remove)
+      : this.advice(`${text}. To see the labels`, 'describe-secret')
   }
 
   async holders(): Promise<Holders> {

@@ -1,14 +1,16 @@
 import { arnIn } from '../../aws/access.js'
 import { connectToSecret } from '../../aws/secrets-manager.js'
 import { type Advice, refusal } from '../../common/errors.js'
-import { shellWord } from '../../common/text.js'
+import { isPlainId } from '../../common/schemas.js'
 import type { StoreWarning } from '../store.js'
 import { AwsSecret, OWN_LABELS } from './aws-secret.js'
 import type { Snapshot } from './snapshot.js'
 
 // What prevents a rotation, or makes one risky. Each secret has been described.
 
+/** Source: AWS Secrets Manager User Guide, quotas. */
 const MAX_LABELS = 20
+const MAX_BYTES = 65_536
 
 /** The value of `--store`, in parts. */
 export interface StoreName {
@@ -57,30 +59,55 @@ export const refuseOutdated = async ({ secret, replicas }: Snapshot, name: Store
   }
 }
 
+/** @throws {OperatorError} `FOREIGN_PENDING` */
+export const refuseForeignPending = ({ secret, pending, holders }: Snapshot): void => {
+  if (pending === null || pending.isOurs || holders.pending === holders.current) return
+  throw refusal('FOREIGN_PENDING', `another tool has a pending version in the secret ${secret.name}`, [
+    secret.adviceToUnlabel('If that tool no longer needs it, remove its label', 'AWSPENDING', pending.versionId),
+  ])
+}
+
 /** @throws {OperatorError} `STORE_UNWRITABLE`, `FOREIGN_PENDING` */
-export const refuseOtherTools = ({ secret, pending, holders }: Snapshot): void => {
-  const remove = (text: string, label: string, versionId: string | null) =>
-    secret.advice(
-      text,
-      `update-secret-version-stage --version-stage ${label} --remove-from-version-id ${shellWord(versionId ?? '')}`,
-    )
+export const refuseOtherTools = (snapshot: Snapshot): void => {
+  const { secret } = snapshot
   if (secret.details.RotationEnabled) {
     throw refusal('STORE_UNWRITABLE', `AWS's automatic rotation is on for the secret ${secret.name}`, [
       secret.advice('Turn it off', 'cancel-rotate-secret'),
     ])
   }
-  if (pending !== null && !pending.isOurs && holders.pending !== holders.current) {
-    throw refusal('FOREIGN_PENDING', `another tool has a pending version in the secret ${secret.name}`, [
-      remove('If that tool no longer needs it, remove its label', 'AWSPENDING', holders.pending),
-    ])
-  }
+  refuseForeignPending(snapshot)
   const removals = Object.entries(secret.details.VersionIdsToStages ?? {}).flatMap(([versionId, labels]) =>
     labels.flatMap((label) =>
-      OWN_LABELS.includes(label) ? [] : remove("Remove labels that you don't need", shellWord(label), versionId),
+      OWN_LABELS.includes(label) ? [] : secret.adviceToUnlabel("Remove labels that you don't need", label, versionId),
     ),
   )
   const excess = removals.slice(MAX_LABELS - OWN_LABELS.length)
-  if (excess.length > 0) throw refusal('STORE_UNWRITABLE', `the secret ${secret.name} has too many labels`, excess)
+  if (excess.length === 0) return
+  const distinct = new Map(excess.map((advice) => [JSON.stringify(advice), advice]))
+  throw refusal('STORE_UNWRITABLE', `the secret ${secret.name} has too many labels`, [...distinct.values()])
+}
+
+/**
+ * @param spareBytes how much the text must still be able to grow
+ * @throws {OperatorError} `STORE_UNWRITABLE`
+ */
+export const refuseLargeValue = ({ secret }: Snapshot, text: string, spareBytes = 0): void => {
+  if (Buffer.byteLength(text) + spareBytes <= MAX_BYTES) return
+  throw refusal('STORE_UNWRITABLE', `the keys of other tools leave no room in the secret ${secret.name}`, [
+    'A version has 64 KB. Move the large keys to another secret, and repeat this command.',
+  ])
+}
+
+/**
+ * @param spareBytes how much the text must still be able to grow
+ * @throws {OperatorError} `STORE_UNWRITABLE`
+ */
+export const refuseLargeState = ({ secret, holders }: Snapshot, text: string, spareBytes = 0): void => {
+  if (holders.state === null || Buffer.byteLength(text) + spareBytes <= MAX_BYTES) return
+  throw refusal('STORE_UNWRITABLE', `the list of kept passwords is too large for the secret ${secret.name}`, [
+    'Save the password of each cluster that is behind, with "store get --cluster".',
+    secret.adviceToUnlabel('Then drop the list, and repeat this command', 'LOCKSTEP_STATE', holders.state),
+  ])
 }
 
 /** @param regions of the clusters, the source's first */
@@ -98,9 +125,10 @@ export const replicaWarning = (secret: AwsSecret, [source, ...others]: readonly 
 
 export const overwrittenWarning = ({ secret, labels: { current } }: Snapshot): StoreWarning | null => {
   if (current?.overwrites === undefined) return null
-  const move = `--version-stage AWSCURRENT --remove-from-version-id ${shellWord(current.versionId)} --move-to-version-id ${current.overwrites}`
+  const move = `--version-stage AWSCURRENT --remove-from-version-id ${current.versionId} --move-to-version-id ${current.overwrites}`
+  const action = isPlainId(current.versionId) ? `update-secret-version-stage ${move}` : 'describe-secret'
   return {
     message: `another tool has replaced the password in the secret ${secret.name}`,
-    next: [secret.advice("If the HSMs don't have that one, restore lockstep's", `update-secret-version-stage ${move}`)],
+    next: [secret.advice("If the HSMs don't have that one, restore lockstep's", action)],
   }
 }

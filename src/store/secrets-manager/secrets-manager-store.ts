@@ -8,6 +8,9 @@ import type { Labels, SecretState, Store, StoreWarning, Version } from '../store
 import { AwsSecret, type Connection } from './aws-secret.js'
 import {
   overwrittenWarning,
+  refuseForeignPending,
+  refuseLargeState,
+  refuseLargeValue,
   refuseOtherTools,
   refuseOutdated,
   refuseReplicas,
@@ -29,6 +32,9 @@ export interface SecretsOptions extends Omit<Connection, 'wait'> {
 }
 
 const USERS_AT_ONCE = 12
+
+/** What a record and a state may grow by until their rotation has ended. */
+const SPARE_BYTES = 8192
 
 /** The version that fills an empty secret. It has only the username. */
 const FILLER_ID = '00000000-0000-4000-8000-000000000000'
@@ -85,6 +91,10 @@ class SecretsManagerStore implements Store {
     await Promise.all(users.map((user) => this.#with(user, ({ secret }) => secret.checkPermissions())))
   }
 
+  async checkPending(users: readonly UserKey[]): Promise<void> {
+    for (const snapshot of await this.#readAll(users)) refuseForeignPending(snapshot)
+  }
+
   async warnings(users: readonly UserKey[], regions: readonly string[]): Promise<readonly StoreWarning[]> {
     const snapshots = await this.#readAll(users)
     const aboutReplicas = snapshots.map(({ secret }) => replicaWarning(secret, regions))
@@ -117,7 +127,7 @@ class SecretsManagerStore implements Store {
       const holder = snapshot.labels[label]?.versionId ?? null
       if (holder === versionId || holder !== replaces) return holder === versionId
       if (label === 'current') return add(snapshot, version, () => makeCurrent(snapshot, versionId))
-      if (holder === null) refuseOtherTools(snapshot)
+      if (holder === null) await requireFitToBegin(snapshot, version)
       await fillIfEmpty(snapshot)
       return addPending(snapshot, version)
     })
@@ -189,8 +199,10 @@ class SecretsManagerStore implements Store {
     return this.#with(user, async (snapshot) => {
       const { secret, holders } = snapshot
       if (holders.state === versionId || holders.state !== replaces) return holders.state === versionId
+      const text = formatState(state)
+      refuseLargeState(snapshot, text)
       await fillIfEmpty(snapshot)
-      return secret.add(versionId, formatState(state), () => secret.move('state', replaces, versionId))
+      return secret.add(versionId, text, () => secret.move('state', replaces, versionId))
     })
   }
 
@@ -236,9 +248,22 @@ const fillIfEmpty = async ({ secret, user, holders }: Snapshot): Promise<void> =
   await secret.add(FILLER_ID, JSON.stringify({ username: userName(user).toLowerCase() }), async () => {})
 }
 
-const add = ({ secret, user, labels, otherKeys }: Snapshot, version: Version, then: () => Promise<boolean>) => {
-  const context = { base: labels.current?.versionId, replicas: secret.replicas }
-  return secret.add(version.versionId, formatValue(user, version, otherKeys, context), then)
+const textOf = ({ secret, user, labels, otherKeys }: Snapshot, version: Version): string =>
+  formatValue(user, version, otherKeys, { base: labels.current?.versionId, replicas: secret.replicas })
+
+/** Before the first pending version of a rotation, when no HSM has changed yet. */
+const requireFitToBegin = async (snapshot: Snapshot, version: Version): Promise<void> => {
+  refuseOtherTools(snapshot)
+  refuseLargeValue(snapshot, textOf(snapshot, version), SPARE_BYTES)
+  const { secret, holders } = snapshot
+  const state = holders.state === null ? null : await secret.valueIfDecryptable(holders.state)
+  if (state !== null) refuseLargeState(snapshot, formatState(stateIn(state.versionId, state)), SPARE_BYTES)
+}
+
+const add = (snapshot: Snapshot, version: Version, then: () => Promise<boolean>) => {
+  const text = textOf(snapshot, version)
+  refuseLargeValue(snapshot, text)
+  return snapshot.secret.add(version.versionId, text, then)
 }
 
 const addPending = (snapshot: Snapshot, version: Version): Promise<boolean> =>

@@ -51,7 +51,8 @@ export const valuesOf = async (secret: AwsSecret) => {
     secret.value(holders.current),
     secret.value(holders.previous),
   ])
-  return { holders, pending, current, previous }
+  // Another tool's version is pending only if it has AWS's label.
+  return { holders, pending: holders.pending !== null || pending?.isOurs ? pending : null, current, previous }
 }
 
 /** The current and the previous version, as far as the HSMs are concerned. */
