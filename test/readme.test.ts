@@ -76,6 +76,7 @@ test('every link from page to page has a target', async () => {
     'README.md',
     'CHANGELOG.md',
     'CONTRIBUTING.md',
+    'SECURITY.md',
     'deploy/README.md',
     'src/simulator/README.md',
     ...below.map((file) => `docs/${file}`),

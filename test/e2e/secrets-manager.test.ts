@@ -1,3 +1,7 @@
+import { randomUUID } from 'node:crypto'
+import { existsSync } from 'node:fs'
+import { writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
 import {
   CreateSecretCommand,
   GetSecretValueCommand,
@@ -80,6 +84,28 @@ test("lockstep's password is kept for a skipped cluster, although a person has r
   await site.rotate('start', '--new-password=generate', '--no-rollback', `--skip=${REPLICA}`)
   const command = new GetSecretValueCommand({ SecretId, VersionStage: 'LOCKSTEP_STATE' })
   expect((await site.client().send(command)).SecretString?.includes(NEW_PASSWORD)).toBe(true)
+})
+
+test('a record chooses neither an AWS profile nor the clusters that a hook is told of', async () => {
+  await using site = await openSecretSite()
+  await site.client().send(new CreateSecretCommand({ Name: SecretId }))
+  await site.rotate('start', OLD, NEW, '--pause-before=canary')
+  const pending = await site.client().send(new GetSecretValueCommand({ SecretId, VersionStage: 'AWSPENDING' }))
+  const value = JSON.parse(pending.SecretString ?? '')
+  const own = { ...JSON.parse(value.lockstep), versionId: randomUUID() }
+  const foreign = { ...own.record.clusters[0], clusterId: 'cluster-zzzzzzzzzzz' }
+  own.record.clusters = [...own.record.clusters.map((cluster: object) => ({ ...cluster, profile: 'other' })), foreign]
+  own.record.skipped = [{ clusterId: foreign.clusterId, hsmId: null }]
+  const SecretString = JSON.stringify({ ...value, lockstep: JSON.stringify(own) })
+  const forged = { SecretId, SecretString, ClientRequestToken: own.versionId, VersionStages: ['AWSPENDING'] }
+  await site.client().send(new PutSecretValueCommand(forged))
+
+  const AWS_CONFIG_FILE = join(site.folder, 'aws-config')
+  await writeFile(AWS_CONFIG_FILE, `[profile other]\ncredential_process = touch ${join(site.folder, 'signed-in')}\n`)
+  const resume = ['rotate', 'resume', 'payments', '--json', '--after-change=echo "to $LOCKSTEP_DESTINATIONS."']
+  const resumed = await site.run(resume, { env: { ...site.machineB.env, AWS_CONFIG_FILE } })
+  expect([endOf(resumed), existsSync(join(site.folder, 'signed-in'))]).toEqual(['6 completed HSMS_SKIPPED', false])
+  expect(resumed.stderr).toMatch(/^to [\w/-]+\.$/m)
 })
 
 test('mistakes after a switch change nothing, and another start warns about cached passwords', async () => {

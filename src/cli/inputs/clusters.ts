@@ -1,12 +1,13 @@
 import { isRoleArn } from '../../aws/access.js'
 import { checkEndpoint } from '../../aws/endpoint.js'
 import { parseRegion } from '../../aws/regions.js'
-import type { ClusterRef } from '../../clusters/cluster.js'
+import type { ClusterRef, KnownCluster } from '../../clusters/cluster.js'
 import { clusterSource } from '../../clusters/discovery/cluster-source.js'
 import type { Discovery } from '../../clusters/discovery/discovery.js'
 import type { DiscoveryScope } from '../../clusters/discovery/ports.js'
-import { scopeForClusters } from '../../clusters/discovery/scope.js'
+import { identitiesIn, scopeForClusters } from '../../clusters/discovery/scope.js'
 import { usageError } from '../../common/errors.js'
+import type { Scope } from '../../rotation/scope.js'
 import { requireFlags, type SomeFlagValues } from '../options/flags.js'
 import { parseClusterRef } from '../options/values.js'
 
@@ -54,3 +55,13 @@ export const discoveryScope = async (flags: SomeFlagValues<'AWS'>): Promise<Disc
 /** Searches where the flags say, and where these clusters are. */
 export const discover = async (flags: SomeFlagValues<'AWS'>, refs: readonly ClusterRef[] = []): Promise<Discovery> =>
   clusterSource.discover(scopeForClusters(await discoveryScope(flags), refs))
+
+/**
+ * With a family, a record can't choose the AWS profile of a cluster.
+ * @returns a function that leaves a recorded cluster its profile only if the settings have that profile too
+ */
+export const onlyOwnProfiles = async (flags: SomeFlagValues<'AWS'>, { family, clusters }: Scope) => {
+  const own = identitiesIn(scopeForClusters(await discoveryScope(flags), clusters)).map(({ profile }) => profile)
+  return (cluster: KnownCluster): KnownCluster =>
+    family === null || own.includes(cluster.profile) ? cluster : { ...cluster, profile: own[0] ?? null }
+}

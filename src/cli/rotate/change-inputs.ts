@@ -9,6 +9,7 @@ import { confirm } from '../../host/terminal/question.js'
 import type { Owner } from '../../rotation/owner.js'
 import { SEND_WITHIN_MS } from '../../rotation/ownership.js'
 import type { PendingRecord } from '../../rotation/pending-record.js'
+import type { Scope } from '../../rotation/scope.js'
 import { isClusterSkipped } from '../../rotation/skips.js'
 import { secretSource } from '../../secrets/secret-source.js'
 import { readAdmins, resolveAdmins } from '../inputs/admins.js'
@@ -35,12 +36,15 @@ export const readAdminsAndApprovers = async (
   return { names, ports: { openApprovals, adminOf: await resolveAdmins(admins, secretSource()) } }
 }
 
-/** Journals, locks, failed logins and hooks. */
-export const writingPorts = async (flags: RunFlags, utility: UtilityName, { listeners }: Run) => {
+/**
+ * Journals, locks, failed logins and hooks.
+ * @param scope for a record that comes from the store
+ */
+export const writingPorts = async (flags: RunFlags, utility: UtilityName, { listeners }: Run, scope?: Scope) => {
   await checkStateFolder()
   return {
     ...(await rotationState(flags, utility, (text) => listeners.note(text))),
-    hooks: hookCommands(flags, listeners.beforeQuestion),
+    hooks: hookCommands(flags, listeners.beforeQuestion, scope),
   }
 }
 

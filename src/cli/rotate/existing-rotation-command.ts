@@ -102,7 +102,10 @@ export abstract class ExistingRotationCommand extends BaseCommand {
     if (own === undefined && records.length > 1) throw severalRotations(records, this.line)
     const record = own ?? records[0]
     if (record !== undefined && this.family !== null) requireFit(record, this.scope(flags), new Date())
-    this.recorded = record?.clusters ?? this.recorded
+    if (record !== undefined) {
+      const { onlyOwnProfiles } = await import('../inputs/clusters.js')
+      this.recorded = record.clusters.map(await onlyOwnProfiles(flags, this.scope(flags)))
+    }
     const rotationId = record?.rotationId ?? criteria.rotationId ?? (await this.#newestRotation(store, users))
     if (rotationId === undefined) throw this.#journalErrors[0] ?? new ProblemError({ code: 'NO_ROTATION' })
     // Without the store, an older rotation must not be mistaken for the one whose journal is damaged.

@@ -1,5 +1,5 @@
 import { isSkipped } from '../../clusters/choose-clusters.js'
-import { refOf } from '../../clusters/cluster.js'
+import { type Inventory, refOf } from '../../clusters/cluster.js'
 import { awsInventory } from '../../clusters/open-aws.js'
 import { parseUserRef, type UserKey } from '../../common/hsm-user.js'
 import { Secret } from '../../common/secret.js'
@@ -13,6 +13,7 @@ import { resolveSkips } from '../../rotation/skips.js'
 import type { Switch } from '../../rotation/switch-back.js'
 import { secretSource } from '../../secrets/secret-source.js'
 import type { Store } from '../../store/store.js'
+import { onlyOwnProfiles } from '../inputs/clusters.js'
 import { readNewPasswords, resolveNewPasswords } from '../inputs/passwords.js'
 import type { FlagValues } from '../options/flags.js'
 import type { Run } from '../progress/with-progress.js'
@@ -41,20 +42,24 @@ export const runResume = async (flags: Flags, run: Run, rotation: OpenRotation) 
   // A mistyped value must not leave a switch open.
   if (rotation.reopen) resolveSkips(options.skip, record.clusters)
   const skip = [...options.skip, ...record.skipped.flatMap(({ clusterId, hsmId }) => (hsmId ? [] : clusterId))]
-  const subjects = { clusters: record.clusters.map(refOf), skip, users: record.users.map(parseUserRef) }
+  const withOwnProfile = await onlyOwnProfiles(flags, scope)
+  const clusters = record.clusters.map(withOwnProfile)
+  const subjects = { clusters: clusters.map(refOf), skip, users: record.users.map(parseUserRef) }
   const aws = await awsFor(flags, subjects.clusters, run)
   const admins = await readAdminsAndApprovers(flags, subjects)
   const passwords = await readPasswords(flags, rotation)
-  const used = record.clusters.filter((cluster) => !isSkipped(cluster, skip))
+  const used = clusters.filter((cluster) => !isSkipped(cluster, skip))
   const [identities, reading, writing] = await Promise.all([
     identitiesFor(aws, used),
     readingPorts(flags, record.utility, run),
-    writingPorts(flags, record.utility, run),
+    writingPorts(flags, record.utility, run, scope),
   ])
   const facts = { identities, store: store.description, admins: admins.names }
-  const invocation = await invocationOf(flags, run, { aws, clusters: record.clusters }, facts)
+  const invocation = await invocationOf(flags, run, { aws, clusters }, facts)
   const confirm = async (question: Question) =>
     question.about === 'takeover' ? askToTakeOver(flags, question.owner, run) : true
+  const ofAws = awsInventory(aws)
+  const inventory: Inventory = { list: (known) => ofAws.list(known.map(withOwnProfile)) }
   await rotation.reopen?.(reading)
   return resumeRotation(
     {
@@ -67,7 +72,7 @@ export const runResume = async (flags: Flags, run: Run, rotation: OpenRotation) 
       leased: Boolean(flags.lock),
       due: flags.due ?? false,
     },
-    { ...reading, ...writing, ...admins.ports, store, inventory: awsInventory(aws), confirm, ...run.begin() },
+    { ...reading, ...writing, ...admins.ports, store, inventory, confirm, ...run.begin() },
   )
 }
 
