@@ -7,7 +7,7 @@ import type { PendingRecord } from './pending-record.js'
 import type { RotationPorts } from './ports.js'
 import type { Problem } from './problem.js'
 import { Recorder } from './recorder.js'
-import { type RotationRef, readState, readStatus, type Status } from './status.js'
+import { type RotationRef, readJournalState, readStatus, type Status } from './status.js'
 
 /**
  * Answers a `resume` or `rollback` that finds no pending record. If the rotation has ended without this host's
@@ -20,7 +20,8 @@ export const concludeRotation = async (
 ): Promise<Status> => {
   const status = await readStatus(request, ports)
   const { state, summary } = status
-  const local = status.evidence.finding === 'modified' ? null : await readState(ports.journals, request.rotationId)
+  const local =
+    status.evidence.finding === 'modified' ? null : await readJournalState(ports.journals, request.rotationId)
   const isOpenHere = local !== null && isOpen(local)
 
   if (isOpenHere && state.stopped !== null && !['paused', 'running'].includes(summary.outcome)) {

@@ -1,5 +1,7 @@
 import { OperatorError } from '../common/errors.js'
 import type { Entry } from './events.js'
+import { readJournalLines } from './evidence.js'
+import type { Journals } from './journal/journal.js'
 import { type Owner, plainName } from './owner.js'
 import { SEND_WITHIN_MS } from './ownership.js'
 import { haveSameSubjects, type PendingRecord } from './pending-record.js'
@@ -19,20 +21,23 @@ interface History {
 /** Adds the journal to a state that has only the record. One that is damaged, or of other subjects, counts as none. */
 export const readHistory = async ({ journals }: RotationPorts, state: RotationState): Promise<History> => {
   const { record } = state
-  const entries: Entry[] = []
-  try {
-    await journals.read(record.rotationId, (entry) => entries.push(entry))
-  } catch (error) {
-    if (!(error instanceof OperatorError)) throw error
-    entries.length = 0
-  }
-  const first = entries[0]?.event
-  if (first?.type === 'run' && !haveSameSubjects(first.record, record)) entries.length = 0
+  const entries = await readEntries(journals, record)
   for (const entry of entries) applyEntry(state, entry)
   applyRecord(state, record)
   // Not known until the run has read the store.
   forgetPromotion(state)
   return { state, entries }
+}
+
+const readEntries = async (journals: Journals, record: PendingRecord): Promise<readonly Entry[]> => {
+  try {
+    const journal = await readJournalLines(journals, record.rotationId)
+    if (journal.damage !== null || journal.record === null) return []
+    return haveSameSubjects(journal.record, record) ? journal.entries : []
+  } catch (error) {
+    if (!(error instanceof OperatorError)) throw error
+    return []
+  }
 }
 
 /** Such an owner has ended, because this run holds the host's lock. */

@@ -4,7 +4,7 @@ import type { ClusterId, RotationId } from '../common/ids.js'
 import type { Journals } from './journal/journal.js'
 import type { PendingRecord } from './pending-record.js'
 import type { RotationState } from './state.js'
-import { readState } from './status.js'
+import { readJournalState } from './status.js'
 import { summarize } from './summary.js'
 
 /** This host's rotations, oldest first, without those whose journal can't be read. */
@@ -12,7 +12,7 @@ export const readRotations = async (journals: Journals, warn: (text: string) => 
   const rotations: RotationState[] = []
   for (const rotationId of await journals.list()) {
     try {
-      const state = await readState(journals, rotationId)
+      const state = await readJournalState(journals, rotationId)
       if (state !== null) rotations.push(state)
     } catch (error) {
       if (!(error instanceof OperatorError)) throw error

@@ -47,7 +47,7 @@ export const stateAfter = (entries: readonly Entry[]): RotationState | null =>
  * What this host's journal says; null if it has none.
  * @throws {OperatorError} `JOURNAL_BROKEN`, `JOURNAL_UNREADABLE`
  */
-export const readState = async (journals: Journals, rotationId: RotationId): Promise<RotationState | null> => {
+export const readJournalState = async (journals: Journals, rotationId: RotationId): Promise<RotationState | null> => {
   let state: RotationState | null = null
   await journals.read(rotationId, (entry) => {
     state = applyEntry(state, entry)

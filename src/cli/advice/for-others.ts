@@ -18,14 +18,15 @@ export const forOthers = <Document extends { readonly error: ErrorReport | null 
 }
 
 const hideIn = ({ text, command }: NextStep): NextStep => {
-  let previous = ''
-  const hidden = command?.replace(WORD, (word) => {
-    const isHook = HOOK_FLAGS.includes(previous)
-    previous = word
-    if (isHook) return word === 'true' ? word : 'CMD'
-    // What precedes a command is a name or a cluster, which needs no quotes.
-    return word.includes('command:') ? hideCommand(word).replace(/[^\w@%+=:,./-]/g, '') : word
-  })
-  if (hidden === undefined || hidden === command) return { text: hideCommand(text), command }
-  return { text: `${hideCommand(text)} (with your command in place of CMD)`, command: hidden }
+  const words = command?.match(WORD) ?? []
+  const hidden = words.map((word, index) => hideWord(word, words[index - 1] ?? ''))
+  if (hidden.every((word, index) => word === words[index])) return { text: hideCommand(text), command }
+  return { text: `${hideCommand(text)} (with your command in place of CMD)`, command: hidden.join(' ') }
+}
+
+const hideWord = (word: string, previous: string): string => {
+  // lockstep itself advises `--after-change true`, for a hook whose work was done by hand. That has no token.
+  if (HOOK_FLAGS.includes(previous)) return word === 'true' ? word : 'CMD'
+  // What precedes a command is a name or a cluster, which needs no quotes.
+  return word.includes('command:') ? hideCommand(word).replace(/[^\w@%+=:,./-]/g, '') : word
 }

@@ -118,7 +118,7 @@ export class Situation {
   /** A new rotation after this one, on all of its HSMs. */
   startAgain(newPassword: string | readonly string[], changes: FlagChanges = {}): string {
     // With a family, the settings say what changes. Others can write what the summary is made from.
-    const { users, alternate } = (this.line.family === null && this.subjects) || {}
+    const subjects = this.line.family === null ? this.subjects : null
     return this.onClusters('rotate start', {
       skip: false,
       reason: false,
@@ -127,8 +127,8 @@ export class Situation {
       'no-rollback': false,
       'discard-pending': false,
       retry: false,
-      ...(users && { user: users }),
-      ...(alternate && { alternate: true }),
+      ...(subjects && { user: subjects.users }),
+      ...(subjects?.alternate && { alternate: true }),
       'new-password': newPassword,
       ...changes,
     })

@@ -206,7 +206,7 @@ const findJournal = async (journals: Journals, criteria: RotationFilter, line: C
   const begun = states.filter((state) => state.begun)
   // If a newer rotation of its users has begun, another host has ended it.
   const isSuperseded = ({ record }: RotationState, index: number) =>
-    begun.slice(0, index).some((newer) => matchesFilter(subjectOf(record), newer.record))
+    begun.slice(0, index).some((newer) => matchesFilter(filterLike(record), newer.record))
   const open = begun.filter((state, index) => isOpen(state) && !isSuperseded(state, index))
   const records = open.map(({ record }) => record)
   if (records.length > 1) throw severalRotations(records, line)
@@ -214,7 +214,8 @@ const findJournal = async (journals: Journals, criteria: RotationFilter, line: C
   return { state: open[0] ?? newest ?? states[0] ?? null, errors, strays }
 }
 
-const subjectOf = ({ clusters, users }: PendingRecord): RotationFilter => ({
+/** Matches the rotations that share a user and a cluster with this one. */
+const filterLike = ({ clusters, users }: PendingRecord): RotationFilter => ({
   rotationId: null,
   clusterIds: clusters.map(({ clusterId }) => clusterId),
   users,

@@ -3,9 +3,10 @@ import { usageError } from '../../common/errors.js'
 import { concludeRotation } from '../../rotation/conclude.js'
 import { HOOKS } from '../../rotation/events.js'
 import { journalDirectory } from '../../rotation/journal/journal-directory.js'
+import type { PendingRecord } from '../../rotation/pending-record.js'
 import { readStatus } from '../../rotation/status.js'
 import { summarize } from '../../rotation/summary.js'
-import { findSwitch } from '../../rotation/switch-back.js'
+import { findSwitch, type Switch } from '../../rotation/switch-back.js'
 import { storeForChange } from '../inputs/store-for-change.js'
 import type { FlagValues } from '../options/flags.js'
 import { withProgress } from '../progress/with-progress.js'
@@ -25,14 +26,16 @@ export abstract class ResumeCommand extends ExistingRotationCommand {
       const { record, ...located } = await this.locate(flags, opened)
       const store = await storeForChange(opened, flags, located.users, this.recorded)
       const scope = this.scope(flags)
-      const switched = record === undefined && command === 'rollback' ? await findSwitch(store, located, scope) : null
-      // A dry run must not open the switch again.
-      const open = record === undefined ? !flags['dry-run'] && switched : { record }
-      if (open) {
+      const resume = async (open: { readonly record: PendingRecord } | Switch) => {
         this.#warnAboutMissingHooks(flags)
         const replacing = this.typed['new-password'] as readonly string[] | undefined
         return summarize(await runResume(flags, run, { ...open, command, scope, store, replacing }))
       }
+      if (record !== undefined) return resume({ record })
+
+      const switched = command === 'rollback' ? await findSwitch(store, located, scope) : null
+      // A dry run must not open the switch again.
+      if (switched !== null && !flags['dry-run']) return resume(switched)
 
       const isRunning = await this.runningCheck(flags)
       const ports = { journals: journalDirectory(), store, clock: systemClock, isRunning }

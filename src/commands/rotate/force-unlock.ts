@@ -8,7 +8,7 @@ import type { ClusterId, RotationId } from '../../common/ids.js'
 import { confirm } from '../../host/terminal/question.js'
 import { lockedBy } from '../../locks/cluster-lock.js'
 import { journalDirectory } from '../../rotation/journal/journal-directory.js'
-import { readState } from '../../rotation/status.js'
+import { readJournalState } from '../../rotation/status.js'
 
 export default class RotateForceUnlock extends BaseCommand {
   static override summary = 'Remove the locks that a killed rotation left in the lock table.'
@@ -53,6 +53,6 @@ export default class RotateForceUnlock extends BaseCommand {
 }
 
 const clustersInJournal = async (rotationId: RotationId | null): Promise<readonly ClusterId[]> => {
-  const state = rotationId && (await readState(journalDirectory(), rotationId))
+  const state = rotationId && (await readJournalState(journalDirectory(), rotationId))
   return state?.record.clusters.map(({ clusterId }) => clusterId) ?? []
 }

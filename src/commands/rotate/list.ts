@@ -5,7 +5,7 @@ import { flagsOf } from '../../cli/options/flags.js'
 import { EXIT, OperatorError } from '../../common/errors.js'
 import { paint } from '../../host/terminal/style.js'
 import { journalDirectory } from '../../rotation/journal/journal-directory.js'
-import { readState } from '../../rotation/status.js'
+import { readJournalState } from '../../rotation/status.js'
 import { type Summary, summarize } from '../../rotation/summary.js'
 
 export default class RotateList extends BaseCommand {
@@ -25,7 +25,7 @@ export default class RotateList extends BaseCommand {
     const unreadable = []
     for (const rotationId of await journals.list()) {
       try {
-        const state = await readState(journals, rotationId)
+        const state = await readJournalState(journals, rotationId)
         if (state !== null) rotations.push(briefOf(summarize(state, running.includes(rotationId))))
       } catch (error) {
         if (!(error instanceof OperatorError)) throw error
