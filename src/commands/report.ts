@@ -32,7 +32,7 @@ export default class Report extends ExistingRotationCommand {
         { text: 'Write it to a file', flags: { out: 'evidence.tar' } },
       ])
     }
-    const status = await this.status(flags, { coveredOnly: true })
+    const status = await this.status(flags)
     const locations = status.state.runs.at(-1)?.invocation.locations ?? null
     const { schemaVersion, ...facts } = forOthers(documentOf(status.summary, this.line))
     const document = { schemaVersion, ...journalFieldsOf(status.evidence), ...facts, locations }

@@ -16,7 +16,7 @@ const WARNINGS: Readonly<Record<Exclude<Finding, 'partly-covered'>, string | nul
 }
 
 const uncoveredLines = ({ finding, lines, entries }: Evidence): number =>
-  finding === 'intact' ? 0 : lines - (finding === 'partly-covered' ? entries.length : 0)
+  finding === 'intact' || finding === 'partly-covered' ? lines - entries.length : lines
 
 /** What a reader must know before anything else. Null if the store verifies all that is shown, and nothing is hidden. */
 export const journalWarningOf = (evidence: Evidence): string | null => {
@@ -34,12 +34,13 @@ export const journalFieldsOf = (evidence: Evidence) => ({
 })
 
 /** The last paragraph of a report. */
-export const describeJournal = ({ finding, lines, entries, closing }: Evidence): string => {
+export const describeJournal = ({ finding, lines, entries }: Evidence): string => {
   if (entries.length === 0) return 'The report shows only what the store says, and nothing from a journal.'
   const length = `The journal has ${counted(lines, 'line')}, each with the hash of the one before it.`
   if (finding === 'partly-covered')
     return `${length} The checkpoint in the store covers only the first ${entries.length}.`
   if (finding !== 'intact') return `${length} It wasn't compared with a checkpoint in the store.`
-  const rest = closing.length === 0 ? '' : ` What follows line ${entries.length} only repeats what the store says.`
-  return `${length} The journal matches the checkpoint in the store.${rest}`
+  if (entries.length === lines) return `${length} The journal matches the checkpoint in the store.`
+  const rest = 'Nothing verifies the lines after it, which close the run, and the report takes nothing from them.'
+  return `${length} The journal matches the checkpoint in the store up to line ${entries.length}. ${rest}`
 }

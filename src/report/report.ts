@@ -45,7 +45,7 @@ interface ReportContext {
   readonly isSimulator: boolean
 }
 
-/** @param status as `readStatus` returns it with `coveredOnly` */
+/** The report of what `readStatus` has found. */
 export const reportOf = ({ state, summary, evidence }: Status, context: ReportContext): Report => {
   const runs = runsOf(evidence.entries)
   const [headline, logins] =

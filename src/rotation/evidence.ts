@@ -53,7 +53,7 @@ export interface Stored {
 
 /** What comparing a journal with the store has shown. */
 export type Finding =
-  /** The checkpoint covers every line, except for last ones that only repeat what the store says. */
+  /** The checkpoint covers every line, except for those that close a run. Nothing is taken from them. */
   | 'intact'
   /** The checkpoint covers the first lines, and others follow. */
   | 'partly-covered'
@@ -74,8 +74,6 @@ export interface Evidence {
   readonly entries: readonly Entry[]
   /** Of the last of those; null if there is none. */
   readonly sha256: string | null
-  /** The lines after the checkpoint that only repeat what the store says. */
-  readonly closing: readonly Entry[]
   /** How many lines the journal has; 0 if it's broken. */
   readonly lines: number
 }
@@ -92,7 +90,6 @@ export const unverified = ({ entries, hashes }: JournalLines, finding: Finding):
   finding: entries.length === 0 ? 'no-journal' : finding,
   entries,
   sha256: hashes.at(-1) ?? null,
-  closing: [],
   lines: entries.length,
 })
 
@@ -101,7 +98,7 @@ export const compareWithStore = (journal: JournalLines, stored: Stored, host: st
   const { entries, hashes, record, damage } = journal
   const { checkpoint } = stored
   const lines = damage === null ? entries.length : 0
-  const rejected = (finding: Finding): Evidence => ({ finding, entries: [], sha256: null, closing: [], lines })
+  const rejected = (finding: Finding): Evidence => ({ finding, entries: [], sha256: null, lines })
   if (damage !== null || (record !== null && !haveSameSubjects(record, stored.record))) return rejected('modified')
   if (checkpoint === null || record === null) return unverified(journal, 'no-checkpoint')
 
@@ -112,18 +109,17 @@ export const compareWithStore = (journal: JournalLines, stored: Stored, host: st
   if (hashes[checkpoint.entries - 1] !== checkpoint.sha256) return rejected('modified')
 
   const later = entries.slice(checkpoint.entries)
-  const isIntact = later.every(({ event }) => repeatsStore(event, stored))
+  const isIntact = later.every(({ event }) => closesRun(event, stored))
   return {
     finding: isIntact ? 'intact' : 'partly-covered',
     entries: entries.slice(0, checkpoint.entries),
     sha256: checkpoint.sha256,
-    closing: isIntact ? later : [],
     lines,
   }
 }
 
-/** A run can't know the hash of the lines that say that it has written its checkpoint. */
-const repeatsStore = (event: RotationEvent, { record, ending }: Stored): boolean => {
+/** A run can't know the hash of the lines that say that it has written its checkpoint. Their text may be forged. */
+const closesRun = (event: RotationEvent, { record, ending }: Stored): boolean => {
   switch (event.type) {
     case 'record':
       return isDeepStrictEqual(event.record, record)

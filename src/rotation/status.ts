@@ -1,14 +1,22 @@
+import { isDeepStrictEqual } from 'node:util'
 import { type OperatorError, refusal } from '../common/errors.js'
 import type { UserKey } from '../common/hsm-user.js'
 import type { ClusterId, RotationId } from '../common/ids.js'
 import type { Store } from '../store/store.js'
 import { readBehind } from './behind.js'
 import type { Entry } from './events.js'
-import { compareWithStore, type Evidence, readJournalLines, type Stored, unverified } from './evidence.js'
+import {
+  compareWithStore,
+  type Evidence,
+  type JournalLines,
+  readJournalLines,
+  type Stored,
+  unverified,
+} from './evidence.js'
 import type { Journals } from './journal/journal.js'
 import { subjectsOf } from './keep-passwords.js'
 import type { PendingRecord } from './pending-record.js'
-import { type Problem, ProblemError } from './problem.js'
+import { type Problem, ProblemError, withoutText } from './problem.js'
 import { findEnding, findRecords, readLastEnding } from './record-store.js'
 import { isWithin, type Scope } from './scope.js'
 import { applyEntry, applyRecord, hasRun, type RotationState, stateOf } from './state.js'
@@ -58,48 +66,60 @@ export const readJournalState = async (journals: Journals, rotationId: RotationI
 /**
  * What the journal and the store say together. Only the store shows what other hosts did. If it has a checkpoint of
  * this journal, later lines don't count.
- * @param coveredOnly omits the words of AWS and the utility in the line that ends a paused run, which follows its checkpoint
  * @throws {ProblemError} `NO_ROTATION`
  * @throws {OperatorError} `JOURNAL_BROKEN`, `JOURNAL_DOES_NOT_FIT`, unless the store has the rotation
  */
-export const readStatus = async (ref: RotationRef, ports: StatusPorts, coveredOnly = false): Promise<Status> => {
-  const { rotationId, users, clusterIds = [], scope } = ref
-  const { journals, store, host = null } = ports
+export const readStatus = async (ref: RotationRef, ports: StatusPorts): Promise<Status> => {
+  const { journals, store } = ports
   // The lock first: a run writes its last line before it releases its lock.
-  const running = await ports.isRunning(rotationId)
-  let journal = await readJournalLines(journals, rotationId)
-  const claimed = journal.damage === null ? stateAfter(journal.entries) : null
-  const local = claimed !== null && (scope === undefined || isWithin(claimed.record, scope)) ? claimed : null
-  const stored = store && (await readStored(store, rotationId, local?.record.users.slice(0, 1) ?? users))
-
-  if (stored === null) {
-    if (claimed === null) throw journal.damage ?? new ProblemError({ code: 'NO_ROTATION' })
-    if (local === null) throw journalDoesNotFit(rotationId, scope?.family ?? null)
-    const isAtWork = running && local.stopped === null
-    if (store !== null && !isAtWork) applyNotStored(local)
-    local.behind = ownBehind(local, clusterIds)
-    const evidence = unverified(journal, store === null ? 'no-store' : 'no-checkpoint')
-    return { state: local, summary: { ...summaryOf(local, isAtWork), journalOnly: true }, evidence }
-  }
+  const isRunning = await ports.isRunning(ref.rotationId)
+  const journal = await readJournalLines(journals, ref.rotationId)
+  const isAtWork = isRunning && isUsable(journal, ref) && stateAfter(journal.entries)?.stopped === null
+  const stored = store && (await findStored(store, ref, journal))
+  if (store === null || stored === null) return statusFromJournal(ref, store, { journal, isAtWork })
 
   // The store may have a checkpoint of lines that were written while it was read.
-  if (running) journal = await readJournalLines(journals, rotationId)
-  const evidence = compareWithStore(journal, stored, host)
-  const state = stateAfter([...evidence.entries, ...(coveredOnly ? [] : evidence.closing)]) ?? stateOf(stored.record)
+  const latest = isRunning ? await readJournalLines(journals, ref.rotationId) : journal
+  const evidence = compareWithStore(latest, stored, ports.host ?? null)
+  return statusWithStore(ref, store, { stored, evidence, isAtWork })
+}
+
+const isUsable = ({ damage, record }: JournalLines, { scope }: RotationRef): boolean =>
+  damage === null && record !== null && (scope === undefined || isWithin(record, scope))
+
+/** For a rotation that the store doesn't have, or if there is no store to ask. */
+const statusFromJournal = async (
+  ref: RotationRef,
+  store: Store | null,
+  { journal, isAtWork }: { readonly journal: JournalLines; readonly isAtWork: boolean },
+): Promise<Status> => {
+  if (journal.damage !== null) throw journal.damage
+  const state = stateAfter(journal.entries)
+  if (state === null) throw new ProblemError({ code: 'NO_ROTATION' })
+  if (!isUsable(journal, ref)) throw journalDoesNotFit(ref.rotationId, ref.scope?.family ?? null)
+
+  if (store !== null && !isAtWork) applyNotStored(state)
+  state.behind = await behindOf(state, ref, store)
+  const evidence = unverified(journal, store === null ? 'no-store' : 'no-checkpoint')
+  return { state, summary: { ...summaryOf(state, isAtWork), journalOnly: true }, evidence }
+}
+
+/** For a rotation that the store has. The journal adds only the lines of the evidence. */
+const statusWithStore = async (
+  ref: RotationRef,
+  store: Store,
+  { stored, evidence, isAtWork }: { readonly stored: Stored; readonly evidence: Evidence; readonly isAtWork: boolean },
+): Promise<Status> => {
+  const state = stateAfter(evidence.entries) ?? stateOf(stored.record)
   // While a run on this host works, its journal is the best source. A frozen run may have been taken over.
-  const isOwner = stored.ending === null && hasRun(state, stored.record.owner)
-  if (running && local?.stopped === null && isOwner) {
+  if (isAtWork && stored.ending === null && hasRun(state, stored.record.owner)) {
     // The store gets each record before the journal does.
     applyRecord(state, stored.record)
     return { state, summary: summarize(state, true), evidence }
   }
 
-  applyStored(state, stored)
-  state.behind = ownBehind(state, clusterIds)
-  if (store !== null && stored.ending !== null && (await isLast(store, state.record))) {
-    const subjects = subjectsOf(state.record)
-    state.behind = await readBehind(store, clusterIds.length > 0 ? { ...subjects, clusterIds } : subjects)
-  }
+  applyStored(state, stored, evidence.entries)
+  state.behind = await behindOf(state, ref, stored.ending === null ? null : store)
   const summary = summaryOf(state, false)
   const modified: Problem[] = evidence.finding === 'modified' ? [{ code: 'JOURNAL_MODIFIED' }] : []
   return { state, summary: { ...summary, problems: [...modified, ...summary.problems] }, evidence }
@@ -110,10 +130,15 @@ const summaryOf = (state: RotationState, running: boolean): Summary => {
   return summary.problems[0]?.code === 'OWNER_MAY_BE_RUNNING' ? { ...summary, outcome: 'running' } : summary
 }
 
-/** A command names these clusters. They may be of the settings without being the record's. */
-const ownBehind = ({ behind, record }: RotationState, clusterIds: readonly ClusterId[]) => {
-  const own = clusterIds.length > 0 ? clusterIds : record.clusters.map(({ clusterId }) => clusterId)
-  return behind.filter(({ clusterId }) => own.includes(clusterId))
+/** The store says what is behind, unless it has a later rotation. That says nothing about an earlier one. */
+const behindOf = async (state: RotationState, { clusterIds = [] }: RotationRef, store: Store | null) => {
+  const subjects = subjectsOf(state.record)
+  if (store !== null && state.finished !== null && !(await hasLater(store, state.record))) {
+    return readBehind(store, clusterIds.length > 0 ? { ...subjects, clusterIds } : subjects)
+  }
+  // A command names these clusters. They may be of the settings without being the record's.
+  const own = clusterIds.length > 0 ? clusterIds : state.record.clusters.map(({ clusterId }) => clusterId)
+  return state.behind.filter(({ clusterId }) => own.includes(clusterId))
 }
 
 /** For a journal that isn't within a family's scope. */
@@ -126,9 +151,19 @@ export const journalDoesNotFit = (rotationId: RotationId, family: string | null)
 const isCurrent = async (store: Store, { users, rotationId }: PendingRecord): Promise<boolean> =>
   (await store.read(users[0] as UserKey)).current?.rotationId === rotationId
 
-/** What is behind now says nothing about an earlier rotation. */
-const isLast = async (store: Store, { users, rotationId }: PendingRecord): Promise<boolean> =>
-  (await readLastEnding(store, users[0] as UserKey))?.record.rotationId === rotationId
+/** A rotation that the store has is followed by any other last one. For one that it lacks, the IDs tell the order. */
+const hasLater = async (store: Store, { users, rotationId }: PendingRecord): Promise<boolean> => {
+  const last = (await readLastEnding(store, users[0] as UserKey))?.record.rotationId
+  if (last === undefined || last === rotationId) return false
+  return last > rotationId || (await findEnding(store, rotationId, users.slice(0, 1))) !== null
+}
+
+/** The journal's first user saves reading the other secrets, but must not hide the one that has the rotation. */
+const findStored = async (store: Store, ref: RotationRef, journal: JournalLines): Promise<Stored | null> => {
+  const firstUser = isUsable(journal, ref) ? journal.record?.users[0] : undefined
+  const stored = firstUser === undefined ? null : await readStored(store, ref.rotationId, [firstUser])
+  return stored ?? readStored(store, ref.rotationId, ref.users)
+}
 
 const readStored = async (store: Store, rotationId: RotationId, users: readonly UserKey[]): Promise<Stored | null> => {
   const record = (await findRecords(store, users)).find((open) => open.rotationId === rotationId)
@@ -144,7 +179,7 @@ const readStored = async (store: Store, rotationId: RotationId, users: readonly 
   return { record: ending.record, promoted, ending, checkpoint: ending.checkpoint }
 }
 
-const applyStored = (state: RotationState, { record, promoted, ending }: Stored): void => {
+const applyStored = (state: RotationState, { record, promoted, ending }: Stored, entries: readonly Entry[]): void => {
   const isLocal = hasRun(state, record.owner)
   applyRecord(state, record)
   state.promoted = promoted
@@ -156,11 +191,27 @@ const applyStored = (state: RotationState, { record, promoted, ending }: Stored)
   } else if (record.held !== null) {
     const at = state.stopped?.at ?? state.finished?.at ?? record.owner.since
     state.finished = record.finishing ? { outcome: endingOf(record, promoted), at } : null
-    if (!isLocal || state.stopped === null) state.stopped = { problems: record.held.problems, at }
+    if (!isLocal) state.stopped = { problems: record.held.problems, at }
+    else state.stopped ??= { problems: record.held.problems.map((held) => withText(held, entries)), at }
   } else if (!isLocal) {
     state.finished = null
     state.stopped = { problems: [{ code: 'OWNER_MAY_BE_RUNNING', owner: record.owner }], at: record.owner.since }
+  } else if (state.stopped?.problems.length === 0) {
+    // A run that ends well has removed its record.
+    state.finished = state.stopped = null
   }
+}
+
+/** A record keeps a problem without its text. The last run may have written that before its checkpoint. */
+const withText = (held: Problem, entries: readonly Entry[]): Problem => {
+  for (const { event } of entries.toReversed()) {
+    if (event.type === 'run') break
+    if (event.type === 'problem' && isDeepStrictEqual(withoutText(event.problem), held)) return event.problem
+    if (event.type === 'hook' && held.code === 'HOOK_FAILED' && held.hook === event.hook) {
+      return { ...held, detail: event.error ?? '' }
+    }
+  }
+  return held
 }
 
 /** A store may drop old endings, so an ending in the journal counts. */

@@ -98,7 +98,7 @@ export const stateAfter = (events: readonly RotationEvent[]) =>
 export const reportAfter = (events: readonly RotationEvent[], finding: Finding = 'intact') => {
   const state = stateAfter(events)
   const summary = summarize(state)
-  const evidence = { finding, entries: entriesOf(events), sha256: 'c'.repeat(64), closing: [], lines: events.length }
+  const evidence = { finding, entries: entriesOf(events), sha256: 'c'.repeat(64), lines: events.length }
   const { error } = documentOf(summary, { command: 'report', family: 'payments', flags: [] })
   return reportOf(
     { state, summary, evidence },

@@ -121,12 +121,12 @@ export abstract class ExistingRotationCommand extends BaseCommand {
   }
 
   /** Reads the journal and the locks, and the store if it can be opened. */
-  protected async status(flags: Flags, { mayPrompt = 'store' in this.typed, coveredOnly = false }) {
+  protected async status(flags: Flags, { mayPrompt = 'store' in this.typed } = {}) {
     const isRunning = await this.runningCheck(flags)
     const read = async (store: Store | null) => {
       const criteria = await this.locate(flags, store)
       const ports = { journals: journalDirectory(), store, host: hostname(), isRunning }
-      const status = await readStatus(criteria, ports, coveredOnly)
+      const status = await readStatus(criteria, ports)
       return { ...status, storeCompared: store !== null }
     }
     if (flags.store === undefined) return read(null)

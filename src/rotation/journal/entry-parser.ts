@@ -2,13 +2,15 @@ import type { RotationId } from '../../common/ids.js'
 import { type Entry, entrySchema, type RotationEvent } from '../events.js'
 import { haveSameClusters, haveSameSubjects, isProblemOf, type PendingRecord } from '../pending-record.js'
 import type { Problem } from '../problem.js'
+import { withQuotedText } from './quote-text.js'
 
 /** Returns the entry that a line has, or null if lockstep can't have written it there. */
 export type ParseEntry = (json: unknown) => Entry | null
 
 /**
  * Parses the entries of one journal, the first one first. That one is a run of the rotation, and settles the users and
- * clusters. So one record of a journal has all the users and clusters that its advice can name.
+ * clusters. So one record of a journal has all the users and clusters that its advice can name. Free text comes
+ * back in quotes.
  */
 export const entryParser = (rotationId: RotationId): ParseEntry => {
   let first: PendingRecord | null = null
@@ -16,7 +18,8 @@ export const entryParser = (rotationId: RotationId): ParseEntry => {
     const { data: entry } = entrySchema.safeParse(json)
     if (entry === undefined) return null
     if (first === null && entry.event.type === 'run') first = entry.event.record
-    return first?.rotationId === rotationId && belongsTo(first, entry.event) ? entry : null
+    if (first?.rotationId !== rotationId || !belongsTo(first, entry.event)) return null
+    return { at: entry.at, event: withQuotedText(entry.event) }
   }
 }
 
