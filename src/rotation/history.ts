@@ -1,8 +1,10 @@
 import { OperatorError } from '../common/errors.js'
 import { sameName, type UserKey } from '../common/hsm-user.js'
 import type { ClusterId, RotationId } from '../common/ids.js'
+import type { Store } from '../store/store.js'
 import type { Journals } from './journal/journal.js'
 import type { PendingRecord } from './pending-record.js'
+import { findEnding, findLastRotation } from './record-store.js'
 import type { RotationState } from './state.js'
 import { readJournalState } from './status.js'
 import { summarize } from './summary.js'
@@ -39,6 +41,29 @@ export const matchesFilter = ({ rotationId, clusterIds, users }: RotationFilter,
 export const isOpen = ({ begun, finished, stopped }: RotationState): boolean =>
   stopped === null ||
   (begun && (finished === null || stopped.problems.some(({ code }) => code !== 'ROLLBACK_TOO_LATE')))
+
+/**
+ * The rotation that a command means if the store has no open one. The store decides which of the ended ones is the
+ * last. A journal can only add one that never got to its end.
+ * @param journal what this host's journals have as the last one
+ */
+export const lastRotation = async (
+  store: Store,
+  users: readonly UserKey[],
+  journal: RotationState | null,
+): Promise<RotationId | null> => {
+  const ids = await Promise.all(users.map((user) => findLastRotation(store, user)))
+  // IDs sort by time.
+  const sorted = ids.filter((id) => id !== null).sort()
+  const last = sorted.at(-1) ?? null
+  if (journal === null || journal.finished !== null) return last
+
+  const own = journal.record.rotationId
+  if (last === null) return own
+  // If a run was killed before it wrote its record, another host may have rotated since.
+  if (!journal.begun) return isOpen(journal) && own > last ? own : last
+  return (await findEnding(store, own, users)) === null ? own : last
+}
 
 /** The rotations that wrote a pending record for any of these users on any of these clusters. */
 export const rotationsOf = (rotations: readonly RotationState[], filter: Omit<RotationFilter, 'rotationId'>) =>

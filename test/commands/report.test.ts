@@ -25,7 +25,7 @@ test('report prints Markdown, with the ticket and the comparison of journal and 
   const { stdout } = await report()
   expect(stdout).toMatch(/\*\*✅ The password of CU:app_crypto was changed on all 2 HSMs/)
   expect(stdout).toContain('- Ticket: CHG0042')
-  expect(stdout).toContain('The journal matches the checkpoint in the store.')
+  expect(stdout).toContain('The journal matches the checkpoint in the store up to line')
 })
 
 test('tar and sha256sum accept a bundle, which has the journal, the plan and the document of status', async () => {

@@ -1,4 +1,4 @@
-import { readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { copyFile, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
 import { testFamily } from '../helpers/families.js'
@@ -6,7 +6,7 @@ import { chained, forge, replacing } from '../helpers/journals.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
 import { STORE_RECIPIENT } from '../helpers/stores.js'
 
-const NAMES = ['stray', 'settings', 'misfit', 'backups', 'tokens'] as const
+const NAMES = ['stray', 'settings', 'misfit', 'backups', 'tokens', 'newer', 'subset'] as const
 const families = Object.fromEntries(NAMES.map((name) => [name, testFamily(name)]))
 const fleet = sharedFleet(families)
 
@@ -86,11 +86,43 @@ test("a journal of other users than its family's decides neither whose secret is
   expect((await run(`rotate status --file ${withoutStore}`)).json.error.code).toBe('JOURNAL_DOES_NOT_FIT')
 })
 
+test('a journal with a later ID changes neither which rotation is the last nor what is behind', async () => {
+  const { run, journalOf } = await withFamily('newer')
+  const first = (await run('rotate start payments --yes')).json.rotationId
+  const clusterId = clusterOf('newer', 'destination')
+  await run(`rotate start payments --yes --skip ${clusterId}`)
+  const { rotationId } = (await run('rotate status payments')).json
+  const forged = 'r-20990101-000000-aaaa'
+  await copyFile(journalOf(first), journalOf(forged))
+  await forge(journalOf(forged), replacing(first, forged))
+
+  for (const command of ['status', 'resume', 'rollback']) {
+    const truth = { exitCode: 6, json: { rotationId, behind: [{ clusterId }] } }
+    expect(await run(`rotate ${command} payments`)).toMatchObject(truth)
+    expect(await run(`rotate ${command} payments --rotation ${forged}`)).toMatchObject({
+      exitCode: 6,
+      stderr: expect.stringContaining("Only this host's journal says this"),
+      json: { behind: [{ clusterId }] },
+    })
+  }
+})
+
+test("with a family, a journal doesn't choose whose secrets are read", async () => {
+  const { place, run, journalOf } = await withFamily('subset')
+  const { rotationId } = (await run('rotate start payments --yes --pause-before canary')).json
+  await forge(journalOf(rotationId), replacing('CU:app_crypto', 'CU:other'))
+  const settings = await readFile(join(place.folder, 'lockstep.yaml'), 'utf8')
+  await place.write('lockstep.yaml', settings.replace('"CU:app_crypto"', '["CU:app_crypto","CU:other"]'))
+  const { json } = await run(`rotate status payments --rotation ${rotationId}`)
+  expect(json).toMatchObject({ users: ['CU:app_crypto'], journalCheck: 'modified' })
+})
+
 test("clusters backups lists no backups of a cluster that only the family's journal names", async () => {
   const { run, journalOf } = await withFamily('backups')
   const { rotationId } = (await run('rotate start payments --yes')).json
   await forge(journalOf(rotationId), replacing(clusterOf('backups', 'destination'), clusterOf('stray', 'destination')))
-  const { stdout } = await run('clusters backups payments')
+  const { stdout, stderr } = await run('clusters backups payments')
+  expect(stderr).toContain('journal, which nothing verifies')
   expect(stdout).toContain(clusterOf('backups', 'source'))
   expect(stdout).not.toContain(clusterOf('stray', 'source'))
 })

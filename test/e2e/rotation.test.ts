@@ -42,7 +42,7 @@ test('a rotation changes one user on every HSM, stores the password and prints t
     ...started.json,
     journalCheck: 'intact',
     journalWarning: null,
-    uncoveredLines: 0,
+    uncoveredLines: 1,
   })
   expect(await site.passwords(BATCH_USER)).toBe('old old old')
   expect(await site.failedLogins()).toBe(0)

@@ -35,7 +35,7 @@ test('the operator and a watcher see the running step on a terminal, and only fi
 
   expect(await Promise.all([run.ended, watch.ended])).toEqual([0, 0])
   for (const screen of [run.text(), watch.text()]) {
-    expect(screen).toMatch(/✔ Canary .*login succeeded\n✔ Finish +new password is current\n+✔ CU:app_crypto has/)
+    expect(screen).toMatch(/✔ Canary .*login succeeded\n✔ Finish +new password is current\n[^✔]*✔ CU:app_crypto has/)
     expect(screen).not.toContain('changing')
   }
 })

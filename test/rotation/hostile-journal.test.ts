@@ -234,7 +234,7 @@ describe('what a report takes from a journal', () => {
     }
   })
 
-  test('the words of a paused run come from the covered lines, and nothing vouches for the line that ends it', async () => {
+  test('the words of a paused run come from the covered lines, and nothing verifies the line that ends it', async () => {
     const { entries, plant, status } = await stage('unreachable')
     const last = JSON.stringify(entries.at(-1)).replace(/"detail":"[^"]*"/, '"detail":"mallory"')
     plant([...entries.slice(0, -1), JSON.parse(last)])

@@ -71,6 +71,7 @@ export const invocationOf = async (
   return {
     version: output.version,
     ...facts,
+    // A dry run opens no store, and passes the value of the flag.
     store: hideCommand(facts.store),
     locations: await findLocations(aws, clusters, { secret, lock: readLock(flags) }),
     hooks: HOOKS.filter((hook) => flags[hook]),

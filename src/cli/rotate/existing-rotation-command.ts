@@ -3,15 +3,15 @@ import { OperatorError, usageError } from '../../common/errors.js'
 import { sameName, type UserKey } from '../../common/hsm-user.js'
 import type { RotationId } from '../../common/ids.js'
 import { readJournalLines } from '../../rotation/evidence.js'
-import { isOpen, matchesFilter, type RotationFilter } from '../../rotation/history.js'
+import { isOpen, lastRotation, matchesFilter, type RotationFilter } from '../../rotation/history.js'
 import type { Journals } from '../../rotation/journal/journal.js'
 import { journalDirectory } from '../../rotation/journal/journal-directory.js'
 import type { PendingRecord } from '../../rotation/pending-record.js'
 import { ProblemError } from '../../rotation/problem.js'
-import { findLastRotation, findRecords } from '../../rotation/record-store.js'
+import { findRecords } from '../../rotation/record-store.js'
 import { isWithin, requireFit, type Scope } from '../../rotation/scope.js'
 import type { RotationState } from '../../rotation/state.js'
-import { journalDoesNotFit, readStatus, stateAfter } from '../../rotation/status.js'
+import { journalDoesNotFit, readStatus, type Status, stateAfter } from '../../rotation/status.js'
 import type { Store } from '../../store/store.js'
 import { type CommandLine, formatCommand } from '../advice/command-line.js'
 import { BaseCommand, type Given } from '../base-command.js'
@@ -33,7 +33,7 @@ export abstract class ExistingRotationCommand extends BaseCommand {
   #misfit: RotationId | undefined
   #journalErrors: readonly OperatorError[] = []
 
-  /** Without FAMILY, the journal picks one of the operator's families. Nothing else in it becomes a setting. */
+  /** Without FAMILY, the journal picks one of the operator's families. With a family, nothing in it becomes a setting. */
   protected override async familyFor(given: Given): Promise<Settings | null> {
     const named = await super.familyFor(given)
     const criteria = rotationFilterOf({ ...named, ...given.flags })
@@ -73,12 +73,12 @@ export abstract class ExistingRotationCommand extends BaseCommand {
 
   protected async openStore(flags: Flags, mayPrompt: boolean): Promise<Store> {
     const { openStore } = await import('../inputs/open-store.js')
-    const alternate = flags.alternate || Boolean(this.journal?.record.alternate)
+    const { users, alternate } = this.#usersOf(flags)
     return openStore(
       { ...flags, alternate },
       {
         family: this.line.family,
-        users: this.#usersOf(flags),
+        users,
         mayCreate: false,
         mayPrompt,
         note: (text) => this.note(text),
@@ -87,13 +87,13 @@ export abstract class ExistingRotationCommand extends BaseCommand {
   }
 
   /**
-   * Finds the open rotation in the store. Without one, it's the newest rotation that the journals or the store know.
+   * Finds the open rotation in the store. Without one, it's the last rotation.
    * @throws {ProblemError} `NO_ROTATION`, `RECORD_DAMAGED`, `RECORD_DOES_NOT_FIT`
    */
   protected async locate(flags: Flags, store: Store | null) {
     const criteria = rotationFilterOf(flags)
     const listed = criteria.users.length === 0 && store !== null ? await store.users() : []
-    const users = [...new Set([...this.#usersOf(flags), ...listed])]
+    const users = [...new Set([...this.#usersOf(flags).users, ...listed])]
     // A record in the secret of a named user is in the way, whatever clusters it names.
     const filter = criteria.users.length > 0 ? { ...criteria, clusterIds: [] } : criteria
     const records =
@@ -103,7 +103,7 @@ export abstract class ExistingRotationCommand extends BaseCommand {
     const record = own ?? records[0]
     if (record !== undefined && this.family !== null) requireFit(record, this.scope(flags), new Date())
     this.recorded = record?.clusters ?? this.recorded
-    const rotationId = record?.rotationId ?? criteria.rotationId ?? (await this.#newestRotation(store, users))
+    const rotationId = record?.rotationId ?? criteria.rotationId ?? (await this.#lastRotation(store, users))
     if (rotationId === undefined) throw this.#journalErrors[0] ?? new ProblemError({ code: 'NO_ROTATION' })
     // Without the store, an older rotation must not be mistaken for the one whose journal is damaged.
     if (store === null && this.#journalErrors[0] !== undefined) throw this.#journalErrors[0]
@@ -152,27 +152,29 @@ export abstract class ExistingRotationCommand extends BaseCommand {
     }
   }
 
-  #usersOf(flags: Flags) {
+  /** The users whose secrets are read. Only without a family can they, and whether they alternate, be the journal's. */
+  #usersOf(flags: Flags): { readonly users: readonly UserKey[]; readonly alternate: boolean } {
     const { users, rotationId } = rotationFilterOf(flags)
-    const own = this.journal?.record.users ?? []
+    const record = this.family === null ? this.journal?.record : undefined
+    const known = record?.users ?? rotationFilterOf(this.family ?? {}).users
+    const alternate = flags.alternate || Boolean(record?.alternate)
     // Either of two alternating users names their secret.
-    const isOfPair = this.journal?.record.alternate && users.every((user) => own.some((name) => sameName(name, user)))
-    return users.length === 0 || isOfPair || (rotationId !== null && own.length > 0) ? own : users
+    const isOfPair = alternate && users.every((user) => known.some((name) => sameName(name, user)))
+    const isOfJournal = record !== undefined && (users.length === 0 || rotationId !== null)
+    return { users: isOfPair || isOfJournal ? known : users, alternate }
   }
 
-  /** A journal that looks open comes first, so that `resume` closes it. */
-  async #newestRotation(store: Store | null, users: readonly UserKey[]): Promise<RotationId | undefined> {
-    const { journal } = this
-    const own = journal?.record.rotationId
-    const isOpenHere = journal !== null && isOpen(journal)
-    if (store === null) return own ?? this.#misfit
-    // If a run was killed before it wrote its record, or after it removed it, another host may have rotated since.
-    if (isOpenHere && journal.begun && journal.finished === null) return own
-    const stored = await Promise.all(users.map((user) => findLastRotation(store, user)))
-    const isOfStore = journal?.runs.some(({ invocation }) => invocation.store === store.description)
-    const ids = [isOpenHere || isOfStore ? own : null, ...stored].flatMap((id) => id ?? [])
-    // IDs sort by time.
-    return ids.sort().at(-1) ?? this.#misfit
+  async #lastRotation(store: Store | null, users: readonly UserKey[]): Promise<RotationId | undefined> {
+    const last = store === null ? this.journal?.record.rotationId : await lastRotation(store, users, this.journal)
+    return last ?? this.#misfit
+  }
+
+  /** Says so if the store was read, and doesn't confirm what the journal says. */
+  protected warnIfUnverified({ summary, evidence }: Status): void {
+    if (evidence.finding !== 'no-checkpoint' || summary.outcome === 'running') return
+    if (summary.journalOnly)
+      this.note("Warning: the store doesn't have this rotation. Only this host's journal says this.")
+    else this.note("Warning: the last run left no checkpoint in the store. Only this host's journal says what it did.")
   }
 }
 

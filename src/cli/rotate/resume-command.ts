@@ -39,9 +39,10 @@ export abstract class ResumeCommand extends ExistingRotationCommand {
 
       const isRunning = await this.runningCheck(flags)
       const ports = { journals: journalDirectory(), store, clock: systemClock, isRunning }
-      if (switched === null) return (await concludeRotation({ ...located, command }, ports)).summary
-      this.note(`Dry run: rollback would switch back to ${switched.record.alternate?.from}.`)
-      return (await readStatus(located, ports)).summary
+      if (switched !== null) this.note(`Dry run: rollback would switch back to ${switched.record.alternate?.from}.`)
+      const status = await (switched ? readStatus(located, ports) : concludeRotation({ ...located, command }, ports))
+      this.warnIfUnverified(status)
+      return status.summary
     })
   }
 

@@ -42,6 +42,7 @@ export default class ClustersBackups extends BaseCommand {
     const discovery = await clusterSource.discover({ ...scope, withEveryBackup: true })
     const backups = listBackups(discovery, passwordChangeOf(changed, all.slice(all.indexOf(rotation) + 1)))
     this.log(renderBackups(rotationId, backups, discovery).join('\n'))
+    this.note("The time of the rotation is from this host's journal, which nothing verifies.")
     for (const text of renderProblems(discovery)) this.note(text)
     if (backups.some(({ password }) => password !== 'new') || discovery.problems.some(isGap)) {
       process.exitCode = EXIT.issues

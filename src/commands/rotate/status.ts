@@ -23,12 +23,14 @@ export default class RotateStatus extends ExistingRotationCommand {
     }
     const mayPrompt = args.family !== undefined || 'store' in this.typed
     const { line } = this
-    const { state, summary, evidence, storeCompared } = await this.status(flags, { mayPrompt })
+    const status = await this.status(flags, { mayPrompt })
+    const { state, summary, evidence, storeCompared } = status
+    this.warnIfUnverified(status)
     const journal = journalFieldsOf(evidence)
     if (evidence.finding === 'partly-covered' || evidence.finding === 'run-missing')
       this.note(`Warning: ${journal.journalWarning}`)
-    if (!storeCompared && summary.outcome !== 'running' && !flags.watch) {
-      const text = "The store wasn't read, so another host may have changed this since. To check"
+    if (!storeCompared && summary.outcome !== 'running') {
+      const text = "The store wasn't read, so only this host's journal says this. To check"
       const command = flags.store && formatCommand(line, 'rotate status', line.family ? {} : { store: flags.store })
       this.note(command ? `${text}:\n  ${command}` : `${text}, add --store.`)
     }

@@ -105,7 +105,7 @@ test("status answers from the journal if the store fails, and says that it wasn'
   await rm(place.storePath)
   expect(await place.status(place.storeFlags)).toMatchObject({
     exitCode: 4,
-    stderr: expect.stringMatching(/doesn't exist.*another host may have changed/s),
+    stderr: expect.stringMatching(/doesn't exist.*only this host's journal says this/s),
     json: { journalCheck: 'not-checked', clusters: [{ new: 1 }, { new: 0 }] },
   })
 })
