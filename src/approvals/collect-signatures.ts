@@ -1,8 +1,7 @@
 import type { Clock } from '../common/clock.js'
 import { OperatorError } from '../common/errors.js'
 import { groupBy } from '../common/group-by.js'
-import { sameName, type UserKey } from '../common/hsm-user.js'
-import type { Where } from '../hsm/target.js'
+import { sameName } from '../common/hsm-user.js'
 import { type ApprovalEvent, NotApproved } from './approvals.js'
 import { checkSignatures } from './signature.js'
 import type { Approver, PostedRequest, ProgramSigner } from './signers.js'
@@ -17,7 +16,7 @@ const SLOW_MS = 10_000
 export type Signatures = ReadonlyMap<string, readonly Uint8Array[]>
 
 interface SigningJob {
-  readonly request: SigningRequest & Where & { readonly user: UserKey }
+  readonly request: SigningRequest
   /** The file as the utility wrote it. */
   readonly token: Uint8Array
   readonly approvers: readonly Approver[]

@@ -1,12 +1,17 @@
 import * as z from 'zod'
-import { isClusterId, isHsmId, isRegionName, isRotationId } from '../common/ids.js'
+import {
+  clusterIdSchema,
+  hsmIdSchema,
+  regionSchema,
+  rotationIdSchema,
+  timeSchema,
+  userKeySchema,
+} from '../common/schemas.js'
 import { sha256Of } from '../common/sha256.js'
 import { counted } from '../common/text.js'
 
 /** Names and IDs only, so that no value can imitate another line of `REQUEST.txt`, or mean anything to a shell. */
 const word = z.string().regex(/^\w[\w:.-]{0,63}$/)
-
-const id = (isValid: (text: string) => boolean) => word.refine(isValid)
 
 /** More than a cluster can have HSMs, or users. */
 const MAX_ITEMS = 1_024
@@ -18,14 +23,14 @@ export const REQUEST = z
   .strictObject({
     /** Counted from 1 in each run. */
     number: z.int().min(1),
-    rotationId: id(isRotationId).nullable(),
+    rotationId: rotationIdSchema.nullable(),
     kind: z.enum(['quorum', 'mfa']),
     operation: z.enum(['login', 'set-password', 'create-user', 'replicate']),
-    user: word,
+    user: userKeySchema,
     password: z.enum(['new', 'old']).nullable(),
-    region: id(isRegionName),
-    clusterId: id(isClusterId),
-    hsmIds: z.array(id(isHsmId)).min(1).max(MAX_ITEMS).readonly(),
+    region: regionSchema,
+    clusterId: clusterIdSchema,
+    hsmIds: z.array(hsmIdSchema).min(1).max(MAX_ITEMS).readonly(),
     /** The admin who makes the change, or the user that logs in. */
     requester: word,
     /** Who may sign, and how many of them must. */
@@ -33,7 +38,7 @@ export const REQUEST = z
     needed: z.int().min(1),
     /** One for all HSMs, or one for each. */
     digests: z.array(digest).min(1).max(MAX_ITEMS),
-    expiresAt: z.iso.datetime().max(24),
+    expiresAt: timeSchema,
   })
   .refine(({ kind, operation }) => kind === 'mfa' || operation !== 'login')
   .refine(({ needed, signers }) => needed <= signers.length)

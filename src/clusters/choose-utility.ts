@@ -1,8 +1,10 @@
 import { refusal } from '../common/errors.js'
 import { type Cluster, showCluster } from './cluster.js'
 
-/** AWS's program that reaches the HSMs: cloudhsm_mgmt_util (Client SDK 3) or CloudHSM CLI (Client SDK 5). */
-export type UtilityName = 'cmu' | 'cloudhsm-cli'
+/** AWS's programs that reach the HSMs: cloudhsm_mgmt_util (Client SDK 3) and CloudHSM CLI (Client SDK 5). */
+export const UTILITIES = ['cmu', 'cloudhsm-cli'] as const
+
+export type UtilityName = (typeof UTILITIES)[number]
 
 export type UtilityChoice = UtilityName | 'auto'
 

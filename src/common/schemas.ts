@@ -1,9 +1,10 @@
 import * as z from 'zod'
 import { isUserText, type UserKey } from './hsm-user.js'
 import { type ClusterId, type HsmId, isRegionName, isRotationId, type RegionName, type RotationId } from './ids.js'
+import { plainName } from './text.js'
 
-// The fields of what others can write: records, journals and the versions of a store. What passes is one word for a
-// shell and for the utilities.
+// The fields of what others can write: records, journals, versions, lock items and signing requests. An ID that passes
+// is one word for a shell and for the utilities.
 
 const word = <T extends string>(isValid: (text: string) => boolean) =>
   z.custom<T>((value) => typeof value === 'string' && isValid(value))
@@ -16,17 +17,20 @@ const idSchema = <T extends string>(prefix: string) => {
 
 export const clusterIdSchema = idSchema<ClusterId>('cluster')
 export const hsmIdSchema = idSchema<HsmId>('hsm')
-export const regionSchema = word<RegionName>(isRegionName)
+export const regionSchema = word<RegionName>((text) => text.length <= 64 && isRegionName(text))
 export const rotationIdSchema = word<RotationId>(isRotationId)
 
 /** Only as `userKey` writes it, so `admin:NAME` doesn't pass. */
 export const userKeySchema = word<UserKey>((text) => /^[A-Z]+:/.test(text) && isUserText(text))
 
 /** The ID of a run, or of a version that lockstep wrote. A leading `-` would make it a flag. */
-export const uuidSchema = z.string().regex(/^[0-9a-z][\w-]{0,63}$/)
+export const opaqueIdSchema = z.string().regex(/^[0-9a-z][\w-]{0,63}$/)
 
-/** UTC, ISO 8601, with a year of four digits. */
-export const timeSchema = z.iso.datetime()
+/** UTC, ISO 8601, with a year of four digits and at most nanoseconds. */
+export const timeSchema = z.iso.datetime().max(30)
+
+/** An account or a host, as `plainName` writes it. */
+export const plainNameSchema = z.string().refine((name) => name === plainName(name))
 
 /** A list that is read-only for its readers. */
 export const listOf = <Item extends z.ZodType>(item: Item) => z.array(item).readonly()

@@ -51,3 +51,10 @@ export const formatList = (items: readonly string[], conjunction: 'and' | 'or' =
 
 /** Ends a text where the command of a `command:` value begins, because that may contain a token. */
 export const hideCommand = (text: string): string => text.replace(/command:(?!CMD\b).*/s, 'command:CMD')
+
+/**
+ * The name of an account or a host in at most 64 characters, none of which a shell or a terminal acts on. Its only
+ * spaces are those of `alice as root`, so it can't pass for a sentence.
+ */
+export const plainName = (name: string): string =>
+  name.slice(0, 64).replace(/ as |[^\w.@-]/g, (found) => (found === ' as ' ? found : '_')) || '_'

@@ -1,6 +1,7 @@
 import { hostname } from 'node:os'
 import { tryOrNull } from '../common/errors.js'
-import { plainName, readSystemFile } from './system-user.js'
+import { plainName } from '../common/text.js'
+import { readSystemFile } from './system-user.js'
 
 /** Identifies a process even after its ID has been reused. */
 export interface ProcessIdentity {

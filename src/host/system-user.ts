@@ -27,6 +27,3 @@ export const readSystemTable = (path: string): readonly string[][] =>
 
 /** Null if this host doesn't have the file, or hides it. */
 export const readSystemFile = (path: string): string | null => tryOrNull(() => readFileSync(path, 'utf8').trim())
-
-/** The name of an account or a host in at most 64 characters, none of which means anything to a shell or a terminal. */
-export const plainName = (name: string): string => name.replace(/[^\w.@-]/g, '_').slice(0, 64) || '_'

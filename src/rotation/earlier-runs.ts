@@ -1,6 +1,7 @@
 import { OperatorError } from '../common/errors.js'
+import { plainName } from '../common/text.js'
 import type { Entry } from './events.js'
-import { type Owner, plainName } from './owner.js'
+import type { Owner } from './owner.js'
 import { SEND_WITHIN_MS } from './ownership.js'
 import { haveSameSubjects, type PendingRecord } from './pending-record.js'
 import type { RotationPorts } from './ports.js'

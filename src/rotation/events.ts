@@ -1,10 +1,10 @@
 import * as z from 'zod'
 import { clusterIdSchema, listOf, timeSchema, userKeySchema } from '../common/schemas.js'
 import { ownerSchema } from './owner.js'
-import { knownClusterSchema, recordSchema } from './pending-record.js'
+import { knownClusterSchema, OUTCOMES, recordSchema } from './pending-record.js'
 import { groupSchema, planSchema } from './plan.js'
 import { type Problem, withoutCommands } from './problem.js'
-import { problemSchema, whereSchema } from './problem-schema.js'
+import { HOOKS, problemSchema, whereSchema } from './problem-schema.js'
 import { STAGES } from './targets.js'
 
 // What can write the state folder can write these, so the lines of a journal come in only through `entrySchema`.
@@ -16,9 +16,6 @@ const passwordSchema = z.enum(['new', 'old'])
 
 /** In a rotation to the store's current password, that password is `new`. */
 export type WhichPassword = z.infer<typeof passwordSchema>
-
-/** The hooks, by the names of their flags. */
-export const HOOKS = ['before-change', 'after-change'] as const
 
 /** Words of the operator, AWS, a utility or a signer. They are shown, but are never a setting or part of a command. */
 const text = z.string()
@@ -128,7 +125,7 @@ const eventSchema = z.discriminatedUnion('type', [
     behind: listOf(z.strictObject({ clusterId: clusterIdSchema, user, since: timeSchema.nullable() })),
   }),
   /** Nothing is left to do but to remove the pending record. `elsewhere`: another host did the work. */
-  event('finished', { outcome: z.enum(['completed', 'rolled-back']), elsewhere: z.boolean() }),
+  event('finished', { outcome: z.enum(OUTCOMES), elsewhere: z.boolean() }),
   /** The last event of a run that wasn't killed. The first problem is the one to show. */
   event('stopped', { problems: listOf(problem) }),
 ])

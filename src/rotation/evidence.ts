@@ -1,9 +1,9 @@
 import { isDeepStrictEqual } from 'node:util'
 import { OperatorError } from '../common/errors.js'
 import type { RotationId } from '../common/ids.js'
+import { plainName } from '../common/text.js'
 import type { Entry, RotationEvent } from './events.js'
 import type { Journals } from './journal/journal.js'
-import { plainName } from './owner.js'
 import {
   type Ending,
   haveSameSubjects,

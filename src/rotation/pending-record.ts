@@ -1,17 +1,19 @@
 import { isDeepStrictEqual } from 'node:util'
 import * as z from 'zod'
+import { UTILITIES } from '../clusters/choose-utility.js'
 import { sameName, userName } from '../common/hsm-user.js'
 import {
   clusterIdSchema,
   hsmIdSchema,
   listOf,
+  opaqueIdSchema,
+  plainNameSchema,
   regionSchema,
   rotationIdSchema,
   timeSchema,
   userKeySchema,
-  uuidSchema,
 } from '../common/schemas.js'
-import { ownerSchema, plainNameSchema } from './owner.js'
+import { ownerSchema } from './owner.js'
 import { type Problem, withoutText } from './problem.js'
 import { problemSchema } from './problem-schema.js'
 import { ROLLOUTS } from './targets.js'
@@ -34,7 +36,7 @@ export interface Checkpoint {
 const checkpointSchema = z.strictObject({
   entries: z.int().min(1),
   sha256: z.string().regex(/^[0-9a-f]{1,64}$/),
-  runId: uuidSchema,
+  runId: opaqueIdSchema,
   host: plainNameSchema,
 })
 
@@ -93,7 +95,7 @@ const fieldsSchema = z.strictObject({
     .regex(/^[\w-]+$/)
     .nullable(),
   startedAt: timeSchema,
-  utility: z.enum(['cloudhsm-cli', 'cmu']),
+  utility: z.enum(UTILITIES),
   /** The source first. Includes skipped clusters. */
   clusters: z.array(knownClusterSchema).min(1).readonly(),
   users: z.array(userKeySchema).min(1).readonly(),
@@ -184,8 +186,11 @@ export const recordSchema: z.ZodType<PendingRecord> = fieldsSchema.superRefine((
   }
 })
 
+/** How a rotation ends. A switch to the other user can be rolled back after it has completed: then the first counts. */
+export const OUTCOMES = ['rolled-back', 'completed'] as const
+
 export const endingSchema = z.strictObject({
-  outcome: z.enum(['completed', 'rolled-back']),
+  outcome: z.enum(OUTCOMES),
   endedAt: timeSchema,
   record: recordSchema,
   checkpoint: checkpointSchema.nullable(),

@@ -1,4 +1,5 @@
 import * as z from 'zod'
+import { UTILITIES } from '../clusters/choose-utility.js'
 import type { EniIp } from '../common/ids.js'
 import { clusterIdSchema, hsmIdSchema, listOf, regionSchema, userKeySchema } from '../common/schemas.js'
 import { alternationSchema, knownClusterSchema, skippedSchema } from './pending-record.js'
@@ -40,7 +41,7 @@ const rollbackVerdictSchema = z.strictObject({
 export type RollbackVerdict = Readonly<z.infer<typeof rollbackVerdictSchema>>
 
 export const planSchema = z.strictObject({
-  utility: z.enum(['cloudhsm-cli', 'cmu']),
+  utility: z.enum(UTILITIES),
   utilityVersion: z.string().nullable(),
   /** `userId` is set if the utility shows IDs and the user has the same one everywhere. */
   users: listOf(z.strictObject({ user: userKeySchema, userId: z.number().nullable(), mfa: z.boolean() })),

@@ -15,6 +15,9 @@ import { STAGES } from './targets.js'
 // Every reason to stop, as a code with facts. The types of `problem.ts` come from here, and so do the checks of the
 // problems in a record or a journal.
 
+/** The hooks, by the names of their flags. */
+export const HOOKS = ['before-change', 'after-change'] as const
+
 export const whereSchema = z.strictObject({
   region: regionSchema,
   clusterId: clusterIdSchema,
@@ -123,7 +126,7 @@ export const RUN_PROBLEMS = [
   of(['PAUSE_REQUESTED'], { before: z.enum(STAGES) }),
   /** `isMissing`: it failed in an earlier run, and this one has no such hook. */
   of(['HOOK_FAILED'], {
-    hook: z.enum(['before-change', 'after-change']),
+    hook: z.enum(HOOKS),
     detail: text,
     isMissing: z.literal(true).optional(),
   }),

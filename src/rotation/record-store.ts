@@ -5,7 +5,7 @@ import { sameName, type UserKey } from '../common/hsm-user.js'
 import type { RotationId } from '../common/ids.js'
 import { invalidField, userKeySchema } from '../common/schemas.js'
 import type { SecretState, Store, Version } from '../store/store.js'
-import { type Ending, endingSchema, type PendingRecord, recordSchema } from './pending-record.js'
+import { type Ending, endingSchema, OUTCOMES, type PendingRecord, recordSchema } from './pending-record.js'
 import { ProblemError } from './problem.js'
 
 // Records and endings come out of the store only through this file.
@@ -72,9 +72,6 @@ export const findRecords = async (store: Store, users: readonly UserKey[]): Prom
   const records = (await Promise.all(candidates.map(read))).filter((record) => record !== null)
   return [...new Map(records.map((record) => [record.rotationId, record])).values()]
 }
-
-/** A switch to the other user can be rolled back after it has completed. Then a rotation has both endings. */
-const OUTCOMES = ['rolled-back', 'completed'] as const
 
 /** The ID of the state that first has an ending. Every host can compute it, and so find it when it's history. */
 export const endingId = (rotationId: RotationId, outcome: Ending['outcome']): string =>

@@ -5,10 +5,10 @@ import {
   clusterIdSchema,
   invalidField,
   listOf,
+  opaqueIdSchema,
   rotationIdSchema,
   timeSchema,
   userKeySchema,
-  uuidSchema,
 } from '../common/schemas.js'
 import { Secret } from '../common/secret.js'
 import { truncate } from '../common/text.js'
@@ -119,7 +119,7 @@ export class StoreDocument {
 
 /** The fields of a version that aren't secret. */
 export const metadataSchema = z.strictObject({
-  versionId: uuidSchema,
+  versionId: opaqueIdSchema,
   user: userKeySchema.optional(),
   standby: userKeySchema.optional(),
   rotationId: rotationIdSchema.nullable(),
@@ -136,7 +136,9 @@ const versionSchema = metadataSchema
   .transform(({ password, ...rest }) => ({ ...rest, password: password === null ? null : new Secret(password) }))
   .transform((version) => version as Version)
 
-const stateSchema = z.looseObject({ versionId: uuidSchema }).transform((state) => parseState(state.versionId, state))
+const stateSchema = z
+  .looseObject({ versionId: opaqueIdSchema })
+  .transform((state) => parseState(state.versionId, state))
 
 /** History that can't be read is dropped. */
 const historyOf = <Item>(item: z.ZodType<Item>) =>

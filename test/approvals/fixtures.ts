@@ -1,5 +1,7 @@
 import { signDigest } from '../../src/approvals/signature.js'
 import { digestsOf, type SigningRequest } from '../../src/approvals/signing-request.js'
+import type { UserKey } from '../../src/common/hsm-user.js'
+import type { ClusterId, HsmId, RegionName, RotationId } from '../../src/common/ids.js'
 import { sha256 } from '../../src/common/sha256.js'
 import { keysOf } from '../helpers/rsa-keys.js'
 
@@ -19,14 +21,14 @@ export const TOKEN = Buffer.from(
 
 export const requestOf = (fields: Partial<SigningRequest> = {}): SigningRequest => ({
   number: 1,
-  rotationId: 'r-20260301-031500-k7q2',
+  rotationId: 'r-20260301-031500-k7q2' as RotationId,
   kind: 'quorum',
   operation: 'set-password',
-  user: 'CU:app',
+  user: 'CU:app' as UserKey,
   password: 'new',
-  region: 'us-east-1',
-  clusterId: 'cluster-aaaaaaaaaaa',
-  hsmIds: ['hsm-aaaaaaaaaaa'],
+  region: 'us-east-1' as RegionName,
+  clusterId: 'cluster-aaaaaaaaaaa' as ClusterId,
+  hsmIds: ['hsm-aaaaaaaaaaa' as HsmId],
   requester: 'admin',
   signers: ['alice', 'bob'],
   needed: 2,

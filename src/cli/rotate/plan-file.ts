@@ -1,4 +1,5 @@
 import * as z from 'zod'
+import { UTILITIES } from '../../clusters/choose-utility.js'
 import { refOf, showClusterRef } from '../../clusters/cluster.js'
 import { type FlagChanges, refusal, usageError } from '../../common/errors.js'
 import { cutShort } from '../../common/text.js'
@@ -20,7 +21,7 @@ const Cluster = z.object({
 /** What `rotate start --plan` reads of the JSON of `rotate plan`. */
 const PlanFile = z.object({
   plan: z.object({
-    utility: z.enum(['cmu', 'cloudhsm-cli']),
+    utility: z.enum(UTILITIES),
     users: z.array(z.object({ user: z.string() })).min(1),
     alternate: z.unknown(),
     clusters: z.array(Cluster).min(1),

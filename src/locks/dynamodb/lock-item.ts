@@ -1,7 +1,8 @@
 import type { AttributeValue } from '@aws-sdk/client-dynamodb'
 import * as z from 'zod'
 import { parseJson } from '../../common/errors.js'
-import { type ClusterId, isRotationId, type RotationId } from '../../common/ids.js'
+import type { ClusterId } from '../../common/ids.js'
+import { plainNameSchema, rotationIdSchema, timeSchema } from '../../common/schemas.js'
 import type { ProcessIdentity } from '../../host/process-identity.js'
 import type { LockHolder } from '../cluster-lock.js'
 import { type Failures, failuresSchema } from '../failed-logins/failures.js'
@@ -46,16 +47,14 @@ const LONGEST_LEASE_MS = 24 * HOUR_MS
 /** Source: `man 5 proc`, `pid_max`. */
 const LARGEST_PID = 2 ** 22
 
-/** User and host are shown, so they have only the characters of `plainName`. */
-const shownName = z.string().regex(/^[\w.@-]{1,64}$/)
 const neverShown = z.string().max(64)
 
 const holderSchema = z.strictObject({
-  rotationId: z.custom<RotationId>((id) => typeof id === 'string' && isRotationId(id)).nullable(),
-  user: shownName,
-  host: shownName,
+  rotationId: rotationIdSchema.nullable(),
+  user: plainNameSchema,
+  host: plainNameSchema,
   pid: z.int().min(1).max(LARGEST_PID),
-  since: z.iso.datetime().max(24),
+  since: timeSchema,
   bootId: neverShown.nullable(),
   startTicks: neverShown.nullable(),
   pidNamespace: neverShown.nullable(),

@@ -1,5 +1,6 @@
 import * as z from 'zod'
 import type { HsmUserRef } from '../../common/hsm-user.js'
+import { timeSchema } from '../../common/schemas.js'
 import type { Target } from '../../hsm/target.js'
 
 /** The logins of one user on one target since the last successful login or password change. */
@@ -20,7 +21,7 @@ const count = z.int().min(0).max(1_000)
 export const failuresSchema = z.strictObject({
   refused: count,
   unanswered: count,
-  refusedAt: z.iso.datetime().max(24).nullable(),
+  refusedAt: timeSchema.nullable(),
   // A label may be a version ID that a writer of the store chose. An odd one is forgotten, so that the counts stay.
   label: z
     .string()
