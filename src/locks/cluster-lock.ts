@@ -31,16 +31,28 @@ export interface ClusterLocks {
   acquire(clusterIds: readonly ClusterId[], rotationId: RotationId | null): Promise<HeldLock>
 }
 
-/** A lock that is held, or that a killed process left in the lock table. */
-export interface FoundLock {
+/** This host's lock. Its process runs, and only that process can end it. */
+interface FoundOnHost {
+  readonly place: 'host'
   readonly clusterId: ClusterId
-  /** Null for a damaged item of the table. */
+  readonly holder: LockHolder
+  readonly process: 'runs'
+}
+
+/** An item of the lock table, which a killed process may have left. */
+interface FoundInTable {
+  readonly place: 'table'
+  readonly clusterId: ClusterId
+  /** Null for a damaged item. */
   readonly holder: LockHolder | null
   /** `unknown`: it's on another host and its lease has expired, or its item is damaged. */
   readonly process: 'runs' | 'gone' | 'unknown'
-  /** Removes a lease. Returns false if it has another holder by now. Null for a lock that only its process can end. */
-  readonly remove: (() => Promise<boolean>) | null
+  /** Removes the lease. Returns false if it has another holder by now. */
+  readonly remove: () => Promise<boolean>
 }
+
+/** A lock that is held, or that a killed process left in the lock table. */
+export type FoundLock = FoundOnHost | FoundInTable
 
 export interface LockFinder {
   /**

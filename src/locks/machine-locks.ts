@@ -35,7 +35,7 @@ export const machineLocks = (folder: string): ClusterLocks & LockFinder => ({
     return claims
       .map((claim) => ({ clusterId: claim.name as ClusterId, holder: holderOf(claim) }))
       .filter(({ holder }) => rotationId === undefined || holder.rotationId === rotationId)
-      .map((lock) => ({ ...lock, process: 'runs', remove: null }))
+      .map((lock) => ({ ...lock, place: 'host', process: 'runs' }))
   },
 })
 

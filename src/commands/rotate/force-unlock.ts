@@ -3,10 +3,10 @@ import { familyArg } from '../../cli/families/family-arg.js'
 import { readLock, rotationLocks } from '../../cli/inputs/locks.js'
 import { rotationFilterOf } from '../../cli/inputs/rotation-filter.js'
 import { flagsOf } from '../../cli/options/flags.js'
-import { refusal, usageError } from '../../common/errors.js'
+import { usageError } from '../../common/errors.js'
 import type { ClusterId, RotationId } from '../../common/ids.js'
 import { confirm } from '../../host/terminal/question.js'
-import { lockedBy } from '../../locks/cluster-lock.js'
+import { forceUnlock } from '../../locks/force-unlock.js'
 import { journalDirectory } from '../../rotation/journal/journal-directory.js'
 import { readState } from '../../rotation/status.js'
 
@@ -29,23 +29,11 @@ export default class RotateForceUnlock extends BaseCommand {
     if (clusterIds.length === 0 && (table !== undefined || rotationId === null)) {
       throw usageError('FLAG_MISSING', '--source is missing', ['Name the family, or its clusters.'])
     }
-    const found = await (await rotationLocks(flags)).find(rotationId ?? undefined, clusterIds)
-    const locks = found.filter(({ clusterId }) => clusterIds.length === 0 || clusterIds.includes(clusterId))
-
-    // Only this host's own lock shows that. An item of the table may name any process.
-    const running = locks.find(({ remove }) => remove === null)
-    if (running?.holder) throw lockedBy(running.clusterId, running.holder)
-    const doubtful = locks.find(({ process }) => process !== 'gone')
-    if (doubtful !== undefined && !flags.yes) {
-      const { holder, clusterId } = doubtful
-      const who = holder === null ? `every rotation of ${clusterId}` : `process ${holder.pid} on ${holder.host}`
-      if (!(await confirm(`Has ${who} stopped? If it still runs, two rotations could change the same HSMs.`))) {
-        throw refusal('DECLINED', 'no lock was removed', [{ text: `If ${who} has stopped`, flags: { yes: true } }])
-      }
-    }
-
-    const removed: ClusterId[] = []
-    for (const { clusterId, remove } of locks) if (await remove?.()) removed.push(clusterId)
+    const removed = await forceUnlock(await rotationLocks(flags), {
+      rotationId,
+      clusterIds,
+      confirm: async (question) => flags.yes || confirm(question),
+    })
     const where = table === undefined ? 'on this host. To check a lock table, add --lock.' : `in ${table}`
     this.log(removed.length === 0 ? `Found no lock to remove ${where}` : `Unlocked ${removed.join(', ')} ${where}`)
     return { rotationId, removed }

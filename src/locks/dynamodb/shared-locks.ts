@@ -63,12 +63,13 @@ export const sharedLocks = (parts: SharedLocksParts): ClusterLocks & LockFinder 
 
   const lockOf = (item: LockItem | DamagedItem): FoundLock | null => {
     const { clusterId } = item
-    if ('damaged' in item) return { clusterId, holder: null, process: 'unknown', remove: () => table.repair(item) }
+    const found = { place: 'table', clusterId } as const
+    if ('damaged' in item) return { ...found, holder: null, process: 'unknown', remove: () => table.repair(item) }
     const { holder, fence } = item
     if (holder === null) return null
     const remove = () => table.free(clusterId, fence)
-    if (isOnThisHost(holder, self)) return { clusterId, holder, process: isGone(holder) ? 'gone' : 'runs', remove }
-    return { clusterId, holder, process: clock.wall() <= item.leaseUntil ? 'runs' : 'unknown', remove }
+    if (isOnThisHost(holder, self)) return { ...found, holder, process: isGone(holder) ? 'gone' : 'runs', remove }
+    return { ...found, holder, process: clock.wall() <= item.leaseUntil ? 'runs' : 'unknown', remove }
   }
 
   const isDead = async (item: LockItem, holder: SharedHolder): Promise<boolean> => {

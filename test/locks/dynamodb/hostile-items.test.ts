@@ -6,6 +6,7 @@ import type { ClusterId } from '../../../src/common/ids.js'
 import { leaseTimes, sharedLocks } from '../../../src/locks/dynamodb/shared-locks.js'
 import { FailureFiles } from '../../../src/locks/failed-logins/failure-files.js'
 import { sharedFailures } from '../../../src/locks/failed-logins/shared-failures.js'
+import { forceUnlock } from '../../../src/locks/force-unlock.js'
 import { operatorErrorOf } from '../../helpers/errors.js'
 import { lockTables, openTable } from '../../helpers/lock-tables.js'
 import { tempFolders } from '../../helpers/temp-folder.js'
@@ -109,8 +110,7 @@ test.each(CHANGES)('any value of %s in a lock item only delays a run, and is nev
     expect((result as OperatorError).next.at(-1)).toMatchObject({
       command: expect.stringMatching(/^lockstep rotate force-unlock( --rotation r-[\w-]+)? --lock \S+ --source \S+$/),
     })
-    // What that command does.
-    for (const { remove } of await locks.find(undefined, [clusterId])) await remove?.()
+    await forceUnlock(locks, { rotationId: null, clusterIds: [clusterId], confirm: async () => true })
     await run()
   })
   await fc.assert(property, { seed: 1, numRuns: 15 })
@@ -120,7 +120,7 @@ test('a lease that ends a year ahead is damage, and its repair keeps the count o
   const { table, locks, plant } = await openLocks()
   await plant(validItem(Date.now() + 365 * 86_400_000))
   expect((await operatorErrorOf(() => locks.acquire([clusterId], null))).code).toBe('LOCK_DAMAGED')
-  for (const { remove } of await locks.find(undefined, [clusterId])) await remove?.()
+  await forceUnlock(locks, { rotationId: null, clusterIds: [clusterId], confirm: async () => true })
   expect(await table.get(clusterId)).toMatchObject({ holder: null, fence: 3, failedLogins: expect.anything() })
 })
 

@@ -1,0 +1,42 @@
+import { refusal } from '../common/errors.js'
+import type { ClusterId, RotationId } from '../common/ids.js'
+import { type LockFinder, lockedBy } from './cluster-lock.js'
+
+/** Whose locks to remove. */
+interface Unlock {
+  /** Null for any rotation. */
+  readonly rotationId: RotationId | null
+  /** Empty for all that this host has locked. */
+  readonly clusterIds: readonly ClusterId[]
+  /** Is asked unless every holder is known to have ended. */
+  readonly confirm: (question: string) => Promise<boolean>
+}
+
+/**
+ * Removes the leases that a killed rotation left in the lock table, and repairs damaged items.
+ * @returns the clusters that were unlocked
+ * @throws {OperatorError} `LOCKED` (exit 5), `DECLINED`
+ */
+export const forceUnlock = async (finder: LockFinder, unlock: Unlock): Promise<readonly ClusterId[]> => {
+  const { rotationId, clusterIds, confirm } = unlock
+  const found = await finder.find(rotationId ?? undefined, clusterIds)
+  const locks = found.filter(({ clusterId }) => clusterIds.length === 0 || clusterIds.includes(clusterId))
+
+  // Only this host's own lock shows that a process runs. An item of the table may name any process.
+  const running = locks.find((lock) => lock.place === 'host')
+  if (running !== undefined) throw lockedBy(running.clusterId, running.holder)
+
+  const leases = locks.filter((lock) => lock.place === 'table')
+  const doubtful = leases.find(({ process }) => process !== 'gone')
+  if (doubtful !== undefined) {
+    const { holder, clusterId } = doubtful
+    const who = holder === null ? `every rotation of ${clusterId}` : `process ${holder.pid} on ${holder.host}`
+    if (!(await confirm(`Has ${who} stopped? If it still runs, two rotations could change the same HSMs.`))) {
+      throw refusal('DECLINED', 'no lock was removed', [{ text: `If ${who} has stopped`, flags: { yes: true } }])
+    }
+  }
+
+  const removed: ClusterId[] = []
+  for (const { clusterId, remove } of leases) if (await remove()) removed.push(clusterId)
+  return removed
+}
