@@ -75,6 +75,12 @@ export const tryLock = async (request: LockRequest): Promise<SocketLock | Claim>
   }
 }
 
+/** Whether an error of `tryLock` means that the folder's file system has no sockets, as on some shares. */
+export const takesNoSockets = (error: unknown): boolean => {
+  const { syscall, code = '' } = error as NodeJS.ErrnoException
+  return syscall === 'listen' && ['EPERM', 'ENOTSUP', 'ENOSYS', 'EINVAL'].includes(code)
+}
+
 /** Like `tryLock`, but it tries again until the time is up, and then returns null. */
 export const waitForLock = async (request: LockRequest, timeoutMs: number): Promise<SocketLock | null> => {
   for (const start = performance.now(); performance.now() - start < timeoutMs; await sleep(Math.random() * RETRY_MS)) {

@@ -8,7 +8,7 @@ import { readFileAt, readWholeFile } from '../host/files/open-file.js'
 import { isTrusted } from '../host/files/owners.js'
 import { probeFolderOf, requireReplaceable, writeAtomically } from '../host/files/write-atomically.js'
 import { locksFolder, makeFolder } from '../host/folders.js'
-import { type Claim, type SocketLock, waitForLock } from '../host/socket-file.js'
+import { type Claim, type SocketLock, takesNoSockets, waitForLock } from '../host/socket-file.js'
 import type { AgeCipher } from './age.js'
 import { formatDocument, parseDocument, StoreDocument } from './document.js'
 import { DocumentStore, type Medium } from './document-store.js'
@@ -95,8 +95,9 @@ const lockStore = async (path: string): Promise<SocketLock | null> => {
   try {
     // Without the folder's path, because containers may mount it at different ones.
     return await waitForLock({ folder: folder.path, name: sha256Of(name), counts }, LOCK_TIMEOUT_MS)
-  } catch {
-    // Some shares take no sockets.
+  } catch (error) {
+    // After any other error, another writer may hold the lock beside the store.
+    if (!takesNoSockets(error)) throw error
     makeFolder(locksFolder())
     return waitForLock({ folder: locksFolder(), name: sha256Of(`${folder.path}/${name}`) }, LOCK_TIMEOUT_MS)
   }

@@ -2,8 +2,9 @@ import { execFileSync } from 'node:child_process'
 import { on } from 'node:events'
 import { watch } from 'node:fs'
 import { lstat, readdir, readFile, stat, symlink, writeFile } from 'node:fs/promises'
+import { Server } from 'node:net'
 import { dirname, join } from 'node:path'
-import { expect, test } from '@jest/globals'
+import { expect, jest, test } from '@jest/globals'
 import type { UserKey } from '../../src/common/hsm-user.js'
 import { Secret } from '../../src/common/secret.js'
 import { sha256Of } from '../../src/common/sha256.js'
@@ -143,4 +144,17 @@ testAsRoot("another account's socket beside the store doesn't block a write", as
   await fileStore(path, cipher).put(APP, 'pending', versionOf('new'), null)
   theirs.release()
   expect(await passwordsOf(fileStore(path, cipher))).toEqual({ pending: 'new', current: 'old' })
+})
+
+test.each([
+  ['ENOTSUP', { pending: 'new', current: 'old' }],
+  ['EMFILE', { current: 'old' }],
+])('a write locks in another folder only if its own takes no sockets: %s', async (code, passwords) => {
+  const path = await filledStore()
+  const listen = jest.spyOn(Server.prototype, 'listen').mockImplementationOnce(() => {
+    throw Object.assign(new Error(code), { code, syscall: 'listen' })
+  })
+  await Promise.allSettled([fileStore(path, cipher).put(APP, 'pending', versionOf('new'), null)])
+  listen.mockRestore()
+  expect(await passwordsOf(fileStore(path, cipher))).toEqual(passwords)
 })
