@@ -2,10 +2,12 @@ import { existsSync, mkdirSync, mkdtempSync, rmdirSync, statSync } from 'node:fs
 import { homedir, tmpdir } from 'node:os'
 import { dirname, isAbsolute, join, resolve } from 'node:path'
 import { type OperatorError, refusal, tryOrNull } from '../common/errors.js'
-import { formatFileError } from './files/file-error.js'
+import { shellWord } from '../common/text.js'
+import { formatFileError, UnusableFile } from './files/file-error.js'
 import { findPlace, HeldFolder } from './files/held-folder.js'
-import { isTrusted, othersCanWrite } from './files/owners.js'
+import { isRoot, isTrusted, othersCanWrite } from './files/owners.js'
 import { probeFolderOf, writeAtomically } from './files/write-atomically.js'
+import { accountName } from './system-user.js'
 
 /** The home of accounts that have none, by Debian's convention. */
 const NO_HOME = '/nonexistent'
@@ -45,6 +47,14 @@ export const checkStateFolder = async (): Promise<void> => {
   }
   for (const path of [folder, join(folder, 'rotations'), join(folder, 'failed-logins'), locksFolder()]) {
     const existing = nearestExisting(path)
+    const owner = ownerLockedOut(existing)
+    if (owner !== null) {
+      const sudo = `sudo -u ${shellWord(owner.replace(/^uid /, '#'))} LOCKSTEP_STATE_DIR=${shellWord(folder)}`
+      throw refusal('STATE_UNWRITABLE', `${existing} belongs to ${owner}, who couldn't read what root writes there`, [
+        `Run lockstep as that account. Put this before the command: ${sudo}`,
+        "If no other account runs lockstep, set LOCKSTEP_STATE_DIR to a folder of root's.",
+      ])
+    }
     await probeFolderOf(join(existing, 'probe')).catch((error: unknown) => {
       throw refusal('STATE_UNWRITABLE', `can't write the state folder: ${existing} ${formatFileError(error)}`, next)
     })
@@ -52,6 +62,12 @@ export const checkStateFolder = async (): Promise<void> => {
 }
 
 const nearestExisting = (path: string): string => (existsSync(path) ? path : nearestExisting(dirname(path)))
+
+/** If root runs lockstep and the folder is another account's: that account's name. What lockstep creates is private. */
+const ownerLockedOut = (folder: string): string | null => {
+  const stats = isRoot() ? tryOrNull(() => statSync(folder)) : null
+  return stats === null || isTrusted(stats) ? null : accountName(String(stats.uid))
+}
 
 /** Only `doctor` writes this file, so a folder that has it has outlived a run. */
 const preparedMark = (): string => join(stateDirectory(), 'prepared')
@@ -109,10 +125,15 @@ export const makeTempFolder = (prefix: string): string => {
 
 /**
  * Creates a private folder and its parents, by the rule for links. Node's own `recursive` never returns below `/proc`.
+ * Root is refused in another account's folder, even if nothing is left to create.
  * @throws {UnusableFile} and the system's own errors
  */
 export const makeFolder = (path: string): void => {
-  if (existsSync(path)) return
+  if (existsSync(path)) {
+    const owner = ownerLockedOut(path)
+    if (owner !== null) throw new UnusableFile(`is for ${owner}, not for root`)
+    return
+  }
   makeFolder(dirname(path))
   using place = findPlace(path)
   try {

@@ -5,7 +5,7 @@ import { shellWord } from '../common/text.js'
 import { formatFileError, formatWriteError } from '../host/files/file-error.js'
 import { findPlace, type Place } from '../host/files/held-folder.js'
 import { readFileAt, readWholeFile } from '../host/files/open-file.js'
-import { isTrusted } from '../host/files/owners.js'
+import { isRoot, isTrusted } from '../host/files/owners.js'
 import { probeFolderOf, requireReplaceable, writeAtomically } from '../host/files/write-atomically.js'
 import { locksFolder, makeFolder } from '../host/folders.js'
 import { type Claim, type SocketLock, takesNoSockets, waitForLock } from '../host/socket-file.js'
@@ -63,7 +63,10 @@ class AgeFile implements Medium {
         ])
       }
     }
-    await writeAtomically(this.path, bytes, { mode: 0o600, written: 'store', verify }).catch(unwritable(this.path))
+    // Otherwise one run as root would take the store from the account that uses it.
+    const owner = isRoot() ? await requireReplaceable(this.path).catch(unwritable(this.path)) : null
+    const options = { mode: 0o600, written: 'store', verify, ...(owner && { owner }) } as const
+    await writeAtomically(this.path, bytes, options).catch(unwritable(this.path))
     this.#known = { bytes, document }
   }
 

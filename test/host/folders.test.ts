@@ -1,7 +1,8 @@
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
-import { checkStateFolder, stateDirectory } from '../../src/host/folders.js'
+import { checkStateFolder, makeFolder, stateDirectory } from '../../src/host/folders.js'
+import { giveAway, OTHER_UID, testAsRoot } from '../helpers/other-account.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 
 const newFolder = tempFolders()
@@ -30,4 +31,17 @@ test.each([
     code: 'STATE_UNWRITABLE',
     message: expect.stringContaining(message),
   })
+})
+
+testAsRoot.each(['.', 'not/yet'])("root creates nothing in another account's state folder: %s", async (name) => {
+  const home = await newFolder()
+  await giveAway(home)
+  const folder = join(home, name)
+  process.env['LOCKSTEP_STATE_DIR'] = folder
+  await expect(checkStateFolder()).rejects.toMatchObject({
+    code: 'STATE_UNWRITABLE',
+    next: expect.arrayContaining([expect.stringContaining(`sudo -u '#${OTHER_UID}' LOCKSTEP_STATE_DIR=${folder}`)]),
+  })
+  expect(() => makeFolder(folder)).toThrow('not for root')
+  expect(await readdir(home)).toEqual([])
 })

@@ -13,7 +13,7 @@ import { ageCipher } from '../../src/store/age.js'
 import { fileStore } from '../../src/store/file-store.js'
 import { operatorErrorOf, shownParts } from '../helpers/errors.js'
 import { hasProgram } from '../helpers/has-program.js'
-import { giveAway, testAsRoot } from '../helpers/other-account.js'
+import { giveAway, OTHER_UID, testAsRoot } from '../helpers/other-account.js'
 import { APP, idOf, passwordsOf, STORE_IDENTITY, STORE_RECIPIENT, versionOf } from '../helpers/stores.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 
@@ -157,4 +157,11 @@ test.each([
   await Promise.allSettled([fileStore(path, cipher).put(APP, 'pending', versionOf('new'), null)])
   listen.mockRestore()
   expect(await passwordsOf(fileStore(path, cipher))).toEqual(passwords)
+})
+
+testAsRoot('a store that root writes keeps its owner', async () => {
+  const path = await filledStore()
+  await giveAway(path)
+  await fileStore(path, cipher).put(APP, 'pending', versionOf('new'), null)
+  expect(await stat(path)).toMatchObject({ uid: OTHER_UID, gid: OTHER_UID })
 })

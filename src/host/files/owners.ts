@@ -4,6 +4,9 @@ import { readSystemTable, systemUser } from '../system-user.js'
 const GROUP_WRITES = 0o020
 const ALL_WRITE = 0o002
 
+/** Whether root runs lockstep. */
+export const isRoot = (): boolean => process.geteuid?.() === 0
+
 /** Whether a file belongs to the account that runs lockstep. */
 export const isOwn = ({ uid }: Pick<Stats, 'uid'>): boolean => uid === process.geteuid?.()
 
