@@ -1,4 +1,5 @@
 import * as z from 'zod'
+import { sameName, userName } from '../common/hsm-user.js'
 import {
   clusterIdSchema,
   hsmIdSchema,
@@ -41,6 +42,8 @@ export const REQUEST = z
     expiresAt: timeSchema,
   })
   .refine(({ kind, operation }) => kind === 'mfa' || operation !== 'login')
+  // A key logs in its owner, so only that user can be asked for an MFA signature.
+  .refine(({ kind, user, signers }) => kind === 'quorum' || signers.every((name) => sameName(name, userName(user))))
   .refine(({ needed, signers }) => needed <= signers.length)
 
 export type SigningRequest = Readonly<z.infer<typeof REQUEST>>
@@ -63,16 +66,22 @@ export const describeRequest = (request: SigningRequest): string => {
   return `${requester} needs ${signature} from ${names} to ${change} on ${where}`
 }
 
+const ANY_DATA = `lockstep can't verify that the token came from an HSM. It could be other data,
+so use this key for nothing but HSMs.`
+
 /** What a signature is good for. An HSM knows the token, but nothing of the request that came with it. */
-export const describeEffect = ({ kind, requester, user }: SigningRequest): string =>
+export const describeEffect = ({ kind, requester }: SigningRequest): string =>
   kind === 'quorum'
     ? `The HSMs don't enforce this description. With enough signatures, they allow
 any one change to users, such as creating an admin. Sign only if you trust
-${requester} with that.`
+${requester} with that.
+${ANY_DATA}`
     : `The HSMs don't enforce this description. With your signature and the password,
-they allow a login as ${user}, and all that this user can do.
+they allow a login as any user that has this key, on any cluster,
+and all that this user can do.
 If your key is also a quorum key, the signature could instead approve
-any one change to users, such as creating an admin.`
+any one change to users, such as creating an admin.
+${ANY_DATA}`
 
 /** The first lines of `REQUEST.txt`, and of the screen of `approve`. */
 export const formatFacts = (request: SigningRequest): string => `${describeRequest(request)}.

@@ -26,21 +26,22 @@ const readMfaToken = (file: Buffer) => {
 const readQuorumToken = (file: Buffer) => {
   const document = parseJson(file.toString())
   // Of the four kinds, only CMU's quorum token isn't JSON.
-  if (document === null) return isForOtherService(file) ? null : cmu.readQuorumToken(file)
+  if (document === null) return mayBeUserRecords(file) ? cmu.readQuorumToken(file) : null
   const { data } = USER_TOKEN.safeParse(document)
   const token = tryOrNull(() => cli.readQuorumToken(file))
   if (data === undefined || token === null) return null
   const records = Buffer.from(data.approval_data, 'base64')
   const isOfRecords = token.digests.every(({ digest }) => sha256(records).equals(digest))
-  return isOfRecords && !isForOtherService(records) ? token : null
+  return isOfRecords && mayBeUserRecords(records) ? token : null
 }
 
 /**
- * In AWS's sample, a record begins with two bytes for the number 1 and two for the service. That isn't documented, so
- * records that begin otherwise aren't refused.
+ * AWS doesn't document the HSMs' records, so this refuses only what can't be one. They are binary, whereas a text has
+ * no zero byte. In AWS's sample, a record begins with two bytes for the number 1 and two for the service.
  */
-const isForOtherService = (records: Buffer): boolean => {
-  if (records.length < 4 || records.readUInt16BE(0) !== 1) return false
+const mayBeUserRecords = (records: Buffer): boolean => {
+  if (records.length < 4 || !records.includes(0)) return false
+  if (records.readUInt16BE(0) !== 1) return true
   const service = records.readUInt16BE(2)
-  return service !== cmu.SERVICE.change && service !== cmu.SERVICE.replicate
+  return service === cmu.SERVICE.change || service === cmu.SERVICE.replicate
 }

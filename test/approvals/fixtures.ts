@@ -5,7 +5,7 @@ import type { ClusterId, HsmId, RegionName, RotationId } from '../../src/common/
 import { sha256 } from '../../src/common/sha256.js'
 import { keysOf } from '../helpers/rsa-keys.js'
 
-const DATA = Buffer.from('records of all HSMs')
+const DATA = Buffer.from('\0records of all HSMs')
 export const DIGEST = sha256(DATA)
 
 /** A quorum token of CloudHSM CLI with that digest. */

@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path'
 import { beforeAll, expect, test } from '@jest/globals'
 import { directorySigner } from '../../src/approvals/signers.js'
 import { codeOf, type SigningRequest } from '../../src/approvals/signing-request.js'
+import type { UserKey } from '../../src/common/hsm-user.js'
 import { sha256 } from '../../src/common/sha256.js'
 import { DIGEST, requestOf, TOKEN } from '../approvals/fixtures.js'
 import { lockstepInWorker } from '../helpers/lockstep.js'
@@ -105,19 +106,26 @@ const CMU_MFA = json({ Data: [{ HsmId: 'hsm-aaaaaaaaaaa', Digest: BASE64 }] })
 const quorumWith = (fields: object) => json({ ...JSON.parse(String(TOKEN)), ...fields })
 const recordOf = (service: number) => Buffer.from([0, 1, 0, service, 9, 9])
 
-const postAs = (kind: 'quorum' | 'mfa', token: Buffer, digest: Buffer) =>
-  post({ kind, digests: [{ hsmId: null, sha256: digest.toString('hex') }] }, token)
+const TEXT = Buffer.from('I owe you')
+const OWN_LOGIN = { user: 'CO:alice' as UserKey, signers: ['alice'], needed: 1 }
+
+const postAs = (kind: 'quorum' | 'mfa', token: Buffer, digest: Buffer, fields = {}) =>
+  post(
+    { kind, ...(kind === 'mfa' && OWN_LOGIN), ...fields, digests: [{ hsmId: null, sha256: digest.toString('hex') }] },
+    token,
+  )
 
 test.each([
   ['quorum', "CloudHSM CLI's", TOKEN, DIGEST, 'any one change to users'],
   ['quorum', "CMU's", recordOf(3), sha256(recordOf(3)), 'any one change to users'],
-  ['mfa', "CloudHSM CLI's", CLI_MFA, DIGEST, 'a login as CU:app'],
-  ['mfa', "CMU's", CMU_MFA, DIGEST, 'a login as CU:app'],
+  ['mfa', "CloudHSM CLI's", CLI_MFA, DIGEST, 'a login as any user that has this key, on any cluster'],
+  ['mfa', "CMU's", CMU_MFA, DIGEST, 'a login as any user that has this key, on any cluster'],
 ] as const)('for %s with %s token, approve and REQUEST.txt say what the signature allows', async (kind, _, token, digest, effect) => {
   const { folder } = await postAs(kind, token, digest)
   const { exitCode, stderr } = await approve(folder)
   expect(exitCode).toBe(0)
   expect(stderr).toContain(effect)
+  expect(stderr).toContain("can't verify that the token came from an HSM")
   expect(await readFile(join(folder, 'REQUEST.txt'), 'utf8')).toContain(effect)
 })
 
@@ -128,10 +136,22 @@ test.each([
   ['quorum', 'a digest that is dressed up as one', quorumWith({ approval_data: 'AAAA' }), DIGEST],
   ['quorum', "CloudHSM CLI's token for another service", quorumWith({ service: 'quorum-management' }), DIGEST],
   ['quorum', "CMU's token for another service", recordOf(4), sha256(recordOf(4))],
+  ['quorum', 'a text', TEXT, sha256(TEXT)],
+  [
+    'quorum',
+    "a text in CloudHSM CLI's token",
+    quorumWith({ approval_data: TEXT.toString('base64'), token: sha256(TEXT).toString('base64') }),
+    sha256(TEXT),
+  ],
   ['mfa', "CloudHSM CLI's quorum token", TOKEN, DIGEST],
   ['mfa', "CMU's quorum token", recordOf(3), sha256(recordOf(3))],
 ] as const)('approve refuses a request for %s that has %s', async (kind, _, token, digest) => {
   expect(await refusalOf((await postAs(kind, token, digest)).folder)).toEqual([3, 'REQUEST_MODIFIED'])
+})
+
+test('approve refuses a request for MFA that names another user than the signer', async () => {
+  const { folder } = await postAs('mfa', CLI_MFA, DIGEST, { user: 'CU:test_readonly' })
+  expect(await refusalOf(folder)).toEqual([3, 'REQUEST_MODIFIED'])
 })
 
 test.each([
