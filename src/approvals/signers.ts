@@ -103,10 +103,10 @@ export const directorySigner = async (directory: string): Promise<DirectorySigne
       'Create or mount the directory first.',
     ])
   }
-  await requireWritable(directory).catch(unwritable)
+  const resolved = await resolveWritable(directory).catch(unwritable)
   return {
     post: async (request, token) => {
-      const folder = await writeFolder(directory, request, token).catch(unwritable)
+      const folder = await writeFolder(resolved, request, token).catch(unwritable)
       return {
         folder,
         answers: () => readAnswers(folder),
@@ -119,9 +119,11 @@ export const directorySigner = async (directory: string): Promise<DirectorySigne
   }
 }
 
-const requireWritable = async (directory: string): Promise<void> => {
-  using held = HeldFolder.openExactly(directory)
+/** The operator named this path, so it follows the rule for links, once. Below it, no link is followed. */
+const resolveWritable = async (directory: string): Promise<string> => {
+  using held = HeldFolder.open(directory)
   await access(held.pathOf('.'), constants.W_OK)
+  return held.path
 }
 
 /** The newest folder sorts last. */

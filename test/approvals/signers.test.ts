@@ -1,8 +1,9 @@
-import { mkdir, readFile, rm, symlink, writeFile } from 'node:fs/promises'
+import { readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
 import { commandSigner, directorySigner } from '../../src/approvals/signers.js'
 import { sha256 } from '../../src/common/sha256.js'
+import { plantLink, testAsRoot } from '../helpers/other-account.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 import { requestOf, TOKEN } from './fixtures.js'
 
@@ -30,11 +31,25 @@ test('only regular .sig files with content are answers, and their names are safe
   expect([...(await posted.answers()).keys()].sort()).toEqual(['??2J', 'ALICE'])
 })
 
-test.each(['link', 'missing'])('dir:%s is refused', async (name) => {
-  const folder = await newFolder()
-  await mkdir(join(folder, 'real'))
-  await symlink('real', join(folder, 'link'))
-  await expect(directorySigner(join(folder, name))).rejects.toMatchObject({ code: 'REQUEST_UNWRITABLE' })
+test('a missing dir: is refused', async () => {
+  await expect(directorySigner(join(await newFolder(), 'missing'))).rejects.toMatchObject({
+    code: 'REQUEST_UNWRITABLE',
+  })
+})
+
+test("dir: may be the operator's own link, which is followed only once", async () => {
+  const [real, link] = [await newFolder(), join(await newFolder(), 'link')]
+  await symlink(real, link)
+  const signer = await directorySigner(link)
+  await rm(link)
+  await signer.post(requestOf(), TOKEN)
+  expect(await readdir(real)).toHaveLength(1)
+})
+
+testAsRoot("dir: can't be another account's link", async () => {
+  const link = join(await newFolder(), 'link')
+  await plantLink(await newFolder(), link)
+  await expect(directorySigner(link)).rejects.toThrow("another account's link")
 })
 
 test.each([
