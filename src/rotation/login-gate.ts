@@ -2,7 +2,7 @@ import { type HsmUser, type HsmUserRef, userKey } from '../common/hsm-user.js'
 import type { Secret } from '../common/secret.js'
 import type { Answer, CommandOptions, HsmSession } from '../hsm/hsm-client.js'
 import { hasSeveralHsms, type Target, whereOf } from '../hsm/target.js'
-import { type FailedLogins, type Failures, NO_FAILURES } from '../locks/failed-logins/failures.js'
+import { type FailedLogins, type Failures, MOST_FAILURES, NO_FAILURES } from '../locks/failed-logins/failures.js'
 import type { Version } from '../store/store.js'
 import { ProblemError } from './problem.js'
 
@@ -133,7 +133,7 @@ export class LoginGate {
     const remembered = isAdmin ? await this.checkAdmin(user, target) : await this.memory.read(user, target)
     // Only a login clears an admin's count, so it must stay possible. Users' passwords often differ between clones.
     const unanswered = (isAdmin && acceptedElsewhere) || user.loginFailureCount !== null ? 0 : remembered.unanswered
-    const failures = user.loginFailureCount ?? remembered.refused + unanswered
+    const failures = Math.min(user.loginFailureCount ?? remembered.refused + unanswered, MOST_FAILURES)
     if (failures + 1 >= lockoutLimit - 1)
       throw new ProblemError({ code: 'LOCKOUT_RISK', ...facts, failures, unanswered })
   }

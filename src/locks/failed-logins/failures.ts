@@ -14,8 +14,18 @@ export interface Failures {
   readonly label?: string | undefined
 }
 
-/** Far more than the failed logins that lock a user. */
-const count = z.int().min(0).max(1_000)
+/**
+ * lockstep counts no further, so that the highest `--lockout-limit` allows one more login whatever a count says.
+ * HSMs lock a user far earlier.
+ */
+export const MOST_FAILURES = 47
+
+/** It's cut, so that a count that passes still does after one more login. */
+const count = z
+  .int()
+  .min(0)
+  .max(1_000)
+  .transform((failures) => Math.min(failures, MOST_FAILURES))
 
 /** What a file or the lock table may say about failures. Others can write both. */
 export const failuresSchema = z.strictObject({
