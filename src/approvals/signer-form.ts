@@ -1,6 +1,7 @@
 import { type ClusterRef, readClusterRef } from '../clusters/cluster.js'
 import { type OperatorError, usageError } from '../common/errors.js'
 import { type HsmUserRef, parseUserRef } from '../common/hsm-user.js'
+import { hideRest } from '../common/text.js'
 
 /** SIGNER: `dir:DIR` or `command:CMD`. */
 export interface SignerForm {
@@ -48,7 +49,7 @@ export const parseApproverKey = (text: string): { readonly name: string; readonl
   const [typedName, path] = splitAtEquals(text)
   const name = typedName.replace(/^\w+:/, '')
   if (NAME.test(name) && path !== '') return { name, path }
-  throw usageError('KEY_MALFORMED', `--approver-key "${text}" isn't NAME=FILE`, [
+  throw usageError('KEY_MALFORMED', `--approver-key "${hideRest(text)}" isn't NAME=FILE`, [
     'Name the signer and their public key, for example alice=alice.pem.',
   ])
 }
@@ -70,6 +71,6 @@ const splitCluster = (text: string): readonly [ClusterRef | null, string] => {
 }
 
 const malformed = (flag: string, text: string, form: string, prefix: string): OperatorError =>
-  usageError('SIGNER_MALFORMED', `${flag} "${text}" isn't ${form}`, [
+  usageError('SIGNER_MALFORMED', `${flag} "${hideRest(text)}" isn't ${form}`, [
     `SIGNER is dir:DIR for a person, or command:CMD for a program. For example, write ${prefix}dir:/media/stick.`,
   ])

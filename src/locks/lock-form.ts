@@ -1,6 +1,7 @@
 import { type AwsResource, parseResource } from '../aws/access.js'
 import { usageError } from '../common/errors.js'
 import { isRegionName } from '../common/ids.js'
+import { hideRest } from '../common/text.js'
 
 /** The table of `--lock`. It always has a Region: hosts that used their own would lock in different tables. */
 export interface LockForm extends AwsResource {
@@ -27,7 +28,9 @@ export const parseLockForm = (value: string, flag = '--lock', sourceRegion?: str
     return { ...resource, id: resource.region === null ? name : resource.id, region, text, table: `${region}/${name}` }
   }
   if (!TABLE_NAME.test(resource.id)) {
-    throw usageError('LOCK_MALFORMED', `invalid ${flag} "${value}"`, ['Use dynamodb:REGION/TABLE or dynamodb:ARN.'])
+    throw usageError('LOCK_MALFORMED', `invalid ${flag} "${hideRest(value)}"`, [
+      'Use dynamodb:REGION/TABLE or dynamodb:ARN.',
+    ])
   }
   const guess = sourceRegion || process.env['AWS_REGION'] || process.env['AWS_DEFAULT_REGION'] || 'us-east-1'
   throw usageError('LOCK_MALFORMED', `${flag} ${value} has no Region`, [

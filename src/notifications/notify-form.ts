@@ -1,4 +1,5 @@
 import { usageError } from '../common/errors.js'
+import { hideRest } from '../common/text.js'
 import { parseSecretForm, readSecretForm, type SecretForm } from '../secrets/secret-form.js'
 
 /** One value of `--notify`. */
@@ -41,12 +42,10 @@ export const parseNotifyForm = (text: string): NotifyForm => {
   if (kind === 'sns' && TOPIC.test(rest)) return { kind, arn: rest }
   if (kind === 'sns') {
     const example = 'sns:arn:aws:sns:eu-west-1:111122223333:hsm-rotations'
-    throw malformed(`--notify "${text}" doesn't name a topic's ARN`, `Use the form ${example}.`)
+    throw malformed(`--notify "${hideRest(text)}" doesn't name a topic's ARN`, `Use the form ${example}.`)
   }
   if (/^https?$/.test(kind)) throw malformed('--notify needs "webhook:" before a URL', USE_URL)
-  // The rest may be a secret URL after a typo.
-  const shown = rest === '' ? text : `${kind}:...`
-  throw malformed(`--notify "${shown}" isn't a receiver`, 'Use sns:ARN, webhook:URL or command:CMD.')
+  throw malformed(`--notify "${hideRest(text)}" isn't a receiver`, 'Use sns:ARN, webhook:URL or command:CMD.')
 }
 
 const webhookForm = (text: string): NotifyForm => {

@@ -3,7 +3,7 @@ import { refusal, usageError } from '../common/errors.js'
 import { sameName, type UserKey, userName } from '../common/hsm-user.js'
 import type { ClusterId } from '../common/ids.js'
 import type { Secret } from '../common/secret.js'
-import { cutShort } from '../common/text.js'
+import { cutShort, hideRest } from '../common/text.js'
 import { formatWriteError } from '../host/files/file-error.js'
 import { requireReplaceable, writeAtomically } from '../host/files/write-atomically.js'
 import { absolutePath } from '../host/folders.js'
@@ -23,7 +23,7 @@ export interface Destination {
 export const parseDestination = (text: string): Destination => {
   const [, kind, value = ''] = /^(\w+):(.*\S.*)$/s.exec(text) ?? []
   if (kind === 'command' || (kind === 'file' && value !== '-')) return { kind, value }
-  throw usageError('TO_MALFORMED', `--to "${text}" isn't file:PATH or command:CMD`, [
+  throw usageError('TO_MALFORMED', `--to "${hideRest(text)}" isn't file:PATH or command:CMD`, [
     { text: 'lockstep never prints a password. Copy it to a file', flags: { to: 'file:app-password' } },
   ])
 }

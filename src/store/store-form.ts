@@ -1,4 +1,5 @@
 import { usageError } from '../common/errors.js'
+import { hideRest } from '../common/text.js'
 
 /** The value of `--store`. An `id` is a name or an ARN, and may contain `{user}` and `{family}`. */
 export type StoreForm =
@@ -12,7 +13,7 @@ export const parseStoreForm = (text: string): StoreForm => {
   if (kind === 'file') return { kind, path: rest }
   if (kind === 'command') return { kind, command: rest }
   if (kind !== 'secretsmanager') {
-    throw usageError('STORE_MALFORMED_NAME', `--store "${text}" isn't a store`, [
+    throw usageError('STORE_MALFORMED_NAME', `--store "${hideRest(text)}" isn't a store`, [
       'Use secretsmanager:ID, file:PATH or command:CMD.',
     ])
   }

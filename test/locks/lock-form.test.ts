@@ -23,5 +23,8 @@ test.each([
   'dynamodb:Ireland/locks',
   'dynamodb:eu-west-1/',
 ])('--lock %s is refused', async (text) => {
-  expect(await operatorErrorOf(() => parseLockForm(text))).toMatchObject({ message: `invalid --lock "${text}"` })
+  expect(await operatorErrorOf(() => parseLockForm(text))).toMatchObject({
+    code: 'LOCK_MALFORMED',
+    message: expect.stringContaining('invalid --lock'),
+  })
 })

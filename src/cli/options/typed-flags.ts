@@ -1,4 +1,5 @@
 import { resolve } from 'node:path'
+import { hideRest } from '../../common/text.js'
 import type { Setting, Settings } from './settings.js'
 import { optionNamed } from './table.js'
 
@@ -11,12 +12,17 @@ export interface TypedFlag {
 /** Any URL may be a secret, as those of chat services are. */
 export const isLiteralWebhook = (value: string): boolean => /^webhook:https?:/i.test(value)
 
-/** Flags as the words of a command line, for printed commands. They don't have the URL of a webhook. */
+/** These take `command:CMD`, and another error may come before the one about their value. */
+const MAY_BE_COMMAND = ['store', 'approver', 'admin-mfa', 'user-mfa', 'notify', 'to']
+const KNOWN_FORM = /^([^=]*=){0,2}(command|dir|file|secretsmanager|sns|webhook):/
+
+/** Flags as the words of a command line, for printed commands. They have no webhook's URL and no mistyped command. */
 export const wordsOf = (flags: readonly TypedFlag[]): string[] =>
   flags.flatMap(({ name, value }) => {
     if (value === undefined) return [`--${name}`]
     if (isLiteralWebhook(value)) return []
-    return [`--${name}`, value]
+    const isMistyped = MAY_BE_COMMAND.includes(name) && !KNOWN_FORM.test(value)
+    return [`--${name}`, isMistyped ? hideRest(value) : value]
   })
 
 /** The inverse of `wordsOf`. */
