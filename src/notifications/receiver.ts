@@ -7,6 +7,8 @@ export interface Notification {
   readonly event: string
   /** One line for people. */
   readonly text: string
+  /** It's from a rehearsal. */
+  readonly simulator: boolean
   readonly family: string | null
   readonly rotationId: string | null
   readonly outcome: string | null

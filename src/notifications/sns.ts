@@ -18,11 +18,12 @@ export const snsTopic = async (name: string, env: NodeJS.ProcessEnv): Promise<Re
     name: `sns:${arn}`,
     check: (abortSignal) => checkTopic(client.send(new GetTopicAttributesCommand({ TopicArn: arn }), { abortSignal })),
     send: async (notification, abortSignal) => {
-      const { id, event, family, outcome, rotationId, text } = notification
+      const { id, event, family, outcome, rotationId, text, simulator } = notification
+      const subject = `${simulator ? 'SIMULATOR ' : ''}lockstep: ${family ?? rotationId ?? 'rotation'} ${event}`
       const Message = JSON.stringify({ default: JSON.stringify(notification), email: text, sms: text })
       const input = {
         TopicArn: arn,
-        Subject: `lockstep: ${family ?? rotationId ?? 'rotation'} ${event}`.slice(0, MAX_SUBJECT_LENGTH),
+        Subject: subject.slice(0, MAX_SUBJECT_LENGTH),
         Message,
         MessageStructure: 'json',
         MessageAttributes: Object.fromEntries(

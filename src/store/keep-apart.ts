@@ -88,7 +88,7 @@ const mixed = ({ description }: Store, owner: Provider) => {
   if (owner === 'aws') {
     return refusal('STORE_OF_AWS', 'the store has real passwords, and this command uses the simulator', [
       `The store is ${description}.`,
-      'To practice, start a rotation with a store of its own, for example with --store file:practice.age.',
+      "To practice, use another folder, with a lockstep.yaml and a store of its own. A real family's hooks and receivers would really run.",
       `To work on AWS, open a new shell. ${CHECK_ENDPOINTS}`,
     ])
   }

@@ -1,5 +1,8 @@
 import { readFile } from 'node:fs/promises'
 import { expect, test } from '@jest/globals'
+import { rotationState } from '../../src/cli/inputs/locks.js'
+import { parseAdmin } from '../../src/common/hsm-user.js'
+import { US } from '../helpers/events.js'
 import { openSecretSite, SecretId } from '../helpers/secret-site.js'
 import { BATCH_USER, endOf, openSite, type Site } from '../helpers/site.js'
 
@@ -45,4 +48,33 @@ test("an endpoint that may be the simulator and doesn't answer stops a rollback,
   const nowhere = '--endpoint-url=http://127.0.0.1:1'
   expect(endOf(await site.rollback([nowhere]))).toBe('3 ENDPOINT_UNKNOWN')
   expect(endOf(await site.status([nowhere, ...site.storeFlags]))).toBe('4 paused PAUSE_REQUESTED')
+})
+
+test.each([
+  ['the simulator', {}, true],
+  ['AWS', AS_AWS, false],
+])('on %s, the plan and the notifications say whether it is a rehearsal', async (_, options, simulator) => {
+  await using site = await openSite(options)
+  const path = `${site.storePath}.messages`
+  const notify = `--notify=command:cat >> ${path}`
+  await site.start([notify, '--store=file:/proc/missing/store.age', '--admin-password=env:UNSET'])
+  const { stderr } = await site.start([notify, '--before-change=true'])
+  expect(stderr.includes('--before-change will really run')).toBe(simulator)
+  const lines = (await readFile(path, 'utf8')).trimEnd().split('\n')
+  const marks = lines.map((line) => JSON.parse(line)).map((sent) => [sent.simulator, sent.text.startsWith('SIMULATOR')])
+  expect(marks).toEqual(Array(3).fill([simulator, simulator]))
+})
+
+test("a rehearsal's failed logins are counted apart from those of a real cluster with the same ID", async () => {
+  await using site = await openSite({})
+  const flags = { 'endpoint-url': site.fleet.ready.endpoint }
+  process.env['LOCKSTEP_STATE_DIR'] = `${site.storePath}.state`
+  const practice = (await rotationState(flags, 'cmu', () => {})).failedLogins
+  const real = (await rotationState({ 'endpoint-url': 'https://aws.example' }, 'cmu', () => {})).failedLogins
+  const [admin, target] = [parseAdmin('admin'), { id: US.clusterId, clusterId: US.clusterId }]
+  await practice.update(admin, target, (failures) => ({ ...failures, refused: 1 }))
+  expect([await practice.read(admin, target), await real.read(admin, target)]).toMatchObject([
+    { refused: 1 },
+    { refused: 0 },
+  ])
 })

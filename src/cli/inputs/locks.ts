@@ -7,6 +7,7 @@ import { responseTimeoutMs } from '../../hsm/open-client.js'
 import { type ClusterLocks, type LockFinder, locksTogether } from '../../locks/cluster-lock.js'
 import { leaseTimes, sharedLocks } from '../../locks/dynamodb/shared-locks.js'
 import { FailureFiles } from '../../locks/failed-logins/failure-files.js'
+import { simulatorFailures } from '../../locks/failed-logins/failures.js'
 import { sharedFailures } from '../../locks/failed-logins/shared-failures.js'
 import { type LockForm, parseLockForm } from '../../locks/lock-form.js'
 import { machineLocks } from '../../locks/machine-locks.js'
@@ -14,6 +15,7 @@ import { journalDirectory } from '../../rotation/journal/journal-directory.js'
 import type { RotationPorts } from '../../rotation/ports.js'
 import type { SomeFlagValues } from '../options/flags.js'
 import { parseResponseTimeout } from '../options/values.js'
+import { isRehearsal } from './rehearsal.js'
 
 type Flags = SomeFlagValues<'lock' | 'source' | 'response-timeout' | 'AWS'>
 
@@ -34,16 +36,14 @@ export const rotationState = async (
 ): Promise<State> => {
   const locks = machineLocks(locksFolder())
   const files = new FailureFiles(join(stateDirectory(), 'failed-logins'))
-  const local = { clock: systemClock, journals: journalDirectory(), locks, failedLogins: files }
   const table = await lockTableOf(flags)
+  const counts = table === null ? files : sharedFailures(table, files)
+  const failedLogins = (await isRehearsal(flags)) ? simulatorFailures(counts) : counts
+  const local = { clock: systemClock, journals: journalDirectory(), locks, failedLogins }
   if (table === null) return local
 
   const times = leaseTimes(parseResponseTimeout(flags['response-timeout']) ?? responseTimeoutMs(utility))
-  return {
-    ...local,
-    locks: locksTogether(locks, sharedLocks({ table, times, notice })),
-    failedLogins: sharedFailures(table, files),
-  }
+  return { ...local, locks: locksTogether(locks, sharedLocks({ table, times, notice })) }
 }
 
 /** Finds this host's locks, and those in the table of `--lock`. */

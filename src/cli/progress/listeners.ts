@@ -5,14 +5,15 @@ import type { Outbox } from '../../notifications/outbox.js'
 import type { Notification } from '../../notifications/receiver.js'
 import type { Entry } from '../../rotation/events.js'
 import type { RotationState } from '../../rotation/state.js'
-import type { CommandLine } from '../advice/command-line.js'
+import { type CommandLine, formatCommand } from '../advice/command-line.js'
 import { forOthers } from '../advice/for-others.js'
+import { exitCodeOfError, reportOf } from '../error-report.js'
 import type { SomeFlagValues } from '../options/flags.js'
 import type { NotDue } from '../rotate/due-rotation.js'
 import { plainDisplay, terminalDisplay } from './displays.js'
 import type { EventLog } from './event-log.js'
 import { waitingFor } from './notices.js'
-import { type FinalDocument, Notifier } from './notifier.js'
+import { type FinalDocument, Notifier, type Sender } from './notifier.js'
 
 /** Progress, `--events` and `--notify` together. None of them throws or delays a run. */
 export interface Listeners {
@@ -22,7 +23,7 @@ export interface Listeners {
   note(text: string): void
   /** Frees the terminal until the next entry. Call it before you print or ask anything. */
   beforeQuestion(): Promise<void>
-  /** For a repeated run that has no other news than that a lock is in its way. */
+  /** For a repeated run that has no other news than that a lock or an error is in its way. */
   notifyOnlyIfBlocked(): void
   /** Frees the terminal, sends the last event and notification, and waits briefly for them. Later calls send nothing. */
   end(document: FinalDocument | NotDue, exitCode: number): Promise<void>
@@ -31,7 +32,7 @@ export interface Listeners {
 }
 
 interface Options {
-  readonly flags: SomeFlagValues<'NOTIFICATIONS' | 'events' | 'dry-run'>
+  readonly flags: SomeFlagValues<'NOTIFICATIONS' | 'events' | 'dry-run' | 'due' | 'source' | 'AWS'>
   readonly line: CommandLine
   readonly json: boolean
   /** Writes a line to stderr. */
@@ -40,19 +41,14 @@ interface Options {
 
 /** @throws {OperatorError} `EVENTS_AND_JSON`, `EVENTS_UNWRITABLE`, and those of `readNotifying` (exit 2) */
 export const openListeners = async ({ flags, line, json, note }: Options): Promise<Listeners> => {
-  if (flags.events === '-' && json) {
-    throw usageError('EVENTS_AND_JSON', '--events - and --json both write to stdout', [
-      { text: 'The last event contains the JSON document, so run', flags: { events: '-' } },
-    ])
-  }
   const isTerminal = process.stdout.isTTY && process.stderr.isTTY && process.env['TERM'] !== 'dumb'
   const display = isTerminal && !json && flags.events !== '-' ? terminalDisplay(note) : plainDisplay(note)
   const outboxes = await openOutboxes(flags, display.note)
-  let events = await openEvents(flags.events, display.note)
+  let events: EventLog | null = null
   const send = (notification: Notification) => {
     for (const outbox of outboxes) outbox.add(notification)
   }
-  let notifier = outboxes.length === 0 ? null : new Notifier(line, send)
+  let notifier = outboxes.length === 0 ? null : new Notifier(line, send, await senderOf(flags))
   let isQuiet = false
 
   const printed = new Set<string>()
@@ -73,7 +69,7 @@ export const openListeners = async ({ flags, line, json, note }: Options): Promi
     log?.write({ at: new Date().toISOString(), event: { type: 'ended', exitCode, document: forOthers(document) } })
     return log?.close()
   }
-  return {
+  const listeners: Listeners = {
     onEvent: (entry, state) => {
       events?.write(entry)
       safely('the progress display', () => display.onEvent(entry, state))
@@ -86,7 +82,8 @@ export const openListeners = async ({ flags, line, json, note }: Options): Promi
       isQuiet = true
     },
     end: async (document, exitCode) => {
-      if (isQuiet && exitCode !== EXIT.locked) notifier = null
+      const isSamePause = 'outcome' in document && exitCode !== EXIT.locked
+      if (isQuiet && isSamePause) notifier = null
       const { error } = document
       // A run that isn't due has something to say only if the store knows of something wrong.
       const news = 'dueAt' in document ? error && { error } : document
@@ -104,10 +101,32 @@ export const openListeners = async ({ flags, line, json, note }: Options): Promi
       display.release()
     },
   }
+  try {
+    events = await openEvents(flags.events, json, display.note)
+  } catch (error) {
+    const report = reportOf(error as Error, (changes) => formatCommand(line, line.command, changes))
+    await listeners.end({ error: report }, exitCodeOfError(error as Error))
+    throw error
+  }
+  return listeners
 }
 
-const openEvents = async (path: string | undefined, note: (text: string) => void): Promise<EventLog | null> => {
+const senderOf = async (flags: Options['flags']): Promise<Sender> => {
+  const { isRehearsal } = await import('../inputs/rehearsal.js')
+  return { isDue: flags.due ?? false, isSimulator: await isRehearsal(flags) }
+}
+
+const openEvents = async (
+  path: string | undefined,
+  json: boolean,
+  note: (text: string) => void,
+): Promise<EventLog | null> => {
   if (path === undefined) return null
+  if (path === '-' && json) {
+    throw usageError('EVENTS_AND_JSON', '--events - and --json both write to stdout', [
+      { text: 'The last event contains the JSON document, so run', flags: { events: '-' } },
+    ])
+  }
   const { openEventLog } = await import('./event-log.js')
   return openEventLog(path, (reason) => note(`Can't write --events ${path} any more: ${reason}. The run continues.`))
 }

@@ -24,18 +24,32 @@ const BEGINNINGS = {
 
 const WITHOUT_ROTATION = { hsmUsers: null, rotationId: null, outcome: null, family: null }
 
+/** What kind of run sends the notifications. */
+export interface Sender {
+  /** `--due`: no operator watches it. */
+  readonly isDue: boolean
+  readonly isSimulator: boolean
+}
+
 /** Turns the start, the signing requests and the end of a run into notifications. */
 export class Notifier {
   #ownsRecord = false
   #ranBeforeChange = false
+  #isSimulator: boolean
 
   constructor(
     private readonly line: CommandLine,
     private readonly send: (notification: Notification) => void,
-  ) {}
+    private readonly sender: Sender,
+  ) {
+    this.#isSimulator = sender.isSimulator
+  }
 
   onEvent({ event }: Entry, state: RotationState): void {
     const document = () => forOthers(documentOf(summarize(state, true), this.line))
+    // The flags don't show the profiles that a rotation began with.
+    if (event.type === 'run')
+      this.#isSimulator ||= event.invocation.locations.clusters.some(({ isSimulator }) => isSimulator)
     if (event.type === 'record' && !this.#ownsRecord) {
       this.#ownsRecord = true
       const [beginning, what] = BEGINNINGS[state.runs.at(-1)?.command ?? 'start']
@@ -57,7 +71,7 @@ export class Notifier {
     const isMistyped = exitCode === EXIT.usage && !error?.code.startsWith('SECRET_')
     const isKnownToOperator = isMistyped || exitCode === EXIT.interrupted || error?.code === 'DECLINED'
     const hadEndedBefore = (outcome === 'completed' || outcome === 'rolled-back') && !this.#ownsRecord
-    if (isKnownToOperator || hadEndedBefore) return
+    if ((isKnownToOperator && !this.sender.isDue) || hadEndedBefore) return
 
     const problem = error?.message.split('\n')[0]
     const headline = 'outcome' in document ? headlineOfRotation(document) : `Error: ${problem}`
@@ -79,8 +93,9 @@ export class Notifier {
     const { hsmUsers: _hsmUsers, ...facts } = { ...WITHOUT_ROTATION, ...document }
     const family = this.line.family ?? facts.family
     const host = hostname()
-    const heading = { id: randomUUID(), event, at: new Date().toISOString(), host }
-    const sender = `lockstep${family === null ? '' : ` ${family}`} on ${host}`
+    const heading = { id: randomUUID(), event, at: new Date().toISOString(), host, simulator: this.#isSimulator }
+    const program = this.#isSimulator ? 'SIMULATOR lockstep' : 'lockstep'
+    const sender = `${program}${family === null ? '' : ` ${family}`} on ${host}`
     this.send({ ...heading, text: `${sender}: ${text}`, ...facts, family, ...more })
   }
 }

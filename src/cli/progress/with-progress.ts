@@ -31,7 +31,7 @@ export interface Run {
 /** Runs `work` with progress, `--events`, `--notify` and signals, and shows how it ended. */
 export const withProgress = async (
   output: Output,
-  flags: SomeFlagValues<'NOTIFICATIONS' | 'events' | 'dry-run'> & StoreSettings,
+  flags: SomeFlagValues<'NOTIFICATIONS' | 'events' | 'dry-run' | 'due' | 'source' | 'AWS'> & StoreSettings,
   work: (run: Run) => Promise<Summary | NotDue>,
 ) => {
   const { line, json, note } = output

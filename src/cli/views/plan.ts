@@ -1,7 +1,7 @@
 import { type AwsLocations, formatAccount } from '../../aws/location.js'
 import { groupBy } from '../../common/group-by.js'
 import { formatUsers } from '../../common/hsm-user.js'
-import { counted, cutShort, formatDuration } from '../../common/text.js'
+import { counted, cutShort, formatDuration, formatList } from '../../common/text.js'
 import { columns, paint } from '../../host/terminal/style.js'
 import { formatWhere, type Where } from '../../hsm/target.js'
 import type { Plan, RollbackVerdict } from '../../rotation/plan.js'
@@ -10,6 +10,8 @@ interface PlanContext {
   readonly locations: AwsLocations
   /** As `--store` or the open store names it; empty if there is none. */
   readonly store: string
+  /** The names of those that will run. */
+  readonly hooks?: readonly string[]
   readonly bakeMs?: number | undefined
   readonly verbose?: boolean | undefined
 }
@@ -41,7 +43,13 @@ export const renderPlan = (plan: Plan, context: PlanContext): string => {
     '',
     ...factLines(exceptionsOf(plan, context)),
     ...renderLocations(context),
+    ...hookWarning(context),
   ].join('\n')
+}
+
+const hookWarning = ({ locations, hooks = [] }: PlanContext): readonly string[] => {
+  if (hooks.length === 0 || !locations.clusters.some(({ isSimulator }) => isSimulator)) return []
+  return [`Warning: the HSMs are simulated, but ${formatList(hooks.map((hook) => `--${hook}`))} will really run.`]
 }
 
 const whoGets = ({ alternate, users }: Plan): string => {

@@ -1,5 +1,6 @@
 import * as z from 'zod'
 import type { HsmUserRef } from '../../common/hsm-user.js'
+import type { ClusterId } from '../../common/ids.js'
 import { timeSchema } from '../../common/schemas.js'
 import type { Target } from '../../hsm/target.js'
 
@@ -54,4 +55,16 @@ export interface FailedLogins {
     target: Pick<Target, 'id' | 'clusterId'>,
     change: (failures: Failures) => Failures,
   ): Promise<void>
+}
+
+/** The counts of a rehearsal. It may use real cluster IDs, and must neither raise nor clear their counts. */
+export const simulatorFailures = (all: FailedLogins): FailedLogins => {
+  const apart = ({ id, clusterId }: Pick<Target, 'id' | 'clusterId'>) => ({
+    id: `${id}.simulator` as ClusterId,
+    clusterId,
+  })
+  return {
+    read: (user, target) => all.read(user, apart(target)),
+    update: (user, target, change) => all.update(user, apart(target), change),
+  }
 }

@@ -52,3 +52,24 @@ test('--events - and --json exclude each other', async () => {
   const opened = openListeners({ flags: { events: '-' }, line, json: true, note: () => {} })
   await expect(opened).rejects.toMatchObject({ code: 'EVENTS_AND_JSON', exitCode: 2 })
 })
+
+test.each([
+  [true, ['refused']],
+  [false, []],
+])('with --due %s, an error with exit code 2 sends %j, also one about --events', async (due, expected) => {
+  const folder = await newFolder()
+  const sentBy = async (name: string, fail: (options: Parameters<typeof openListeners>[0]) => Promise<unknown>) => {
+    const path = join(folder, name)
+    await fail({ flags: { due, notify: [`command:cat >> ${path}`] }, line, json: false, note: () => {} })
+    return (await linesIn(path).catch(() => [])).map(({ event }) => event)
+  }
+  const unmounted = await sentBy('unmounted', async (options) => {
+    const listeners = await openListeners(options)
+    listeners.notifyOnlyIfBlocked()
+    await listeners.end({ error: { code: 'REQUEST_UNWRITABLE', message: 'not mounted', next: [] } }, 2)
+  })
+  const unwritable = await sentBy('unwritable', (options) =>
+    expect(openListeners({ ...options, flags: { ...options.flags, events: folder } })).rejects.toThrow('--events'),
+  )
+  expect([unmounted, unwritable]).toEqual([expected, expected])
+})

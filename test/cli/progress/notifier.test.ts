@@ -9,7 +9,7 @@ import { begun, finished, lineOf, run, SIGNING_REQUEST, stopped, summaryAfter } 
 const notificationsOf = (...events: RotationEvent[]): Notification[] => {
   const sent: Notification[] = []
   const line = lineOf('rotate start')
-  const notifier = new Notifier(line, (notification) => sent.push(notification))
+  const notifier = new Notifier(line, (notification) => sent.push(notification), { isDue: false, isSimulator: false })
   const summary = summaryAfter(events, (entry, state) => notifier.onEvent(entry, state))
   notifier.end(documentOf(summary, line), exitCodeOfRotation(summary))
   return sent
