@@ -1,12 +1,18 @@
 import * as z from 'zod'
-import { isClusterId, isHsmId, isRegionName, isRotationId } from '../common/ids.js'
+import { sameName, userName } from '../common/hsm-user.js'
+import {
+  clusterIdSchema,
+  hsmIdSchema,
+  regionSchema,
+  rotationIdSchema,
+  timeSchema,
+  userKeySchema,
+} from '../common/schemas.js'
 import { sha256Of } from '../common/sha256.js'
 import { counted } from '../common/text.js'
 
 /** Names and IDs only, so that no value can imitate another line of `REQUEST.txt`, or mean anything to a shell. */
 const word = z.string().regex(/^\w[\w:.-]{0,63}$/)
-
-const id = (isValid: (text: string) => boolean) => word.refine(isValid)
 
 /** More than a cluster can have HSMs, or users. */
 const MAX_ITEMS = 1_024
@@ -18,14 +24,14 @@ export const REQUEST = z
   .strictObject({
     /** Counted from 1 in each run. */
     number: z.int().min(1),
-    rotationId: id(isRotationId).nullable(),
+    rotationId: rotationIdSchema.nullable(),
     kind: z.enum(['quorum', 'mfa']),
     operation: z.enum(['login', 'set-password', 'create-user', 'replicate']),
-    user: word,
+    user: userKeySchema,
     password: z.enum(['new', 'old']).nullable(),
-    region: id(isRegionName),
-    clusterId: id(isClusterId),
-    hsmIds: z.array(id(isHsmId)).min(1).max(MAX_ITEMS).readonly(),
+    region: regionSchema,
+    clusterId: clusterIdSchema,
+    hsmIds: z.array(hsmIdSchema).min(1).max(MAX_ITEMS).readonly(),
     /** The admin who makes the change, or the user that logs in. */
     requester: word,
     /** Who may sign, and how many of them must. */
@@ -33,9 +39,11 @@ export const REQUEST = z
     needed: z.int().min(1),
     /** One for all HSMs, or one for each. */
     digests: z.array(digest).min(1).max(MAX_ITEMS),
-    expiresAt: z.iso.datetime().max(24),
+    expiresAt: timeSchema,
   })
   .refine(({ kind, operation }) => kind === 'mfa' || operation !== 'login')
+  // A key logs in its owner, so only that user can be asked for an MFA signature.
+  .refine(({ kind, user, signers }) => kind === 'quorum' || signers.every((name) => sameName(name, userName(user))))
   .refine(({ needed, signers }) => needed <= signers.length)
 
 export type SigningRequest = Readonly<z.infer<typeof REQUEST>>
@@ -58,16 +66,22 @@ export const describeRequest = (request: SigningRequest): string => {
   return `${requester} needs ${signature} from ${names} to ${change} on ${where}`
 }
 
+const ANY_DATA = `lockstep can't verify that the token came from an HSM. It could be other data,
+so use this key for nothing but HSMs.`
+
 /** What a signature is good for. An HSM knows the token, but nothing of the request that came with it. */
-export const describeEffect = ({ kind, requester, user }: SigningRequest): string =>
+export const describeEffect = ({ kind, requester }: SigningRequest): string =>
   kind === 'quorum'
     ? `The HSMs don't enforce this description. With enough signatures, they allow
 any one change to users, such as creating an admin. Sign only if you trust
-${requester} with that.`
+${requester} with that.
+${ANY_DATA}`
     : `The HSMs don't enforce this description. With your signature and the password,
-they allow a login as ${user}, and all that this user can do.
+they allow a login as any user that has this key, on any cluster,
+and all that this user can do.
 If your key is also a quorum key, the signature could instead approve
-any one change to users, such as creating an admin.`
+any one change to users, such as creating an admin.
+${ANY_DATA}`
 
 /** The first lines of `REQUEST.txt`, and of the screen of `approve`. */
 export const formatFacts = (request: SigningRequest): string => `${describeRequest(request)}.

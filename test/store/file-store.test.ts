@@ -2,8 +2,9 @@ import { execFileSync } from 'node:child_process'
 import { on } from 'node:events'
 import { watch } from 'node:fs'
 import { lstat, readdir, readFile, stat, symlink, writeFile } from 'node:fs/promises'
+import { Server } from 'node:net'
 import { dirname, join } from 'node:path'
-import { expect, test } from '@jest/globals'
+import { expect, jest, test } from '@jest/globals'
 import type { UserKey } from '../../src/common/hsm-user.js'
 import { Secret } from '../../src/common/secret.js'
 import { sha256Of } from '../../src/common/sha256.js'
@@ -12,7 +13,7 @@ import { ageCipher } from '../../src/store/age.js'
 import { fileStore } from '../../src/store/file-store.js'
 import { operatorErrorOf, shownParts } from '../helpers/errors.js'
 import { hasProgram } from '../helpers/has-program.js'
-import { giveAway, testAsRoot } from '../helpers/other-account.js'
+import { giveAway, OTHER_UID, testAsRoot } from '../helpers/other-account.js'
 import { APP, idOf, passwordsOf, STORE_IDENTITY, STORE_RECIPIENT, versionOf } from '../helpers/stores.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 
@@ -143,4 +144,24 @@ testAsRoot("another account's socket beside the store doesn't block a write", as
   await fileStore(path, cipher).put(APP, 'pending', versionOf('new'), null)
   theirs.release()
   expect(await passwordsOf(fileStore(path, cipher))).toEqual({ pending: 'new', current: 'old' })
+})
+
+test.each([
+  ['ENOTSUP', { pending: 'new', current: 'old' }],
+  ['EMFILE', { current: 'old' }],
+])('a write locks in another folder only if its own takes no sockets: %s', async (code, passwords) => {
+  const path = await filledStore()
+  const listen = jest.spyOn(Server.prototype, 'listen').mockImplementationOnce(() => {
+    throw Object.assign(new Error(code), { code, syscall: 'listen' })
+  })
+  await Promise.allSettled([fileStore(path, cipher).put(APP, 'pending', versionOf('new'), null)])
+  listen.mockRestore()
+  expect(await passwordsOf(fileStore(path, cipher))).toEqual(passwords)
+})
+
+testAsRoot('a store that root writes keeps its owner', async () => {
+  const path = await filledStore()
+  await giveAway(path)
+  await fileStore(path, cipher).put(APP, 'pending', versionOf('new'), null)
+  expect(await stat(path)).toMatchObject({ uid: OTHER_UID, gid: OTHER_UID })
 })

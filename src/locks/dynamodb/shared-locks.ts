@@ -2,8 +2,9 @@ import { randomUUID } from 'node:crypto'
 import { readlinkSync } from 'node:fs'
 import { tryOrNull } from '../../common/errors.js'
 import type { ClusterId } from '../../common/ids.js'
+import { plainName } from '../../common/text.js'
 import { isGone, ownIdentity } from '../../host/process-identity.js'
-import { plainName, systemUser } from '../../host/system-user.js'
+import { systemUser } from '../../host/system-user.js'
 import { type ClusterLocks, type FoundLock, keepsChanging, type LockFinder, lockedBy } from '../cluster-lock.js'
 import { Lease, type LeaseClock, type LeaseTimes, systemClock } from './lease.js'
 import type { DamagedItem, LockItem, SharedHolder } from './lock-item.js'
@@ -62,12 +63,13 @@ export const sharedLocks = (parts: SharedLocksParts): ClusterLocks & LockFinder 
 
   const lockOf = (item: LockItem | DamagedItem): FoundLock | null => {
     const { clusterId } = item
-    if ('damaged' in item) return { clusterId, holder: null, process: 'unknown', remove: () => table.repair(item) }
+    const found = { place: 'table', clusterId } as const
+    if ('damaged' in item) return { ...found, holder: null, process: 'unknown', remove: () => table.repair(item) }
     const { holder, fence } = item
     if (holder === null) return null
     const remove = () => table.free(clusterId, fence)
-    if (isOnThisHost(holder, self)) return { clusterId, holder, process: isGone(holder) ? 'gone' : 'runs', remove }
-    return { clusterId, holder, process: clock.wall() <= item.leaseUntil ? 'runs' : 'unknown', remove }
+    if (isOnThisHost(holder, self)) return { ...found, holder, process: isGone(holder) ? 'gone' : 'runs', remove }
+    return { ...found, holder, process: clock.wall() <= item.leaseUntil ? 'runs' : 'unknown', remove }
   }
 
   const isDead = async (item: LockItem, holder: SharedHolder): Promise<boolean> => {

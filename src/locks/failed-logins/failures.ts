@@ -1,5 +1,7 @@
 import * as z from 'zod'
 import type { HsmUserRef } from '../../common/hsm-user.js'
+import type { ClusterId } from '../../common/ids.js'
+import { timeSchema } from '../../common/schemas.js'
 import type { Target } from '../../hsm/target.js'
 
 /** The logins of one user on one target since the last successful login or password change. */
@@ -13,14 +15,24 @@ export interface Failures {
   readonly label?: string | undefined
 }
 
-/** Far more than the failed logins that lock a user. */
-const count = z.int().min(0).max(1_000)
+/**
+ * lockstep counts no further, so that the highest `--lockout-limit` allows one more login whatever a count says.
+ * HSMs lock a user far earlier.
+ */
+export const MOST_FAILURES = 47
+
+/** It's cut, so that a count that passes still does after one more login. */
+const count = z
+  .int()
+  .min(0)
+  .max(1_000)
+  .transform((failures) => Math.min(failures, MOST_FAILURES))
 
 /** What a file or the lock table may say about failures. Others can write both. */
 export const failuresSchema = z.strictObject({
   refused: count,
   unanswered: count,
-  refusedAt: z.iso.datetime().max(24).nullable(),
+  refusedAt: timeSchema.nullable(),
   // A label may be a version ID that a writer of the store chose. An odd one is forgotten, so that the counts stay.
   label: z
     .string()
@@ -43,4 +55,16 @@ export interface FailedLogins {
     target: Pick<Target, 'id' | 'clusterId'>,
     change: (failures: Failures) => Failures,
   ): Promise<void>
+}
+
+/** The counts of a rehearsal. It may use real cluster IDs, and must neither raise nor clear their counts. */
+export const simulatorFailures = (all: FailedLogins): FailedLogins => {
+  const apart = ({ id, clusterId }: Pick<Target, 'id' | 'clusterId'>) => ({
+    id: `${id}.simulator` as ClusterId,
+    clusterId,
+  })
+  return {
+    read: (user, target) => all.read(user, apart(target)),
+    update: (user, target, change) => all.update(user, apart(target), change),
+  }
 }
