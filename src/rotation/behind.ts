@@ -7,6 +7,7 @@ import { secretsOf, userOf } from './alternate.js'
 import type { Alternation } from './pending-record.js'
 import type { RotationPorts } from './ports.js'
 import { ProblemError } from './problem.js'
+import { isOrphan } from './record-store.js'
 
 // The store never forgets a password that an HSM may have. Where a cluster may have another one than a label gives,
 // the state of the secret has a row with all that it may have. A row is written before a password loses its label, and
@@ -35,17 +36,18 @@ export const usersIn = ({ users, alternate }: Pick<Subjects, 'users' | 'alternat
 const isRowOf = (clusterId: ClusterId, user: UserKey) => (row: KeptPasswords) =>
   row.clusterId === clusterId && sameName(row.user, user)
 
-/** Reads which clusters are behind. If the state of a secret can't be read, all are. */
+/** Reads which clusters are behind. All are if the state of a secret can't be read, or its rotation lost its record. */
 export const readBehind = async (store: Store, subjects: Subjects): Promise<readonly Behind[]> => {
   const ofSecret = async (secret: UserKey): Promise<readonly Behind[]> => {
-    const state = await store.readState(secret)
-    if (state === null || state.kept?.length === 0) return []
-    const { current } = await store.read(secret)
+    const [state, { current, pending }] = await Promise.all([store.readState(secret), store.read(secret)])
     const user = userOf(usersIn(subjects, secret), current)
-    if (state.kept === null) return subjects.clusterIds.map((clusterId) => ({ clusterId, user, since: null }))
-
+    const all = (since: string | null) => subjects.clusterIds.map((clusterId) => ({ clusterId, user, since }))
     const isCurrent = (password: Secret | null) => password !== null && current?.password?.equals(password) === true
-    return state.kept
+    if (state?.kept === null) return all(null)
+    if (pending && !isCurrent(pending.password) && (await isOrphan(store, secret, pending)))
+      return all(pending.createdAt)
+
+    return (state?.kept ?? [])
       .filter((row) => subjects.clusterIds.includes(row.clusterId) && sameName(row.user, user))
       .filter((row) => !row.passwords.every(isCurrent))
       .map(({ clusterId, since }) => ({ clusterId, user, since }))

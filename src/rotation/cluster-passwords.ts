@@ -5,7 +5,7 @@ import type { Secret } from '../common/secret.js'
 import { counted } from '../common/text.js'
 import type { Store } from '../store/store.js'
 import { KeptRows, labeledPasswords } from './behind.js'
-import { keepPending } from './keep-passwords.js'
+import { keepPending, orphanIn } from './keep-passwords.js'
 import { recordFor } from './record-store.js'
 
 interface ClusterRequest {
@@ -34,6 +34,10 @@ export const findClusterPassword = async (store: Store, { secret, wanted, cluste
 
   const inUse = current?.user ?? secret
   const sharing = current?.standby === undefined ? [inUse] : [inUse, current.standby]
+  const orphan = record === null && sharing.length === 1 ? orphanIn(labels) : []
+  if (orphan.length > 0 && pending?.clusters.includes(clusterId)) {
+    rows.keep(clusterId, inUse, labeledPasswords(labels, sharing, inUse), { last: orphan })
+  }
   // The user that applications have left keeps its password on a cluster that missed the switch.
   const hasRow = rows.passwordsOf(clusterId, inUse) !== undefined
   const users = sharing.filter((user) => (wanted === undefined ? hasRow || user === inUse : sameName(user, wanted)))

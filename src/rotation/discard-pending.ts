@@ -1,11 +1,10 @@
 import { OperatorError } from '../common/errors.js'
-import { keepDiscarded } from './keep-passwords.js'
+import { keepDiscarded, type Starting } from './keep-passwords.js'
 import { quietAfter } from './ownership.js'
 import type { UserPasswords } from './passwords.js'
 import type { PendingRecord } from './pending-record.js'
 import { ProblemError } from './problem.js'
 import { recordFor } from './record-store.js'
-import type { Run } from './run.js'
 import { waitsTooLong } from './scope.js'
 
 /**
@@ -15,18 +14,19 @@ import { waitsTooLong } from './scope.js'
  * @returns when the discarded rotation's commands can't arrive any more, in milliseconds since 1970
  * @throws {ProblemError} `TAKEN_OVER` if a pending version has changed since
  */
-export const discardPending = async (run: Run, record: PendingRecord, passwords: readonly UserPasswords[]) => {
+export const discardPending = async (run: Starting, record: PendingRecord, passwords: readonly UserPasswords[]) => {
   const { store, clock } = run.ports
   let quietAt = 0
   // The first user's last, because the others point to its record.
-  for (const { user, labels } of passwords.toReversed()) {
+  for (const known of passwords.toReversed()) {
+    const { user, labels } = known
     if (labels.pending === null) continue
     const discarded = await recordFor(store, user, labels.pending).catch((error) => {
       // No run can work with a record that it can't read.
       if (error instanceof ProblemError || error instanceof OperatorError) return null
       throw error
     })
-    await keepDiscarded(run, record, user, labels)
+    await keepDiscarded(run, record, known, discarded?.accepted ?? [])
     if (!(await store.discard(user, labels.pending.versionId))) {
       throw new ProblemError({ code: 'TAKEN_OVER', owner: null })
     }

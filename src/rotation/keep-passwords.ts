@@ -1,5 +1,6 @@
 import type { UserKey } from '../common/hsm-user.js'
 import type { ClusterId } from '../common/ids.js'
+import type { Secret } from '../common/secret.js'
 import type { Labels } from '../store/store.js'
 import { changingUsers, otherUser, secretsOf, userOf } from './alternate.js'
 import { changeState, type KeptRows, labeledPasswords, type Subjects, usersIn } from './behind.js'
@@ -45,15 +46,19 @@ export const keepPending = (
 /** Others can write the list of a version's clusters, and the rows of a long one would fill the state. */
 const MAX_FORMER_CLUSTERS = 50
 
+/** All clusters that depend on the labels of a secret. Flags may name fewer than the family or its passwords have. */
+const clustersAtStake = (record: PendingRecord, leftOut: readonly ClusterId[], { current, pending }: Labels) => {
+  const former = [current, pending].flatMap((version) => version?.clusters.slice(0, MAX_FORMER_CLUSTERS) ?? [])
+  return [...new Set([...clusterIdsOf(record), ...leftOut, ...former])]
+}
+
 /** Which clusters a rotation that ends has verified for the user that it changes, and which it leaves in doubt. */
-const outcomeOf = ({ ownership, leftOut }: OwningRun, { current }: Labels, isPromoted: boolean) => {
+const outcomeOf = ({ ownership, leftOut }: OwningRun, labels: Labels, isPromoted: boolean) => {
   const { record } = ownership
   const { direction, alternate, written, skipped } = record
   const unskipped = clusterIdsOf(record).filter((id) => !skipped.some(({ clusterId }) => clusterId === id))
   const isWritten = (clusterId: ClusterId) => written.includes(clusterId)
-  // Flags may name fewer clusters than the current password is for.
-  const all = new Set([...clusterIdsOf(record), ...leftOut, ...(current?.clusters.slice(0, MAX_FORMER_CLUSTERS) ?? [])])
-  const others = [...all].filter((id) => !unskipped.includes(id))
+  const others = clustersAtStake(record, leftOut, labels).filter((id) => !unskipped.includes(id))
 
   if (direction === 'forward') return { verified: unskipped, inDoubt: others }
   if (alternate === null) return { verified: unskipped.filter(isWritten), inDoubt: others.filter(isWritten) }
@@ -83,15 +88,16 @@ export const keepReplaced = (run: OwningRun, secret: UserKey, labels: Labels): P
   return changeRows(run, secret, (rows) => keepPending(rows, record, secret, labels, record.written))
 }
 
-type Starting = Pick<Run, 'ports' | 'lock'>
+/** A start that has no record yet. */
+export type Starting = Pick<Run, 'ports' | 'lock'> & Pick<OwningRun, 'leftOut'>
 
-/** Changes the rows of one secret, in a start that has no record yet. */
 const changeRowsAtStart = (run: Starting, record: PendingRecord, secret: UserKey, change: (rows: KeptRows) => void) =>
-  changeState(run.ports, subjectsOf(record), secret, { change, guard: () => run.lock.assertHeld() })
+  changeState(run.ports, subjectsOf(record, run.leftOut), secret, { change, guard: () => run.lock.assertHeld() })
 
 /**
  * Before a start changes any label. It keeps what preflight has found out, and what only the present labels say: the
- * password that `--current-password` replaces, and lockstep's own if another tool has replaced that.
+ * password that `--current-password` replaces, lockstep's own if another tool has replaced that, and a pending one
+ * whose record is gone.
  */
 export const keepAtStart = (run: Starting, record: PendingRecord, passwords: UserPasswords): Promise<void> => {
   const { user: secret, inUse, labels, old, typed } = passwords
@@ -101,29 +107,48 @@ export const keepAtStart = (run: Starting, record: PendingRecord, passwords: Use
   const isTested = record.knowsOld && !record.repeat
   const storesTyped = isTested && typed
   const labeled = labeledPasswords(labels, sharing, inUse)
-  const labelsChange = current?.overwrites !== undefined || (storesTyped && Boolean(current?.password))
+  const last = record.alternate === null ? orphanIn(labels) : []
+  const losesLabel = current?.overwrites !== undefined || (storesTyped && Boolean(current?.password)) || last.length > 0
   const hasStandby = standby !== inUse && previous !== null && userOf(sharing, previous) === standby
 
   return changeRowsAtStart(run, record, secret, (rows) => {
-    for (const clusterId of clusterIdsOf(record)) {
-      const hasRow = rows.passwordsOf(clusterId, inUse) !== undefined
-      const wasAsked = isTested && !isClusterSkipped(record.skipped, clusterId)
-      const isUncertain = !isTested || record.skipped.some((skipped) => skipped.clusterId === clusterId)
-      if (isUncertain && labelsChange) rows.keep(clusterId, inUse, labeled, { first: storesTyped ? [old] : [] })
-      if (wasAsked && hasRow) rows.keep(clusterId, inUse, labeled, { first: [old] })
+    for (const clusterId of clustersAtStake(record, run.leftOut, labels)) {
+      const isNamed = clusterIdsOf(record).includes(clusterId)
+      const wasAsked = isTested && isNamed && !isClusterSkipped(record.skipped, clusterId)
+      const isInDoubt = !wasAsked || record.skipped.some((skipped) => skipped.clusterId === clusterId)
+      if (isInDoubt && losesLabel) rows.keep(clusterId, inUse, labeled, { first: storesTyped ? [old] : [], last })
+      if (wasAsked && rows.passwordsOf(clusterId, inUse)) rows.keep(clusterId, inUse, labeled, { first: [old] })
       if (storesTyped && hasStandby) rows.keep(clusterId, standby, [previous.password])
     }
   })
 }
 
-/** Before `--discard-pending` removes a pending version. Its record isn't believed, so any cluster may have it. */
-export const keepDiscarded = (run: Starting, record: PendingRecord, secret: UserKey, labels: Labels): Promise<void> => {
+/**
+ * The pending password of a secret that has no open rotation, if it has one. HSMs may have it: `--discard-pending`
+ * removes the record, but leaves the secrets of users that it doesn't name.
+ */
+export const orphanIn = ({ pending, current }: Labels): readonly Secret[] =>
+  pending?.password && !current?.password?.equals(pending.password) ? [pending.password] : []
+
+/**
+ * Before `--discard-pending` removes a pending version. Its record isn't believed, so any cluster may have it.
+ * @param accepted the clusters that have accepted it, as that record says. It's the likelier password there.
+ */
+export const keepDiscarded = (
+  run: Starting,
+  record: PendingRecord,
+  { user: secret, labels }: UserPasswords,
+  accepted: readonly ClusterId[],
+): Promise<void> => {
   const sharing = usersIn(record, secret)
-  const last = [labels.pending?.password ?? null]
+  const discarded = [labels.pending?.password ?? null]
   return changeRowsAtStart(run, record, secret, (rows) => {
     for (const user of sharing) {
       const known = labeledPasswords(labels, sharing, user)
-      for (const clusterId of clusterIdsOf(record)) rows.keep(clusterId, user, known, { last })
+      for (const clusterId of clustersAtStake(record, run.leftOut, labels)) {
+        const isLikelier = accepted.includes(clusterId) && user === userOf(sharing, labels.pending)
+        rows.keep(clusterId, user, known, isLikelier ? { first: discarded } : { last: discarded })
+      }
     }
   })
 }

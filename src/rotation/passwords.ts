@@ -4,12 +4,12 @@ import { isPossiblePassword } from '../secrets/password.js'
 import { findSharedSecret } from '../store/shared-secret.js'
 import type { Label, Labels, Store, Version } from '../store/store.js'
 import { otherUser, secretsOf, userOf } from './alternate.js'
-import { keepAtStart } from './keep-passwords.js'
+import { keepAtStart, type Starting } from './keep-passwords.js'
 import type { PendingRecord } from './pending-record.js'
 import type { RotationPorts } from './ports.js'
 import { ProblemError } from './problem.js'
 import { findRecords, recordFor } from './record-store.js'
-import { allSettled, clusterIdsOf, type Run } from './run.js'
+import { allSettled, clusterIdsOf } from './run.js'
 
 /** A password, the store's current one, or a version that the store still keeps. */
 export type NewPassword = Secret | 'current' | { readonly versionId: string }
@@ -157,7 +157,7 @@ export const readAsTested = async (store: Store, { user, labels: tested, old, ty
  * @throws {ProblemError} `ROTATION_IN_PROGRESS`, `TAKEN_OVER` if another host has rotated meanwhile
  */
 export const storeTypedPasswords = async (
-  run: Run,
+  run: Starting,
   record: PendingRecord,
   passwords: readonly UserPasswords[],
 ): Promise<void> => {

@@ -66,14 +66,28 @@ export const knownClusterSchema = z.strictObject({
 /** A version in Secrets Manager has 64 KB. */
 const MAX_HELD_PROBLEMS = 5
 
-/** These end a command before it owns a record. Their advice names other users, clusters or versions. */
+/** A run that owns a record never stops for these. Their advice would be wrong for a pause, or name other clusters. */
 const NEVER_HELD: readonly Problem['code'][] = [
   'BAD_SKIP',
+  'CANNOT_REPLACE_PASSWORD',
+  'CANNOT_ROLL_BACK',
   'CLONE_NOT_LISTED',
+  'CLUSTERS_BEHIND',
+  'CONFIRMATION_REQUIRED',
+  'DECLINED',
+  'HSMS_SKIPPED',
+  'JOURNAL_MODIFIED',
+  'NO_ROTATION',
+  'OLD_PASSWORD_REFUSED',
+  'OLD_PASSWORD_UNKNOWN',
   'OTHER_USER_IN_USE',
+  'OWNER_MAY_BE_RUNNING',
   'RECORD_DOES_NOT_FIT',
+  'RECORD_MISSING',
   'ROLLBACK_TOO_LATE',
   'SCOPE_NOT_CONFIRMED',
+  'STORE_FULL',
+  'STORE_OF_OTHER_CLUSTERS',
   'USER_NOT_FOUND',
 ]
 

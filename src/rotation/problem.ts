@@ -34,10 +34,13 @@ export const withoutCommands = (problem: Problem): Problem => {
 
 const NO_TEXT = { detail: '', transcript: '', state: '', field: '', version: '', approvers: [], attributes: [] }
 
-/** A problem as a record keeps it: codes, IDs and numbers. Its advice must work without the rest. */
+/** A problem as a record keeps it: codes and IDs. Its advice must work without the rest. */
 export const withoutText = (original: Problem): Problem => {
   const problem = withoutCommands(original)
   if (problem.code === 'EXTERNAL') return { ...problem, cause: { ...problem.cause, message: '' } }
+  // These facts would choose a flag of the advised command.
+  if (problem.code === 'LOCKOUT_RISK') return { ...problem, failures: 0, unanswered: 0 }
+  if (problem.code === 'HOOK_FAILED') return { code: problem.code, hook: problem.hook, detail: '' }
   const blanks = Object.entries(NO_TEXT).filter(([fact]) => fact in problem)
   return { ...problem, ...Object.fromEntries(blanks) }
 }

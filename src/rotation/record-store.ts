@@ -63,6 +63,19 @@ export const recordFor = async (store: Store, user: UserKey, pending: Version | 
 }
 
 /**
+ * Whether a pending version belongs to a rotation that has lost its record, and never ended. `--discard-pending` leaves
+ * such a version in the secret of each user that it doesn't name.
+ */
+export const isOrphan = async (store: Store, user: UserKey, pending: Version | null): Promise<boolean> => {
+  if (!pending?.rotationId || !isPointer(pending.record)) return false
+  const record = await recordFor(store, user, pending).catch((error) => {
+    if (error instanceof ProblemError) return undefined
+    throw error
+  })
+  return record === null && (await findEnding(store, pending.rotationId, [pending.record.firstUser])) === null
+}
+
+/**
  * The open rotations of these users, or without any, of all users that the store lists.
  * @throws {ProblemError} `RECORD_DAMAGED`
  */

@@ -155,10 +155,12 @@ const storeAndWork = async (
   const { ports, recorder, targets } = run
   await recorder.openJournal(ports.journals)
   await recorder.emit({ type: 'step', step: 'store' })
-  const quietAt = discards ? await discardPending(run, record, passwords) : 0
+  const leftOut = clustersLeftOut(record, familyClusters)
+  const starting = { ports, lock: run.lock, leftOut }
+  const quietAt = discards ? await discardPending(starting, record, passwords) : 0
   const first = passwords[0] as UserPasswords
   guardStore(ports, () => readAsTested(ports.store, first).then(() => run.lock.assertHeld()))
-  await storeTypedPasswords(run, record, passwords)
+  await storeTypedPasswords(starting, record, passwords)
 
   const pendingOf = ({ next, restores }: UserPasswords): Version => ({
     ...newVersion(ports, record, next),
@@ -170,7 +172,6 @@ const storeAndWork = async (
   const newPending = async (user: UserKey) => pendingOf(byUser.get(user) as UserPasswords)
   // No HSM has a new password yet, so a login before the first write would only fail.
   for (const progress of targets.all.flatMap(({ users }) => users)) progress.needsWrite = !record.repeat
-  const leftOut = clustersLeftOut(record, familyClusters)
   const initial = { command: 'start', ownership, newPending, quietAt, leftOut, loggedInAdmins: true } as const
   await runToEnd(run, initial, async () => {
     await announceWait(run, 'unanswered-command', quietAt)

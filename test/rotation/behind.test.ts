@@ -1,5 +1,6 @@
 import { expect, test } from '@jest/globals'
 import type { UserKey } from '../../src/common/hsm-user.js'
+import type { Secret } from '../../src/common/secret.js'
 import { readBehind } from '../../src/rotation/behind.js'
 import { findClusterPassword } from '../../src/rotation/cluster-passwords.js'
 import { EVERY_MS, scopeOf } from '../world/command.js'
@@ -126,7 +127,7 @@ test('--discard-pending keeps the password of the rotation that it discards', as
   const world = new World()
   await world.A.run('start --pause-before canary')
   await world.B.run('start --discard-pending --new-password current --skip cluster-a')
-  expect([await behindIn(world), await candidatesFor(world, 'a')]).toEqual([['cluster-a'], ['app old', 'app new']])
+  expect([await behindIn(world), await candidatesFor(world, 'a')]).toEqual([['cluster-a'], ['app new', 'app old']])
 })
 
 test("--discard-pending waits for a killed run's last command", async () => {
@@ -156,4 +157,27 @@ test.each([
   expect((await world.A.run(`start --without cluster-b${flag}`)).codes).toEqual(codes)
   await world.A.run(`start --without cluster-b${flag}`)
   expect([await behindIn(world), await candidatesFor(world, 'b')]).toEqual([['cluster-b'], ['app new']])
+})
+
+test.each([
+  ['--current-password', 'start', '--current-password env:typed', ['app typed', 'app new']],
+  ['--discard-pending', 'start --pause-before finalize', '--discard-pending --no-rollback', ['app new', 'app old']],
+])('%s keeps the password of a cluster that flags leave out', async (_, first, flags, candidates) => {
+  const world = new World()
+  await world.A.run(first)
+  for (const hsm of world.cluster('a').hsms) hsm.setByHand('typed')
+  await world.A.run(`start --without cluster-b --no-family ${flags}`)
+  expect(await candidatesFor(world, 'b')).toEqual(candidates)
+})
+
+test('a pending password whose record was discarded with another user is kept, and its clusters are behind', async () => {
+  const world = new World({ users: ['first', 'app'] })
+  await world.A.run('start --pause-before finalize')
+  const first = 'CU:first' as UserKey
+  await world.store.discard(first, (await world.store.read(first)).pending?.versionId ?? '')
+  const hsmHas = `app ${nameOf(world.labels('app').pending?.password as Secret)}`
+  expect(await behindIn(world)).toEqual(['cluster-a', 'cluster-b'])
+  expect(await candidatesFor(world, 'b')).toEqual(['app old', hsmHas])
+  await world.B.run(`${WITHOUT_B} --no-rollback`)
+  expect(await candidatesFor(world, 'b')).toEqual(['app old', hsmHas])
 })

@@ -36,6 +36,21 @@ test.each<[string, string, Parameters<typeof forged>[0]]>([
   ['no clusters', 'RECORD_DAMAGED', () => ({ clusters: undefined })],
   ['a wait of years', 'RECORD_DAMAGED', held({ quietAt: '2099-01-01T00:00:00.000Z' })],
   ['a command', 'RECORD_DAMAGED', held({ problems: [{ code: 'EXTERNAL', cause: ADVICE }] })],
+  ['a problem that no pause has', 'RECORD_DAMAGED', held({ problems: [{ code: 'CLUSTERS_BEHIND', clusters: [] }] })],
+  [
+    'a count of failed logins',
+    'RECORD_DAMAGED',
+    (record) => {
+      const { region, clusterId, hsmIds } = record.clusters[0] ?? {}
+      const facts = { where: { region, clusterId, hsmIds }, user: APP, isAdmin: false, failures: 17, unanswered: 0 }
+      return held({ problems: [{ code: 'LOCKOUT_RISK', ...facts }] })(record)
+    },
+  ],
+  [
+    'a hook as missing',
+    'RECORD_DAMAGED',
+    held({ problems: [{ code: 'HOOK_FAILED', hook: 'after-change', detail: '', isMissing: true }] }),
+  ],
   [
     'a sentence',
     'RECORD_DAMAGED',

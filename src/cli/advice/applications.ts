@@ -66,8 +66,9 @@ export const adviseApplications = (summary: Summary, line: CommandLine, settings
     return [...keeps, copy(`${needs}${label}${forEach}`, { label: 'pending', to: 'file:new-password' })]
   }
   // Another host may have caught up since.
-  const untilCaughtUp = `Until you catch up, the old password${isSecret ? ', not AWSCURRENT,' : ''} stays valid in ${placesOf('old')}.`
-  const others = outcome === 'completed' && !repeat && byNeed.has('old') ? [step(untilCaughtUp)] : keeps
+  const untilCaughtUp = `Until you catch up, applications in ${placesOf('old')} need an earlier password${isSecret ? ', not AWSCURRENT' : ''}`
+  const cluster = outcome === 'completed' && !repeat && byNeed.get('old')?.[0]?.clusterId
+  const others = cluster ? [copy(untilCaughtUp, { cluster, to: 'file:cluster-password' })] : keeps
   if (!isSecret) return [...others, copy(`${needs}${forEach}`, { to: 'file:app-password' })]
   return [
     ...others,

@@ -35,7 +35,7 @@ export const RUN_ROWS: Rows<RunProblem> = {
         isListedElsewhere
           ? step('Add it to the destinations in lockstep.yaml, or make a new plan.')
           : step('Change it too', situation.retry({ destination: [...typed, ...clones.map(showCluster)] })),
-        step('Or leave it on the old password', situation.retry({ skip })),
+        step('Or leave it with the password that it has', situation.retry({ skip })),
       ]
     },
   },

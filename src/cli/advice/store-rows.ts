@@ -14,7 +14,7 @@ const chooseNewPassword = (situation: Situation) => [
 /** It names nothing that the record has, so it changes only what the settings name. */
 const discardAndRepair = ({ line }: Situation) =>
   step(
-    "Discard it, and set the store's current password on every HSM",
+    "Discard it, and set the store's current password, only for the users and clusters that you name",
     formatCommand(line, 'rotate start', { 'discard-pending': true, 'new-password': 'current' }),
   )
 
@@ -140,6 +140,8 @@ export const STORE_ROWS: Rows<StoreProblem> = {
       alternation ? 'Only one of the two has users that alternate.' : '',
     ],
     next: (_, situation) => [
+      situation.line.family !== null &&
+        step('If you have changed the family since the start, undo that until the rotation has ended.'),
       step('If you started it with --user, --source, --destination or --alternate, repeat those flags.'),
       CHECK_WRITERS,
       discardAndRepair(situation),

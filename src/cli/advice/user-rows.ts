@@ -74,10 +74,12 @@ export const ADMIN_ROWS: Rows<AdminProblem> = {
     meaning: 'Another failed login would bring a user or an admin too close to being locked',
     message: ({ user, where, failures, unanswered }) => [
       `${user} is close to being locked on ${formatWhere(where)}`,
-      `lockstep counts ${counted(failures, 'failed login')}, and didn't try another.`,
+      failures > 0 ? `lockstep counts ${counted(failures, 'failed login')}, and didn't try another.` : '',
       unanswered > 0 ? `${unanswered} of them got no answer, and may have succeeded.` : '',
     ],
     next: ({ isAdmin, failures, stored }, situation) => {
+      // A record keeps no count. The next run reads it, and tries no login that is too risky.
+      if (failures === 0) return [step('To see its failed logins, and how to continue', situation.retry())]
       const oneMore = situation.retry({ 'lockout-limit': String(failures + 3), retry: true })
       return [
         ...(isAdmin

@@ -1,4 +1,4 @@
-import { EXIT, usageError } from '../../common/errors.js'
+import { usageError } from '../../common/errors.js'
 import type { Where } from '../../hsm/target.js'
 import { readNotifying } from '../../notifications/notify-form.js'
 import type { Outbox } from '../../notifications/outbox.js'
@@ -23,8 +23,8 @@ export interface Listeners {
   note(text: string): void
   /** Frees the terminal until the next entry. Call it before you print or ask anything. */
   beforeQuestion(): Promise<void>
-  /** For a repeated run that has no other news than that a lock or an error is in its way. */
-  notifyOnlyIfBlocked(): void
+  /** For a repeated run that leaves a pause as it is. It announces no progress, only how it ends. */
+  notifyOnlyAtEnd(): void
   /** Frees the terminal, sends the last event and notification, and waits briefly for them. Later calls send nothing. */
   end(document: FinalDocument | NotDue, exitCode: number): Promise<void>
   /** For a program that is about to exit. It sends no notification. */
@@ -78,12 +78,10 @@ export const openListeners = async ({ flags, line, json, note }: Options): Promi
     onWaiting: (where, giveUpAt) => printOnce(waitingFor(where, giveUpAt)),
     note: display.note,
     beforeQuestion: display.pause,
-    notifyOnlyIfBlocked: () => {
+    notifyOnlyAtEnd: () => {
       isQuiet = true
     },
     end: async (document, exitCode) => {
-      const isSamePause = 'outcome' in document && exitCode !== EXIT.locked
-      if (isQuiet && isSamePause) notifier = null
       const { error } = document
       // A run that isn't due has something to say only if the store knows of something wrong.
       const news = 'dueAt' in document ? error && { error } : document

@@ -80,8 +80,7 @@ export const runDue = async (
     if (held !== null) {
       const until = held.until && `${formatTime(held.until)}, because it has tried so often`
       run.listeners.note(`--due leaves this rotation as it is until ${until ?? 'an operator continues it'}.`)
-      // The run that paused has sent the notification.
-      run.listeners.notifyOnlyIfBlocked()
+      run.listeners.notifyOnlyAtEnd()
     }
     const { runResume } = await import('./resume-rotation.js')
     state = await runResume(flags, run, { command: 'resume', record: due.open, scope, store })

@@ -29,7 +29,9 @@ export default class StoreGet extends BaseCommand {
     const { label, to } = flags
     parseDestination(to)
     if (flags.cluster === undefined ? flags.candidate !== undefined : 'label' in this.typed) {
-      throw usageError('USAGE', 'choose a password by --label, or by --cluster and --candidate')
+      const message =
+        flags.cluster === undefined ? '--candidate needs --cluster' : "--label can't be used with --cluster"
+      throw usageError('USAGE', message)
     }
     const clusters = clusterTextsOf(this.family ?? {}).map(parseClusterRef)
     // In a family whose users alternate, its first user names the secret, and --user can't name another.

@@ -41,7 +41,7 @@ test.each<[string, RotationEvent[], string[]]>([
     'a skipped cluster',
     [...skipping(), ...change(US), ...COMPLETED],
     [
-      'Until you catch up, the old password stays valid in eu-west-1.',
+      `Until you catch up, applications in eu-west-1 need an earlier password: payments --cluster ${EU.clusterId} --to file:cluster-password`,
       'Applications in us-east-1 need the new password: payments --to file:app-password',
     ],
   ],
@@ -80,7 +80,7 @@ test('with Secrets Manager, the advice says what AWSCURRENT has', () => {
   const store = 'secretsmanager:hsm'
   expect(adviceAfter([...begun(), ...change(US), PAUSED], store)[1]).toContain('(AWSPENDING, not AWSCURRENT)')
   expect(adviceAfter([...skipping(), ...change(US), ...COMPLETED], store).slice(0, 2)).toEqual([
-    'Until you catch up, the old password, not AWSCURRENT, stays valid in eu-west-1.',
+    expect.stringContaining('applications in eu-west-1 need an earlier password, not AWSCURRENT: payments --cluster'),
     'Applications in us-east-1 need the new password. AWSCURRENT has it now.',
   ])
 })

@@ -65,7 +65,7 @@ test.each([
   }
   const unmounted = await sentBy('unmounted', async (options) => {
     const listeners = await openListeners(options)
-    listeners.notifyOnlyIfBlocked()
+    listeners.notifyOnlyAtEnd()
     await listeners.end({ error: { code: 'REQUEST_UNWRITABLE', message: 'not mounted', next: [] } }, 2)
   })
   const unwritable = await sentBy('unwritable', (options) =>
