@@ -91,7 +91,7 @@ test('in fresh containers with --lock, a wrong admin password costs one failed l
   expect((await place.run(advised, container('3'))).exitCode).toBe(0)
 })
 
-test('a --due that a lock blocks notifies, also if it would have left a pause as it is', async () => {
+test('a --due that a lock or a pause blocks notifies once in each run', async () => {
   const place = await job('blocked')
   await place.run(['doctor'])
   const whileLocked = async () => {
@@ -105,6 +105,8 @@ test('a --due that a lock blocks notifies, also if it would have left a pause as
   expect(await whileLocked()).toEqual([5, '\n'])
   await place.run(['rotate', 'start', 'payments', '--yes', '--pause-before=canary'])
   expect(await whileLocked()).toEqual([5, '\n'])
+  const notified = await place.write('notified', '')
+  expect([(await place.run(DUE)).exitCode, await readFile(notified, 'utf8')]).toEqual([4, '\n'])
 })
 
 test.each([
