@@ -56,9 +56,12 @@ export const readBehind = async (store: Store, subjects: Subjects): Promise<read
 }
 
 /** The problem that says so, if any cluster is behind. */
-export const behindProblem = (behind: readonly Behind[]) => {
+export const behindProblem = (behind: readonly Behind[], { alternate }: Pick<Subjects, 'alternate'>) => {
+  const [first] = behind
+  if (first === undefined) return null
   const clusters = [...new Set(behind.map(({ clusterId }) => clusterId))]
-  return clusters.length === 0 ? null : ({ code: 'CLUSTERS_BEHIND', clusters } as const)
+  // Of two users that alternate, a cluster may need either.
+  return { code: 'CLUSTERS_BEHIND', clusters, ...(!alternate && { user: first.user }) } as const
 }
 
 /** The rows of one secret, while they're being changed. */

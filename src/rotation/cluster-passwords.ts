@@ -40,7 +40,10 @@ export const findClusterPassword = async (store: Store, { secret, wanted, cluste
   }
   // The user that applications have left keeps its password on a cluster that missed the switch.
   const hasRow = rows.passwordsOf(clusterId, inUse) !== undefined
-  const users = sharing.filter((user) => (wanted === undefined ? hasRow || user === inUse : sameName(user, wanted)))
+  // A former standby has only its rows.
+  const known = new Set([...sharing, ...(wanted && rows.passwordsOf(clusterId, wanted) ? [wanted] : [])])
+  const isWanted = (user: UserKey) => (wanted === undefined ? hasRow || user === inUse : sameName(user, wanted))
+  const users = [...known].filter(isWanted)
   // A version without a user's name is the first user's.
   const firstUserFirst = [secret, ...sharing.filter((user) => !sameName(user, secret))]
   const candidates = users.flatMap((user) =>

@@ -82,7 +82,8 @@ export const requireDue = (passwords: readonly UserPasswords[], schedule: Schedu
  */
 export const requireNothingBehind = async (store: Store, schedule: Schedule, skipped: readonly Skipped[]) => {
   const behind = await readBehind(store, schedule)
-  const problem = behindProblem(behind.filter((row) => !skipped.some(({ clusterId }) => clusterId === row.clusterId)))
+  const unskipped = behind.filter((row) => !skipped.some(({ clusterId }) => clusterId === row.clusterId))
+  const problem = behindProblem(unskipped, schedule)
   if (problem !== null) throw new ProblemError(problem)
 }
 

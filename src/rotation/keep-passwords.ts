@@ -2,7 +2,7 @@ import type { UserKey } from '../common/hsm-user.js'
 import type { ClusterId } from '../common/ids.js'
 import type { Secret } from '../common/secret.js'
 import type { Labels } from '../store/store.js'
-import { changingUsers, otherUser, secretsOf, userOf } from './alternate.js'
+import { changingUsers, secretsOf, userOf } from './alternate.js'
 import { changeState, type KeptRows, labeledPasswords, type Subjects, usersIn } from './behind.js'
 import type { UserPasswords } from './passwords.js'
 import type { PendingRecord } from './pending-record.js'
@@ -96,20 +96,21 @@ const changeRowsAtStart = (run: Starting, record: PendingRecord, secret: UserKey
 
 /**
  * Before a start changes any label. It keeps what preflight has found out, and what only the present labels say: the
- * password that `--current-password` replaces, lockstep's own if another tool has replaced that, and a pending one
- * whose record is gone.
+ * password that `--current-password` replaces, lockstep's own if another tool has replaced that, a pending one
+ * whose record is gone, and the standby's.
  */
 export const keepAtStart = (run: Starting, record: PendingRecord, passwords: UserPasswords): Promise<void> => {
   const { user: secret, inUse, labels, old, typed } = passwords
   const { current, previous } = labels
   const sharing = usersIn(record, secret)
-  const standby = otherUser(sharing, inUse)
   const isTested = record.knowsOld && !record.repeat
   const storesTyped = isTested && typed
   const labeled = labeledPasswords(labels, sharing, inUse)
   const last = record.alternate === null ? orphanIn(labels) : []
   const losesLabel = current?.overwrites !== undefined || (storesTyped && Boolean(current?.password)) || last.length > 0
-  const hasStandby = standby !== inUse && previous !== null && userOf(sharing, previous) === standby
+  const standby = userOf(sharing, previous)
+  // A switch replaces the password of its own standby on the HSMs. Flags may name another one, or none.
+  const keepsStandby = previous !== null && standby !== inUse && (storesTyped || !sharing.includes(standby))
 
   return changeRowsAtStart(run, record, secret, (rows) => {
     for (const clusterId of clustersAtStake(record, run.leftOut, labels)) {
@@ -118,7 +119,7 @@ export const keepAtStart = (run: Starting, record: PendingRecord, passwords: Use
       const isInDoubt = !wasAsked || record.skipped.some((skipped) => skipped.clusterId === clusterId)
       if (isInDoubt && losesLabel) rows.keep(clusterId, inUse, labeled, { first: storesTyped ? [old] : [], last })
       if (wasAsked && rows.passwordsOf(clusterId, inUse)) rows.keep(clusterId, inUse, labeled, { first: [old] })
-      if (storesTyped && hasStandby) rows.keep(clusterId, standby, [previous.password])
+      if (keepsStandby) rows.keep(clusterId, standby, [previous.password])
     }
   })
 }
@@ -141,14 +142,12 @@ export const keepDiscarded = (
   accepted: readonly ClusterId[],
 ): Promise<void> => {
   const sharing = usersIn(record, secret)
+  const user = userOf(sharing, labels.pending)
+  const known = labeledPasswords(labels, sharing, user)
   const discarded = [labels.pending?.password ?? null]
   return changeRowsAtStart(run, record, secret, (rows) => {
-    for (const user of sharing) {
-      const known = labeledPasswords(labels, sharing, user)
-      for (const clusterId of clustersAtStake(record, run.leftOut, labels)) {
-        const isLikelier = accepted.includes(clusterId) && user === userOf(sharing, labels.pending)
-        rows.keep(clusterId, user, known, isLikelier ? { first: discarded } : { last: discarded })
-      }
+    for (const clusterId of clustersAtStake(record, run.leftOut, labels)) {
+      rows.keep(clusterId, user, known, accepted.includes(clusterId) ? { first: discarded } : { last: discarded })
     }
   })
 }

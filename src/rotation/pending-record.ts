@@ -152,7 +152,8 @@ export type PendingRecord = Readonly<z.infer<typeof fieldsSchema>>
 export const isProblemOf = ({ users, clusters }: PendingRecord, problem: Problem): boolean => {
   const isOfAdmin = 'isAdmin' in problem && problem.isAdmin
   // An HSM may list a name in another case, and an admin as PCO.
-  const isOfUser = !('user' in problem) || users.some((own) => sameName(userName(own), userName(problem.user)))
+  const user = 'user' in problem ? problem.user : undefined
+  const isOfUser = user === undefined || users.some((own) => sameName(userName(own), userName(user)))
   if (!isOfUser && !isOfAdmin) return false
   if (!('where' in problem)) return true
   const { where } = problem

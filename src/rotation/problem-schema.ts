@@ -111,8 +111,8 @@ export const STORE_PROBLEMS = [
   of(['RECORD_DOES_NOT_FIT'], { extra: listOf(text), alternation: z.boolean() }),
   /** The settings don't say what may change, and no person was there to ask. */
   of(['SCOPE_NOT_CONFIRMED'], { users: listOf(user), clusters: listOf(text) }),
-  /** The store says that these clusters may not have the current passwords. */
-  of(['CLUSTERS_BEHIND'], { clusters: listOf(clusterIdSchema) }),
+  /** The store says that these clusters may not have the current passwords. The first is behind for `user`. */
+  of(['CLUSTERS_BEHIND'], { clusters: listOf(clusterIdSchema), user: user.optional() }),
 ] as const
 
 export const RUN_PROBLEMS = [

@@ -131,10 +131,11 @@ const summaryOf = (state: RotationState, running: boolean): Summary => {
 }
 
 /** The store says what is behind, unless it has a later rotation. That says nothing about an earlier one. */
-const behindOf = async (state: RotationState, { clusterIds = [] }: RotationRef, store: Store | null) => {
-  const subjects = subjectsOf(state.record)
+const behindOf = async (state: RotationState, { users, clusterIds = [], scope }: RotationRef, store: Store | null) => {
   if (store !== null && state.finished !== null && !(await hasLater(store, state.record))) {
-    return readBehind(store, clusterIds.length > 0 ? { ...subjects, clusterIds } : subjects)
+    // Flags may have named only a part of the family for this rotation.
+    const ofFamily = scope?.family && users.length > 0 ? { users, alternate: scope.alternate } : {}
+    return readBehind(store, { ...subjectsOf(state.record), ...ofFamily, ...(clusterIds.length > 0 && { clusterIds }) })
   }
   // A command names these clusters. They may be of the settings without being the record's.
   const own = clusterIds.length > 0 ? clusterIds : state.record.clusters.map(({ clusterId }) => clusterId)

@@ -127,7 +127,7 @@ const problemsOf = (state: RotationState, running: boolean): readonly Problem[] 
   const { stopped, finished, record, runs } = state
   if (stopped === null) return running ? [] : [{ code: 'KILLED', owner: runs.at(-1)?.owner ?? record.owner }]
   if (finished === null) return stopped.problems
-  const issue = record.skipped.length > 0 ? ({ code: 'HSMS_SKIPPED' } as const) : behindProblem(state.behind)
+  const issue = record.skipped.length > 0 ? ({ code: 'HSMS_SKIPPED' } as const) : behindProblem(state.behind, record)
   return issue === null ? stopped.problems : [...stopped.problems, issue]
 }
 

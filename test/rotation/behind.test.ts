@@ -1,8 +1,10 @@
 import { expect, test } from '@jest/globals'
 import type { UserKey } from '../../src/common/hsm-user.js'
+import type { RotationId } from '../../src/common/ids.js'
 import type { Secret } from '../../src/common/secret.js'
 import { readBehind } from '../../src/rotation/behind.js'
 import { findClusterPassword } from '../../src/rotation/cluster-passwords.js'
+import { readStatus } from '../../src/rotation/status.js'
 import { EVERY_MS, scopeOf } from '../world/command.js'
 import { nameOf } from '../world/passwords.js'
 import { World } from '../world/world.js'
@@ -180,4 +182,30 @@ test('a pending password whose record was discarded with another user is kept, a
   expect(await candidatesFor(world, 'b')).toEqual(['app old', hsmHas])
   await world.B.run(`${WITHOUT_B} --no-rollback`)
   expect(await candidatesFor(world, 'b')).toEqual(['app old', hsmHas])
+})
+
+test('a rotation of one user keeps the password of the standby that it used to alternate with', async () => {
+  const world = new World({ users: ['app', 'other'] })
+  for (let switches = 0; switches < 2; switches++) await world.A.run('start --alternate')
+  expect((await world.B.run('start --only CU:app')).codes).toEqual([])
+  const request = { secret: APP, wanted: 'CU:other' as UserKey, clusterId: world.cluster('b').id, candidate: 1 }
+  expect(nameOf((await findClusterPassword(world.store, request)).password)).toBe('new')
+})
+
+test('status says what is behind for another user than those of the last rotation', async () => {
+  const world = new World({ users: ['app', 'other'] })
+  await world.A.run(WITHOUT_B)
+  await world.A.run('start --only CU:app --new-password current')
+  const ref = { rotationId: world.rotationId as RotationId, users: world.userKeys, scope: scopeOf(world) }
+  const ports = { journals: world.A.journals, store: world.store, isRunning: async () => false }
+  expect((await readStatus(ref, ports)).summary.problems).toEqual([
+    { code: 'CLUSTERS_BEHIND', clusters: ['cluster-b'], user: 'CU:other' },
+  ])
+})
+
+test("a discarded switch doesn't put the user in use behind", async () => {
+  const world = new World({ users: ['app', 'other'] })
+  await world.A.run('start --alternate --pause-before canary')
+  await world.A.run('start --alternate --discard-pending --pause-before canary')
+  expect([(await world.A.run('rollback')).codes, await behindIn(world)]).toEqual([[], []])
 })

@@ -35,6 +35,7 @@ const SWITCHES = [
 ]
 const VALUES = [
   'without',
+  'only',
   ...['skip', 'reason', 'rotation', 'store', 'new-password', 'current-password', 'admin-password', 'lockout-limit'],
   ...['rollout', 'pause-before', 'bake-time', 'wait-for-drain', 'lock', 'user'],
 ]
@@ -63,6 +64,7 @@ export const scopeOf = ({ userKeys, clusters, processes }: World): Scope => ({
  * Does for `start`, `resume` and `rollback` what the command line does around the engine.
  * A password is `env:NAME` for the password NAME, or `generate` for `new`, `new2`, …. A time is in seconds.
  * `--without CLUSTER` starts with flags that don't name it, and `--no-family` without settings that do.
+ * `--only USER` names one user of the family.
  * `--new-password` and `--current-password` may have `USER=` before the value.
  */
 export const runCommand = async (process: Process): Promise<Summary> => {
@@ -72,7 +74,7 @@ export const runCommand = async (process: Process): Promise<Summary> => {
   const flag = (name: string) => flags.get(name)?.at(-1)
   const milliseconds = (name: string) => Number.parseInt(flag(name) ?? '0', 10) * 1000
   const ports = portsOf(process)
-  const users = world.userKeys
+  const users = (flags.get('only') as UserKey[] | undefined) ?? world.userKeys
 
   let generated: string | undefined
   const secret = (source: string) => {

@@ -68,7 +68,7 @@ export const adviseApplications = (summary: Summary, line: CommandLine, settings
   // Another host may have caught up since.
   const untilCaughtUp = `Until you catch up, applications in ${placesOf('old')} need an earlier password${isSecret ? ', not AWSCURRENT' : ''}`
   const cluster = outcome === 'completed' && !repeat && byNeed.get('old')?.[0]?.clusterId
-  const others = cluster ? [copy(untilCaughtUp, { cluster, to: 'file:cluster-password' })] : keeps
+  const others = cluster ? [copy(`${untilCaughtUp}${forEach}`, { cluster, to: 'file:cluster-password' })] : keeps
   if (!isSecret) return [...others, copy(`${needs}${forEach}`, { to: 'file:app-password' })]
   return [
     ...others,

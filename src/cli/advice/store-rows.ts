@@ -165,7 +165,7 @@ export const STORE_ROWS: Rows<StoreProblem> = {
       `${cutShort(clusters, ', ', 1)} ${clusters.length === 1 ? 'is' : 'are'} behind`,
       "A rotation has left HSMs there unverified, so they may refuse the store's current password.",
     ],
-    next: ({ clusters: [cluster = ''] }, situation) => [
+    next: ({ clusters: [cluster = ''], user }, situation) => [
       step(
         'Set the current password on every HSM',
         // Flags that name fewer clusters than the family would leave it behind again.
@@ -176,7 +176,7 @@ export const STORE_ROWS: Rows<StoreProblem> = {
       ),
       step(
         'Until then, to copy the password that it has',
-        formatCommand(situation.line, 'store get', { cluster, to: 'file:cluster-password' }),
+        formatCommand(situation.line, 'store get', { ...(user && { user }), cluster, to: 'file:cluster-password' }),
       ),
     ],
   },

@@ -1,10 +1,10 @@
 import type { ClusterRef } from '../../clusters/cluster.js'
 import { usageError } from '../../common/errors.js'
-import { parseUserRef, type UserKey } from '../../common/hsm-user.js'
+import { parseUserRef } from '../../common/hsm-user.js'
 import { requirePreparedStateFolder } from '../../host/folders.js'
 import { secretsOf } from '../../rotation/alternate.js'
 import { type Behind, behindProblem } from '../../rotation/behind.js'
-import { heldBack, readDue } from '../../rotation/due.js'
+import { heldBack, readDue, type Schedule } from '../../rotation/due.js'
 import { requireFit } from '../../rotation/scope.js'
 import type { RotationState } from '../../rotation/state.js'
 import { errorOf } from '../advice/advise.js'
@@ -24,11 +24,11 @@ type Flags = FlagValues<'rotate start'>
 /** The JSON of a run that had nothing to do. It has the keys of a rotation, so that a script needs no second case. */
 export type NotDue = ReturnType<typeof notDue>
 
-const notDue = ({ line }: Run, users: readonly UserKey[], { changedAt, dueAt, behind }: Due) => ({
+const notDue = ({ line }: Run, schedule: Schedule, { changedAt, dueAt, behind }: Due) => ({
   schemaVersion: 1,
   rotationId: null,
   family: line.family,
-  users,
+  users: schedule.users,
   alternate: null,
   direction: null,
   repeat: false,
@@ -43,13 +43,13 @@ const notDue = ({ line }: Run, users: readonly UserKey[], { changedAt, dueAt, be
   skipped: [],
   behind,
   rollback: { possible: null, reason: 'not-checked' },
-  error: errorIfBehind(behind, line),
+  error: errorIfBehind(behind, schedule, line),
 })
 
 type Due = Awaited<ReturnType<typeof readDue>>
 
-const errorIfBehind = (behind: readonly Behind[], line: CommandLine): ErrorReport | null => {
-  const problem = behindProblem(behind)
+const errorIfBehind = (behind: readonly Behind[], schedule: Schedule, line: CommandLine): ErrorReport | null => {
+  const problem = behindProblem(behind, schedule)
   if (problem === null) return null
   const { code, message, next } = errorOf(problem, line)
   return { code, message, next }
@@ -94,7 +94,7 @@ export const runDue = async (
   const cameLate = problem?.code === 'TAKEN_OVER' && state?.runs.at(-1)?.owner.pid !== process.pid
   if (cameLate) due = await readDue(store, schedule, new Date())
   if (state !== null && (due.isDue || due.open !== null)) return state
-  return notDue(run, schedule.users, due)
+  return notDue(run, schedule, due)
 }
 
 const withoutEvery = ({ line }: Run) =>
