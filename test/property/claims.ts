@@ -60,7 +60,11 @@ export class Claims {
       if (!behind.some((row) => row.clusterId === request.clusterId && row.user === request.secret)) {
         return this.witness.report(`${hsm.id} has another password of ${user}, and isn't behind`)
       }
-      const candidate = world.kept(hsm.cluster.id, user).filter(Boolean).indexOf(password) + 1
+      const candidate =
+        world
+          .kept(hsm.cluster.id, user)
+          .filter((kept) => kept !== null)
+          .indexOf(password) + 1
       const found = candidate > 0 && (await findClusterPassword(world.store, { ...request, candidate }))
       if (!found || nameOf(found.password) !== password)
         this.witness.report(`store get doesn't give the password of ${hsm.id}`)

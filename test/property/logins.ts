@@ -32,9 +32,20 @@ export class Logins {
     this.#failed.add(key)
 
     // CMU shows the count. If it's above the limit, an application locked the user after lockstep read it.
-    const seesCount = process.world.utility === 'cmu' && account.failures <= LOCKS_AT && !hasSlept(process)
+    const seesCount =
+      process.world.utility === 'cmu' && account.failures <= LOCKS_AT && !hasSlept(process) && !isOvertaken(call, hsm)
     const known = seesCount ? account.failures : causes.filter((machine) => machine === process.machine).length
     const limit = Number(flagsOf(process.commandLine).get('lockout-limit')?.at(-1) ?? LOCKS_AT)
     return known >= limit - 1 ? `lockstep causes failed login ${known} of ${user} on ${hsm.id}` : null
   }
+}
+
+/** Whether another machine has logged in as the same user there since this process read the HSM's count. */
+const isOvertaken = ({ process, user }: Call, hsm: Hsm): boolean => {
+  const isThere = ({ target }: Call) => target?.id === hsm.id
+  const readAt = process.calls.findLast((call) => call.name === 'listUsers' && isThere(call))?.at ?? 0
+  return process.world.processes
+    .filter(({ machine }) => machine !== process.machine)
+    .flatMap(({ calls }) => calls)
+    .some((call) => call.name === 'login' && call.user === user && isThere(call) && call.at >= readAt)
 }

@@ -50,6 +50,9 @@ export const readAdvice = async (process: Process): Promise<Advice | null> => {
 }
 
 /** The codes whose advice is to stop an application. */
+/** With the default `--lockout-limit`. */
+const MAX_FAILED_LOGINS = 3
+
 const STOP_APPLICATION = ['USER_LOGGED_IN', 'CHANGE_FAILED']
 
 /** Without faults, a rollback gets past an application on a cluster that has the old password. Returns a violation. */
@@ -64,6 +67,12 @@ export const needlessStop = (process: Process, rotation: Rotation | undefined): 
   }
   const { cluster } = process.world.hsm(problem.where.hsmIds[0] ?? '')
   const hsmIds = process.world.utility === 'cmu' ? problem.where.hsmIds : cluster.hsms.map(({ id }) => id)
+  // Only a login could show it, and after that many failed ones lockstep doesn't risk another.
+  const refused = process.world.processes
+    .flatMap(({ calls }) => calls)
+    .filter((call) => call.name === 'login' && call.user === user && call.result === 'login-refused')
+    .filter(({ target }) => target?.clusterId === cluster.id)
+  if (refused.length >= MAX_FAILED_LOGINS) return null
   return hsmIds.every(isRight) ? 'a rollback stops an application that has the old password' : null
 }
 

@@ -46,7 +46,17 @@ export const STORE_ROWS: Rows<StoreProblem> = {
     message: ({ user, version }) => [`the store has no password ${version && `"${version}" `}for ${user}`],
     next: (_, situation) =>
       situation.retryCommand === 'rotate rollback'
-        ? [step('Restore it in the store, then run', situation.retry())]
+        ? [
+            step('Restore it in the store, then run', situation.retry()),
+            step(
+              'If it is lost, discard this rotation and set a new password',
+              formatCommand(situation.line, 'rotate start', {
+                'discard-pending': true,
+                'new-password': 'generate',
+                'no-rollback': true,
+              }),
+            ),
+          ]
         : chooseNewPassword(situation),
   },
   STORE_OF_OTHER_CLUSTERS: {
