@@ -9,6 +9,7 @@ import type { PendingRecord, Skipped } from './pending-record.js'
 import { type Problem, ProblemError } from './problem.js'
 import { findRecords } from './record-store.js'
 import { nextRetryAt } from './room.js'
+import { hasSkips } from './skips.js'
 
 // The rules of `--due`. Only the store decides, so every host gets the same answer.
 
@@ -82,7 +83,7 @@ export const requireDue = (passwords: readonly UserPasswords[], schedule: Schedu
  */
 export const requireNothingBehind = async (store: Store, schedule: Schedule, skipped: readonly Skipped[]) => {
   const behind = await readBehind(store, schedule)
-  const unskipped = behind.filter((row) => !skipped.some(({ clusterId }) => clusterId === row.clusterId))
+  const unskipped = behind.filter(({ clusterId }) => !hasSkips(skipped, clusterId))
   const problem = behindProblem(unskipped, schedule)
   if (problem !== null) throw new ProblemError(problem)
 }

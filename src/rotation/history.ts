@@ -5,6 +5,7 @@ import type { Store } from '../store/store.js'
 import type { Journals } from './journal/journal.js'
 import type { PendingRecord } from './pending-record.js'
 import { findEnding, findLastRotation } from './record-store.js'
+import { hasSkips } from './skips.js'
 import type { RotationState } from './state.js'
 import { readJournalState } from './status.js'
 import { summarize } from './summary.js'
@@ -75,7 +76,7 @@ export const isCompleted = ({ finished }: RotationState): boolean => finished?.o
 export const madeNewPassword = (state: RotationState): boolean => isCompleted(state) && !state.record.repeat
 
 export const hasSkipped = ({ record }: RotationState, clusterId: ClusterId): boolean =>
-  record.skipped.some((skipped) => skipped.clusterId === clusterId)
+  hasSkips(record.skipped, clusterId)
 
 /**
  * When a completed rotation started, and when each of its clusters had the new password, in milliseconds since 1970.

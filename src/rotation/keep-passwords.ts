@@ -7,7 +7,7 @@ import { changeState, type KeptRows, labeledPasswords, type Subjects, usersIn } 
 import type { UserPasswords } from './passwords.js'
 import type { PendingRecord } from './pending-record.js'
 import { allSettled, clusterIdsOf, type OwningRun, type Run } from './run.js'
-import { isClusterSkipped } from './skips.js'
+import { hasSkips, isClusterSkipped } from './skips.js'
 
 // The four moments at which a password loses its label while an HSM may have it. See `behind.ts`.
 
@@ -56,7 +56,7 @@ const clustersAtStake = (record: PendingRecord, leftOut: readonly ClusterId[], {
 const outcomeOf = ({ ownership, leftOut }: OwningRun, labels: Labels, isPromoted: boolean) => {
   const { record } = ownership
   const { direction, alternate, written, skipped } = record
-  const unskipped = clusterIdsOf(record).filter((id) => !skipped.some(({ clusterId }) => clusterId === id))
+  const unskipped = clusterIdsOf(record).filter((id) => !hasSkips(skipped, id))
   const isWritten = (clusterId: ClusterId) => written.includes(clusterId)
   const others = clustersAtStake(record, leftOut, labels).filter((id) => !unskipped.includes(id))
 
@@ -116,7 +116,7 @@ export const keepAtStart = (run: Starting, record: PendingRecord, passwords: Use
     for (const clusterId of clustersAtStake(record, run.leftOut, labels)) {
       const isNamed = clusterIdsOf(record).includes(clusterId)
       const wasAsked = isTested && isNamed && !isClusterSkipped(record.skipped, clusterId)
-      const isInDoubt = !wasAsked || record.skipped.some((skipped) => skipped.clusterId === clusterId)
+      const isInDoubt = !wasAsked || hasSkips(record.skipped, clusterId)
       if (isInDoubt && losesLabel) rows.keep(clusterId, inUse, labeled, { first: storesTyped ? [old] : [], last })
       if (wasAsked && rows.passwordsOf(clusterId, inUse)) rows.keep(clusterId, inUse, labeled, { first: [old] })
       if (keepsStandby) rows.keep(clusterId, standby, [previous.password])

@@ -140,7 +140,7 @@ export const RUN_PROBLEMS = [
 ] as const
 
 /** An `OperatorError` of the store, the journal, a lock or the host. What is read back never has its advice. */
-export const externalProblemSchema = of(['EXTERNAL'], {
+const externalProblemSchema = of(['EXTERNAL'], {
   cause: z.strictObject({
     code: z.string().regex(/^[A-Z_]{1,40}$/),
     message: text,

@@ -27,7 +27,7 @@ const otherUsers = ({ users }: PendingRecord, scope: Scope) =>
   users.filter((user) => !scope.users.some((named) => sameName(named, user)))
 
 /** A cluster that a record skips isn't changed. */
-const changingClusters = ({ clusters, skipped }: PendingRecord) =>
+export const changingClusters = ({ clusters, skipped }: PendingRecord) =>
   clusters.filter(({ clusterId }) => !isClusterSkipped(skipped, clusterId))
 
 /** Null if a record would change only what the scope has. */

@@ -45,6 +45,10 @@ const namedBy = (value: string, cluster: KnownCluster): Skipped[] => {
 export const isClusterSkipped = (skipped: readonly Skipped[], clusterId: ClusterId): boolean =>
   skipped.some((skip) => skip.clusterId === clusterId && skip.hsmId === null)
 
+/** Whether a cluster is skipped, or any of its HSMs. */
+export const hasSkips = (skipped: readonly Skipped[], clusterId: ClusterId): boolean =>
+  skipped.some((skip) => skip.clusterId === clusterId)
+
 /** A password that no HSM was seen to accept becomes current only if there is no other way to end the rotation. */
 export const requireSomethingLeft = (record: PendingRecord): void => {
   const { clusters, skipped } = record

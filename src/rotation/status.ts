@@ -18,6 +18,7 @@ import { subjectsOf } from './keep-passwords.js'
 import type { PendingRecord } from './pending-record.js'
 import { type Problem, ProblemError, withoutText } from './problem.js'
 import { findEnding, findRecords, readLastEnding } from './record-store.js'
+import { clusterIdsOf } from './run.js'
 import { isWithin, type Scope } from './scope.js'
 import { applyEntry, applyRecord, hasRun, type RotationState, stateOf } from './state.js'
 import { endingOf, type Summary, summarize } from './summary.js'
@@ -138,7 +139,7 @@ const behindOf = async (state: RotationState, { users, clusterIds = [], scope }:
     return readBehind(store, { ...subjectsOf(state.record), ...ofFamily, ...(clusterIds.length > 0 && { clusterIds }) })
   }
   // A command names these clusters. They may be of the settings without being the record's.
-  const own = clusterIds.length > 0 ? clusterIds : state.record.clusters.map(({ clusterId }) => clusterId)
+  const own = clusterIds.length > 0 ? clusterIds : clusterIdsOf(state.record)
   return state.behind.filter(({ clusterId }) => own.includes(clusterId))
 }
 

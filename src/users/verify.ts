@@ -7,11 +7,11 @@ import { ProblemError } from '../rotation/problem.js'
 import { isPartial } from './drift.js'
 import { type ListedHsms, type UserList, type Visited, visitTargets } from './list.js'
 
-/** The result of a login. With CloudHSM CLI, it fails for the whole cluster if one HSM rejects the password. */
 /** The reasons for which the login gate keeps a password from being tried. */
 export const USER_IS_LOCKED = 'the user is locked'
 export const USER_IS_NEARLY_LOCKED = 'the user is close to being locked'
 
+/** The result of a login. With CloudHSM CLI, it fails for the whole cluster if one HSM rejects the password. */
 export interface Verdict {
   readonly target: Target
   readonly result: 'accepted' | 'refused' | 'missing' | 'not-checked'

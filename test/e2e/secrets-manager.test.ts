@@ -62,12 +62,17 @@ test('a rollback restores the old password on the HSMs and in AWSCURRENT, althou
   expect((await site.application()).password).toBe(OLD_PASSWORD)
 })
 
-test("a start whose password a person has replaced doesn't advise setting that one on the HSMs", async () => {
-  await using site = await openSecretSite()
+/** After a first rotation, a person replaces the password in the secret. */
+const rotateAndOverwrite = async (site: Awaited<ReturnType<typeof openSecretSite>>): Promise<void> => {
   await site.client().send(new CreateSecretCommand({ Name: SecretId }))
   await site.rotate('start', OLD, NEW)
   const SecretString = JSON.stringify({ username: 'app_crypto', password: 'TEST-theirs-1' })
   await site.client().send(new PutSecretValueCommand({ SecretId, SecretString }))
+}
+
+test("a start whose password a person has replaced doesn't advise setting that one on the HSMs", async () => {
+  await using site = await openSecretSite()
+  await rotateAndOverwrite(site)
   const refused = await site.rotate('start', '--new-password=generate')
   expect([endOf(refused), commandsOf(refused)]).toEqual([
     '3 refused OLD_PASSWORD_REFUSED',
@@ -77,10 +82,7 @@ test("a start whose password a person has replaced doesn't advise setting that o
 
 test("lockstep's password is kept for a skipped cluster, although a person has replaced it", async () => {
   await using site = await openSecretSite()
-  await site.client().send(new CreateSecretCommand({ Name: SecretId }))
-  await site.rotate('start', OLD, NEW)
-  const SecretString = JSON.stringify({ username: 'app_crypto', password: 'TEST-theirs-1' })
-  await site.client().send(new PutSecretValueCommand({ SecretId, SecretString }))
+  await rotateAndOverwrite(site)
   await site.rotate('start', '--new-password=generate', '--no-rollback', `--skip=${REPLICA}`)
   const command = new GetSecretValueCommand({ SecretId, VersionStage: 'LOCKSTEP_STATE' })
   expect((await site.client().send(command)).SecretString?.includes(NEW_PASSWORD)).toBe(true)

@@ -9,8 +9,7 @@ import { confirm } from '../../host/terminal/question.js'
 import type { Owner } from '../../rotation/owner.js'
 import { SEND_WITHIN_MS } from '../../rotation/ownership.js'
 import type { PendingRecord } from '../../rotation/pending-record.js'
-import type { Scope } from '../../rotation/scope.js'
-import { isClusterSkipped } from '../../rotation/skips.js'
+import { changingClusters, type Scope } from '../../rotation/scope.js'
 import { secretSource } from '../../secrets/secret-source.js'
 import { readAdmins, resolveAdmins } from '../inputs/admins.js'
 import { rotationState } from '../inputs/locks.js'
@@ -67,12 +66,11 @@ export const askToTakeOver = async (flags: RunFlags, owner: Owner, { listeners }
 /** Null without a terminal. `--yes` doesn't count, because it was typed by a person who hadn't seen this. */
 export const askAboutScope = async (record: PendingRecord, { listeners }: Run): Promise<boolean | null> => {
   if (!canAsk()) return null
-  const clusters = record.clusters.filter(({ clusterId }) => !isClusterSkipped(record.skipped, clusterId))
   listeners.note(
     [
       `No family says what rotation ${record.rotationId} may change. The store says:`,
       `  Users     ${record.users.join(', ')}`,
-      `  Clusters  ${clusters.map(showCluster).join(', ')}`,
+      `  Clusters  ${changingClusters(record).map(showCluster).join(', ')}`,
     ].join('\n'),
   )
   await listeners.beforeQuestion()

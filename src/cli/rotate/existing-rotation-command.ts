@@ -62,10 +62,6 @@ export abstract class ExistingRotationCommand extends BaseCommand {
   }
 
   /** What the family and the flags allow a rotation to change. */
-  protected scope(flags: Flags): Scope {
-    return this.#scopeOf(flags, this.family)
-  }
-
   #scopeOf(flags: Given['flags'], settings: Settings | null): Scope {
     const { family: name } = this.line
     return scopeOf(flags, name === null || settings === null ? null : { name, settings })
@@ -101,10 +97,11 @@ export abstract class ExistingRotationCommand extends BaseCommand {
     const own = records.find(({ rotationId }) => rotationId === this.journal?.record.rotationId)
     if (own === undefined && records.length > 1) throw severalRotations(records, this.line)
     const record = own ?? records[0]
-    if (record !== undefined && this.family !== null) requireFit(record, this.scope(flags), new Date())
+    const scope = this.#scopeOf(flags, this.family)
     if (record !== undefined) {
+      if (this.family !== null) requireFit(record, scope, new Date())
       const { onlyOwnProfiles } = await import('../inputs/clusters.js')
-      this.recorded = record.clusters.map(await onlyOwnProfiles(flags, this.scope(flags)))
+      this.recorded = record.clusters.map(await onlyOwnProfiles(flags, scope))
     }
     const rotationId = record?.rotationId ?? criteria.rotationId ?? (await this.#lastRotation(store, users))
     if (rotationId === undefined) throw this.#journalErrors[0] ?? new ProblemError({ code: 'NO_ROTATION' })
@@ -114,13 +111,7 @@ export abstract class ExistingRotationCommand extends BaseCommand {
     if (this.#misfit !== undefined && this.#misfit !== rotationId) {
       this.note(renderWarning(reportOf(journalDoesNotFit(this.#misfit, this.line.family))))
     }
-    return {
-      record,
-      rotationId,
-      users: record?.users ?? users,
-      clusterIds: criteria.clusterIds,
-      scope: this.scope(flags),
-    }
+    return { record, rotationId, users: record?.users ?? users, clusterIds: criteria.clusterIds, scope }
   }
 
   /** Reads the journal and the locks, and the store if it can be opened. */

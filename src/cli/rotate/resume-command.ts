@@ -25,7 +25,7 @@ export abstract class ResumeCommand extends ExistingRotationCommand {
       const opened = await this.openStore(flags, true)
       const { record, ...located } = await this.locate(flags, opened)
       const store = await storeForChange(opened, flags, located.users, this.recorded)
-      const scope = this.scope(flags)
+      const { scope } = located
       const resume = async (open: { readonly record: PendingRecord } | Switch) => {
         this.#warnAboutMissingHooks(flags)
         const replacing = this.typed['new-password'] as readonly string[] | undefined
