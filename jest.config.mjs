@@ -9,7 +9,7 @@ const SLOW = [
   'e2e/aws-cli',
   'test/deploy/',
   'report/html',
-  // Each test starts Node once or more: for signals, kills and real terminals, or to see what is loaded.
+  // Each test starts Node once or more: for signals, kills and real terminals.
   'e2e/closed-output',
   'e2e/control-characters',
   'e2e/due',
@@ -19,7 +19,6 @@ const SLOW = [
   'e2e/secrets.test',
   'e2e/terminals',
   'hsm/signals',
-  'cli/loading',
   'simulator/cli/program',
   // One task in many variations.
   'e2e/variants',

@@ -47,9 +47,6 @@ const bundlePrograms = async () => {
     external: ['@lydell/node-pty'],
     metafile: true,
   })
-  // test/cli/loading.test.ts looks up which source files a command loads.
-  const sources = Object.entries(metafile.outputs).map(([file, { inputs }]) => [file, Object.keys(inputs)])
-  write('dist/sources.json', JSON.stringify(Object.fromEntries(sources)))
   // scripts/tarball.mjs makes the bill of materials from this list.
   const folders = Object.keys(metafile.inputs).flatMap((file) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(file) ?? [])
   write('dist/bundled.json', JSON.stringify([...new Set(folders)].sort()))

@@ -2,7 +2,7 @@ import { type AwsResource, accessTo, accountOf, arnIn, parseResource } from '../
 import { partitionOf } from '../aws/regions.js'
 import { allRegionsFor, placesOf, scopeForClusters } from '../clusters/discovery/scope.js'
 import { userName } from '../common/hsm-user.js'
-import { secretsOf } from '../rotation/alternate.js'
+import { secretsOf } from '../rotation/record/alternate.js'
 import type { Job } from './job.js'
 
 /** An IAM policy document. */

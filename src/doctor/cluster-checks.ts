@@ -6,7 +6,7 @@ import { activeHsms, type Cluster, showCluster } from '../clusters/cluster.js'
 import { unansweredIn } from '../clusters/discovery/region-problems.js'
 import { counted } from '../common/text.js'
 import { whyNoConnection } from '../hsm/reachability.js'
-import { summarize } from '../rotation/summary.js'
+import { summarize } from '../rotation/history/summary.js'
 import { type Finding, failedBy, failure, notChecked, ok, warning, withoutLabel } from './finding.js'
 import { type Check, explained, mainIdentity, orNull, type Shared } from './job.js'
 

@@ -1,9 +1,9 @@
 import { groupBy } from '../common/group-by.js'
 import type { UserKey } from '../common/hsm-user.js'
 import type { ClusterId, HsmId } from '../common/ids.js'
+import type { Problem } from '../common/problems/problem.js'
 import { formatWhere, type Where } from '../hsm/target.js'
-import type { Entry } from '../rotation/events.js'
-import type { Problem } from '../rotation/problem.js'
+import type { Entry } from '../rotation/journal/events.js'
 import { type EventOf, eventsOf, type Run } from './runs.js'
 
 /** A pause, an error, or a change that lockstep didn't make. Times are UTC, ISO 8601. */

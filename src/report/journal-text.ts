@@ -1,5 +1,5 @@
 import { counted } from '../common/text.js'
-import { type Evidence, type Finding, journalCheckOf } from '../rotation/evidence.js'
+import { type Evidence, type Finding, journalCheckOf } from '../rotation/history/evidence.js'
 
 const UNVERIFIED = 'Nothing verifies the journal that this is taken from:'
 

@@ -1,4 +1,4 @@
-import { printable } from '../host/terminal/printable.js'
+import { printable } from '../common/printable.js'
 
 /** Inline code. Its fence is longer than any run of backticks in it. */
 export const code = (literal: string): string => {

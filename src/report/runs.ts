@@ -1,5 +1,5 @@
 import { groupBy } from '../common/group-by.js'
-import type { Entry, RotationEvent } from '../rotation/events.js'
+import type { Entry, RotationEvent } from '../rotation/journal/events.js'
 
 export type EventOf<Type extends RotationEvent['type']> = Extract<RotationEvent, { type: Type }>
 

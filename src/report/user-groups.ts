@@ -1,7 +1,7 @@
 import { groupBy } from '../common/group-by.js'
 import type { UserKey } from '../common/hsm-user.js'
-import type { PasswordState } from '../rotation/state.js'
-import type { HsmUserRow, Summary } from '../rotation/summary.js'
+import type { PasswordState } from '../rotation/history/state.js'
+import type { HsmUserRow, Summary } from '../rotation/history/summary.js'
 
 /** The HSMs of one cluster that have the same state. `verifiedAt` is the time of the last login. */
 export interface Row extends Omit<HsmUserRow, 'user'> {

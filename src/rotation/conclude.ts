@@ -1,13 +1,13 @@
 import type { UserKey } from '../common/hsm-user.js'
 import type { RotationId } from '../common/ids.js'
+import type { Problem } from '../common/problems/problem.js'
 import { isPlainId } from '../common/schemas.js'
 import type { Store } from '../store/store.js'
-import { isOpen } from './history.js'
-import type { PendingRecord } from './pending-record.js'
-import type { RotationPorts } from './ports.js'
-import type { Problem } from './problem.js'
-import { Recorder } from './recorder.js'
-import { type RotationRef, readJournalState, readStatus, type Status } from './status.js'
+import type { RotationPorts } from './engine/ports.js'
+import { Recorder } from './engine/recorder.js'
+import { isOpen } from './history/history.js'
+import { type RotationRef, readJournalState, readStatus, type Status } from './history/status.js'
+import type { PendingRecord } from './record/pending-record.js'
 
 /**
  * Answers a `resume` or `rollback` that finds no pending record. If the rotation has ended without this host's

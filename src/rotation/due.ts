@@ -1,15 +1,15 @@
 import { usageError } from '../common/errors.js'
 import type { UserKey } from '../common/hsm-user.js'
 import type { ClusterId } from '../common/ids.js'
+import { type Problem, ProblemError } from '../common/problems/problem.js'
 import type { Store, Version } from '../store/store.js'
-import { secretsOf } from './alternate.js'
-import { behindProblem, readBehind } from './behind.js'
-import type { UserPasswords } from './passwords.js'
-import type { PendingRecord, Skipped } from './pending-record.js'
-import { type Problem, ProblemError } from './problem.js'
-import { findRecords } from './record-store.js'
-import { nextRetryAt } from './room.js'
-import { hasSkips } from './skips.js'
+import type { UserPasswords } from './passwords/passwords.js'
+import { nextRetryAt } from './preflight/room.js'
+import { secretsOf } from './record/alternate.js'
+import { behindProblem, readBehind } from './record/behind.js'
+import type { PendingRecord, Skipped } from './record/pending-record.js'
+import { findRecords } from './record/record-store.js'
+import { hasSkips } from './record/skips.js'
 
 // The rules of `--due`. Only the store decides, so every host gets the same answer.
 

@@ -1,20 +1,21 @@
 import type { UserKey } from '../common/hsm-user.js'
+import { type Problem, ProblemError, stopAt } from '../common/problems/problem.js'
 import type { Secret } from '../common/secret.js'
 import { whereOf } from '../hsm/target.js'
 import { isPossiblePassword } from '../secrets/password.js'
-import { logInAdmins } from './admin-login.js'
-import { changingUsers, secretsOf } from './alternate.js'
-import { attempt } from './attempt.js'
-import { compareKeys } from './compare-keys.js'
-import type { WhichPassword } from './events.js'
-import { inspect } from './inspect.js'
-import { keepUnverified } from './keep-passwords.js'
-import { type Knowledge, nextSteps, type Obstacle, type Step, type TargetStep } from './next-steps.js'
-import { type PendingRecord, problemsToHold } from './pending-record.js'
-import { type Problem, ProblemError, stopAt } from './problem.js'
-import { allSettled, type OwningRun, problemsOf, type Run, stopIfInterrupted } from './run.js'
-import { setPassword } from './set-password.js'
-import { requireSomethingLeft } from './skips.js'
+import { attempt } from './engine/attempt.js'
+import { type Knowledge, nextSteps, type Obstacle, type Step, type TargetStep } from './engine/next-steps.js'
+import { allSettled, type OwningRun, problemsOf, type Run, stopIfInterrupted } from './engine/run.js'
+import type { TargetState, UserProgress } from './engine/target-states.js'
+import type { WhichPassword } from './journal/events.js'
+import { keepUnverified } from './passwords/keep-passwords.js'
+import { changingUsers, secretsOf } from './record/alternate.js'
+import { type PendingRecord, problemsToHold } from './record/pending-record.js'
+import { requireSomethingLeft } from './record/skips.js'
+import { logInAdmins } from './steps/admin-login.js'
+import { compareKeys } from './steps/compare-keys.js'
+import { inspect } from './steps/inspect.js'
+import { setPassword } from './steps/set-password.js'
 import {
   checkpointOf,
   discard,
@@ -25,10 +26,9 @@ import {
   revert,
   runAfterHook,
   storePending,
-} from './store-steps.js'
-import type { TargetState, UserProgress } from './target-states.js'
-import { type Job, verify } from './verify.js'
-import { drain, enterGroup, waitUntil } from './waits.js'
+} from './steps/store-steps.js'
+import { type Job, verify } from './steps/verify.js'
+import { drain, enterGroup, waitUntil } from './steps/waits.js'
 
 /** The state of a run that has just become the owner. */
 type InitialState = Pick<OwningRun, 'command' | 'ownership' | 'newPending' | 'quietAt' | 'leftOut'> &

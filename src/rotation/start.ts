@@ -1,26 +1,11 @@
 import type { ClusterRef, KnownCluster } from '../clusters/cluster.js'
 import type { UserKey } from '../common/hsm-user.js'
 import type { RotationId } from '../common/ids.js'
+import { ProblemError, stopAt } from '../common/problems/problem.js'
 import type { Version } from '../store/store.js'
-import { otherUser } from './alternate.js'
-import { discardPending } from './discard-pending.js'
 import { requireDue, requireNothingBehind, type Schedule } from './due.js'
-import { usersWithMfa } from './eligibility.js'
-import { runToEnd } from './loop.js'
-import { guardStore, Ownership } from './ownership.js'
-import {
-  type Given,
-  newVersion,
-  readAsTested,
-  readPasswords,
-  storeTypedPasswords,
-  type UserPasswords,
-} from './passwords.js'
-import { NO_PROGRESS, type PendingRecord } from './pending-record.js'
-import type { RotationPorts, RunOptions } from './ports.js'
-import { checkAdminAndSigners, checkOldPasswords, checkTargets, makePlan, readInventory } from './preflight.js'
-import { ProblemError, stopAt } from './problem.js'
-import { requireRoom } from './room.js'
+import { guardStore, Ownership } from './engine/ownership.js'
+import type { RotationPorts, RunOptions } from './engine/ports.js'
 import {
   allSettled,
   newOwner,
@@ -30,13 +15,34 @@ import {
   stopIfInterrupted,
   withReadingRun,
   withRun,
-} from './run.js'
-import { clustersLeftOut } from './scope.js'
-import { type RotationState, stateOf } from './state.js'
-import { rollbackVerdict } from './summary.js'
-import type { TargetState } from './target-states.js'
-import type { Rollout } from './targets.js'
-import { announceWait } from './waits.js'
+} from './engine/run.js'
+import type { TargetState } from './engine/target-states.js'
+import { type RotationState, stateOf } from './history/state.js'
+import { rollbackVerdict } from './history/summary.js'
+import { runToEnd } from './loop.js'
+import {
+  type Given,
+  newVersion,
+  readAsTested,
+  readPasswords,
+  storeTypedPasswords,
+  type UserPasswords,
+} from './passwords/passwords.js'
+import { discardPending } from './preflight/discard-pending.js'
+import {
+  checkAdminAndSigners,
+  checkOldPasswords,
+  checkTargets,
+  makePlan,
+  readInventory,
+} from './preflight/preflight.js'
+import { requireRoom } from './preflight/room.js'
+import { otherUser } from './record/alternate.js'
+import { NO_PROGRESS, type PendingRecord } from './record/pending-record.js'
+import { clustersLeftOut } from './record/scope.js'
+import type { Rollout } from './record/targets.js'
+import { usersWithMfa } from './steps/eligibility.js'
+import { announceWait } from './steps/waits.js'
 
 interface PlanRequest extends Pick<RunOptions, 'invocation' | 'skip' | 'createMissing' | 'lockoutLimit'> {
   readonly family: string | null

@@ -1,6 +1,6 @@
 import { adminType, findUser, type HsmUser, rowsNamed } from '../common/hsm-user.js'
 import type { Target } from '../hsm/target.js'
-import { isLocked } from '../rotation/login-gate.js'
+import { isLocked } from '../locks/failed-logins/login-gate.js'
 import type { UserList } from './list.js'
 
 export type DriftField = 'role' | 'missing' | 'locked' | 'mfa' | 'quorumKey' | 'userId' | 'failedLogins'

@@ -1,9 +1,9 @@
 import { findUser, type HsmUserRef } from '../common/hsm-user.js'
+import { ProblemError } from '../common/problems/problem.js'
 import type { Secret } from '../common/secret.js'
 import type { HsmSession } from '../hsm/hsm-client.js'
 import type { Target } from '../hsm/target.js'
-import type { LoginGate } from '../rotation/login-gate.js'
-import { ProblemError } from '../rotation/problem.js'
+import type { LoginGate } from '../locks/failed-logins/login-gate.js'
 import { isPartial } from './drift.js'
 import { type ListedHsms, type UserList, type Visited, visitTargets } from './list.js'
 

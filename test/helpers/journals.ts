@@ -1,7 +1,7 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { Entry } from '../../src/rotation/events.js'
-import { readRotations } from '../../src/rotation/history.js'
+import { readRotations } from '../../src/rotation/history/history.js'
+import type { Entry } from '../../src/rotation/journal/events.js'
 import { journalDirectory } from '../../src/rotation/journal/journal-directory.js'
 import { EMPTY, formatLine } from '../../src/rotation/journal/journal-file.js'
 

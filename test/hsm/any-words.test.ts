@@ -1,6 +1,6 @@
 import { afterAll, describe, expect, test } from '@jest/globals'
 import { findUser, type HsmUser } from '../../src/common/hsm-user.js'
-import { LoginGate } from '../../src/rotation/login-gate.js'
+import { LoginGate } from '../../src/locks/failed-logins/login-gate.js'
 import { runUtilitiesInProcess } from '../helpers/in-process-utilities.js'
 import { memoryFailedLogins } from '../helpers/memory-failed-logins.js'
 import { A, APP, DONE, failureOf, lastHsm, NEW, OLD, SEND, startFleet } from './fleet.js'

@@ -1,10 +1,10 @@
 import { expect, test } from '@jest/globals'
 import { optionNamed } from '../../src/cli/options/table.js'
 import type { HsmUser } from '../../src/common/hsm-user.js'
+import type { ProblemError } from '../../src/common/problems/problem.js'
 import type { Target } from '../../src/hsm/target.js'
 import { failuresSchema } from '../../src/locks/failed-logins/failures.js'
-import { LoginGate } from '../../src/rotation/login-gate.js'
-import type { ProblemError } from '../../src/rotation/problem.js'
+import { LoginGate } from '../../src/locks/failed-logins/login-gate.js'
 import { US } from '../helpers/events.js'
 
 const [, HIGHEST_LIMIT = 0] = optionNamed('lockout-limit')?.range ?? []

@@ -1,4 +1,4 @@
-import type { nextSteps, Progress } from '../../src/rotation/next-steps.js'
+import type { nextSteps, Progress } from '../../src/rotation/engine/next-steps.js'
 import type { Scenario } from './scenarios.js'
 import {
   at,

@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { transformSync } from 'esbuild'
-import { nextSteps } from '../../src/rotation/next-steps.js'
+import { nextSteps } from '../../src/rotation/engine/next-steps.js'
 import { checkState, type Model } from './checks.js'
 import type { Scenario } from './scenarios.js'
 import { clone, initialState, type State } from './state.js'
@@ -16,7 +16,7 @@ interface Node {
 
 /** The program's `nextSteps`, compiled from its source without the line that ends with `[rule]`. */
 const nextStepsWithout = (rule: string): typeof nextSteps => {
-  const source = readFileSync(new URL('../../../src/rotation/next-steps.ts', import.meta.url), 'utf8')
+  const source = readFileSync(new URL('../../../src/rotation/engine/next-steps.ts', import.meta.url), 'utf8')
   const kept = source.split('\n').filter((line) => !line.endsWith(`// [${rule}]`))
   const { code } = transformSync(kept.join('\n'), { loader: 'ts', format: 'iife', globalName: 'engine' })
   return new Function(`${code}; return engine.nextSteps`)()

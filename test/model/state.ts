@@ -1,4 +1,4 @@
-import type { Progress } from '../../src/rotation/next-steps.js'
+import type { Progress } from '../../src/rotation/engine/next-steps.js'
 import type { Scenario } from './scenarios.js'
 
 /** 0 is the old one, 1 that of rotation 1, 11 its replacement by `--new-password`, 9 one that was set by hand. */

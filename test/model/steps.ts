@@ -1,5 +1,11 @@
-import { FINALIZE, type Knowledge, type Obstacle, type Step, type TargetStep } from '../../src/rotation/next-steps.js'
-import type { Problem } from '../../src/rotation/problem.js'
+import type { Problem } from '../../src/common/problems/problem.js'
+import {
+  FINALIZE,
+  type Knowledge,
+  type Obstacle,
+  type Step,
+  type TargetStep,
+} from '../../src/rotation/engine/next-steps.js'
 import { checkClaim, type Model, within } from './checks.js'
 import {
   at,

@@ -1,5 +1,5 @@
 import { OperatorError } from '../../src/common/errors.js'
-import { recordSchema } from '../../src/rotation/pending-record.js'
+import { recordSchema } from '../../src/rotation/record/pending-record.js'
 import { formatDocument, parseDocument } from '../../src/store/document.js'
 import { FOREIGN, mutationsOf } from '../helpers/mutations.js'
 import { PASSWORD_MARK } from '../world/passwords.js'

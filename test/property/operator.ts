@@ -1,6 +1,6 @@
 import { advise } from '../../src/cli/advice/advise.js'
 import type { ErrorReport } from '../../src/cli/error-report.js'
-import type { Summary } from '../../src/rotation/summary.js'
+import type { Summary } from '../../src/rotation/history/summary.js'
 import { FAMILY } from '../world/command.js'
 import type { Process } from '../world/process.js'
 import type { World } from '../world/world.js'

@@ -1,4 +1,4 @@
-import type { PendingRecord } from '../../src/rotation/pending-record.js'
+import type { PendingRecord } from '../../src/rotation/record/pending-record.js'
 import type { Hsm } from '../world/fleet.js'
 import type { World } from '../world/world.js'
 

@@ -3,7 +3,7 @@ import type { UserKey } from '../../src/common/hsm-user.js'
 import type { HsmId } from '../../src/common/ids.js'
 import { renderHtml } from '../../src/report/html/page.js'
 import { renderMarkdown } from '../../src/report/markdown.js'
-import type { RotationEvent } from '../../src/rotation/events.js'
+import type { RotationEvent } from '../../src/rotation/journal/events.js'
 import { A, APP, B, begin, change, completed, finish, login, recordOf, reportAfter, stop, write } from './rotations.js'
 
 const BATCH = 'CU:batch' as UserKey

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals'
 import type { UserKey } from '../../src/common/hsm-user.js'
-import type { PendingRecord } from '../../src/rotation/pending-record.js'
-import { settleScope } from '../../src/rotation/scope.js'
+import type { PendingRecord } from '../../src/rotation/record/pending-record.js'
+import { settleScope } from '../../src/rotation/record/scope.js'
 import { scopeOf } from '../world/command.js'
 import { World } from '../world/world.js'
 

@@ -1,5 +1,5 @@
 import { afterEach, expect, test } from '@jest/globals'
-import type { PendingRecord } from '../../src/rotation/pending-record.js'
+import type { PendingRecord } from '../../src/rotation/record/pending-record.js'
 import type { Version } from '../../src/store/store.js'
 import { readAdvice } from '../property/operator.js'
 import { Witness } from '../property/witness.js'

@@ -1,8 +1,8 @@
 import { OperatorError } from '../../src/common/errors.js'
+import { ProblemError } from '../../src/common/problems/problem.js'
 import type { Target } from '../../src/hsm/target.js'
-import type { Entry } from '../../src/rotation/events.js'
-import { ProblemError } from '../../src/rotation/problem.js'
-import type { Summary } from '../../src/rotation/summary.js'
+import type { Summary } from '../../src/rotation/history/summary.js'
+import type { Entry } from '../../src/rotation/journal/events.js'
 import type { Machine } from './machine.js'
 import type { World } from './world.js'
 

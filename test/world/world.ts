@@ -1,7 +1,7 @@
 import type { UtilityName } from '../../src/clusters/choose-utility.js'
 import type { UserKey } from '../../src/common/hsm-user.js'
 import type { Answer } from '../../src/hsm/hsm-client.js'
-import type { PendingRecord } from '../../src/rotation/pending-record.js'
+import type { PendingRecord } from '../../src/rotation/record/pending-record.js'
 import { labelsOf } from '../../src/store/document.js'
 import type { Label, Labels } from '../../src/store/store.js'
 import { FOREIGN } from '../helpers/mutations.js'

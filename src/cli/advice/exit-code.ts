@@ -1,7 +1,7 @@
 // The exit codes of rotations. Other commands set theirs in their own file, and errors carry one (`common/errors.ts`).
 import { EXIT, type ExitCode } from '../../common/errors.js'
-import type { Problem } from '../../rotation/problem.js'
-import type { Summary } from '../../rotation/summary.js'
+import type { Problem } from '../../common/problems/problem.js'
+import type { Summary } from '../../rotation/history/summary.js'
 import { rowOf } from './table.js'
 
 /** 0 if done, 3 if refused, 4 if paused, 6 if it ended with issues, unless the problem has an exit code of its own. */

@@ -1,8 +1,8 @@
 import { showCluster } from '../../clusters/cluster.js'
 import type { ExitCode, FlagChanges } from '../../common/errors.js'
 import type { UserKey } from '../../common/hsm-user.js'
-import type { Problem } from '../../rotation/problem.js'
-import type { Summary } from '../../rotation/summary.js'
+import type { Problem } from '../../common/problems/problem.js'
+import type { Summary } from '../../rotation/history/summary.js'
 import type { NextStep } from '../error-report.js'
 import { type CommandLine, formatCommand, typedValues } from './command-line.js'
 

@@ -1,7 +1,7 @@
 import { EXIT } from '../../common/errors.js'
 import { sameName } from '../../common/hsm-user.js'
+import type { StoreProblem } from '../../common/problems/problem.js'
 import { cutShort, truncate } from '../../common/text.js'
-import type { StoreProblem } from '../../rotation/problem.js'
 import { formatTime } from '../progress/notices.js'
 import { formatCommand } from './command-line.js'
 import { type Rows, type Situation, step } from './situation.js'

@@ -1,4 +1,4 @@
-import type { Problem } from '../../rotation/problem.js'
+import type { Problem } from '../../common/problems/problem.js'
 import { ALTERNATE_ROWS } from './alternate-rows.js'
 import { RUN_ROWS } from './run-rows.js'
 import type { Row, Rows } from './situation.js'

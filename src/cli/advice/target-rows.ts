@@ -1,6 +1,6 @@
+import type { TargetProblem } from '../../common/problems/problem.js'
 import { cutShort } from '../../common/text.js'
 import { formatWhere, type Where } from '../../hsm/target.js'
-import type { TargetProblem } from '../../rotation/problem.js'
 import { type Rows, reason, type Situation, step } from './situation.js'
 
 const formatHsms = ({ region, clusterId, hsmIds }: Where): string =>

@@ -1,6 +1,6 @@
+import type { AdminProblem, UserProblem } from '../../common/problems/problem.js'
 import { counted } from '../../common/text.js'
 import { formatWhere } from '../../hsm/target.js'
-import type { AdminProblem, UserProblem } from '../../rotation/problem.js'
 import type { NextStep } from '../error-report.js'
 import { formatTime } from '../progress/notices.js'
 import { type Rows, reason, type Situation, step } from './situation.js'

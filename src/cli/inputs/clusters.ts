@@ -7,7 +7,7 @@ import type { Discovery } from '../../clusters/discovery/discovery.js'
 import type { DiscoveryScope } from '../../clusters/discovery/ports.js'
 import { identitiesIn, scopeForClusters } from '../../clusters/discovery/scope.js'
 import { usageError } from '../../common/errors.js'
-import type { Scope } from '../../rotation/scope.js'
+import type { Scope } from '../../rotation/record/scope.js'
 import { requireFlags, type SomeFlagValues } from '../options/flags.js'
 import { parseClusterRef } from '../options/values.js'
 

@@ -2,7 +2,7 @@ import { usageError } from '../../common/errors.js'
 import { groupBy } from '../../common/group-by.js'
 import { type HsmUserRef, sameUser, type UserKey, userKey } from '../../common/hsm-user.js'
 import type { Secret } from '../../common/secret.js'
-import type { NewPassword } from '../../rotation/passwords.js'
+import type { NewPassword } from '../../rotation/passwords/passwords.js'
 import { generatePassword, requireNewPassword, requireTypable } from '../../secrets/password.js'
 import {
   type NewPasswordForm,

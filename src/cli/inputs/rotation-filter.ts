@@ -2,8 +2,8 @@ import type { ClusterRef } from '../../clusters/cluster.js'
 import { parseUserRef, userKey } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
 import type { Schedule } from '../../rotation/due.js'
-import type { RotationFilter } from '../../rotation/history.js'
-import type { Scope } from '../../rotation/scope.js'
+import type { RotationFilter } from '../../rotation/history/history.js'
+import type { Scope } from '../../rotation/record/scope.js'
 import { parseClusterRef, parseRotationId } from '../options/values.js'
 
 /** Flags, or the settings of a family. */

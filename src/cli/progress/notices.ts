@@ -1,6 +1,6 @@
 import { formatDuration } from '../../common/text.js'
 import { formatWhere, type Where } from '../../hsm/target.js'
-import type { RotationEvent } from '../../rotation/events.js'
+import type { RotationEvent } from '../../rotation/journal/events.js'
 
 const WAITS = {
   'unanswered-command': 'an earlier command may still reach an HSM',

@@ -1,9 +1,9 @@
 import type { UserKey } from '../../common/hsm-user.js'
 import { counted } from '../../common/text.js'
 import { type Where, whereOf } from '../../hsm/target.js'
-import { changingUsers } from '../../rotation/alternate.js'
-import type { Entry, RotationEvent, RotationStep } from '../../rotation/events.js'
-import { hsmUserOf, type RotationState } from '../../rotation/state.js'
+import { hsmUserOf, type RotationState } from '../../rotation/history/state.js'
+import type { Entry, RotationEvent, RotationStep } from '../../rotation/journal/events.js'
+import { changingUsers } from '../../rotation/record/alternate.js'
 import { headlineOf } from '../advice/advise.js'
 import { noticeOf } from './notices.js'
 

@@ -1,9 +1,9 @@
 import { showCluster } from '../../clusters/cluster.js'
 import { userName } from '../../common/hsm-user.js'
 import { runShell } from '../../host/shell/run-shell.js'
-import type { PendingRecord } from '../../rotation/pending-record.js'
-import type { HookOutcome, RotationPorts } from '../../rotation/ports.js'
-import { hasCluster, type Scope } from '../../rotation/scope.js'
+import type { HookOutcome, RotationPorts } from '../../rotation/engine/ports.js'
+import type { PendingRecord } from '../../rotation/record/pending-record.js'
+import { hasCluster, type Scope } from '../../rotation/record/scope.js'
 
 type HookName = keyof RotationPorts['hooks']
 

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs'
+import type { Summary } from '../../rotation/history/summary.js'
 import { journalPath } from '../../rotation/journal/journal-directory.js'
-import type { Summary } from '../../rotation/summary.js'
 import { documentOf, type RotationDocument } from '../advice/advise.js'
 import type { StoreSettings } from '../advice/applications.js'
 import { exitCodeOfRotation } from '../advice/exit-code.js'

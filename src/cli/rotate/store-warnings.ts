@@ -1,7 +1,7 @@
 import { OperatorError } from '../../common/errors.js'
 import type { UserKey } from '../../common/hsm-user.js'
-import { secretsOf } from '../../rotation/alternate.js'
-import type { PendingRecord } from '../../rotation/pending-record.js'
+import { secretsOf } from '../../rotation/record/alternate.js'
+import type { PendingRecord } from '../../rotation/record/pending-record.js'
 import type { Store, StoreWarning } from '../../store/store.js'
 import { nextSteps, renderNext } from '../error-report.js'
 

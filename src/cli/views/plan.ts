@@ -4,7 +4,7 @@ import { formatUsers } from '../../common/hsm-user.js'
 import { counted, cutShort, formatDuration, formatList } from '../../common/text.js'
 import { columns, paint } from '../../host/terminal/style.js'
 import { formatWhere, type Where } from '../../hsm/target.js'
-import type { Plan, RollbackVerdict } from '../../rotation/plan.js'
+import type { Plan, RollbackVerdict } from '../../rotation/record/plan.js'
 
 interface PlanContext {
   readonly locations: AwsLocations

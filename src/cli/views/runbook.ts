@@ -6,8 +6,8 @@ import { counted, shellWord } from '../../common/text.js'
 import { approvalFile } from '../../hsm/cmu/tokens.js'
 import type { Target } from '../../hsm/target.js'
 import { code, codeBlock, table, text } from '../../report/markdown-text.js'
-import type { Plan } from '../../rotation/plan.js'
-import type { PlannedTarget } from '../../rotation/targets.js'
+import type { Plan } from '../../rotation/record/plan.js'
+import type { PlannedTarget } from '../../rotation/record/targets.js'
 
 // The commands are those of the AWS CloudHSM User Guide, in its references for CloudHSM CLI and for CMU.
 

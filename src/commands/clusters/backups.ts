@@ -9,7 +9,7 @@ import { isGap } from '../../clusters/discovery/region-problems.js'
 import { scopeForClusters } from '../../clusters/discovery/scope.js'
 import { listBackups } from '../../clusters/old-backups.js'
 import { EXIT, refusal } from '../../common/errors.js'
-import { madeNewPassword, matchesFilter, passwordChangeOf, readRotations } from '../../rotation/history.js'
+import { madeNewPassword, matchesFilter, passwordChangeOf, readRotations } from '../../rotation/history/history.js'
 import { journalDirectory } from '../../rotation/journal/journal-directory.js'
 
 export default class ClustersBackups extends BaseCommand {

@@ -7,8 +7,8 @@ import { usageError } from '../../common/errors.js'
 import type { ClusterId, RotationId } from '../../common/ids.js'
 import { confirm } from '../../host/terminal/question.js'
 import { forceUnlock } from '../../locks/force-unlock.js'
+import { readJournalState } from '../../rotation/history/status.js'
 import { journalDirectory } from '../../rotation/journal/journal-directory.js'
-import { readJournalState } from '../../rotation/status.js'
 
 export default class RotateForceUnlock extends BaseCommand {
   static override summary = 'Remove the locks that a killed rotation left in the lock table.'

@@ -4,9 +4,9 @@ import { rotationLocks } from '../../cli/inputs/locks.js'
 import { flagsOf } from '../../cli/options/flags.js'
 import { EXIT, OperatorError } from '../../common/errors.js'
 import { paint } from '../../host/terminal/style.js'
+import { readJournalState } from '../../rotation/history/status.js'
+import { type Summary, summarize } from '../../rotation/history/summary.js'
 import { journalDirectory } from '../../rotation/journal/journal-directory.js'
-import { readJournalState } from '../../rotation/status.js'
-import { type Summary, summarize } from '../../rotation/summary.js'
 
 export default class RotateList extends BaseCommand {
   static override summary = 'List the rotations that ran on this host.'

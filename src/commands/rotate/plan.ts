@@ -7,8 +7,8 @@ import { planOnly } from '../../cli/rotate/plan-rotation.js'
 import { renderPlan } from '../../cli/views/plan.js'
 import { renderRunbook } from '../../cli/views/runbook.js'
 import { requireOut, writeOut } from '../../host/files/out-file.js'
-import type { Plan } from '../../rotation/plan.js'
-import { summarize } from '../../rotation/summary.js'
+import { summarize } from '../../rotation/history/summary.js'
+import type { Plan } from '../../rotation/record/plan.js'
 
 export default class RotatePlan extends BaseCommand {
   static override summary = 'Show what a rotation would do, or save it for review.'

@@ -3,8 +3,8 @@ import { familyArg } from '../../cli/families/family-arg.js'
 import { clusterRefsOf } from '../../cli/inputs/rotation-filter.js'
 import { flagsOf } from '../../cli/options/flags.js'
 import { withProgress } from '../../cli/progress/with-progress.js'
-import type { Plan } from '../../rotation/plan.js'
-import { summarize } from '../../rotation/summary.js'
+import { summarize } from '../../rotation/history/summary.js'
+import type { Plan } from '../../rotation/record/plan.js'
 
 export default class RotateStart extends BaseCommand {
   static override summary = 'Change the password of HSM users on every HSM of cloned clusters.'

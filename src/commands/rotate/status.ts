@@ -4,7 +4,7 @@ import { flagsOf } from '../../cli/options/flags.js'
 import { ExistingRotationCommand } from '../../cli/rotate/existing-rotation-command.js'
 import { showRotation } from '../../cli/rotate/show-rotation.js'
 import { journalFieldsOf } from '../../report/journal-text.js'
-import { hasRun } from '../../rotation/state.js'
+import { hasRun } from '../../rotation/history/state.js'
 
 export default class RotateStatus extends ExistingRotationCommand {
   static override summary = 'Show which HSM has which password. It changes nothing.'

@@ -7,7 +7,7 @@ import { flagsOf, requireFlags } from '../../cli/options/flags.js'
 import { parseClusterRef } from '../../cli/options/values.js'
 import { usageError } from '../../common/errors.js'
 import { noteWorkDone } from '../../host/terminal/output.js'
-import { findClusterPassword } from '../../rotation/cluster-passwords.js'
+import { findClusterPassword } from '../../rotation/passwords/cluster-passwords.js'
 import { type Credentials, copyPassword, findPassword, onlyUser, parseDestination } from '../../store/copy-password.js'
 import { findSharedSecret } from '../../store/shared-secret.js'
 

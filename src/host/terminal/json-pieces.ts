@@ -1,4 +1,4 @@
-import { printableJson } from './printable.js'
+import { printableJson } from '../../common/printable.js'
 
 /** In characters. Only the last piece is shorter. */
 const PIECE_LENGTH = 64 * 1024

@@ -1,5 +1,5 @@
 import stringWidth from 'fast-string-width'
-import { printable } from './printable.js'
+import { printable } from '../../common/printable.js'
 
 /** stdout or stderr. */
 export interface Stream {

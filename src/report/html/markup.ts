@@ -1,4 +1,4 @@
-import { printable } from '../../host/terminal/printable.js'
+import { printable } from '../../common/printable.js'
 
 /** Text that is already HTML. */
 export class Markup {

@@ -1,7 +1,7 @@
 import { formatUsers } from '../../common/hsm-user.js'
 import { sha256 } from '../../common/sha256.js'
 import { formatWhere } from '../../hsm/target.js'
-import type { PasswordState } from '../../rotation/state.js'
+import type { PasswordState } from '../../rotation/history/state.js'
 import type { Incident } from '../incidents.js'
 import { describeJournal } from '../journal-text.js'
 import { type Fact, knownFacts, type Report, SIMULATOR_NOTICE } from '../report.js'

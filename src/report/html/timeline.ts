@@ -1,6 +1,6 @@
 import { groupBy } from '../../common/group-by.js'
 import { counted, formatDuration } from '../../common/text.js'
-import type { RotationStep } from '../../rotation/events.js'
+import type { RotationStep } from '../../rotation/journal/events.js'
 import { eventsOf, formatClock, millisecondsBetween, type Run } from '../runs.js'
 import { type Content, type Markup, markup } from './markup.js'
 

@@ -1,7 +1,7 @@
 import type { RotationId } from '../../common/ids.js'
-import { type Entry, entrySchema, type RotationEvent } from '../events.js'
-import { haveSameClusters, haveSameSubjects, isProblemOf, type PendingRecord } from '../pending-record.js'
-import type { Problem } from '../problem.js'
+import type { Problem } from '../../common/problems/problem.js'
+import { haveSameClusters, haveSameSubjects, isProblemOf, type PendingRecord } from '../record/pending-record.js'
+import { type Entry, entrySchema, type RotationEvent } from './events.js'
 import { withQuotedText } from './quote-text.js'
 
 /** Returns the entry that a line has, or null if lockstep can't have written it there. */

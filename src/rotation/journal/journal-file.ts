@@ -3,9 +3,9 @@ import type { FileHandle } from 'node:fs/promises'
 import { type OperatorError, parseJson, refusal } from '../../common/errors.js'
 import { formatFileError, UnusableFile } from '../../host/files/file-error.js'
 import { openFile } from '../../host/files/open-file.js'
-import type { Entry } from '../events.js'
-import type { Checkpoint } from '../pending-record.js'
+import type { Checkpoint } from '../record/pending-record.js'
 import type { ParseEntry } from './entry-parser.js'
+import type { Entry } from './events.js'
 import type { Journal } from './journal.js'
 
 type AppendableFile = Pick<FileHandle, 'appendFile' | 'datasync' | 'close'> & {

@@ -1,6 +1,6 @@
 import type { RotationId } from '../../common/ids.js'
-import type { Entry } from '../events.js'
-import type { Checkpoint } from '../pending-record.js'
+import type { Checkpoint } from '../record/pending-record.js'
+import type { Entry } from './events.js'
 
 /** The journal of one rotation on this host, open for writing. */
 export interface Journal {

@@ -1,4 +1,4 @@
-import type { RotationEvent } from '../events.js'
+import type { RotationEvent } from './events.js'
 
 /** The events with words that get into messages. Those of a `run` are shown only as labeled facts of a report. */
 const WITH_TEXT: readonly RotationEvent['type'][] = [

@@ -2,8 +2,8 @@ import { expect, test } from '@jest/globals'
 import { advise, errorOf } from '../../../src/cli/advice/advise.js'
 import { exitCodeOfRotation } from '../../../src/cli/advice/exit-code.js'
 import type { ExitCode } from '../../../src/common/errors.js'
-import type { RotationEvent } from '../../../src/rotation/events.js'
-import type { Problem } from '../../../src/rotation/problem.js'
+import type { Problem } from '../../../src/common/problems/problem.js'
+import type { RotationEvent } from '../../../src/rotation/journal/events.js'
 import {
   APP,
   begun,

@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals'
 import { adviseApplications } from '../../../src/cli/advice/applications.js'
 import type { UserKey } from '../../../src/common/hsm-user.js'
-import type { RotationEvent } from '../../../src/rotation/events.js'
+import type { RotationEvent } from '../../../src/rotation/journal/events.js'
 import {
   APP,
   begun,

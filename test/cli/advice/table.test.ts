@@ -5,7 +5,7 @@ import { advise } from '../../../src/cli/advice/advise.js'
 import type { CommandLine } from '../../../src/cli/advice/command-line.js'
 import { ADVICE } from '../../../src/cli/advice/table.js'
 import { EXIT } from '../../../src/common/errors.js'
-import type { Problem } from '../../../src/rotation/problem.js'
+import type { Problem } from '../../../src/common/problems/problem.js'
 import { APP, begun, change, EU, finished, hsmOf, OWNER, run, stopped, summaryAfter, US } from '../../helpers/events.js'
 
 /** Every fact that any problem has. */

@@ -3,7 +3,7 @@ import { documentOf } from '../../../src/cli/advice/advise.js'
 import { exitCodeOfRotation } from '../../../src/cli/advice/exit-code.js'
 import { Notifier } from '../../../src/cli/progress/notifier.js'
 import type { Notification } from '../../../src/notifications/receiver.js'
-import type { RotationEvent } from '../../../src/rotation/events.js'
+import type { RotationEvent } from '../../../src/rotation/journal/events.js'
 import { begun, finished, lineOf, run, SIGNING_REQUEST, stopped, summaryAfter } from '../../helpers/events.js'
 
 const notificationsOf = (...events: RotationEvent[]): Notification[] => {

@@ -2,7 +2,7 @@ import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
 import { hookCommands } from '../../../src/cli/rotate/hooks.js'
-import type { PendingRecord } from '../../../src/rotation/pending-record.js'
+import type { PendingRecord } from '../../../src/rotation/record/pending-record.js'
 import { tempFolders } from '../../helpers/temp-folder.js'
 
 const newFolder = tempFolders()

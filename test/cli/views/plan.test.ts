@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals'
 import { renderPlan } from '../../../src/cli/views/plan.js'
 import type { EniIp } from '../../../src/common/ids.js'
-import type { Plan } from '../../../src/rotation/plan.js'
-import { groupsOf } from '../../../src/rotation/targets.js'
+import type { Plan } from '../../../src/rotation/record/plan.js'
+import { groupsOf } from '../../../src/rotation/record/targets.js'
 import { APP, EU, US } from '../../helpers/events.js'
 
 const targets = [US, EU].map((cluster) => ({

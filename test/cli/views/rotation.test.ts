@@ -1,9 +1,9 @@
 import { expect, test } from '@jest/globals'
 import { renderRotation } from '../../../src/cli/views/rotation.js'
 import type { UserKey } from '../../../src/common/hsm-user.js'
+import type { Problem } from '../../../src/common/problems/problem.js'
 import { marks } from '../../../src/host/terminal/style.js'
-import type { RotationEvent } from '../../../src/rotation/events.js'
-import type { Problem } from '../../../src/rotation/problem.js'
+import type { RotationEvent } from '../../../src/rotation/journal/events.js'
 import {
   APP,
   begun,

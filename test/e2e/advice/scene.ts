@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import type { Problem } from '../../../src/rotation/problem.js'
+import type { Problem } from '../../../src/common/problems/problem.js'
 import { OLD_PASSWORD } from '../../helpers/families.js'
 import { type Ended, projectPath } from '../../helpers/lockstep.js'
 import { type Site, type SiteOptions, USER } from '../../helpers/site.js'

@@ -1,0 +1,140 @@
+import { type HsmUser, type HsmUserRef, userKey } from '../../common/hsm-user.js'
+import { ProblemError } from '../../common/problems/problem.js'
+import type { Secret } from '../../common/secret.js'
+import type { Answer, CommandOptions, HsmSession } from '../../hsm/hsm-client.js'
+import { hasSeveralHsms, type Target, whereOf } from '../../hsm/target.js'
+import { type FailedLogins, type Failures, MOST_FAILURES, NO_FAILURES } from './failures.js'
+
+export interface Login {
+  readonly target: Target
+  /** As the target listed it. */
+  readonly user: HsmUser
+  readonly password: Secret
+  readonly mfa?: CommandOptions['mfa']
+  readonly isAdmin?: boolean
+  /** Names the password without revealing it, for `refusedAt`. */
+  readonly label?: string | undefined
+  /** Called when the login is about to reach the HSMs. */
+  readonly onSend?: (acceptedElsewhere: boolean) => void | Promise<void>
+}
+
+/** Whether the user is locked. CloudHSM CLI says so; CMU shows the number of failed logins. */
+export const isLocked = (user: HsmUser, limit: number): boolean =>
+  user.locked === true || user.inconsistent.includes('locked') || (user.loginFailureCount ?? 0) >= limit
+
+/**
+ * Names an old password for the memory of failed logins: by its version in the store, or else as the user's typed one.
+ * A hash would let others who read that memory guess the password.
+ */
+export const labelOf = (version: { readonly versionId: string } | null): string =>
+  version?.versionId.replace(/[^\w-]/g, '_') ?? 'typed'
+
+/** Makes every login of one command, so that lockstep never locks a user or an admin. */
+export class LoginGate {
+  /** For each user and password: the result on the first target that gave a clear answer. */
+  readonly #trials = new Map<string, Promise<'accepted' | 'open' | Target>>()
+
+  constructor(
+    private readonly memory: FailedLogins,
+    private readonly options: { readonly lockoutLimit: number; readonly retry?: boolean; now(): Date },
+  ) {}
+
+  /**
+   * Logs in with a password that may be wrong. It's tried on one target at a time until one accepts it. If the first
+   * clear answer is a refusal, no other target is tried.
+   * @returns the answer, or the target that refused the password earlier
+   * @throws {ProblemError} as `login`
+   */
+  async loginOneFirst(session: HsmSession, login: Login): Promise<Answer | { kind: 'refused-by'; target: Target }> {
+    const key = `${login.user.name.toLowerCase()} ${login.password.reveal()}`
+    const earlier = this.#trials.get(key) ?? Promise.resolve('open' as const)
+    const result = earlier.then(async (trial) => {
+      if (typeof trial !== 'string') return { kind: 'refused-by', target: trial } as const
+      return this.login(session, login, trial === 'accepted')
+    })
+    const trial = async () => {
+      if ((await earlier) !== 'open') return earlier
+      const answer = await result.catch(() => null)
+      if (answer?.kind === 'done') return 'accepted'
+      return answer?.kind === 'refused' && answer.reason === 'login-refused' ? login.target : 'open'
+    }
+    this.#trials.set(key, trial())
+    return result
+  }
+
+  /**
+   * Logs in once, unless a failure would be the one before the one that locks.
+   * @param acceptedElsewhere a clone accepted the password, so an admin's unanswered logins with it most likely succeeded
+   * @throws {ProblemError} `USER_LOCKED`, `LOCKOUT_RISK`, `ADMIN_LOGIN_FAILED`; then no login was made
+   */
+  async login(session: HsmSession, login: Login, acceptedElsewhere = false): Promise<Answer> {
+    const { target, user, password, mfa } = login
+    await this.check(login, acceptedElsewhere)
+
+    const count = (unanswered: number) => (failures: Failures) => ({
+      ...failures,
+      unanswered: Math.max(0, failures.unanswered + unanswered),
+    })
+    let noted = false
+    // Noted first, because this process may be killed before the answer. An HSM that counts failures doesn't need it.
+    const beforeSend = async () => {
+      await login.onSend?.(acceptedElsewhere)
+      if (noted || user.loginFailureCount !== null) return
+      await this.memory.update(user, target, count(+1))
+      noted = true
+    }
+    const answer = await session.login(target, user, password, { mfa, beforeSend })
+
+    if (answer.kind === 'done') await this.clear(user, target)
+    if (answer.kind !== 'refused') return answer
+    // One busy HSM can hide that the others rejected the password, so this login stays counted.
+    if (answer.reason === 'busy' && hasSeveralHsms(target)) return answer
+    await this.memory.update(user, target, (before) => {
+      const failures = noted ? count(-1)(before) : before
+      if (answer.reason !== 'login-refused') return failures
+      const refusedAt = this.options.now().toISOString()
+      return { ...failures, refused: failures.refused + 1, refusedAt, label: login.label }
+    })
+    return answer
+  }
+
+  /**
+   * Refuses to repeat an admin login that failed: a scheduler would do so until the admin is locked.
+   * @throws {ProblemError} `ADMIN_LOGIN_FAILED`
+   */
+  async checkAdmin(admin: HsmUserRef, target: Target): Promise<Failures> {
+    const failures = await this.memory.read(admin, target)
+    if (failures.refused === 0 || this.options.retry) return failures
+    const where = whereOf(target)
+    throw new ProblemError({ code: 'ADMIN_LOGIN_FAILED', where, admin: admin.name, at: failures.refusedAt })
+  }
+
+  /**
+   * When the target refused the password with this label: UTC, ISO 8601. Null if it hasn't, if lockstep has set one there
+   * since, and with `--retry`.
+   */
+  async refusedAt(user: HsmUserRef, target: Target, label: string): Promise<string | null> {
+    if (this.options.retry) return null
+    const failures = await this.memory.read(user, target)
+    return failures.label === label ? failures.refusedAt : null
+  }
+
+  /** A successful login or a password change resets the HSM's count. */
+  clear(user: HsmUserRef, target: Target): Promise<void> {
+    return this.memory.update(user, target, () => NO_FAILURES)
+  }
+
+  /** Throws what `login` would, without logging in. */
+  async check({ target, user, isAdmin = false }: Omit<Login, 'password'>, acceptedElsewhere: boolean): Promise<void> {
+    const { lockoutLimit } = this.options
+    const facts = { where: whereOf(target), user: userKey(user), isAdmin }
+    if (isLocked(user, lockoutLimit)) throw new ProblemError({ code: 'USER_LOCKED', ...facts })
+
+    const remembered = isAdmin ? await this.checkAdmin(user, target) : await this.memory.read(user, target)
+    // Only a login clears an admin's count, so it must stay possible. Users' passwords often differ between clones.
+    const unanswered = (isAdmin && acceptedElsewhere) || user.loginFailureCount !== null ? 0 : remembered.unanswered
+    const failures = Math.min(user.loginFailureCount ?? remembered.refused + unanswered, MOST_FAILURES)
+    if (failures + 1 >= lockoutLimit - 1)
+      throw new ProblemError({ code: 'LOCKOUT_RISK', ...facts, failures, unanswered })
+  }
+}

@@ -1,0 +1,66 @@
+import type { OpenApprovals } from '../../approvals/approvals.js'
+import type { Inventory } from '../../clusters/cluster.js'
+import type { Clock } from '../../common/clock.js'
+import type { HsmUserRef } from '../../common/hsm-user.js'
+import type { ClusterId } from '../../common/ids.js'
+import type { Owner } from '../../common/owner.js'
+import type { Secret } from '../../common/secret.js'
+import type { Stage } from '../../common/stages.js'
+import type { HsmClient } from '../../hsm/hsm-client.js'
+import type { ClusterLocks } from '../../locks/cluster-lock.js'
+import type { FailedLogins } from '../../locks/failed-logins/failures.js'
+import type { Store } from '../../store/store.js'
+import type { RotationState } from '../history/state.js'
+import type { Entry, Invocation } from '../journal/events.js'
+import type { Journals } from '../journal/journal.js'
+import type { PendingRecord } from '../record/pending-record.js'
+import type { Plan } from '../record/plan.js'
+
+/** Everything outside the engine that a run uses. */
+export interface RotationPorts {
+  readonly client: HsmClient
+  readonly inventory: Inventory
+  readonly store: Store
+  readonly journals: Journals
+  readonly locks: ClusterLocks
+  readonly failedLogins: FailedLogins
+  readonly openApprovals: OpenApprovals
+  readonly clock: Clock
+  /** This process. */
+  readonly process: Pick<Owner, 'user' | 'host' | 'pid'>
+  /** Aborts at Ctrl-C, SIGTERM or SIGHUP. The run finishes the commands that it has sent, and pauses. */
+  readonly signal: AbortSignal
+  uuid(): string
+  /** Is asked only about clusters that aren't skipped. */
+  adminOf(clusterId: ClusterId): { readonly user: HsmUserRef; readonly password: Secret }
+  /** The operator's commands. Each returns why it failed, or null. */
+  readonly hooks: {
+    readonly 'before-change'?: (record: PendingRecord) => Promise<string | null>
+    readonly 'after-change'?: (record: PendingRecord, outcome: HookOutcome) => Promise<string | null>
+  }
+  /** Shows what the question is about, and asks. Returns true with `--yes`, and null if there is no terminal. */
+  confirm(question: Question): Promise<boolean | null>
+  /** Called for each event, after `state` includes it. Must not throw. */
+  onEvent(entry: Entry, state: RotationState): void
+}
+
+export type HookOutcome = 'completed' | 'completed-with-issues' | 'rolled-back'
+
+export type Question =
+  /** If the plan says that a rollback isn't possible, a yes also accepts that. */
+  { readonly about: 'start'; readonly plan: Plan } | { readonly about: 'takeover'; readonly owner: Owner }
+
+/** What `start`, `resume` and `rollback` all take. */
+export interface RunOptions {
+  readonly invocation: Invocation
+  /** IDs of HSMs, clusters (`region/` may come first) and Regions. */
+  readonly skip: readonly string[]
+  readonly createMissing: boolean
+  readonly pauseBefore: Stage | null
+  readonly bakeMs: number
+  readonly drainMs: number
+  readonly lockoutLimit: number
+  /** Tries a password again that a target has refused in an earlier run. */
+  readonly retry: boolean
+  readonly dryRun: boolean
+}

@@ -1,0 +1,139 @@
+import type { Approvals } from '../../approvals/approvals.js'
+import { OperatorError } from '../../common/errors.js'
+import type { UserKey } from '../../common/hsm-user.js'
+import type { ClusterId } from '../../common/ids.js'
+import type { Owner } from '../../common/owner.js'
+import { type Problem, ProblemError } from '../../common/problems/problem.js'
+import { plainName } from '../../common/text.js'
+import { SessionPool } from '../../hsm/session-pool.js'
+import type { HeldLock } from '../../locks/cluster-lock.js'
+import { LoginGate } from '../../locks/failed-logins/login-gate.js'
+import type { Labels, Version } from '../../store/store.js'
+import type { RotationState } from '../history/state.js'
+import type { Knowledge } from './next-steps.js'
+import type { Ownership } from './ownership.js'
+import type { RotationPorts, RunOptions } from './ports.js'
+import { Recorder } from './recorder.js'
+import { TargetStates } from './target-states.js'
+
+export type PlanPorts = Pick<
+  RotationPorts,
+  'client' | 'inventory' | 'clock' | 'process' | 'signal' | 'uuid' | 'onEvent'
+>
+
+/** A command that reads the HSMs of a rotation, and logs in to none. */
+export interface ReadingRun {
+  readonly ports: PlanPorts
+  readonly options: Pick<RunOptions, 'lockoutLimit'>
+  readonly recorder: Recorder
+  readonly targets: TargetStates
+  readonly sessions: SessionPool
+}
+
+/** One run of `start`, `resume` or `rollback`. */
+export interface Run extends ReadingRun {
+  readonly ports: RotationPorts
+  readonly options: RunOptions
+  readonly gate: LoginGate
+  readonly approvals: Approvals
+  readonly lock: HeldLock
+}
+
+export const newOwner = ({ uuid, process, clock, client }: PlanPorts): Owner => ({
+  runId: uuid(),
+  user: plainName(process.user),
+  host: plainName(process.host),
+  pid: process.pid,
+  since: clock.now().toISOString(),
+  responseTimeoutMs: client.responseTimeoutMs,
+})
+
+/** Runs `work` and records how it ended. Only a bug is thrown; the state has every other problem. */
+export const withReadingRun = async (
+  state: RotationState,
+  options: ReadingRun['options'],
+  ports: PlanPorts,
+  work: (run: ReadingRun) => Promise<void>,
+): Promise<RotationState> => {
+  const recorder = new Recorder(state, ports)
+  const sessions = new SessionPool(ports.client, ports.signal)
+  const targets = new TargetStates(ports.inventory, recorder)
+  try {
+    const found = await work({ ports, options, recorder, sessions, targets }).then(() => [], problemsOf)
+    await sessions.close()
+    // `systemctl stop` also signals the programs that a check runs, so their failure says nothing about them.
+    const wasCutOff =
+      ports.signal.aborted && !state.begun && state.step === 'preflight' && found[0]?.code === 'EXTERNAL'
+    const problems: readonly Problem[] = wasCutOff ? [{ code: 'INTERRUPTED' }] : found
+    // If the journal can't take this line, it reads like that of a killed run, which claims nothing.
+    await recorder.emit({ type: 'stopped', problems }).catch(problemsOf)
+    return state
+  } finally {
+    await sessions.close()
+    await recorder.close()
+  }
+}
+
+/** Like `withReadingRun`, while holding the locks of the rotation's clusters. */
+export const withRun = async (
+  state: RotationState,
+  options: RunOptions,
+  ports: RotationPorts,
+  work: (run: Run) => Promise<void>,
+): Promise<RotationState> => {
+  const { rotationId, clusters } = state.record
+  const locks: HeldLock[] = []
+  try {
+    return await withReadingRun(state, options, ports, async (reading) => {
+      const lock = await ports.locks.acquire(clusterIdsOf({ clusters }), rotationId)
+      locks.push(lock)
+      const { signal, failedLogins, clock } = ports
+      const gate = new LoginGate(failedLogins, { ...options, now: () => clock.now() })
+      const approvals = ports.openApprovals({ rotationId, signal, onEvent: (event) => reading.recorder.emit(event) })
+      await work({ ...reading, ports, options, gate, approvals, lock })
+    })
+  } finally {
+    // After the last line of the journal, so that `status` doesn't take this run for a killed one.
+    for (const lock of locks) await lock.release()
+  }
+}
+
+export const clusterIdsOf = ({ clusters }: { readonly clusters: readonly { readonly clusterId: ClusterId }[] }) =>
+  clusters.map(({ clusterId }) => clusterId)
+
+/** @throws the error itself if it's a bug */
+export const problemsOf = (error: unknown): readonly Problem[] => {
+  if (error instanceof ProblemError) return [error.problem, ...error.others]
+  if (!(error instanceof OperatorError)) throw error
+  const { code, message, next, exitCode } = error
+  return [code === 'INTERRUPTED' ? { code } : { code: 'EXTERNAL', cause: { code, message, next, exitCode } }]
+}
+
+/** @throws {ProblemError} `INTERRUPTED` */
+export const stopIfInterrupted = ({ ports }: ReadingRun): void => {
+  if (ports.signal.aborted) throw new ProblemError({ code: 'INTERRUPTED' })
+}
+
+/** Like `Promise.all`, but waits for all before it throws, so that nothing is still running then. */
+export const allSettled = async (work: readonly Promise<unknown>[]): Promise<void> => {
+  for (const result of await Promise.allSettled(work)) if (result.status === 'rejected') throw result.reason
+}
+
+/** A run that owns the pending record, and so may change HSMs and move labels. */
+export interface OwningRun extends Run {
+  readonly command: 'start' | 'resume' | 'rollback'
+  readonly ownership: Ownership
+  /** Returns the version to store for a user that needs a pending password. */
+  readonly newPending: (user: UserKey) => Promise<Version>
+  /** The store, by secret, as it was read once the previous owner's commands could no longer arrive. */
+  labels: Labels[]
+  /** No command that was sent can arrive after this time, in milliseconds since 1970. */
+  quietAt: number
+  /** The clusters of the settings that the record lacks. */
+  readonly leftOut: readonly ClusterId[]
+  /** The clusters that earlier runs may have changed. */
+  readonly changedEarlier: readonly ClusterId[]
+  readonly did: { -readonly [Key in keyof Knowledge['did']]: Knowledge['did'][Key] }
+  /** When this group stops waiting for users to log out, in milliseconds since 1970. */
+  drainUntil: number | null
+}

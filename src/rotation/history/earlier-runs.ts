@@ -1,0 +1,85 @@
+import { OperatorError } from '../../common/errors.js'
+import type { Owner } from '../../common/owner.js'
+import { plainName } from '../../common/text.js'
+import { SEND_WITHIN_MS } from '../engine/ownership.js'
+import type { RotationPorts } from '../engine/ports.js'
+import type { Entry } from '../journal/events.js'
+import type { Journals } from '../journal/journal.js'
+import { haveSameSubjects, type PendingRecord } from '../record/pending-record.js'
+import { MAX_QUIET_MS } from '../record/scope.js'
+import { readJournalLines } from './evidence.js'
+import { applyEntry, applyRecord, forgetPromotion, hasRun, type RotationState } from './state.js'
+
+// A run reads earlier runs from its journal only to skip the confirmation and the wait of a takeover.
+
+const TAKEOVER_EVENTS = ['store', 'record', 'stopped']
+
+interface History {
+  readonly state: RotationState
+  readonly entries: readonly Entry[]
+}
+
+/** Adds the journal to a state that has only the record. One that is damaged, or of other subjects, counts as none. */
+export const readHistory = async ({ journals }: RotationPorts, state: RotationState): Promise<History> => {
+  const { record } = state
+  const entries = await readEntries(journals, record)
+  for (const entry of entries) applyEntry(state, entry)
+  applyRecord(state, record)
+  // Not known until the run has read the store.
+  forgetPromotion(state)
+  return { state, entries }
+}
+
+const readEntries = async (journals: Journals, record: PendingRecord): Promise<readonly Entry[]> => {
+  try {
+    const journal = await readJournalLines(journals, record.rotationId)
+    if (journal.damage !== null || journal.record === null) return []
+    return haveSameSubjects(journal.record, record) ? journal.entries : []
+  } catch (error) {
+    if (!(error instanceof OperatorError)) throw error
+    return []
+  }
+}
+
+/** Such an owner has ended, because this run holds the host's lock. */
+export const ranHere = (owner: Owner, { state }: History, host: string): boolean =>
+  owner.host === plainName(host) && hasRun(state, owner)
+
+/**
+ * When the previous owner's commands can't arrive any more, in milliseconds since 1970.
+ * @returns null if neither the record nor the journal says, or if the journal asks for more than any run can cause
+ */
+export const knownQuietAt = (
+  { owner, held }: PendingRecord,
+  history: History,
+  { process, clock }: Pick<RotationPorts, 'process' | 'clock'>,
+): number | null => {
+  if (held !== null) return Date.parse(held.quietAt)
+  if (!ranHere(owner, history, process.host)) return null
+
+  const unanswered = new Map<string, number>()
+  let quietAt = 0
+  let timeoutMs = 0
+  // A run announces its wait for another host right after its takeover. If it's killed before that, no trace is left.
+  let isTakingOver = false
+  for (const { at, event } of history.entries) {
+    if (event.type === 'run') {
+      timeoutMs = event.owner.responseTimeoutMs + SEND_WITHIN_MS
+      const found = event.record
+      if (found.held !== null) quietAt = Math.max(quietAt, Date.parse(found.held.quietAt))
+      isTakingOver = found.held === null && (isTakingOver || !ranHere(found.owner, history, event.owner.host))
+    } else if (!TAKEOVER_EVENTS.includes(event.type)) isTakingOver = false
+
+    if (event.type === 'wait' && event.reason === 'unanswered-command') {
+      quietAt = Math.max(quietAt, Date.parse(event.until))
+    } else if (event.type === 'write') unanswered.set(keyOf(event), Date.parse(at) + timeoutMs)
+    else if (event.type === 'answer') {
+      if (event.answer.kind === 'unknown') quietAt = Math.max(quietAt, unanswered.get(keyOf(event)) ?? 0)
+      unanswered.delete(keyOf(event))
+    }
+  }
+  for (const until of unanswered.values()) quietAt = Math.max(quietAt, until)
+  return isTakingOver || quietAt > clock.now().getTime() + MAX_QUIET_MS ? null : quietAt
+}
+
+const keyOf = ({ user, where }: Extract<Entry['event'], { type: 'write' | 'answer' }>) => `${user} ${where.hsmIds}`

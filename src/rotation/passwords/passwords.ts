@@ -1,0 +1,180 @@
+import { sameName, type UserKey } from '../../common/hsm-user.js'
+import { ProblemError } from '../../common/problems/problem.js'
+import type { Secret } from '../../common/secret.js'
+import { isPossiblePassword } from '../../secrets/password.js'
+import { findSharedSecret } from '../../store/shared-secret.js'
+import type { Label, Labels, Store, Version } from '../../store/store.js'
+import type { RotationPorts } from '../engine/ports.js'
+import { allSettled, clusterIdsOf } from '../engine/run.js'
+import { otherUser, secretsOf, userOf } from '../record/alternate.js'
+import type { PendingRecord } from '../record/pending-record.js'
+import { findRecords, recordFor } from '../record/record-store.js'
+import { keepAtStart, type Starting } from './keep-passwords.js'
+
+/** A password, the store's current one, or a version that the store still keeps. */
+export type NewPassword = Secret | 'current' | { readonly versionId: string }
+
+/** What a start knows about the passwords in one secret. */
+export interface UserPasswords {
+  /** Whose secret it is. */
+  readonly user: UserKey
+  /** Whose password `old` is. It differs from `user` only if two users alternate. */
+  readonly inUse: UserKey
+  /** As the store had them before preflight. */
+  readonly labels: Labels
+  readonly old: Secret | null
+  /** Whether `old` comes from `--current-password`, and isn't what the store has. */
+  readonly typed: boolean
+  readonly next: Secret
+  /** The version that `next` comes from. */
+  readonly restores: string | null
+}
+
+type Request = Pick<PendingRecord, 'users'> & Parameters<typeof clusterIdsOf>[0] & { readonly alternate: boolean }
+
+/** What the operator says about the passwords of a start. */
+export interface Given {
+  readonly newPasswords: ReadonlyMap<UserKey, NewPassword>
+  /** From `--current-password`. They take precedence over the store's. */
+  readonly typedPasswords: ReadonlyMap<UserKey, Secret>
+  /** Whether it may start without a known old password: by `--no-rollback`, if a person agrees, or not. */
+  readonly noRollback: 'accepted' | 'ask' | 'refused'
+  /** The pending versions of its users are no obstacle, whatever they say. */
+  readonly discardPending: boolean
+}
+
+/**
+ * Reads the store before a start.
+ * @throws {ProblemError} `ROTATION_IN_PROGRESS`, `STORE_OF_OTHER_CLUSTERS`, `OTHER_USER_IN_USE`,
+ * `PASSWORD_NOT_IN_STORE`, `STORED_PASSWORD_INVALID`, `NEW_PASSWORD_MISSING`, `RECORD_DAMAGED`
+ */
+export const readPasswords = async (store: Store, record: Request, given: Given): Promise<readonly UserPasswords[]> => {
+  await store.checkWritable(secretsOf(record))
+  await requireFreeClusters(store, record)
+  const shared = await findSharedSecret(store, secretsOf(record), record.users)
+  if (shared !== null) throw new ProblemError({ code: 'OTHER_USER_IN_USE', ...shared })
+
+  const read = async (user: UserKey): Promise<UserPasswords> => {
+    const labels = await store.read(user)
+    if (!given.discardPending) await requireNoPending(store, user, labels)
+    const clusters = labels.current?.clusters ?? []
+    const rotatedClusters = clusterIdsOf(record)
+    if (
+      clusters.length > 0 &&
+      rotatedClusters.length > 0 &&
+      !clusters.some((clusterId) => rotatedClusters.includes(clusterId))
+    ) {
+      throw new ProblemError({ code: 'STORE_OF_OTHER_CLUSTERS', user, clusters })
+    }
+    const sharing = record.alternate ? record.users : [user]
+    const inUse = userOf(sharing, labels.current)
+    if (!sharing.includes(inUse)) throw new ProblemError({ code: 'OTHER_USER_IN_USE', user, inUse })
+    const wanted = given.newPasswords.get(otherUser(sharing, inUse))
+    const { next, restores } = await resolveNew(store, user, labels, wanted)
+    const stored = labels.current?.password ?? null
+    const isInvalid = stored !== null && !isPossiblePassword(stored)
+    const old = given.typedPasswords.get(inUse) ?? (isInvalid ? null : stored)
+    if (isInvalid && old === null && given.noRollback !== 'accepted') throw invalidPassword(inUse, 'current')
+    return { user, inUse, labels, old, typed: old !== null && !stored?.equals(old), next, restores }
+  }
+  return Promise.all(secretsOf(record).map(read))
+}
+
+const invalidPassword = (user: UserKey, label: Label) =>
+  new ProblemError({ code: 'STORED_PASSWORD_INVALID', user, label })
+
+const inProgress = (other: PendingRecord | null, user: UserKey) =>
+  new ProblemError({ code: 'ROTATION_IN_PROGRESS', rotationId: other?.rotationId ?? null, user })
+
+/**
+ * Rotations of other users count too, as far as the store can list them. One whose record is damaged can't continue, so
+ * it's no obstacle.
+ */
+const requireFreeClusters = async (store: Store, record: Pick<Request, 'users' | 'clusters'>): Promise<void> => {
+  const rotatedClusters = clusterIdsOf(record)
+  const others = (await store.users()).filter((other) => !record.users.some((user) => sameName(user, other)))
+  const read = (user: UserKey) =>
+    findRecords(store, [user]).catch((error) => {
+      if (error instanceof ProblemError) return []
+      throw error
+    })
+  const isOfOthers = ({ users }: PendingRecord) => others.some((other) => sameName(other, users[0] ?? ''))
+  const records = (await Promise.all(others.map(read))).flat().filter(isOfOthers)
+  const open = records.find((other) => clusterIdsOf(other).some((id) => rotatedClusters.includes(id)))
+  if (open !== undefined) throw inProgress(open, open.users[0] as UserKey)
+}
+
+/** A pending version of a rotation that has ended is no obstacle. One that another tool added is. */
+const requireNoPending = async (store: Store, user: UserKey, { pending, current }: Labels): Promise<void> => {
+  const other = await recordFor(store, user, pending)
+  const isForeign = pending !== null && pending.rotationId === null && pending.versionId !== current?.versionId
+  if (other !== null || (isForeign && pending.password !== null)) throw inProgress(other, user)
+}
+
+const resolveNew = async (store: Store, user: UserKey, { current }: Labels, wanted: NewPassword | undefined) => {
+  if (wanted === undefined) throw new ProblemError({ code: 'NEW_PASSWORD_MISSING', user })
+  if (wanted !== 'current' && !('versionId' in wanted)) return { next: wanted, restores: null }
+
+  const restores = wanted === 'current' ? null : wanted.versionId
+  // If the version was restored already, the store may have dropped it since.
+  const version = restores === null || current?.restores === restores ? current : await store.find(user, restores)
+  if (!version?.password)
+    throw new ProblemError({ code: 'PASSWORD_NOT_IN_STORE', user, version: restores ?? 'current' })
+  if (!isPossiblePassword(version.password)) throw invalidPassword(user, version === current ? 'current' : 'previous')
+  return { next: version.password, restores }
+}
+
+/** @param user of two that alternate, the one whose password it is */
+export const newVersion = (
+  { uuid, clock }: Pick<RotationPorts, 'uuid' | 'clock'>,
+  record: PendingRecord,
+  password: Secret,
+  user = record.alternate?.to,
+): Version => ({
+  versionId: uuid(),
+  password,
+  ...(user && { user, standby: otherUser(record.users, user) }),
+  rotationId: record.rotationId,
+  clusters: clusterIdsOf(record),
+  createdAt: clock.now().toISOString(),
+})
+
+/**
+ * Returns the current version: the one that preflight tested, or the typed password, which any start may have stored.
+ * @throws {ProblemError} `ROTATION_IN_PROGRESS`, `TAKEN_OVER` if another host has rotated meanwhile
+ */
+export const readAsTested = async (store: Store, { user, labels: tested, old, typed }: UserPasswords) => {
+  const labels = await store.read(user)
+  await requireNoPending(store, user, labels)
+  const { current } = labels
+  const isTyped = typed && current?.rotationId === null && current.password?.equals(old as Secret)
+  if (isTyped || current?.versionId === tested.current?.versionId) return current
+  throw new ProblemError({ code: 'TAKEN_OVER', owner: null })
+}
+
+/**
+ * Makes sure that the store's current passwords are the ones that preflight tested, because a rollback sets those.
+ * @throws {ProblemError} `ROTATION_IN_PROGRESS`, `TAKEN_OVER` if another host has rotated meanwhile
+ */
+export const storeTypedPasswords = async (
+  run: Starting,
+  record: PendingRecord,
+  passwords: readonly UserPasswords[],
+): Promise<void> => {
+  const { ports } = run
+  const { store } = ports
+  const confirm = async (known: UserPasswords): Promise<void> => {
+    const { user, old } = known
+    const current = await readAsTested(store, known)
+    await keepAtStart(run, record, known)
+    if (!record.knowsOld || record.repeat || old === null || current?.password?.equals(old)) return
+
+    const typed = { ...newVersion(ports, record, old, record.alternate?.from), rotationId: null }
+    if (await store.put(user, 'current', typed, current?.versionId ?? null)) return
+    // Two starts could each store one user's password, and both give up. Only the record decides between them.
+    if ((await readAsTested(store, known))?.password?.equals(old)) return
+    throw new ProblemError({ code: 'TAKEN_OVER', owner: null })
+  }
+  await requireFreeClusters(store, record)
+  await allSettled(passwords.map(confirm))
+}

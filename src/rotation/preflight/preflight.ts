@@ -1,0 +1,152 @@
+import { parseUserRef } from '../../common/hsm-user.js'
+import { type Problem, ProblemError, stopAt } from '../../common/problems/problem.js'
+import { HsmFailure } from '../../hsm/hsm-client.js'
+import { problemOfFailure } from '../../hsm/session-pool.js'
+import { type Target, whereOf } from '../../hsm/target.js'
+import { labelOf } from '../../locks/failed-logins/login-gate.js'
+import { attemptWithRetries } from '../engine/attempt.js'
+import type { RunOptions } from '../engine/ports.js'
+import { allSettled, type ReadingRun, type Run, stopIfInterrupted } from '../engine/run.js'
+import type { TargetState } from '../engine/target-states.js'
+import type { UserPasswords } from '../passwords/passwords.js'
+import type { PendingRecord } from '../record/pending-record.js'
+import type { Plan } from '../record/plan.js'
+import { namesCluster, resolveSkips } from '../record/skips.js'
+import { adminTargetsOf, logInAdmins } from '../steps/admin-login.js'
+import { type AdminAndSigners, adminAndSignerProblems, hasMfa, userProblems } from '../steps/eligibility.js'
+import { inspect, isMissing } from '../steps/inspect.js'
+import { logIn } from '../steps/verify.js'
+
+/**
+ * Reads AWS's list, and adds it and what `--skip` names to a record. Skipped Regions aren't asked.
+ * @throws {ProblemError} `BAD_SKIP`
+ */
+export const readInventory = async (
+  { targets }: ReadingRun,
+  record: PendingRecord,
+  { skip }: Pick<RunOptions, 'skip'>,
+): Promise<PendingRecord> => {
+  const wholeClusters = skip.filter((value) => record.clusters.some((cluster) => namesCluster(value, cluster)))
+  const early = resolveSkips(wholeClusters, record.clusters, record.skipped)
+  await targets.read({ ...record, skipped: early })
+  // An HSM may have been added or deleted since the record was written.
+  const skipped = resolveSkips(skip, [...targets.clusters, ...record.clusters], early)
+  return { ...record, clusters: targets.clusters, skipped }
+}
+
+/** Checks without a login that every target answers, and has the users. */
+export const checkTargets = async (run: ReadingRun, record: PendingRecord, prepareAdmins = false): Promise<void> => {
+  const { targets, sessions } = run
+  await targets.arrange(record)
+  stopAt(targets.unusable)
+  if (targets.all.length === 0) throw new ProblemError({ code: 'EVERYTHING_SKIPPED' })
+
+  if (prepareAdmins) for (const state of targets.all) sessions.prepareAdmin(state.target, adminTargetsOf(run, state))
+  await allSettled(targets.all.map((state) => inspect(run, state)))
+  stopIfFailed(run)
+  stopAt(userProblems(record, targets.all))
+}
+
+/** Checks without a login that no signer is missing. */
+export const checkSigners = (run: AdminAndSigners, targets: readonly TargetState[]): void =>
+  stopAt(
+    targets.flatMap((state) => state.users.flatMap(({ user, row }) => adminAndSignerProblems(run, user, row, state))),
+  )
+
+/** Checks that the admin and the signers can do the work. The admin stays logged in. */
+export const checkAdminAndSigners = async (run: Run): Promise<void> => {
+  checkSigners(run, run.targets.all)
+  await logInAdmins(run)
+  stopIfFailed(run)
+}
+
+/**
+ * Logs in with each old password on every target, so that a rollback never sets a password that a target didn't have.
+ * A password that a target has refused in an earlier run isn't tried anywhere.
+ * @returns why a rollback isn't safe; empty if it is
+ */
+export const checkOldPasswords = async (run: Run, passwords: readonly UserPasswords[]): Promise<readonly Problem[]> => {
+  const problems: Problem[] = []
+  const indexes = new Map(run.recorder.state.record.users.map((user, index) => [user, index]))
+  const labelFor = ({ typed, labels }: UserPasswords) => labelOf(typed ? null : labels.current)
+  const isStored = ({ labels }: UserPasswords) => Boolean(labels.current?.password)
+  const noteRefusal = (target: Target, ofUser: UserPasswords, at: string | null) => {
+    const { inUse: user, typed, labels } = ofUser
+    const overwritten = labels.current?.overwrites !== undefined
+    const where = whereOf(target)
+    problems.push({ code: 'OLD_PASSWORD_REFUSED', where, user, typed, stored: isStored(ofUser), overwritten, at })
+  }
+
+  const recall = async ({ target }: TargetState) => {
+    for (const ofUser of passwords) {
+      const at = await run.gate.refusedAt(parseUserRef(ofUser.inUse), target, labelFor(ofUser))
+      if (at !== null) return noteRefusal(target, ofUser, at)
+    }
+  }
+  await allSettled(run.targets.all.map(recall))
+
+  const check = async (state: TargetState, ofUser: UserPasswords) => {
+    const { inUse: user, old: password } = ofUser
+    const progress = state.users[indexes.get(user) ?? -1]
+    if (!progress?.row || isMissing(progress.row) || password === null) return
+    let sent = false
+    try {
+      const onSend = () => {
+        sent = true
+      }
+      const job = { state, progress, user, password, which: 'old' } as const
+      const result = await logIn(run, job, progress.row, { oneFirst: true, onSend, label: labelFor(ofUser) })
+      if (result !== 'accepted') noteRefusal(result === 'refused' ? state.target : result, ofUser, null)
+    } catch (error) {
+      if (error instanceof ProblemError) {
+        const { problem } = error
+        const isOfGate = problem.code === 'USER_LOCKED' || problem.code === 'LOCKOUT_RISK'
+        return void problems.push(isOfGate ? { ...problem, stored: isStored(ofUser) } : problem)
+      }
+      // It may have been a failed login, so it isn't repeated.
+      throw sent && error instanceof HsmFailure ? new ProblemError(problemOfFailure(error)) : error
+    }
+  }
+
+  const checkAll = async (state: TargetState): Promise<void> => {
+    for (const ofUser of passwords) {
+      if (problems.length > 0 || state.error !== null || run.ports.signal.aborted) return
+      await attemptWithRetries(run, state, () => check(state, ofUser))
+    }
+  }
+  await allSettled(run.targets.all.map(checkAll))
+  stopIfFailed(run)
+  return problems
+}
+
+const stopIfFailed = (run: ReadingRun): void => {
+  stopIfInterrupted(run)
+  stopAt(run.targets.problems)
+}
+
+/** The parts of a plan that depend on the store. */
+type OfStore = Pick<Plan, 'alternate' | 'rollback'>
+
+/** Describes what `checkTargets` has found, and records it. */
+export const makePlan = async (run: ReadingRun, record: PendingRecord, ofStore: OfStore): Promise<Plan> => {
+  const { all: targets, groups } = run.targets
+  const { utility, clusters, skipped, rollout, repeat } = record
+  const rowOn = (state: TargetState, index: number) => state.users[index]?.row ?? null
+  const users = record.users.map((user, index) => {
+    const rows = targets.flatMap((state) => rowOn(state, index) ?? [])
+    const [userId = null, ...otherIds] = new Set(rows.map((row) => row.userId))
+    return { user, userId: otherIds.length === 0 ? userId : null, mfa: rows.some(hasMfa) }
+  })
+  const missing = record.users.flatMap((user, index) =>
+    targets.filter((state) => isMissing(rowOn(state, index))).map(({ target }) => ({ user, where: whereOf(target) })),
+  )
+  const quorums = targets
+    .map(({ target, inspection }) => ({ where: whereOf(target), needed: inspection?.quorum.change ?? 0 }))
+    .filter(({ needed }) => needed > 1)
+
+  const utilityVersion = await run.ports.client.version()
+  const scope = { users, clusters, skipped, rollout, groups, repeat }
+  const plan = { utility, utilityVersion, ...scope, missing, quorums, ...ofStore }
+  await run.recorder.emit({ type: 'plan', plan })
+  return plan
+}

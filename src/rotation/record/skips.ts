@@ -1,0 +1,60 @@
+import type { KnownCluster } from '../../clusters/cluster.js'
+import type { ClusterId } from '../../common/ids.js'
+import { ProblemError } from '../../common/problems/problem.js'
+import { rollbackVerdict } from '../history/summary.js'
+import type { PendingRecord, Skipped } from './pending-record.js'
+
+/**
+ * Finds the HSMs and clusters that the values of `--skip` name.
+ * @param earlier what earlier runs skipped; it stays skipped
+ * @throws {ProblemError} `BAD_SKIP`
+ */
+export const resolveSkips = (
+  values: readonly string[],
+  clusters: readonly KnownCluster[],
+  earlier: readonly Skipped[] = [],
+): readonly Skipped[] => {
+  const skipped = [...earlier]
+  for (const value of values) {
+    const named = [
+      ...clusters.flatMap((cluster) => namedBy(value, cluster)),
+      ...earlier.filter((e) => e.hsmId === value),
+    ]
+    if (named.length === 0) {
+      const known = clusters.flatMap(({ region, clusterId, hsmIds }) => [region, clusterId, ...hsmIds])
+      throw new ProblemError({ code: 'BAD_SKIP', value, known: [...new Set(known)] })
+    }
+    for (const { clusterId, hsmId } of named) {
+      const isKnown = skipped.some((other) => other.clusterId === clusterId && other.hsmId === hsmId)
+      if (!isKnown) skipped.push({ clusterId, hsmId })
+    }
+  }
+  return skipped
+}
+
+/** Whether a value of `--skip` names the whole cluster. */
+export const namesCluster = (value: string, { region, clusterId }: KnownCluster): boolean =>
+  value === region || value.split('/').at(-1) === clusterId
+
+const namedBy = (value: string, cluster: KnownCluster): Skipped[] => {
+  const { clusterId, hsmIds } = cluster
+  if (namesCluster(value, cluster)) return [{ clusterId, hsmId: null }]
+  return hsmIds.filter((hsmId) => hsmId === value).map((hsmId) => ({ clusterId, hsmId }))
+}
+
+export const isClusterSkipped = (skipped: readonly Skipped[], clusterId: ClusterId): boolean =>
+  skipped.some((skip) => skip.clusterId === clusterId && skip.hsmId === null)
+
+/** Whether a cluster is skipped, or any of its HSMs. */
+export const hasSkips = (skipped: readonly Skipped[], clusterId: ClusterId): boolean =>
+  skipped.some((skip) => skip.clusterId === clusterId)
+
+/** A password that no HSM was seen to accept becomes current only if there is no other way to end the rotation. */
+export const requireSomethingLeft = (record: PendingRecord): void => {
+  const { clusters, skipped } = record
+  const isSkipped = ({ clusterId, hsmIds }: (typeof clusters)[number]) =>
+    isClusterSkipped(skipped, clusterId) || hsmIds.every((id) => skipped.some(({ hsmId }) => hsmId === id))
+  if (record.direction === 'forward' && clusters.every(isSkipped) && rollbackVerdict(record, false).possible) {
+    throw new ProblemError({ code: 'EVERYTHING_SKIPPED' })
+  }
+}

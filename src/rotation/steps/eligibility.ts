@@ -1,0 +1,99 @@
+import { groupBy } from '../../common/group-by.js'
+import {
+  type HsmUser,
+  type HsmUserRef,
+  parseUserRef,
+  sameName,
+  sameUser,
+  type UserKey,
+  userKey,
+} from '../../common/hsm-user.js'
+import type { ClusterId } from '../../common/ids.js'
+import type { Problem } from '../../common/problems/problem.js'
+import { nearest } from '../../common/text.js'
+import { type Target, whereOf } from '../../hsm/target.js'
+import type { Run } from '../engine/run.js'
+import type { TargetState } from '../engine/target-states.js'
+import type { PendingRecord } from '../record/pending-record.js'
+import { signerProblems } from './admin-login.js'
+import { isMissing } from './inspect.js'
+
+/** What a write fixes: it creates a missing user, unlocks it, and registers its MFA and quorum key again. */
+const FIXED_BY_WRITE = ['cluster-coverage', 'locked', 'mfa', 'quorum']
+
+/** Why a user can't be rotated on these targets, as far as their listings show. */
+export const userProblems = (record: PendingRecord, targets: readonly TargetState[]): readonly Problem[] =>
+  record.users.flatMap((user, index): Problem[] => {
+    // A catch-up doesn't need the standby. The next switch creates it.
+    if (record.repeat && record.alternate !== null && user !== record.alternate.to) return []
+    const { type, name } = parseUserRef(user)
+    if (type === 'AU' || sameName(name, 'app_user')) return [{ code: 'USER_NOT_ROTATABLE', user, reason: 'service' }]
+    if (sameName(name, 'kmsuser')) return [{ code: 'USER_NOT_ROTATABLE', user, reason: 'kms' }]
+
+    const rowOn = (state: TargetState) => state.users[index]?.row ?? null
+    // The store's current password shows that the name isn't a typo.
+    const mayBeGone = (record.repeat && record.createMissing) || record.alternate?.to === user
+    if (!mayBeGone && targets.every((state) => rowOn(state) === null)) {
+      const listed = targets[0]?.inspection?.users ?? []
+      const sameNamed = listed.filter((row) => sameName(row.name, name)).map(userKey)
+      const similar = [...new Set([...sameNamed, ...nearest(user, listed.map(userKey))])]
+      return [{ code: 'USER_NOT_FOUND', user, similar }]
+    }
+    return targets.flatMap((state) => rowProblem(user, rowOn(state), state.target, mayCreate(record, user)) ?? [])
+  })
+
+/** The user that applications will use is created wherever it's missing. The one in use has keys, so it isn't. */
+export const mayCreate = ({ alternate, createMissing }: PendingRecord, user: UserKey): boolean =>
+  alternate === null ? createMissing : alternate.to === user
+
+/** Why a user's password can't be set on one target. */
+export const rowProblem = (
+  user: UserKey,
+  row: HsmUser | null,
+  target: Target,
+  createMissing: boolean,
+): Problem | null => {
+  const where = whereOf(target)
+  if (isMissing(row) && !createMissing) return { code: 'USER_MISSING', where, user }
+  if (row === null) return null
+  const attributes = row.inconsistent.filter((attribute) => !FIXED_BY_WRITE.includes(attribute))
+  if (attributes.length > 0) return { code: 'USER_INCONSISTENT', where, user, attributes }
+  // A password change drops the key, and only together with MFA can an admin register it again.
+  if (hasQuorumKey(row) && !hasMfa(row)) return { code: 'USER_NOT_ROTATABLE', user, reason: 'quorum-key' }
+  return null
+}
+
+/** Who makes a change, and who signs it. */
+export interface AdminAndSigners extends Pick<Run, 'approvals'> {
+  readonly ports: { adminOf(clusterId: ClusterId): { readonly user: HsmUserRef } }
+}
+
+/** Why this admin and these signers can't set a user's password on one target. */
+export const adminAndSignerProblems = (
+  run: AdminAndSigners,
+  user: UserKey,
+  row: HsmUser | null,
+  state: TargetState,
+): readonly Problem[] => {
+  const { target, inspection } = state
+  const admin = run.ports.adminOf(target.clusterId).user
+  if (sameUser(admin, parseUserRef(user))) return [{ code: 'USER_NOT_ROTATABLE', user, reason: 'admin' }]
+  const problems = signerProblems(run.approvals, admin, target, inspection?.users ?? [], inspection?.quorum.change ?? 0)
+  const lacksMfa = row !== null && hasMfa(row) && !run.approvals.hasMfaSigner(target.clusterId, row)
+  return lacksMfa ? [{ code: 'USER_NEEDS_MFA', where: whereOf(target), user }, ...problems] : problems
+}
+
+/** On any HSM of the target. */
+export const hasMfa = (row: HsmUser): boolean => row.mfa || row.inconsistent.includes('mfa')
+
+export const hasQuorumKey = (row: HsmUser): boolean => row.mofnPubKey || row.inconsistent.includes('quorum')
+
+/** The users that have MFA on any of these targets. */
+export const usersWithMfa = (targets: readonly TargetState[]): PendingRecord['mfa'] => {
+  const listed = targets.flatMap(({ users }) =>
+    users.flatMap(({ user, row }) => (row && hasMfa(row) ? { user, row } : [])),
+  )
+  return [...groupBy(listed, ({ user }) => user)].map(([user, rows]) => {
+    return { user, isQuorumKey: rows.some(({ row }) => hasQuorumKey(row)) }
+  })
+}

@@ -1,0 +1,59 @@
+import { findUser, type HsmUser, parseUserRef } from '../../common/hsm-user.js'
+import { sharedAbortController } from '../../common/shared-abort.js'
+import { whereOf } from '../../hsm/target.js'
+import { isLocked } from '../../locks/failed-logins/login-gate.js'
+import { attemptWithRetries } from '../engine/attempt.js'
+import { allSettled, type ReadingRun } from '../engine/run.js'
+import type { TargetState } from '../engine/target-states.js'
+import type { PendingRecord } from '../record/pending-record.js'
+
+/** How long the targets that answer wait for the others, before they go first. */
+const GRACE_MS = 5_000
+
+/** Whether a user is missing on any HSM of a target. */
+export const isMissing = (row: HsmUser | null): boolean => row === null || row.inconsistent.includes('cluster-coverage')
+
+/** Lists a target's users and reads its quorum. Afterward it has an inspection or an error, unless the run is ending. */
+export const inspect = (run: ReadingRun, state: TargetState): Promise<void> => {
+  state.inspecting ??= attemptWithRetries(run, state, () => readUsers(run, state)).finally(() => {
+    state.inspecting = null
+  })
+  return state.inspecting
+}
+
+/** @throws {HsmFailure} */
+export const readUsers = async ({ sessions, recorder, options }: ReadingRun, state: TargetState): Promise<void> => {
+  const { target } = state
+  const inspection = await sessions.use(target, async ({ user }) => {
+    const session = await user()
+    const users = (await session.listUsers()).get(target.id) ?? []
+    return { users, quorum: await session.quorum(target) }
+  })
+  state.inspection = inspection
+
+  const users = state.users.map(({ user }) => user)
+  const rows = users.map((user) => findUser(inspection.users, parseUserRef(user)) ?? null)
+  for (const [index, progress] of state.users.entries()) progress.row = rows[index] ?? null
+  const usersThat = (test: (row: HsmUser | null) => boolean) => users.filter((_, index) => test(rows[index] ?? null))
+  await recorder.emit({
+    type: 'listed',
+    where: whereOf(target),
+    missing: usersThat(isMissing),
+    locked: usersThat((row) => row !== null && isLocked(row, options.lockoutLimit)),
+  })
+}
+
+/** Inspects all targets at once, and puts those last that don't answer about as fast as the first. */
+export const putResponsiveFirst = async (run: ReadingRun, record: PendingRecord): Promise<void> => {
+  const { targets, ports } = run
+  const finished = sharedAbortController()
+  const inspections = targets.all.map(async (state) => {
+    await inspect(run, state)
+    if (state.inspection !== null) void ports.clock.wait(GRACE_MS, finished.signal).then(() => finished.abort())
+  })
+  const graceIsOver = new Promise((resolve) => finished.signal.addEventListener('abort', resolve))
+  await Promise.race([allSettled(inspections), graceIsOver]).finally(() => finished.abort())
+
+  for (const state of targets.all) state.late = state.inspection === null
+  await targets.arrange(record)
+}

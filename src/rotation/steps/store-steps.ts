@@ -1,0 +1,164 @@
+import type { UserKey } from '../../common/hsm-user.js'
+import { ProblemError } from '../../common/problems/problem.js'
+import type { Labels } from '../../store/store.js'
+import { allSettled, type OwningRun } from '../engine/run.js'
+import { endingOf } from '../history/summary.js'
+import { keepReplaced, subjectsOf } from '../passwords/keep-passwords.js'
+import { switchesUser, userOf } from '../record/alternate.js'
+import { changeState, readBehind } from '../record/behind.js'
+import type { Ending, PendingRecord, RunCheckpoint } from '../record/pending-record.js'
+import { endingId, type RecordPointer, recordFor } from '../record/record-store.js'
+import { announceAndWait } from './waits.js'
+
+const userAt = ({ ownership }: OwningRun, index: number) => ownership.record.users[index] as UserKey
+
+/** Reads one secret's labels into the run. */
+export const readLabels = async (run: OwningRun, index: number) => {
+  const labels = await run.ports.store.read(userAt(run, index))
+  run.labels[index] = labels
+  return labels
+}
+
+/** Only another writer can make a compare-and-set fail. */
+const requireWon = async (run: OwningRun, won: boolean): Promise<void> => {
+  if (won) return
+  await run.ownership.check()
+  throw new ProblemError({ code: 'TAKEN_OVER', owner: null })
+}
+
+/** Stores a user's new password as pending, and reads it back. */
+export const storePending = async (run: OwningRun, index: number): Promise<void> => {
+  const { store } = run.ports
+  const { rotationId } = run.ownership.record
+  const user = userAt(run, index)
+  const before = run.labels[index]?.pending ?? null
+  const isOurs = before?.rotationId === rotationId
+  const other = isOurs ? null : await recordFor(store, user, before)
+  if (other !== null) throw new ProblemError({ code: 'ROTATION_IN_PROGRESS', rotationId: other.rotationId, user })
+
+  const pending = await run.newPending(user)
+  if (isOurs) {
+    await keepReplaced(run, user, run.labels[index] as Labels)
+    // First, so that the journal never calls a password new that the store has replaced.
+    await run.recorder.emit({ type: 'store', user, action: 'replaced' })
+  }
+  const done = ({ replacing }: PendingRecord) => {
+    const left = replacing.filter((other) => other !== user)
+    return { replacing: left, ...(left.length === 0 && { accepted: [] }) }
+  }
+  if (index === 0) await run.ownership.update(done, pending)
+  else {
+    const record: RecordPointer = { firstUser: run.ownership.firstUser }
+    await run.ownership.check()
+    await requireWon(run, await store.put(user, 'pending', { ...pending, record }, before?.versionId ?? null))
+    if (run.ownership.record.replacing.includes(user)) await run.ownership.update(done)
+  }
+  await readLabels(run, index)
+  await run.recorder.emit({ type: 'store', user, action: 'stored' })
+}
+
+/**
+ * Another host can switch users between a start's last read and its record. Then the standby is the other user, and
+ * no HSM has been changed yet.
+ */
+export const followUserInUse = async (run: OwningRun): Promise<void> => {
+  const { record } = run.ownership
+  const { current = null, pending } = run.labels[0] ?? {}
+  if (!pending || !switchesUser(record) || userOf(record.users, current) !== record.alternate?.to) return
+  const { from: to, to: from } = record.alternate
+  await run.ownership.update({ alternate: { from, to } }, { ...pending, user: to, standby: from })
+  await readLabels(run, 0)
+}
+
+/** Makes a user's pending password current. */
+export const promote = async (run: OwningRun, index: number): Promise<void> => {
+  const user = userAt(run, index)
+  const { pending, current } = await readLabels(run, index)
+  await run.ownership.check()
+  if (pending?.rotationId !== run.ownership.record.rotationId) {
+    // A run that was taken over may still have promoted this user.
+    if (current?.rotationId === run.ownership.record.rotationId) return
+    throw new ProblemError({ code: 'RECORD_DAMAGED', user, field: '' })
+  }
+  await requireWon(run, await run.ports.store.promote(user, pending.versionId, current?.versionId ?? null))
+  await readLabels(run, index)
+  await run.recorder.emit({ type: 'store', user, action: 'promoted' })
+}
+
+/** Makes the former user's version current again. */
+export const revert = async (run: OwningRun): Promise<void> => {
+  const { ownership, recorder, ports } = run
+  const user = ownership.firstUser
+  // Not read again: this is the version whose password the run has verified.
+  const { current, previous } = run.labels[0] ?? {}
+  if (!current || !previous) throw new ProblemError({ code: 'PASSWORD_NOT_IN_STORE', user, version: 'old' })
+  await recorder.emit({ type: 'store', user, action: 'reverting' })
+  await ownership.check()
+  await requireWon(run, await ports.store.revert(user, previous.versionId, current.versionId))
+  await readLabels(run, 0)
+  await recorder.emit({ type: 'store', user, action: 'reverted' })
+}
+
+export const isPromoted = ({ labels, ownership }: OwningRun): boolean =>
+  labels.some(({ current }) => current?.rotationId === ownership.record.rotationId)
+
+/** If the hook fails, the record stays, so that `resume` runs it again. */
+export const runAfterHook = async (run: OwningRun): Promise<void> => {
+  const { ownership, recorder } = run
+  const hook = run.ports.hooks['after-change']
+  run.did.ranAfterHook = true
+  // First, because the hook may restart applications.
+  await allSettled(run.labels.map(async (_, index) => run.ports.store.restoreCurrent?.(userAt(run, index))))
+  if (hook === undefined) return
+
+  await ownership.check()
+  const outcome = endingOf(ownership.record, isPromoted(run))
+  const hasIssues = outcome === 'completed' && ownership.record.skipped.length > 0
+  const error = await hook(ownership.record, hasIssues ? 'completed-with-issues' : outcome)
+  await recorder.emit({ type: 'hook', hook: 'after-change', error })
+  if (error === null) return
+  await ownership.update({ finishing: true })
+  await recorder.emit({ type: 'finished', outcome, elsewhere: false })
+  throw new ProblemError({ code: 'HOOK_FAILED', hook: 'after-change', detail: error })
+}
+
+/** Removes a user's pending label. The first user's holds the record, so that ends the rotation. */
+export const discard = async (run: OwningRun, index: number): Promise<void> => {
+  if (index === 0) await noteEnding(run)
+  const labels = await readLabels(run, index)
+  const { pending } = labels
+  await run.ownership.check()
+  if (pending?.rotationId !== run.ownership.record.rotationId) return
+  const won = await run.ports.store.discard(userAt(run, index), pending.versionId).catch(async (error) => {
+    // Only the answer may be lost.
+    if ((await readLabels(run, index)).pending === null) return true
+    throw error
+  })
+  await requireWon(run, won)
+  run.labels[index] = { ...labels, pending: null }
+}
+
+const noteEnding = async (run: OwningRun): Promise<void> => {
+  const { ownership, ports } = run
+  // Without the record, nothing would keep the next rotation from being overwritten by a late command of this one.
+  await announceAndWait(run, 'unanswered-command', run.quietAt)
+  // A run that takes over from here must not reach another outcome than the ending says.
+  if (isPromoted(run)) await ownership.check()
+  else await ownership.update({ finishing: true })
+  const { record, firstUser } = ownership
+  const outcome = endingOf(record, isPromoted(run))
+  const subjects = subjectsOf(record, run.leftOut)
+  const behind = await readBehind(ports.store, subjects)
+  if (behind.length > 0) await run.recorder.emit({ type: 'behind', behind })
+  await run.recorder.emit({ type: 'finished', outcome, elsewhere: false })
+
+  const endedAt = run.recorder.state.finished?.at ?? ports.clock.now().toISOString()
+  const json: Ending = { outcome, endedAt, record, checkpoint: checkpointOf(run) }
+  const ending = { versionId: endingId(record.rotationId, outcome), json }
+  await changeState(ports, subjects, firstUser, { ending, guard: () => ownership.guard() })
+}
+
+export const checkpointOf = ({ recorder, ownership }: OwningRun): RunCheckpoint | null => {
+  const { runId, host } = ownership.record.owner
+  return recorder.checkpoint && { ...recorder.checkpoint, runId, host }
+}

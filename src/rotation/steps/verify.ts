@@ -1,0 +1,114 @@
+import type { HsmUser, UserKey } from '../../common/hsm-user.js'
+import { ProblemError } from '../../common/problems/problem.js'
+import type { Secret } from '../../common/secret.js'
+import { HsmFailure, type HsmSession } from '../../hsm/hsm-client.js'
+import { hasSeveralHsms, type Target, whereOf } from '../../hsm/target.js'
+import { isLocked, type Login } from '../../locks/failed-logins/login-gate.js'
+import { MAX_RETRIES } from '../engine/attempt.js'
+import { allSettled, type OwningRun, type Run } from '../engine/run.js'
+import type { TargetState, UserProgress } from '../engine/target-states.js'
+import type { WhichPassword } from '../journal/events.js'
+import { loginResult, requireClear } from './admin-login.js'
+import { isMissing, readUsers } from './inspect.js'
+
+/** One user on one target, and the password that it should have. */
+export interface Job {
+  readonly state: TargetState
+  readonly progress: UserProgress
+  readonly user: UserKey
+  readonly password: Secret
+  readonly which: WhichPassword
+}
+
+/** Verifies a password by one login. If the target refuses it, it has to be set (again). */
+export const verify = async (run: OwningRun, job: Job): Promise<void> => {
+  const { state, progress } = job
+  const { hsmIds } = whereOf(state.target)
+  const wasSet = hsmIds.every((hsmId) => progress.reached.includes(hsmId))
+  const setAgain = () => Object.assign(progress, { reached: [], verified: false, needsWrite: true })
+
+  if (progress.failure !== null) progress.checkedFailure = true
+  // This login may fail, so the gate needs the failure count as it is now.
+  if (!wasSet) await readUsers(run, state)
+  if (progress.row === null || isMissing(progress.row)) return void setAgain()
+  // A write that seemed to fail may have restored the old password since it was refused, so a person's rollback looks.
+  const looksAgain = run.command === 'rollback' && progress.failure !== null
+  // Each `resume` would add another failed login.
+  const label = `${run.ownership.record.rotationId} ${job.which}`
+  if (!wasSet && !looksAgain && (await run.gate.refusedAt(progress.row, state.target, label))) return void setAgain()
+
+  let sent = false
+  const onSend = async () => {
+    // After another host's rollback, this login would fail.
+    await run.ownership.guard()
+    sent = true
+  }
+  try {
+    if ((await logIn(run, job, progress.row, { onSend, label, insteadOfWrite: !wasSet })) === 'accepted') {
+      run.ownership.noteLogin(state.target.clusterId, job.which)
+      return void Object.assign(progress, { reached: hsmIds, verified: true })
+    }
+  } catch (error) {
+    // A write unlocks the user and clears its failed logins, also one that got no answer.
+    const isDenied = error instanceof ProblemError && ['USER_LOCKED', 'LOCKOUT_RISK'].includes(error.problem.code)
+    if (sent) setAgain()
+    // The driver doesn't repeat this login, because the other HSMs may have counted it. After another write it's safe.
+    const isBusy = error instanceof HsmFailure && error.kind === 'busy' && hasSeveralHsms(state.target)
+    if (isBusy && wasSet && progress.retries++ < MAX_RETRIES) return
+    if (!isDenied) throw error
+  }
+
+  setAgain()
+  if (progress.sync === 'replicated') progress.sync = 'failed'
+  else if (wasSet) {
+    progress.refused = true
+    await readUsers(run, state)
+    progress.wasLocked = progress.row !== null && isLocked(progress.row, run.options.lockoutLimit)
+  }
+}
+
+interface LoginOptions extends Pick<Login, 'onSend' | 'label'> {
+  readonly oneFirst?: boolean
+  readonly insteadOfWrite?: boolean
+  readonly whileLoggedIn?: (session: HsmSession) => Promise<void>
+}
+
+/**
+ * One login and logout of a rotated user.
+ * @returns with `oneFirst`, the target that refused this password earlier; then no login was made
+ * @throws {HsmFailure} if the login got no clear answer
+ */
+export const logIn = (
+  run: Run,
+  job: Job,
+  row: HsmUser,
+  { oneFirst = false, insteadOfWrite = false, whileLoggedIn, ...options }: LoginOptions,
+): Promise<'accepted' | 'refused' | Target> =>
+  run.sessions.use(job.state.target, async (sessions) => {
+    const { target } = job.state
+    const admin = run.ports.adminOf(target.clusterId).user
+    const signer = row.mfa
+      ? run.approvals.mfa({ operation: 'login', target, user: row, password: null, admin })
+      : undefined
+    const where = whereOf(target)
+    const { user } = job
+    if (row.mfa && !signer) throw new ProblemError({ code: 'USER_NEEDS_MFA', where, user })
+
+    const session = await sessions.user()
+    const mfa = signer && { ...signer, isQuorumKey: false }
+    const login = { target, user: row, password: job.password, mfa, ...options }
+    const answer = await (oneFirst ? run.gate.loginOneFirst(session, login) : run.gate.login(session, login))
+    if (answer.kind === 'refused-by') return answer.target
+
+    const result = loginResult(answer, target)
+    const event = { type: 'login', user, where, password: job.which, result } as const
+    const journaled = run.recorder.emit(insteadOfWrite ? { ...event, insteadOfWrite } : event)
+    const useAndLogOut = async () => {
+      await whileLoggedIn?.(session)
+      // An HSM refuses to change a user that is logged in. If this fails, closing the session ends the login.
+      await session.logout()
+    }
+    await allSettled([journaled, ...(result === 'accepted' ? [useAndLogOut()] : [])])
+    requireClear(answer, target)
+    return result === 'accepted' ? result : 'refused'
+  })
