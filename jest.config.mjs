@@ -1,4 +1,5 @@
-// Slow suites run only if a pattern matches them. `npm test -- .` runs every suite, as .ci/run does.
+// Slow suites run only if a pattern matches them. `npm test -- .` runs every suite, as .ci/run
+// does.
 const SLOW = [
   // Every printed command, pasted.
   'e2e/advice/',
@@ -44,6 +45,7 @@ export default {
   maxWorkers: 5,
   // A busy machine may take longer than half a second to end a process.
   workerGracefulExitTimeout: 5_000,
-  // A test that drives real child processes waits for events, not for time; this is only the upper bound.
+  // A test that drives real child processes waits for events, not for time; this is only the upper
+  // bound.
   testTimeout: 60_000,
 }

@@ -8,7 +8,8 @@ const ROOT = join(__dirname, '..')
 const isThere = (path) => existsSync(join(ROOT, path))
 
 /**
- * Returns the path of a built program. Exits with advice if the clone isn't installed and built yet.
+ * Returns the path of a built program. Exits with advice if the clone isn't installed and built
+ * yet.
  * @param path below dist/app
  */
 exports.built = (path) => {

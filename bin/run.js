@@ -9,5 +9,8 @@ const run = async () => {
 }
 
 const argv = process.argv.slice(2)
-const completion = argv[0] === '__complete' ? require(built('cli/completion/answer.cjs')).answerCompletion : undefined
+const completion =
+  argv[0] === '__complete'
+    ? require(built('cli/completion/answer.cjs')).answerCompletion
+    : undefined
 if (!require(built('cli/quick-answers.cjs')).answerQuickly(argv, completion)) run()

@@ -1,5 +1,6 @@
-// Builds the programs: bundles src into dist/app, because loading hundreds of small files takes longer than most
-// commands do. It needs no development dependency. Tests are compiled by tsc (`npm run build` does both).
+// Builds the programs: bundles src into dist/app, because loading hundreds of small files takes
+// longer than most commands do. It needs no development dependency. Tests are compiled by tsc (`npm
+// run build` does both).
 import { readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
@@ -25,9 +26,14 @@ const COMMON = {
 /** See unneeded.cjs. */
 const UNNEEDED = ['tinyglobby', 'typescript', 'wsl-utils', 'ejs', 'semver', 'minimatch']
 
-/** Files that are loaded by name keep their path below dist/app. The code they share goes to dist/app/shared. */
+/**
+ * Files that are loaded by name keep their path below dist/app. The code they share goes to
+ * dist/app/shared.
+ */
 const bundlePrograms = async () => {
-  const commands = readdirSync(join(root, 'src/commands'), { recursive: true }).filter((file) => file.endsWith('.ts'))
+  const commands = readdirSync(join(root, 'src/commands'), { recursive: true }).filter((file) =>
+    file.endsWith('.ts'),
+  )
   const { metafile } = await build({
     ...COMMON,
     entryPoints: [
@@ -48,7 +54,9 @@ const bundlePrograms = async () => {
     metafile: true,
   })
   // scripts/tarball.mjs makes the bill of materials from this list.
-  const folders = Object.keys(metafile.inputs).flatMap((file) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(file) ?? [])
+  const folders = Object.keys(metafile.inputs).flatMap(
+    (file) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(file) ?? [],
+  )
   write('dist/bundled.json', JSON.stringify([...new Set(folders)].sort()))
 }
 
@@ -62,10 +70,18 @@ const bundleQuickAnswers = () =>
     format: 'cjs',
   })
 
-/** With a manifest, oclif loads only the command that runs. A test compares this with what `oclif manifest` writes. */
+/**
+ * With a manifest, oclif loads only the command that runs. A test compares this with what `oclif
+ * manifest` writes.
+ */
 const writeManifest = async () => {
   globalThis.require = createRequire(import.meta.url)
-  const options = { type: 'core', ignoreManifest: true, errorOnManifestCreate: true, respectNoCacheDefault: true }
+  const options = {
+    type: 'core',
+    ignoreManifest: true,
+    errorOnManifestCreate: true,
+    respectNoCacheDefault: true,
+  }
   const plugin = new Plugin({ root, ...options })
   await plugin.load()
   write('oclif.manifest.json', JSON.stringify(plugin.manifest, null, 2))

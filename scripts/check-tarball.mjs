@@ -1,13 +1,15 @@
-// Packs the tarball, installs it offline under a new prefix, checks its bill of materials, and rotates a user with a new
-// HOME and PATH. If bubblewrap is available, the rotation runs in an empty root without a network.
+// Packs the tarball, installs it offline under a new prefix, checks its bill of materials, and
+// rotates a user with a new HOME and PATH. If bubblewrap is available, the rotation runs in an
+// empty root without a network.
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
 import { JsonStrictValidator } from '@cyclonedx/cyclonedx-library/Validation'
 
-// Older versions have known "high" or "critical" advisories. The list is kept by hand and may be incomplete: the registry
-// used for development had no answer to `npm audit`. If yours does, also run `npm audit --omit=dev`.
+// Older versions have known "high" or "critical" advisories. The list is kept by hand and may be
+// incomplete: the registry used for development had no answer to `npm audit`. If yours does, also
+// run `npm audit --omit=dev`.
 const LEAST_VERSIONS = {
   'ansi-regex': '5.0.1', // CVE-2021-3807
   debug: '4.4.3', // CVE-2025-59144
@@ -28,7 +30,9 @@ const run = (what, program, args, { env = process.env } = {}) => {
   const from = Date.now()
   const ended = spawnSync(program, args, { cwd: root, env, encoding: 'utf8' })
   if (ended.status !== 0) {
-    throw new Failed(`${what} ended with ${ended.status ?? ended.error?.message}:\n${ended.stdout}${ended.stderr}`)
+    throw new Failed(
+      `${what} ended with ${ended.status ?? ended.error?.message}:\n${ended.stdout}${ended.stderr}`,
+    )
   }
   process.stdout.write(`${what}: ${((Date.now() - from) / 1000).toFixed(1)} s\n`)
   return ended.stdout
@@ -39,7 +43,9 @@ const emptyRoot = () => {
   const links = ['bin', 'lib', 'lib64'].filter((name) => existsSync(`/usr/${name}`))
   const node = dirname(dirname(realpathSync(process.execPath)))
   return [
-    ...'--unshare-all --die-with-parent --proc /proc --dev /dev --tmpfs /tmp --ro-bind /usr /usr'.split(' '),
+    ...'--unshare-all --die-with-parent --proc /proc --dev /dev --tmpfs /tmp --ro-bind /usr /usr'.split(
+      ' ',
+    ),
     ...links.flatMap((name) => ['--symlink', `usr/${name}`, `/${name}`]),
     ...['--ro-bind', node, node, '--ro-bind', prefix, prefix, '--bind', home, home],
     ...['--ro-bind', join(root, 'scripts/fresh-host.sh'), '/fresh-host.sh', '--'],
@@ -49,7 +55,8 @@ const emptyRoot = () => {
 const checkBill = async (text) => {
   const { specVersion, components } = JSON.parse(text)
   const errors = await new JsonStrictValidator(specVersion).validate(text)
-  if (errors !== null) throw new Failed(`the bill of materials isn't valid CycloneDX: ${JSON.stringify(errors)}`)
+  if (errors !== null)
+    throw new Failed(`the bill of materials isn't valid CycloneDX: ${JSON.stringify(errors)}`)
   if (new Set(components.map(({ purl }) => purl)).size < components.length) {
     throw new Failed('the bill of materials lists a package twice')
   }
@@ -59,13 +66,24 @@ const checkBill = async (text) => {
       throw new Failed(`${name} ${version} has a known advisory: use ${least} or newer`)
     }
   }
-  process.stdout.write(`bill of materials: valid, ${components.length} packages, none below its least version\n`)
+  process.stdout.write(
+    `bill of materials: valid, ${components.length} packages, none below its least version\n`,
+  )
 }
 
 const check = async () => {
   mkdirSync(home)
   const tarball = run('pack', process.execPath, ['scripts/tarball.mjs', folder]).trim()
-  const install = ['install', '--global', '--offline', '--cache', join(folder, 'cache'), '--prefix', prefix, tarball]
+  const install = [
+    'install',
+    '--global',
+    '--offline',
+    '--cache',
+    join(folder, 'cache'),
+    '--prefix',
+    prefix,
+    tarball,
+  ]
   run('install offline with an empty cache', 'npm', install)
   const installed = join(prefix, 'lib/node_modules/cloudhsm-lockstep')
   for (const cpu of ['x64', 'arm64']) {

@@ -34,7 +34,8 @@ const tellStory = (env) => {
   const run = (command, exitCode = 0) => {
     console.log(`\n$ ${command}`)
     const { status } = spawnSync(command, { shell: true, cwd: folder, env, stdio: 'inherit' })
-    if (status !== exitCode) throw new Error(`${command} exited with ${status} instead of ${exitCode}`)
+    if (status !== exitCode)
+      throw new Error(`${command} exited with ${status} instead of ${exitCode}`)
   }
 
   chapter('1. Find the clusters and their clones')
@@ -67,9 +68,14 @@ const prepareFolder = () => {
   writeFileSync(join(folder, 'lockstep.yaml'), FAMILIES)
 }
 
-/** Your own AWS and lockstep settings could point the demo at real clusters or stores, so they're left out. */
+/**
+ * Your own AWS and lockstep settings could point the demo at real clusters or stores, so they're
+ * left out.
+ */
 const environmentFor = (simulatorEnv) => ({
-  ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^(AWS|LOCKSTEP)_/.test(name))),
+  ...Object.fromEntries(
+    Object.entries(process.env).filter(([name]) => !/^(AWS|LOCKSTEP)_/.test(name)),
+  ),
   ...simulatorEnv,
   PATH: [join(folder, 'bin'), dirname(process.execPath), process.env.PATH].join(delimiter),
   LOCKSTEP_STATE_DIR: join(folder, 'state'),
@@ -79,15 +85,28 @@ const environmentFor = (simulatorEnv) => ({
 })
 
 const fleet = join(root, 'fixtures/fleets/three-regions.yaml')
-const start = [join(root, 'bin/lockstep-sim.js'), 'start', '--fleet', fleet, '--dir', 'sim', '--ends-with-stdin']
-const simulator = spawn(process.execPath, start, { cwd: folder, stdio: ['pipe', 'pipe', 'inherit'] })
+const start = [
+  join(root, 'bin/lockstep-sim.js'),
+  'start',
+  '--fleet',
+  fleet,
+  '--dir',
+  'sim',
+  '--ends-with-stdin',
+]
+const simulator = spawn(process.execPath, start, {
+  cwd: folder,
+  stdio: ['pipe', 'pipe', 'inherit'],
+})
 const stopped = once(simulator, 'exit')
 // Ctrl-C ends the command that runs, and then the demo cleans up.
 process.on('SIGINT', () => undefined)
 
 try {
   prepareFolder()
-  const { value: ready } = await createInterface({ input: simulator.stdout })[Symbol.asyncIterator]().next()
+  const { value: ready } = await createInterface({ input: simulator.stdout })
+    [Symbol.asyncIterator]()
+    .next()
   if (ready === undefined) throw new Error("the simulator didn't start")
   console.log('This demo runs against a simulator of AWS and six HSMs in three Regions.')
   tellStory(environmentFor(JSON.parse(ready).env))

@@ -1,4 +1,5 @@
-// Installs and builds whatever is missing or out of date. With --programs, it leaves out what only tests and lint need.
+// Installs and builds whatever is missing or out of date. With --programs, it leaves out what only
+// tests and lint need.
 import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
@@ -19,14 +20,20 @@ const digestOf = (files) => {
   return hash.digest('hex')
 }
 
-/** Runs npm unless `folder` was made from the same `inputs`. npm's output is shown only if it fails. */
+/**
+ * Runs npm unless `folder` was made from the same `inputs`. npm's output is shown only if it fails.
+ */
 const make = (title, folder, inputs, args) => {
   const stamp = join(root, folder, '.ready')
   const digest = digestOf(inputs)
   const made = existsSync(stamp) ? readFileSync(stamp, 'utf8') : null
   if (made === `${scope} ${digest}` || made === `all ${digest}`) return
   console.error(`${title}...`)
-  const { status, stdout, stderr, error } = spawnSync('npm', args, { cwd: root, encoding: 'utf8', maxBuffer: 2 ** 26 })
+  const { status, stdout, stderr, error } = spawnSync('npm', args, {
+    cwd: root,
+    encoding: 'utf8',
+    maxBuffer: 2 ** 26,
+  })
   if (status !== 0) {
     console.error(`${error?.message ?? stdout + stderr}\nError: npm ${args.join(' ')} failed`)
     process.exit(1)
@@ -34,11 +41,20 @@ const make = (title, folder, inputs, args) => {
   writeFileSync(stamp, `${scope} ${digest}`)
 }
 
-const [lock, ...settings] = ['package-lock.json', 'package.json', 'tsconfig.json', 'scripts/build.mjs'].map((file) =>
-  join(root, file),
-)
+const [lock, ...settings] = [
+  'package-lock.json',
+  'package.json',
+  'tsconfig.json',
+  'scripts/build.mjs',
+].map((file) => join(root, file))
 // --include=dev overrides NODE_ENV=production.
-const install = ['ci', scope === 'all' ? '--include=dev' : '--omit=dev', '--prefer-offline', '--no-audit', '--no-fund']
+const install = [
+  'ci',
+  scope === 'all' ? '--include=dev' : '--omit=dev',
+  '--prefer-offline',
+  '--no-audit',
+  '--no-fund',
+]
 const build = ['run', '--silent', scope === 'all' ? 'build' : 'build:programs']
 
 make('Installing packages', 'node_modules', [lock], install)

@@ -12,8 +12,13 @@ const bundled: string[] = JSON.parse(read('dist/bundled.json'))
 test('the dependencies in package.json are the packages that src imports, and the bundler', () => {
   const imported = readdirSync(projectPath('src'), { recursive: true, encoding: 'utf8' })
     .filter((file) => file.endsWith('.ts'))
-    .flatMap((file) => read(`src/${file}`).match(/(?<=(?: from |import\()')(?:@[\w-]+\/)?[\w-]+(?=['/])/g) ?? [])
-  expect(new Set([...imported, 'esbuild'])).toEqual(new Set(Object.keys(JSON.parse(read('package.json')).dependencies)))
+    .flatMap(
+      (file) =>
+        read(`src/${file}`).match(/(?<=(?: from |import\()')(?:@[\w-]+\/)?[\w-]+(?=['/])/g) ?? [],
+    )
+  expect(new Set([...imported, 'esbuild'])).toEqual(
+    new Set(Object.keys(JSON.parse(read('package.json')).dependencies)),
+  )
 })
 
 test('the bundle has no package that a scanner would skip as a development dependency', () => {
@@ -22,7 +27,9 @@ test('the bundle has no package that a scanner would skip as a development depen
 })
 
 test('the bundle has one copy of the AWS SDK and of the prompt library', () => {
-  const names = bundled.flatMap((folder) => /(@aws-sdk\/[^/]+|@smithy\/[^/]+|@inquirer\/core)$/.exec(folder)?.[0] ?? [])
+  const names = bundled.flatMap(
+    (folder) => /(@aws-sdk\/[^/]+|@smithy\/[^/]+|@inquirer\/core)$/.exec(folder)?.[0] ?? [],
+  )
   expect(names).toEqual([...new Set(names)])
 })
 
@@ -31,7 +38,11 @@ test('the build writes the same manifest as oclif manifest', async () => {
   cpSync(projectPath('package.json'), join(folder, 'package.json'))
   cpSync(projectPath('dist/app'), join(folder, 'dist/app'), { recursive: true })
   symlinkSync(projectPath('node_modules'), join(folder, 'node_modules'))
-  const oclif = ['--require', projectPath('bin/built.js'), projectPath('node_modules/oclif/bin/run.js')]
+  const oclif = [
+    '--require',
+    projectPath('bin/built.js'),
+    projectPath('node_modules/oclif/bin/run.js'),
+  ]
   const env = { HOME: folder, OCLIF_SKIP_NEW_VERSION_CHECK: 'true' }
   execFileSync(process.execPath, [...oclif, 'manifest'], { cwd: folder, env })
   const { commands } = JSON.parse(readFileSync(join(folder, 'oclif.manifest.json'), 'utf8'))

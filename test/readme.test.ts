@@ -26,19 +26,25 @@ const ANSWERS: readonly (readonly [RegExp, string])[] = [
   [/Passphrase of the store:/, 'TEST-passphrase-1'],
 ]
 
-const blocks = async (file = 'README.md'): Promise<readonly (readonly [language: string, text: string])[]> => {
+const blocks = async (
+  file = 'README.md',
+): Promise<readonly (readonly [language: string, text: string])[]> => {
   const page = await readFile(projectPath(file), 'utf8')
-  return [...page.matchAll(/^( *)```(\w*)\n(.*?)^ *```$/gms)].map(([, indent = '', language = '', text = '']) => [
-    language,
-    text.replaceAll(new RegExp(`^${indent}`, 'gm'), ''),
-  ])
+  return [...page.matchAll(/^( *)```(\w*)\n(.*?)^ *```$/gms)].map(
+    ([, indent = '', language = '', text = '']) => [
+      language,
+      text.replaceAll(new RegExp(`^${indent}`, 'gm'), ''),
+    ],
+  )
 }
 
 /** Commands must succeed unless they end in `# exit N`. A YAML block becomes lockstep.yaml. */
 const asScript = ([language, text]: readonly [string, string]): readonly string[] => {
   if (language === 'yaml') return [`cat > lockstep.yaml <<'END'\n${text}END`]
   const isElsewhere = Object.keys(ELSEWHERE).some((words) => text.startsWith(words))
-  return language === 'sh' && !isElsewhere ? [text.replaceAll(/# exit (\d)$/gm, '&& exit 1 || test $? = $1')] : []
+  return language === 'sh' && !isElsewhere
+    ? [text.replaceAll(/# exit (\d)$/gm, '&& exit 1 || test $? = $1')]
+    : []
 }
 
 test.each([
@@ -49,17 +55,24 @@ test.each([
   'the blocks of %s run on a new host and print what it shows',
   async (path, answers) => {
     const home = await newFolder()
-    for (const [name, file] of Object.entries({ lockstep: 'run.js', 'lockstep-sim': 'lockstep-sim.js' })) {
+    for (const [name, file] of Object.entries({
+      lockstep: 'run.js',
+      'lockstep-sim': 'lockstep-sim.js',
+    })) {
       symlinkSync(projectPath(`bin/${file}`), join(home, name))
     }
     const page = await blocks(path)
-    const script = ['set -e', "trap 'kill $(jobs -p); wait' EXIT", ...page.flatMap(asScript)].join('\n')
+    const script = ['set -e', "trap 'kill $(jobs -p); wait' EXIT", ...page.flatMap(asScript)].join(
+      '\n',
+    )
     await writeFile(join(home, 'page.sh'), script)
     const env = { HOME: home, PATH: `${home}:${process.env['PATH']}` }
     const { exitCode, screen } = await onTerminal('bash', ['page.sh'], { cwd: home, env }, answers)
     const seen = stripVTControlCharacters(screen).replaceAll('\r', '')
     expect([exitCode, exitCode === 0 ? '' : seen]).toEqual([0, ''])
-    const shown = page.flatMap(([language, text]) => (language === '' ? text.trimEnd().split('\n') : []))
+    const shown = page.flatMap(([language, text]) =>
+      language === '' ? text.trimEnd().split('\n') : [],
+    )
     expect(shown.filter((line) => !seen.includes(line))).toEqual([])
   },
   120_000,

@@ -6,17 +6,25 @@ import { validate as validateDockerfile } from 'dockerfile-utils'
 // Two of the packages ask for Node 22. This is all that they miss in Node 20.
 Promise.withResolvers ??= () => {
   const resolvers = {}
-  resolvers.promise = new Promise((resolve, reject) => Object.assign(resolvers, { resolve, reject }))
+  resolvers.promise = new Promise((resolve, reject) =>
+    Object.assign(resolvers, { resolve, reject }),
+  )
   return resolvers
 }
 
 export const checkDockerfile = (text) => validateDockerfile(text).map(({ message }) => message)
 
-export const checkStateMachine = (definition) => validateStates(definition).errors.map(({ Message }) => Message)
+export const checkStateMachine = (definition) =>
+  validateStates(definition).errors.map(({ Message }) => Message)
 
-/** The schema accepts unknown keys, which kubectl refuses. So a key that the schema never reads is a complaint too. */
+/**
+ * The schema accepts unknown keys, which kubectl refuses. So a key that the schema never reads is a
+ * complaint too.
+ */
 export const checkManifest = async (manifest) => {
-  const { [manifest.kind]: Model } = await import(`kubernetes-models/${manifest.apiVersion}/${manifest.kind}`)
+  const { [manifest.kind]: Model } = await import(
+    `kubernetes-models/${manifest.apiVersion}/${manifest.kind}`
+  )
   const unread = new Set()
   try {
     Model.prototype.validate.call(watchReads(manifest, '', unread))

@@ -23,10 +23,10 @@ export interface Approvals {
   /** The MFA of `subject.user`; undefined without a signer. Its `sign` throws `NotApproved`. */
   mfa(subject: Subject): Pick<Mfa, 'publicKey' | 'sign'> | undefined
   /**
-   * Runs `write` once `needed` admins have approved it, or at once if `needed` is less than 2. An approval that the
-   * HSMs didn't use, because the user was logged in for example, is reused by the next call. One that expired is
-   * requested again.
-   * After a `quorum` refusal it reads the quorum again and repeats `write`, and returns the third such refusal.
+   * Runs `write` once `needed` admins have approved it, or at once if `needed` is less than 2. An
+   * approval that the HSMs didn't use, because the user was logged in for example, is reused by the
+   * next call. One that expired is requested again. After a `quorum` refusal it reads the quorum
+   * again and repeats `write`, and returns the third such refusal.
    * @throws {NotApproved}
    */
   withQuorum(
@@ -47,8 +47,8 @@ export type OpenApprovals = (run: {
 }) => Approvals
 
 /**
- * `request` numbers the signing requests of one run, from 1. A request is announced a second time, with `folders`, if
- * people have to sign instead of a program.
+ * `request` numbers the signing requests of one run, from 1. A request is announced a second time,
+ * with `folders`, if people have to sign instead of a program.
  */
 export type ApprovalEvent =
   | {
@@ -70,7 +70,12 @@ export type ApprovalEvent =
     }
   | { readonly type: 'signed'; readonly request: number; readonly by: string }
   /** A signer failed or returned a wrong signature. Others may still sign. */
-  | { readonly type: 'signature-rejected'; readonly request: number; readonly by: string; readonly detail: string }
+  | {
+      readonly type: 'signature-rejected'
+      readonly request: number
+      readonly by: string
+      readonly detail: string
+    }
 
 /** Signatures are missing, or the HSMs rejected them. Nothing was changed. */
 export class NotApproved extends Error {

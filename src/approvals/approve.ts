@@ -9,7 +9,14 @@ import { readPrivateKey } from './key-file.js'
 import { readInFolder, writeInFolder } from './request-folder.js'
 import { parseSignatures, signDigest } from './signature.js'
 import { commandSigner, signerFailed } from './signers.js'
-import { CLOSED, describeRequest, digestsOf, formatRequest, REQUEST, type SigningRequest } from './signing-request.js'
+import {
+  CLOSED,
+  describeRequest,
+  digestsOf,
+  formatRequest,
+  REQUEST,
+  type SigningRequest,
+} from './signing-request.js'
 import { digestsOfKind } from './token-kind.js'
 
 const REQUEST_FILE = REQUEST.safeExtend({ version: z.literal(1) })
@@ -17,15 +24,16 @@ const REQUEST_FILE = REQUEST.safeExtend({ version: z.literal(1) })
 const MAX_FILE_BYTES = 256 * 1024
 const MAX_SUGGESTIONS = 5
 
-const LOOK_FOR_NEWER = 'If the operator is still waiting, there is a newer request next to this one.'
+const LOOK_FOR_NEWER =
+  'If the operator is still waiting, there is a newer request next to this one.'
 
 /** The typed command for another folder. */
 type ApproveCommand = (folder: string) => string
 
 /**
  * Reads a signing request that can still be signed, and checks that its three files agree.
- * @throws {OperatorError} `REQUEST_UNREADABLE` (exit 2); `REQUEST_CLOSED`, `REQUEST_MODIFIED`, `REQUEST_EXPIRED` (exit
- * 3)
+ * @throws {OperatorError} `REQUEST_UNREADABLE` (exit 2); `REQUEST_CLOSED`, `REQUEST_MODIFIED`,
+ *   `REQUEST_EXPIRED` (exit 3)
  */
 export const readRequest = async (
   folder: string,
@@ -37,7 +45,11 @@ export const readRequest = async (
   } catch (error) {
     if (!(error instanceof UnusableFile)) throw error
     const message = `${folder} isn't a signing request\n${error.message}.`
-    throw usageError('REQUEST_UNREADABLE', message, await suggestRequestsIn(folder, now, approveCommand))
+    throw usageError(
+      'REQUEST_UNREADABLE',
+      message,
+      await suggestRequestsIn(folder, now, approveCommand),
+    )
   }
 }
 
@@ -50,7 +62,8 @@ const checkRequest = (folder: string, now: Date): SigningRequest => {
     }
   }
   const text = String(read('REQUEST.txt'))
-  if (text.startsWith(CLOSED)) throw refusal('REQUEST_CLOSED', 'this signing request is closed', [LOOK_FOR_NEWER])
+  if (text.startsWith(CLOSED))
+    throw refusal('REQUEST_CLOSED', 'this signing request is closed', [LOOK_FOR_NEWER])
   const request = REQUEST_FILE.safeParse(parseJson(String(read('request.json')))).data
   if (request === undefined) throw modified("request.json isn't valid")
   if (text !== formatRequest(request)) throw modified("REQUEST.txt and request.json don't agree")
@@ -60,7 +73,9 @@ const checkRequest = (folder: string, now: Date): SigningRequest => {
     throw modified("its digests aren't those of its token")
   }
   if (Date.parse(request.expiresAt) > now.getTime()) return request
-  throw refusal('REQUEST_EXPIRED', `this signing request expired at ${request.expiresAt}`, [LOOK_FOR_NEWER])
+  throw refusal('REQUEST_EXPIRED', `this signing request expired at ${request.expiresAt}`, [
+    LOOK_FOR_NEWER,
+  ])
 }
 
 const modified = (detail: string) =>
@@ -74,12 +89,15 @@ const suggestRequestsIn = async (
   now: Date,
   approveCommand: ApproveCommand,
 ): Promise<readonly Advice[]> => {
-  const names = (await readdir(directory).catch(() => [])).filter((name) => /^\w[\w.-]*$/.test(name))
+  const names = (await readdir(directory).catch(() => [])).filter((name) =>
+    /^\w[\w.-]*$/.test(name),
+  )
   const commands: Advice[] = []
   for (const name of names.sort().reverse()) {
     const folder = join(directory, name)
     const request = tryOrNull(() => checkRequest(folder, now))
-    if (request !== null) commands.push({ text: describeRequest(request), command: approveCommand(folder) })
+    if (request !== null)
+      commands.push({ text: describeRequest(request), command: approveCommand(folder) })
     if (commands.length === MAX_SUGGESTIONS) break
   }
   return commands.length > 0 ? commands : ['Name the folder that contains REQUEST.txt.']
@@ -97,26 +115,39 @@ interface LocalSigner {
 /**
  * Asks, signs, and writes `NAME.sig` to the request's folder.
  * @returns the name as the request spells it, and the path of the signature
- * @throws {OperatorError} `NOT_ASKED`, `DECLINED`, `SIGNER_FAILED`, `REQUEST_UNWRITABLE` (exit 3), and those of
- * `readPrivateKey`
+ * @throws {OperatorError} `NOT_ASKED`, `DECLINED`, `SIGNER_FAILED`, `REQUEST_UNWRITABLE` (exit 3),
+ *   and those of `readPrivateKey`
  */
 export const signRequest = async (folder: string, request: SigningRequest, signer: LocalSigner) => {
   const name = request.signers.find((candidate) => sameName(candidate, signer.name))
   if (name === undefined) {
-    throw refusal('NOT_ASKED', `this request is for ${request.signers.join(', ')}, not for ${signer.name}`)
+    throw refusal(
+      'NOT_ASKED',
+      `this request is for ${request.signers.join(', ')}, not for ${signer.name}`,
+    )
   }
   if (!(await signer.confirm(`Sign it as ${name}?`))) {
-    throw refusal('DECLINED', 'nothing was signed', [{ text: 'To sign without the question', flags: { yes: true } }])
+    throw refusal('DECLINED', 'nothing was signed', [
+      { text: 'To sign without the question', flags: { yes: true } },
+    ])
   }
-  const lines = (await sign(request, { ...signer, name })).map((signature) => `${signature.toString('base64')}\n`)
+  const lines = (await sign(request, { ...signer, name })).map(
+    (signature) => `${signature.toString('base64')}\n`,
+  )
   const signature = join(folder, `${name}.sig`)
   await writeInFolder(folder, `${name}.sig`, lines.join('')).catch((error: unknown) => {
-    throw refusal('REQUEST_UNWRITABLE', `can't write the signature: ${signature} ${formatFileError(error)}`)
+    throw refusal(
+      'REQUEST_UNWRITABLE',
+      `can't write the signature: ${signature} ${formatFileError(error)}`,
+    )
   })
   return { name, signature }
 }
 
-const sign = async (request: SigningRequest, { name, key, askPassphrase }: LocalSigner): Promise<readonly Buffer[]> => {
+const sign = async (
+  request: SigningRequest,
+  { name, key, askPassphrase }: LocalSigner,
+): Promise<readonly Buffer[]> => {
   const command = /^command:(.*)$/s.exec(key)?.[1]
   if (command === undefined) {
     const privateKey = await readPrivateKey(key, askPassphrase)

@@ -9,7 +9,10 @@ import { codeOf, describeRequest, digestsOf, type SigningRequest } from './signi
 
 const POLL_MS = 500
 
-/** After this long the next signer is asked too. A program may hang, or wait for a person to touch a key. */
+/**
+ * After this long the next signer is asked too. A program may hang, or wait for a person to touch a
+ * key.
+ */
 const SLOW_MS = 10_000
 
 /** By approver, one signature for each digest. */
@@ -26,7 +29,8 @@ interface SigningJob {
 }
 
 /**
- * Asks as many programs as needed, and people if programs are too few, fail or are slow. Checks every signature.
+ * Asks as many programs as needed, and people if programs are too few, fail or are slow. Checks
+ * every signature.
  * @returns null if the request expired
  * @throws {NotApproved} if too few signers are left, or `signal` aborted
  */
@@ -47,7 +51,10 @@ class Collector {
   readonly #closing = new AbortController()
   readonly #unasked: Approver[]
   /** Programs whose result is not yet checked. `result` is what one printed, or its error. */
-  readonly #running = new Map<Approver, { readonly since: number; readonly ended: Promise<void>; result?: unknown }>()
+  readonly #running = new Map<
+    Approver,
+    { readonly since: number; readonly ended: Promise<void>; result?: unknown }
+  >()
   /** Null until people are asked. */
   #people: Approver[] | null = null
   readonly #posted: PostedRequest[] = []
@@ -66,7 +73,10 @@ class Collector {
       if (signal.aborted) throw new NotApproved(`interrupted while ${describeRequest(request)}`)
       await this.#askMore()
       const programs = [...this.#running.values()].map(({ ended }) => ended)
-      await Promise.race([...programs, clock.wait(POLL_MS, AbortSignal.any([signal, this.#closing.signal]))])
+      await Promise.race([
+        ...programs,
+        clock.wait(POLL_MS, AbortSignal.any([signal, this.#closing.signal])),
+      ])
       await this.#checkPrograms()
       await this.#checkFolders()
       if (this.#signed.size >= request.needed) return this.#signed
@@ -90,12 +100,18 @@ class Collector {
     if (programs.length < missing) this.#people ??= await this.#askPeople()
     const people = (this.#people ?? []).filter(({ name }) => !this.#signed.has(name))
     if (this.#signed.size + this.#running.size + people.length >= request.needed) return
-    throw new NotApproved(`${describeRequest(request)}, but signing failed: ${[...this.#rejections].join('; ')}`)
+    throw new NotApproved(
+      `${describeRequest(request)}, but signing failed: ${[...this.#rejections].join('; ')}`,
+    )
   }
 
   #run(approver: Approver, since: number): void {
     const keep = (result: unknown) => void this.#running.set(approver, { since, ended, result })
-    const signing = (approver.signer as ProgramSigner).sign(this.job.request, approver.name, this.#closing.signal)
+    const signing = (approver.signer as ProgramSigner).sign(
+      this.job.request,
+      approver.name,
+      this.#closing.signal,
+    )
     const ended: Promise<void> = signing.then(keep, keep)
     this.#running.set(approver, { since, ended })
   }
@@ -123,7 +139,8 @@ class Collector {
     for (const [approver, { result }] of this.#running) {
       if (result === undefined) continue
       this.#running.delete(approver)
-      const problem = result instanceof Uint8Array ? await this.#accept(approver.name, result) : messageOf(result)
+      const problem =
+        result instanceof Uint8Array ? await this.#accept(approver.name, result) : messageOf(result)
       if (problem !== null) await this.#reject(approver.name, problem)
     }
   }
@@ -146,7 +163,8 @@ class Collector {
   async #accept(name: string, answer: Uint8Array): Promise<string | null> {
     const { request, approvers, onEvent } = this.job
     const approver = approvers.find((candidate) => sameName(candidate.name, name))
-    if (approver === undefined) return `${name}.sig isn't named after one of ${request.signers.join(', ')}`
+    if (approver === undefined)
+      return `${name}.sig isn't named after one of ${request.signers.join(', ')}`
     if (this.#signed.has(approver.name) || this.#signed.size >= request.needed) return null
     const signatures = checkSignatures(answer, digestsOf(request), approver, approvers)
     if (typeof signatures === 'string') return signatures
@@ -158,12 +176,18 @@ class Collector {
   async #reject(name: string, detail: string): Promise<void> {
     if (this.#rejections.has(`${name}: ${detail}`)) return
     this.#rejections.add(`${name}: ${detail}`)
-    await this.job.onEvent({ type: 'signature-rejected', request: this.job.request.number, by: name, detail })
+    await this.job.onEvent({
+      type: 'signature-rejected',
+      request: this.job.request.number,
+      by: name,
+      detail,
+    })
   }
 
   #announce(): Promise<void> {
     const { request, onEvent } = this.job
-    const { number, kind, operation, user, region, clusterId, hsmIds, signers, needed, expiresAt } = request
+    const { number, kind, operation, user, region, clusterId, hsmIds, signers, needed, expiresAt } =
+      request
     return onEvent({
       type: 'signing-requested',
       request: number,

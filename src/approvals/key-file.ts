@@ -18,9 +18,16 @@ const ENCRYPTED = /BEGIN ENCRYPTED PRIVATE KEY|Proc-Type: 4,ENCRYPTED/
 export const readPublicKey = async (path: string): Promise<string> => {
   const pem = await readPem(path)
   if (PRIVATE.test(pem)) {
-    throw usageError('KEY_IS_PRIVATE', `${path} is a private key, which only its owner should have`, [
-      { text: 'Its owner can print the public key', command: `openssl pkey -in ${shellWord(path)} -pubout` },
-    ])
+    throw usageError(
+      'KEY_IS_PRIVATE',
+      `${path} is a private key, which only its owner should have`,
+      [
+        {
+          text: 'Its owner can print the public key',
+          command: `openssl pkey -in ${shellWord(path)} -pubout`,
+        },
+      ],
+    )
   }
   const key = parseKey(path, () => createPublicKey(pem), "isn't a public key in PEM")
   return key.export({ type: 'spki', format: 'pem' }).toString()
@@ -30,14 +37,22 @@ export const readPublicKey = async (path: string): Promise<string> => {
  * @param askPassphrase called only if the key is encrypted
  * @throws {OperatorError} `KEY_UNREADABLE`, `KEY_IS_PUBLIC`, `KEY_INVALID` (exit 2)
  */
-export const readPrivateKey = async (path: string, askPassphrase: () => Promise<Secret>): Promise<KeyObject> => {
+export const readPrivateKey = async (
+  path: string,
+  askPassphrase: () => Promise<Secret>,
+): Promise<KeyObject> => {
   const key = await readPem(path)
   if (!PRIVATE.test(key) && key.includes('-----BEGIN PUBLIC KEY-----')) {
     throw usageError('KEY_IS_PUBLIC', `${path} is a public key, but signing needs the private key`)
   }
-  if (!ENCRYPTED.test(key)) return parseKey(path, () => createPrivateKey(key), "isn't a private key in PEM")
+  if (!ENCRYPTED.test(key))
+    return parseKey(path, () => createPrivateKey(key), "isn't a private key in PEM")
   const passphrase = (await askPassphrase()).reveal()
-  return parseKey(path, () => createPrivateKey({ key, passphrase }), "can't be opened with this passphrase")
+  return parseKey(
+    path,
+    () => createPrivateKey({ key, passphrase }),
+    "can't be opened with this passphrase",
+  )
 }
 
 const readPem = (path: string): Promise<string> =>
@@ -49,7 +64,8 @@ const parseKey = (path: string, parse: () => KeyObject, failure: string): KeyObj
   // OpenSSL's own message could quote the key.
   const key = tryOrNull(parse)
   if (key === null) throw usageError('KEY_INVALID', `${path} ${failure}`)
-  if (key.asymmetricKeyType === 'rsa' && key.asymmetricKeyDetails?.modulusLength === RSA_BITS) return key
+  if (key.asymmetricKeyType === 'rsa' && key.asymmetricKeyDetails?.modulusLength === RSA_BITS)
+    return key
   throw usageError('KEY_INVALID', `${path} isn't an RSA key with ${RSA_BITS} bits`, [
     'Use the key that is registered on the HSMs.',
   ])

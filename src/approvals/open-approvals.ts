@@ -61,7 +61,14 @@ class RunApprovals implements Approvals {
     const owner = this.signers.mfa(subject.target.clusterId, subject.user)
     if (owner === undefined) return undefined
     const sign = async (token: UnsignedToken) => {
-      const signed = await this.#request('mfa', subject, token, [owner], 1, this.#now() + this.signers.waitMs)
+      const signed = await this.#request(
+        'mfa',
+        subject,
+        token,
+        [owner],
+        1,
+        this.#now() + this.signers.waitMs,
+      )
       return signed?.get(owner.name) ?? this.#timeOut(`the MFA signature of ${owner.name}`, subject)
     }
     return { publicKey: owner.publicKey, sign }
@@ -77,7 +84,8 @@ class RunApprovals implements Approvals {
         if (approval !== null) this.#unused.set(session, approval)
         return answer
       }
-      if (approval !== null && /signature/i.test(answer.text)) throw rejected(subject, approval.signedBy, answer.text)
+      if (approval !== null && /signature/i.test(answer.text))
+        throw rejected(subject, approval.signedBy, answer.text)
       if (attempt === MAX_ATTEMPTS) return answer
       needed = (await session.quorum(subject.target))[quorumOf(subject)]
       if (needed < 2) return answer
@@ -89,7 +97,8 @@ class RunApprovals implements Approvals {
     const { target, admin } = subject
     const unused = this.#unused.get(session)
     this.#unused.delete(session)
-    if (unused?.subject === JSON.stringify(subject) && unused.expiresAt > this.#now() + MARGIN_MS) return unused
+    if (unused?.subject === JSON.stringify(subject) && unused.expiresAt > this.#now() + MARGIN_MS)
+      return unused
     const approvers = this.#approvers(target.clusterId, admin)
     if (approvers.length < needed) {
       throw new NotApproved(
@@ -101,9 +110,18 @@ class RunApprovals implements Approvals {
       const token = await session.requestApproval(target, quorumOf(subject), admin)
       if (token === null) return null
       const expiresAt = this.#now() + token.leftMs
-      const signed = await this.#request('quorum', subject, token, approvers, needed, Math.min(expiresAt, deadline))
+      const signed = await this.#request(
+        'quorum',
+        subject,
+        token,
+        approvers,
+        needed,
+        Math.min(expiresAt, deadline),
+      )
       if (signed === null) continue
-      const signatures = [...signed].flatMap(([name, all]) => all.map((signature) => ({ name, signature })))
+      const signatures = [...signed].flatMap(([name, all]) =>
+        all.map((signature) => ({ name, signature })),
+      )
       const answer = await session.approve(target, token, signatures)
       const signedBy = [...signed.keys()]
       if (answer.kind !== 'done') throw rejected(subject, signedBy, answer.text)
@@ -133,15 +151,27 @@ class RunApprovals implements Approvals {
       requester: operation === 'login' ? user.name : admin.name,
       signers: approvers.map(({ name }) => name),
       needed,
-      digests: token.digests.map(({ hsmId, digest }) => ({ hsmId, sha256: Buffer.from(digest).toString('hex') })),
+      digests: token.digests.map(({ hsmId, digest }) => ({
+        hsmId,
+        sha256: Buffer.from(digest).toString('hex'),
+      })),
       expiresAt: new Date(expiresAt).toISOString(),
     }
-    return collectSignatures({ request, token: token.file, approvers, clock: this.clock, signal, onEvent })
+    return collectSignatures({
+      request,
+      token: token.file,
+      approvers,
+      clock: this.clock,
+      signal,
+      onEvent,
+    })
   }
 
   #approvers(clusterId: ClusterId, admin: HsmUserRef): readonly Approver[] {
     const { approvers, allowSelfApproval } = this.signers
-    return approvers(clusterId).filter(({ name }) => allowSelfApproval || !sameName(name, admin.name))
+    return approvers(clusterId).filter(
+      ({ name }) => allowSelfApproval || !sameName(name, admin.name),
+    )
   }
 
   #timeOut(what: string, subject: Subject): never {

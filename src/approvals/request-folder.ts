@@ -3,8 +3,9 @@ import { HeldFolder } from '../host/files/held-folder.js'
 import { readFileAt } from '../host/files/open-file.js'
 import { type Content, writeAt } from '../host/files/write-atomically.js'
 
-// Others write these folders, and a link in one that was copied or unpacked belongs to the account that did so.
-// So nothing here follows a link, whichever account owns it. All throw `UnusableFile` and the system's own errors.
+// Others write these folders, and a link in one that was copied or unpacked belongs to the account
+// that did so. So nothing here follows a link, whichever account owns it. All throw `UnusableFile`
+// and the system's own errors.
 
 /** Reads a regular file in a request's folder. */
 export const readInFolder = (path: string, name: string, maxBytes: number): Buffer => {
@@ -13,7 +14,11 @@ export const readInFolder = (path: string, name: string, maxBytes: number): Buff
 }
 
 /** Replaces a file or a link in a request's folder. */
-export const writeInFolder = async (path: string, name: string, content: Content): Promise<void> => {
+export const writeInFolder = async (
+  path: string,
+  name: string,
+  content: Content,
+): Promise<void> => {
   using folder = HeldFolder.openExactly(path)
   await writeAt({ folder, name }, content, { mode: 0o644 })
 }
@@ -25,7 +30,11 @@ export const listFiles = async (path: string): Promise<readonly string[]> => {
 }
 
 /** Creates a request's folder, which appears with all of its files at once. */
-export const createFolder = async (directory: string, name: string, files: Record<string, Content>): Promise<void> => {
+export const createFolder = async (
+  directory: string,
+  name: string,
+  files: Record<string, Content>,
+): Promise<void> => {
   using parent = HeldFolder.openExactly(directory)
   const draftName = `.${name}`
   await mkdir(parent.pathOf(draftName))

@@ -16,13 +16,21 @@ const DIGEST_INFO = Buffer.from('3031300d060960864801650304020105000420', 'hex')
 
 /** Signs a digest without hashing it again, like `openssl pkeyutl -sign -pkeyopt digest:sha256`. */
 export const signDigest = (key: KeyObject, digest: Uint8Array): Buffer =>
-  privateEncrypt({ key, padding: constants.RSA_PKCS1_PADDING }, Buffer.concat([DIGEST_INFO, digest]))
+  privateEncrypt(
+    { key, padding: constants.RSA_PKCS1_PADDING },
+    Buffer.concat([DIGEST_INFO, digest]),
+  )
 
-/** Splits what a tool printed, raw or as base64 in any number of lines. Null unless it's `count` signatures. */
+/**
+ * Splits what a tool printed, raw or as base64 in any number of lines. Null unless it's `count`
+ * signatures.
+ */
 export const parseSignatures = (bytes: Uint8Array, count: number): readonly Buffer[] | null => {
   const raw = Buffer.from(bytes)
   if (raw.length === count * SIGNATURE_BYTES) {
-    return Array.from({ length: count }, (_, at) => raw.subarray(at * SIGNATURE_BYTES, (at + 1) * SIGNATURE_BYTES))
+    return Array.from({ length: count }, (_, at) =>
+      raw.subarray(at * SIGNATURE_BYTES, (at + 1) * SIGNATURE_BYTES),
+    )
   }
   const text = raw.toString('latin1').replace(/\s+/g, '')
   const pieces = text.match(SIGNATURE_BASE64) ?? []
@@ -50,9 +58,12 @@ export const checkSignatures = (
     const signed = signedDigest(signer, signature)
     if (signed === null) {
       const other = others.find((key) => signedDigest(key, signature) !== null)
-      return other ? `signed with the key of ${other.name}` : `doesn't match the --approver-key of ${signer.name}`
+      return other
+        ? `signed with the key of ${other.name}`
+        : `doesn't match the --approver-key of ${signer.name}`
     }
-    if (signed.equals(sha256(digest))) return 'the digest was hashed again: use openssl pkeyutl, not openssl dgst'
+    if (signed.equals(sha256(digest)))
+      return 'the digest was hashed again: use openssl pkeyutl, not openssl dgst'
     if (!signed.equals(digest)) return 'the signature is for another request'
   }
   return signatures
@@ -60,6 +71,10 @@ export const checkSignatures = (
 
 /** Null if it's another key's signature, or not RSA PKCS#1 v1.5 over a SHA-256 digest. */
 const signedDigest = ({ publicKey }: NamedKey, signature: Uint8Array): Buffer | null => {
-  const opened = tryOrNull(() => publicDecrypt({ key: publicKey, padding: constants.RSA_PKCS1_PADDING }, signature))
-  return opened?.subarray(0, DIGEST_INFO.length).equals(DIGEST_INFO) ? opened.subarray(DIGEST_INFO.length) : null
+  const opened = tryOrNull(() =>
+    publicDecrypt({ key: publicKey, padding: constants.RSA_PKCS1_PADDING }, signature),
+  )
+  return opened?.subarray(0, DIGEST_INFO.length).equals(DIGEST_INFO)
+    ? opened.subarray(DIGEST_INFO.length)
+    : null
 }

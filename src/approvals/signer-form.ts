@@ -37,7 +37,9 @@ export const parseAdminMfa = (text: string): ClusterSigner => {
 }
 
 /** `USER=SIGNER`. @throws {OperatorError} `SIGNER_MALFORMED`, `USER_MALFORMED` (exit 2) */
-export const parseUserMfa = (text: string): { readonly user: HsmUserRef; readonly signer: SignerForm } => {
+export const parseUserMfa = (
+  text: string,
+): { readonly user: HsmUserRef; readonly signer: SignerForm } => {
   const [user, value] = splitAtEquals(text)
   const signer = readSigner(value)
   if (user !== '' && signer !== null) return { user: parseUserRef(user), signer }
@@ -45,7 +47,9 @@ export const parseUserMfa = (text: string): { readonly user: HsmUserRef; readonl
 }
 
 /** `NAME=FILE`. @throws {OperatorError} `KEY_MALFORMED` (exit 2) */
-export const parseApproverKey = (text: string): { readonly name: string; readonly path: string } => {
+export const parseApproverKey = (
+  text: string,
+): { readonly name: string; readonly path: string } => {
   const [typedName, path] = splitAtEquals(text)
   const name = typedName.replace(/^\w+:/, '')
   if (NAME.test(name) && path !== '') return { name, path }

@@ -94,14 +94,17 @@ const MAX_ANSWER_BYTES = 16 * 1024
 const MAX_ANSWERS = 100
 
 /**
- * Writes a folder for each signing request into `directory`, and reads the signatures that people add to it.
+ * Writes a folder for each signing request into `directory`, and reads the signatures that people
+ * add to it.
  * @throws {OperatorError} `REQUEST_UNWRITABLE` (exit 2)
  */
 export const directorySigner = async (directory: string): Promise<DirectorySigner> => {
   const unwritable = (error: unknown): never => {
-    throw usageError('REQUEST_UNWRITABLE', `can't write signing requests: ${directory} ${formatFileError(error)}`, [
-      'Create or mount the directory first.',
-    ])
+    throw usageError(
+      'REQUEST_UNWRITABLE',
+      `can't write signing requests: ${directory} ${formatFileError(error)}`,
+      ['Create or mount the directory first.'],
+    )
   }
   const resolved = await resolveWritable(directory).catch(unwritable)
   return {
@@ -119,7 +122,10 @@ export const directorySigner = async (directory: string): Promise<DirectorySigne
   }
 }
 
-/** The operator named this path, so it follows the rule for links, once. Below it, no link is followed. */
+/**
+ * The operator named this path, so it follows the rule for links, once. Below it, no link is
+ * followed.
+ */
 const resolveWritable = async (directory: string): Promise<string> => {
   using held = HeldFolder.open(directory)
   await access(held.pathOf('.'), constants.W_OK)
@@ -127,7 +133,11 @@ const resolveWritable = async (directory: string): Promise<string> => {
 }
 
 /** The newest folder sorts last. */
-const writeFolder = async (directory: string, request: SigningRequest, token: Uint8Array): Promise<string> => {
+const writeFolder = async (
+  directory: string,
+  request: SigningRequest,
+  token: Uint8Array,
+): Promise<string> => {
   const time = new Date().toISOString().replace(/[-:.]/g, '')
   const name = `${time}-${request.number}-${request.clusterId}-${request.operation}`
   await createFolder(directory, name, {
@@ -141,11 +151,14 @@ const writeFolder = async (directory: string, request: SigningRequest, token: Ui
 /** Skips what can't be read yet. Some file systems change the case of names. */
 const readAnswers = async (folder: string): Promise<ReadonlyMap<string, Uint8Array>> => {
   const answers = new Map<string, Uint8Array>()
-  const files = (await listFiles(folder).catch(() => [])).filter((file) => /^[^.].*\.sig$/i.test(file))
+  const files = (await listFiles(folder).catch(() => [])).filter((file) =>
+    /^[^.].*\.sig$/i.test(file),
+  )
   for (const file of files.slice(0, MAX_ANSWERS)) {
     const answer = tryOrNull(() => readInFolder(folder, file, MAX_ANSWER_BYTES))
     // The name is shown on the screen.
-    if (answer?.length) answers.set(file.slice(0, -'.sig'.length).replace(/[^\w .()-]/g, '?'), answer)
+    if (answer?.length)
+      answers.set(file.slice(0, -'.sig'.length).replace(/[^\w .()-]/g, '?'), answer)
   }
   return answers
 }

@@ -11,13 +11,19 @@ import {
 import { sha256Of } from '../common/sha256.js'
 import { counted } from '../common/text.js'
 
-/** Names and IDs only, so that no value can imitate another line of `REQUEST.txt`, or mean anything to a shell. */
+/**
+ * Names and IDs only, so that no value can imitate another line of `REQUEST.txt`, or mean anything
+ * to a shell.
+ */
 const word = z.string().regex(/^\w[\w:.-]{0,63}$/)
 
 /** More than a cluster can have HSMs, or users. */
 const MAX_ITEMS = 1_024
 
-const digest = z.strictObject({ hsmId: word.nullable(), sha256: z.string().regex(/^[0-9a-f]{64}$/) })
+const digest = z.strictObject({
+  hsmId: word.nullable(),
+  sha256: z.string().regex(/^[0-9a-f]{64}$/),
+})
 
 /** One thing to sign, as `request.json` has it. */
 export const REQUEST = z
@@ -43,7 +49,10 @@ export const REQUEST = z
   })
   .refine(({ kind, operation }) => kind === 'mfa' || operation !== 'login')
   // A key logs in its owner, so only that user can be asked for an MFA signature.
-  .refine(({ kind, user, signers }) => kind === 'quorum' || signers.every((name) => sameName(name, userName(user))))
+  .refine(
+    ({ kind, user, signers }) =>
+      kind === 'quorum' || signers.every((name) => sameName(name, userName(user))),
+  )
   .refine(({ needed, signers }) => needed <= signers.length)
 
 export type SigningRequest = Readonly<z.infer<typeof REQUEST>>
@@ -55,10 +64,12 @@ export const digestsOf = ({ digests }: SigningRequest): readonly Buffer[] =>
 export const describeRequest = (request: SigningRequest): string => {
   const { kind, operation, user, password, requester, signers, needed } = request
   const where = `${request.region}/${request.clusterId} (${counted(request.hsmIds.length, 'HSM')})`
-  const names = needed === signers.length ? signers.join(', ') : `${needed} of ${signers.join(', ')}`
+  const names =
+    needed === signers.length ? signers.join(', ') : `${needed} of ${signers.join(', ')}`
   const change = {
     login: `log in as ${user}`,
-    'set-password': password === 'old' ? `restore the old password of ${user}` : `set a new password for ${user}`,
+    'set-password':
+      password === 'old' ? `restore the old password of ${user}` : `set a new password for ${user}`,
     'create-user': `create ${user}`,
     replicate: `replicate ${user} with its password`,
   }[operation]
@@ -69,7 +80,10 @@ export const describeRequest = (request: SigningRequest): string => {
 const ANY_DATA = `lockstep can't verify that the token came from an HSM. It could be other data,
 so use this key for nothing but HSMs.`
 
-/** What a signature is good for. An HSM knows the token, but nothing of the request that came with it. */
+/**
+ * What a signature is good for. An HSM knows the token, but nothing of the request that came with
+ * it.
+ */
 export const describeEffect = ({ kind, requester }: SigningRequest): string =>
   kind === 'quorum'
     ? `The HSMs don't enforce this description. With enough signatures, they allow
@@ -90,7 +104,9 @@ Request  ${request.number}${request.rotationId === null ? '' : ` of rotation ${r
 HSMs     ${request.hsmIds.join(', ')}
 Expires  ${request.expiresAt}`
 
-/** `REQUEST.txt`. It contains the digests, so its hash covers what people read and what they sign. */
+/**
+ * `REQUEST.txt`. It contains the digests, so its hash covers what people read and what they sign.
+ */
 export const formatRequest = (request: SigningRequest): string => {
   const [name] = request.signers
   const digests = digestsOf(request).map((digest) => digest.toString('base64'))

@@ -27,7 +27,9 @@ export interface AwsResource {
   readonly profile: string | null
 }
 
-/** The source cluster, whose identity and Region apply to every resource that doesn't name its own. */
+/**
+ * The source cluster, whose identity and Region apply to every resource that doesn't name its own.
+ */
 export interface Source {
   readonly endpointUrl?: string | undefined
   identity(resource: AwsResource): Promise<Identity>
@@ -35,25 +37,41 @@ export interface Source {
   region(): Promise<string | null>
 }
 
-export const accountOf = (arn: string | null | undefined): string | null => arn?.split(':')[4] || null
+export const accountOf = (arn: string | null | undefined): string | null =>
+  arn?.split(':')[4] || null
 
 /** The ARN of a secret's replica differs from its own only in the Region. */
-export const arnIn = (region: string, arn: string): string => arn.split(':').with(3, region).join(':')
+export const arnIn = (region: string, arn: string): string =>
+  arn.split(':').with(3, region).join(':')
 
 export const formatIdentity = ({ profile, roleArn }: Identity): string =>
   roleArn ?? (profile === null ? 'your default credentials' : `profile ${profile}`)
 
-export const isRoleArn = (text: string): boolean => /^arn:aws[a-z-]*:iam::\d{12}:role\/\S+$/.test(text)
+export const isRoleArn = (text: string): boolean =>
+  /^arn:aws[a-z-]*:iam::\d{12}:role\/\S+$/.test(text)
 
-/** Reads a name or an ARN. It may end in `?profile=NAME`, since AWS allows no `?` in these names. */
+/**
+ * Reads a name or an ARN. It may end in `?profile=NAME`, since AWS allows no `?` in these names.
+ */
 export const parseResource = (text: string): AwsResource => {
   const [id = '', profile] = text.split('?profile=')
   const arn = id.startsWith('arn:') ? id : null
-  return { id, region: arn?.split(':')[3] || null, account: accountOf(arn), profile: profile || null }
+  return {
+    id,
+    region: arn?.split(':')[3] || null,
+    account: accountOf(arn),
+    profile: profile || null,
+  }
 }
 
-/** One for the process, like the AWS CLI's global flags, so that no client can fall back to another account. */
-let loadSource = async (): Promise<Source> => ({ identity: async () => ({ profile: null }), region: async () => null })
+/**
+ * One for the process, like the AWS CLI's global flags, so that no client can fall back to another
+ * account.
+ */
+let loadSource = async (): Promise<Source> => ({
+  identity: async () => ({ profile: null }),
+  region: async () => null,
+})
 
 /** Each command calls this when it has parsed its flags. `load` runs only if a resource is used. */
 export const setSource = (load: () => Promise<Source>): void => {
@@ -63,13 +81,16 @@ export const setSource = (load: () => Promise<Source>): void => {
 const ownSource = new AsyncLocalStorage<Source>()
 
 /** For a command that reads several families at once, each in its own account. */
-export const withSource = <T>(source: Source, work: () => Promise<T>): Promise<T> => ownSource.run(source, work)
+export const withSource = <T>(source: Source, work: () => Promise<T>): Promise<T> =>
+  ownSource.run(source, work)
 
 /**
  * The identity and Region for a resource. It ignores `AWS_REGION`, which differs between hosts.
  * @throws {OperatorError} `REGION_UNKNOWN`, `IDENTITY_UNKNOWN` (exit 2)
  */
-export const accessTo = async (resource: AwsResource): Promise<AwsAccess & { readonly region: string }> => {
+export const accessTo = async (
+  resource: AwsResource,
+): Promise<AwsAccess & { readonly region: string }> => {
   const source = ownSource.getStore() ?? (await loadSource())
   const region = resource.region ?? (await source.region())
   if (region === null) {
@@ -78,14 +99,24 @@ export const accessTo = async (resource: AwsResource): Promise<AwsAccess & { rea
       "lockstep doesn't use AWS_REGION for this, because it differs between hosts.",
     ])
   }
-  const identity = resource.profile === null ? await source.identity(resource) : { profile: resource.profile }
+  const identity =
+    resource.profile === null ? await source.identity(resource) : { profile: resource.profile }
   return { ...identity, region, endpointUrl: source.endpointUrl }
 }
 
-/** Advice to run the AWS CLI in the same Region and account. It has no flag for a role, so the text names it. */
-export const awsCliAdvice = (text: string, command: string, { region, profile, roleArn }: AwsAccess): Advice => ({
-  text: roleArn === undefined ? text : `${text}, with credentials for account ${accountOf(roleArn)}`,
-  command: `aws ${command} ${formatFlags({ region, profile: roleArn === undefined ? profile : null })}`.trimEnd(),
+/**
+ * Advice to run the AWS CLI in the same Region and account. It has no flag for a role, so the text
+ * names it.
+ */
+export const awsCliAdvice = (
+  text: string,
+  command: string,
+  { region, profile, roleArn }: AwsAccess,
+): Advice => ({
+  text:
+    roleArn === undefined ? text : `${text}, with credentials for account ${accountOf(roleArn)}`,
+  command:
+    `aws ${command} ${formatFlags({ region, profile: roleArn === undefined ? profile : null })}`.trimEnd(),
 })
 
 /** Omits flags without a value. */

@@ -16,12 +16,17 @@ const Account = z
     roleArn: z.string().refine(isRoleArn, 'Expected the ARN of a role').exactOptional(),
     externalId: z.string().min(2).exactOptional(),
   })
-  .refine(({ roleArn, externalId }) => roleArn || !externalId, { message: 'It needs a roleArn', path: ['externalId'] })
+  .refine(({ roleArn, externalId }) => roleArn || !externalId, {
+    message: 'It needs a roleArn',
+    path: ['externalId'],
+  })
 
 const AccountsFile = z.strictObject({ accounts: z.array(Account).min(1) })
 
 /** @throws {OperatorError} exit 2: `ACCOUNTS_UNREADABLE`, `BAD_ACCOUNTS`, `BAD_REGION` */
-export const readAccounts = async (file: string): Promise<(Identity & { regions: RegionName[] })[]> => {
+export const readAccounts = async (
+  file: string,
+): Promise<(Identity & { regions: RegionName[] })[]> => {
   const text = await readText(file).catch((error) => {
     throw usageError('ACCOUNTS_UNREADABLE', `the accounts file ${file} ${formatFileError(error)}`, [
       'Check --accounts.',
@@ -30,7 +35,8 @@ export const readAccounts = async (file: string): Promise<(Identity & { regions:
   const { data, error } = AccountsFile.safeParse(parseYaml(file, text), { reportInput: true })
   if (error !== undefined) {
     const [{ path, message, input }] = error.issues as [z.core.$ZodIssue]
-    const value = typeof input === 'object' || input === undefined ? '' : ` ${JSON.stringify(input)}`
+    const value =
+      typeof input === 'object' || input === undefined ? '' : ` ${JSON.stringify(input)}`
     throw invalid(file, `${z.core.toDotPath(path) || 'content'}${value}`, message)
   }
   return data.accounts.map(({ profile = null, regions, ...role }) => ({

@@ -24,7 +24,10 @@ export const callerOf = async (access: AwsAccess): Promise<string> => {
   const client = new STSClient(await clientOptions('sts', access, { maxAttempts: 2 }))
   const command = new GetCallerIdentityCommand({})
   try {
-    return (await within(CALLER_MS, (abortSignal) => client.send(command, { abortSignal }))).Arn ?? 'unknown'
+    return (
+      (await within(CALLER_MS, (abortSignal) => client.send(command, { abortSignal }))).Arn ??
+      'unknown'
+    )
   } catch (error) {
     throw toFailure(error)
   } finally {
@@ -33,13 +36,17 @@ export const callerOf = async (access: AwsAccess): Promise<string> => {
 }
 
 /**
- * When the profile's credentials expire. Until then, a role that is assumed with them can be renewed.
+ * When the profile's credentials expire. Until then, a role that is assumed with them can be
+ * renewed.
  * @throws {ApiFailure}
  */
 export const sessionOf = async ({ profile, region, endpointUrl }: AwsAccess): Promise<Session> => {
   try {
     const { expiration } = await credentialsFor({ profile, region, endpointUrl })()
-    return { endsAt: expiration ?? null, isRenewed: !usesEnvironmentKeys(profile) && !(await needsMfa(profile)) }
+    return {
+      endsAt: expiration ?? null,
+      isRenewed: !usesEnvironmentKeys(profile) && !(await needsMfa(profile)),
+    }
   } catch (error) {
     throw toFailure(error)
   }

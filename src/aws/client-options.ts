@@ -12,7 +12,11 @@ interface Tuning {
 }
 
 /** The options of every AWS client: Region, credentials, endpoint, proxy and CA bundle. */
-export const clientOptions = async (service: Service, access: AwsAccess, { maxAttempts, timeouts, env }: Tuning) => {
+export const clientOptions = async (
+  service: Service,
+  access: AwsAccess,
+  { maxAttempts, timeouts, env }: Tuning,
+) => {
   // The SDK's warning about future versions of Node would interrupt the progress display.
   process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true'
   return {

@@ -7,8 +7,8 @@ import { toFailure } from './failure.js'
 const TIMEOUTS = { connectionTimeout: 5_000, requestTimeout: 5_000 }
 
 /**
- * How many milliseconds AWS's clock is ahead of this host's, to about a second. The request is unsigned, because a
- * wrong clock breaks signatures.
+ * How many milliseconds AWS's clock is ahead of this host's, to about a second. The request is
+ * unsigned, because a wrong clock breaks signatures.
  * @throws {ApiFailure}
  */
 export const clockAhead = async (access: AwsAccess): Promise<number> => {
@@ -22,7 +22,12 @@ export const clockAhead = async (access: AwsAccess): Promise<number> => {
       UseDualStack: await config.useDualstackEndpoint(),
     })
     const { protocol, hostname, host, port } = url
-    const request = new HttpRequest({ protocol, hostname, ...(port && { port: Number(port) }), headers: { host } })
+    const request = new HttpRequest({
+      protocol,
+      hostname,
+      ...(port && { port: Number(port) }),
+      headers: { host },
+    })
     const sentAt = Date.now()
     const { response } = await options.requestHandler.handle(request)
     const date = Date.parse(response.headers['date'] ?? '')

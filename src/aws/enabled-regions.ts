@@ -20,7 +20,8 @@ export const listEnabledRegions = async (access: AwsAccess): Promise<RegionName[
       { RegionOptStatusContains: ['ENABLED', 'ENABLED_BY_DEFAULT'] },
       { abortSignal },
     )
-    for await (const { Regions = [] } of pages) names.push(...Regions.flatMap((region) => region.RegionName ?? []))
+    for await (const { Regions = [] } of pages)
+      names.push(...Regions.flatMap((region) => region.RegionName ?? []))
     return names.filter(isRegionName)
   }
   return within(LIST_REGIONS_MS, list).finally(() => client.destroy())

@@ -18,7 +18,8 @@ export class NoAccess extends Error {
   }
 }
 
-export const adviceOf = (error: unknown): readonly Advice[] => (error instanceof NoAccess ? error.advice : [])
+export const adviceOf = (error: unknown): readonly Advice[] =>
+  error instanceof NoAccess ? error.advice : []
 
 /** `not-enabled`: the account hasn't enabled the Region, or CloudHSM isn't offered there. */
 type FailureKind = 'denied' | 'not-enabled' | 'no-credentials' | 'unreachable' | 'failed'
@@ -47,16 +48,26 @@ interface SdkError extends Error {
 /** By name, because errors outside a client's model have no class. */
 const KINDS: readonly (readonly [FailureKind, RegExp])[] = [
   ['denied', /AccessDenied|UnauthorizedOperation|Signature|MissingAuthenticationToken/],
-  ['not-enabled', /UnrecognizedClient|InvalidClientTokenId|RegionDisabled|AuthFailure|OptInRequired/],
+  [
+    'not-enabled',
+    /UnrecognizedClient|InvalidClientTokenId|RegionDisabled|AuthFailure|OptInRequired/,
+  ],
   ['no-credentials', /(Credentials|Token)ProviderError|ExpiredToken|RequestExpired/],
   ['unreachable', /TimedOut|TimeoutError|ProxyRefusal/],
 ]
 
 /** These names add nothing to the message. */
-const PLAIN_NAMES = ['Error', 'TimedOut', 'TimeoutError', 'ProxyRefusal', 'CredentialsProviderError']
+const PLAIN_NAMES = [
+  'Error',
+  'TimedOut',
+  'TimeoutError',
+  'ProxyRefusal',
+  'CredentialsProviderError',
+]
 
 const TRANSIENT_NAME = /TimedOut|TimeoutError|CloudHsm(Service|InternalFailure)Exception/
-const TRANSIENT_CODE = /^E(CONN(REFUSED|RESET|ABORTED)|TIMEDOUT|(HOST|NET)UNREACH|AI_AGAIN|PIPE|PROTO)/
+const TRANSIENT_CODE =
+  /^E(CONN(REFUSED|RESET|ABORTED)|TIMEDOUT|(HOST|NET)UNREACH|AI_AGAIN|PIPE|PROTO)/
 const PERMANENT_CODE = /^(ENOTFOUND|CERT_|DEPTH_ZERO|SELF_SIGNED|UNABLE_TO|ERR_TLS)/
 const WRONG_TIME = /Signature (expired|not yet current)|RequestTimeTooSkewed/
 const THROTTLED = /Throttl|TooManyRequests|RequestLimitExceeded|SlowDown|PriorRequestNotComplete/
@@ -75,7 +86,8 @@ const codeOf = (error: unknown): string => {
   return /^AWS SDK error wrapper for .*?\b(E[A-Z_]{3,})\b/.exec(message)?.[1] ?? ''
 }
 
-export const isThrottled = (error: unknown): boolean => THROTTLED.test((error as Error).name) || statusOf(error) === 429
+export const isThrottled = (error: unknown): boolean =>
+  THROTTLED.test((error as Error).name) || statusOf(error) === 429
 
 /** Whether the same request may succeed a moment later. */
 export const isTransient = (error: unknown): boolean =>
@@ -92,12 +104,19 @@ export const toFailure = (error: unknown): ApiFailure => {
     return new ApiFailure('failed', `the response isn't JSON (HTTP ${statusOf(error)})`, error)
 
   const isNetwork = TRANSIENT_CODE.test(code) || PERMANENT_CODE.test(code)
-  const kind = KINDS.find(([, names]) => names.test(name))?.[0] ?? (isNetwork ? 'unreachable' : 'failed')
-  const text = oneLine(message.replace(/^AWS SDK error wrapper for (\w*Error: )?/, '')) || code || 'no reason given'
+  const kind =
+    KINDS.find(([, names]) => names.test(name))?.[0] ?? (isNetwork ? 'unreachable' : 'failed')
+  const text =
+    oneLine(message.replace(/^AWS SDK error wrapper for (\w*Error: )?/, '')) ||
+    code ||
+    'no reason given'
   const reason = PLAIN_NAMES.includes(name) ? text : `${name}: ${text}`
   if (!WRONG_TIME.test(reason)) return new ApiFailure(kind, reason, error, adviceOf(error))
-  return new ApiFailure(kind, `this host's clock differs from AWS's (${reason})`, error, ["Correct this host's clock."])
+  return new ApiFailure(kind, `this host's clock differs from AWS's (${reason})`, error, [
+    "Correct this host's clock.",
+  ])
 }
 
 /** AWS or a proxy may send anything. Control characters are escaped when the text is printed. */
-const oneLine = (text: string): string => truncate(text.replace(/\s+/g, ' ').trim(), MAX_MESSAGE_LENGTH)
+const oneLine = (text: string): string =>
+  truncate(text.replace(/\s+/g, ' ').trim(), MAX_MESSAGE_LENGTH)

@@ -23,7 +23,10 @@ export const NO_LOCATIONS: AwsLocations = { clusters: [], store: null, lock: nul
 
 /** For example `111122223333 (profile prod, role Rotation)` or `SIMULATOR 111122223333`. */
 export const formatAccount = ({ account, profile, roleArn, isSimulator }: AwsLocation): string => {
-  const identity = [profile && `profile ${profile}`, roleArn && `role ${roleArn.split('/').at(-1)}`].filter(Boolean)
+  const identity = [
+    profile && `profile ${profile}`,
+    roleArn && `role ${roleArn.split('/').at(-1)}`,
+  ].filter(Boolean)
   const name = isSimulator ? `SIMULATOR ${account ?? ''}`.trim() : (account ?? 'unknown account')
   return identity.length === 0 ? name : `${name} (${identity.join(', ')})`
 }

@@ -9,7 +9,8 @@ type Profiles = Readonly<Record<string, Profile>>
 export const LIST_PROFILES = { text: 'See your profiles', command: 'aws configure list-profiles' }
 
 /** The SDK is slow to load, and caches the files. */
-export const readProfiles = async (): Promise<Profiles> => (await import('@smithy/core/config')).parseKnownFiles({})
+export const readProfiles = async (): Promise<Profiles> =>
+  (await import('@smithy/core/config')).parseKnownFiles({})
 
 /** Null if neither a flag nor a variable names a profile. */
 export const selectedProfile = (named: string | null, env = process.env): string | null =>
@@ -17,7 +18,8 @@ export const selectedProfile = (named: string | null, env = process.env): string
 
 /** As in the AWS CLI, keys in the environment override `AWS_PROFILE`, but not `--profile`. */
 export const usesEnvironmentKeys = (named: string | null): boolean =>
-  named === null && Boolean(process.env['AWS_ACCESS_KEY_ID'] && process.env['AWS_SECRET_ACCESS_KEY'])
+  named === null &&
+  Boolean(process.env['AWS_ACCESS_KEY_ID'] && process.env['AWS_SECRET_ACCESS_KEY'])
 
 /** The profile that the credentials come from, if it has a name. */
 export const signInProfile = (named: string | null): string | null =>
@@ -29,8 +31,11 @@ export const settingsOf = async (named: string | null, env = process.env): Promi
 
 /** @param usedBy the profile that has it as `source_profile` */
 export const unknownProfile = (name: string, profiles: Profiles, usedBy?: string): NoAccess => {
-  const names = Object.keys(profiles).filter((section) => !/^(sso-session|services)\./.test(section))
-  const subject = usedBy === undefined ? `profile "${name}"` : `source_profile "${name}" of profile "${usedBy}"`
+  const names = Object.keys(profiles).filter(
+    (section) => !/^(sso-session|services)\./.test(section),
+  )
+  const subject =
+    usedBy === undefined ? `profile "${name}"` : `source_profile "${name}" of profile "${usedBy}"`
   const guesses = nearest(name, names).map((guess) => `Did you mean ${guess}?`)
   return new NoAccess(`${subject} doesn't exist`, [...guesses, LIST_PROFILES])
 }

@@ -8,11 +8,14 @@ const SIMULATOR_HEADER = 'x-lockstep-simulator'
 const TIMEOUTS = { connectionTimeout: 5_000, requestTimeout: 5_000 }
 
 /**
- * Asks an endpoint whether it's the simulator. AWS itself gets no request. The request is unsigned and names no
- * Region, so the simulator answers it whichever of its Regions are lost.
+ * Asks an endpoint whether it's the simulator. AWS itself gets no request. The request is unsigned
+ * and names no Region, so the simulator answers it whichever of its Regions are lost.
  * @returns null if the endpoint may be the simulator, and doesn't answer
  */
-export const findProvider = async (access: AwsAccess, service: Service = 'cloudhsm_v2'): Promise<Provider | null> => {
+export const findProvider = async (
+  access: AwsAccess,
+  service: Service = 'cloudhsm_v2',
+): Promise<Provider | null> => {
   const endpoint = await endpointOf(service, access)
   // AWS's endpoints, also those in a VPC, use HTTPS. The simulator has only plain HTTP.
   if (endpoint === undefined || new URL(endpoint).protocol !== 'http:') return 'aws'
@@ -20,7 +23,13 @@ export const findProvider = async (access: AwsAccess, service: Service = 'cloudh
   const { HttpRequest } = await import('@smithy/core/protocols')
   const { AwsHttpHandler } = await import('./http/handler.js')
   const { protocol, hostname, host, port, pathname: path } = new URL(endpoint)
-  const request = new HttpRequest({ protocol, hostname, ...(port && { port: Number(port) }), path, headers: { host } })
+  const request = new HttpRequest({
+    protocol,
+    hostname,
+    ...(port && { port: Number(port) }),
+    path,
+    headers: { host },
+  })
   const handler = new AwsHttpHandler(access.profile, process.env, TIMEOUTS)
   try {
     const { response } = await handler.handle(request)
@@ -34,6 +43,9 @@ export const findProvider = async (access: AwsAccess, service: Service = 'cloudh
   }
 }
 
-/** Whether the endpoint says that it's the simulator. To protect something, use `findProvider`, which may not know. */
+/**
+ * Whether the endpoint says that it's the simulator. To protect something, use `findProvider`,
+ * which may not know.
+ */
 export const usesSimulator = async (access: AwsAccess, service?: Service): Promise<boolean> =>
   (await findProvider(access, service)) === 'simulator'

@@ -18,7 +18,10 @@ const WITHOUT_CLOUDHSM = words(`
   ap-east-2 ap-southeast-4 me-west-1 sa-west-1 cn-north-1 cn-northwest-1 eusc-de-east-1
   us-iso-east-1 us-iso-west-1 us-isob-east-1 us-isob-west-1 eu-isoe-west-1 us-isof-east-1 us-isof-south-1`)
 
-/** The SDK doesn't export its list, so a test compares the two. A partition's first Region is its default. */
+/**
+ * The SDK doesn't export its list, so a test compares the two. A partition's first Region is its
+ * default.
+ */
 export const REGIONS: readonly RegionName[] = [...WITH_CLOUDHSM, ...WITHOUT_CLOUDHSM]
 
 /** By the start of their Regions' names. */
@@ -38,7 +41,8 @@ export const partitionOf = (region: string): string =>
 
 export const hasCloudHsm = (region: RegionName): boolean => WITH_CLOUDHSM.includes(region)
 
-export const guessRegion = (text: string): string[] => nearest(text, REGIONS).map((name) => `Did you mean ${name}?`)
+export const guessRegion = (text: string): string[] =>
+  nearest(text, REGIONS).map((name) => `Did you mean ${name}?`)
 
 /**
  * Accepts any well-formed name, since AWS may have Regions that are newer than lockstep.
@@ -53,7 +57,10 @@ export const parseRegion = (text: string, origin: string): RegionName => {
   ])
 }
 
-/** The Region of `access`. Without one, it's the configured Region, unless the role is in another partition. */
+/**
+ * The Region of `access`. Without one, it's the configured Region, unless the role is in another
+ * partition.
+ */
 export const regionFor = async ({ region, profile, roleArn }: AwsAccess): Promise<string> => {
   const { AWS_REGION, AWS_DEFAULT_REGION } = process.env
   const settings = await settingsOf(profile)
@@ -64,13 +71,17 @@ export const regionFor = async ({ region, profile, roleArn }: AwsAccess): Promis
 }
 
 /**
- * The Regions to search without `--region`: those of the named clusters, and the rest of their partition or
- * `LOCKSTEP_REGIONS`. If no cluster is named, the identities decide the partition.
+ * The Regions to search without `--region`: those of the named clusters, and the rest of their
+ * partition or `LOCKSTEP_REGIONS`. If no cluster is named, the identities decide the partition.
  * @throws {OperatorError} `BAD_REGION` (exit 2)
  */
-export const regionsToSearch = async (named: readonly RegionName[], identities: readonly Identity[]) => {
+export const regionsToSearch = async (
+  named: readonly RegionName[],
+  identities: readonly Identity[],
+) => {
   const listed = (process.env['LOCKSTEP_REGIONS'] ?? '').split(/[\s,]+/).filter(Boolean)
-  if (listed.length > 0) return sorted([...listed.map((name) => parseRegion(name, 'LOCKSTEP_REGIONS')), ...named])
+  if (listed.length > 0)
+    return sorted([...listed.map((name) => parseRegion(name, 'LOCKSTEP_REGIONS')), ...named])
 
   const configured = await Promise.all(identities.map(regionFor))
   const partitions = (named.length > 0 ? named : configured).map(partitionOf)

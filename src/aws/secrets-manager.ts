@@ -12,6 +12,10 @@ const TIMEOUTS = { connectionTimeout: 5_000, requestTimeout: 10_000 }
 export const connectToSecret = async (name: string, env = process.env) => {
   const resource = parseResource(name)
   const access = await accessTo(resource)
-  const options = await clientOptions('secrets_manager', access, { maxAttempts: 3, timeouts: TIMEOUTS, env })
+  const options = await clientOptions('secrets_manager', access, {
+    maxAttempts: 3,
+    timeouts: TIMEOUTS,
+    env,
+  })
   return { id: resource.id, client: new SecretsManagerClient(options), ...access }
 }

@@ -12,7 +12,10 @@ export class TimedOut extends Error {
  * Aborts `send` after `ms`, and doesn't wait for it to stop.
  * @throws {TimedOut}
  */
-export const within = async <T>(ms: number, send: (signal: AbortSignal) => Promise<T>): Promise<T> => {
+export const within = async <T>(
+  ms: number,
+  send: (signal: AbortSignal) => Promise<T>,
+): Promise<T> => {
   const controller = new AbortController()
   let cancel = () => {}
   const timeout = new Promise<never>((_, reject) => {

@@ -33,7 +33,9 @@ export interface Output {
   readonly logJson: (document: object) => void
   /** Prints an error as JSON or as text. */
   readonly logError: (error: ErrorReport) => void
-  readonly describe: (error: Error) => Promise<{ readonly report: ErrorReport; readonly exitCode: ExitCode }>
+  readonly describe: (
+    error: Error,
+  ) => Promise<{ readonly report: ErrorReport; readonly exitCode: ExitCode }>
 }
 
 /**
@@ -52,11 +54,18 @@ export abstract class BaseCommand extends Command {
   /** The flags that the command line or the environment set. */
   protected typed: Values = {}
 
-  /** The clusters of the rotation that the command is about, once its record was read from the store. */
+  /**
+   * The clusters of the rotation that the command is about, once its record was read from the
+   * store.
+   */
   protected recorded: readonly KnownCluster[] = []
 
   /** The command as it was typed, for commands that repeat it. */
-  protected line: CommandLine = { command: this.id?.replaceAll(':', ' ') ?? '', family: null, flags: [] }
+  protected line: CommandLine = {
+    command: this.id?.replaceAll(':', ' ') ?? '',
+    family: null,
+    flags: [],
+  }
 
   protected get output(): Output {
     return {
@@ -81,10 +90,14 @@ export abstract class BaseCommand extends Command {
     const { flags: typedFlags } = await checkFlags(this.line.command, this.argv, this.ctor)
     this.line = { ...this.line, flags: wordsOf(typedFlags) }
     if (typedFlags.some(({ value = '' }) => isLiteralWebhook(value))) {
-      this.note("A --notify URL may be a secret, so printed commands won't repeat it. Use webhook:env:NAME instead.")
+      this.note(
+        "A --notify URL may be a secret, so printed commands won't repeat it. Use webhook:env:NAME instead.",
+      )
     }
     const given = await super.parse(options)
-    const typed = Object.entries(given.flags).filter(([name]) => !given.metadata.flags[name]?.setFromDefault)
+    const typed = Object.entries(given.flags).filter(
+      ([name]) => !given.metadata.flags[name]?.setFromDefault,
+    )
     this.typed = Object.fromEntries(typed)
     this.family = await this.familyFor({ args: given.args, flags: this.typed })
     const defaults = this.family && (await import('./options/settings.js'))
@@ -99,7 +112,9 @@ export abstract class BaseCommand extends Command {
   #setSource(flags: Values): void {
     let source: Promise<Source> | undefined
     setSource(() => {
-      source ??= import('./inputs/source-access.js').then(({ sourceOf }) => sourceOf(flags, () => this.recorded))
+      source ??= import('./inputs/source-access.js').then(({ sourceOf }) =>
+        sourceOf(flags, () => this.recorded),
+      )
       return source
     })
   }
@@ -114,7 +129,10 @@ export abstract class BaseCommand extends Command {
     if (!/^[\w-]+$/.test(family)) throw stray
     const { familyNamed } = await import('./families/families.js')
     const line = { ...this.line, family }
-    const { settings, everyMs } = await familyNamed(line, flags['file'] as string | undefined).catch((error) => {
+    const { settings, everyMs } = await familyNamed(
+      line,
+      flags['file'] as string | undefined,
+    ).catch((error) => {
       throw error.code === 'UNKNOWN_FAMILY' && this.argv[0] !== family ? stray : error
     })
     this.line = line
@@ -155,11 +173,16 @@ export abstract class BaseCommand extends Command {
 
   async #describe(error: Error): ReturnType<Output['describe']> {
     const { report, exitCode } = await this.#explain(error)
-    if (this.line.family !== null || 'store' in this.typed || !mayLackFamily(report)) return { report, exitCode }
+    if (this.line.family !== null || 'store' in this.typed || !mayLackFamily(report))
+      return { report, exitCode }
     const { suggestFamily } = await import('./families/families.js')
     const step = await suggestFamily(this.line, this.typed['file'] as string | undefined)
-    const message = report.code === 'NO_ROTATION' ? 'no rotation found on this host' : 'the family is missing'
-    return { report: step === null ? report : { code: report.code, message, next: [step] }, exitCode }
+    const message =
+      report.code === 'NO_ROTATION' ? 'no rotation found on this host' : 'the family is missing'
+    return {
+      report: step === null ? report : { code: report.code, message, next: [step] },
+      exitCode,
+    }
   }
 
   async #explain(error: Error): ReturnType<Output['describe']> {
@@ -171,7 +194,10 @@ export abstract class BaseCommand extends Command {
     const report = reportOf(error, (flags) => formatCommand(this.line, this.line.command, flags))
     const exitCode = exitCodeOfError(error)
     const needsHelp = exitCode === EXIT.usage && report.next.length === 0
-    return { report: needsHelp ? { ...report, next: [seeHelp(this.line.command)] } : report, exitCode }
+    return {
+      report: needsHelp ? { ...report, next: [seeHelp(this.line.command)] } : report,
+      exitCode,
+    }
   }
 }
 

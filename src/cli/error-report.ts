@@ -1,4 +1,10 @@
-import { type Advice, EXIT, type ExitCode, type FlagChanges, OperatorError } from '../common/errors.js'
+import {
+  type Advice,
+  EXIT,
+  type ExitCode,
+  type FlagChanges,
+  OperatorError,
+} from '../common/errors.js'
 import { paint } from '../host/terminal/style.js'
 
 /** One thing that the operator can do. `command` is ready to paste. */
@@ -17,29 +23,43 @@ export interface ErrorReport {
 /** An error's own exit code. Otherwise it's 2 for an error of oclif's parser, and 1 for a bug. */
 export const exitCodeOfError = (error: Error): ExitCode => {
   if (error instanceof OperatorError) return error.exitCode
-  return (error as { oclif?: { exit?: unknown } }).oclif?.exit === EXIT.usage ? EXIT.usage : EXIT.unexpected
+  return (error as { oclif?: { exit?: unknown } }).oclif?.exit === EXIT.usage
+    ? EXIT.usage
+    : EXIT.unexpected
 }
 
 export const reportOf = (error: Error, retyped?: (flags: FlagChanges) => string): ErrorReport => {
   if (!(error instanceof OperatorError)) {
-    return { code: exitCodeOfError(error) === EXIT.usage ? 'USAGE' : 'UNEXPECTED', message: error.message, next: [] }
+    return {
+      code: exitCodeOfError(error) === EXIT.usage ? 'USAGE' : 'UNEXPECTED',
+      message: error.message,
+      next: [],
+    }
   }
   const { code, message, next } = error
   return { code, message, next: nextSteps(next, retyped) }
 }
 
 /** @param retyped returns the typed command with other flags */
-export const nextSteps = (advice: readonly Advice[], retyped?: (flags: FlagChanges) => string): NextStep[] =>
+export const nextSteps = (
+  advice: readonly Advice[],
+  retyped?: (flags: FlagChanges) => string,
+): NextStep[] =>
   advice.map((step) => {
     if (typeof step === 'string') return { text: step, command: null }
-    return { text: step.text, command: 'command' in step ? step.command : (retyped?.(step.flags) ?? null) }
+    return {
+      text: step.text,
+      command: 'command' in step ? step.command : (retyped?.(step.flags) ?? null),
+    }
   })
 
 export const renderError = ({ code, message, next }: ErrorReport): string =>
   [
     `${paint('failed', 'Error:')} ${message}`,
     ...renderNext(next),
-    ...(code === 'UNEXPECTED' ? ['This is a bug in lockstep. Run it again with DEBUG=1 and report the output.'] : []),
+    ...(code === 'UNEXPECTED'
+      ? ['This is a bug in lockstep. Run it again with DEBUG=1 and report the output.']
+      : []),
     `Code: ${code}`,
   ].join('\n')
 
@@ -47,7 +67,10 @@ export const renderError = ({ code, message, next }: ErrorReport): string =>
 export const renderWarning = ({ message, next }: ErrorReport): string =>
   [`Warning: ${message}`, ...renderNext(next)].join('\n')
 
-/** Each command is on a line of its own, so that you can paste it. Commands with the same text share it. */
+/**
+ * Each command is on a line of its own, so that you can paste it. Commands with the same text share
+ * it.
+ */
 export const renderNext = (next: readonly NextStep[]): readonly string[] =>
   next.flatMap(({ text, command }, index) => {
     if (command === null) return [text]

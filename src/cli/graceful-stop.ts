@@ -2,8 +2,8 @@ import { sharedAbortController } from '../common/shared-abort.js'
 import { leaveOnInterrupt } from './interrupts.js'
 
 /**
- * From now on, the first signal requests a stop, and only a second Ctrl-C ends the program. One `systemctl stop`,
- * or one closed terminal, sends several signals.
+ * From now on, the first signal requests a stop, and only a second Ctrl-C ends the program. One
+ * `systemctl stop`, or one closed terminal, sends several signals.
  * @param leave reports the state and exits
  * @returns a signal whose reason is the name of the first signal
  */

@@ -1,4 +1,5 @@
-// Answers `--version` and `--help` without oclif, which takes several times as long to load as Node does.
+// Answers `--version` and `--help` without oclif, which takes several times as long to load as Node
+// does.
 import { fstatSync, readFileSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
 
@@ -27,11 +28,15 @@ ALL COMMANDS (add --help)
 
 const OVERVIEW_WIDTH = 77
 
-/** Accepts `help` and `version` as words: `help rotate start` and `rotate help start` are `rotate start --help`. */
+/**
+ * Accepts `help` and `version` as words: `help rotate start` and `rotate help start` are `rotate
+ * start --help`.
+ */
 export const normalizeArgv = (argv: string[]): string[] => {
   const [first = 'help', second, ...others] = argv
   if (first === 'version' || first === '-v') return ['--version']
-  if (['help', '--help', '-h'].includes(first)) return [...argv.slice(1).filter((word) => word !== '--json'), '--help']
+  if (['help', '--help', '-h'].includes(first))
+    return [...argv.slice(1).filter((word) => word !== '--json'), '--help']
   return second === 'help' ? [first, ...others, '--help'] : argv
 }
 
@@ -47,19 +52,24 @@ export const quickAnswer = ([first]: readonly string[], read: ReadFile): string 
 }
 
 /** Opening `process.stdout` takes milliseconds, so it's opened only if it may be a terminal. */
-const isNarrow = (): boolean => fstatSync(1).isCharacterDevice() && process.stdout.columns < OVERVIEW_WIDTH
+const isNarrow = (): boolean =>
+  fstatSync(1).isCharacterDevice() && process.stdout.columns < OVERVIEW_WIDTH
 
 /**
  * Prints a quick answer. It runs from `dist/app/cli`.
  * @param completion answers instead, for the scripts in `completions/`
  * @returns false if the whole program has to answer, to wrap the text, or to report a failed write
  */
-export const answerQuickly = (argv: string[], completion?: (argv: string[], read: ReadFile) => string): boolean => {
+export const answerQuickly = (
+  argv: string[],
+  completion?: (argv: string[], read: ReadFile) => string,
+): boolean => {
   const read = (path: string) => readFileSync(join(__dirname, '../../..', path), 'utf8')
   const answer = completion?.(argv.slice(1), read) ?? quickAnswer(normalizeArgv(argv), read)
   try {
     if (answer === null || (answer === OVERVIEW && isNarrow())) return false
-    for (let rest = Buffer.from(`${answer}\n`); rest.length > 0; ) rest = rest.subarray(writeSync(1, rest))
+    for (let rest = Buffer.from(`${answer}\n`); rest.length > 0; )
+      rest = rest.subarray(writeSync(1, rest))
     return true
   } catch {
     return false

@@ -25,20 +25,26 @@ export const start = async (root: string): Promise<void> => {
   // Before anything is loaded that could start a program.
   takeSecretVariables(argv)
   await run(argv, root).catch((error) => fail(error, argv))
-  // A utility that was left in the middle of a write keeps its terminal open, and would keep this program waiting.
+  // A utility that was left in the middle of a write keeps its terminal open, and would keep this
+  // program waiting.
   await leave()
 }
 
 const run = async (argv: readonly string[], root: string): Promise<void> => {
-  const command = COMMANDS.find((name) => name.split(' ').every((word, index) => word === argv[index]))
+  const command = COMMANDS.find((name) =>
+    name.split(' ').every((word, index) => word === argv[index]),
+  )
   if (command === undefined || flagWords(argv).some((word) => /^(-h$|--help\b)/.test(word))) {
     const read = (path: string) => readFileSync(join(root, path), 'utf8')
-    const text = quickAnswer(argv, read) ?? (await (await import('./help/help.js')).helpFor(argv, command, read))
+    const text =
+      quickAnswer(argv, read) ??
+      (await (await import('./help/help.js')).helpFor(argv, command, read))
     process.stdout.write(`${formatFor(process.stdout, text)}\n`)
     return
   }
   refuseDiagnostics()
-  // Otherwise oclif looks up the account's shell, which fails in a container whose user has no name.
+  // Otherwise oclif looks up the account's shell, which fails in a container whose user has no
+  // name.
   process.env['SHELL'] ??= '/bin/sh'
   const { checkWorkingFolder, homeFolder } = await import('../host/folders.js')
   checkWorkingFolder()
@@ -54,7 +60,8 @@ const run = async (argv: readonly string[], root: string): Promise<void> => {
 }
 
 /** The words that can be flags. */
-const flagWords = (argv: readonly string[]) => (argv.includes('--') ? argv.slice(0, argv.indexOf('--')) : argv)
+const flagWords = (argv: readonly string[]) =>
+  argv.includes('--') ? argv.slice(0, argv.indexOf('--')) : argv
 
 /** Reports an error that no command has caught. */
 const fail = (error: Error, argv: readonly string[]): void => {
@@ -70,8 +77,9 @@ const fail = (error: Error, argv: readonly string[]): void => {
 const MEMORY_DUMP = /^--(heapsnapshot[\w-]*|abort[-_]on[-_]uncaught[-_]exception)(=.*)?$/
 
 /**
- * Node itself prints streams and dumps memory, so this program can't remove passwords from them. Diagnostic reports are
- * safe: they have no memory, and the variables with passwords are gone before one can be written.
+ * Node itself prints streams and dumps memory, so this program can't remove passwords from them.
+ * Diagnostic reports are safe: they have no memory, and the variables with passwords are gone
+ * before one can be written.
  * @throws {OperatorError} `DIAGNOSTICS_SHOW_SECRETS` (exit 2)
  */
 const refuseDiagnostics = (): void => {
@@ -81,7 +89,9 @@ const refuseDiagnostics = (): void => {
     const next = [{ text: 'Turn it off', command: 'unset NODE_DEBUG' }]
     throw usageError(code, `NODE_DEBUG="${NODE_DEBUG}" could make Node print passwords`, next)
   }
-  const dump = [...process.execArgv, ...NODE_OPTIONS.split(/\s+/)].find((option) => MEMORY_DUMP.test(option))
+  const dump = [...process.execArgv, ...NODE_OPTIONS.split(/\s+/)].find((option) =>
+    MEMORY_DUMP.test(option),
+  )
   if (dump === undefined) return
   throw usageError(code, `${dump} could write passwords to a file`, [
     "Remove it from NODE_OPTIONS or Node's arguments.",

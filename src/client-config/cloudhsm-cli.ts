@@ -10,8 +10,8 @@ type CliServer = CliSettings['servers'][number]
 export const CLI_PORT = 2223
 
 /**
- * What AWS's configure tool writes on Linux. Users report `hsm1` as the type of hsm2m.medium clusters too.
- * Source of the paths: AWS CloudHSM User Guide, `configure-tool-params5`.
+ * What AWS's configure tool writes on Linux. Users report `hsm1` as the type of hsm2m.medium
+ * clusters too. Source of the paths: AWS CloudHSM User Guide, `configure-tool-params5`.
  */
 export const CLI_DEFAULTS = {
   type: 'hsm1',
@@ -26,7 +26,8 @@ export const CLI_DEFAULTS = {
 
 /**
  * One element of `clusters`, with exactly these HSMs, all enabled.
- * @param base supplies the settings. If it lacks the cluster, its first one does, since clones share a certificate.
+ * @param base supplies the settings. If it lacks the cluster, its first one does, since clones
+ *   share a certificate.
  */
 export const clusterElement = (
   clusterId: ClusterId,
@@ -49,7 +50,8 @@ export const clusterElement = (
 }
 
 /**
- * The client config with the current HSMs of these clusters. Its other clusters stay, because other programs may use them.
+ * The client config with the current HSMs of these clusters. Its other clusters stay, because other
+ * programs may use them.
  * @param existing without it, AWS's defaults apply
  */
 export const updatedCliConfig = (
@@ -76,15 +78,22 @@ export const updatedCliConfig = (
 }
 
 /** An element without an ID belongs to the cluster whose address it lists. */
-const findElement = (elements: readonly CliCluster[], clusterId: ClusterId, hsms: readonly HsmAddresses[]) =>
+const findElement = (
+  elements: readonly CliCluster[],
+  clusterId: ClusterId,
+  hsms: readonly HsmAddresses[],
+) =>
   elements.find(({ cluster }) => cluster.cluster_id === clusterId) ??
   elements
     .filter(({ cluster }) => cluster.cluster_id === undefined)
-    .find(({ cluster }) => cluster.servers.some(({ hostname }) => hsms.some((hsm) => hasAddress(hsm, hostname))))
+    .find(({ cluster }) =>
+      cluster.servers.some(({ hostname }) => hsms.some((hsm) => hasAddress(hsm, hostname))),
+    )
 
 /** A new installation has `%%HSM_IP_ADDRESS%%` or the like instead of an address. */
 const isPlaceholder = ({ cluster }: CliCluster): boolean =>
-  cluster.cluster_id === undefined && cluster.servers.every(({ hostname }) => !/^[\w.:-]+$/.test(hostname))
+  cluster.cluster_id === undefined &&
+  cluster.servers.every(({ hostname }) => !/^[\w.:-]+$/.test(hostname))
 
 const serverElement = (hsm: HsmAddresses, existing: readonly CliServer[]): CliServer => ({
   ...(existing.find(({ hostname }) => hasAddress(hsm, hostname)) ?? existing[0]),

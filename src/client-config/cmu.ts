@@ -7,8 +7,8 @@ type CmuServer = CmuConfigDocument['servers'][number]
 export const CMU_PORT = 2225
 
 /**
- * What AWS's configure tool writes on Linux, for one server. The keys come from files that it wrote.
- * Source of the paths: AWS CloudHSM User Guide, `cloudhsm_mgmt_util-getting-started`.
+ * What AWS's configure tool writes on Linux, for one server. The keys come from files that it
+ * wrote. Source of the paths: AWS CloudHSM User Guide, `cloudhsm_mgmt_util-getting-started`.
  */
 export const CMU_DEFAULTS: CmuConfigDocument = {
   scard: { certificate: 'cert-sc', enable: 'no', pkey: 'pkey-sc', port: CMU_PORT },
@@ -29,15 +29,26 @@ export const CMU_DEFAULTS: CmuConfigDocument = {
   ],
 }
 
-/** A client config for a session with exactly these HSMs, at the addresses that lockstep knows them by. */
-export const cmuSessionConfig = (base: CmuConfigDocument, hsms: readonly HsmAddresses[]): CmuConfigDocument => ({
+/**
+ * A client config for a session with exactly these HSMs, at the addresses that lockstep knows them
+ * by.
+ */
+export const cmuSessionConfig = (
+  base: CmuConfigDocument,
+  hsms: readonly HsmAddresses[],
+): CmuConfigDocument => ({
   ...base,
   servers: hsms.map(
-    (hsm) => base.servers.find(({ hostname }) => hostname === hsm.eniIp) ?? newServer(hsm, base.servers[0]),
+    (hsm) =>
+      base.servers.find(({ hostname }) => hostname === hsm.eniIp) ??
+      newServer(hsm, base.servers[0]),
   ),
 })
 
-/** CMU's file names no clusters, so it lists exactly these HSMs. A new HSM gets the settings of its cluster. */
+/**
+ * CMU's file names no clusters, so it lists exactly these HSMs. A new HSM gets the settings of its
+ * cluster.
+ */
 export const updatedCmuConfig = (
   hsmsByCluster: ReadonlyMap<ClusterId, readonly HsmAddresses[]>,
   existing = CMU_DEFAULTS,

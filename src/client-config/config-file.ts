@@ -29,7 +29,10 @@ interface ConfigFile {
 export const readConfig = async (path: string): Promise<ClientConfig> =>
   parseConfig(path, await readText(path).catch((error) => Promise.reject(unreadable(path, error))))
 
-/** @throws {OperatorError} those of `readConfig`; `OUT_UNWRITABLE` (exit 2) if the file isn't a client config */
+/**
+ * @throws {OperatorError} those of `readConfig`; `OUT_UNWRITABLE` (exit 2) if the file isn't a
+ *   client config
+ */
 export const openConfigFile = async (path: string): Promise<ConfigFile> => {
   const exists = (await requireOwnKind(path, 'configuration')) !== null
   const { stats, text } = exists ? readExisting(path) : { stats: null, text: '' }
@@ -47,12 +50,18 @@ export const openConfigFile = async (path: string): Promise<ConfigFile> => {
     diff: (next) =>
       isDeepStrictEqual(config, next)
         ? ''
-        : createPatch(path, text, render(next), undefined, undefined, { context: 3, headerOptions: FILE_HEADERS_ONLY }),
+        : createPatch(path, text, render(next), undefined, undefined, {
+            context: 3,
+            headerOptions: FILE_HEADERS_ONLY,
+          }),
     write: (next) => writeOut(path, render(next), { ...access, written: 'configuration' }),
   }
 }
 
-/** The new file gets the content, owner and mode of this one, so they must not come from another account's link. */
+/**
+ * The new file gets the content, owner and mode of this one, so they must not come from another
+ * account's link.
+ */
 const readExisting = (path: string) => {
   try {
     const { bytes, stats } = readWholeFile(path, MAX_BYTES)

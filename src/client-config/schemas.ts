@@ -1,4 +1,5 @@
-// AWS publishes no schema of its client configs. These check what lockstep relies on, and let unknown keys pass.
+// AWS publishes no schema of its client configs. These check what lockstep relies on, and let
+// unknown keys pass.
 import * as z from 'zod'
 import { isClusterId } from '../common/ids.js'
 
@@ -8,7 +9,8 @@ const port = z.int({ error: 'expected a port number' }).min(1).max(65_535)
 
 const oneOf = (...words: [string, ...string[]]) =>
   z.enum(words, { error: `expected ${words.map((word) => `"${word}"`).join(' or ')}` })
-const object = <Shape extends z.ZodRawShape>(shape: Shape) => z.looseObject(shape, { error: 'expected an object' })
+const object = <Shape extends z.ZodRawShape>(shape: Shape) =>
+  z.looseObject(shape, { error: 'expected an object' })
 const listOf = <Item extends z.ZodType>(item: Item, name: string) =>
   z.array(item, { error: 'expected a list' }).min(1, { error: `expected at least one ${name}` })
 
@@ -22,9 +24,13 @@ const cmuServer = object({
   CApath: text.optional(),
   server_ssl: oneOf('yes', 'no').optional(),
   ssl_ciphers: text.optional(),
-  // AWS doesn't document whether a disabled server keeps its server ID, and a wrong ID is the wrong HSM.
+  // AWS doesn't document whether a disabled server keeps its server ID, and a wrong ID is the wrong
+  // HSM.
   enable: oneOf('yes').optional(),
-  e2e_encryption: object({ enable: oneOf('yes', 'no').optional(), owner_cert_path: text.optional() }).optional(),
+  e2e_encryption: object({
+    enable: oneOf('yes', 'no').optional(),
+    owner_cert_path: text.optional(),
+  }).optional(),
 })
 
 export const cmuSchema = object({ servers: listOf(cmuServer, 'server') })
@@ -33,7 +39,11 @@ export const cmuSchema = object({ servers: listOf(cmuServer, 'server') })
 export type CmuConfigDocument = z.infer<typeof cmuSchema>
 
 /** A server without `enable` is enabled. */
-const cliServer = object({ hostname: text, port, enable: z.boolean({ error: 'expected true or false' }).optional() })
+const cliServer = object({
+  hostname: text,
+  port,
+  enable: z.boolean({ error: 'expected true or false' }).optional(),
+})
 
 const cliCluster = object({
   // Missing if AWS's configure tool was given only addresses.
@@ -51,12 +61,14 @@ export const cliSchema = object({
 }).check(({ value: { clusters }, issues }) => {
   const seen = new Set<string>()
   const requireUnique = (input: string, name: string, path: PropertyKey[]) => {
-    if (seen.has(input)) issues.push({ code: 'custom', message: `expected each ${name} once`, path, input })
+    if (seen.has(input))
+      issues.push({ code: 'custom', message: `expected each ${name} once`, path, input })
     seen.add(input)
   }
   for (const [index, { cluster }] of clusters.entries()) {
     const path = ['clusters', index, 'cluster']
-    if (cluster.cluster_id !== undefined) requireUnique(cluster.cluster_id, 'cluster', [...path, 'cluster_id'])
+    if (cluster.cluster_id !== undefined)
+      requireUnique(cluster.cluster_id, 'cluster', [...path, 'cluster_id'])
     for (const [position, { hostname }] of cluster.servers.entries()) {
       requireUnique(hostname, 'address', [...path, 'servers', position, 'hostname'])
     }

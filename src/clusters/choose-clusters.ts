@@ -19,14 +19,23 @@ interface ChosenClusters {
 }
 
 /** Whether a value of `--skip` names this cluster or its Region. */
-export const isSkipped = (cluster: Pick<ClusterRef, 'clusterId' | 'region'>, skip: readonly string[]): boolean =>
-  skip.some((value) => value === cluster.region || readClusterRef(value)?.clusterId === cluster.clusterId)
+export const isSkipped = (
+  cluster: Pick<ClusterRef, 'clusterId' | 'region'>,
+  skip: readonly string[],
+): boolean =>
+  skip.some(
+    (value) => value === cluster.region || readClusterRef(value)?.clusterId === cluster.clusterId,
+  )
 
-/** How much longer than the Regions of the named clusters the others may take. They could only show more clones. */
+/**
+ * How much longer than the Regions of the named clusters the others may take. They could only show
+ * more clones.
+ */
 const GRACE_MS = 3_000
 
 /**
- * Asks AWS for the clusters of a new rotation. It doesn't ask a Region whose named clusters are all skipped.
+ * Asks AWS for the clusters of a new rotation. It doesn't ask a Region whose named clusters are all
+ * skipped.
  * @throws {OperatorError} those of `discoverClusters`, `findCluster` and `checkClones`
  */
 export const discoverFamily = async (
@@ -37,8 +46,12 @@ export const discoverFamily = async (
 ): Promise<ChosenClusters & { readonly discovery: Discovery }> => {
   const wanted = named.filter((ref) => !isSkipped(ref, skip))
   const needed = wanted.flatMap(({ region }) => region ?? [])
-  const without = named.flatMap(({ region }) => region ?? []).filter((region) => !needed.includes(region))
-  const urgency = needed.length === wanted.length && { needed: { regions: needed, graceMs: GRACE_MS } }
+  const without = named
+    .flatMap(({ region }) => region ?? [])
+    .filter((region) => !needed.includes(region))
+  const urgency = needed.length === wanted.length && {
+    needed: { regions: needed, graceMs: GRACE_MS },
+  }
   const scope = { ...scopeForClusters(aws.scope, named), without, ...urgency }
 
   const discovery = await discoverClusters({ api: aws.api, cache }, scope)
@@ -51,8 +64,8 @@ export const discoverFamily = async (
 }
 
 /**
- * Finds the named clusters and their clones. A cluster that isn't usable, or whose Region didn't answer, is included:
- * the rotation refuses it unless it's skipped.
+ * Finds the named clusters and their clones. A cluster that isn't usable, or whose Region didn't
+ * answer, is included: the rotation refuses it unless it's skipped.
  */
 const chooseClusters = (
   discovery: Discovery,
@@ -64,7 +77,9 @@ const chooseClusters = (
     const placeholder = isSkipped(ref, skip) || isUnanswered(ref) ? placeholderFor(ref) : undefined
     return lookForCluster(discovery, ref) ?? placeholder ?? findCluster(discovery, ref)
   })
-  const listed = named.flatMap((ref) => lookForCluster(discovery, ref) ?? []).filter((found) => !isSkipped(found, skip))
+  const listed = named
+    .flatMap((ref) => lookForCluster(discovery, ref) ?? [])
+    .filter((found) => !isSkipped(found, skip))
   checkClones(discovery, listed, 'refuse')
 
   const clones = otherClones(discovery, named)
@@ -79,7 +94,9 @@ const chooseClusters = (
     forgotten: clones.filter((clone) => !isSkipped(clone, skip)).map(knownOf),
     warnings: [
       ...gapsIn(discovery).map((gap) => `Can't check for more clones: ${gap}`),
-      ...(discovery.searchedOnly ? [`Searched only ${discovery.searchedOnly.join(', ')} for more clones.`] : []),
+      ...(discovery.searchedOnly
+        ? [`Searched only ${discovery.searchedOnly.join(', ')} for more clones.`]
+        : []),
     ],
   }
 }

@@ -1,7 +1,10 @@
 import { refusal } from '../common/errors.js'
 import { type Cluster, showCluster } from './cluster.js'
 
-/** AWS's programs that reach the HSMs: cloudhsm_mgmt_util (Client SDK 3) and CloudHSM CLI (Client SDK 5). */
+/**
+ * AWS's programs that reach the HSMs: cloudhsm_mgmt_util (Client SDK 3) and CloudHSM CLI (Client
+ * SDK 5).
+ */
 export const UTILITIES = ['cmu', 'cloudhsm-cli'] as const
 
 export type UtilityName = (typeof UTILITIES)[number]
@@ -21,16 +24,25 @@ export const chooseUtility = (
   const newer = clusters.find((cluster) => !isHsm1(cluster))
   if (newer === undefined) return { utility: choice === 'auto' ? 'cmu' : choice, warnings: [] }
   if (choice === 'cmu') {
-    throw refusal('HSM_TYPE_NOT_SUPPORTED', `cloudhsm_mgmt_util doesn't support ${newer.hsmType} HSMs`, [
-      { text: `${showCluster(newer)} has that type. Use CloudHSM CLI`, flags: { utility: 'cloudhsm-cli' } },
-    ])
+    throw refusal(
+      'HSM_TYPE_NOT_SUPPORTED',
+      `cloudhsm_mgmt_util doesn't support ${newer.hsmType} HSMs`,
+      [
+        {
+          text: `${showCluster(newer)} has that type. Use CloudHSM CLI`,
+          flags: { utility: 'cloudhsm-cli' },
+        },
+      ],
+    )
   }
   const warning = (cluster: Cluster) =>
     `${showCluster(cluster)} is ${cluster.hsmType}. AWS can't replicate users to it from ${newer.hsmType}.`
   return { utility: 'cloudhsm-cli', warnings: clusters.filter(isHsm1).map(warning) }
 }
 
-/** Release dates of Client SDK 5, oldest first. Source: AWS CloudHSM User Guide, `document-history`. */
+/**
+ * Release dates of Client SDK 5, oldest first. Source: AWS CloudHSM User Guide, `document-history`.
+ */
 const RELEASES = [
   ['5.16.2', '2025-09-16'],
   ['5.17.1', '2026-03-19'],
@@ -43,18 +55,24 @@ const RELEASES = [
 const END_OF_HSM1 = '2026-03-31'
 
 /**
- * A warning if AWS is known to have ended support. AWS supports a release for a year and for three minor versions;
- * so far, the year has always ended first.
+ * A warning if AWS is known to have ended support. AWS supports a release for a year and for three
+ * minor versions; so far, the year has always ended first.
  * @param version null if the program doesn't report it
  */
-export const outOfSupport = (utility: UtilityName, version: string | null, now: Date): string | null => {
+export const outOfSupport = (
+  utility: UtilityName,
+  version: string | null,
+  now: Date,
+): string | null => {
   const today = now.toISOString().slice(0, 10)
   if (utility === 'cmu') {
     if (today <= END_OF_HSM1) return null
     return `cloudhsm_mgmt_util is out of support, and AWS retired hsm1.medium on ${END_OF_HSM1}.`
   }
   if (version === null) return null
-  const release = RELEASES.find(([known]) => version.localeCompare(known, 'en', { numeric: true }) <= 0)
+  const release = RELEASES.find(
+    ([known]) => version.localeCompare(known, 'en', { numeric: true }) <= 0,
+  )
   if (release === undefined || today <= aYearAfter(release[1])) return null
   return `cloudhsm-cli ${version} is out of support, which ends a year after its release.`
 }
@@ -68,7 +86,10 @@ const aYearAfter = (day: string): string => `${Number(day.slice(0, 4)) + 1}${day
 export const migrationWarnings = (clusters: readonly Cluster[], now: Date): readonly string[] =>
   clusters
     // A time that can't be parsed may be in the future.
-    .filter(({ hsmTypeRollbackExpiration: until }) => until !== null && !(Date.parse(until) <= now.getTime()))
+    .filter(
+      ({ hsmTypeRollbackExpiration: until }) =>
+        until !== null && !(Date.parse(until) <= now.getTime()),
+    )
     .map(
       (cluster) =>
         `${showCluster(cluster)} was migrated to another HSM type. You can roll that back until ${cluster.hsmTypeRollbackExpiration}, which restores the old password.`,

@@ -49,7 +49,10 @@ export interface Cluster {
   readonly hsms: readonly Hsm[]
 }
 
-/** How an operator names a cluster: `cluster-id`, `region/cluster-id` or `profile:region/cluster-id`. */
+/**
+ * How an operator names a cluster: `cluster-id`, `region/cluster-id` or
+ * `profile:region/cluster-id`.
+ */
 export interface ClusterRef {
   readonly clusterId: ClusterId
   readonly region?: RegionName
@@ -68,7 +71,8 @@ export const refOf = ({ clusterId, region, profile }: ClusterLocation): ClusterR
 export const clusterFlags = (clusters: readonly ClusterLocation[]): string =>
   clusters
     .map(
-      (cluster, index) => `${index === 0 ? '--source' : '--destination'} ${shellWord(showClusterRef(refOf(cluster)))}`,
+      (cluster, index) =>
+        `${index === 0 ? '--source' : '--destination'} ${shellWord(showClusterRef(refOf(cluster)))}`,
     )
     .join(' ')
 
@@ -86,7 +90,9 @@ export const readClusterRef = (text: string): ClusterRef | null => {
 export const matchesRef = (cluster: Cluster, ref: ClusterRef): boolean =>
   cluster.clusterId === ref.clusterId &&
   (ref.region === undefined || cluster.region === ref.region) &&
-  (ref.profile === undefined || cluster.profile === ref.profile || (cluster.otherProfiles ?? []).includes(ref.profile))
+  (ref.profile === undefined ||
+    cluster.profile === ref.profile ||
+    (cluster.otherProfiles ?? []).includes(ref.profile))
 
 export const showCluster = (cluster: Pick<Cluster, 'clusterId' | 'region'>): string =>
   `${cluster.region}/${cluster.clusterId}`
@@ -100,13 +106,20 @@ export const originalFirst = (a: Cluster, b: Cluster): number =>
   Number(a.sourceBackupId !== null) - Number(b.sourceBackupId !== null)
 
 /** The address that a utility connects to. */
-export const addressOf = ({ eniIp, eniIpV6 }: Pick<Hsm, 'eniIp' | 'eniIpV6'>): EniIp | null => eniIp ?? eniIpV6
+export const addressOf = ({ eniIp, eniIpV6 }: Pick<Hsm, 'eniIp' | 'eniIpV6'>): EniIp | null =>
+  eniIp ?? eniIpV6
 
 /** The IPv6 address, if the HSM has two addresses. */
-export const secondAddress = ({ eniIp, eniIpV6 }: Pick<Hsm, 'eniIp' | 'eniIpV6'>): { readonly eniIpV6?: EniIp } =>
+export const secondAddress = ({
+  eniIp,
+  eniIpV6,
+}: Pick<Hsm, 'eniIp' | 'eniIpV6'>): { readonly eniIpV6?: EniIp } =>
   eniIp === null || eniIpV6 === null ? {} : { eniIpV6 }
 
-/** IPv6 addresses have many spellings, so they're compared in the shortest. Other text is returned as it is. */
+/**
+ * IPv6 addresses have many spellings, so they're compared in the shortest. Other text is returned
+ * as it is.
+ */
 export const shortAddress = (text: string): string => {
   const url = `http://[${text}]`
   return text.includes(':') && URL.canParse(url) ? new URL(url).hostname.slice(1, -1) : text
@@ -130,18 +143,29 @@ export interface HsmEndpoint extends HsmAddresses {
 export const activeHsms = (cluster: Cluster): readonly HsmEndpoint[] =>
   cluster.hsms.flatMap((hsm) => {
     const eniIp = addressOf(hsm)
-    return hsm.state === 'ACTIVE' && eniIp !== null ? [{ hsmId: hsm.hsmId, eniIp, ...secondAddress(hsm) }] : []
+    return hsm.state === 'ACTIVE' && eniIp !== null
+      ? [{ hsmId: hsm.hsmId, eniIp, ...secondAddress(hsm) }]
+      : []
   })
 
-/** @throws {OperatorError} exit 3: `DUPLICATE_ADDRESS`, which happens if the clusters' networks overlap */
+/**
+ * @throws {OperatorError} exit 3: `DUPLICATE_ADDRESS`, which happens if the clusters' networks
+ *   overlap
+ */
 export const requireDistinctAddresses = (clusters: readonly Cluster[]): void => {
-  const hsms = clusters.flatMap((cluster) => activeHsms(cluster).map((hsm) => ({ ...hsm, cluster })))
+  const hsms = clusters.flatMap((cluster) =>
+    activeHsms(cluster).map((hsm) => ({ ...hsm, cluster })),
+  )
   for (const [address, sharing] of groupBy(hsms, (hsm) => hsm.eniIp)) {
     if (sharing.length === 1) continue
-    throw refusal('DUPLICATE_ADDRESS', `${counted(sharing.length, 'HSM')} have the same address, ${address}`, [
-      ...sharing.map(({ hsmId, cluster }) => `${hsmId} is in ${showCluster(cluster)}.`),
-      'This host can reach only one of them. Work on each cluster from a host in its own network.',
-    ])
+    throw refusal(
+      'DUPLICATE_ADDRESS',
+      `${counted(sharing.length, 'HSM')} have the same address, ${address}`,
+      [
+        ...sharing.map(({ hsmId, cluster }) => `${hsmId} is in ${showCluster(cluster)}.`),
+        'This host can reach only one of them. Work on each cluster from a host in its own network.',
+      ],
+    )
   }
 }
 

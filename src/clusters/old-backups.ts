@@ -5,16 +5,23 @@ import { backedUpIn, backupLookup, type ClusterBackup, originOf } from './lineag
 import { familyOf } from './lineage/group.js'
 
 /** One backup in the JSON of `clusters backups`. */
-export interface ListedBackup extends Pick<ClusterBackup, 'backupId' | 'region' | 'account' | 'state' | 'createdAt'> {
+export interface ListedBackup
+  extends Pick<ClusterBackup, 'backupId' | 'region' | 'account' | 'state' | 'createdAt'> {
   /** The cluster that was backed up. */
   readonly clusterId: string
   /** `old` is any password from before the rotation. */
   readonly password: 'old' | 'unknown' | 'new'
-  /** Set if it has the old password, and its Region has a backup of the same cluster with the new one. */
+  /**
+   * Set if it has the old password, and its Region has a backup of the same cluster with the new
+   * one.
+   */
   readonly deleteCommand: string | null
 }
 
-/** AWS's clock isn't the journal's, and AWS doesn't say at which moment of a backup it reads the users. */
+/**
+ * AWS's clock isn't the journal's, and AWS doesn't say at which moment of a backup it reads the
+ * users.
+ */
 const MARGIN_MS = 15 * 60_000
 
 /** A completed rotation. Times are milliseconds since 1970. */
@@ -28,11 +35,17 @@ interface PasswordChange {
  * The backups of the changed clusters and their relatives, by Region and oldest first.
  * @param discovery with every backup
  */
-export const listBackups = (discovery: Discovery, { startedAt, periods }: PasswordChange): readonly ListedBackup[] => {
+export const listBackups = (
+  discovery: Discovery,
+  { startedAt, periods }: PasswordChange,
+): readonly ListedBackup[] => {
   const relatives = relativesOf(discovery, [...periods.keys()])
   const passwordOf = (clusterId: string, createdAt: string | null): ListedBackup['password'] => {
     if (createdAt === null) return 'unknown'
-    const [earliest, latest] = [Date.parse(createdAt) - MARGIN_MS, Date.parse(createdAt) + MARGIN_MS]
+    const [earliest, latest] = [
+      Date.parse(createdAt) - MARGIN_MS,
+      Date.parse(createdAt) + MARGIN_MS,
+    ]
     if (latest < startedAt) return 'old'
     const period = periods.get(clusterId as ClusterId)
     return period && period.from < earliest && latest < period.until ? 'new' : 'unknown'
@@ -44,10 +57,13 @@ export const listBackups = (discovery: Discovery, { startedAt, periods }: Passwo
     return [{ ...backup, clusterId, password: passwordOf(clusterId, backup.createdAt) }]
   })
   const ready = backups.filter(({ state }) => state === 'READY')
-  const locationOf = ({ region, account, clusterId }: ClusterBackup) => `${region} ${account} ${clusterId}`
+  const locationOf = ({ region, account, clusterId }: ClusterBackup) =>
+    `${region} ${account} ${clusterId}`
   const replaced = new Set(ready.filter(({ password }) => password === 'new').map(locationOf))
   return backups
-    .sort((first, second) => `${first.region} ${first.createdAt}`.localeCompare(`${second.region} ${second.createdAt}`))
+    .sort((first, second) =>
+      `${first.region} ${first.createdAt}`.localeCompare(`${second.region} ${second.createdAt}`),
+    )
     .map((backup) => {
       const { backupId, region, account, clusterId, state, createdAt, password } = backup
       const isSpare = password === 'old' && state === 'READY' && replaced.has(locationOf(backup))
@@ -56,9 +72,16 @@ export const listBackups = (discovery: Discovery, { startedAt, periods }: Passwo
     })
 }
 
-/** The clones of these clusters, and the clusters that they were created from, which may be deleted. */
-const relativesOf = (discovery: Discovery, clusterIds: readonly ClusterId[]): ReadonlySet<string> => {
-  const clones = new Set(clusterIds.flatMap((id) => [id, ...(familyOf(discovery, id)?.clusterIds ?? [])]))
+/**
+ * The clones of these clusters, and the clusters that they were created from, which may be deleted.
+ */
+const relativesOf = (
+  discovery: Discovery,
+  clusterIds: readonly ClusterId[],
+): ReadonlySet<string> => {
+  const clones = new Set(
+    clusterIds.flatMap((id) => [id, ...(familyOf(discovery, id)?.clusterIds ?? [])]),
+  )
   const lookup = backupLookup(discovery.backups)
   const parents = discovery.clusters
     .filter(({ clusterId }) => clones.has(clusterId))
@@ -66,7 +89,13 @@ const relativesOf = (discovery: Discovery, clusterIds: readonly ClusterId[]): Re
   return new Set([...clones, ...parents])
 }
 
-const deleteCommandOf = ({ backupId, region, account, profile, roleArn }: ClusterBackup): string => {
+const deleteCommandOf = ({
+  backupId,
+  region,
+  account,
+  profile,
+  roleArn,
+}: ClusterBackup): string => {
   const command = `aws cloudhsmv2 delete-backup ${formatFlags({ region, 'backup-id': backupId, profile })}`
   // The AWS CLI has no flag that assumes a role.
   return roleArn === null ? command : `${command}   # in account ${account}`

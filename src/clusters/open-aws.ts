@@ -37,7 +37,10 @@ export const openAws = async (
   clusters: readonly ClusterRef[],
   onWaiting?: OnWaiting,
 ): Promise<Aws> => {
-  const api = new AwsCloudHsmApi({ regions: await allRegionsFor(scopeForClusters(scope, clusters)), onWaiting })
+  const api = new AwsCloudHsmApi({
+    regions: await allRegionsFor(scopeForClusters(scope, clusters)),
+    onWaiting,
+  })
 
   const callers = new Map<string, Promise<string | null>>()
   const fetchCaller = async (access: AwsAccess) => {
@@ -53,22 +56,32 @@ export const openAws = async (
   return { api, scope, callerAt }
 }
 
-/** The identities that may list a cluster, in its Region. Another host may know the account by another profile. */
+/**
+ * The identities that may list a cluster, in its Region. Another host may know the account by
+ * another profile.
+ */
 export const placesFor = (
   scope: DiscoveryScope,
   { region, profile, account }: Pick<KnownCluster, 'region' | 'profile' | 'account'>,
 ): readonly Place[] => {
   const places = identitiesIn(scope).map((identity) => ({ region, ...identity, named: true }))
-  const inAccount = places.filter(({ roleArn }) => account !== null && accountOf(roleArn) === account)
+  const inAccount = places.filter(
+    ({ roleArn }) => account !== null && accountOf(roleArn) === account,
+  )
   if (inAccount.length > 0) return inAccount
   const byProfile = places.filter((place) => place.profile === profile)
   if (byProfile.length > 0) return byProfile
-  return [{ region, profile, named: true, ...(scope.roleArn && { roleArn: scope.roleArn }) }, ...places]
+  return [
+    { region, profile, named: true, ...(scope.roleArn && { roleArn: scope.roleArn }) },
+    ...places,
+  ]
 }
 
 /** The account of the identity that listed a cluster. */
 export const findAccount = async (aws: Aws, cluster: Cluster): Promise<string | null> => {
-  const place = placesFor(aws.scope, { ...cluster, account: null }).find(({ roleArn }) => roleArn === cluster.roleArn)
+  const place = placesFor(aws.scope, { ...cluster, account: null }).find(
+    ({ roleArn }) => roleArn === cluster.roleArn,
+  )
   return accountOf(place && (place.roleArn ?? (await aws.callerAt(place))))
 }
 
@@ -78,8 +91,10 @@ export const findLocations = async (
   clusters: readonly Omit<KnownCluster, 'hsmIds'>[],
   { secret, lock }: { readonly secret: AwsResource | null; readonly lock: AwsResource | null },
 ): Promise<AwsLocations> => {
-  // A Region that wasn't asked names no account. With one identity, it can only be that of the others.
-  const onlyAccount = identitiesIn(aws.scope).length === 1 ? clusters.find(({ account }) => account)?.account : null
+  // A Region that wasn't asked names no account. With one identity, it can only be that of the
+  // others.
+  const onlyAccount =
+    identitiesIn(aws.scope).length === 1 ? clusters.find(({ account }) => account)?.account : null
   const locateCluster = async (cluster: (typeof clusters)[number]) => {
     const [place] = placesFor(aws.scope, cluster) as [Place]
     const access = { ...place, endpointUrl: aws.scope.endpointUrl }
@@ -90,12 +105,19 @@ export const findLocations = async (
   }
   const locateResource = async (service: Service, resource: AwsResource) => {
     const access = await accessTo(resource)
-    return locate(service, access, resource.account ?? accountOf(access.roleArn ?? (await aws.callerAt(access))))
+    return locate(
+      service,
+      access,
+      resource.account ?? accountOf(access.roleArn ?? (await aws.callerAt(access))),
+    )
   }
   return {
     clusters: await Promise.all(clusters.map(locateCluster)),
     store: secret && (await locateResource('secrets_manager', secret)),
-    lock: lock && { ...(await locateResource('dynamodb', lock)), table: `${lock.region}/${lock.id.split('/').at(-1)}` },
+    lock: lock && {
+      ...(await locateResource('dynamodb', lock)),
+      table: `${lock.region}/${lock.id.split('/').at(-1)}`,
+    },
   }
 }
 
@@ -114,7 +136,10 @@ const locate = async (
 
 const DELETED: Listing = { kind: 'listed', state: 'DELETED', hsms: [] }
 
-/** @param discovery answers the first call, so that a Region that didn't answer isn't waited for twice */
+/**
+ * @param discovery answers the first call, so that a Region that didn't answer isn't waited for
+ *   twice
+ */
 export const awsInventory = (aws: Aws, discovery: Discovery | null = null): Inventory => {
   let unused = discovery
   return {
@@ -128,7 +153,12 @@ export const awsInventory = (aws: Aws, discovery: Discovery | null = null): Inve
         })),
       )
       requireDistinctAddresses(answers.flatMap(({ found }) => ('kind' in found ? [] : [found])))
-      return new Map(answers.map(({ known, found }) => [known.clusterId, 'kind' in found ? found : listingOf(found)]))
+      return new Map(
+        answers.map(({ known, found }) => [
+          known.clusterId,
+          'kind' in found ? found : listingOf(found),
+        ]),
+      )
     },
   }
 }
@@ -137,15 +167,22 @@ const listingOf = (cluster: Cluster): Listing =>
   isDeleted(cluster) ? DELETED : { kind: 'listed', state: cluster.state, hsms: cluster.hsms }
 
 const formatAdvice = (step: Advice): string =>
-  typeof step === 'string' ? step : [step.text, ...('command' in step ? [step.command] : [])].join(': ')
+  typeof step === 'string'
+    ? step
+    : [step.text, ...('command' in step ? [step.command] : [])].join(': ')
 
 const noAnswer = (error: string, advice: readonly Advice[] = []): Listing => ({
   kind: 'no-answer',
   detail: [error, ...advice.map(formatAdvice)].join('; '),
 })
 
-const discovered = (discovery: Discovery, { clusterId, region }: KnownCluster): Cluster | Listing | undefined => {
-  const found = discovery.clusters.find((cluster) => cluster.clusterId === clusterId && cluster.region === region)
+const discovered = (
+  discovery: Discovery,
+  { clusterId, region }: KnownCluster,
+): Cluster | Listing | undefined => {
+  const found = discovery.clusters.find(
+    (cluster) => cluster.clusterId === clusterId && cluster.region === region,
+  )
   const [problem] = unansweredIn(discovery, region)
   return found ?? (problem && noAnswer(problem.error, problem.advice))
 }
@@ -172,7 +209,11 @@ const cachedDescribe = ({ api, scope }: Aws): Describe => {
   }
 }
 
-const lookUp = async (aws: Aws, describe: Describe, known: KnownCluster): Promise<Cluster | Listing> => {
+const lookUp = async (
+  aws: Aws,
+  describe: Describe,
+  known: KnownCluster,
+): Promise<Cluster | Listing> => {
   const places = placesFor(aws.scope, known)
   const answers = await Promise.all(places.map(describe))
   const listed = answers.flatMap((answer) => (answer instanceof ApiFailure ? [] : answer))

@@ -11,10 +11,13 @@ import { secretSource } from '../secrets/secret-source.js'
 
 export default class Approve extends BaseCommand {
   static override summary = 'Sign a request for a quorum or MFA.'
-  static override description = 'Shows the signing request and asks before it signs. It needs no network.'
+  static override description =
+    'Shows the signing request and asks before it signs. It needs no network.'
   static exitCodes = { 0: 'signed', 3: 'not signed' }
   static override examples = ['lockstep approve . --as alice --key alice.key']
-  static override args = { dir: Args.string({ description: 'Folder that contains REQUEST.txt', required: true }) }
+  static override args = {
+    dir: Args.string({ description: 'Folder that contains REQUEST.txt', required: true }),
+  }
   static override flags = flagsOf('approve')
 
   async run(): Promise<{ path: string; name: string; signature: string }> {
@@ -38,7 +41,9 @@ export default class Approve extends BaseCommand {
       askPassphrase: () => secretSource().resolve(passphrase, use),
       confirm: async (question) => flags.yes || confirm(question),
     })
-    this.log(`${marks().ok} Signed as ${signed.name}. The operator needs this file:\n  ${signed.signature}`)
+    this.log(
+      `${marks().ok} Signed as ${signed.name}. The operator needs this file:\n  ${signed.signature}`,
+    )
     return { path: args.dir, ...signed }
   }
 }

@@ -8,9 +8,13 @@ const SHELLS = ['bash', 'zsh', 'fish']
 
 export default class Completion extends BaseCommand {
   static override summary = "Print the script for your shell's Tab completion."
-  static override description = "Load it in your shell's startup file. It needs no update when lockstep has one."
+  static override description =
+    "Load it in your shell's startup file. It needs no update when lockstep has one."
   static exitCodes = { 0: 'printed' }
-  static override examples = ['source <(lockstep completion bash)', 'lockstep completion fish | source']
+  static override examples = [
+    'source <(lockstep completion bash)',
+    'lockstep completion fish | source',
+  ]
   static override args = {
     shell: Args.string({ description: 'bash, zsh or fish', options: SHELLS, required: true }),
   }
@@ -18,7 +22,10 @@ export default class Completion extends BaseCommand {
 
   async run(): Promise<{ readonly script: string }> {
     const { args } = await this.parse(Completion)
-    const script = await readFile(join(this.config.root, 'completions', `lockstep.${args.shell}`), 'utf8')
+    const script = await readFile(
+      join(this.config.root, 'completions', `lockstep.${args.shell}`),
+      'utf8',
+    )
     if (!this.jsonEnabled()) process.stdout.write(script)
     return { script }
   }

@@ -31,7 +31,11 @@ Without FAMILY, it checks only this host and your AWS credentials.`
     if (!ok) process.exitCode = EXIT.issues
     const missing = NEEDED_TO_START.filter((flag) => flags[flag] === undefined)
     this.log(renderDoctor(diagnosis, { ...this.output, store: flags.store ?? '', missing }))
-    return { ok, locations, checks: checks.map((check) => ({ ...check, next: stepsOf(check, this.line) })) }
+    return {
+      ok,
+      locations,
+      checks: checks.map((check) => ({ ...check, next: stepsOf(check, this.line) })),
+    }
   }
 
   async #printPolicy(job: Job): Promise<AccessPolicy> {

@@ -39,7 +39,10 @@ export default class Report extends ExistingRotationCommand {
     const report = reportOf(status, {
       describe: headlineOf,
       next: document.error?.next ?? [],
-      isSimulator: await usesSimulator({ profile: flags.profile?.[0] ?? null, endpointUrl: flags['endpoint-url'] }),
+      isSimulator: await usesSimulator({
+        profile: flags.profile?.[0] ?? null,
+        endpointUrl: flags['endpoint-url'],
+      }),
     })
     const content = await renderReport(report, document, format)
     if (out !== undefined) {

@@ -48,12 +48,19 @@ export class OperatorError extends Error {
 }
 
 /** A wrong flag, argument or setting: exit 2. */
-export const usageError = (code: string, message: string, next: readonly Advice[] = []): OperatorError =>
-  new OperatorError(code, message, { next, exitCode: EXIT.usage })
+export const usageError = (
+  code: string,
+  message: string,
+  next: readonly Advice[] = [],
+): OperatorError => new OperatorError(code, message, { next, exitCode: EXIT.usage })
 
 /** A check failed before anything changed: exit 3. */
-export const refusal = (code: string, message: string, next: readonly Advice[] = [], cause?: unknown): OperatorError =>
-  new OperatorError(code, message, { next, exitCode: EXIT.refused, cause })
+export const refusal = (
+  code: string,
+  message: string,
+  next: readonly Advice[] = [],
+  cause?: unknown,
+): OperatorError => new OperatorError(code, message, { next, exitCode: EXIT.refused, cause })
 
 /** The message for an interrupt that came before any change. */
 export const NOTHING_CHANGED = 'interrupted; this command changed nothing'
@@ -67,7 +74,10 @@ export const tryOrNull = <T>(call: () => T): T | null => {
   }
 }
 
-/** JSON that is nested thousands of levels deep overflows the stack of whatever compares or writes it. */
+/**
+ * JSON that is nested thousands of levels deep overflows the stack of whatever compares or writes
+ * it.
+ */
 const MAX_JSON_DEPTH = 64
 
 const isWithinDepth = (json: unknown, depth: number): boolean =>
@@ -75,7 +85,10 @@ const isWithinDepth = (json: unknown, depth: number): boolean =>
   json === null ||
   (depth > 0 && Object.values(json).every((value) => isWithinDepth(value, depth - 1)))
 
-/** Null if the text isn't JSON, or is nested too deeply. The parser's error is dropped because it quotes the text. */
+/**
+ * Null if the text isn't JSON, or is nested too deeply. The parser's error is dropped because it
+ * quotes the text.
+ */
 export const parseJson = (text: string): unknown => {
   const json: unknown = tryOrNull(() => JSON.parse(text))
   return isWithinDepth(json, MAX_JSON_DEPTH) ? json : null

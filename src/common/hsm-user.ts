@@ -25,7 +25,10 @@ export interface HsmUser extends HsmUserRef {
   readonly mfa: boolean
   /** Null if the utility shows a failure count instead. */
   readonly locked: boolean | null
-  /** The attributes that differ between a cluster's HSMs, if the utility shows one row for all of them. */
+  /**
+   * The attributes that differ between a cluster's HSMs, if the utility shows one row for all of
+   * them.
+   */
   readonly inconsistent: readonly string[]
 }
 
@@ -40,7 +43,9 @@ export const sameName = (a: string, b: string): boolean => a.toLowerCase() === b
 export const sameUser = (a: HsmUserRef, b: HsmUserRef): boolean =>
   adminType(a.type) === adminType(b.type) && sameName(a.name, b.name)
 
-/** Each listing's index by name. Listings have up to 1,024 rows and are searched once for each user. */
+/**
+ * Each listing's index by name. Listings have up to 1,024 rows and are searched once for each user.
+ */
 const indexes = new WeakMap<readonly HsmUser[], ReadonlyMap<string, readonly HsmUser[]>>()
 
 /** A name can be listed with two types. */
@@ -71,7 +76,9 @@ const TYPES: Readonly<Record<string, HsmUserType>> = {
   'crypto-user': 'CU',
 }
 
-/** At most 31 characters, `_` the only special one. Source: AWS CloudHSM User Guide, `createUser`. */
+/**
+ * At most 31 characters, `_` the only special one. Source: AWS CloudHSM User Guide, `createUser`.
+ */
 const NAME = /^\w{1,31}$/
 
 export const isUserText = (text: string): boolean => tryOrNull(() => parseUserRef(text)) !== null
@@ -86,7 +93,8 @@ export const parseUserRef = (text: string): HsmUserRef => {
   const type = Object.hasOwn(TYPES, prefix) ? TYPES[prefix] : undefined
   const name = text.slice(at + 1)
   if (type !== undefined && NAME.test(name)) return { type, name }
-  const reason = at < 0 ? 'has no type' : type === undefined ? 'has an unknown type' : 'has an invalid name'
+  const reason =
+    at < 0 ? 'has no type' : type === undefined ? 'has an unknown type' : 'has an invalid name'
   throw usageError('USER_MALFORMED', `user "${text}" ${reason}`, [
     'Write CU:NAME for a crypto user or CO:NAME for an admin.',
     'A name has 1 to 31 letters, digits or underscores.',

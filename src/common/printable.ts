@@ -2,9 +2,15 @@
 const UNPRINTABLE = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Co}\p{Cs}]/gu
 const SHORT: Readonly<Record<string, string>> = { '\n': '\\n', '\r': '\\r', '\t': '\\t' }
 
-/** One line with escapes such as `\x1b`, so that text from AWS, an HSM or a file can't control the terminal. */
+/**
+ * One line with escapes such as `\x1b`, so that text from AWS, an HSM or a file can't control the
+ * terminal.
+ */
 export const printable = (text: string): string =>
-  text.replace(UNPRINTABLE, (character) => SHORT[character] ?? escaped(character.codePointAt(0) ?? 0))
+  text.replace(
+    UNPRINTABLE,
+    (character) => SHORT[character] ?? escaped(character.codePointAt(0) ?? 0),
+  )
 
 /** Like `printable`, but keeps the line breaks. */
 export const printableLines = (text: string): string => text.split('\n').map(printable).join('\n')

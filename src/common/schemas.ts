@@ -1,10 +1,17 @@
 import * as z from 'zod'
 import { isUserText, type UserKey } from './hsm-user.js'
-import { type ClusterId, type HsmId, isRegionName, isRotationId, type RegionName, type RotationId } from './ids.js'
+import {
+  type ClusterId,
+  type HsmId,
+  isRegionName,
+  isRotationId,
+  type RegionName,
+  type RotationId,
+} from './ids.js'
 import { plainName } from './text.js'
 
-// The fields of what others can write: records, journals, versions, lock items and signing requests. An ID that passes
-// is one word for a shell and for the utilities.
+// The fields of what others can write: records, journals, versions, lock items and signing
+// requests. An ID that passes is one word for a shell and for the utilities.
 
 const word = <T extends string>(isValid: (text: string) => boolean) =>
   z.custom<T>((value) => typeof value === 'string' && isValid(value))
@@ -35,7 +42,10 @@ export const plainNameSchema = z.string().refine((name) => name === plainName(na
 /** A list that is read-only for its readers. */
 export const listOf = <Item extends z.ZodType>(item: Item) => z.array(item).readonly()
 
-/** Where the first mismatch is, for example `owner.pid`. Empty if it's the whole, or a key that is too many. */
+/**
+ * Where the first mismatch is, for example `owner.pid`. Empty if it's the whole, or a key that is
+ * too many.
+ */
 export const invalidField = ({ issues: [issue] }: z.ZodError): string => issue?.path.join('.') ?? ''
 
 /** Whether a label or a version ID that another tool has chosen may be printed in a command. */

@@ -2,7 +2,9 @@ import { inspect } from 'node:util'
 
 const SHOWN = '[secret]'
 
-/** A password that can't be printed by accident: text, JSON and `util.inspect` all show `[secret]`. */
+/**
+ * A password that can't be printed by accident: text, JSON and `util.inspect` all show `[secret]`.
+ */
 export class Secret {
   readonly #value: string
 

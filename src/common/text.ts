@@ -29,7 +29,8 @@ export const formatDuration = (ms: number): string => {
 }
 
 /**
- * Candidates for "Did you mean", nearest first. Ignores case, and allows two wrong characters or a third of them.
+ * Candidates for "Did you mean", nearest first. Ignores case, and allows two wrong characters or a
+ * third of them.
  */
 export const nearest = (typed: string, known: readonly string[], count = 3): string[] => {
   const tolerance = Math.max(2, typed.length / 3)
@@ -47,17 +48,23 @@ export const shellWord = (text: string): string =>
 
 /** `a, b and c`. */
 export const formatList = (items: readonly string[], conjunction: 'and' | 'or' = 'and'): string =>
-  items.length < 2 ? items.join('') : `${items.slice(0, -1).join(', ')} ${conjunction} ${items.at(-1)}`
+  items.length < 2
+    ? items.join('')
+    : `${items.slice(0, -1).join(', ')} ${conjunction} ${items.at(-1)}`
 
 /** Ends a text where the command of a `command:` value begins, because that may contain a token. */
-export const hideCommand = (text: string): string => text.replace(/command:(?!CMD\b).*/s, 'command:CMD')
+export const hideCommand = (text: string): string =>
+  text.replace(/command:(?!CMD\b).*/s, 'command:CMD')
 
 /**
- * The name of an account or a host in at most 64 characters, none of which a shell or a terminal acts on. Its only
- * spaces are those of `alice as root`, so it can't pass for a sentence.
+ * The name of an account or a host in at most 64 characters, none of which a shell or a terminal
+ * acts on. Its only spaces are those of `alice as root`, so it can't pass for a sentence.
  */
 export const plainName = (name: string): string =>
   name.slice(0, 64).replace(/ as |[^\w.@-]/g, (found) => (found === ' as ' ? found : '_')) || '_'
 
-/** Ends a malformed value at its first colon or space. The rest may be a command or a URL with a token. */
+/**
+ * Ends a malformed value at its first colon or space. The rest may be a command or a URL with a
+ * token.
+ */
 export const hideRest = (text: string): string => text.replace(/([:\s]).+/s, '$1...')

@@ -20,8 +20,9 @@ const STORE_ACTIONS = [
 ]
 
 /**
- * The least that a job needs. Sources: AWS Service Authorization Reference (the CloudHSM calls have no resource-level
- * permissions); AWS Secrets Manager User Guide, "Limiting access to specific secrets".
+ * The least that a job needs. Sources: AWS Service Authorization Reference (the CloudHSM calls have
+ * no resource-level permissions); AWS Secrets Manager User Guide, "Limiting access to specific
+ * secrets".
  * @throws {OperatorError} `REGION_UNKNOWN`, `IDENTITY_UNKNOWN` (exit 2)
  */
 export const leastPolicy = async (job: Job, family: string | null): Promise<AccessPolicy> => {
@@ -33,17 +34,27 @@ export const leastPolicy = async (job: Job, family: string | null): Promise<Acce
     Condition: { StringEquals: { 'aws:RequestedRegion': regions } },
   }
   const roles = places.flatMap(({ roleArn }) => roleArn ?? [])
-  const passwords = job.secrets.flatMap(({ form }) => (form.kind === 'secretsmanager' ? form.id : []))
-  const [stored, read] = [await secretArns(storeSecrets(job, family), job), await secretArns(passwords, job)]
+  const passwords = job.secrets.flatMap(({ form }) =>
+    form.kind === 'secretsmanager' ? form.id : [],
+  )
+  const [stored, read] = [
+    await secretArns(storeSecrets(job, family), job),
+    await secretArns(passwords, job),
+  ]
   const tables = job.lock === null ? [] : [await arnOf('dynamodb', 'table/', job.lock)]
   const clusterIds = job.clusters.map(({ clusterId }) => clusterId)
   const ownItems = clusterIds.length > 0 && {
     Condition: { 'ForAllValues:StringEquals': { 'dynamodb:LeadingKeys': clusterIds } },
   }
-  const topics = job.notifying.forms.flatMap((form) => (form.kind === 'sns' ? parseResource(form.arn).id : []))
+  const topics = job.notifying.forms.flatMap((form) =>
+    form.kind === 'sns' ? parseResource(form.arn).id : [],
+  )
   const statements = [
     allow('AssumeRoles', 'sts', ['AssumeRole'], roles),
-    { ...allow('FindClusters', 'cloudhsm', ['DescribeClusters', 'DescribeBackups'], ['*']), ...inRegions },
+    {
+      ...allow('FindClusters', 'cloudhsm', ['DescribeClusters', 'DescribeBackups'], ['*']),
+      ...inRegions,
+    },
     allow('FindRegions', 'account', ['ListRegions'], inRegions ? [] : ['*']),
     allow('StorePasswords', 'secretsmanager', STORE_ACTIONS, stored),
     allow('ReadPasswords', 'secretsmanager', ['GetSecretValue'], read),
@@ -52,20 +63,34 @@ export const leastPolicy = async (job: Job, family: string | null): Promise<Acce
     { ...allow('ShareLocks', 'dynamodb', ['GetItem', 'UpdateItem'], tables), ...ownItems },
     allow('Notify', 'sns', ['Publish'], topics),
   ]
-  return { Version: '2012-10-17', Statement: statements.filter(({ Resource }) => Resource.length > 0) }
+  return {
+    Version: '2012-10-17',
+    Statement: statements.filter(({ Resource }) => Resource.length > 0),
+  }
 }
 
-const allow = (Sid: string, service: string, actions: readonly string[], resources: readonly string[]) => ({
+const allow = (
+  Sid: string,
+  service: string,
+  actions: readonly string[],
+  resources: readonly string[],
+) => ({
   Sid,
   Effect: 'Allow',
   Action: actions.map((action) => `${service}:${action}`),
   Resource: [...new Set(resources)],
 })
 
-/** For customer managed keys. Source: AWS Secrets Manager User Guide, "Secret encryption and decryption". */
+/**
+ * For customer managed keys. Source: AWS Secrets Manager User Guide, "Secret encryption and
+ * decryption".
+ */
 const allowKeys = (Sid: string, action: string, secrets: readonly string[]) => {
   const keys = secrets.map((arn) => arn.replace(/:secretsmanager:(.*?):secret:.*/, ':kms:$1:key/*'))
-  const StringLike = { 'kms:ViaService': 'secretsmanager.*', 'kms:EncryptionContext:SecretARN': [...new Set(secrets)] }
+  const StringLike = {
+    'kms:ViaService': 'secretsmanager.*',
+    'kms:EncryptionContext:SecretARN': [...new Set(secrets)],
+  }
   return { ...allow(Sid, 'kms', [action], keys), Condition: { StringLike } }
 }
 
@@ -78,16 +103,25 @@ const storeSecrets = (job: Job, family: string | null): readonly string[] => {
 }
 
 /**
- * AWS adds a hyphen and six characters to a secret's name. An ARN that ends like that may or may not have them.
- * It includes replicas in the clusters' Regions, because IAM may be unavailable on the day that one is needed.
+ * AWS adds a hyphen and six characters to a secret's name. An ARN that ends like that may or may
+ * not have them. It includes replicas in the clusters' Regions, because IAM may be unavailable on
+ * the day that one is needed.
  */
-const secretArns = async (ids: readonly string[], { clusters }: Job): Promise<readonly string[]> => {
+const secretArns = async (
+  ids: readonly string[],
+  { clusters }: Job,
+): Promise<readonly string[]> => {
   const arns = ids.map(async (id) => {
     const arn = await arnOf('secretsmanager', 'secret:', parseResource(id))
-    return [...(id.startsWith('arn:') && /-[A-Za-z0-9]{6}$/.test(arn) ? [arn] : []), `${arn}-??????`]
+    return [
+      ...(id.startsWith('arn:') && /-[A-Za-z0-9]{6}$/.test(arn) ? [arn] : []),
+      `${arn}-??????`,
+    ]
   })
   const regions = clusters.flatMap(({ region }) => region ?? [])
-  return (await Promise.all(arns)).flat().flatMap((arn) => [arn, ...regions.map((region) => arnIn(region, arn))])
+  return (await Promise.all(arns))
+    .flat()
+    .flatMap((arn) => [arn, ...regions.map((region) => arnIn(region, arn))])
 }
 
 const arnOf = async (service: string, prefix: string, resource: AwsResource): Promise<string> => {

@@ -18,7 +18,11 @@ export const checkClock: Check = async (job) => {
   const aheadMs = await clockAhead(mainIdentity(job)).catch((error: Error) => error)
   if (aheadMs instanceof Error) {
     // Without clusters, no other check reports that CloudHSM's API is unreachable.
-    return [job.clusters.length === 0 ? failedBy('AWS', aheadMs) : notChecked(`the clock: ${aheadMs.message}`)]
+    return [
+      job.clusters.length === 0
+        ? failedBy('AWS', aheadMs)
+        : notChecked(`the clock: ${aheadMs.message}`),
+    ]
   }
   const seconds = Math.abs(Math.round(aheadMs / 1000))
   if (seconds <= TOLERATED_S) return [ok("the clock agrees with AWS's")]
@@ -50,7 +54,8 @@ const checkIdentity = async (identity: AwsAccess): Promise<Finding> => {
   const { endsAt, isRenewed } = await sessionOf(identity)
   const leftMs = endsAt === null || isRenewed ? ENOUGH_MS : endsAt.getTime() - Date.now()
   if (leftMs < 0) return failure(`${subject} expired at ${endsAt?.toISOString()}`, renew)
-  if (leftMs < ENOUGH_MS) return warning(`${subject} expire in ${Math.floor(leftMs / 60_000)} min`, renew)
+  if (leftMs < ENOUGH_MS)
+    return warning(`${subject} expire in ${Math.floor(leftMs / 60_000)} min`, renew)
   try {
     return ok(`${subject} belong to ${await callerOf(identity)}`)
   } catch (error) {
@@ -66,10 +71,16 @@ export const checkPermissions: Check = async (_, shared) => {
   const gaps = discovery.problems.filter(isGap)
   if (gaps.length === 0) return [ok('AWS lists the clusters and their backups')]
   // Equal certificates can identify a clone without its backup.
-  const byEffect = groupBy(gaps, ({ named, operation }) => named && operation === 'DescribeClusters')
+  const byEffect = groupBy(
+    gaps,
+    ({ named, operation }) => named && operation === 'DescribeClusters',
+  )
   return [...byEffect].map(([stopsStart, problems]) => {
     const policy = { text: 'To see the IAM policy that you need', flags: { 'print-policy': true } }
-    const advice = [...problemAdvice(problems), ...(problems.some(({ kind }) => kind === 'denied') ? [policy] : [])]
+    const advice = [
+      ...problemAdvice(problems),
+      ...(problems.some(({ kind }) => kind === 'denied') ? [policy] : []),
+    ]
     return (stopsStart ? failure : warning)(formatProblems(problems, 3).join('\n'), ...advice)
   })
 }
@@ -78,7 +89,8 @@ export const checkLock: Check = async ({ lock, clusters }) => {
   if (lock === null) return []
   const { checkLockTable } = await import('../locks/dynamodb/lock-table.js')
   const clusterIds = clusters.map(({ clusterId }) => clusterId)
-  if (!(await checkLockTable(lock, clusterIds))) return [notChecked('the lock table, because no cluster is named')]
+  if (!(await checkLockTable(lock, clusterIds)))
+    return [notChecked('the lock table, because no cluster is named')]
   return [ok(`can read and write the lock table ${lock.table}`)]
 }
 

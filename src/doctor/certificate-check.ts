@@ -10,23 +10,31 @@ import { installedConfig } from '../hsm/installed-config.js'
 import { type Finding, failure, ok, warning } from './finding.js'
 import { type Check, mainIdentity, orNull } from './job.js'
 
-const PEM = /-----BEGIN (?:TRUSTED |X509 )?CERTIFICATE-----[^-]+-----END (?:TRUSTED |X509 )?CERTIFICATE-----/g
+const PEM =
+  /-----BEGIN (?:TRUSTED |X509 )?CERTIFICATE-----[^-]+-----END (?:TRUSTED |X509 )?CERTIFICATE-----/g
 const SOON_MS = 30 * 24 * 3_600_000
 const REPLACE = "Copy the clusters' CA certificate (customerCA.crt) from a host that can use them."
 
-/** Whether the CA certificates of the client config are valid, and issued the clusters' certificates. */
+/**
+ * Whether the CA certificates of the client config are valid, and issued the clusters'
+ * certificates.
+ */
 export const checkCertificates: Check = async (job, shared) => {
   const config = await orNull(shared.utility.then(installedConfig))
   const clusters = await shared.clusters
   const files: Iterable<readonly [string, readonly Cluster[]]> =
-    clusters.length === 0 ? [[caFileOf(config), []]] : groupBy(clusters, (cluster) => caFileOf(config, cluster))
+    clusters.length === 0
+      ? [[caFileOf(config), []]]
+      : groupBy(clusters, (cluster) => caFileOf(config, cluster))
   const isSimulator = await usesSimulator(mainIdentity(job))
   const findings = [...files].map(async ([path, issued]) => {
     try {
       return checkFile(path, await readText(path), issued)
     } catch (error) {
-      if (path === CLI_DEFAULTS.hsmCaFile && isSimulator) return ok('the simulator needs no CA certificate')
-      // A utility in a container has its own files. If there are clusters, connecting to them decides.
+      if (path === CLI_DEFAULTS.hsmCaFile && isSimulator)
+        return ok('the simulator needs no CA certificate')
+      // A utility in a container has its own files. If there are clusters, connecting to them
+      // decides.
       const finding = clusters.length === 0 ? failure : warning
       return finding(`can't read the CA certificate: ${path} ${formatFileError(error)}`, REPLACE)
     }
@@ -51,10 +59,16 @@ const checkFile = (path: string, text: string, clusters: readonly Cluster[]): Fi
   const from = Math.max(...chain.map(({ validFrom }) => Date.parse(validFrom)))
   const until = Math.min(...chain.map(({ validTo }) => Date.parse(validTo)))
   if (until <= Date.now()) return failure(`${name} expired on ${dayOf(until)}`, REPLACE)
-  if (from > Date.now()) return failure(`${name} isn't valid before ${dayOf(from)}`, "Check this host's clock.")
-  const foreign = clusters.filter(({ certificate }) => certificate && !chain.some((ca) => hasIssued(ca, certificate)))
+  if (from > Date.now())
+    return failure(`${name} isn't valid before ${dayOf(from)}`, "Check this host's clock.")
+  const foreign = clusters.filter(
+    ({ certificate }) => certificate && !chain.some((ca) => hasIssued(ca, certificate)),
+  )
   if (foreign.length > 0) {
-    return failure(`${name} didn't issue the certificate of ${foreign.map(showCluster).join(', ')}`, REPLACE)
+    return failure(
+      `${name} didn't issue the certificate of ${foreign.map(showCluster).join(', ')}`,
+      REPLACE,
+    )
   }
   if (until - Date.now() < SOON_MS) return warning(`${name} expires on ${dayOf(until)}`, REPLACE)
   return ok(`${name} is valid until ${dayOf(until)}`)
@@ -62,7 +76,10 @@ const checkFile = (path: string, text: string, clusters: readonly Cluster[]): Fi
 
 const hasIssued = (ca: X509Certificate, pem: string): boolean => {
   const issued = new X509Certificate(pem)
-  return issued.fingerprint256 === ca.fingerprint256 || (issued.checkIssued(ca) && issued.verify(ca.publicKey))
+  return (
+    issued.fingerprint256 === ca.fingerprint256 ||
+    (issued.checkIssued(ca) && issued.verify(ca.publicKey))
+  )
 }
 
 const dayOf = (time: number): string => new Date(time).toISOString().slice(0, 10)

@@ -7,7 +7,15 @@ import { unansweredIn } from '../clusters/discovery/region-problems.js'
 import { counted } from '../common/text.js'
 import { whyNoConnection } from '../hsm/reachability.js'
 import { summarize } from '../rotation/history/summary.js'
-import { type Finding, failedBy, failure, notChecked, ok, warning, withoutLabel } from './finding.js'
+import {
+  type Finding,
+  failedBy,
+  failure,
+  notChecked,
+  ok,
+  warning,
+  withoutLabel,
+} from './finding.js'
 import { type Check, explained, mainIdentity, orNull, type Shared } from './job.js'
 
 export const formatUtility = (utility: UtilityName | null, version: string | null): string =>
@@ -20,7 +28,12 @@ export const checkUtility: Check = async (job, shared) => {
   if (unsupported === null || (await usesSimulator(mainIdentity(job)))) {
     return [ok(`${formatUtility(utility, version)} is installed`)]
   }
-  return [warning(unsupported, utility === 'cmu' ? 'Migrate to hsm2m.medium.' : 'Install the latest CloudHSM CLI.')]
+  return [
+    warning(
+      unsupported,
+      utility === 'cmu' ? 'Migrate to hsm2m.medium.' : 'Install the latest CloudHSM CLI.',
+    ),
+  ]
 }
 
 /** Connects to each HSM's port. If that works, it runs the checks of a plan. */
@@ -31,32 +44,43 @@ export const checkClusters: Check = async (job, shared) => {
   const ports = await Promise.all(
     clusters.map((cluster) => checkPort(cluster, utility === 'cmu' ? CMU_PORT : CLI_PORT)),
   )
-  const problem = ports.some(({ status }) => status !== 'ok') ? 'an HSM is unreachable' : await whyNoPlan(shared)
-  if (problem !== null) return [...ports, notChecked(`the HSMs' users and the clones, because ${problem}`)]
+  const problem = ports.some(({ status }) => status !== 'ok')
+    ? 'an HSM is unreachable'
+    : await whyNoPlan(shared)
+  if (problem !== null)
+    return [...ports, notChecked(`the HSMs' users and the clones, because ${problem}`)]
 
-  const planned = await checkPlan(job, shared).catch((error) => [failedBy('the clusters', explained(job, error))])
+  const planned = await checkPlan(job, shared).catch((error) => [
+    failedBy('the clusters', explained(job, error)),
+  ])
   return [...ports, ...planned]
 }
 
 const checkPlan: Check = async (job, shared) => {
   const { state, warnings } = await job.plan()
   // A start logs in with the old password, unless it sets the store's current one.
-  const locked = summarize(state).hsmUsers.find((row) => row.locked && job.newPasswords.get(row.user) !== 'current')
-  if (locked !== undefined) throw job.explain({ code: 'USER_LOCKED', user: locked.user, where: locked, isAdmin: false })
+  const locked = summarize(state).hsmUsers.find(
+    (row) => row.locked && job.newPasswords.get(row.user) !== 'current',
+  )
+  if (locked !== undefined)
+    throw job.explain({ code: 'USER_LOCKED', user: locked.user, where: locked, isAdmin: false })
 
   const needed = Math.max(0, ...(state.plan?.quorums.map((quorum) => quorum.needed) ?? []))
   // `checkUtility` reports this one.
   const unsupported = outOfSupport(await shared.utility, await shared.version, new Date())
   return [
     ok('every HSM answers, and lockstep found no other clones'),
-    ...(needed > 0 ? [notChecked(`the approvers' keys; ${needed} admins must sign each change`)] : []),
+    ...(needed > 0
+      ? [notChecked(`the approvers' keys; ${needed} admins must sign each change`)]
+      : []),
     ...warnings.map(withoutLabel).flatMap((text) => (text === unsupported ? [] : warning(text))),
   ]
 }
 
 const whyNoPlan = async (shared: Shared): Promise<string | null> => {
   const discovery = await orNull(shared.discovery)
-  if (discovery === null || unansweredIn(discovery).some(({ named }) => named)) return "AWS didn't list the clusters"
+  if (discovery === null || unansweredIn(discovery).some(({ named }) => named))
+    return "AWS didn't list the clusters"
   return shared.version.then(
     () => null,
     () => "the utility can't be used",
@@ -66,13 +90,18 @@ const whyNoPlan = async (shared: Shared): Promise<string | null> => {
 const checkPort = async (cluster: Cluster, port: number): Promise<Finding> => {
   const hsms = activeHsms(cluster)
   const errors = await Promise.all(hsms.map(({ eniIp }) => whyNoConnection(eniIp, port)))
-  const unreachable = hsms.flatMap((hsm, index) => (errors[index] === null ? [] : [{ ...hsm, error: errors[index] }]))
+  const unreachable = hsms.flatMap((hsm, index) =>
+    errors[index] === null ? [] : [{ ...hsm, error: errors[index] }],
+  )
   const [name, all] = [showCluster(cluster), counted(hsms.length, 'HSM')]
   const [first] = unreachable
   if (first === undefined) return ok(`${name}: reached ${all} on port ${port}`)
   const details = unreachable.map(({ hsmId, eniIp, error }) => `${hsmId} (${eniIp}): ${error}`)
-  return failure([`${name}: can't reach ${unreachable.length} of ${all} on port ${port}`, ...details].join('\n'), {
-    text: `Allow TCP ${port} from this host in the cluster's security group, then test it`,
-    command: `nc -vz ${first.eniIp} ${port}`,
-  })
+  return failure(
+    [`${name}: can't reach ${unreachable.length} of ${all} on port ${port}`, ...details].join('\n'),
+    {
+      text: `Allow TCP ${port} from this host in the cluster's security group, then test it`,
+      command: `nc -vz ${first.eniIp} ${port}`,
+    },
+  )
 }

@@ -23,20 +23,26 @@ export const checkTerminal: Check = async () => {
   return [warning('a rotation pauses if this SSH connection drops', fix)]
 }
 
-const VARIABLES = 'CLOUDHSM_CLI CLOUDHSM_CLI_CONFIG CMU CMU_CONFIG FILE LOCK REGIONS STATE_DIR STORE_PASSPHRASE'
-  .split(' ')
-  .map((name) => `LOCKSTEP_${name}`)
+const VARIABLES =
+  'CLOUDHSM_CLI CLOUDHSM_CLI_CONFIG CMU CMU_CONFIG FILE LOCK REGIONS STATE_DIR STORE_PASSPHRASE'
+    .split(' ')
+    .map((name) => `LOCKSTEP_${name}`)
 
 /** Finds variables that are misspelled, or that contradict the job. */
 export const checkEnvironment: Check = async ({ lock }) => {
   const { LOCKSTEP_STATE_DIR, LOCKSTEP_LOCK } = process.env
   const findings: Finding[] = []
   for (const name of Object.keys(process.env)) {
-    const [meant] = /^LOCKSTEP_(?!SIM_)/.test(name) && !VARIABLES.includes(name) ? nearest(name, VARIABLES) : []
-    if (meant !== undefined) findings.push(warning(`unknown variable ${name}`, `Did you mean ${meant}?`))
+    const [meant] =
+      /^LOCKSTEP_(?!SIM_)/.test(name) && !VARIABLES.includes(name) ? nearest(name, VARIABLES) : []
+    if (meant !== undefined)
+      findings.push(warning(`unknown variable ${name}`, `Did you mean ${meant}?`))
   }
   if (LOCKSTEP_STATE_DIR && !LOCKSTEP_STATE_DIR.startsWith('/')) {
-    const fix = { text: 'Use an absolute path', command: `export LOCKSTEP_STATE_DIR=${shellWord(stateDirectory())}` }
+    const fix = {
+      text: 'Use an absolute path',
+      command: `export LOCKSTEP_STATE_DIR=${shellWord(stateDirectory())}`,
+    }
     findings.push(warning('LOCKSTEP_STATE_DIR depends on the working directory', fix))
   }
   if (LOCKSTEP_LOCK && lock !== null && LOCKSTEP_LOCK !== `dynamodb:${lock.text}`) {

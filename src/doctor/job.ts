@@ -35,7 +35,10 @@ export interface Job {
   readonly lock: LockForm | null
   readonly notifying: Notifying
   /** Runs the checks of `rotate plan`. It throws what would stop a start. */
-  readonly plan: () => Promise<{ readonly state: RotationState; readonly warnings: readonly string[] }>
+  readonly plan: () => Promise<{
+    readonly state: RotationState
+    readonly warnings: readonly string[]
+  }>
   /** The error that `rotate start` shows for a problem. */
   readonly explain: (problem: Problem) => OperatorError
 }
@@ -90,7 +93,13 @@ export const startShared = (job: Job): Shared => {
     return job.utility === 'auto' ? 'cloudhsm-cli' : job.utility
   })
   const version = utility.then(async (name) => (await openClient({ utility: name })).version())
-  const shared = { discovery, clusters, utility, version, store: job.store?.open() ?? Promise.resolve(null) }
+  const shared = {
+    discovery,
+    clusters,
+    utility,
+    version,
+    store: job.store?.open() ?? Promise.resolve(null),
+  }
   // A check may await one only after it has been rejected.
   void Promise.allSettled(Object.values(shared))
   return shared
@@ -100,6 +109,7 @@ export const startShared = (job: Job): Shared => {
 const discover = async ({ clusters, scope }: Job): Promise<Discovery | null> => {
   if (clusters.length === 0 && scope.regions.length === 0) return null
   const own = clusters.flatMap(({ region }) => region ?? [])
-  const regions = scope.regions.length === 0 && own.length === clusters.length ? [...new Set(own)] : scope.regions
+  const regions =
+    scope.regions.length === 0 && own.length === clusters.length ? [...new Set(own)] : scope.regions
   return clusterSource.discover(scopeForClusters({ ...scope, regions }, clusters))
 }

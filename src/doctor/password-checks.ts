@@ -19,20 +19,27 @@ export const checkSecrets: Check = ({ secrets }, shared) =>
     secrets.map(async (secret) => {
       if (secret.unlessStored === undefined) return checkSecret(secret)
       const store = await orNull(shared.store)
-      if (await hasPasswords(store, secret.unlessStored)) return ok(`the store has the ${secret.use.what}`)
+      if (await hasPasswords(store, secret.unlessStored))
+        return ok(`the store has the ${secret.use.what}`)
       const finding = await checkSecret(secret)
       // The store may have the password.
-      return store === null && finding.status === 'failure' ? { ...finding, status: 'warning' as const } : finding
+      return store === null && finding.status === 'failure'
+        ? { ...finding, status: 'warning' as const }
+        : finding
     }),
   )
 
-const hasPasswords = async (store: Store | null, users: NonNullable<JobSecret['unlessStored']>): Promise<boolean> => {
+const hasPasswords = async (
+  store: Store | null,
+  users: NonNullable<JobSecret['unlessStored']>,
+): Promise<boolean> => {
   const labels = store && (await orNull(Promise.all(users.map((user) => store.read(user)))))
   return labels?.every(({ current }) => current?.password) ?? false
 }
 
 const checkSecret = async ({ form, use, validate }: JobSecret): Promise<Finding> => {
-  if (form.kind === 'command') return notChecked(`the ${use.what}, because doctor doesn't run its command`)
+  if (form.kind === 'command')
+    return notChecked(`the ${use.what}, because doctor doesn't run its command`)
   if (form.kind === 'prompt' && canAsk()) return ok(`a rotation will prompt for the ${use.what}`)
   let finding = ok(`found the ${use.what}`)
   const warn = (text: string) => {
@@ -43,8 +50,10 @@ const checkSecret = async ({ form, use, validate }: JobSecret): Promise<Finding>
     validate?.(secret)
     return finding
   } catch (error) {
-    const isMissing = error instanceof OperatorError && ['SECRET_VARIABLE', 'SECRET_FILE'].includes(error.code)
-    if (isMissing && canAsk()) return warning(error.message, 'A rotation will prompt for it instead.')
+    const isMissing =
+      error instanceof OperatorError && ['SECRET_VARIABLE', 'SECRET_FILE'].includes(error.code)
+    if (isMissing && canAsk())
+      return warning(error.message, 'A rotation will prompt for it instead.')
     return failedBy(use.flag, error)
   }
 }
@@ -68,25 +77,37 @@ export const checkStore: Check = async (job, shared) => {
   if (job.store.form.kind !== 'file') return []
   const path = absolutePath(job.store.form.path)
   await checkStoreFile(path)
-  if (existsSync(path)) return [notChecked("what the store contains, because doctor doesn't prompt for its key")]
+  if (existsSync(path))
+    return [notChecked("what the store contains, because doctor doesn't prompt for its key")]
   return [ok(`can create the store ${path}`), ...checkRollback(job, job.users[0])]
 }
 
 /** @param user one whose old password isn't in the store */
 const checkRollback = (job: Job, user: UserKey | undefined): readonly Finding[] => {
-  if (user === undefined || job.secrets.some(({ use }) => use.flag === '--current-password')) return []
-  const finding = failedBy('the store', job.explain({ code: 'OLD_PASSWORD_UNKNOWN', user, alternate: job.alternate }))
+  if (user === undefined || job.secrets.some(({ use }) => use.flag === '--current-password'))
+    return []
+  const finding = failedBy(
+    'the store',
+    job.explain({ code: 'OLD_PASSWORD_UNKNOWN', user, alternate: job.alternate }),
+  )
   // On a terminal, a start asks whether to continue.
   return [canAsk() ? { ...finding, status: 'warning' } : finding]
 }
 
-/** Another host may have ended a paused rotation, so its journal counts only if the store can't be read. */
+/**
+ * Another host may have ended a paused rotation, so its journal counts only if the store can't be
+ * read.
+ */
 export const checkJournals: Check = async (job, shared) => {
   const findings: Finding[] = []
   const warn = (text: string) => findings.push(warning(withoutLabel(text)))
   const rotations = await readRotations(journalDirectory(), warn)
   if ((await orNull(shared.store)) !== null) return findings
-  const criteria = { rotationId: null, clusterIds: job.clusters.map(({ clusterId }) => clusterId), users: [] }
+  const criteria = {
+    rotationId: null,
+    clusterIds: job.clusters.map(({ clusterId }) => clusterId),
+    users: [],
+  }
   for (const state of rotations.filter(({ record }) => matchesFilter(criteria, record))) {
     const { outcome, rotationId, users } = summarize(state)
     if (outcome !== 'paused' || users[0] === undefined) continue

@@ -1,12 +1,18 @@
 const TICK_MS = 250
 
-/** If a tick is this late, the process was frozen: by Ctrl-Z, `docker pause`, or a snapshot of the host. */
+/**
+ * If a tick is this late, the process was frozen: by Ctrl-Z, `docker pause`, or a snapshot of the
+ * host.
+ */
 const FROZEN_MS = 1_000
 
 let lastTickAt: number | null = null
 let frozenMs = 0
 
-/** Like `performance.now()`, but it stops while this process is frozen, so that a timeout doesn't count that time. */
+/**
+ * Like `performance.now()`, but it stops while this process is frozen, so that a timeout doesn't
+ * count that time.
+ */
 export const awakeNow = (): number => {
   const now = performance.now()
   if (lastTickAt === null) setInterval(awakeNow, TICK_MS).unref()

@@ -18,14 +18,19 @@ export const homeFolder = (): string => tryOrNull(homedir) || NO_HOME
 /** @throws {OperatorError} `WORKING_FOLDER_MISSING` */
 export const checkWorkingFolder = (): void => {
   if (tryOrNull(() => process.cwd()) !== null) return
-  throw refusal('WORKING_FOLDER_MISSING', 'the working folder was deleted', ['Change to a folder that exists.'])
+  throw refusal('WORKING_FOLDER_MISSING', 'the working folder was deleted', [
+    'Change to a folder that exists.',
+  ])
 }
 
 /** A shell doesn't expand `~/` after `file:`. */
 export const absolutePath = (path: string): string =>
   path.startsWith('~/') ? join(homeFolder(), path.slice(2)) : resolve(path)
 
-/** The folder for journals and failed logins. It isn't created here. XDG says to ignore a relative `XDG_STATE_HOME`. */
+/**
+ * The folder for journals and failed logins. It isn't created here. XDG says to ignore a relative
+ * `XDG_STATE_HOME`.
+ */
 export const stateDirectory = (env: NodeJS.ProcessEnv = process.env): string => {
   const { LOCKSTEP_STATE_DIR: own, XDG_STATE_HOME: xdg } = env
   if (own) return resolve(own)
@@ -43,27 +48,48 @@ export const checkStateFolder = async (): Promise<void> => {
   const folder = stateDirectory()
   const next = ['Set LOCKSTEP_STATE_DIR to a writable folder. In a container, put it on a volume.']
   if (folder.startsWith(`${NO_HOME}/`)) {
-    throw refusal('STATE_UNWRITABLE', "can't create the state folder: this account has no home folder", next)
+    throw refusal(
+      'STATE_UNWRITABLE',
+      "can't create the state folder: this account has no home folder",
+      next,
+    )
   }
-  for (const path of [folder, join(folder, 'rotations'), join(folder, 'failed-logins'), locksFolder()]) {
+  for (const path of [
+    folder,
+    join(folder, 'rotations'),
+    join(folder, 'failed-logins'),
+    locksFolder(),
+  ]) {
     const existing = nearestExisting(path)
     const owner = ownerLockedOut(existing)
     if (owner !== null) {
       const sudo = `sudo -u ${shellWord(owner.replace(/^uid /, '#'))} LOCKSTEP_STATE_DIR=${shellWord(folder)}`
-      throw refusal('STATE_UNWRITABLE', `${existing} belongs to ${owner}, who couldn't read what root writes there`, [
-        `Run lockstep as that account. Put this before the command: ${sudo}`,
-        "If no other account runs lockstep, set LOCKSTEP_STATE_DIR to a folder of root's.",
-      ])
+      throw refusal(
+        'STATE_UNWRITABLE',
+        `${existing} belongs to ${owner}, who couldn't read what root writes there`,
+        [
+          `Run lockstep as that account. Put this before the command: ${sudo}`,
+          "If no other account runs lockstep, set LOCKSTEP_STATE_DIR to a folder of root's.",
+        ],
+      )
     }
     await probeFolderOf(join(existing, 'probe')).catch((error: unknown) => {
-      throw refusal('STATE_UNWRITABLE', `can't write the state folder: ${existing} ${formatFileError(error)}`, next)
+      throw refusal(
+        'STATE_UNWRITABLE',
+        `can't write the state folder: ${existing} ${formatFileError(error)}`,
+        next,
+      )
     })
   }
 }
 
-const nearestExisting = (path: string): string => (existsSync(path) ? path : nearestExisting(dirname(path)))
+const nearestExisting = (path: string): string =>
+  existsSync(path) ? path : nearestExisting(dirname(path))
 
-/** If root runs lockstep and the folder is another account's: that account's name. What lockstep creates is private. */
+/**
+ * If root runs lockstep and the folder is another account's: that account's name. What lockstep
+ * creates is private.
+ */
 const ownerLockedOut = (folder: string): string | null => {
   const stats = isRoot() ? tryOrNull(() => statSync(folder)) : null
   return stats === null || isTrusted(stats) ? null : accountName(String(stats.uid))
@@ -80,16 +106,25 @@ export const prepareStateFolder = async (): Promise<void> => {
 /** @throws {OperatorError} `STATE_NOT_PREPARED` */
 export const requirePreparedStateFolder = (doctorCommand: string): void => {
   if (existsSync(preparedMark())) return
-  throw refusal('STATE_NOT_PREPARED', '--due needs --lock, or a state folder that doctor has prepared', [
-    'It must remember failed logins between runs, or a wrong password would lock the admin.',
-    'In a container without a volume, add --lock dynamodb:REGION/TABLE.',
-    { text: `If ${stateDirectory()} is kept between runs, prepare it once, outside the job`, command: doctorCommand },
-  ])
+  throw refusal(
+    'STATE_NOT_PREPARED',
+    '--due needs --lock, or a state folder that doctor has prepared',
+    [
+      'It must remember failed logins between runs, or a wrong password would lock the admin.',
+      'In a container without a volume, add --lock dynamodb:REGION/TABLE.',
+      {
+        text: `If ${stateDirectory()} is kept between runs, prepare it once, outside the job`,
+        command: doctorCommand,
+      },
+    ],
+  )
 }
 
 const STICKY = 0o1000
 
-/** Whether no other account can rename what this one creates in a folder, or swap the folder itself. */
+/**
+ * Whether no other account can rename what this one creates in a folder, or swap the folder itself.
+ */
 export const isProtected = (folder: string): boolean => {
   const isProtectedFrom = (path: string): boolean => {
     const stats = statSync(path)
@@ -105,8 +140,9 @@ const realFolder = (path: string): string => {
 }
 
 /**
- * Creates a private folder in TMPDIR or else in the state folder, and prefers one that is protected. If neither is,
- * that can't be an error: Kubernetes lets all accounts write a volume, although its pod has only one.
+ * Creates a private folder in TMPDIR or else in the state folder, and prefers one that is
+ * protected. If neither is, that can't be an error: Kubernetes lets all accounts write a volume,
+ * although its pod has only one.
  * @throws {OperatorError} `TEMP_UNWRITABLE`
  */
 export const makeTempFolder = (prefix: string): string => {
@@ -124,8 +160,9 @@ export const makeTempFolder = (prefix: string): string => {
 }
 
 /**
- * Creates a private folder and its parents, by the rule for links. Node's own `recursive` never returns below `/proc`.
- * Root is refused in another account's folder, even if nothing is left to create.
+ * Creates a private folder and its parents, by the rule for links. Node's own `recursive` never
+ * returns below `/proc`. Root is refused in another account's folder, even if nothing is left to
+ * create.
  * @throws {UnusableFile} and the system's own errors
  */
 export const makeFolder = (path: string): void => {

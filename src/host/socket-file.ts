@@ -1,6 +1,14 @@
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
-import { chmodSync, closeSync, constants, existsSync, fstatSync, openSync, unlinkSync } from 'node:fs'
+import {
+  chmodSync,
+  closeSync,
+  constants,
+  existsSync,
+  fstatSync,
+  openSync,
+  unlinkSync,
+} from 'node:fs'
 import { readdir, rename } from 'node:fs/promises'
 import { connect, createServer } from 'node:net'
 import { join } from 'node:path'
@@ -12,8 +20,9 @@ import { HeldFolder, O_PATH } from './files/held-folder.js'
 import { isOwn } from './files/owners.js'
 import { bootId } from './process-identity.js'
 
-// A lock is a socket file on which its process listens, so the kernel says whether that process still exists. It reaches
-// the accounts and containers of this host that share the folder, but no other host. See docs/adr/0006.
+// A lock is a socket file on which its process listens, so the kernel says whether that process
+// still exists. It reaches the accounts and containers of this host that share the folder, but no
+// other host. See docs/adr/0006.
 
 /** The name of the lock, the time in base 36, a random number, the host's boot, and the label. */
 const FILE = /^\.lockstep-lock-([\w-]+),([0-9a-z]{9}),[0-9a-f]{12},([0-9a-f]{8}),([\w.-]*)$/
@@ -23,7 +32,10 @@ const PATIENCE_MS = 2_000
 const POLL_MS = 5
 const RETRY_MS = 40
 
-/** A process that holds a lock, or is trying to. Any account that can write the folder can make one up. */
+/**
+ * A process that holds a lock, or is trying to. Any account that can write the folder can make one
+ * up.
+ */
 export interface Claim {
   readonly file: string
   readonly name: string
@@ -40,7 +52,9 @@ export interface SocketLock {
   release(): void
 }
 
-/** What to lock. Name and label have only letters, digits, `_` and `-`; a label may also have dots. */
+/**
+ * What to lock. Name and label have only letters, digits, `_` and `-`; a label may also have dots.
+ */
 export interface LockRequest {
   readonly folder: string
   readonly name: string
@@ -50,8 +64,8 @@ export interface LockRequest {
 }
 
 /**
- * Takes a lock. A process shows its claim before it looks for others, so two never both get it. If several try at once,
- * the later ones withdraw.
+ * Takes a lock. A process shows its claim before it looks for others, so two never both get it. If
+ * several try at once, the later ones withdraw.
  * @returns the lock, or the claim that is in the way
  * @throws {UnusableFile} and the system's own errors, also if the folder takes no sockets
  */
@@ -75,15 +89,25 @@ export const tryLock = async (request: LockRequest): Promise<SocketLock | Claim>
   }
 }
 
-/** Whether an error of `tryLock` means that the folder's file system has no sockets, as on some shares. */
+/**
+ * Whether an error of `tryLock` means that the folder's file system has no sockets, as on some
+ * shares.
+ */
 export const takesNoSockets = (error: unknown): boolean => {
   const { syscall, code = '' } = error as NodeJS.ErrnoException
   return syscall === 'listen' && ['EPERM', 'ENOTSUP', 'ENOSYS', 'EINVAL'].includes(code)
 }
 
 /** Like `tryLock`, but it tries again until the time is up, and then returns null. */
-export const waitForLock = async (request: LockRequest, timeoutMs: number): Promise<SocketLock | null> => {
-  for (const start = performance.now(); performance.now() - start < timeoutMs; await sleep(Math.random() * RETRY_MS)) {
+export const waitForLock = async (
+  request: LockRequest,
+  timeoutMs: number,
+): Promise<SocketLock | null> => {
+  for (
+    const start = performance.now();
+    performance.now() - start < timeoutMs;
+    await sleep(Math.random() * RETRY_MS)
+  ) {
     const result = await tryLock(request)
     if ('release' in result) return result
   }
@@ -91,10 +115,14 @@ export const waitForLock = async (request: LockRequest, timeoutMs: number): Prom
 }
 
 /**
- * The claims of running processes, by name and then the earliest first. It removes those of processes that have ended.
+ * The claims of running processes, by name and then the earliest first. It removes those of
+ * processes that have ended.
  * @throws {UnusableFile} and the system's own errors
  */
-export const findClaims = async (path: string, counts: (claim: Claim) => boolean): Promise<readonly Claim[]> => {
+export const findClaims = async (
+  path: string,
+  counts: (claim: Claim) => boolean,
+): Promise<readonly Claim[]> => {
   using folder = HeldFolder.open(path)
   const claims: Claim[] = []
   for (const file of (await readdir(folder.pathOf('.'))).sort()) {
@@ -124,7 +152,8 @@ const showClaim = async (path: string, file: string): Promise<SocketLock> => {
     folder.close()
   }
   try {
-    // Under another name first: until it listens, it would look abandoned. A socket's path can have only 107 bytes.
+    // Under another name first: until it listens, it would look abandoned. A socket's path can have
+    // only 107 bytes.
     const draft = `.${randomBytes(12).toString('hex')}`
     await once(server.listen(folder.pathOf(draft)), 'listening')
     using socket = holdSocket(folder, draft)
@@ -139,7 +168,10 @@ const showClaim = async (path: string, file: string): Promise<SocketLock> => {
   return { isVisible: () => existsSync(join(folder.path, file)), release }
 }
 
-/** Refers to a socket, whatever happens to its name. Null if the name is gone, or is a link or any other file. */
+/**
+ * Refers to a socket, whatever happens to its name. Null if the name is gone, or is a link or any
+ * other file.
+ */
 const holdSocket = (folder: HeldFolder, name: string) => {
   let fd: number
   try {
@@ -149,12 +181,16 @@ const holdSocket = (folder: HeldFolder, name: string) => {
     throw error
   }
   const stats = fstatSync(fd)
-  if (stats.isSocket()) return { path: `/proc/self/fd/${fd}`, uid: stats.uid, [Symbol.dispose]: () => closeSync(fd) }
+  if (stats.isSocket())
+    return { path: `/proc/self/fd/${fd}`, uid: stats.uid, [Symbol.dispose]: () => closeSync(fd) }
   closeSync(fd)
   return null
 }
 
-/** Only a refusal shows that the process has ended. A stopped one with a full backlog fails with EAGAIN. */
+/**
+ * Only a refusal shows that the process has ended. A stopped one with a full backlog fails with
+ * EAGAIN.
+ */
 const isListening = async (path: string): Promise<boolean> => {
   const socket = connect(path)
   try {

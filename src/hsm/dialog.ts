@@ -49,17 +49,25 @@ export type WaitingFor = (output: string) => readonly Target[]
 
 const NOTICE_MS = 10_000
 const QUIT_MS = 5_000
-/** A program may print its prompt first, and then discard pending input as it switches the echo off. */
+/**
+ * A program may print its prompt first, and then discard pending input as it switches the echo off.
+ */
 const ECHO_OFF_MS = 2
 
-/** What sessions of both utilities share: one command at a time, timeouts, retries, failures and the end. */
+/**
+ * What sessions of both utilities share: one command at a time, timeouts, retries, failures and the
+ * end.
+ */
 export class Dialog<Name extends string> {
   #queue: Promise<unknown> = Promise.resolve()
   /** The targets of the running command. */
   #targets: readonly Target[] = []
   #promptAt = 0
   #mustFinish = false
-  /** After a failure nothing more is typed, because the next output may belong to the failed command. */
+  /**
+   * After a failure nothing more is typed, because the next output may belong to the failed
+   * command.
+   */
   #failure: HsmFailure | null = null
   #closing: Promise<void> | null = null
 
@@ -71,25 +79,35 @@ export class Dialog<Name extends string> {
     setMaxListeners(0, options.signal)
   }
 
-  /** Runs commands that only read. They are repeated while they fail as `busy`, and the signal ends them. */
+  /**
+   * Runs commands that only read. They are repeated while they fail as `busy`, and the signal ends
+   * them.
+   */
   read<T>(targets: readonly Target[], work: () => Promise<T>): Promise<T> {
     const { signal } = this.options
     const abort = () => this.#interrupt(this.failure('disconnected', 'interrupted'))
     return this.run(targets, () => {
       if (signal.aborted) throw this.failure('disconnected', 'interrupted')
       signal.addEventListener('abort', abort)
-      return retryBusyFailure(work, signal).finally(() => signal.removeEventListener('abort', abort))
+      return retryBusyFailure(work, signal).finally(() =>
+        signal.removeEventListener('abort', abort),
+      )
     })
   }
 
   /**
-   * Runs a login or a write, and repeats it while it's refused as `busy`. The signal only ends the retries.
-   * @param confirm throws unless every HSM of a target answers. It runs if the command didn't succeed.
+   * Runs a login or a write, and repeats it while it's refused as `busy`. The signal only ends the
+   * retries.
+   * @param confirm throws unless every HSM of a target answers. It runs if the command didn't
+   *   succeed.
    */
   async attempt(
     targets: readonly Target[],
     work: () => Promise<Answer>,
-    { confirm, mayRepeat = true }: { confirm: (target: Target) => Promise<unknown>; mayRepeat?: boolean },
+    {
+      confirm,
+      mayRepeat = true,
+    }: { confirm: (target: Target) => Promise<unknown>; mayRepeat?: boolean },
   ): Promise<Answer> {
     const { signal } = this.options
     const isOneHsm = targets.length === 1 && !targets.some(hasSeveralHsms)
@@ -112,7 +130,8 @@ export class Dialog<Name extends string> {
         if (this.#failure !== null) throw this.#failure
         return await work()
       } catch (thrown) {
-        const error = thrown instanceof NotUnderstood ? this.failure('not-understood', thrown.message) : thrown
+        const error =
+          thrown instanceof NotUnderstood ? this.failure('not-understood', thrown.message) : thrown
         if (error instanceof HsmFailure) this.#failure ??= error
         else await this.close()
         throw error
@@ -127,7 +146,11 @@ export class Dialog<Name extends string> {
     return this.#listen([this.options.mainPrompt], this.options.connectMs, waitingFor)
   }
 
-  async enter(input: Input, prompts: readonly Name[], waitingFor?: WaitingFor): Promise<Reply<Name>> {
+  async enter(
+    input: Input,
+    prompts: readonly Name[],
+    waitingFor?: WaitingFor,
+  ): Promise<Reply<Name>> {
     const pauseMs = input.hidden ? this.#promptAt + ECHO_OFF_MS - performance.now() : 0
     if (pauseMs > 0) await new Promise((resolve) => setTimeout(resolve, pauseMs))
     this.#requireOpen()
@@ -136,10 +159,13 @@ export class Dialog<Name extends string> {
   }
 
   /** @returns the last reply, and how many questions were answered before it */
-  async send(command: Command<Name>): Promise<{ readonly reply: Reply<Name>; readonly answered: number }> {
+  async send(
+    command: Command<Name>,
+  ): Promise<{ readonly reply: Reply<Name>; readonly answered: number }> {
     const { questions, ends } = command
     // The driver would refuse it too, but only when the command is half typed.
-    for (const { answer } of questions) if (answer instanceof Secret) requireOneLine(answer.reveal(), true)
+    for (const { answer } of questions)
+      if (answer instanceof Secret) requireOneLine(answer.reveal(), true)
     let input: Input = { line: command.line }
     for (const [answered, { prompts, answer }] of questions.entries()) {
       const reply = await this.enter(input, [...prompts, ...ends])
@@ -171,12 +197,17 @@ export class Dialog<Name extends string> {
   }
 
   /** Like `failure`, unless an unreachable HSM explains it. */
-  async diagnose(kind: HsmFailureKind, message: string, targets = this.#targets): Promise<HsmFailure> {
+  async diagnose(
+    kind: HsmFailureKind,
+    message: string,
+    targets = this.#targets,
+  ): Promise<HsmFailure> {
     return (await this.probe(targets)) ?? this.failure(kind, message, whereAmong(targets))
   }
 
   close(): Promise<void> {
-    this.#closing ??= this.#mustFinish && !this.driver.hasEnded ? this.#closeAfterWrite() : this.#end()
+    this.#closing ??=
+      this.#mustFinish && !this.driver.hasEnded ? this.#closeAfterWrite() : this.#end()
     return this.#closing
   }
 
@@ -185,11 +216,18 @@ export class Dialog<Name extends string> {
   }
 
   async #end(): Promise<void> {
-    await this.driver.close(this.driver.prompt() === this.options.mainPrompt ? 'quit' : null, QUIT_MS)
+    await this.driver.close(
+      this.driver.prompt() === this.options.mainPrompt ? 'quit' : null,
+      QUIT_MS,
+    )
     this.options.folder.remove()
   }
 
-  async #listen(prompts: readonly Name[], silenceMs: number, waitingFor?: WaitingFor): Promise<Reply<Name>> {
+  async #listen(
+    prompts: readonly Name[],
+    silenceMs: number,
+    waitingFor?: WaitingFor,
+  ): Promise<Reply<Name>> {
     const suspects = () => {
       const known = waitingFor?.(this.driver.lastOutput()) ?? []
       return known.length > 0 ? known : this.#targets
@@ -206,15 +244,19 @@ export class Dialog<Name extends string> {
     // Each target may take its time, and a program that prints while it retries gets as long again.
     const replyMs = silenceMs * (this.#targets.length + 1)
     try {
-      const reply = await this.driver.expect(prompts, { silenceMs, replyMs, notice }).finally(() => {
-        isWaiting = false
-      })
+      const reply = await this.driver
+        .expect(prompts, { silenceMs, replyMs, notice })
+        .finally(() => {
+          isWaiting = false
+        })
       this.#promptAt = performance.now()
       return reply
     } catch (error) {
       if (!(error instanceof NoPrompt)) throw error
-      if (error.kind === 'silent') throw await this.diagnose('not-responding', error.message, suspects())
-      if (error.kind === 'ended') throw await this.diagnose('disconnected', error.message, suspects())
+      if (error.kind === 'silent')
+        throw await this.diagnose('not-responding', error.message, suspects())
+      if (error.kind === 'ended')
+        throw await this.diagnose('disconnected', error.message, suspects())
       throw this.failure('not-understood', error.message)
     }
   }
@@ -227,6 +269,7 @@ export class Dialog<Name extends string> {
   #requireOpen(): void {
     if (this.#failure !== null) throw this.#failure
     const isClosed = this.#closing !== null && !this.#mustFinish
-    if (isClosed || this.driver.hasEnded) throw this.failure('disconnected', 'the utility has ended')
+    if (isClosed || this.driver.hasEnded)
+      throw this.failure('disconnected', 'the utility has ended')
   }
 }

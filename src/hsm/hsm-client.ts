@@ -8,16 +8,21 @@ import type { Target, TargetId, Where } from './target.js'
 /** One of AWS's two utilities, run as a program. */
 export interface HsmClient {
   readonly utility: UtilityName
-  /** How long the client waits for the answer to a command. No command is assumed to take effect later than that. */
+  /**
+   * How long the client waits for the answer to a command. No command is assumed to take effect
+   * later than that.
+   */
   readonly responseTimeoutMs: number
   /**
    * For example `5.17.1`; null if the program doesn't print one.
-   * @throws {OperatorError} if the program is missing, or CloudHSM CLI is too old, can't run or doesn't answer
+   * @throws {OperatorError} if the program is missing, or CloudHSM CLI is too old, can't run or
+   *   doesn't answer
    */
   version(): Promise<string | null>
   /**
    * Connects to these targets and checks that their HSMs are the ones that AWS lists.
-   * @param signal ends connecting, and later any command that only reads, with a `disconnected` failure
+   * @param signal ends connecting, and later any command that only reads, with a `disconnected`
+   *   failure
    * @throws {HsmFailure}
    * @throws {OperatorError} if the program is missing, is too old, can't run or doesn't answer
    */
@@ -25,49 +30,88 @@ export interface HsmClient {
 }
 
 /**
- * A running utility. Commands run one at a time. Reads and writes are repeated for a while if an HSM is busy.
- * A password with a control character, or a name that isn't one word, is the `OperatorError` `NOT_TYPABLE`.
- * Every method but `close` throws `HsmFailure` if the session breaks; after that it can only be closed.
+ * A running utility. Commands run one at a time. Reads and writes are repeated for a while if an
+ * HSM is busy. A password with a control character, or a name that isn't one word, is the
+ * `OperatorError` `NOT_TYPABLE`. Every method but `close` throws `HsmFailure` if the session
+ * breaks; after that it can only be closed.
  */
 export interface HsmSession {
   /** Needs no login. CloudHSM CLI shows one merged list for each cluster. */
   listUsers(): Promise<ReadonlyMap<TargetId, readonly HsmUser[]>>
-  /** Needs the login of a crypto user. All pages, without public keys and session keys. CMU doesn't have it. */
+  /**
+   * Needs the login of a crypto user. All pages, without public keys and session keys. CMU doesn't
+   * have it.
+   */
   listKeys?(target: Target): Promise<readonly TokenKey[]>
   /** Needs no login. */
   quorum(target: Target): Promise<Quorum>
   /**
-   * Call it through the `LoginGate` only. If it doesn't succeed after the password was typed, and every HSM answers
-   * afterward, it's `login-refused` in whatever words. Only AWS's documented messages make it `busy`. On a target with
-   * several HSMs, the others may have counted such a login as failed, so it's never repeated there.
+   * Call it through the `LoginGate` only. If it doesn't succeed after the password was typed, and
+   * every HSM answers afterward, it's `login-refused` in whatever words. Only AWS's documented
+   * messages make it `busy`. On a target with several HSMs, the others may have counted such a
+   * login as failed, so it's never repeated there.
    */
-  login(target: Target, user: HsmUserRef, password: Secret, options: CommandOptions): Promise<Answer>
+  login(
+    target: Target,
+    user: HsmUserRef,
+    password: Secret,
+    options: CommandOptions,
+  ): Promise<Answer>
   /** Ends every login of this session. */
   logout(): Promise<void>
-  /** `user change-password` or `changePswd`. Needs an admin login. With `mfa`, it registers MFA again. */
-  setPassword(target: Target, user: HsmUserRef, password: Secret, options: CommandOptions): Promise<Answer>
   /**
-   * `user create` or `createUser`. Needs an admin login. HSMs of a cluster that have the user keep it as it is.
-   * It doesn't register MFA: `setPassword` does.
+   * `user change-password` or `changePswd`. Needs an admin login. With `mfa`, it registers MFA
+   * again.
    */
-  createUser(target: Target, user: HsmUserRef, password: Secret, options: CommandOptions): Promise<Answer>
-  /** `user replicate` or `syncUser`, which needs the user's ID on `from`. Needs an admin login on both. */
+  setPassword(
+    target: Target,
+    user: HsmUserRef,
+    password: Secret,
+    options: CommandOptions,
+  ): Promise<Answer>
+  /**
+   * `user create` or `createUser`. Needs an admin login. HSMs of a cluster that have the user keep
+   * it as it is. It doesn't register MFA: `setPassword` does.
+   */
+  createUser(
+    target: Target,
+    user: HsmUserRef,
+    password: Secret,
+    options: CommandOptions,
+  ): Promise<Answer>
+  /**
+   * `user replicate` or `syncUser`, which needs the user's ID on `from`. Needs an admin login on
+   * both.
+   */
   replicate(from: Target, to: Target, user: HsmUser, options: CommandOptions): Promise<Answer>
   /**
-   * Generates a quorum token, which lives as long as the admin's login. Deletes the admin's earlier token.
+   * Generates a quorum token, which lives as long as the admin's login. Deletes the admin's earlier
+   * token.
    * @returns null if the utility takes no approval for this operation
    */
-  requestApproval(target: Target, operation: keyof Quorum, admin: HsmUserRef): Promise<ApprovalToken | null>
+  requestApproval(
+    target: Target,
+    operation: keyof Quorum,
+    admin: HsmUserRef,
+  ): Promise<ApprovalToken | null>
   /** Submits signatures. The HSMs may not check them until the operation is sent. */
-  approve(target: Target, token: ApprovalToken, signatures: readonly ApproverSignature[]): Promise<Answer>
-  /** Waits for the program to end, unless CloudHSM CLI is still writing. Never throws, and can be called twice. */
+  approve(
+    target: Target,
+    token: ApprovalToken,
+    signatures: readonly ApproverSignature[],
+  ): Promise<Answer>
+  /**
+   * Waits for the program to end, unless CloudHSM CLI is still writing. Never throws, and can be
+   * called twice.
+   */
   close(): Promise<void>
 }
 
 export interface CommandOptions {
   /**
-   * Awaited just before the last input of each attempt, which is after any MFA signature. Until then no HSM has
-   * received the command. If it or `mfa.sign` throws, the session is ended and the error passes through.
+   * Awaited just before the last input of each attempt, which is after any MFA signature. Until
+   * then no HSM has received the command. If it or `mfa.sign` throws, the session is ended and the
+   * error passes through.
    */
   readonly beforeSend: () => Promise<void>
   readonly mfa?: Mfa | undefined
@@ -82,7 +126,9 @@ export interface TokenKey {
   readonly label: string
   /** Null if the listing doesn't show it. */
   readonly owner: string | null
-  /** Owner and shared users, as far as the listing shows them; isEverywhere: key-coverage is full. */
+  /**
+   * Owner and shared users, as far as the listing shows them; isEverywhere: key-coverage is full.
+   */
   readonly users: readonly { readonly name: string; readonly isEverywhere: boolean }[]
 }
 
@@ -94,10 +140,11 @@ export interface Quorum {
 }
 
 /**
- * What a target answered. `text` is the utility's own message, without secrets.
- * The kind follows from what was seen, and the utility's words can only make it more cautious. After `refused` and
- * `failed`, every HSM of the target was seen to answer, so nothing more can take effect. Neither says which HSMs have
- * changed: CloudHSM CLI may show the refusal of one HSM while the others took the write.
+ * What a target answered. `text` is the utility's own message, without secrets. The kind follows
+ * from what was seen, and the utility's words can only make it more cautious. After `refused` and
+ * `failed`, every HSM of the target was seen to answer, so nothing more can take effect. Neither
+ * says which HSMs have changed: CloudHSM CLI may show the refusal of one HSM while the others took
+ * the write.
  */
 export type Answer =
   /** The utility reported success, and was still connected to every HSM of the target. */
@@ -155,7 +202,9 @@ export interface ApproverSignature {
 export type HsmFailureKind =
   /** An HSM refuses connections. */
   | 'unreachable'
-  /** The response timeout passed, or an HSM that accepts connections is missing from the session. */
+  /**
+   * The response timeout passed, or an HSM that accepts connections is missing from the session.
+   */
   | 'not-responding'
   /** The utility ended or lost a connection. A new session may work. */
   | 'disconnected'
@@ -165,14 +214,19 @@ export type HsmFailureKind =
   /** The utility printed something unknown, or runs in limited commands mode. */
   | 'not-understood'
 
-/** A session broke. If `beforeSend` was called, the command may have taken effect, and still may. */
+/**
+ * A session broke. If `beforeSend` was called, the command may have taken effect, and still may.
+ */
 export class HsmFailure extends Error {
   override readonly name = 'HsmFailure'
 
   constructor(
     readonly kind: HsmFailureKind,
     message: string,
-    /** `hsmIds` has only the HSMs that are known to be at fault, and is empty if only the cluster is known. */
+    /**
+     * `hsmIds` has only the HSMs that are known to be at fault, and is empty if only the cluster is
+     * known.
+     */
     readonly where: Where,
     /** The last lines of the session, without secrets. */
     readonly transcript = '',
@@ -194,5 +248,7 @@ export const understood = <T>(form: ZodType<T>, data: unknown, failure: string):
   const result = form.safeParse(data)
   if (result.success) return result.data
   const [issue] = result.error.issues
-  throw new NotUnderstood(`${failure}: ${['data', ...(issue?.path ?? [])].join('.')}: ${issue?.message}`)
+  throw new NotUnderstood(
+    `${failure}: ${['data', ...(issue?.path ?? [])].join('.')}: ${issue?.message}`,
+  )
 }

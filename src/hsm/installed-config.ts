@@ -3,7 +3,10 @@ import type { ClientConfig } from '../client-config/config-file.js'
 import type { UtilityName } from '../clusters/choose-utility.js'
 import { usageError } from '../common/errors.js'
 
-/** Where AWS's packages put their files. Source: AWS CloudHSM User Guide, `cloudhsm_cli-modes`, `activate-cluster`. */
+/**
+ * Where AWS's packages put their files. Source: AWS CloudHSM User Guide, `cloudhsm_cli-modes`,
+ * `activate-cluster`.
+ */
 export const LOCATIONS = {
   'cloudhsm-cli': {
     program: '/opt/cloudhsm/bin/cloudhsm-cli',
@@ -26,17 +29,24 @@ export const configPath = (utility: UtilityName, env = process.env): string =>
   env[LOCATIONS[utility].configVariable] || LOCATIONS[utility].config
 
 /**
- * This host's client config. Sessions take certificates and other settings from it, but their HSMs from AWS.
+ * This host's client config. Sessions take certificates and other settings from it, but their HSMs
+ * from AWS.
  * @returns null if the host has none and no variable names one
- * @throws {OperatorError} `CONFIG_UNREADABLE`, `CONFIG_MALFORMED`, `CONFIG_OF_OTHER_UTILITY` (exit 2)
+ * @throws {OperatorError} `CONFIG_UNREADABLE`, `CONFIG_MALFORMED`, `CONFIG_OF_OTHER_UTILITY` (exit
+ *   2)
  */
-export const installedConfig = async <Utility extends UtilityName>(utility: Utility, env = process.env) => {
+export const installedConfig = async <Utility extends UtilityName>(
+  utility: Utility,
+  env = process.env,
+) => {
   const path = configPath(utility, env)
   if (path === LOCATIONS[utility].config && !existsSync(path)) return null
   const { readConfig } = await import('../client-config/config-file.js')
   const config = await readConfig(path)
   if (config.utility === utility) return config as Extract<ClientConfig, { utility: Utility }>
-  throw usageError('CONFIG_OF_OTHER_UTILITY', `${path} is a client config of ${config.utility}, not of ${utility}`, [
-    `Set ${LOCATIONS[utility].configVariable} to the client config of ${utility}.`,
-  ])
+  throw usageError(
+    'CONFIG_OF_OTHER_UTILITY',
+    `${path} is a client config of ${config.utility}, not of ${utility}`,
+    [`Set ${LOCATIONS[utility].configVariable} to the client config of ${utility}.`],
+  )
 }

@@ -21,7 +21,8 @@ export interface ClientOptions {
 const CMU_CONNECT_MS = 120_000
 
 /**
- * A client for the utility that is installed on this host. If the program is missing, `open` and `version` throw.
+ * A client for the utility that is installed on this host. If the program is missing, `open` and
+ * `version` throw.
  * @throws {OperatorError} `CONFIG_UNREADABLE`, `CONFIG_MALFORMED`, `CONFIG_OF_OTHER_UTILITY`
  */
 export const openClient = async (options: ClientOptions): Promise<HsmClient> => {
@@ -30,7 +31,11 @@ export const openClient = async (options: ClientOptions): Promise<HsmClient> => 
   const onWaiting = oncePerWait(options.onWaiting)
   if (utility === 'cmu') {
     const { cmuClient } = await import('./cmu/client.js')
-    return cmuClient(env, { responseMs, connectMs: options.responseTimeoutMs ?? CMU_CONNECT_MS, onWaiting })
+    return cmuClient(env, {
+      responseMs,
+      connectMs: options.responseTimeoutMs ?? CMU_CONNECT_MS,
+      onWaiting,
+    })
   }
   const { cliClient } = await import('./cloudhsm-cli/client.js')
   return cliClient(env, { responseMs, connectMs: responseMs, onWaiting })

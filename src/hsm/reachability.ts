@@ -24,10 +24,15 @@ export const whyNoConnection = (host: string, port: number): Promise<string | nu
     socket.once('connect', () => end(null))
     // If this process was frozen, the timer fires before a connection that is ready is seen.
     socket.once('timeout', () => setImmediate(end, `doesn't answer within ${WAIT_MS / 1000} s`))
-    socket.on('error', ({ code = '' }: NodeJS.ErrnoException) => end(REASONS[code] ?? `can't be reached (${code})`))
+    socket.on('error', ({ code = '' }: NodeJS.ErrnoException) =>
+      end(REASONS[code] ?? `can't be reached (${code})`),
+    )
   })
 
-/** Where a failure is, if one of these targets caused it. An HSM is named only if it's the only suspect. */
+/**
+ * Where a failure is, if one of these targets caused it. An HSM is named only if it's the only
+ * suspect.
+ */
 export const whereAmong = (suspects: readonly Target[]): Where => {
   const [first] = suspects
   if (first === undefined) throw new Error('a failure needs a target')
@@ -36,10 +41,17 @@ export const whereAmong = (suspects: readonly Target[]): Where => {
 }
 
 /** The first of these targets with HSMs that don't accept connections, reduced to those HSMs. */
-export const findUnreachable = async (targets: readonly Target[], port: number): Promise<Target | undefined> => {
-  const probe = async (hsm: HsmEndpoint) => ((await whyNoConnection(hsm.eniIp, port)) === null ? [] : [hsm])
+export const findUnreachable = async (
+  targets: readonly Target[],
+  port: number,
+): Promise<Target | undefined> => {
+  const probe = async (hsm: HsmEndpoint) =>
+    (await whyNoConnection(hsm.eniIp, port)) === null ? [] : [hsm]
   const probed = await Promise.all(
-    targets.map(async (target) => ({ ...target, hsms: (await Promise.all(target.hsms.map(probe))).flat() })),
+    targets.map(async (target) => ({
+      ...target,
+      hsms: (await Promise.all(target.hsms.map(probe))).flat(),
+    })),
   )
   return probed.find(({ hsms }) => hsms.length > 0)
 }

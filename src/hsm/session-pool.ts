@@ -4,28 +4,43 @@ import { sharedAbortController } from '../common/shared-abort.js'
 import type { HsmClient, HsmFailure, HsmSession } from './hsm-client.js'
 import type { Target } from './target.js'
 
-/** Each target has up to two sessions, so at most 24 are open. Applications need some of a cluster's connections too. */
+/**
+ * Each target has up to two sessions, so at most 24 are open. Applications need some of a cluster's
+ * connections too.
+ */
 const MAX_TARGETS = 12
 
 /** The sessions of one target. Each is opened when it's first needed, and kept. */
 interface TargetSessions {
   /** For listing users, and for their logins. Log out after each. */
   user(): Promise<HsmSession>
-  /** A session that reaches `targets`, for writes. `logIn` is called once for each of its targets. */
-  admin(targets: readonly Target[], logIn: (session: HsmSession, target: Target) => Promise<void>): Promise<HsmSession>
+  /**
+   * A session that reaches `targets`, for writes. `logIn` is called once for each of its targets.
+   */
+  admin(
+    targets: readonly Target[],
+    logIn: (session: HsmSession, target: Target) => Promise<void>,
+  ): Promise<HsmSession>
 }
 
 interface Slot {
   queue: Promise<unknown>
   busy: boolean
   user: Promise<HsmSession> | null
-  admin: { readonly session: Promise<HsmSession>; readonly keys: readonly string[]; readonly loggedIn: string[] } | null
+  admin: {
+    readonly session: Promise<HsmSession>
+    readonly keys: readonly string[]
+    readonly loggedIn: string[]
+  } | null
 }
 
 /** A target whose HSMs or addresses have changed needs new sessions. */
 const keyOf = ({ hsms, ignored }: Target): string => JSON.stringify([hsms, ignored])
 
-/** Keeps the sessions of one command open, because starting a utility takes longer than most commands. */
+/**
+ * Keeps the sessions of one command open, because starting a utility takes longer than most
+ * commands.
+ */
 export class SessionPool {
   /** The least recently used first. */
   readonly #slots = new Map<string, Slot>()
@@ -47,7 +62,10 @@ export class SessionPool {
     return this.#closing.signal.aborted
   }
 
-  /** Runs `work` after all earlier work on this target. If it throws, the target's sessions are closed. */
+  /**
+   * Runs `work` after all earlier work on this target. If it throws, the target's sessions are
+   * closed.
+   */
   use<T>(target: Target, work: (sessions: TargetSessions) => Promise<T>): Promise<T> {
     const slot = this.#slot(target)
     const run = async () => {
@@ -80,11 +98,15 @@ export class SessionPool {
   /** Ends all sessions, also those that still wait for an HSM to connect. */
   async close(): Promise<void> {
     this.#closing.abort()
-    await Promise.all([...this.#slots.values()].map((slot) => slot.queue.then(() => closeSlot(slot))))
+    await Promise.all(
+      [...this.#slots.values()].map((slot) => slot.queue.then(() => closeSlot(slot))),
+    )
     await Promise.all(this.#abandoned)
   }
 
-  /** It may still be waiting for a silent HSM. A second attempt that came after it would wait again. */
+  /**
+   * It may still be waiting for a silent HSM. A second attempt that came after it would wait again.
+   */
   #abandonUnusedAdmin(slot: Slot): void {
     if (slot.admin?.loggedIn.length !== 0) return
     this.#abandoned.push(closeSession(slot.admin.session))
@@ -93,7 +115,12 @@ export class SessionPool {
 
   #slot(target: Target): Slot {
     const key = keyOf(target)
-    const slot = this.#slots.get(key) ?? { queue: Promise.resolve(), busy: false, user: null, admin: null }
+    const slot = this.#slots.get(key) ?? {
+      queue: Promise.resolve(),
+      busy: false,
+      user: null,
+      admin: null,
+    }
     this.#slots.delete(key)
     this.#slots.set(key, slot)
     return slot
@@ -101,12 +128,18 @@ export class SessionPool {
 
   async #makeRoom(slot: Slot): Promise<void> {
     if (slot.user !== null || slot.admin !== null) return
-    const open = [...this.#slots.values()].filter(({ busy, user, admin }) => busy || user !== null || admin !== null)
+    const open = [...this.#slots.values()].filter(
+      ({ busy, user, admin }) => busy || user !== null || admin !== null,
+    )
     const idle = open.find(({ busy }) => !busy)
     if (open.length > MAX_TARGETS && idle !== undefined) await closeSlot(idle)
   }
 
-  async #admin(slot: Slot, targets: readonly Target[], logIn: Parameters<TargetSessions['admin']>[1]) {
+  async #admin(
+    slot: Slot,
+    targets: readonly Target[],
+    logIn: Parameters<TargetSessions['admin']>[1],
+  ) {
     const kept = slot.admin
     const fits = kept !== null && targets.every((target) => kept.keys.includes(keyOf(target)))
     if (!fits) await closeSession(kept?.session)
@@ -153,7 +186,12 @@ const FAILURE_CODES = {
   busy: 'HSM_BUSY',
 } as const
 
-export const problemOfFailure = ({ kind, where, message: detail, transcript }: HsmFailure): TargetProblem =>
+export const problemOfFailure = ({
+  kind,
+  where,
+  message: detail,
+  transcript,
+}: HsmFailure): TargetProblem =>
   kind === 'not-understood'
     ? { code: 'UTILITY_FAILED', where, detail, transcript }
     : { code: FAILURE_CODES[kind], where, detail }

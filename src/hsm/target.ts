@@ -11,7 +11,10 @@ export interface Target {
   readonly region: RegionName
   /** A command counts only if it reached all of these. Never empty. */
   readonly hsms: readonly HsmEndpoint[]
-  /** Other HSMs that AWS lists in the cluster, skipped or not ACTIVE. CloudHSM CLI may find them by itself. */
+  /**
+   * Other HSMs that AWS lists in the cluster, skipped or not ACTIVE. CloudHSM CLI may find them by
+   * itself.
+   */
   readonly ignored: readonly HsmId[]
 }
 
@@ -22,8 +25,12 @@ export const targetsOf = (utility: UtilityName, cluster: Omit<Target, 'id'>): re
   return cluster.hsms.map((hsm) => ({ ...cluster, id: hsm.hsmId, hsms: [hsm], ignored: [] }))
 }
 
-/** Whether one command may reach several HSMs. Then the refusal that it shows may be that of only one. */
-export const hasSeveralHsms = ({ hsms, ignored }: Target): boolean => hsms.length + ignored.length > 1
+/**
+ * Whether one command may reach several HSMs. Then the refusal that it shows may be that of only
+ * one.
+ */
+export const hasSeveralHsms = ({ hsms, ignored }: Target): boolean =>
+  hsms.length + ignored.length > 1
 
 /** Some HSMs of one cluster, as messages and journals name them. */
 export interface Where {

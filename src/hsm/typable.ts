@@ -1,7 +1,10 @@
 import { refusal } from '../common/errors.js'
 import { truncate } from '../common/text.js'
 
-/** A terminal or a line editor acts on these: they end the line, erase it, complete a word or send a signal. */
+/**
+ * A terminal or a line editor acts on these: they end the line, erase it, complete a word or send a
+ * signal.
+ */
 const CONTROL = /[\p{Cc}\p{Zl}\p{Zp}]/u
 /** No blank, quote or separator, and no `-` at the start, which would make it an option. */
 const WORD = /^\w[\w.-]{0,63}$/
@@ -19,12 +22,15 @@ export const requireOneLine = (line: string, isSecret = false): void => {
 }
 
 /**
- * A name or an ID that was read somewhere, as one word of a command or of a file that the utility reads.
+ * A name or an ID that was read somewhere, as one word of a command or of a file that the utility
+ * reads.
  * @throws {OperatorError} `NOT_TYPABLE`
  */
 export const oneWord = (text: string): string => {
   if (WORD.test(text)) return text
-  throw refusal('NOT_TYPABLE', `${JSON.stringify(truncate(text, 32))} isn't a name for AWS's utility`, [
-    'A name has only letters, digits and "_". Check where it came from, and who can write there.',
-  ])
+  throw refusal(
+    'NOT_TYPABLE',
+    `${JSON.stringify(truncate(text, 32))} isn't a name for AWS's utility`,
+    ['A name has only letters, digits and "_". Check where it came from, and who can write there.'],
+  )
 }

@@ -15,7 +15,8 @@ export interface LockHolder {
 export interface HeldLock {
   /**
    * Called before each write to an HSM. It's cheap: a lease is renewed here only near its end.
-   * @throws {OperatorError} `LOCK_LOST` if another process took a lock, or could before the write has ended
+   * @throws {OperatorError} `LOCK_LOST` if another process took a lock, or could before the write
+   *   has ended
    */
   assertHeld(): Promise<void>
   /** Never throws. */
@@ -57,28 +58,47 @@ export type FoundLock = FoundOnHost | FoundInTable
 export interface LockFinder {
   /**
    * The locks of one rotation, or all. A damaged one may be any rotation's.
-   * @param clusterIds the items to read in a lock table, where an account may have no access to others
+   * @param clusterIds the items to read in a lock table, where an account may have no access to
+   *   others
    */
   find(rotationId?: RotationId, clusterIds?: readonly ClusterId[]): Promise<readonly FoundLock[]>
 }
 
-export const lockedBy = (clusterId: ClusterId, holder: LockHolder, advice: readonly Advice[] = []): OperatorError => {
+export const lockedBy = (
+  clusterId: ClusterId,
+  holder: LockHolder,
+  advice: readonly Advice[] = [],
+): OperatorError => {
   const { rotationId, user, host, pid, since } = holder
-  return new OperatorError('LOCKED', `${clusterId} is in use by ${rotationId ?? 'lockstep users sync'}`, {
-    exitCode: EXIT.locked,
-    next: [`Wait for process ${pid} of ${user} on ${host} to end. It has held the lock since ${since}.`, ...advice],
-  })
+  return new OperatorError(
+    'LOCKED',
+    `${clusterId} is in use by ${rotationId ?? 'lockstep users sync'}`,
+    {
+      exitCode: EXIT.locked,
+      next: [
+        `Wait for process ${pid} of ${user} on ${host} to end. It has held the lock since ${since}.`,
+        ...advice,
+      ],
+    },
+  )
 }
 
 /** For an item of the lock table that is different at every attempt to write it. */
 export const keepsChanging = (clusterId: ClusterId, table: string): OperatorError =>
-  new OperatorError('LOCKED', `another program keeps changing the item of ${clusterId} in ${table}`, {
-    exitCode: EXIT.locked,
-    next: [
-      'Find out who can write the lock table.',
-      { text: "Until then, make sure that no other host is rotating, and don't use it", flags: { lock: '' } },
-    ],
-  })
+  new OperatorError(
+    'LOCKED',
+    `another program keeps changing the item of ${clusterId} in ${table}`,
+    {
+      exitCode: EXIT.locked,
+      next: [
+        'Find out who can write the lock table.',
+        {
+          text: "Until then, make sure that no other host is rotating, and don't use it",
+          flags: { lock: '' },
+        },
+      ],
+    },
+  )
 
 export const lockLost = (message: string): OperatorError =>
   new OperatorError('LOCK_LOST', message, {

@@ -17,10 +17,15 @@ interface Unlock {
  * @returns the clusters that were unlocked
  * @throws {OperatorError} `LOCKED` (exit 5), `DECLINED`
  */
-export const forceUnlock = async (finder: LockFinder, unlock: Unlock): Promise<readonly ClusterId[]> => {
+export const forceUnlock = async (
+  finder: LockFinder,
+  unlock: Unlock,
+): Promise<readonly ClusterId[]> => {
   const { rotationId, clusterIds, confirm } = unlock
   const found = await finder.find(rotationId ?? undefined, clusterIds)
-  const locks = found.filter(({ clusterId }) => clusterIds.length === 0 || clusterIds.includes(clusterId))
+  const locks = found.filter(
+    ({ clusterId }) => clusterIds.length === 0 || clusterIds.includes(clusterId),
+  )
 
   // Only this host's own lock shows that a process runs. An item of the table may name any process.
   const running = locks.find((lock) => lock.place === 'host')
@@ -30,9 +35,16 @@ export const forceUnlock = async (finder: LockFinder, unlock: Unlock): Promise<r
   const doubtful = leases.find(({ process }) => process !== 'gone')
   if (doubtful !== undefined) {
     const { holder, clusterId } = doubtful
-    const who = holder === null ? `every rotation of ${clusterId}` : `process ${holder.pid} on ${holder.host}`
-    if (!(await confirm(`Has ${who} stopped? If it still runs, two rotations could change the same HSMs.`))) {
-      throw refusal('DECLINED', 'no lock was removed', [{ text: `If ${who} has stopped`, flags: { yes: true } }])
+    const who =
+      holder === null ? `every rotation of ${clusterId}` : `process ${holder.pid} on ${holder.host}`
+    if (
+      !(await confirm(
+        `Has ${who} stopped? If it still runs, two rotations could change the same HSMs.`,
+      ))
+    ) {
+      throw refusal('DECLINED', 'no lock was removed', [
+        { text: `If ${who} has stopped`, flags: { yes: true } },
+      ])
     }
   }
 

@@ -3,7 +3,10 @@ import { usageError } from '../common/errors.js'
 import { isRegionName } from '../common/ids.js'
 import { hideRest } from '../common/text.js'
 
-/** The table of `--lock`. It always has a Region: hosts that used their own would lock in different tables. */
+/**
+ * The table of `--lock`. It always has a Region: hosts that used their own would lock in different
+ * tables.
+ */
 export interface LockForm extends AwsResource {
   readonly region: string
   /** What follows `dynamodb:`. */
@@ -25,14 +28,21 @@ export const parseLockForm = (value: string, flag = '--lock', sourceRegion?: str
   const [, prefix = '', name = ''] = /^([^/]+)\/(.*)$/.exec(resource.id) ?? []
   const region = resource.region ?? prefix
   if (isRegionName(region) && TABLE_NAME.test(name)) {
-    return { ...resource, id: resource.region === null ? name : resource.id, region, text, table: `${region}/${name}` }
+    return {
+      ...resource,
+      id: resource.region === null ? name : resource.id,
+      region,
+      text,
+      table: `${region}/${name}`,
+    }
   }
   if (!TABLE_NAME.test(resource.id)) {
     throw usageError('LOCK_MALFORMED', `invalid ${flag} "${hideRest(value)}"`, [
       'Use dynamodb:REGION/TABLE or dynamodb:ARN.',
     ])
   }
-  const guess = sourceRegion || process.env['AWS_REGION'] || process.env['AWS_DEFAULT_REGION'] || 'us-east-1'
+  const guess =
+    sourceRegion || process.env['AWS_REGION'] || process.env['AWS_DEFAULT_REGION'] || 'us-east-1'
   throw usageError('LOCK_MALFORMED', `${flag} ${value} has no Region`, [
     {
       text: "Name the table's Region, the same on every host, for example",

@@ -6,11 +6,17 @@ import { isOwn } from '../host/files/owners.js'
 import { makeFolder } from '../host/folders.js'
 import { type Claim, findClaims, type SocketLock, tryLock } from '../host/socket-file.js'
 import { accountName, systemUser } from '../host/system-user.js'
-import { type ClusterLocks, type LockFinder, type LockHolder, lockedBy, lockLost } from './cluster-lock.js'
+import {
+  type ClusterLocks,
+  type LockFinder,
+  type LockHolder,
+  lockedBy,
+  lockLost,
+} from './cluster-lock.js'
 
 /**
- * One lock for each cluster, for the processes of this host that share a folder. It ends with its process, so it's
- * never taken over or left behind.
+ * One lock for each cluster, for the processes of this host that share a folder. It ends with its
+ * process, so it's never taken over or left behind.
  */
 export const machineLocks = (folder: string): ClusterLocks & LockFinder => ({
   async acquire(clusterIds, rotationId) {
@@ -19,13 +25,15 @@ export const machineLocks = (folder: string): ClusterLocks & LockFinder => ({
       for (const lock of locks.toReversed()) lock.release()
     }
     try {
-      for (const clusterId of [...new Set(clusterIds)].sort()) locks.push(await take(folder, clusterId, rotationId))
+      for (const clusterId of [...new Set(clusterIds)].sort())
+        locks.push(await take(folder, clusterId, rotationId))
     } catch (error) {
       await release()
       throw error
     }
     const assertHeld = async () => {
-      if (!locks.every((lock) => lock.isVisible())) throw lockLost(`this run's lock was removed from ${folder}`)
+      if (!locks.every((lock) => lock.isVisible()))
+        throw lockLost(`this run's lock was removed from ${folder}`)
     }
     return { assertHeld, release }
   },
@@ -48,7 +56,11 @@ export const checkLockFolder = async (folder: string): Promise<void> => {
   lock.release()
 }
 
-const take = async (folder: string, clusterId: ClusterId, rotationId: RotationId | null): Promise<SocketLock> => {
+const take = async (
+  folder: string,
+  clusterId: ClusterId,
+  rotationId: RotationId | null,
+): Promise<SocketLock> => {
   let result: SocketLock | Claim
   try {
     makeFolder(folder)
@@ -65,7 +77,9 @@ const take = async (folder: string, clusterId: ClusterId, rotationId: RotationId
 
 const isWellFormed = ({ name, label }: Claim): boolean => {
   const [, rotationId] = /^[1-9]\d{0,6}\.(.*)$/.exec(label) ?? []
-  return isClusterId(name) && rotationId !== undefined && (rotationId === '' || isRotationId(rotationId))
+  return (
+    isClusterId(name) && rotationId !== undefined && (rotationId === '' || isRotationId(rotationId))
+  )
 }
 
 const holderOf = (claim: Claim): LockHolder => {

@@ -21,7 +21,8 @@ const LOOPBACK = /^(localhost|127(\.\d+){3}|\[::1\])$/
 
 const USE_URL = 'Use webhook:https://HOST/PATH. If the URL is a secret, use webhook:env:NAME.'
 
-const malformed = (message: string, advice: string) => usageError('NOTIFY_MALFORMED', message, [advice])
+const malformed = (message: string, advice: string) =>
+  usageError('NOTIFY_MALFORMED', message, [advice])
 
 /** @throws {OperatorError} `NOTIFY_MALFORMED`, `NOTIFY_WITHOUT_TLS`, `LITERAL_SECRET` */
 export const readNotifying = (flags: {
@@ -42,10 +43,16 @@ export const parseNotifyForm = (text: string): NotifyForm => {
   if (kind === 'sns' && TOPIC.test(rest)) return { kind, arn: rest }
   if (kind === 'sns') {
     const example = 'sns:arn:aws:sns:eu-west-1:111122223333:hsm-rotations'
-    throw malformed(`--notify "${hideRest(text)}" doesn't name a topic's ARN`, `Use the form ${example}.`)
+    throw malformed(
+      `--notify "${hideRest(text)}" doesn't name a topic's ARN`,
+      `Use the form ${example}.`,
+    )
   }
   if (/^https?$/.test(kind)) throw malformed('--notify needs "webhook:" before a URL', USE_URL)
-  throw malformed(`--notify "${hideRest(text)}" isn't a receiver`, 'Use sns:ARN, webhook:URL or command:CMD.')
+  throw malformed(
+    `--notify "${hideRest(text)}" isn't a receiver`,
+    'Use sns:ARN, webhook:URL or command:CMD.',
+  )
 }
 
 const webhookForm = (text: string): NotifyForm => {
@@ -55,14 +62,19 @@ const webhookForm = (text: string): NotifyForm => {
   return { kind: 'webhook', name: `webhook:${url.origin}`, url }
 }
 
-/** @throws {OperatorError} `NOTIFY_MALFORMED`, `NOTIFY_WITHOUT_TLS`; they show only the URL's origin */
+/**
+ * @throws {OperatorError} `NOTIFY_MALFORMED`, `NOTIFY_WITHOUT_TLS`; they show only the URL's origin
+ */
 export const parseWebhookUrl = (text: string): URL => {
-  if (!/^https?:/i.test(text) || !URL.canParse(text)) throw malformed("a webhook of --notify isn't a URL", USE_URL)
+  if (!/^https?:/i.test(text) || !URL.canParse(text))
+    throw malformed("a webhook of --notify isn't a URL", USE_URL)
   const url = new URL(text)
   if (url.username !== '' || url.password !== '') {
     const advice = 'Remove it. To authenticate messages, use --notify-secret.'
     throw malformed(`the webhook ${url.origin} has a user name or password in its URL`, advice)
   }
   if (url.protocol === 'https:' || LOOPBACK.test(url.hostname)) return url
-  throw usageError('NOTIFY_WITHOUT_TLS', `the webhook ${url.origin} doesn't use TLS`, ['Use its https:// URL.'])
+  throw usageError('NOTIFY_WITHOUT_TLS', `the webhook ${url.origin} doesn't use TLS`, [
+    'Use its https:// URL.',
+  ])
 }

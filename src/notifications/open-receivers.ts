@@ -7,17 +7,24 @@ import { type Receiver, Undelivered } from './receiver.js'
 
 const COMMAND_TIMEOUT_MS = 30_000
 
-/** Skips a webhook whose secrets can't be read, so that it neither blocks a rollback nor gets unsigned messages. */
+/**
+ * Skips a webhook whose secrets can't be read, so that it neither blocks a rollback nor gets
+ * unsigned messages.
+ */
 export const openReceivers = async (
   { forms, key }: Notifying,
   onSkipped: (name: string, error: Error) => void,
 ): Promise<readonly Receiver[]> => {
-  const opened = forms.map((form) => openReceiver(form, key).catch((error: Error) => onSkipped(nameOf(form), error)))
+  const opened = forms.map((form) =>
+    openReceiver(form, key).catch((error: Error) => onSkipped(nameOf(form), error)),
+  )
   return (await Promise.all(opened)).flatMap((receiver) => receiver ?? [])
 }
 
 /** Checks receivers without sending a message. Skips those that need a command or a prompt. */
-export const checkReceivers = ({ forms }: Notifying): Promise<{ name: string; error: OperatorError | null }[]> => {
+export const checkReceivers = ({
+  forms,
+}: Notifying): Promise<{ name: string; error: OperatorError | null }[]> => {
   const check = async (form: NotifyForm) => {
     const receiver = await openReceiver(form, null)
     return receiver.check(new AbortController().signal).finally(() => receiver.close())
@@ -26,7 +33,8 @@ export const checkReceivers = ({ forms }: Notifying): Promise<{ name: string; er
     name: nameOf(form),
     error: await check(form).then(
       () => null,
-      ({ message, next }: OperatorError) => refusal('NOTIFY_FAILED', `can't notify ${nameOf(form)}: ${message}`, next),
+      ({ message, next }: OperatorError) =>
+        refusal('NOTIFY_FAILED', `can't notify ${nameOf(form)}: ${message}`, next),
     ),
   }))
   return Promise.all(results)
@@ -52,7 +60,9 @@ const openReceiver = async (form: NotifyForm, keyForm: Notifying['key']): Promis
   const fetch = async (source: SecretForm, flag: string, what: string) =>
     (await optionalSecrets().resolve(source, { flag, what })).reveal()
   const url =
-    form.url instanceof URL ? form.url : parseWebhookUrl((await fetch(form.url, '--notify', 'URL of a webhook')).trim())
+    form.url instanceof URL
+      ? form.url
+      : parseWebhookUrl((await fetch(form.url, '--notify', 'URL of a webhook')).trim())
   const key = keyForm && (await fetch(keyForm, '--notify-secret', 'key that signs notifications'))
   const { webhook } = await import('./webhook.js')
   return webhook({ name: form.name, url, key }, process.env)

@@ -7,7 +7,10 @@ const BACKOFF_MS = { first: 500, max: 60_000 } as const
 /** How long the program waits for undelivered messages before it exits. */
 const WAIT_AT_EXIT_MS = 5_000
 
-/** Delivers one receiver's messages in order, in the background. Each is retried until it's accepted or finally refused. */
+/**
+ * Delivers one receiver's messages in order, in the background. Each is retried until it's accepted
+ * or finally refused.
+ */
 export class Outbox {
   readonly #queue: Notification[] = []
   readonly #refused: Notification[] = []
@@ -29,7 +32,10 @@ export class Outbox {
     if (!this.#isDelivering) this.#work = this.#deliver()
   }
 
-  /** Waits until everything is delivered, but not for long. A receiver that doesn't answer gets one more attempt. */
+  /**
+   * Waits until everything is delivered, but not for long. A receiver that doesn't answer gets one
+   * more attempt.
+   */
   async end(): Promise<void> {
     this.#isClosing = true
     this.#wake.abort()
@@ -49,13 +55,19 @@ export class Outbox {
     const unconfirmed = [...this.#refused, ...this.#queue].map(({ event }) => event)
     if (unconfirmed.length === 0) return
     const reason = this.#lastError ?? 'no time was left'
-    this.note(`${this.receiver.name} didn't confirm these notifications: ${unconfirmed.join(', ')} (${reason})`)
+    this.note(
+      `${this.receiver.name} didn't confirm these notifications: ${unconfirmed.join(', ')} (${reason})`,
+    )
   }
 
   async #deliver(): Promise<void> {
     this.#isDelivering = true
     let pauseMs: number = BACKOFF_MS.first
-    for (let next = this.#queue[0]; next !== undefined && !this.#closed.signal.aborted; next = this.#queue[0]) {
+    for (
+      let next = this.#queue[0];
+      next !== undefined && !this.#closed.signal.aborted;
+      next = this.#queue[0]
+    ) {
       try {
         await this.receiver.send(next, this.#closed.signal)
         this.#queue.shift()
@@ -63,7 +75,8 @@ export class Outbox {
       } catch (error) {
         if (this.#closed.signal.aborted) break
         this.#noteError(error)
-        if (error instanceof Undelivered && error.isFinal) this.#refused.push(...this.#queue.splice(0, 1))
+        if (error instanceof Undelivered && error.isFinal)
+          this.#refused.push(...this.#queue.splice(0, 1))
         else if (this.#isClosing && !(error instanceof Undelivered && error.isAnswered)) break
         else pauseMs = await this.#pause(pauseMs)
       }
@@ -84,6 +97,8 @@ export class Outbox {
     const { message, isFinal = false } = error as Partial<Undelivered> & Error
     this.#lastError = message
     if (!isFirst || this.#isClosing) return
-    this.note(`Can't notify ${this.receiver.name}: ${message}. The run continues${isFinal ? '' : ', and retries'}.`)
+    this.note(
+      `Can't notify ${this.receiver.name}: ${message}. The run continues${isFinal ? '' : ', and retries'}.`,
+    )
   }
 }

@@ -1,6 +1,9 @@
 import type { Advice } from '../common/errors.js'
 
-/** One message, without secrets. It also has the keys of the rotation's document; see `docs/scripts.md`. */
+/**
+ * One message, without secrets. It also has the keys of the rotation's document; see
+ * `docs/scripts.md`.
+ */
 export interface Notification {
   /** The same in every retry. */
   readonly id: string
@@ -39,7 +42,10 @@ export class Undelivered extends Error {
   readonly isFinal: boolean
   readonly next: readonly Advice[]
 
-  constructor(message: string, { isFinal = false, isAnswered = false, next = [] as readonly Advice[] } = {}) {
+  constructor(
+    message: string,
+    { isFinal = false, isAnswered = false, next = [] as readonly Advice[] } = {},
+  ) {
     super(message)
     this.isFinal = isFinal
     this.isAnswered = isAnswered

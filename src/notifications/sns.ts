@@ -12,15 +12,24 @@ export const snsTopic = async (name: string, env: NodeJS.ProcessEnv): Promise<Re
   const topic = parseResource(name)
   const arn = topic.id
   // The outbox retries, so the SDK doesn't.
-  const tuning = { maxAttempts: 1, timeouts: { connectionTimeout: 5_000, requestTimeout: 10_000 }, env }
+  const tuning = {
+    maxAttempts: 1,
+    timeouts: { connectionTimeout: 5_000, requestTimeout: 10_000 },
+    env,
+  }
   const client = new SNSClient(await clientOptions('sns', await accessTo(topic), tuning))
   return {
     name: `sns:${arn}`,
-    check: (abortSignal) => checkTopic(client.send(new GetTopicAttributesCommand({ TopicArn: arn }), { abortSignal })),
+    check: (abortSignal) =>
+      checkTopic(client.send(new GetTopicAttributesCommand({ TopicArn: arn }), { abortSignal })),
     send: async (notification, abortSignal) => {
       const { id, event, family, outcome, rotationId, text, simulator } = notification
       const subject = `${simulator ? 'SIMULATOR ' : ''}lockstep: ${family ?? rotationId ?? 'rotation'} ${event}`
-      const Message = JSON.stringify({ default: JSON.stringify(notification), email: text, sms: text })
+      const Message = JSON.stringify({
+        default: JSON.stringify(notification),
+        email: text,
+        sms: text,
+      })
       const input = {
         TopicArn: arn,
         Subject: subject.slice(0, MAX_SUBJECT_LENGTH),
@@ -31,7 +40,10 @@ export const snsTopic = async (name: string, env: NodeJS.ProcessEnv): Promise<Re
             value === null ? [] : [[name, { DataType: 'String', StringValue: value }]],
           ),
         ),
-        ...(arn.endsWith('.fifo') && { MessageGroupId: rotationId ?? 'lockstep', MessageDeduplicationId: id }),
+        ...(arn.endsWith('.fifo') && {
+          MessageGroupId: rotationId ?? 'lockstep',
+          MessageDeduplicationId: id,
+        }),
       }
       await client.send(new PublishCommand(input), { abortSignal }).catch(fail)
     },
@@ -42,13 +54,15 @@ export const snsTopic = async (name: string, env: NodeJS.ProcessEnv): Promise<Re
 /** A role that may publish may still be denied `GetTopicAttributes`. */
 const checkTopic = async (answer: Promise<unknown>): Promise<void> => {
   await answer.catch((error: Error) => {
-    if (error.name === 'NotFoundException') throw new Undelivered('the topic does not exist', { isFinal: true })
+    if (error.name === 'NotFoundException')
+      throw new Undelivered('the topic does not exist', { isFinal: true })
     if (toFailure(error).kind !== 'denied' && !/^Authorization/.test(error.name)) fail(error)
   })
 }
 
 const fail = (error: unknown): never => {
   const { message, advice, kind } = toFailure(error)
-  const isFinal = kind === 'denied' || /^(Authorization|NotFound|InvalidParameter)/.test((error as Error).name)
+  const isFinal =
+    kind === 'denied' || /^(Authorization|NotFound|InvalidParameter)/.test((error as Error).name)
   throw new Undelivered(message, { isFinal, next: advice })
 }

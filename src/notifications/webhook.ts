@@ -17,10 +17,17 @@ interface Webhook {
   readonly key: string | null
 }
 
-/** Posts each message as JSON, with the proxy and certificate authorities that AWS's clients use. */
+/**
+ * Posts each message as JSON, with the proxy and certificate authorities that AWS's clients use.
+ */
 export const webhook = ({ name, url, key }: Webhook, env: NodeJS.ProcessEnv): Receiver => {
   const handler = new AwsHttpHandler(null, env, TIMEOUTS)
-  const call = async (method: string, headers: Record<string, string>, body: string, abortSignal: AbortSignal) => {
+  const call = async (
+    method: string,
+    headers: Record<string, string>,
+    body: string,
+    abortSignal: AbortSignal,
+  ) => {
     const request = new HttpRequest({
       method,
       protocol: url.protocol,

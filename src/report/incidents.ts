@@ -17,7 +17,10 @@ export interface Incident {
 export type DescribeProblem = (problem: Problem) => string
 
 /** Oldest first. */
-export const incidentsOf = (runs: readonly Run[], describe: DescribeProblem): readonly Incident[] => {
+export const incidentsOf = (
+  runs: readonly Run[],
+  describe: DescribeProblem,
+): readonly Incident[] => {
   const entries = runs.flatMap((run) => run.entries)
   const histories = groupBy(
     eventsOf(entries, 'write', 'answer', 'login'),
@@ -40,17 +43,24 @@ const passwordIncidents = (history: readonly PasswordEvent[]): readonly Incident
     const index = sameTarget.indexOf(event)
     const text = describeEvent(event, sameTarget.slice(0, index), sameTarget[index + 1])
     if (text === null) return []
-    const later = history.slice(history.indexOf(event) + 1).filter(({ where }) => covers(where, event.where))
+    const later = history
+      .slice(history.indexOf(event) + 1)
+      .filter(({ where }) => covers(where, event.where))
     return [{ at: event.at, text, ...resolutionIn(later) }]
   })
 }
 
-const covers = (outer: Where, inner: Where): boolean => inner.hsmIds.every((hsmId) => outer.hsmIds.includes(hsmId))
+const covers = (outer: Where, inner: Where): boolean =>
+  inner.hsmIds.every((hsmId) => outer.hsmIds.includes(hsmId))
 
 const isAccepted = (event: PasswordEvent): event is PasswordEvent & { type: 'login' } =>
   event.type === 'login' && event.result === 'accepted'
 
-const describeEvent = (event: PasswordEvent, before: readonly PasswordEvent[], next?: PasswordEvent): string | null => {
+const describeEvent = (
+  event: PasswordEvent,
+  before: readonly PasswordEvent[],
+  next?: PasswordEvent,
+): string | null => {
   const where = formatWhere(event.where)
   if (event.type === 'write') {
     return next?.type === 'answer'
@@ -60,7 +70,9 @@ const describeEvent = (event: PasswordEvent, before: readonly PasswordEvent[], n
   if (event.type === 'answer') {
     const { answer } = event
     if (answer.kind === 'done') return null
-    const result = { refused: 'was refused', failed: 'failed', unknown: 'got no clear answer' }[answer.kind]
+    const result = { refused: 'was refused', failed: 'failed', unknown: 'got no clear answer' }[
+      answer.kind
+    ]
     return `A password change of ${event.user} on ${where} ${result}: ${answer.text}`
   }
   if (event.result === 'accepted') return null
@@ -102,8 +114,13 @@ const hsmChanges = (entries: readonly Entry[]): readonly Incident[] => {
   )
 }
 
-const runIncidents = (run: Run, runs: readonly Run[], describe: DescribeProblem): readonly Incident[] => {
-  // By text, because a run lists a problem again when it stops, and lists the users of a target more than once.
+const runIncidents = (
+  run: Run,
+  runs: readonly Run[],
+  describe: DescribeProblem,
+): readonly Incident[] => {
+  // By text, because a run lists a problem again when it stops, and lists the users of a target
+  // more than once.
   const incidents = new Map<string, Incident>()
   const add = (at: string, text: string) => incidents.has(text) || incidents.set(text, { at, text })
   const formatProblem = (problem: Problem) =>
@@ -114,13 +131,18 @@ const runIncidents = (run: Run, runs: readonly Run[], describe: DescribeProblem)
 
   const previous = run.record.owner
   if (!runs.some(({ owner }) => owner.runId === previous.runId)) {
-    add(run.from, `${previous.user} on ${previous.host} ran this rotation before. That run isn't in this journal.`)
+    add(
+      run.from,
+      `${previous.user} on ${previous.host} ran this rotation before. That run isn't in this journal.`,
+    )
   }
   for (const { at, event } of run.entries) {
     if (event.type === 'problem') add(at, formatProblem(event.problem))
-    for (const problem of event.type === 'stopped' ? event.problems : []) add(at, formatProblem(problem))
+    for (const problem of event.type === 'stopped' ? event.problems : [])
+      add(at, formatProblem(problem))
     if (event.type === 'listed') for (const name of event.locked) add(at, locked(name, event.where))
-    if (event.type === 'signature-rejected') add(at, `The signature of ${event.by} was rejected: ${event.detail}`)
+    if (event.type === 'signature-rejected')
+      add(at, `The signature of ${event.by} was rejected: ${event.detail}`)
     if (event.type === 'store' && event.action === 'replaced') {
       add(at, `The new password of ${event.user} was replaced.`)
     }

@@ -16,7 +16,9 @@ export const text = (plain: string): string =>
 
 /** A table in GitHub's Markdown, of plain text. */
 export const table = (head: readonly string[], rows: readonly (readonly string[])[]): string =>
-  [head, head.map(() => '---'), ...rows].map((cells) => `| ${cells.map(text).join(' | ')} |`).join('\n')
+  [head, head.map(() => '---'), ...rows]
+    .map((cells) => `| ${cells.map(text).join(' | ')} |`)
+    .join('\n')
 
 export const codeBlock = (lines: readonly string[], language = ''): string =>
   [`\`\`\`${language}`, ...lines.map(printable), '```'].join('\n')

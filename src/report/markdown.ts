@@ -35,13 +35,17 @@ export const renderMarkdown = (report: Report): string => {
     table(['Users', 'Cluster', 'HSMs', 'State', 'Verified (UTC)'], rows.slice(0, MAX_ITEMS)),
     omitted(rows),
     ...report.next.flatMap((step) =>
-      step.command === null ? text(step.text) : [`${text(step.text)}:`, codeBlock([step.command], 'sh')],
+      step.command === null
+        ? text(step.text)
+        : [`${text(step.text)}:`, codeBlock([step.command], 'sh')],
     ),
     `Rotation ${code(summary.rotationId)}:`,
     list([...report.facts, ...report.locations].map(([name, value]) => `${name}: ${value}`)),
     incidents.length === 0 ? '' : `Pauses and errors (UTC):\n\n${list(incidents)}`,
     describeJournal(evidence),
-    evidence.sha256 === null ? '' : `SHA-256 of line ${evidence.entries.length}: ${code(evidence.sha256)}`,
+    evidence.sha256 === null
+      ? ''
+      : `SHA-256 of line ${evidence.entries.length}: ${code(evidence.sha256)}`,
   ]
   return `${paragraphs.filter((paragraph) => paragraph !== '').join('\n\n')}\n`
 }

@@ -24,7 +24,10 @@ const EXTENSIONS: Readonly<Record<string, ReportFormat>> = {
  * @param out undefined for stdout
  * @throws {OperatorError} `FORMAT_MISSING` (exit 2)
  */
-export const formatOf = (format: ReportFormat | undefined, out: string | undefined): ReportFormat => {
+export const formatOf = (
+  format: ReportFormat | undefined,
+  out: string | undefined,
+): ReportFormat => {
   if (format !== undefined) return format
   if (out === undefined) return 'markdown'
   const implied = EXTENSIONS[extname(out).toLowerCase()]
@@ -81,17 +84,24 @@ const firstLines = (file: Buffer, count: number): Buffer => {
 const BLOCK = 512
 
 /**
- * A tar archive of one folder, with these files and their `SHA256SUMS`. The same files always give the same bytes.
+ * A tar archive of one folder, with these files and their `SHA256SUMS`. The same files always give
+ * the same bytes.
  * @param folder with a slash and a file name, at most 100 bytes
  * @param modifiedAt UTC, ISO 8601
  */
-const bundleOf = (folder: string, files: Readonly<Record<string, string | Buffer>>, modifiedAt: string): Buffer => {
+const bundleOf = (
+  folder: string,
+  files: Readonly<Record<string, string | Buffer>>,
+  modifiedAt: string,
+): Buffer => {
   const sums = Object.entries(files).map(([name, content]) => `${sha256Of(content)}  ${name}\n`)
-  const members = Object.entries({ SHA256SUMS: sums.join(''), ...files }).flatMap(([name, content]) => {
-    const bytes = Buffer.from(content)
-    const padding = Buffer.alloc((BLOCK - (bytes.length % BLOCK)) % BLOCK)
-    return [headerOf(`${folder}/${name}`, bytes.length, modifiedAt), bytes, padding]
-  })
+  const members = Object.entries({ SHA256SUMS: sums.join(''), ...files }).flatMap(
+    ([name, content]) => {
+      const bytes = Buffer.from(content)
+      const padding = Buffer.alloc((BLOCK - (bytes.length % BLOCK)) % BLOCK)
+      return [headerOf(`${folder}/${name}`, bytes.length, modifiedAt), bytes, padding]
+    },
+  )
   return Buffer.concat([...members, Buffer.alloc(2 * BLOCK)])
 }
 

@@ -19,7 +19,9 @@ export interface Report {
   readonly summary: Summary
   readonly status: 'good' | 'rolled-back' | 'issues' | 'open'
   readonly isSimulator: boolean
-  /** What doesn't verify the journal, or what of it isn't shown. It comes before everything else. */
+  /**
+   * What doesn't verify the journal, or what of it isn't shown. It comes before everything else.
+   */
   readonly warning: string | null
   /** The outcome in one sentence. */
   readonly headline: string
@@ -59,7 +61,8 @@ export const reportOf = ({ state, summary, evidence }: Status, context: ReportCo
   return {
     summary,
     status: statusOf(summary, evidence),
-    isSimulator: clusters.length === 0 ? context.isSimulator : clusters.some(({ isSimulator }) => isSimulator),
+    isSimulator:
+      clusters.length === 0 ? context.isSimulator : clusters.some(({ isSimulator }) => isSimulator),
     warning: journalWarningOf(evidence),
     headline,
     remarks: [logins, ...problems, ...skipsOf(summary)],
@@ -68,12 +71,18 @@ export const reportOf = ({ state, summary, evidence }: Status, context: ReportCo
     locations: locationsOf(state),
     userGroups: userGroupsOf(summary),
     runs,
-    incidents: incidentsOf(runsOf([...evidence.entries, ...pauseOf(state, evidence)]), context.describe),
+    incidents: incidentsOf(
+      runsOf([...evidence.entries, ...pauseOf(state, evidence)]),
+      context.describe,
+    ),
     evidence,
   }
 }
 
-/** The line that ends a paused run follows its checkpoint, so the store supplies what only that line has. */
+/**
+ * The line that ends a paused run follows its checkpoint, so the store supplies what only that line
+ * has.
+ */
 const pauseOf = ({ record }: RotationState, { finding, entries }: Evidence): readonly Entry[] => {
   const lastRun = runsOf(entries).at(-1)
   const isCovered = finding === 'intact' || finding === 'partly-covered'
@@ -83,32 +92,45 @@ const pauseOf = ({ record }: RotationState, { finding, entries }: Evidence): rea
   return [{ at: lastRun.until, event: { type: 'stopped', problems } }]
 }
 
-const statusOf = ({ outcome, problems, journalOnly }: Summary, { finding }: Evidence): Report['status'] => {
+const statusOf = (
+  { outcome, problems, journalOnly }: Summary,
+  { finding }: Evidence,
+): Report['status'] => {
   if (finding === 'modified') return 'open'
   if (outcome !== 'completed' && outcome !== 'rolled-back') return 'open'
   if (problems.length > 0 || journalOnly || finding === 'run-missing') return 'issues'
   return outcome === 'completed' ? 'good' : outcome
 }
 
-const countHsms = ({ clusters }: Summary): number => clusters.reduce((sum, { hsms }) => sum + hsms, 0)
+const countHsms = ({ clusters }: Summary): number =>
+  clusters.reduce((sum, { hsms }) => sum + hsms, 0)
 
-/** The outcome and its evidence. An HSM counts only if the journal shows the same for every user on it. */
+/**
+ * The outcome and its evidence. An HSM counts only if the journal shows the same for every user on
+ * it.
+ */
 const verdictOf = (summary: Summary, state: RotationState): readonly [string, string] => {
   const { utility, repeat, owner } = state.record
   const { outcome, direction, skipped, hsmUsers } = summary
   const users = formatUsers(changingUsers(summary))
   const total = countHsms(summary)
   const count = (...states: PasswordState[]) =>
-    total - new Set(hsmUsers.flatMap(({ state, hsmIds }) => (states.includes(state) ? [] : hsmIds))).size
+    total -
+    new Set(hsmUsers.flatMap(({ state, hsmIds }) => (states.includes(state) ? [] : hsmIds))).size
   // A cluster has no HSMs in the journal if its Region never answered.
-  const hsms = counted(total, summary.clusters.some((cluster) => cluster.hsms === 0) ? 'known HSM' : 'HSM')
+  const hsms = counted(
+    total,
+    summary.clusters.some((cluster) => cluster.hsms === 0) ? 'known HSM' : 'HSM',
+  )
 
   if (outcome === 'refused' || outcome === 'planned') {
     return [`The ${formatRotation(summary)} didn't start.`, 'It changed no HSM.']
   }
   const password = repeat ? "store's current password" : 'new password'
   // There, a login took the place of a write, and one HSM can accept a login for the whole cluster.
-  const accepting = [...new Set(hsmUsers.filter(({ clusterOnly }) => clusterOnly).map(({ clusterId }) => clusterId))]
+  const accepting = [
+    ...new Set(hsmUsers.filter(({ clusterOnly }) => clusterOnly).map(({ clusterId }) => clusterId)),
+  ]
   const isOnEveryHsm = count('new') === total && accepting.length === 0
   if (outcome === 'completed' && isOnEveryHsm && skipped.length === 0) {
     const everywhere = total === 1 ? 'the only HSM' : `all ${hsms}`
@@ -122,24 +144,31 @@ const verdictOf = (summary: Summary, state: RotationState): readonly [string, st
   const subject = isOpen && direction === 'back' ? `rollback of ${users}` : formatRotation(summary)
   const completed = skipped.length > 0 ? 'completed with skipped HSMs' : 'completed'
   // Another host's process may have been killed.
-  const open = summary.problems[0]?.code === 'OWNER_MAY_BE_RUNNING' ? "isn't finished" : `is ${outcome}`
+  const open =
+    summary.problems[0]?.code === 'OWNER_MAY_BE_RUNNING' ? "isn't finished" : `is ${outcome}`
   const result = isOpen ? open : { completed, 'rolled-back': 'was rolled back' }[outcome]
   const headline = `The ${subject} ${result}.`
   if (!hasRun(state, owner)) {
-    return [headline, `${owner.user} on ${owner.host} ran it last. For the logins, write a report on that host.`]
+    return [
+      headline,
+      `${owner.user} on ${owner.host} ran it last. For the logins, write a report on that host.`,
+    ]
   }
   if (accepting.length > 0) {
     const accepted = `${cutShort(accepting)} accepted a login with the ${direction === 'forward' ? password : 'old password'}.`
     return [headline, `${accepted} That speaks for the cluster, not for each of its HSMs.`]
   }
-  if (direction === 'forward') return [headline, `The ${password} is verified on ${count('new')} of ${hsms}.`]
+  if (direction === 'forward')
+    return [headline, `The ${password} is verified on ${count('new')} of ${hsms}.`]
   const restored = count('old', 'unchanged')
   const check = restored === count('old') ? 'verified' : 'verified or was never changed'
   return [headline, `The old password is ${check} on ${restored} of ${hsms}.`]
 }
 
 const skipsOf = ({ skipped }: Summary): readonly string[] =>
-  skipped.map(({ clusterId, hsmId }) => `Skipped: ${hsmId === null ? clusterId : `${hsmId} of ${clusterId}`}`)
+  skipped.map(
+    ({ clusterId, hsmId }) => `Skipped: ${hsmId === null ? clusterId : `${hsmId} of ${clusterId}`}`,
+  )
 
 const distinct = (values: readonly (string | null)[]): string =>
   [...new Set(values)].filter((value) => value !== null).join(', ')
@@ -148,13 +177,20 @@ const distinct = (values: readonly (string | null)[]): string =>
 export const knownFacts = (facts: Readonly<Record<string, string>>): readonly Fact[] =>
   Object.entries(facts).filter(([, value]) => value !== '')
 
-const factsOf = (summary: Summary, runs: readonly Run[], entries: readonly Entry[]): readonly Fact[] => {
+const factsOf = (
+  summary: Summary,
+  runs: readonly Run[],
+  entries: readonly Entry[],
+): readonly Fact[] => {
   const { family, startedAt, endedAt, clusters } = summary
   const failedLogins = eventsOf(entries, 'login').filter(({ result }) => result === 'refused')
   return knownFacts({
     Family: family ?? '',
-    'Alternating users': summary.alternate === null ? '' : `${summary.alternate.from} to ${summary.alternate.to}`,
-    'Shared keys': distinct(eventsOf(entries, 'keys').map(({ count, where }) => `${count} on ${where.clusterId}`)),
+    'Alternating users':
+      summary.alternate === null ? '' : `${summary.alternate.from} to ${summary.alternate.to}`,
+    'Shared keys': distinct(
+      eventsOf(entries, 'keys').map(({ count, where }) => `${count} on ${where.clusterId}`),
+    ),
     Started: `${formatTime(startedAt)} UTC`,
     Duration: endedAt === null ? '' : formatDuration(millisecondsBetween(startedAt, endedAt)),
     HSMs: `${countHsms(summary)} in ${counted(clusters.filter(({ hsms }) => hsms > 0).length, 'cluster')}`,
@@ -171,8 +207,11 @@ const locationsOf = ({ runs, record }: RotationState): readonly Fact[] => {
   const invocations = runs.map(({ invocation }) => invocation)
   const used = invocations.flatMap(({ locations }) => locations.clusters)
   const clusters =
-    used.length > 0 ? used : record.clusters.map((known) => ({ ...known, roleArn: null, isSimulator: false }))
-  const withAccount = (name: string, location: AwsLocation) => `${name}, account ${formatAccount(location)}`
+    used.length > 0
+      ? used
+      : record.clusters.map((known) => ({ ...known, roleArn: null, isSimulator: false }))
+  const withAccount = (name: string, location: AwsLocation) =>
+    `${name}, account ${formatAccount(location)}`
   const storeOf = ({ store: name, locations: { store } }: Invocation) =>
     store === null ? name : withAccount(`${name} in ${store.region}`, store)
   return knownFacts({

@@ -3,7 +3,9 @@ import type { Entry, RotationEvent } from '../rotation/journal/events.js'
 
 export type EventOf<Type extends RotationEvent['type']> = Extract<RotationEvent, { type: Type }>
 
-/** The part of a journal that one `start`, `resume` or `rollback` wrote. Times are UTC, ISO 8601. */
+/**
+ * The part of a journal that one `start`, `resume` or `rollback` wrote. Times are UTC, ISO 8601.
+ */
 export interface Run extends EventOf<'run'> {
   readonly from: string
   readonly until: string
@@ -22,8 +24,13 @@ export const runsOf = (journal: readonly Entry[]): readonly Run[] => {
 }
 
 /** The events of some types, each with its time. */
-export const eventsOf = <Type extends RotationEvent['type']>(entries: readonly Entry[], ...types: Type[]) =>
-  entries.flatMap(({ at, event }) => (types.includes(event.type as Type) ? [{ at, ...(event as EventOf<Type>) }] : []))
+export const eventsOf = <Type extends RotationEvent['type']>(
+  entries: readonly Entry[],
+  ...types: Type[]
+) =>
+  entries.flatMap(({ at, event }) =>
+    types.includes(event.type as Type) ? [{ at, ...(event as EventOf<Type>) }] : [],
+  )
 
 /** The signing requests of a run, each with the approvers who signed it. */
 export const signingRequestsOf = ({ entries }: Run) => {
@@ -43,4 +50,5 @@ export const formatTime = (at: string): string => at.slice(0, 19).replace('T', '
 export const formatClock = (at: string, startedAt: string): string =>
   at.slice(0, 10) === startedAt.slice(0, 10) ? at.slice(11, 19) : formatTime(at)
 
-export const millisecondsBetween = (from: string, until: string): number => Date.parse(until) - Date.parse(from)
+export const millisecondsBetween = (from: string, until: string): number =>
+  Date.parse(until) - Date.parse(from)

@@ -14,12 +14,16 @@ export interface UserGroup {
   readonly rows: readonly Row[]
 }
 
-/** Merges the users, and the HSMs of a cluster, that differ only in the time of their verification. */
+/**
+ * Merges the users, and the HSMs of a cluster, that differ only in the time of their verification.
+ */
 export const userGroupsOf = (summary: Summary): readonly UserGroup[] => {
   const byUser = [...groupBy(summary.hsmUsers, ({ user }) => user)].map(([user, rows]) => {
     return { user, rows: merge(rows.flatMap((row) => splitSkipped(row, summary))) }
   })
-  const alike = groupBy(byUser, ({ rows }) => rows.map((row) => `${keyOf(row)} ${row.hsmIds}`).join())
+  const alike = groupBy(byUser, ({ rows }) =>
+    rows.map((row) => `${keyOf(row)} ${row.hsmIds}`).join(),
+  )
   return [...alike.values()].map((members) => ({
     users: members.map(({ user }) => user),
     rows: merge(members.flatMap(({ rows }) => rows)),
@@ -27,8 +31,13 @@ export const userGroupsOf = (summary: Summary): readonly UserGroup[] => {
 }
 
 const splitSkipped = (row: HsmUserRow, { skipped }: Summary): readonly Row[] => {
-  const inCluster = skipped.filter(({ clusterId }) => clusterId === row.clusterId).map(({ hsmId }) => hsmId)
-  const parts = groupBy(row.hsmIds, (hsmId) => inCluster.includes(null) || inCluster.includes(hsmId))
+  const inCluster = skipped
+    .filter(({ clusterId }) => clusterId === row.clusterId)
+    .map(({ hsmId }) => hsmId)
+  const parts = groupBy(
+    row.hsmIds,
+    (hsmId) => inCluster.includes(null) || inCluster.includes(hsmId),
+  )
   return [...parts].map(([isSkipped, hsmIds]) => ({ ...row, hsmIds, skipped: isSkipped }))
 }
 
@@ -49,7 +58,10 @@ const STATES: Readonly<Record<PasswordState, string>> = {
   unknown: 'password not known',
 }
 
-/** @param repeat whether the rotation sets the store's current password, which is then both the new and the old one */
+/**
+ * @param repeat whether the rotation sets the store's current password, which is then both the new
+ *   and the old one
+ */
 export const formatPasswordState = (state: PasswordState, repeat: boolean): string =>
   repeat && (state === 'new' || state === 'old') ? "store's password" : STATES[state]
 

@@ -10,18 +10,22 @@ import { type RotationRef, readJournalState, readStatus, type Status } from './h
 import type { PendingRecord } from './record/pending-record.js'
 
 /**
- * Answers a `resume` or `rollback` that finds no pending record. If the rotation has ended without this host's
- * journal saying so, it adds that.
+ * Answers a `resume` or `rollback` that finds no pending record. If the rotation has ended without
+ * this host's journal saying so, it adds that.
  * @throws {ProblemError} `NO_ROTATION`
  */
 export const concludeRotation = async (
   request: RotationRef & { readonly command: 'resume' | 'rollback' },
-  ports: Pick<RotationPorts, 'journals' | 'store' | 'clock'> & { isRunning(rotationId: RotationId): Promise<boolean> },
+  ports: Pick<RotationPorts, 'journals' | 'store' | 'clock'> & {
+    isRunning(rotationId: RotationId): Promise<boolean>
+  },
 ): Promise<Status> => {
   const status = await readStatus(request, ports)
   const { state, summary } = status
   const local =
-    status.evidence.finding === 'modified' ? null : await readJournalState(ports.journals, request.rotationId)
+    status.evidence.finding === 'modified'
+      ? null
+      : await readJournalState(ports.journals, request.rotationId)
   const isOpenHere = local !== null && isOpen(local)
 
   if (isOpenHere && state.stopped !== null && !['paused', 'running'].includes(summary.outcome)) {
@@ -29,7 +33,11 @@ export const concludeRotation = async (
     await recorder.openJournal(ports.journals)
     if (state.finished !== null) {
       await recorder.emit({ type: 'record', record: state.record })
-      await recorder.emit({ type: 'finished', outcome: state.finished.outcome, elsewhere: local.finished === null })
+      await recorder.emit({
+        type: 'finished',
+        outcome: state.finished.outcome,
+        elsewhere: local.finished === null,
+      })
     }
     await recorder.emit({ type: 'stopped', problems: state.stopped.problems })
     await recorder.close()
@@ -40,7 +48,9 @@ export const concludeRotation = async (
   return { ...status, summary: { ...summary, problems } }
 }
 
-/** Names the versions that a new rotation can restore, or the later switch that can be rolled back. */
+/**
+ * Names the versions that a new rotation can restore, or the later switch that can be rolled back.
+ */
 export const tooLateToRollBack = async (store: Store, record: PendingRecord): Promise<Problem> => {
   const versions: Record<UserKey, string> = {}
   if (record.alternate !== null) {

@@ -25,11 +25,13 @@ export interface Schedule {
 }
 
 /**
- * Reads how old a family's passwords are, whether a rotation of them is open, and which clusters are behind.
+ * Reads how old a family's passwords are, whether a rotation of them is open, and which clusters
+ * are behind.
  * @throws {ProblemError} `RECORD_DAMAGED`
  */
 export const readDue = async (store: Store, schedule: Schedule, now: Date) => {
-  // The record first: a rotation that ends between the two reads has made its password current by the second.
+  // The record first: a rotation that ends between the two reads has made its password current by
+  // the second.
   const [open = null] = await findRecords(store, secretsOf(schedule))
   const [versions, behind] = await Promise.all([
     Promise.all(secretsOf(schedule).map(async (user) => (await store.read(user)).current)),
@@ -38,13 +40,18 @@ export const readDue = async (store: Store, schedule: Schedule, now: Date) => {
   return { ...ageOf(versions, schedule, now), open, behind }
 }
 
-/** `changedAt` is of the oldest password. Times are UTC, ISO 8601, and null if the age of a password isn't known. */
+/**
+ * `changedAt` is of the oldest password. Times are UTC, ISO 8601, and null if the age of a password
+ * isn't known.
+ */
 const ageOf = (versions: readonly (Version | null)[], schedule: Schedule, now: Date) => {
   const oldest = Math.min(...versions.map((version) => dateOf(version, schedule, now)))
   const { everyMs } = schedule
   const changedAt: string | null = new Date(oldest).toJSON()
-  if (changedAt === null || everyMs === null) return { changedAt, dueAt: null, isDue: everyMs !== null }
-  // A password is stored a moment after its job has started. A daily job with `every: 1d` would skip every other day.
+  if (changedAt === null || everyMs === null)
+    return { changedAt, dueAt: null, isDue: everyMs !== null }
+  // A password is stored a moment after its job has started. A daily job with `every: 1d` would
+  // skip every other day.
   const dueAt = new Date(oldest + everyMs - Math.min(everyMs / 20, HOUR_MS))
   return { changedAt, dueAt: dueAt.toJSON(), isDue: dueAt <= now }
 }
@@ -66,29 +73,44 @@ const dateOf = (version: Version | null, { clusterIds }: Schedule, now: Date): n
  * @throws {ProblemError} `TAKEN_OVER` if another run has rotated since `readDue`
  * @throws {OperatorError} `SAME_PASSWORD` (exit 2)
  */
-export const requireDue = (passwords: readonly UserPasswords[], schedule: Schedule, now: Date): void => {
+export const requireDue = (
+  passwords: readonly UserPasswords[],
+  schedule: Schedule,
+  now: Date,
+): void => {
   const versions = passwords.map(({ labels }) => labels.current)
-  if (!ageOf(versions, schedule, now).isDue) throw new ProblemError({ code: 'TAKEN_OVER', owner: null })
+  if (!ageOf(versions, schedule, now).isDue)
+    throw new ProblemError({ code: 'TAKEN_OVER', owner: null })
   const same = passwords.find(({ next, labels }) => labels.current?.password?.equals(next))
   if (same === undefined) return
-  throw usageError('SAME_PASSWORD', `the new password of ${same.user} is the same as the current one`, [
-    'With --due, --new-password must give another password each time. "generate" does.',
-  ])
+  throw usageError(
+    'SAME_PASSWORD',
+    `the new password of ${same.user} is the same as the current one`,
+    ['With --due, --new-password must give another password each time. "generate" does.'],
+  )
 }
 
 /**
- * A job never changes a cluster that is behind, because applications there may depend on the password that it has.
- * Nor does it skip one by itself: the cluster may have the current password, and applications that need the next.
+ * A job never changes a cluster that is behind, because applications there may depend on the
+ * password that it has. Nor does it skip one by itself: the cluster may have the current password,
+ * and applications that need the next.
  * @throws {ProblemError} `CLUSTERS_BEHIND`
  */
-export const requireNothingBehind = async (store: Store, schedule: Schedule, skipped: readonly Skipped[]) => {
+export const requireNothingBehind = async (
+  store: Store,
+  schedule: Schedule,
+  skipped: readonly Skipped[],
+) => {
   const behind = await readBehind(store, schedule)
   const unskipped = behind.filter(({ clusterId }) => !hasSkips(skipped, clusterId))
   const problem = behindProblem(unskipped, schedule)
   if (problem !== null) throw new ProblemError(problem)
 }
 
-/** A repeated run would overrule a person, ask signers again, or spread a change that locks the user. */
+/**
+ * A repeated run would overrule a person, ask signers again, or spread a change that locks the
+ * user.
+ */
 const NEED_A_PERSON: readonly Problem['code'][] = [
   'PAUSE_REQUESTED',
   'ADMIN_LOGIN_FAILED',
@@ -96,7 +118,9 @@ const NEED_A_PERSON: readonly Problem['code'][] = [
   'USER_LOCKED',
 ]
 
-/** Why `--due` must leave a rotation as it is, and until when; without an end it waits for a person. */
+/**
+ * Why `--due` must leave a rotation as it is, and until when; without an end it waits for a person.
+ */
 export const heldBack = async (store: Store, record: PendingRecord, now: Date) => {
   const { held, owner } = record
   const problems: readonly Problem[] = held?.byCtrlC

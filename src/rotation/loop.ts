@@ -4,8 +4,20 @@ import type { Secret } from '../common/secret.js'
 import { whereOf } from '../hsm/target.js'
 import { isPossiblePassword } from '../secrets/password.js'
 import { attempt } from './engine/attempt.js'
-import { type Knowledge, nextSteps, type Obstacle, type Step, type TargetStep } from './engine/next-steps.js'
-import { allSettled, type OwningRun, problemsOf, type Run, stopIfInterrupted } from './engine/run.js'
+import {
+  type Knowledge,
+  nextSteps,
+  type Obstacle,
+  type Step,
+  type TargetStep,
+} from './engine/next-steps.js'
+import {
+  allSettled,
+  type OwningRun,
+  problemsOf,
+  type Run,
+  stopIfInterrupted,
+} from './engine/run.js'
 import type { TargetState, UserProgress } from './engine/target-states.js'
 import type { WhichPassword } from './journal/events.js'
 import { keepUnverified } from './passwords/keep-passwords.js'
@@ -31,15 +43,22 @@ import { type Job, verify } from './steps/verify.js'
 import { drain, enterGroup, waitUntil } from './steps/waits.js'
 
 /** The state of a run that has just become the owner. */
-type InitialState = Pick<OwningRun, 'command' | 'ownership' | 'newPending' | 'quietAt' | 'leftOut'> &
+type InitialState = Pick<
+  OwningRun,
+  'command' | 'ownership' | 'newPending' | 'quietAt' | 'leftOut'
+> &
   Pick<OwningRun['did'], 'loggedInAdmins'>
 
 /**
- * Works on a rotation until it has ended. If it has to pause, it says so in the record, so that the next owner neither
- * asks nor waits longer than it must.
+ * Works on a rotation until it has ended. If it has to pause, it says so in the record, so that the
+ * next owner neither asks nor waits longer than it must.
  * @param prepare runs before the first step
  */
-export const runToEnd = async (base: Run, initial: InitialState, prepare?: () => Promise<void>): Promise<void> => {
+export const runToEnd = async (
+  base: Run,
+  initial: InitialState,
+  prepare?: () => Promise<void>,
+): Promise<void> => {
   const { written } = initial.ownership.record
   const run: OwningRun = {
     ...base,
@@ -64,7 +83,12 @@ export const runToEnd = async (base: Run, initial: InitialState, prepare?: () =>
   } catch (error) {
     const problems = problemsToHold(problemsOf(error))
     const byCtrlC = run.ports.signal.reason === 'SIGINT'
-    const held = { problems, byCtrlC, quietAt: new Date(run.quietAt).toISOString(), checkpoint: checkpointOf(run) }
+    const held = {
+      problems,
+      byCtrlC,
+      quietAt: new Date(run.quietAt).toISOString(),
+      checkpoint: checkpointOf(run),
+    }
     // If this fails too, the next owner treats the run as killed.
     const failure = await run.ownership.update({ held }).catch((other: unknown) => other)
     // What this run has seen is outdated if another one has taken over.
@@ -72,10 +96,22 @@ export const runToEnd = async (base: Run, initial: InitialState, prepare?: () =>
   }
 }
 
-/** An interrupt doesn't stop these: they change no HSM, and stopping halfway would leave a confusing state. */
-const FINAL_STEPS: readonly Step['step'][] = ['keep', 'promote', 'revert', 'runAfterHook', 'discard']
+/**
+ * An interrupt doesn't stop these: they change no HSM, and stopping halfway would leave a confusing
+ * state.
+ */
+const FINAL_STEPS: readonly Step['step'][] = [
+  'keep',
+  'promote',
+  'revert',
+  'runAfterHook',
+  'discard',
+]
 
-/** Targets run in parallel, each one step at a time. Any other step waits until all targets are idle. */
+/**
+ * Targets run in parallel, each one step at a time. Any other step waits until all targets are
+ * idle.
+ */
 const loop = async (run: OwningRun): Promise<void> => {
   const working = new Map<TargetState, Promise<void>>()
   const failures: unknown[] = []
@@ -137,7 +173,11 @@ const knowledgeOf = (run: OwningRun): Knowledge => {
   }
 }
 
-const doTargetStep = async (run: OwningRun, state: TargetState, { step, user: index }: TargetStep): Promise<void> => {
+const doTargetStep = async (
+  run: OwningRun,
+  state: TargetState,
+  { step, user: index }: TargetStep,
+): Promise<void> => {
   // What the listing shows, a quorum for example, may lead to another step.
   if (state.inspection === null) return inspect(run, state)
 
@@ -153,7 +193,8 @@ const doTargetStep = async (run: OwningRun, state: TargetState, { step, user: in
   })
 }
 
-const wantedPassword = ({ direction }: PendingRecord): WhichPassword => (direction === 'back' ? 'old' : 'new')
+const wantedPassword = ({ direction }: PendingRecord): WhichPassword =>
+  direction === 'back' ? 'old' : 'new'
 
 const jobOf = (run: OwningRun, state: TargetState, index: number, which: WhichPassword): Job => {
   const progress = state.users[index] as UserProgress
@@ -167,11 +208,15 @@ const jobOf = (run: OwningRun, state: TargetState, index: number, which: WhichPa
  */
 const passwordOf = (run: OwningRun, user: UserKey, which: WhichPassword): Secret => {
   const { repeat, alternate, users } = run.ownership.record
-  const labels = { old: isPromoted(run) ? 'previous' : 'current', new: repeat ? 'current' : 'pending' } as const
+  const labels = {
+    old: isPromoted(run) ? 'previous' : 'current',
+    new: repeat ? 'current' : 'pending',
+  } as const
   const label = labels[which]
   const password = run.labels[alternate === null ? users.indexOf(user) : 0]?.[label]?.password
   if (!password) throw new ProblemError({ code: 'PASSWORD_NOT_IN_STORE', user, version: which })
-  if (!isPossiblePassword(password)) throw new ProblemError({ code: 'STORED_PASSWORD_INVALID', user, label })
+  if (!isPossiblePassword(password))
+    throw new ProblemError({ code: 'STORED_PASSWORD_INVALID', user, label })
   return password
 }
 
@@ -191,7 +236,10 @@ const doStep = async (run: OwningRun, step: Step): Promise<void> => {
     case 'refresh':
       return refresh(run)
     case 'pause':
-      return stopAt([...step.obstacles.map((obstacle) => problemOf(run, obstacle)), ...run.targets.problems])
+      return stopAt([
+        ...step.obstacles.map((obstacle) => problemOf(run, obstacle)),
+        ...run.targets.problems,
+      ])
     case 'keep':
       return keepUnverified(run, isPromoted(run))
     case 'promote':
@@ -224,7 +272,8 @@ const runBeforeHook = async (run: OwningRun): Promise<void> => {
     await run.ownership.check()
     const error = await hook(run.ownership.record)
     await run.recorder.emit({ type: 'hook', hook: 'before-change', error })
-    if (error !== null) throw new ProblemError({ code: 'HOOK_FAILED', hook: 'before-change', detail: error })
+    if (error !== null)
+      throw new ProblemError({ code: 'HOOK_FAILED', hook: 'before-change', detail: error })
   }
   run.did.ranBeforeHook = true
 }
@@ -238,7 +287,10 @@ const refresh = async (run: OwningRun): Promise<void> => {
   run.did.refreshed = true
 }
 
-const problemOf = ({ targets, ownership }: OwningRun, { reason, user, target }: Obstacle): Problem => {
+const problemOf = (
+  { targets, ownership }: OwningRun,
+  { reason, user, target }: Obstacle,
+): Problem => {
   if (typeof reason !== 'string') return reason
   const state = targets.all[target] as TargetState
   const facts = { where: whereOf(state.target), user: ownership.record.users[user] as UserKey }

@@ -39,8 +39,14 @@ interface ResumeRequest extends RunOptions {
   readonly due: boolean
 }
 
-/** Takes over a rotation, and continues it or rolls it back. It works the same with and without a journal. */
-export const resumeRotation = (request: ResumeRequest, ports: RotationPorts): Promise<RotationState> => {
+/**
+ * Takes over a rotation, and continues it or rolls it back. It works the same with and without a
+ * journal.
+ */
+export const resumeRotation = (
+  request: ResumeRequest,
+  ports: RotationPorts,
+): Promise<RotationState> => {
   const state = { ...stateOf(request.record), promoted: null }
   applyRecord(state, request.record)
   return withRun(state, request, ports, async (run) => {
@@ -52,11 +58,18 @@ export const resumeRotation = (request: ResumeRequest, ports: RotationPorts): Pr
     const { pending, current, found } = labels
     // It has been read again, and may be another one by now.
     requireFit(found, request.scope, ports.clock.now())
-    if (preparedFor(found) !== preparedFor(request.record)) throw new ProblemError({ code: 'TAKEN_OVER', owner: null })
+    if (preparedFor(found) !== preparedFor(request.record))
+      throw new ProblemError({ code: 'TAKEN_OVER', owner: null })
 
     const owner = newOwner(ports)
     const promoted = current?.rotationId === found.rotationId
-    await recorder.emit({ type: 'run', command: request.command, owner, invocation: request.invocation, record: found })
+    await recorder.emit({
+      type: 'run',
+      command: request.command,
+      owner,
+      invocation: request.invocation,
+      record: found,
+    })
     if (promoted) await recorder.emit({ type: 'store', user: firstUser, action: 'promoted' })
 
     if (request.due) stopAt((await heldBack(ports.store, found, ports.clock.now()))?.problems ?? [])
@@ -69,10 +82,13 @@ export const resumeRotation = (request: ResumeRequest, ports: RotationPorts): Pr
       ...decide(request, found, promoted),
     }
     const isReverting = decided.alternate !== null && decided.direction === 'back'
-    if (isReverting && promoted && !canSwitchBack(found, labels)) throw new ProblemError({ code: 'CANNOT_ROLL_BACK' })
-    // A switch back needs the HSMs only if the switch was made; all else needs them until the promotion.
+    if (isReverting && promoted && !canSwitchBack(found, labels))
+      throw new ProblemError({ code: 'CANNOT_ROLL_BACK' })
+    // A switch back needs the HSMs only if the switch was made; all else needs them until the
+    // promotion.
     const changing = (isReverting ? promoted : !promoted) && !decided.finishing
-    // Before anything that may take long, so that the question doesn't come when the operator has left.
+    // Before anything that may take long, so that the question doesn't come when the operator has
+    // left.
     const mayRun = found.held === null && !ranHere(found.owner, history, ports.process.host)
     if (mayRun && !request.leased) await confirmTakeover(run, request, found.owner)
     await requireFailedHook(run, found, promoted)
@@ -90,9 +106,18 @@ export const resumeRotation = (request: ResumeRequest, ports: RotationPorts): Pr
   })
 }
 
-/** What the locks, the admins and the utility of a run were chosen for. No owner changes it after its takeover. */
+/**
+ * What the locks, the admins and the utility of a run were chosen for. No owner changes it after
+ * its takeover.
+ */
 const preparedFor = (record: PendingRecord): string =>
-  JSON.stringify([record.rotationId, record.utility, record.users, clusterIdsOf(record), record.skipped])
+  JSON.stringify([
+    record.rotationId,
+    record.utility,
+    record.users,
+    clusterIdsOf(record),
+    record.skipped,
+  ])
 
 interface Takeover {
   /** The previous owner's record, and the version that has it. */
@@ -105,11 +130,17 @@ interface Takeover {
   readonly knownQuiet: number | null
 }
 
-const takeOverAndWork = async (run: Run, request: ResumeRequest, takeover: Takeover): Promise<void> => {
+const takeOverAndWork = async (
+  run: Run,
+  request: ResumeRequest,
+  takeover: Takeover,
+): Promise<void> => {
   const { ports, recorder, targets } = run
   const { found, pending, record, changing, knownQuiet } = takeover
-  // Each takeover adds a version to the store, and a job may be killed many times before the wait is over.
-  if (request.due && knownQuiet !== null) await announceAndWait(run, 'unanswered-command', knownQuiet)
+  // Each takeover adds a version to the store, and a job may be killed many times before the wait
+  // is over.
+  if (request.due && knownQuiet !== null)
+    await announceAndWait(run, 'unanswered-command', knownQuiet)
   stopIfInterrupted(run)
   await recorder.openJournal(ports.journals)
   guardStore(ports, () => readOwned(ports.store, found))
@@ -121,21 +152,36 @@ const takeOverAndWork = async (run: Run, request: ResumeRequest, takeover: Takeo
     newVersion(ports, record, await newPassword(run, request, record, secret))
   const { command, scope } = request
   const leftOut = clustersLeftOut(record, scope.clusters)
-  await runToEnd(run, { command, ownership, newPending, quietAt, leftOut, loggedInAdmins: false }, async () => {
-    await announceWait(run, 'unanswered-command', quietAt)
-    if (request.due && knownQuiet === null) await waitAsPaused(run, ownership, found.owner, quietAt)
-    if (record.direction === 'back') await recorder.emit({ type: 'step', step: 'rollback' })
-    if (!changing) return
-    if (request.due) targets.begun = record.written
-    await targets.arrange(record)
-    await putResponsiveFirst(run, record)
-  })
+  await runToEnd(
+    run,
+    { command, ownership, newPending, quietAt, leftOut, loggedInAdmins: false },
+    async () => {
+      await announceWait(run, 'unanswered-command', quietAt)
+      if (request.due && knownQuiet === null)
+        await waitAsPaused(run, ownership, found.owner, quietAt)
+      if (record.direction === 'back') await recorder.emit({ type: 'step', step: 'rollback' })
+      if (!changing) return
+      if (request.due) targets.begun = record.written
+      await targets.arrange(record)
+      await putResponsiveFirst(run, record)
+    },
+  )
 }
 
-/** If this run is killed too, the next one may have no journal. The record tells it how much of the wait is left. */
-const waitAsPaused = async (run: Run, ownership: Ownership, killed: Owner, quietAt: number): Promise<void> => {
+/**
+ * If this run is killed too, the next one may have no journal. The record tells it how much of the
+ * wait is left.
+ */
+const waitAsPaused = async (
+  run: Run,
+  ownership: Ownership,
+  killed: Owner,
+  quietAt: number,
+): Promise<void> => {
   const problems = [{ code: 'KILLED', owner: killed }] as const
-  await ownership.update({ held: { problems, quietAt: new Date(quietAt).toISOString(), checkpoint: null } })
+  await ownership.update({
+    held: { problems, quietAt: new Date(quietAt).toISOString(), checkpoint: null },
+  })
   await waitUntil(run, quietAt)
   await ownership.update({ held: null })
 }
@@ -147,16 +193,31 @@ const decide = (request: ResumeRequest, found: PendingRecord, promoted: boolean)
   if (switchesToRollback && !possible) throw new ProblemError({ code: 'CANNOT_ROLL_BACK' })
 
   const direction = switchesToRollback ? 'back' : found.direction
-  if (request.replacements.size > 0 && (promoted || found.finishing || found.repeat || direction === 'back')) {
+  if (
+    request.replacements.size > 0 &&
+    (promoted || found.finishing || found.repeat || direction === 'back')
+  ) {
     throw new ProblemError({ code: 'CANNOT_REPLACE_PASSWORD' })
   }
-  const replaced = secretsOf(found).filter((secret) => request.replacements.has(found.alternate?.to ?? secret))
+  const replaced = secretsOf(found).filter((secret) =>
+    request.replacements.has(found.alternate?.to ?? secret),
+  )
   const replacing = [...new Set([...found.replacing, ...replaced])]
   const finishing = found.finishing && direction === found.direction
-  return { direction, replacing, finishing, createMissing: found.createMissing || request.createMissing }
+  return {
+    direction,
+    replacing,
+    finishing,
+    createMissing: found.createMissing || request.createMissing,
+  }
 }
 
-const newPassword = async ({ ports }: Run, request: ResumeRequest, record: PendingRecord, secret: UserKey) => {
+const newPassword = async (
+  { ports }: Run,
+  request: ResumeRequest,
+  record: PendingRecord,
+  secret: UserKey,
+) => {
   const user = record.alternate?.to ?? secret
   let password = request.replacements.get(user) ?? null
   if (record.repeat) password = (await ports.store.read(secret)).current?.password ?? null
@@ -167,14 +228,27 @@ const newPassword = async ({ ports }: Run, request: ResumeRequest, record: Pendi
 }
 
 /** A resume without the hook would end the rotation, and leave the applications stopped. */
-const requireFailedHook = async ({ ports, recorder }: Run, found: PendingRecord, promoted: boolean): Promise<void> => {
+const requireFailedHook = async (
+  { ports, recorder }: Run,
+  found: PendingRecord,
+  promoted: boolean,
+): Promise<void> => {
   const failed = found.held?.problems[0]
-  if (failed?.code !== 'HOOK_FAILED' || failed.hook !== 'after-change' || ports.hooks['after-change']) return
+  if (
+    failed?.code !== 'HOOK_FAILED' ||
+    failed.hook !== 'after-change' ||
+    ports.hooks['after-change']
+  )
+    return
   await recorder.emit({ type: 'finished', outcome: endingOf(found, promoted), elsewhere: false })
   throw new ProblemError({ ...failed, isMissing: true })
 }
 
-const confirmTakeover = async ({ ports }: Run, { due, dryRun }: ResumeRequest, owner: Owner): Promise<void> => {
+const confirmTakeover = async (
+  { ports }: Run,
+  { due, dryRun }: ResumeRequest,
+  owner: Owner,
+): Promise<void> => {
   if (dryRun && !due) return
   // A job's `--yes` was written long before, by a person who didn't know of this owner.
   const answer = due ? null : await ports.confirm({ about: 'takeover', owner })

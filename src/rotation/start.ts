@@ -44,7 +44,8 @@ import type { Rollout } from './record/targets.js'
 import { usersWithMfa } from './steps/eligibility.js'
 import { announceWait } from './steps/waits.js'
 
-interface PlanRequest extends Pick<RunOptions, 'invocation' | 'skip' | 'createMissing' | 'lockoutLimit'> {
+interface PlanRequest
+  extends Pick<RunOptions, 'invocation' | 'skip' | 'createMissing' | 'lockoutLimit'> {
   readonly family: string | null
   /** The source first. Includes skipped clones. */
   readonly clusters: readonly KnownCluster[]
@@ -55,7 +56,10 @@ interface PlanRequest extends Pick<RunOptions, 'invocation' | 'skip' | 'createMi
 }
 
 interface StartRequest extends PlanRequest, RunOptions, Given {
-  /** The clusters of the family's own settings. Flags may name fewer, which leaves the others behind. */
+  /**
+   * The clusters of the family's own settings. Flags may name fewer, which leaves the others
+   * behind.
+   */
   readonly familyClusters: readonly ClusterRef[]
   /** With `--due`. */
   readonly schedule?: Schedule | undefined
@@ -77,12 +81,20 @@ export const planRotation = (
     const [from, to] = request.alternate ? request.users : []
     await checkTargets(run, { ...record, alternate: from && to ? { from, to } : null })
     await checkMore?.(run.targets.all)
-    await makePlan(run, record, { alternate: request.alternate, rollback: { possible: null, reason: 'not-checked' } })
+    await makePlan(run, record, {
+      alternate: request.alternate,
+      rollback: { possible: null, reason: 'not-checked' },
+    })
   })
 }
 
-/** Checks everything, asks, stores the new passwords, and works until the rotation ends or pauses. */
-export const startRotation = (request: StartRequest, ports: RotationPorts): Promise<RotationState> => {
+/**
+ * Checks everything, asks, stores the new passwords, and works until the rotation ends or pauses.
+ */
+export const startRotation = (
+  request: StartRequest,
+  ports: RotationPorts,
+): Promise<RotationState> => {
   const draft = draftRecord(request, ports)
   return withRun(stateOf(draft), request, ports, async (run) => {
     const passwords = await readPasswords(ports.store, request, request)
@@ -92,17 +104,24 @@ export const startRotation = (request: StartRequest, ports: RotationPorts): Prom
     // Only a login as the user in use shows its keys.
     const needsOld = request.alternate || (request.noRollback === 'refused' && !request.dryRun)
     if (unknown !== undefined && needsOld) {
-      throw new ProblemError({ code: 'OLD_PASSWORD_UNKNOWN', user: unknown.inUse, alternate: request.alternate })
+      throw new ProblemError({
+        code: 'OLD_PASSWORD_UNKNOWN',
+        user: unknown.inUse,
+        alternate: request.alternate,
+      })
     }
 
     const { inUse: from } = passwords[0] as UserPasswords
-    const alternate = request.alternate ? { from, to: repeat ? from : otherUser(request.users, from) } : null
+    const alternate = request.alternate
+      ? { from, to: repeat ? from : otherUser(request.users, from) }
+      : null
     const checked = await begin(run, { ...draft, repeat, alternate }, request)
     if (request.schedule) await requireNothingBehind(ports.store, request.schedule, checked.skipped)
     await allSettled([checkTargets(run, checked, true), requireRoom(ports.store, checked)])
     await checkAdminAndSigners(run)
     // A rotation to the current password fixes the targets that would refuse it.
-    const knowsOld = repeat || (unknown === undefined && (await acceptsOld(run, passwords, request)))
+    const knowsOld =
+      repeat || (unknown === undefined && (await acceptsOld(run, passwords, request)))
     const record = { ...checked, knowsOld, mfa: usersWithMfa(run.targets.all) }
 
     const written = record.clusters.map(({ clusterId }) => clusterId)
@@ -110,7 +129,8 @@ export const startRotation = (request: StartRequest, ports: RotationPorts): Prom
     const plan = await makePlan(run, record, { alternate: alternate ?? false, rollback })
     if (request.dryRun) return
     const answer = await ports.confirm({ about: 'start', plan })
-    if (answer !== true) throw new ProblemError({ code: answer === null ? 'CONFIRMATION_REQUIRED' : 'DECLINED' })
+    if (answer !== true)
+      throw new ProblemError({ code: answer === null ? 'CONFIRMATION_REQUIRED' : 'DECLINED' })
     stopIfInterrupted(run)
 
     await storeAndWork(run, record, passwords, request)
@@ -137,16 +157,30 @@ const draftRecord = (request: PlanRequest, ports: PlanPorts): PendingRecord => {
   }
 }
 
-const begin = async (run: ReadingRun, draft: PendingRecord, request: PlanRequest): Promise<PendingRecord> => {
+const begin = async (
+  run: ReadingRun,
+  draft: PendingRecord,
+  request: PlanRequest,
+): Promise<PendingRecord> => {
   const record = await readInventory(run, draft, request)
   const { invocation } = request
-  await run.recorder.emit({ type: 'run', command: 'start', owner: record.owner, invocation, record })
+  await run.recorder.emit({
+    type: 'run',
+    command: 'start',
+    owner: record.owner,
+    invocation,
+    record,
+  })
   await run.recorder.emit({ type: 'step', step: 'preflight' })
   return record
 }
 
 /** With `--no-rollback`, an old password that a target refuses only counts as unknown. */
-const acceptsOld = async (run: Run, passwords: readonly UserPasswords[], request: StartRequest): Promise<boolean> => {
+const acceptsOld = async (
+  run: Run,
+  passwords: readonly UserPasswords[],
+  request: StartRequest,
+): Promise<boolean> => {
   const problems = await checkOldPasswords(run, passwords)
   if (request.noRollback !== 'accepted' || request.alternate) stopAt(problems)
   return problems.length === 0
@@ -173,12 +207,25 @@ const storeAndWork = async (
     ...(restores !== null && { restores }),
   })
   const byUser = new Map(passwords.map((known) => [known.user, known]))
-  const ownership = await Ownership.take(run, record, pendingOf(first), discards ? null : first.labels.pending)
+  const ownership = await Ownership.take(
+    run,
+    record,
+    pendingOf(first),
+    discards ? null : first.labels.pending,
+  )
 
   const newPending = async (user: UserKey) => pendingOf(byUser.get(user) as UserPasswords)
   // No HSM has a new password yet, so a login before the first write would only fail.
-  for (const progress of targets.all.flatMap(({ users }) => users)) progress.needsWrite = !record.repeat
-  const initial = { command: 'start', ownership, newPending, quietAt, leftOut, loggedInAdmins: true } as const
+  for (const progress of targets.all.flatMap(({ users }) => users))
+    progress.needsWrite = !record.repeat
+  const initial = {
+    command: 'start',
+    ownership,
+    newPending,
+    quietAt,
+    leftOut,
+    loggedInAdmins: true,
+  } as const
   await runToEnd(run, initial, async () => {
     await announceWait(run, 'unanswered-command', quietAt)
     await recorder.emit({ type: 'store', user: first.user, action: 'stored' })

@@ -11,7 +11,8 @@ import type { PendingRecord } from './record/pending-record.js'
 import { recordIn } from './record/record-store.js'
 import { hasCluster, type Scope } from './record/scope.js'
 
-// A rollback after the end of a switch opens that rotation again. From there on, it's a rollback like any other.
+// A rollback after the end of a switch opens that rotation again. From there on, it's a rollback
+// like any other.
 
 /** Whether the store still has the version that a rotation switched from. */
 export const canSwitchBack = ({ users, alternate }: PendingRecord, { previous }: Labels): boolean =>
@@ -26,7 +27,8 @@ export interface Switch {
 }
 
 /**
- * Null if it's another kind of rotation, or if its version isn't current any more. That version has the record.
+ * Null if it's another kind of rotation, or if its version isn't current any more. That version has
+ * the record.
  * @throws {ProblemError} `RECORD_DAMAGED`
  */
 export const findSwitch = async (
@@ -42,11 +44,16 @@ export const findSwitch = async (
   return null
 }
 
-const switchOf = async (store: Store, ended: PendingRecord, scope: Scope): Promise<Switch | null> => {
+const switchOf = async (
+  store: Store,
+  ended: PendingRecord,
+  scope: Scope,
+): Promise<Switch | null> => {
   const user = ended.users[0] as UserKey
   const labels = await store.read(user)
   const { pending, current } = labels
-  if (pending !== null || current?.rotationId !== ended.rotationId || !canSwitchBack(ended, labels)) return null
+  if (pending !== null || current?.rotationId !== ended.rotationId || !canSwitchBack(ended, labels))
+    return null
 
   // What the switch skipped may be back, and its applications get the former user too.
   const isOutside = (cluster: KnownCluster) => scope.family !== null && !hasCluster(scope, cluster)
@@ -65,7 +72,8 @@ const switchOf = async (store: Store, ended: PendingRecord, scope: Scope): Promi
     const guard = guardStore({ store, clock }, check)
     await guard()
     const put = store.put(user, 'pending', { ...current, versionId, record }, null)
-    // If this process slept, another may have finished the rollback before the record was read back.
+    // If this process slept, another may have finished the rollback before the record was read
+    // back.
     if (!(await put.catch((error) => check().then(() => Promise.reject(error))))) throw takenOver
   }
   return { record, reopen }

@@ -11,7 +11,8 @@ const CHARACTER_NAMES: Readonly<Record<string, string>> = {
 }
 
 /** Characters that are invisible or look like a space, except the space itself. */
-const INVISIBLE = /[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}\u2800\ufffd]|(?! )\p{Zs}/u
+const INVISIBLE =
+  /[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}\u2800\ufffd]|(?! )\p{Zs}/u
 
 /** Names the first invisible character and its position, and shows nothing else of the text. */
 export const invisibleIn = (text: string): string | null => {
@@ -46,12 +47,20 @@ const NAMES = [
 const PLAIN = '(?:(?:[A-Z]{2,}(?![A-Z])|[A-Z]?[a-z]{2,}(?![a-z]))[-_]?)+[0-9]*|[A-Za-z0-9_-]{20,}'
 
 /**
- * What people paste, export or mount by mistake. Each pattern matches fewer than one in a million random
- * passwords, so that no real password is refused.
+ * What people paste, export or mount by mistake. Each pattern matches fewer than one in a million
+ * random passwords, so that no real password is refused.
  */
 const FORMS: readonly (Mistake & { readonly form: RegExp })[] = [
-  { reason: 'is a key or a certificate in PEM format', advice: ONLY_PASSWORD, form: /^-----BEGIN [A-Z ]+-----/m },
-  { reason: 'is an age identity', advice: 'Use it with --store-identity.', form: /^AGE-SECRET-KEY-/m },
+  {
+    reason: 'is a key or a certificate in PEM format',
+    advice: ONLY_PASSWORD,
+    form: /^-----BEGIN [A-Z ]+-----/m,
+  },
+  {
+    reason: 'is an age identity',
+    advice: 'Use it with --store-identity.',
+    form: /^AGE-SECRET-KEY-/m,
+  },
   {
     reason: 'has the form KEY=value',
     advice: 'Load the env file, then use env:KEY.',
@@ -69,7 +78,11 @@ const FORMS: readonly (Mistake & { readonly form: RegExp })[] = [
     advice: 'Pass that value to the flag itself.',
     form: /^(?:prompt|(?:.+=)?(?:env|file|command|secretsmanager):\S.*)$/,
   },
-  { reason: 'is an ARN', advice: 'To read that secret, use secretsmanager:ARN.', form: /^arn:aws[a-z-]*:/ },
+  {
+    reason: 'is an ARN',
+    advice: 'To read that secret, use secretsmanager:ARN.',
+    form: /^arn:aws[a-z-]*:/,
+  },
   {
     reason: 'is the address of a secret',
     advice: "Use the program that reads it, for example 'command:op read op://…'.",
@@ -90,10 +103,16 @@ const FORMS: readonly (Mistake & { readonly form: RegExp })[] = [
  */
 export const mistakeIn = (text: string, name: string): Mistake | null => {
   if (/^\s*[{[]/.test(text) && parseJson(text) !== null) {
-    return { reason: 'is a JSON document', advice: 'Extract the password, for example with command:jq -r .KEY FILE.' }
+    return {
+      reason: 'is a JSON document',
+      advice: 'Extract the password, for example with command:jq -r .KEY FILE.',
+    }
   }
   // Random passwords can begin with a shorter name and a colon.
-  if (name.length >= 3 && new RegExp(`^(?:\\w+:)?${name.replace(/\W/g, '\\$&')}:`, 'i').test(text)) {
+  if (
+    name.length >= 3 &&
+    new RegExp(`^(?:\\w+:)?${name.replace(/\W/g, '\\$&')}:`, 'i').test(text)
+  ) {
     return {
       reason: 'has the form NAME:password',
       advice: 'Unlike in CLOUDHSM_PIN, provide only the part after the colon.',
@@ -104,6 +123,9 @@ export const mistakeIn = (text: string, name: string): Mistake | null => {
   const lines = text.split(/\r\n|\r(?=.)|\n/).length
   if (lines > 1) return { reason: `has ${lines} lines`, advice: ONLY_PASSWORD }
   if (/^ | $/.test(text))
-    return { reason: `${text.endsWith(' ') ? 'ends' : 'begins'} with a space`, advice: ONLY_PASSWORD }
+    return {
+      reason: `${text.endsWith(' ') ? 'ends' : 'begins'} with a space`,
+      advice: ONLY_PASSWORD,
+    }
   return null
 }

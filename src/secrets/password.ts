@@ -3,7 +3,10 @@ import { type Advice, usageError } from '../common/errors.js'
 import { Secret } from '../common/secret.js'
 import { invisibleIn, mistakeIn } from './mistaken-password.js'
 
-/** CMU accepts 7 to 32 characters, and CloudHSM CLI 8 to 32. Source: AWS CloudHSM User Guide, `limits`. */
+/**
+ * CMU accepts 7 to 32 characters, and CloudHSM CLI 8 to 32. Source: AWS CloudHSM User Guide,
+ * `limits`.
+ */
 const MIN_EXISTING_LENGTH = 7
 const MIN_NEW_LENGTH = 8
 const MAX_LENGTH = 32
@@ -21,12 +24,14 @@ export const brokenPasswordRule = (password: Secret): string | null => {
   // PKCS #11 splits `user:password` at the colon.
   if (text.includes(':')) return 'contains ":"'
   // AWS doesn't document an encoding, so two clients may send different bytes for one letter.
-  if (invisibleIn(text) === null && /[^\x21-\x7e]/.test(text)) return "contains a character that isn't ASCII"
+  if (invisibleIn(text) === null && /[^\x21-\x7e]/.test(text))
+    return "contains a character that isn't ASCII"
   return impossible(text, MIN_NEW_LENGTH)
 }
 
 /**
- * Refuses a new password that an HSM or its clients could misread, and text that isn't meant as a password.
+ * Refuses a new password that an HSM or its clients could misread, and text that isn't meant as a
+ * password.
  * @param user for example `CU:app_crypto`
  * @throws {OperatorError} `PASSWORD_RULES`
  */
@@ -43,14 +48,16 @@ export const requireNewPassword = (password: Secret, user: string): void => {
 }
 
 /**
- * Refuses what no HSM can have as a password, so that it costs no failed login. It may break the rules for new ones.
+ * Refuses what no HSM can have as a password, so that it costs no failed login. It may break the
+ * rules for new ones.
  * @throws {OperatorError} `PASSWORD_RULES`
  */
 export const requireTypable = (password: Secret, user: string): void => {
   const subject = `the password of ${user}`
   refuseMistake(password, user, subject)
   const reason = impossible(password.reveal(), MIN_EXISTING_LENGTH)
-  if (reason !== null) throw rulesError(`${subject} ${reason}`, ['Compare it with the one in your vault.'])
+  if (reason !== null)
+    throw rulesError(`${subject} ${reason}`, ['Compare it with the one in your vault.'])
 }
 
 /** Whether an HSM can have this password. Only such a password is ever typed into a utility. */
@@ -70,14 +77,20 @@ const impossible = (text: string, minLength: number): string | null => {
   return length > MAX_LENGTH ? `has ${length} characters, more than ${MAX_LENGTH}` : null
 }
 
-const rulesError = (message: string, next: readonly Advice[]) => usageError('PASSWORD_RULES', message, next)
+const rulesError = (message: string, next: readonly Advice[]) =>
+  usageError('PASSWORD_RULES', message, next)
 
 /** A new password with at least one uppercase letter, one lowercase letter and one digit. */
-export const generatePassword = (randomInt: (below: number) => number = (below) => cryptoRandomInt(below)): Secret => {
+export const generatePassword = (
+  randomInt: (below: number) => number = (below) => cryptoRandomInt(below),
+): Secret => {
   const alphabet = CLASSES.join('')
   // Replacing single characters to add a missing class would make some passwords likelier.
   for (;;) {
-    const text = Array.from({ length: GENERATED_LENGTH }, () => alphabet.charAt(randomInt(alphabet.length))).join('')
-    if (CLASSES.every((letters) => [...letters].some((letter) => text.includes(letter)))) return new Secret(text)
+    const text = Array.from({ length: GENERATED_LENGTH }, () =>
+      alphabet.charAt(randomInt(alphabet.length)),
+    ).join('')
+    if (CLASSES.every((letters) => [...letters].some((letter) => text.includes(letter))))
+      return new Secret(text)
   }
 }

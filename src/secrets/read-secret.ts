@@ -17,10 +17,14 @@ const READABLE_BY_OTHERS = 0o044
 /** An empty line, or a note such as `user: admin`, which `pass` keeps below a password. */
 const NOTE = /^(?!.*(?:pass|pin|secret))(?:\w[\w .-]*:.*)?$/i
 
-/** The first line, or null if it's empty. If an HSM password has other lines than notes, it keeps them, to be refused. */
+/**
+ * The first line, or null if it's empty. If an HSM password has other lines than notes, it keeps
+ * them, to be refused.
+ */
 export const secretIn = (text: string, use: SecretUse): Secret | null => {
   const [first = '', ...rest] = text.split(/\r?\n/)
-  const isWhole = use.wholeText || (use.ofUser && first !== '' && !rest.every((line) => NOTE.test(line)))
+  const isWhole =
+    use.wholeText || (use.ofUser && first !== '' && !rest.every((line) => NOTE.test(line)))
   const secret = isWhole ? text : first
   return secret === '' ? null : new Secret(secret)
 }
@@ -37,14 +41,23 @@ export const fromEnvironment = (name: string, use: SecretUse): Secret => {
 }
 
 /** @throws {OperatorError} `SECRET_FILE` */
-export const fromFile = async (name: string, use: SecretUse, warn: (text: string) => void): Promise<Secret> => {
+export const fromFile = async (
+  name: string,
+  use: SecretUse,
+  warn: (text: string) => void,
+): Promise<Secret> => {
   try {
     const path = absolutePath(name)
     const stats = await stat(path)
     // A device may have no end.
-    const secret = secretInBytes(Buffer.concat(await createReadStream(path, { end: MAX_BYTES }).toArray()), use)
+    const secret = secretInBytes(
+      Buffer.concat(await createReadStream(path, { end: MAX_BYTES }).toArray()),
+      use,
+    )
     if (stats.isFile() && stats.mode & READABLE_BY_OTHERS) {
-      warn(`Warning: other accounts can read ${name}. To protect it:\n  chmod 600 ${shellWord(path)}`)
+      warn(
+        `Warning: other accounts can read ${name}. To protect it:\n  chmod 600 ${shellWord(path)}`,
+      )
     }
     return secret
   } catch (error) {
@@ -55,7 +68,11 @@ export const fromFile = async (name: string, use: SecretUse, warn: (text: string
 }
 
 /** @throws {OperatorError} `SECRET_COMMAND`, which never has the output */
-export const fromCommand = async (command: string, use: SecretUse, timeoutMs: number): Promise<Secret> => {
+export const fromCommand = async (
+  command: string,
+  use: SecretUse,
+  timeoutMs: number,
+): Promise<Secret> => {
   const failed = (reason: string) =>
     refusal('SECRET_COMMAND', `can't read ${use.flag}: ${reason}`, [
       `The command must print the ${use.what} without prompting. To see its errors, run it yourself.`,
@@ -76,6 +93,7 @@ const secretInBytes = (bytes: Buffer, use: SecretUse): Secret => {
     throw new UnusableFile('is encrypted, which is not supported by lockstep')
   }
   const secret = secretIn(decodeText(bytes), use)
-  if (secret === null) throw new UnusableFile(bytes.length === 0 ? 'is empty' : 'begins with an empty line')
+  if (secret === null)
+    throw new UnusableFile(bytes.length === 0 ? 'is empty' : 'begins with an empty line')
   return secret
 }

@@ -2,7 +2,10 @@ import { usageError } from '../common/errors.js'
 import { type HsmUserRef, isUserText, parseUserRef } from '../common/hsm-user.js'
 import type { Prompt } from '../host/terminal/prompt.js'
 
-/** Where a secret comes from. The secret itself is never an argument, because every process can read arguments. */
+/**
+ * Where a secret comes from. The secret itself is never an argument, because every process can read
+ * arguments.
+ */
 export type SecretForm =
   | { readonly kind: 'prompt' }
   | { readonly kind: 'env'; readonly name: string }
@@ -40,13 +43,17 @@ export const parseSecretForm = (text: string, flag: string): SecretForm => {
 }
 
 /** @throws {OperatorError} `LITERAL_SECRET` */
-export const parseUserSecret = (text: string, flag: string): UserSecretForm => perUser(text, flag, readSecretForm)
+export const parseUserSecret = (text: string, flag: string): UserSecretForm =>
+  perUser(text, flag, readSecretForm)
 
 /** Like `parseUserSecret`, but also accepts `generate`, `current` and `store:VERSION`. */
 export const parseNewPassword = (text: string, flag: string): UserSecretForm<NewPasswordForm> =>
   perUser(text, flag, readNewPasswordForm)
 
-/** Looks for a user only if the text isn't a SECRET by itself, because paths and commands may contain `=` too. */
+/**
+ * Looks for a user only if the text isn't a SECRET by itself, because paths and commands may
+ * contain `=` too.
+ */
 const perUser = <Form>(text: string, flag: string, read: (text: string) => Form | null) => {
   const whole = read(text)
   if (whole !== null) return { user: null, form: whole }
@@ -79,6 +86,8 @@ const literalSecret = (flag: string) => {
   return usageError('LITERAL_SECRET', `${flag} doesn't accept the secret itself`, [
     'Say where it comes from: env:NAME, file:PATH, command:CMD or secretsmanager:ID[#KEY].',
     { text: 'Or enter it at a prompt', flags: { [name]: 'prompt' } },
-    ...(name === 'new-password' ? [{ text: 'Or have one generated', flags: { [name]: 'generate' } }] : []),
+    ...(name === 'new-password'
+      ? [{ text: 'Or have one generated', flags: { [name]: 'generate' } }]
+      : []),
   ])
 }

@@ -11,8 +11,8 @@ import type { SecretForm, SecretUse } from './secret-form.js'
 export interface SecretSource {
   /**
    * Each call prompts again, or runs the command again. No error contains the secret.
-   * @throws {OperatorError} `NO_TERMINAL`, `PASSWORDS_DIFFER`, `PASSWORD_RULES`, `SECRET_VARIABLE`, `SECRET_FILE`,
-   *   `SECRET_COMMAND`, `SECRETS_MANAGER`, `INTERRUPTED`
+   * @throws {OperatorError} `NO_TERMINAL`, `PASSWORDS_DIFFER`, `PASSWORD_RULES`, `SECRET_VARIABLE`,
+   *   `SECRET_FILE`, `SECRET_COMMAND`, `SECRETS_MANAGER`, `INTERRUPTED`
    */
   resolve(form: SecretForm, use: SecretUse): Promise<Secret>
 }
@@ -54,7 +54,10 @@ export const secretSource = ({
   }
 }
 
-/** Variables whose name ends in `_FILE` have the path of a password, and some env files keep their quotes. */
+/**
+ * Variables whose name ends in `_FILE` have the path of a password, and some env files keep their
+ * quotes.
+ */
 const checkPassword = (text: string, use: SecretUse, warn: (text: string) => void): void => {
   if (isPathOfFile(text)) {
     throw usageError('PASSWORD_RULES', `the ${use.what} is the path of a file`, [
@@ -71,8 +74,8 @@ const isPathOfFile = (text: string): boolean =>
   /[/.]/.test(text) && tryOrNull(() => statSync(absolutePath(text)).isFile()) === true
 
 /**
- * For secrets that a run can do without: it never prompts for a missing one, and doesn't wait long for a lost Region.
- * Also throws `SECRET_LATE`.
+ * For secrets that a run can do without: it never prompts for a missing one, and doesn't wait long
+ * for a lost Region. Also throws `SECRET_LATE`.
  */
 export const optionalSecrets = (timeoutMs = 5_000): SecretSource => {
   const secrets = secretSource({ mayAsk: () => false, commandTimeoutMs: timeoutMs })

@@ -10,7 +10,11 @@ import type { SecretUse } from './secret-form.js'
  * The current value of a secret, or one key of its JSON.
  * @throws {OperatorError} `SECRETS_MANAGER`, which never has the value
  */
-export const fromSecretsManager = async (id: string, key: string | null, use: SecretUse): Promise<Secret> => {
+export const fromSecretsManager = async (
+  id: string,
+  key: string | null,
+  use: SecretUse,
+): Promise<Secret> => {
   const unusable = (reason: string, ...advice: Advice[]) =>
     refusal('SECRETS_MANAGER', `can't read ${use.flag}: the secret ${id} ${reason}`, advice)
 
@@ -24,11 +28,13 @@ export const fromSecretsManager = async (id: string, key: string | null, use: Se
   // A value that was uploaded from Windows may have a byte order mark.
   const value = SecretString.replace(/^\ufeff/, '')
   const json = /^\s*\{/.test(value) ? (parseJson(value) as Record<string, unknown> | null) : null
-  if (key === null && json !== null) throw unusable('is JSON', `Name the key of the ${use.what}: ${id}#KEY.`)
+  if (key === null && json !== null)
+    throw unusable('is JSON', `Name the key of the ${use.what}: ${id}#KEY.`)
   if (key !== null && json === null) throw unusable(`isn't JSON, so it has no key "${key}"`)
   const text = key === null ? value : json?.[key]
   const secret = typeof text === 'string' ? secretIn(text, use) : null
-  if (secret === null) throw unusable(key === null ? 'is empty' : `has no text under the key "${key}"`)
+  if (secret === null)
+    throw unusable(key === null ? 'is empty' : `has no text under the key "${key}"`)
   return secret
 }
 
@@ -39,5 +45,8 @@ const explain = (error: Error, region: string): [reason: string, ...advice: Advi
   }
   const reason = `wasn't returned by ${region}\n${error.name}: ${error.message}`
   if (error.name !== 'AccessDeniedException') return [reason]
-  return [reason, 'Allow secretsmanager:GetSecretValue on it. With your own KMS key, also allow kms:Decrypt.']
+  return [
+    reason,
+    'Allow secretsmanager:GetSecretValue on it. With your own KMS key, also allow kms:Decrypt.',
+  ]
 }

@@ -6,7 +6,12 @@ import type { FaultReport, FaultRequest } from './faults/catalog.js'
 import { shellQuote } from './files.js'
 import type { UserName } from './hsm/user.js'
 import { readJsonLines, sendJsonLine } from './network.js'
-import type { ControlReply, ControlRequest, FleetState, PasswordCheck } from './server/control-server.js'
+import type {
+  ControlReply,
+  ControlRequest,
+  FleetState,
+  PasswordCheck,
+} from './server/control-server.js'
 
 // Every request throws `NOT_RUNNING` if no simulator runs in the folder.
 
@@ -49,13 +54,17 @@ const send = <T>(dir: string, request: ControlRequest): Promise<T> =>
     })
   })
 
-export const isRunning = (dir: string): Promise<boolean> => send<boolean>(dir, { command: 'ping' }).catch(() => false)
+export const isRunning = (dir: string): Promise<boolean> =>
+  send<boolean>(dir, { command: 'ping' }).catch(() => false)
 
 export const requestState = (dir: string, counters = false): Promise<FleetState> =>
   send(dir, { command: 'state', counters })
 
-export const requestCheck = (dir: string, user: UserName, password: string): Promise<PasswordCheck> =>
-  send(dir, { command: 'check', user, password })
+export const requestCheck = (
+  dir: string,
+  user: UserName,
+  password: string,
+): Promise<PasswordCheck> => send(dir, { command: 'check', user, password })
 
 /** Resolves once the fault is in effect. */
 export const requestFault = (dir: string, request: FaultRequest): Promise<FaultReport> =>

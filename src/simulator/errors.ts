@@ -19,7 +19,9 @@ export class SimulatorError extends Error {
 }
 
 export const toSimulatorError = (error: unknown): SimulatorError =>
-  error instanceof SimulatorError ? error : new SimulatorError('UNEXPECTED', (error as Error).message, [], 1)
+  error instanceof SimulatorError
+    ? error
+    : new SimulatorError('UNEXPECTED', (error as Error).message, [], 1)
 
 export const usageError = (message: string, ...suggestions: readonly string[]): SimulatorError =>
   new SimulatorError('USAGE', message, suggestions, 2)

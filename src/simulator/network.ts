@@ -39,7 +39,10 @@ export const sendJsonLine = (socket: Socket, document: unknown): void => {
   if (socket.writable) socket.write(`${JSON.stringify(document)}\n`)
 }
 
-/** Accurate to a fraction of a millisecond. A timer alone is up to 2 ms late, which would dominate a benchmark. */
+/**
+ * Accurate to a fraction of a millisecond. A timer alone is up to 2 ms late, which would dominate a
+ * benchmark.
+ */
 export const delay = (ms: number): Promise<void> =>
   new Promise((resolve) => {
     const until = performance.now() + ms

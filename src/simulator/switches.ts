@@ -3,8 +3,8 @@ import * as z from 'zod'
 export const milliseconds = z.number().min(0).max(3_600_000)
 
 /**
- * The fleet file's `behaviour`: what AWS doesn't publish about real HSMs and utilities. README.md explains each switch.
- * The utilities import only the type, so that they start without loading zod.
+ * The fleet file's `behaviour`: what AWS doesn't publish about real HSMs and utilities. README.md
+ * explains each switch. The utilities import only the type, so that they start without loading zod.
  */
 export const SWITCHES = {
   // HSMs

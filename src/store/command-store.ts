@@ -7,9 +7,13 @@ import type { Store } from './store.js'
 
 const TIMEOUT_MS = 60_000
 const MAX_BYTES = 16 * 1024 * 1024
-const SEE_ERRORS = 'To see its errors, run it with LOCKSTEP_STORE_ACTION=read. It prints passwords, so add >/dev/null.'
+const SEE_ERRORS =
+  'To see its errors, run it with LOCKSTEP_STORE_ACTION=read. It prints passwords, so add >/dev/null.'
 
-/** A store behind a shell command; docs/stores.md has the protocol. It has no lock, so two writers can collide. */
+/**
+ * A store behind a shell command; docs/stores.md has the protocol. It has no lock, so two writers
+ * can collide.
+ */
 export const commandStore = (command: string): Store => {
   // The command may contain a token, and messages are recorded and sent.
   const description = 'command:CMD'

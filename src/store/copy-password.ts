@@ -13,7 +13,9 @@ import type { Label, Store } from './store.js'
 const COMMAND_TIMEOUT_MS = 60_000
 const READABLE_BY_OTHERS = 0o044
 
-/** The value of `--to`. It's never the screen, because scrollback and logs would keep the password. */
+/**
+ * The value of `--to`. It's never the screen, because scrollback and logs would keep the password.
+ */
 export interface Destination {
   readonly kind: 'file' | 'command'
   readonly value: string
@@ -24,7 +26,10 @@ export const parseDestination = (text: string): Destination => {
   const [, kind, value = ''] = /^(\w+):(.*\S.*)$/s.exec(text) ?? []
   if (kind === 'command' || (kind === 'file' && value !== '-')) return { kind, value }
   throw usageError('TO_MALFORMED', `--to "${hideRest(text)}" isn't file:PATH or command:CMD`, [
-    { text: 'lockstep never prints a password. Copy it to a file', flags: { to: 'file:app-password' } },
+    {
+      text: 'lockstep never prints a password. Copy it to a file',
+      flags: { to: 'file:app-password' },
+    },
   ])
 }
 
@@ -32,17 +37,23 @@ export const parseDestination = (text: string): Destination => {
 export const onlyUser = (users: readonly UserKey[]): UserKey => {
   const [user] = users
   if (user !== undefined && users.length === 1) return user
-  throw usageError('FLAG_MISSING', user === undefined ? '--user is missing' : '--user must name one user', [
-    user === undefined
-      ? 'Name the user, for example with --user CU:app_crypto.'
-      : { text: `Choose one of ${cutShort(users)}`, flags: { user } },
-  ])
+  throw usageError(
+    'FLAG_MISSING',
+    user === undefined ? '--user is missing' : '--user must name one user',
+    [
+      user === undefined
+        ? 'Name the user, for example with --user CU:app_crypto.'
+        : { text: `Choose one of ${cutShort(users)}`, flags: { user } },
+    ],
+  )
 }
 
 interface PasswordRequest {
   /** Whose secret to read. */
   readonly secret: UserKey
-  /** Whose password it has to be. If two users alternate, the secret has now one's, now the other's. */
+  /**
+   * Whose password it has to be. If two users alternate, the secret has now one's, now the other's.
+   */
   readonly wanted?: UserKey | undefined
   readonly label: Label
   /** Those of the family, if one is named. */
@@ -55,14 +66,20 @@ export interface Credentials {
 }
 
 /** @throws {OperatorError} `NOT_IN_STORE` */
-export const findPassword = async (store: Store, { secret: user, wanted, label, clusters }: PasswordRequest) => {
+export const findPassword = async (
+  store: Store,
+  { secret: user, wanted, label, clusters }: PasswordRequest,
+) => {
   const labels = await store.read(user)
   const version = labels[label]
   if (!version?.password) {
     const others = (['pending', 'current'] as const).filter((other) => labels[other]?.password)
     throw refusal('NOT_IN_STORE', `the store has no ${label} password of ${user}`, [
       `The store is ${store.description}.`,
-      ...others.map((other) => ({ text: `To copy the ${other} password`, flags: { label: other } })),
+      ...others.map((other) => ({
+        text: `To copy the ${other} password`,
+        flags: { label: other },
+      })),
     ])
   }
   const isOfFamily = clusters.some(({ clusterId }) => version.clusters.includes(clusterId))
@@ -73,18 +90,21 @@ export const findPassword = async (store: Store, { secret: user, wanted, label, 
   }
   const { password, versionId, rotationId, user: owner = user } = version
   if (wanted !== undefined && !sameName(wanted, owner)) {
-    throw refusal('NOT_IN_STORE', `the store's ${label} password is that of ${owner}, not of ${wanted}`, [
-      { text: 'The two users alternate. To copy it', flags: { alternate: true } },
-    ])
+    throw refusal(
+      'NOT_IN_STORE',
+      `the store's ${label} password is that of ${owner}, not of ${wanted}`,
+      [{ text: 'The two users alternate. To copy it', flags: { alternate: true } }],
+    )
   }
   const { pending } = labels
-  const isBeingReplaced = sameName(pending?.user ?? user, owner) && pending?.password?.equals(password) === false
+  const isBeingReplaced =
+    sameName(pending?.user ?? user, owner) && pending?.password?.equals(password) === false
   return { user: owner, password, versionId, rotationId, isBeingReplaced }
 }
 
 /**
- * Writes the password without a newline, to a file that only its owner can read or to the stdin of a command.
- * A command gets the user's name in LOCKSTEP_USERNAME.
+ * Writes the password without a newline, to a file that only its owner can read or to the stdin of
+ * a command. A command gets the user's name in LOCKSTEP_USERNAME.
  * @returns a warning, or null
  * @throws {OperatorError} `FILE_EXISTS`, `TO_UNWRITABLE`, `TO_COMMAND`
  */
@@ -97,7 +117,11 @@ export const copyPassword = (
 
 const toCommand = async ({ user, password }: Credentials, command: string): Promise<null> => {
   const variables = { LOCKSTEP_USERNAME: userName(user) }
-  const { error } = await runShell(command, { input: password.reveal(), variables, timeoutMs: COMMAND_TIMEOUT_MS })
+  const { error } = await runShell(command, {
+    input: password.reveal(),
+    variables,
+    timeoutMs: COMMAND_TIMEOUT_MS,
+  })
   if (error === null) return null
   throw refusal('TO_COMMAND', `the command of --to ${error}`, [
     'Its output is hidden, because it may contain the password. To see it, run the command yourself with other input.',
@@ -112,7 +136,9 @@ const toFile = async (password: Secret, name: string, force: boolean): Promise<s
     await writeAtomically(path, password.reveal(), { mode: 0o600, exclusive: !force })
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'EEXIST') {
-      throw refusal('FILE_EXISTS', `${name} already exists`, [{ text: 'To replace it', flags: { force: true } }])
+      throw refusal('FILE_EXISTS', `${name} already exists`, [
+        { text: 'To replace it', flags: { force: true } },
+      ])
     }
     throw refusal('TO_UNWRITABLE', formatWriteError(path, error), ['Choose another file for --to.'])
   }

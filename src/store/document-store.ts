@@ -37,8 +37,8 @@ interface Batch {
 }
 
 /**
- * A store that is one document. Calls join the next batch, which loads once and saves at most once. Batches run one
- * at a time, so no call is answered from a load that began before it.
+ * A store that is one document. Calls join the next batch, which loads once and saves at most once.
+ * Batches run one at a time, so no call is answered from a load that began before it.
  */
 export class DocumentStore implements Store {
   readonly description: string
@@ -65,7 +65,12 @@ export class DocumentStore implements Store {
     return findVersion((await this.#batch().result).get(user), versionId)
   }
 
-  put(user: UserKey, label: 'pending' | 'current', version: Version, replaces: string | null): Promise<boolean> {
+  put(
+    user: UserKey,
+    label: 'pending' | 'current',
+    version: Version,
+    replaces: string | null,
+  ): Promise<boolean> {
     return this.#change(user, put(label, version, replaces))
   }
 
@@ -108,7 +113,9 @@ export class DocumentStore implements Store {
       // Lets the callers that the last batch answered join this one.
       await setImmediate()
       this.#next = null
-      return requests.length === 0 ? this.medium.load() : this.medium.withLock(() => this.#apply(requests))
+      return requests.length === 0
+        ? this.medium.load()
+        : this.medium.withLock(() => this.#apply(requests))
     })
     this.#last = result.catch(() => undefined)
     this.#next = { requests, result }
@@ -129,7 +136,8 @@ export class DocumentStore implements Store {
       isChanged = true
     }
     // A process that has slept since it loaded would overwrite what another has written meanwhile.
-    if (isChanged && attempt < 3 && Date.now() - startedAt > FRESH_MS) return this.#apply(requests, attempt + 1)
+    if (isChanged && attempt < 3 && Date.now() - startedAt > FRESH_MS)
+      return this.#apply(requests, attempt + 1)
     if (isChanged) await this.medium.save(document)
     return document
   }

@@ -40,7 +40,11 @@ const EMPTY_SECRET: UserSecret = {
 const MAX_RETIRED = 2
 const MAX_ARCHIVED = 50
 
-export const labelsOf = ({ pending, current, previous }: UserSecret): Labels => ({ pending, current, previous })
+export const labelsOf = ({ pending, current, previous }: UserSecret): Labels => ({
+  pending,
+  current,
+  previous,
+})
 
 export const findVersion = (secret: UserSecret, versionId: string): Version | null => {
   const versions = [secret.pending, secret.current, secret.previous, ...secret.retired]
@@ -59,13 +63,20 @@ export const put =
     if (holder !== replaces) return null
     if (label === 'pending') return { ...secret, pending: version }
     const retired = secret.previous === null ? secret.retired : [secret.previous, ...secret.retired]
-    return { ...secret, current: version, previous: secret.current, retired: retired.slice(0, MAX_RETIRED) }
+    return {
+      ...secret,
+      current: version,
+      previous: secret.current,
+      retired: retired.slice(0, MAX_RETIRED),
+    }
   }
 
 export const promote =
   (versionId: string, replaces: string | null): Change =>
   (secret) =>
-    secret.pending?.versionId === versionId ? put('current', secret.pending, replaces)(secret) : null
+    secret.pending?.versionId === versionId
+      ? put('current', secret.pending, replaces)(secret)
+      : null
 
 export const revert =
   (versionId: string, replaces: string): Change =>
@@ -89,7 +100,8 @@ export const putState =
     const holder = secret.state?.versionId ?? null
     if (holder === state.versionId) return secret
     if (holder !== replaces) return null
-    const archived = secret.state === null ? secret.archived : [{ ...secret.state, kept: [] }, ...secret.archived]
+    const archived =
+      secret.state === null ? secret.archived : [{ ...secret.state, kept: [] }, ...secret.archived]
     return { ...secret, state, archived: archived.slice(0, MAX_ARCHIVED) }
   }
 
@@ -133,7 +145,10 @@ export const metadataSchema = z.strictObject({
 
 const versionSchema = metadataSchema
   .extend({ password: z.string().nullable() })
-  .transform(({ password, ...rest }) => ({ ...rest, password: password === null ? null : new Secret(password) }))
+  .transform(({ password, ...rest }) => ({
+    ...rest,
+    password: password === null ? null : new Secret(password),
+  }))
   .transform((version) => version as Version)
 
 const stateSchema = z
@@ -145,7 +160,9 @@ const historyOf = <Item>(item: z.ZodType<Item>) =>
   z
     .array(z.unknown())
     .catch([])
-    .transform((items) => items.map((json) => item.safeParse(json).data).filter((known) => known !== undefined))
+    .transform((items) =>
+      items.map((json) => item.safeParse(json).data).filter((known) => known !== undefined),
+    )
 
 const documentSchema = z.strictObject({
   format: z.literal(FORMAT),
@@ -164,34 +181,45 @@ const documentSchema = z.strictObject({
 
 /** One line of JSON that contains the passwords. */
 export const formatDocument = (document: StoreDocument): string => {
-  const users = document.entries.map(([user, { pending, current, previous, retired, state, archived }]) => [
-    user,
-    {
-      pending: reveal(pending),
-      current: reveal(current),
-      previous: reveal(previous),
-      retired: retired.map(reveal),
-      state: state && revealState(state),
-      archived: archived.map(revealState),
-    },
-  ])
+  const users = document.entries.map(
+    ([user, { pending, current, previous, retired, state, archived }]) => [
+      user,
+      {
+        pending: reveal(pending),
+        current: reveal(current),
+        previous: reveal(previous),
+        retired: retired.map(reveal),
+        state: state && revealState(state),
+        archived: archived.map(revealState),
+      },
+    ],
+  )
   return JSON.stringify({ format: FORMAT, users: Object.fromEntries(users) })
 }
 
-const reveal = (version: Version | null) => version && { ...version, password: version.password?.reveal() ?? null }
+const reveal = (version: Version | null) =>
+  version && { ...version, password: version.password?.reveal() ?? null }
 
 /** @throws {OperatorError} `STORE_MALFORMED` */
 export const parseDocument = (text: string, description: string): StoreDocument => {
   const json = parseJson(text)
   const { data, error } = documentSchema.safeParse(json)
   if (data !== undefined) {
-    return new StoreDocument(Object.entries(data.users).map(([user, secret]) => [user as UserKey, secret]))
+    return new StoreDocument(
+      Object.entries(data.users).map(([user, secret]) => [user as UserKey, secret]),
+    )
   }
   if ((json as { format?: unknown } | null)?.format !== FORMAT) {
-    throw refusal('STORE_MALFORMED', `${description} doesn't contain a lockstep store`, ['Check --store.'])
+    throw refusal('STORE_MALFORMED', `${description} doesn't contain a lockstep store`, [
+      'Check --store.',
+    ])
   }
-  throw refusal('STORE_MALFORMED', `${description} is damaged at ${truncate(invalidField(error), 80) || 'its top'}`, [
-    "lockstep didn't write that, so find out who can write the store.",
-    'Restore it from a backup, correct its JSON, or rotate with another --store and --no-rollback.',
-  ])
+  throw refusal(
+    'STORE_MALFORMED',
+    `${description} is damaged at ${truncate(invalidField(error), 80) || 'its top'}`,
+    [
+      "lockstep didn't write that, so find out who can write the store.",
+      'Restore it from a backup, correct its JSON, or rotate with another --store and --no-rollback.',
+    ],
+  )
 }

@@ -6,7 +6,11 @@ import { formatFileError, formatWriteError } from '../host/files/file-error.js'
 import { findPlace, type Place } from '../host/files/held-folder.js'
 import { readFileAt, readWholeFile } from '../host/files/open-file.js'
 import { isRoot, isTrusted } from '../host/files/owners.js'
-import { probeFolderOf, requireReplaceable, writeAtomically } from '../host/files/write-atomically.js'
+import {
+  probeFolderOf,
+  requireReplaceable,
+  writeAtomically,
+} from '../host/files/write-atomically.js'
 import { locksFolder, makeFolder } from '../host/folders.js'
 import { type Claim, type SocketLock, takesNoSockets, waitForLock } from '../host/socket-file.js'
 import type { AgeCipher } from './age.js'
@@ -18,7 +22,8 @@ const MAX_BYTES = 256 * 1024 * 1024
 const LOCK_TIMEOUT_MS = 10_000
 
 /** @param path absolute */
-export const fileStore = (path: string, cipher: AgeCipher): Store => new DocumentStore(new AgeFile(path, cipher))
+export const fileStore = (path: string, cipher: AgeCipher): Store =>
+  new DocumentStore(new AgeFile(path, cipher))
 
 class AgeFile implements Medium {
   readonly description: string
@@ -53,14 +58,18 @@ class AgeFile implements Medium {
     const bytes = await this.cipher.encrypt(formatDocument(document), this.#known?.bytes)
     const verify = async (draft: Place) => {
       if (!bytes.equals(readFileAt(draft, MAX_BYTES).bytes)) {
-        throw refusal('STORE_NOT_READ_BACK', `${this.description} didn't return what was written`, ['Check the disk.'])
+        throw refusal('STORE_NOT_READ_BACK', `${this.description} didn't return what was written`, [
+          'Check the disk.',
+        ])
       }
       // The lock doesn't reach other hosts.
       const now = this.#readBytes()
       if (now !== null && !this.#known?.bytes.equals(now)) {
-        throw refusal('STORE_CHANGED', `another program changed ${this.description} during a write`, [
-          'Write to this file from only one host at a time.',
-        ])
+        throw refusal(
+          'STORE_CHANGED',
+          `another program changed ${this.description} during a write`,
+          ['Write to this file from only one host at a time.'],
+        )
       }
     }
     // Otherwise one run as root would take the store from the account that uses it.
@@ -84,12 +93,16 @@ class AgeFile implements Medium {
       return readWholeFile(this.path, MAX_BYTES).bytes
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null
-      throw refusal('STORE_UNREADABLE', `the store ${this.path} ${formatFileError(error)}`, ['Check --store.'])
+      throw refusal('STORE_UNREADABLE', `the store ${this.path} ${formatFileError(error)}`, [
+        'Check --store.',
+      ])
     }
   }
 }
 
-/** Locks a file against this host's other processes and containers. Returns null if it stays in use. */
+/**
+ * Locks a file against this host's other processes and containers. Returns null if it stays in use.
+ */
 const lockStore = async (path: string): Promise<SocketLock | null> => {
   using place = findPlace(path)
   const { folder, name } = place
@@ -102,7 +115,10 @@ const lockStore = async (path: string): Promise<SocketLock | null> => {
     // After any other error, another writer may hold the lock beside the store.
     if (!takesNoSockets(error)) throw error
     makeFolder(locksFolder())
-    return waitForLock({ folder: locksFolder(), name: sha256Of(`${folder.path}/${name}`) }, LOCK_TIMEOUT_MS)
+    return waitForLock(
+      { folder: locksFolder(), name: sha256Of(`${folder.path}/${name}`) },
+      LOCK_TIMEOUT_MS,
+    )
   }
 }
 

@@ -16,16 +16,26 @@ const keptSchema = listOf(
   }),
 )
 
-const stateSchema = z.strictObject({ versionId: z.string(), kept: keptSchema.nullable(), ending: z.unknown() })
+const stateSchema = z.strictObject({
+  versionId: z.string(),
+  kept: keptSchema.nullable(),
+  ending: z.unknown(),
+})
 
 /** A value for `JSON.stringify` that contains the passwords. */
 export const revealState = ({ versionId, kept, ending }: SecretState): object => ({
   versionId,
-  kept: kept?.map((row) => ({ ...row, passwords: row.passwords.map((known) => known?.reveal() ?? null) })) ?? null,
+  kept:
+    kept?.map((row) => ({
+      ...row,
+      passwords: row.passwords.map((known) => known?.reveal() ?? null),
+    })) ?? null,
   ending,
 })
 
-/** The inverse of `revealState`. Whatever else is found in its place is a state that can't be read. */
+/**
+ * The inverse of `revealState`. Whatever else is found in its place is a state that can't be read.
+ */
 export const parseState = (versionId: string, json: unknown): SecretState => {
   const { data } = stateSchema.safeParse(json)
   // A copy of an earlier state would hide what has fallen behind since.

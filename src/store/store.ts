@@ -13,21 +13,33 @@ export interface Version {
   readonly versionId: string
   /** Null if the version only fills an empty secret. */
   readonly password: Secret | null
-  /** Whose password it is, if two users alternate in one secret. Otherwise it's the secret's own user. */
+  /**
+   * Whose password it is, if two users alternate in one secret. Otherwise it's the secret's own
+   * user.
+   */
   readonly user?: UserKey
-  /** The other one of those two users, so that a command without `--alternate` knows that they share the secret. */
+  /**
+   * The other one of those two users, so that a command without `--alternate` knows that they share
+   * the secret.
+   */
   readonly standby?: UserKey
   /** The rotation that set the password; null if it was typed, or written by another tool. */
   readonly rotationId: RotationId | null
   /** The clusters that the password is for; empty if only other tools have written. */
   readonly clusters: readonly ClusterId[]
-  /** Whether those clusters are on AWS or in the simulator. `keepApart` sets it, so other tools' versions lack it. */
+  /**
+   * Whether those clusters are on AWS or in the simulator. `keepApart` sets it, so other tools'
+   * versions lack it.
+   */
   readonly provider?: Provider
   /** UTC, ISO 8601. */
   readonly createdAt: string
   /** The version whose password this one restores. */
   readonly restores?: string
-  /** If another tool wrote this version: lockstep's version, with another password, that it replaced. */
+  /**
+   * If another tool wrote this version: lockstep's version, with another password, that it
+   * replaced.
+   */
   readonly overwrites?: string
   /** JSON that belongs to the rotation engine, which checks it. It has no secrets. */
   readonly record?: unknown
@@ -46,7 +58,10 @@ export interface KeptPasswords {
   readonly passwords: readonly (Secret | null)[]
 }
 
-/** What a secret keeps apart from what applications read. In Secrets Manager it's the version LOCKSTEP_STATE. */
+/**
+ * What a secret keeps apart from what applications read. In Secrets Manager it's the version
+ * LOCKSTEP_STATE.
+ */
 export interface SecretState {
   readonly versionId: string
   /** Null if the version is damaged, or its key is gone. */
@@ -62,26 +77,37 @@ export interface StoreWarning {
 
 /** Other tools write to Secrets Manager too, it has quotas, and a change takes several requests. */
 interface SecretsManagerOnly {
-  /** When a secret will have room for this many more versions: UTC, ISO 8601. Null if it has now. */
+  /**
+   * When a secret will have room for this many more versions: UTC, ISO 8601. Null if it has now.
+   */
   fullUntil(user: UserKey, versions: number): Promise<string | null>
-  /** From now on, `guard` runs just before each request that writes. It may read, and what it throws ends the change. */
+  /**
+   * From now on, `guard` runs just before each request that writes. It may read, and what it throws
+   * ends the change.
+   */
   guardWrites(guard: () => Promise<void>): void
   /** Finds a missing permission to write. It changes nothing, but AWS logs the attempts. */
   checkPermissions(users: readonly UserKey[]): Promise<void>
-  /** Throws if another tool has a pending version. It may have taken the label from a paused rotation. */
+  /**
+   * Throws if another tool has a pending version. It may have taken the label from a paused
+   * rotation.
+   */
   checkPending(users: readonly UserKey[]): Promise<void>
   /** For the plan. @param regions of the clusters, the source's first */
   warnings(users: readonly UserKey[], regions: readonly string[]): Promise<readonly StoreWarning[]>
-  /** If another tool has replaced the current password during a rotation, gives applications the right one again. */
+  /**
+   * If another tool has replaced the current password during a rotation, gives applications the
+   * right one again.
+   */
   restoreCurrent(user: UserKey): Promise<void>
 }
 
 /**
- * Keeps one secret for each user; names ignore case. Two users that alternate share the secret of the first.
- * Every change is a compare-and-set: it names the version that has the label now, and returns false if another version
- * has it. It returns true only after reading the change back.
- * Repeating the last change, or discarding when nothing is pending, returns true.
- * Every method throws `OperatorError` if the store can't be read or written. Calls may overlap.
+ * Keeps one secret for each user; names ignore case. Two users that alternate share the secret of
+ * the first. Every change is a compare-and-set: it names the version that has the label now, and
+ * returns false if another version has it. It returns true only after reading the change back.
+ * Repeating the last change, or discarding when nothing is pending, returns true. Every method
+ * throws `OperatorError` if the store can't be read or written. Calls may overlap.
  */
 export interface Store extends Partial<SecretsManagerOnly> {
   /** Where it is, for messages. */
@@ -95,16 +121,30 @@ export interface Store extends Partial<SecretsManagerOnly> {
   /** Finds a version with or without a label. A store may forget old versions that have none. */
   find(user: UserKey, versionId: string): Promise<Version | null>
   /** Adds a version with a label. The version that was current becomes previous. */
-  put(user: UserKey, label: 'pending' | 'current', version: Version, replaces: string | null): Promise<boolean>
-  /** Makes this version current if it's pending; it stays pending too. The version that was current becomes previous. */
+  put(
+    user: UserKey,
+    label: 'pending' | 'current',
+    version: Version,
+    replaces: string | null,
+  ): Promise<boolean>
+  /**
+   * Makes this version current if it's pending; it stays pending too. The version that was current
+   * becomes previous.
+   */
   promote(user: UserKey, versionId: string, replaces: string | null): Promise<boolean>
-  /** Makes this version current again if it's previous. The version that was current becomes previous. */
+  /**
+   * Makes this version current again if it's previous. The version that was current becomes
+   * previous.
+   */
   revert(user: UserKey, versionId: string, replaces: string): Promise<boolean>
   /** Removes the pending label from this version. */
   discard(user: UserKey, versionId: string): Promise<boolean>
   /** Null if the secret has none yet. */
   readState(user: UserKey): Promise<SecretState | null>
-  /** Finds an earlier state, for its ending. It's history, so it's null if it's gone or can't be read. */
+  /**
+   * Finds an earlier state, for its ending. It's history, so it's null if it's gone or can't be
+   * read.
+   */
   findState(user: UserKey, versionId: string): Promise<SecretState | null>
   /** Replaces the state. The ID must be new. */
   putState(user: UserKey, state: SecretState, replaces: string | null): Promise<boolean>

@@ -3,7 +3,14 @@ import type { Target } from '../hsm/target.js'
 import { isLocked } from '../locks/failed-logins/login-gate.js'
 import type { UserList } from './list.js'
 
-export type DriftField = 'role' | 'missing' | 'locked' | 'mfa' | 'quorumKey' | 'userId' | 'failedLogins'
+export type DriftField =
+  | 'role'
+  | 'missing'
+  | 'locked'
+  | 'mfa'
+  | 'quorumKey'
+  | 'userId'
+  | 'failedLogins'
 
 /** One attribute in which one user differs between HSMs. */
 export interface Difference {
@@ -25,32 +32,39 @@ export const findName = (users: readonly HsmUser[], name: string): HsmUser | und
 export const distinctUsers = (lists: readonly UserList[]): readonly HsmUser[] => {
   const byName = new Map<string, HsmUser>()
   for (const { users } of lists) {
-    for (const user of users) if (!byName.has(user.name.toLowerCase())) byName.set(user.name.toLowerCase(), user)
+    for (const user of users)
+      if (!byName.has(user.name.toLowerCase())) byName.set(user.name.toLowerCase(), user)
   }
   return [...byName.values()]
 }
 
 /**
- * Compares each user with the first target that has it. Passwords aren't listed, so they aren't compared.
- * The order is the one in which AWS recommends fixing them (User Guide, `troubleshoot-sdk5-inconsistent-value`): admins
- * first, and then role, coverage, lock and MFA.
+ * Compares each user with the first target that has it. Passwords aren't listed, so they aren't
+ * compared. The order is the one in which AWS recommends fixing them (User Guide,
+ * `troubleshoot-sdk5-inconsistent-value`): admins first, and then role, coverage, lock and MFA.
  */
-export const findDrift = (lists: readonly UserList[], lockoutLimit: number): readonly Difference[] =>
+export const findDrift = (
+  lists: readonly UserList[],
+  lockoutLimit: number,
+): readonly Difference[] =>
   distinctUsers(lists)
     .toSorted((first, second) => Number(first.type === 'CU') - Number(second.type === 'CU'))
     .flatMap((user) => {
       const rows = lists.map(({ users }) => findName(users, user.name))
       const tests: Record<DriftField, (row: HsmUser) => boolean> = {
-        role: (row) => adminType(row.type) !== adminType(user.type) || row.inconsistent.includes('role'),
+        role: (row) =>
+          adminType(row.type) !== adminType(user.type) || row.inconsistent.includes('role'),
         missing: isPartial,
         locked: (row) => isLocked(row, lockoutLimit),
         mfa: (row) => row.mfa !== user.mfa || row.inconsistent.includes('mfa'),
-        quorumKey: (row) => row.mofnPubKey !== user.mofnPubKey || row.inconsistent.includes('quorum'),
+        quorumKey: (row) =>
+          row.mofnPubKey !== user.mofnPubKey || row.inconsistent.includes('quorum'),
         userId: (row) => row.userId !== user.userId,
         failedLogins: (row) => (row.loginFailureCount ?? 0) > 0 && !isLocked(row, lockoutLimit),
       }
       return (Object.keys(tests) as DriftField[]).flatMap((field) => {
-        const differs = (row?: HsmUser) => (row === undefined ? field === 'missing' : tests[field](row))
+        const differs = (row?: HsmUser) =>
+          row === undefined ? field === 'missing' : tests[field](row)
         const targets = lists.filter((_, index) => differs(rows[index])).map(({ target }) => target)
         return targets.length === 0 ? [] : [{ user, field, targets }]
       })

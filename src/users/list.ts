@@ -25,9 +25,13 @@ export interface Visited<T> extends Omit<ListedHsms, 'client'> {
   readonly results: readonly T[]
 }
 
-export const listUsers = (hsms: ListedHsms): Promise<Visited<UserList>> => visitTargets(hsms, (list) => list)
+export const listUsers = (hsms: ListedHsms): Promise<Visited<UserList>> =>
+  visitTargets(hsms, (list) => list)
 
-/** Visits each target at most once, with one session for each cluster. A silent target doesn't hide the others. */
+/**
+ * Visits each target at most once, with one session for each cluster. A silent target doesn't hide
+ * the others.
+ */
 export const visitTargets = async <T>(
   { client, targets, problems: listedProblems }: ListedHsms,
   visit: (list: UserList, session: HsmSession) => T | Promise<T>,
@@ -50,7 +54,8 @@ export const visitTargets = async <T>(
         if (!(error instanceof HsmFailure)) throw error
         problems.push(problemOfFailure(error))
         // Another session is worth trying only without the HSMs at fault.
-        const isAtFault = ({ hsms }: Target) => hsms.some(({ hsmId }) => error.where.hsmIds.includes(hsmId))
+        const isAtFault = ({ hsms }: Target) =>
+          hsms.some(({ hsmId }) => error.where.hsmIds.includes(hsmId))
         left = opened.some(isAtFault) ? left.filter((target) => !isAtFault(target)) : []
       } finally {
         await session?.close()
@@ -59,7 +64,9 @@ export const visitTargets = async <T>(
     return { results, problems }
   }
 
-  const clusters = await Promise.all([...groupBy(targets, ({ clusterId }) => clusterId).values()].map(visitCluster))
+  const clusters = await Promise.all(
+    [...groupBy(targets, ({ clusterId }) => clusterId).values()].map(visitCluster),
+  )
   const problems = [...listedProblems, ...clusters.flatMap((cluster) => cluster.problems)]
   return { targets, results: clusters.flatMap(({ results }) => results), problems }
 }

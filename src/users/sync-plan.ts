@@ -1,7 +1,14 @@
 import type { UtilityName } from '../clusters/choose-utility.js'
 import { readClusterRef } from '../clusters/cluster.js'
 import { refusal, usageError } from '../common/errors.js'
-import { findUser, type HsmUser, type HsmUserRef, sameName, sameUser, userKey } from '../common/hsm-user.js'
+import {
+  findUser,
+  type HsmUser,
+  type HsmUserRef,
+  sameName,
+  sameUser,
+  userKey,
+} from '../common/hsm-user.js'
 import { ProblemError, type TargetProblem } from '../common/problems/problem.js'
 import { nearest } from '../common/text.js'
 import { type Target, whereOf } from '../hsm/target.js'
@@ -22,7 +29,11 @@ export interface SyncPlan {
   /** As `from` lists it. */
   readonly user: HsmUser
   readonly from: Target
-  readonly to: readonly { readonly target: Target; readonly exists: boolean; readonly obstacle: Obstacle | null }[]
+  readonly to: readonly {
+    readonly target: Target
+    readonly exists: boolean
+    readonly obstacle: Obstacle | null
+  }[]
 }
 
 /** `origins` are the targets that `--from` names. The first one that has the user is used. */
@@ -33,10 +44,15 @@ export interface SyncChoice {
 }
 
 /** @throws {ProblemError | OperatorError} if the user can't be replicated from there at all */
-export const planSync = (utility: UtilityName, choice: SyncChoice, lists: readonly UserList[]): SyncPlan => {
+export const planSync = (
+  utility: UtilityName,
+  choice: SyncChoice,
+  lists: readonly UserList[],
+): SyncPlan => {
   const usersOn = ({ id }: Target) => lists.find(({ target }) => target.id === id)?.users ?? []
   const key = userKey(choice.user)
-  const from = choice.origins.find((target) => findUser(usersOn(target), choice.user)) ?? choice.origins[0]
+  const from =
+    choice.origins.find((target) => findUser(usersOn(target), choice.user)) ?? choice.origins[0]
   const user = findUser(usersOn(from), choice.user)
   if (user === undefined) {
     const holder = lists.find(({ users }) => findUser(users, choice.user))?.target
@@ -53,7 +69,12 @@ export const planSync = (utility: UtilityName, choice: SyncChoice, lists: readon
   }
   const attributes = user.inconsistent
   if (attributes.length > 0) {
-    throw new ProblemError({ code: 'USER_INCONSISTENT', user: key, where: whereOf(from), attributes })
+    throw new ProblemError({
+      code: 'USER_INCONSISTENT',
+      user: key,
+      where: whereOf(from),
+      attributes,
+    })
   }
 
   const to = choice.destinations
@@ -68,10 +89,15 @@ export const planSync = (utility: UtilityName, choice: SyncChoice, lists: readon
 
 const isWhole = (user?: HsmUser): boolean => user !== undefined && !isPartial(user)
 
-const obstacleOn = (utility: UtilityName, user: HsmUser, users: readonly HsmUser[]): Obstacle | null => {
+const obstacleOn = (
+  utility: UtilityName,
+  user: HsmUser,
+  users: readonly HsmUser[],
+): Obstacle | null => {
   const existing = findName(users, user.name)
   if (utility === 'cloudhsm-cli') return existing === undefined ? null : 'USER_EXISTS'
-  if (users.some((other) => other.userId === user.userId && !sameUser(other, user))) return 'USER_ID_TAKEN'
+  if (users.some((other) => other.userId === user.userId && !sameUser(other, user)))
+    return 'USER_ID_TAKEN'
   if (existing !== undefined && existing.userId !== user.userId) return 'USER_ID_DIFFERS'
   return [user, existing].some((row) => row?.mfa || row?.mofnPubKey) ? 'USER_HAS_KEYS' : null
 }
@@ -79,7 +105,8 @@ const obstacleOn = (utility: UtilityName, user: HsmUser, users: readonly HsmUser
 /**
  * The targets that `--from` and `--to` name. Without `--to`, all targets are destinations.
  * @param problems why other HSMs and clusters can't be used
- * @throws {OperatorError} `BAD_TARGET` (exit 2); {ProblemError} if one of the problems concerns them
+ * @throws {OperatorError} `BAD_TARGET` (exit 2); {ProblemError} if one of the problems concerns
+ *   them
  */
 export const chooseTargets = (
   { from, to }: { from: string; to: readonly string[] | undefined },
@@ -87,9 +114,13 @@ export const chooseTargets = (
 ): Omit<SyncChoice, 'user'> => {
   const find = (flag: 'from' | 'to', value: string): [Target, ...Target[]] => {
     const id = readClusterRef(value)?.clusterId ?? value
-    const problem = problems.find(({ where }) => [where.clusterId, ...where.hsmIds].some((known) => known === id))
+    const problem = problems.find(({ where }) =>
+      [where.clusterId, ...where.hsmIds].some((known) => known === id),
+    )
     if (problem !== undefined) throw new ProblemError(problem)
-    const [first, ...others] = targets.filter((target) => target.id === id || target.clusterId === id)
+    const [first, ...others] = targets.filter(
+      (target) => target.id === id || target.clusterId === id,
+    )
     if (first !== undefined) return [first, ...others]
 
     const cluster = targets.find(({ hsms }) => hsms.some(({ hsmId }) => hsmId === id))
@@ -98,13 +129,17 @@ export const chooseTargets = (
     throw usageError('BAD_TARGET', `--${flag} can't be ${value}`, [
       cluster === undefined
         ? `Name one of these: ${targets.map((target) => target.id).join(', ')}.`
-        : { text: 'CloudHSM CLI replicates whole clusters. Name the cluster', flags: { [flag]: replaced(cluster.id) } },
+        : {
+            text: 'CloudHSM CLI replicates whole clusters. Name the cluster',
+            flags: { [flag]: replaced(cluster.id) },
+          },
     ])
   }
 
   const origins = find('from', from)
   if (to === undefined && problems[0] !== undefined) throw new ProblemError(problems[0])
-  const destinations = to === undefined ? targets : [...new Set(to.flatMap((value) => find('to', value)))]
+  const destinations =
+    to === undefined ? targets : [...new Set(to.flatMap((value) => find('to', value)))]
   if (new Set([...origins, ...destinations]).size < 2) {
     throw usageError('BAD_TARGET', `${from} is both the source and the only destination`, [
       'Name another cluster or HSM with --destination and --to.',

@@ -12,12 +12,18 @@ import { readRotations } from '../rotation/history/history.js'
 import type { Journals } from '../rotation/journal/journal.js'
 import type { PendingRecord } from '../rotation/record/pending-record.js'
 import { findRecords } from '../rotation/record/record-store.js'
-import { adminLogin, loginResult, requireClear, signerProblems } from '../rotation/steps/admin-login.js'
+import {
+  adminLogin,
+  loginResult,
+  requireClear,
+  signerProblems,
+} from '../rotation/steps/admin-login.js'
 import type { Store } from '../store/store.js'
 import type { UserList } from './list.js'
 import { planSync, type SyncChoice, type SyncPlan } from './sync-plan.js'
 
-export interface SyncPorts extends Pick<RotationPorts, 'adminOf' | 'client' | 'clock' | 'locks' | 'signal'> {
+export interface SyncPorts
+  extends Pick<RotationPorts, 'adminOf' | 'client' | 'clock' | 'locks' | 'signal'> {
   readonly gate: LoginGate
   readonly approvals: Approvals
   /** Throws if a rotation is open on one of the clusters. */
@@ -35,11 +41,15 @@ export interface SyncOutcome {
 }
 
 /**
- * Replicates one user, with whatever password it has, to the destinations without an obstacle. Stops at the first
- * failure.
+ * Replicates one user, with whatever password it has, to the destinations without an obstacle.
+ * Stops at the first failure.
  * @throws {ProblemError | OperatorError} only if nothing was changed
  */
-export const syncUser = async (choice: SyncChoice, dryRun: boolean, ports: SyncPorts): Promise<SyncOutcome> => {
+export const syncUser = async (
+  choice: SyncChoice,
+  dryRun: boolean,
+  ports: SyncPorts,
+): Promise<SyncOutcome> => {
   const { client, clock, signal } = ports
   const targets = [...new Set([...choice.origins, ...choice.destinations])]
   const clusterIds = [...new Set(targets.map(({ clusterId }) => clusterId))]
@@ -58,9 +68,13 @@ export const syncUser = async (choice: SyncChoice, dryRun: boolean, ports: SyncP
     if (lock === null || replicator.destinations.length === 0) return { plan, written, error: null }
 
     const answer = await ports.confirm(plan)
-    if (!answer) throw new ProblemError({ code: answer === null ? 'CONFIRMATION_REQUIRED' : 'DECLINED' })
+    if (!answer)
+      throw new ProblemError({ code: answer === null ? 'CONFIRMATION_REQUIRED' : 'DECLINED' })
     // The confirmation may have taken hours.
-    if (fingerprintOf(planSync(client.utility, choice, await listUsers(session, targets))) !== fingerprintOf(plan)) {
+    if (
+      fingerprintOf(planSync(client.utility, choice, await listUsers(session, targets))) !==
+      fingerprintOf(plan)
+    ) {
       throw refusal('USERS_CHANGED', 'the users on the HSMs have changed since the plan', [
         { text: 'See the new plan', flags: {} },
       ])
@@ -100,7 +114,10 @@ const errorOfFailure = (failure: HsmFailure, signal: AbortSignal): ProblemError 
 const fingerprintOf = ({ user, from, to }: SyncPlan): string =>
   JSON.stringify([user.userId, from.id, to.map(({ exists, obstacle }) => [exists, obstacle])])
 
-const listUsers = async (session: HsmSession, targets: readonly Target[]): Promise<readonly UserList[]> => {
+const listUsers = async (
+  session: HsmSession,
+  targets: readonly Target[],
+): Promise<readonly UserList[]> => {
   const lists = await session.listUsers()
   return targets.map((target) => ({ target, users: lists.get(target.id) ?? [] }))
 }
@@ -118,17 +135,30 @@ interface Sources {
  * A replicated user could bring back a password that an open rotation has already replaced.
  * @throws {ProblemError} `ROTATION_IN_PROGRESS`
  */
-export const refuseOpenRotation = async (clusterIds: readonly ClusterId[], sources: Sources): Promise<void> => {
+export const refuseOpenRotation = async (
+  clusterIds: readonly ClusterId[],
+  sources: Sources,
+): Promise<void> => {
   const { store, users } = sources
   const records =
-    store === null ? await openInJournals(sources) : await findRecords(store, [...users, ...(await store.users())])
-  const open = records.find(({ clusters }) => clusters.some(({ clusterId }) => clusterIds.includes(clusterId)))
+    store === null
+      ? await openInJournals(sources)
+      : await findRecords(store, [...users, ...(await store.users())])
+  const open = records.find(({ clusters }) =>
+    clusters.some(({ clusterId }) => clusterIds.includes(clusterId)),
+  )
   if (open === undefined) return
-  throw new ProblemError({ code: 'ROTATION_IN_PROGRESS', rotationId: open.rotationId, user: open.users[0] as UserKey })
+  throw new ProblemError({
+    code: 'ROTATION_IN_PROGRESS',
+    rotationId: open.rotationId,
+    user: open.users[0] as UserKey,
+  })
 }
 
 const openInJournals = async ({ journals, warn }: Sources): Promise<readonly PendingRecord[]> =>
-  (await readRotations(journals, warn)).filter(({ begun, finished }) => begun && !finished).map(({ record }) => record)
+  (await readRotations(journals, warn))
+    .filter(({ begun, finished }) => begun && !finished)
+    .map(({ record }) => record)
 
 /** Runs a plan of `users sync`, as the admin of each cluster. */
 class Replicator {
@@ -140,7 +170,9 @@ class Replicator {
     private readonly plan: SyncPlan,
     private readonly ports: SyncPorts,
   ) {
-    this.destinations = plan.to.filter(({ obstacle }) => obstacle === null).map(({ target }) => target)
+    this.destinations = plan.to
+      .filter(({ obstacle }) => obstacle === null)
+      .map(({ target }) => target)
   }
 
   /** Checks the signers, then logs in as the admin, on one target after the other. */
@@ -149,43 +181,83 @@ class Replicator {
     for (const target of this.destinations) {
       const admin = adminOf(target.clusterId).user
       if (sameUser(admin, this.plan.user)) {
-        throw new ProblemError({ code: 'USER_NOT_ROTATABLE', user: userKey(admin), reason: 'admin' })
+        throw new ProblemError({
+          code: 'USER_NOT_ROTATABLE',
+          user: userKey(admin),
+          reason: 'admin',
+        })
       }
       this.#quorums.set(target.id, (await this.session.quorum(target)).replicate)
     }
-    const used = lists.filter(({ target }) => target === this.plan.from || this.destinations.includes(target))
+    const used = lists.filter(
+      ({ target }) => target === this.plan.from || this.destinations.includes(target),
+    )
     const missingSigners = ({ target, users }: UserList) =>
-      signerProblems(approvals, adminOf(target.clusterId).user, target, users, this.#quorums.get(target.id) ?? 0)
+      signerProblems(
+        approvals,
+        adminOf(target.clusterId).user,
+        target,
+        users,
+        this.#quorums.get(target.id) ?? 0,
+      )
     stopAt(used.flatMap(missingSigners))
     for (const { target } of used) await gate.checkAdmin(adminOf(target.clusterId).user, target)
     for (const list of used) await this.#logIn(list)
   }
 
   /** @throws {ProblemError} unless the target answers with success */
-  async replicate(target: Target, beforeSend: () => Promise<void>, onAnswer: (answer: Answer) => void): Promise<void> {
+  async replicate(
+    target: Target,
+    beforeSend: () => Promise<void>,
+    onAnswer: (answer: Answer) => void,
+  ): Promise<void> {
     const { session, plan, ports } = this
     const admin = ports.adminOf(target.clusterId).user
-    const subject: Subject = { operation: 'replicate', target, user: plan.user, password: null, admin }
-    const write = ports.approvals.withQuorum(session, subject, this.#quorums.get(target.id) ?? 0, async (approval) => {
-      const answer = await session.replicate(plan.from, target, plan.user, { beforeSend, approval })
-      onAnswer(answer)
-      return answer
-    })
+    const subject: Subject = {
+      operation: 'replicate',
+      target,
+      user: plan.user,
+      password: null,
+      admin,
+    }
+    const write = ports.approvals.withQuorum(
+      session,
+      subject,
+      this.#quorums.get(target.id) ?? 0,
+      async (approval) => {
+        const answer = await session.replicate(plan.from, target, plan.user, {
+          beforeSend,
+          approval,
+        })
+        onAnswer(answer)
+        return answer
+      },
+    )
     const answer = await approved(target, write)
     if (answer.kind === 'done') return
     const facts = { user: userKey(plan.user), where: whereOf(target) }
     const isLoggedIn = answer.kind === 'refused' && answer.reason === 'user-logged-in'
     throw new ProblemError(
-      isLoggedIn ? { code: 'USER_LOGGED_IN', ...facts } : { code: 'CHANGE_FAILED', ...facts, detail: answer.text },
+      isLoggedIn
+        ? { code: 'USER_LOGGED_IN', ...facts }
+        : { code: 'CHANGE_FAILED', ...facts, detail: answer.text },
     )
   }
 
   async #logIn({ target, users }: UserList): Promise<void> {
     const { approvals, adminOf, gate } = this.ports
     const admin = adminOf(target.clusterId)
-    const answer = await approved(target, gate.login(this.session, adminLogin(approvals, admin, target, users)))
+    const answer = await approved(
+      target,
+      gate.login(this.session, adminLogin(approvals, admin, target, users)),
+    )
     if (loginResult(answer, target) === 'refused') {
-      throw new ProblemError({ code: 'ADMIN_LOGIN_FAILED', where: whereOf(target), admin: admin.user.name, at: null })
+      throw new ProblemError({
+        code: 'ADMIN_LOGIN_FAILED',
+        where: whereOf(target),
+        admin: admin.user.name,
+        at: null,
+      })
     }
     requireClear(answer, target)
   }

@@ -11,7 +11,10 @@ import { type ListedHsms, type UserList, type Visited, visitTargets } from './li
 export const USER_IS_LOCKED = 'the user is locked'
 export const USER_IS_NEARLY_LOCKED = 'the user is close to being locked'
 
-/** The result of a login. With CloudHSM CLI, it fails for the whole cluster if one HSM rejects the password. */
+/**
+ * The result of a login. With CloudHSM CLI, it fails for the whole cluster if one HSM rejects the
+ * password.
+ */
 export interface Verdict {
   readonly target: Target
   readonly result: 'accepted' | 'refused' | 'missing' | 'not-checked'
@@ -41,7 +44,9 @@ export const verifyPassword = (
       return isRefused ? { target, result: 'refused', reason: null } : notChecked(answer.text)
     } catch (error) {
       if (!(error instanceof ProblemError)) throw error
-      return notChecked(error.problem.code === 'USER_LOCKED' ? USER_IS_LOCKED : USER_IS_NEARLY_LOCKED)
+      return notChecked(
+        error.problem.code === 'USER_LOCKED' ? USER_IS_LOCKED : USER_IS_NEARLY_LOCKED,
+      )
     }
   }
   return visitTargets(hsms, check)

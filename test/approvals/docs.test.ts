@@ -16,9 +16,14 @@ test('the openssl commands in docs/approvals.md make a key, the code and a valid
   await writeFile(join(cwd, 'REQUEST.txt'), formatRequest(requestOf()))
   const page = await readFile(projectPath('docs/approvals.md'), 'utf8')
   const env = { ...process.env, DIGEST: DIGEST.toString('base64') }
-  const [, code = '', signature = ''] = [...page.matchAll(/```sh\n([\s\S]*?)```/g)].map(([, block = '']) =>
-    String(execFileSync('/bin/sh', ['-ec', block], { cwd, env, stdio: ['ignore', 'pipe', 'ignore'] })),
+  const [, code = '', signature = ''] = [...page.matchAll(/```sh\n([\s\S]*?)```/g)].map(
+    ([, block = '']) =>
+      String(
+        execFileSync('/bin/sh', ['-ec', block], { cwd, env, stdio: ['ignore', 'pipe', 'ignore'] }),
+      ),
   )
   expect(code.trim()).toBe(codeOf(requestOf()).replaceAll(' ', ''))
-  expect(isSignedBy(await readPublicKey(join(cwd, 'alice.pem')), DIGEST, Buffer.from(signature))).toBe(true)
+  expect(
+    isSignedBy(await readPublicKey(join(cwd, 'alice.pem')), DIGEST, Buffer.from(signature)),
+  ).toBe(true)
 })

@@ -11,11 +11,19 @@ import { DIGEST, signedBy, TOKEN } from './fixtures.js'
 
 const MINUTE = 60_000
 const DONE: Answer = { kind: 'done' }
-const refused = (reason: RefusalReason, text = 'refused'): Answer => ({ kind: 'refused', reason, text })
+const refused = (reason: RefusalReason, text = 'refused'): Answer => ({
+  kind: 'refused',
+  reason,
+  text,
+})
 
 const SUBJECT = {
   operation: 'set-password',
-  target: { region: 'us-east-1', clusterId: 'cluster-aaaaaaaaaaa', hsms: [{ hsmId: 'hsm-aaaaaaaaaaa' }] },
+  target: {
+    region: 'us-east-1',
+    clusterId: 'cluster-aaaaaaaaaaa',
+    hsms: [{ hsmId: 'hsm-aaaaaaaaaaa' }],
+  },
   user: { type: 'CU', name: 'app' },
   password: 'new',
   admin: { type: 'CO', name: 'admin' },
@@ -25,12 +33,18 @@ const program: ProgramSigner = { sign: async (request, name) => signedBy(name, r
 const failing: ProgramSigner = { sign: () => Promise.reject(refusal('SIGNER_FAILED', 'exit 3')) }
 const hanging: ProgramSigner = {
   sign: (_request, _name, signal) =>
-    new Promise((_, reject) => signal.addEventListener('abort', () => reject(refusal('SIGNER_FAILED', 'killed')))),
+    new Promise((_, reject) =>
+      signal.addEventListener('abort', () => reject(refusal('SIGNER_FAILED', 'killed'))),
+    ),
 }
-const unwritable: DirectorySigner = { post: () => Promise.reject(refusal('REQUEST_UNWRITABLE', 'no folder')) }
+const unwritable: DirectorySigner = {
+  post: () => Promise.reject(refusal('REQUEST_UNWRITABLE', 'no folder')),
+}
 
 /** A directory in which `files` says what there is at each poll, counted from 1. */
-const directory = (files: (request: SigningRequest, poll: number) => Record<string, Uint8Array>) => {
+const directory = (
+  files: (request: SigningRequest, poll: number) => Record<string, Uint8Array>,
+) => {
   const closed: string[] = []
   const post: DirectorySigner['post'] = async (request) => {
     let polls = 0
@@ -55,7 +69,11 @@ const setUp = (signers: Record<string, Signer>, { allowSelfApproval = false } = 
       time.now += ms
     },
   }
-  const all = Object.entries(signers).map(([name, signer]) => ({ name, publicKey: keysOf(name).publicKey, signer }))
+  const all = Object.entries(signers).map(([name, signer]) => ({
+    name,
+    publicKey: keysOf(name).publicKey,
+    signer,
+  }))
   const events: ApprovalEvent[] = []
   const interrupt = new AbortController()
   const approvals = openApprovals(
@@ -66,14 +84,23 @@ const setUp = (signers: Record<string, Signer>, { allowSelfApproval = false } = 
       allowSelfApproval,
     },
     clock,
-  )({ rotationId: null, signal: interrupt.signal, onEvent: async (event) => void events.push(event) })
+  )({
+    rotationId: null,
+    signal: interrupt.signal,
+    onEvent: async (event) => void events.push(event),
+  })
   let tokens = 0
   const session = {
     quorum: jest.fn(async () => ({ change: 2, replicate: 0 })),
     approve: jest.fn<HsmSession['approve']>(async () => DONE),
     requestApproval: async (): Promise<ApprovalToken> => {
       const id = `token-${++tokens}`
-      return { id, file: TOKEN, digests: [{ hsmId: null, digest: sha256(id) }], leftMs: 10 * MINUTE }
+      return {
+        id,
+        file: TOKEN,
+        digests: [{ hsmId: null, digest: sha256(id) }],
+        leftMs: 10 * MINUTE,
+      }
     },
   }
   /** The token of each write. */
@@ -83,13 +110,19 @@ const setUp = (signers: Record<string, Signer>, { allowSelfApproval = false } = 
       writes.push(token?.id)
       return answers.shift() ?? DONE
     })
-  const submitted = () => session.approve.mock.calls.map(([, , signatures]) => signatures.map(({ name }) => name))
+  const submitted = () =>
+    session.approve.mock.calls.map(([, , signatures]) => signatures.map(({ name }) => name))
   const log = () =>
-    events.map((event) => (event.type === 'signing-requested' ? `ask [${event.folders}]` : `${event.type} ${event.by}`))
+    events.map((event) =>
+      event.type === 'signing-requested' ? `ask [${event.folders}]` : `${event.type} ${event.by}`,
+    )
   return { approvals, session, time, interrupt, write, writes, submitted, log }
 }
 
-const notApproved = (text: string) => ({ name: NotApproved.name, message: expect.stringContaining(text) })
+const notApproved = (text: string) => ({
+  name: NotApproved.name,
+  message: expect.stringContaining(text),
+})
 
 test('a write that needs no quorum runs without a request', async () => {
   const run = setUp({ alice: program, bob: program })
@@ -99,7 +132,13 @@ test('a write that needs no quorum runs without a request', async () => {
 
 test('only as many programs as needed sign, and no request is posted', async () => {
   const spare = { sign: jest.fn(program.sign) }
-  const run = setUp({ admin: program, carol: people('carol'), alice: program, bob: program, app: spare })
+  const run = setUp({
+    admin: program,
+    carol: people('carol'),
+    alice: program,
+    bob: program,
+    app: spare,
+  })
   await run.write()
   expect([run.writes, run.submitted()]).toEqual([['token-1'], [['alice', 'bob']]])
   expect(run.log()).toEqual(['ask []', 'signed alice', 'signed bob'])
@@ -116,7 +155,10 @@ test('people who share a directory get one request, which is closed when they ha
   const inbox = people('alice', 'bob', 'carol')
   const run = setUp({ alice: inbox, bob: inbox, carol: inbox })
   await run.write()
-  expect([run.log(), inbox.closed]).toEqual([['ask [requests/1]', 'signed alice', 'signed bob'], ['signed']])
+  expect([run.log(), inbox.closed]).toEqual([
+    ['ask [requests/1]', 'signed alice', 'signed bob'],
+    ['signed'],
+  ])
 })
 
 test.each([
@@ -133,7 +175,11 @@ test.each([
 test('too few working signers end the wait at once, with each failure', async () => {
   const run = setUp({ alice: failing, bob: unwritable, carol: people() })
   await expect(run.write()).rejects.toMatchObject(notApproved('alice: exit 3'))
-  expect(run.log()).toEqual(['ask [requests/1]', 'signature-rejected bob', 'signature-rejected alice'])
+  expect(run.log()).toEqual([
+    'ask [requests/1]',
+    'signature-rejected bob',
+    'signature-rejected alice',
+  ])
   expect(run.time.now).toBeLessThan(MINUTE)
 })
 
@@ -145,14 +191,23 @@ test('wrong and misnamed files are reported once, half-written ones never, and c
   }))
   const run = setUp({ alice: inbox, bob: inbox })
   await run.write()
-  expect(run.log().slice(1)).toEqual(['signed alice', 'signature-rejected bob', 'signature-rejected bbo', 'signed bob'])
+  expect(run.log().slice(1)).toEqual([
+    'signed alice',
+    'signature-rejected bob',
+    'signature-rejected bbo',
+    'signed bob',
+  ])
 })
 
 test('an expired token is requested again until --wait-for-approval is over', async () => {
   const inbox = people()
   const run = setUp({ alice: program, bob: inbox })
   await expect(run.write()).rejects.toMatchObject(notApproved('--wait-for-approval'))
-  expect([inbox.closed, run.time.now, run.writes]).toEqual([['expired', 'expired', 'expired'], 25 * MINUTE, []])
+  expect([inbox.closed, run.time.now, run.writes]).toEqual([
+    ['expired', 'expired', 'expired'],
+    25 * MINUTE,
+    [],
+  ])
 })
 
 test('an interrupt ends the wait and cancels the request', async () => {
@@ -192,7 +247,9 @@ test('the third quorum refusal is returned to the caller', async () => {
 test('signatures that the HSMs reject, on approval or on the write, are not requested again', async () => {
   const run = setUp({ alice: program, bob: program })
   const invalid = refused('quorum', 'Invalid signature')
-  await expect(run.write([invalid])).rejects.toMatchObject(notApproved('Check that each --approver-key'))
+  await expect(run.write([invalid])).rejects.toMatchObject(
+    notApproved('Check that each --approver-key'),
+  )
   run.session.approve.mockResolvedValue(invalid)
   await expect(run.write()).rejects.toMatchObject(notApproved('signatures of alice, bob'))
   expect(run.writes).toEqual(['token-1'])
@@ -203,10 +260,11 @@ test('MFA returns a checked signature for each digest, and has no signer for oth
   const token = { file: TOKEN, digests: digests.map((digest) => ({ hsmId: null, digest })) }
   const signatures = await setUp({ app: program }).approvals.mfa(SUBJECT)?.sign(token)
   const { publicKey } = keysOf('app')
-  expect(signatures?.map((signature, at) => isSignedBy(publicKey, digests[at] as Buffer, signature))).toEqual([
-    true,
-    true,
-  ])
-  await expect(setUp({ app: people() }).approvals.mfa(SUBJECT)?.sign(token)).rejects.toThrow(NotApproved)
+  expect(
+    signatures?.map((signature, at) => isSignedBy(publicKey, digests[at] as Buffer, signature)),
+  ).toEqual([true, true])
+  await expect(setUp({ app: people() }).approvals.mfa(SUBJECT)?.sign(token)).rejects.toThrow(
+    NotApproved,
+  )
   expect(setUp({ alice: program }).approvals.mfa(SUBJECT)).toBeUndefined()
 })

@@ -13,7 +13,10 @@ const base64 = signatures.map((signature) => signature.toString('base64'))
 test.each([
   ['raw', Buffer.concat(signatures)],
   ['in base64, one to a line', Buffer.from(base64.join('\n'))],
-  ['in base64 with 64 characters to a line', Buffer.from(base64.join('').replace(/.{64}/g, '$&\r\n'))],
+  [
+    'in base64 with 64 characters to a line',
+    Buffer.from(base64.join('').replace(/.{64}/g, '$&\r\n')),
+  ],
 ])('standard RSA signatures are accepted %s', (_, answer) => {
   expect(checkSignatures(answer, digests, alice)).toEqual(signatures)
 })

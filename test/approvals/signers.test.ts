@@ -9,9 +9,18 @@ import { requestOf, TOKEN } from './fixtures.js'
 
 const newFolder = tempFolders()
 
-const digests = ['hsm-a', 'hsm-b'].map((hsmId) => ({ hsmId, sha256: sha256(hsmId).toString('hex') }))
+const digests = ['hsm-a', 'hsm-b'].map((hsmId) => ({
+  hsmId,
+  sha256: sha256(hsmId).toString('hex'),
+}))
 const runSigner = async (command: string) =>
-  Buffer.from(await commandSigner(command).sign(requestOf({ digests }), 'alice', new AbortController().signal))
+  Buffer.from(
+    await commandSigner(command).sign(
+      requestOf({ digests }),
+      'alice',
+      new AbortController().signal,
+    ),
+  )
 
 test('a signing command gets each digest on stdin and the request in its environment', async () => {
   expect(await runSigner('cat')).toEqual(Buffer.concat([sha256('hsm-a'), sha256('hsm-b')]))
@@ -25,7 +34,12 @@ test('a signing command that exits with an error fails', async () => {
 
 test('only regular .sig files with content are answers, and their names are safe to show', async () => {
   const posted = await (await directorySigner(await newFolder())).post(requestOf(), TOKEN)
-  const files = { 'ALICE.SIG': 'signed', 'empty.sig': '', '._alice.sig': 'by macOS', '\u001b[2J.sig': 'hostile' }
+  const files = {
+    'ALICE.SIG': 'signed',
+    'empty.sig': '',
+    '._alice.sig': 'by macOS',
+    '\u001b[2J.sig': 'hostile',
+  }
   for (const [name, text] of Object.entries(files)) await writeFile(join(posted.folder, name), text)
   await symlink('token', join(posted.folder, 'bob.sig'))
   expect([...(await posted.answers()).keys()].sort()).toEqual(['??2J', 'ALICE'])

@@ -19,7 +19,11 @@ beforeEach(() =>
 )
 
 const GENERAL = { AWS_ENDPOINT_URL: 'http://general' }
-const SPECIFIC = { ...GENERAL, AWS_ENDPOINT_URL_CLOUDHSM_V2: 'http://hsm', AWS_ENDPOINT_URL_SNS: 'http://sns' }
+const SPECIFIC = {
+  ...GENERAL,
+  AWS_ENDPOINT_URL_CLOUDHSM_V2: 'http://hsm',
+  AWS_ENDPOINT_URL_SNS: 'http://sns',
+}
 const IGNORED = { ...SPECIFIC, AWS_IGNORE_CONFIGURED_ENDPOINT_URLS: 'true' }
 
 test.each([
@@ -33,7 +37,10 @@ test.each([
   [{ profile: 'ignoring' }, GENERAL, [undefined, undefined]],
   [{ profile: 'own', endpointUrl: 'http://flag' }, IGNORED, ['http://flag', 'http://flag']],
 ])('with %j and %j, the endpoints of CloudHSM and SNS are %j', async (access, env, expected) => {
-  expect([await endpointOf('cloudhsm_v2', access, env), await endpointOf('sns', access, env)]).toEqual(expected)
+  expect([
+    await endpointOf('cloudhsm_v2', access, env),
+    await endpointOf('sns', access, env),
+  ]).toEqual(expected)
 })
 
 test.each([
@@ -47,7 +54,9 @@ test.each([
 
 test("AWS isn't asked whether it's the simulator, also at a custom endpoint", async () => {
   expect(await findProvider({ profile: null })).toBe('aws')
-  expect(await findProvider({ profile: null, endpointUrl: 'https://vpce-1.example.com' })).toBe('aws')
+  expect(await findProvider({ profile: null, endpointUrl: 'https://vpce-1.example.com' })).toBe(
+    'aws',
+  )
 })
 
 test.each([

@@ -12,10 +12,16 @@ const search = (named: string[] = [], identity: Identity = { profile: null }) =>
   regionsToSearch(named as RegionName[], [identity])
 
 test('lockstep knows every Region and partition that the AWS SDK knows', () => {
-  const file = 'node_modules/@aws-sdk/core/dist-es/submodules/client/util-endpoints/lib/aws/partitions.js'
-  const source = readFileSync(projectPath(file), 'utf8').replace('export const partitionsInfo =', 'return')
+  const file =
+    'node_modules/@aws-sdk/core/dist-es/submodules/client/util-endpoints/lib/aws/partitions.js'
+  const source = readFileSync(projectPath(file), 'utf8').replace(
+    'export const partitionsInfo =',
+    'return',
+  )
   const { partitions } = new Function(source)() as { partitions: { id: string; regions: object }[] }
-  const expected = partitions.flatMap(({ id, regions }) => Object.keys(regions).map((region) => `${region} ${id}`))
+  const expected = partitions.flatMap(({ id, regions }) =>
+    Object.keys(regions).map((region) => `${region} ${id}`),
+  )
   const known = REGIONS.map((region) => `${region} ${partitionOf(region)}`)
   expect(known.sort()).toEqual(expected.filter((line) => !line.includes('-global')).sort())
 })
@@ -35,14 +41,18 @@ describe('the Regions to search', () => {
   test('without clusters, the role or the configured Region decides the partition', async () => {
     await configure('[profile gov]\nregion = us-gov-east-1')
     expect(await search([], { profile: 'gov' })).toEqual(GOVCLOUD)
-    expect(await search([], { profile: null, roleArn: 'arn:aws-us-gov:iam::111122223333:role/Hsm' })).toEqual(GOVCLOUD)
+    expect(
+      await search([], { profile: null, roleArn: 'arn:aws-us-gov:iam::111122223333:role/Hsm' }),
+    ).toEqual(GOVCLOUD)
     process.env['AWS_DEFAULT_REGION'] = 'cn-north-1'
     expect(await search()).toEqual(['cn-north-1', 'cn-northwest-1'])
   })
 
   test('a Region that is newer than lockstep is searched if it is named or configured', async () => {
     process.env['AWS_REGION'] = 'eu-north-9'
-    expect(await search(['ap-west-9'])).toEqual(expect.arrayContaining(['ap-west-9', 'eu-north-9', 'us-east-1']))
+    expect(await search(['ap-west-9'])).toEqual(
+      expect.arrayContaining(['ap-west-9', 'eu-north-9', 'us-east-1']),
+    )
   })
 
   test("LOCKSTEP_REGIONS replaces the partition's Regions, but not those of named clusters", async () => {

@@ -21,8 +21,13 @@ let home: string
 
 beforeEach(async () => {
   home = await makeFolder()
-  for (const name of Object.keys(process.env)) if (/^AWS_|_proxy$/i.test(name)) delete process.env[name]
-  Object.assign(process.env, { HOME: home, AWS_CONFIG_FILE: join(home, 'config'), AWS_EC2_METADATA_DISABLED: 'true' })
+  for (const name of Object.keys(process.env))
+    if (/^AWS_|_proxy$/i.test(name)) delete process.env[name]
+  Object.assign(process.env, {
+    HOME: home,
+    AWS_CONFIG_FILE: join(home, 'config'),
+    AWS_EC2_METADATA_DISABLED: 'true',
+  })
 })
 afterAll(() => {
   process.env = saved
@@ -52,8 +57,13 @@ describe('a profile without working credentials', () => {
     const cache = join(home, '.aws/sso/cache')
     await mkdir(cache, { recursive: true })
     const token = { accessToken: 'TEST-SECRET-token', expiresAt: '2020-01-01T00:00:00Z' }
-    await writeFile(join(cache, `${createHash('sha1').update('work').digest('hex')}.json`), JSON.stringify(token))
-    expect((await failureOf('people')).message).toBe('the SSO session of profile "people" has expired')
+    await writeFile(
+      join(cache, `${createHash('sha1').update('work').digest('hex')}.json`),
+      JSON.stringify(token),
+    )
+    expect((await failureOf('people')).message).toBe(
+      'the SSO session of profile "people" has expired',
+    )
     expect(await failureOf('console')).toEqual({
       message: 'the login session of profile "console" is missing or invalid',
       advice: [{ text: 'Sign in', command: 'aws login --profile console' }],
@@ -68,7 +78,10 @@ describe('a profile without working credentials', () => {
 [profile two]\nrole_arn = ${ACCOUNT}:role/Hsm\nsource_profile = one`)
     expect(await failureOf('Prod')).toEqual({
       message: `profile "Prod" doesn't exist`,
-      advice: ['Did you mean prod?', expect.objectContaining({ command: 'aws configure list-profiles' })],
+      advice: [
+        'Did you mean prod?',
+        expect.objectContaining({ command: 'aws configure list-profiles' }),
+      ],
     })
     expect((await failureOf('lost')).message).toContain('source_profile "prdo" of profile "lost"')
     expect((await failureOf('one')).message).toBe('source_profile has a loop: one -> two -> one')
@@ -78,7 +91,12 @@ describe('a profile without working credentials', () => {
 
   test('a failed credential_process is reported with its exit code and last line, without secrets', async () => {
     const keys = (more: object) =>
-      JSON.stringify({ Version: 1, AccessKeyId: 'AKIATEST', SecretAccessKey: 'TEST-SECRET-keys', ...more })
+      JSON.stringify({
+        Version: 1,
+        AccessKeyId: 'AKIATEST',
+        SecretAccessKey: 'TEST-SECRET-keys',
+        ...more,
+      })
     await writeFile(
       join(home, 'fails.sh'),
       'echo first >&2\necho "vault is sealed, token=TEST-SECRET-1 as $*" >&2\nexit 7\n',
@@ -88,7 +106,10 @@ describe('a profile without working credentials', () => {
     const names = ['fails', 'old', 'other']
     await configure(
       names
-        .map((name) => `[profile ${name}]\ncredential_process = sh ${home}/${name}.sh --password TEST-SECRET-2`)
+        .map(
+          (name) =>
+            `[profile ${name}]\ncredential_process = sh ${home}/${name}.sh --password TEST-SECRET-2`,
+        )
         .join('\n'),
     )
     const found = await Promise.all(names.map(failureOf))
@@ -97,13 +118,19 @@ describe('a profile without working credentials', () => {
       'the credential_process of profile "old" printed keys that expired at 2020-01-01T00:00:00.000Z',
       'the credential_process of profile "other" printed no JSON with "Version": 1',
     ])
-    expect(found[0]?.advice).toEqual(['Run its command yourself. It must print credentials as JSON.'])
+    expect(found[0]?.advice).toEqual([
+      'Run its command yourself. It must print credentials as JSON.',
+    ])
   })
 })
 
 test('keys in the environment override AWS_PROFILE but not --profile, as in the AWS CLI', async () => {
   await configure(`[profile prod]\n${KEYS}`)
-  Object.assign(process.env, { AWS_PROFILE: 'prod', AWS_ACCESS_KEY_ID: 'AKIAENV', AWS_SECRET_ACCESS_KEY: 'x' })
+  Object.assign(process.env, {
+    AWS_PROFILE: 'prod',
+    AWS_ACCESS_KEY_ID: 'AKIAENV',
+    AWS_SECRET_ACCESS_KEY: 'x',
+  })
   expect((await signIn(null)).accessKeyId).toBe('AKIAENV')
   expect((await signIn('prod')).accessKeyId).toBe('AKIATESTTESTTESTTEST')
   delete process.env['AWS_ACCESS_KEY_ID']
@@ -122,7 +149,8 @@ describe('a profile with an MFA device', () => {
   const sts = (code: string) =>
     nock(/sts\..*amazonaws\.com/).post(
       '/',
-      (sent: Record<string, string>) => sent['TokenCode'] === code && sent['SerialNumber'] === `${ACCOUNT}:mfa/me`,
+      (sent: Record<string, string>) =>
+        sent['TokenCode'] === code && sent['SerialNumber'] === `${ACCOUNT}:mfa/me`,
     )
   const session = `<AssumeRoleResponse xmlns="https://sts.amazonaws.com/doc/2011-06-15/"><AssumeRoleResult><Credentials>
     <AccessKeyId>ASIATESTTESTTESTTEST</AccessKeyId><SecretAccessKey>TEST-SECRET-role</SecretAccessKey>
@@ -140,9 +168,14 @@ describe('a profile with an MFA device', () => {
   test('one MFA code serves every client of a run', async () => {
     const answered = sts('123456').reply(200, session)
     const all = await typing('123456', () =>
-      Promise.all(['eu-west-1', 'us-east-1'].map((region) => credentialsFor({ profile: 'hsm', region })())),
+      Promise.all(
+        ['eu-west-1', 'us-east-1'].map((region) => credentialsFor({ profile: 'hsm', region })()),
+      ),
     )
-    expect(all.map(({ accessKeyId }) => accessKeyId)).toEqual(['ASIATESTTESTTESTTEST', 'ASIATESTTESTTESTTEST'])
+    expect(all.map(({ accessKeyId }) => accessKeyId)).toEqual([
+      'ASIATESTTESTTESTTEST',
+      'ASIATESTTESTTESTTEST',
+    ])
     expect([answered.isDone(), prompt.mock.calls.length]).toEqual([true, 1])
   })
 
@@ -156,6 +189,8 @@ describe('a profile with an MFA device', () => {
       message,
       advice: [expect.stringContaining('with the next code')],
     })
-    expect((await typing('TEST-SECRET-1', () => failureOf('other'))).message).toContain('must have six digits')
+    expect((await typing('TEST-SECRET-1', () => failureOf('other'))).message).toContain(
+      'must have six digits',
+    )
   })
 })

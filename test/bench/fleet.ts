@@ -21,14 +21,16 @@ const CLUSTERS = [
 
 export const clustersOf = ({ clusters }: Fleet) => CLUSTERS.slice(0, clusters.length)
 
-export const userNames = ({ users }: Fleet): string[] => Array.from({ length: users }, (_, index) => `app_${index + 1}`)
+export const userNames = ({ users }: Fleet): string[] =>
+  Array.from({ length: users }, (_, index) => `app_${index + 1}`)
 
 export const clusterFlags = (fleet: Fleet): string[] =>
   clustersOf(fleet).map(({ region, clusterId }, index) => {
     return `--${index === 0 ? 'source' : 'destination'}=${region}/${clusterId}`
   })
 
-export const userFlags = (fleet: Fleet): string[] => userNames(fleet).map((name) => `--user=CU:${name}`)
+export const userFlags = (fleet: Fleet): string[] =>
+  userNames(fleet).map((name) => `--user=CU:${name}`)
 
 /** @param latencyMs how long an HSM takes for one operation; it does one at a time */
 export const withSimulator = async (
@@ -46,6 +48,10 @@ export const withSimulator = async (
     hsmType: fleet.utility === 'cmu' ? 'hsm1.medium' : 'hsm2m.medium',
     ...(index > 0 && { clonedFrom: CLUSTERS[0].clusterId }),
   }))
-  const simulator = await startSimulator({ version: 1, latencyMs, families: [{ name: 'payments', users, clusters }] })
+  const simulator = await startSimulator({
+    version: 1,
+    latencyMs,
+    families: [{ name: 'payments', users, clusters }],
+  })
   await work(simulator).finally(() => simulator.stop())
 }

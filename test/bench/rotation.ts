@@ -37,7 +37,9 @@ export const compareRotations = (fleet: Fleet, rounds: number, startSeconds = 0)
       script: () => rotate(byScript),
       lockstep: async () => {
         const before = await utility.starts()
-        const result = await rotate((env) => byLockstep(fleet, { ...simulator.env, ...env, ...utility.env }))
+        const result = await rotate((env) =>
+          byLockstep(fleet, { ...simulator.env, ...env, ...utility.env }),
+        )
         starts = Math.max(starts, (await utility.starts()) - before)
         return result
       },
@@ -46,12 +48,19 @@ export const compareRotations = (fleet: Fleet, rounds: number, startSeconds = 0)
     const hsms = fleet.clusters.reduce((sum, count) => sum + count)
     const targets = fleet.utility === 'cmu' ? hsms : fleet.clusters.length
     const name = `${fleet.utility} ${fleet.clusters.join('+')} x ${fleet.users}`
-    const times = [lockstep, script].map((seconds) => `${seconds.toFixed(2)} s`.padStart(8)).join(' ')
+    const times = [lockstep, script]
+      .map((seconds) => `${seconds.toFixed(2)} s`.padStart(8))
+      .join(' ')
     const ratio = atLeast(hsms >= 12 && fleet.users >= 20 ? 2.3 : 1, script / lockstep, 'x')
-    print(`${name.padEnd(24)}${times} ${ratio}${atMost(2 * targets + 4, starts, 'starts')}`.trimEnd())
+    print(
+      `${name.padEnd(24)}${times} ${ratio}${atMost(2 * targets + 4, starts, 'starts')}`.trimEnd(),
+    )
   })
 
-/** Each rotation begins with the password that the last one set, an empty state folder, and no store. */
+/**
+ * Each rotation begins with the password that the last one set, an empty state folder, and no
+ * store.
+ */
 const rotationsOn = (simulator: RunningFleet, fleet: Fleet) => {
   let password = FIRST_PASSWORD
   let count = 0
@@ -60,7 +69,12 @@ const rotationsOn = (simulator: RunningFleet, fleet: Fleet) => {
     const next = `TEST-new-${++count}`
     const before = await workDone(simulator)
     const folder = join(simulator.dir, `state-${count}`)
-    const result = await rotate({ ADMIN: ADMIN_PASSWORD, OLD: password, NEW: next, LOCKSTEP_STATE_DIR: folder })
+    const result = await rotate({
+      ADMIN: ADMIN_PASSWORD,
+      OLD: password,
+      NEW: next,
+      LOCKSTEP_STATE_DIR: folder,
+    })
     password = next
 
     const { hsms } = await simulator.check(`CU:app_${fleet.users}`, next)
@@ -70,12 +84,19 @@ const rotationsOn = (simulator: RunningFleet, fleet: Fleet) => {
     )
     const work = (await workDone(simulator)).map((total, index) => total - (before[index] ?? 0))
     firstWork ??= work
-    deepStrictEqual(work, firstWork, `lockstep and the script differ in ${COMPARED.join(', ')} or logouts`)
+    deepStrictEqual(
+      work,
+      firstWork,
+      `lockstep and the script differ in ${COMPARED.join(', ')} or logouts`,
+    )
     return result
   }
 }
 
-/** Logouts count the users' logins. With CMU, lockstep's admin logs in more often, because it has more sessions. */
+/**
+ * Logouts count the users' logins. With CMU, lockstep's admin logs in more often, because it has
+ * more sessions.
+ */
 const workDone = async (simulator: RunningFleet): Promise<readonly number[]> => {
   const { hsms } = await simulator.state({ counters: true })
   return [...COMPARED, 'logout' as const].map((name) =>
@@ -85,17 +106,35 @@ const workDone = async (simulator: RunningFleet): Promise<readonly number[]> => 
 
 /** With a passphrase, most of the time would go into key stretching. */
 const byLockstep = (fleet: Fleet, env: Readonly<Record<string, string>>) => {
-  const passwords = ['--admin-password=env:ADMIN', '--current-password=env:OLD', '--new-password=env:NEW']
+  const passwords = [
+    '--admin-password=env:ADMIN',
+    '--current-password=env:OLD',
+    '--new-password=env:NEW',
+  ]
   const store = [
     `--store=file:${env['LOCKSTEP_STATE_DIR']}.age`,
     `--store-recipient=${STORE_RECIPIENT}`,
     '--store-identity=env:IDENTITY',
   ]
-  const flags = [...clusterFlags(fleet), ...userFlags(fleet), '--admin=admin', ...passwords, ...store, '--yes']
-  return timed(process.execPath, [LOCKSTEP, 'rotate', 'start', ...flags], { ...env, IDENTITY: STORE_IDENTITY })
+  const flags = [
+    ...clusterFlags(fleet),
+    ...userFlags(fleet),
+    '--admin=admin',
+    ...passwords,
+    ...store,
+    '--yes',
+  ]
+  return timed(process.execPath, [LOCKSTEP, 'rotate', 'start', ...flags], {
+    ...env,
+    IDENTITY: STORE_IDENTITY,
+  })
 }
 
-const scriptFor = async (simulator: RunningFleet, fleet: Fleet, utility: string): Promise<Rotate> => {
+const scriptFor = async (
+  simulator: RunningFleet,
+  fleet: Fleet,
+  utility: string,
+): Promise<Rotate> => {
   const config = join(simulator.dir, 'merged.cfg')
   const generate = [LOCKSTEP, 'config', 'generate', ...clusterFlags(fleet), `--out=${config}`]
   await timed(process.execPath, generate, { ...simulator.env, LOCKSTEP_STATE_DIR: simulator.dir })
@@ -107,10 +146,14 @@ const scriptFor = async (simulator: RunningFleet, fleet: Fleet, utility: string)
       ? [...new Set([0, canary, ...servers])]
       : clustersOf(fleet).flatMap(({ clusterId }, index) => [clusterId, fleet.clusters[index]])
   const script = projectPath(`test/bench/${fleet.utility}.exp`)
-  return (env) => timed('expect', [script, utility, config, targets.join(' '), userNames(fleet).join(' ')], env)
+  return (env) =>
+    timed('expect', [script, utility, config, targets.join(' '), userNames(fleet).join(' ')], env)
 }
 
-/** Wraps the simulated utility, to count and to delay its sessions. `--version` and `--help` connect nowhere. */
+/**
+ * Wraps the simulated utility, to count and to delay its sessions. `--version` and `--help` connect
+ * nowhere.
+ */
 const countingUtility = async ({ dir, env }: RunningFleet, fleet: Fleet, startSeconds: number) => {
   const variable = fleet.utility === 'cmu' ? 'LOCKSTEP_CMU' : 'LOCKSTEP_CLOUDHSM_CLI'
   const path = join(dir, 'counting-utility')

@@ -1,5 +1,5 @@
-// npm run bench -- [--quick] [--utility-start SECONDS] [start-up] [rotation] [scale]
-// Prints each figure next to its target. A miss doesn't fail the run, because timings depend on the machine.
+// npm run bench -- [--quick] [--utility-start SECONDS] [start-up] [rotation] [scale] Prints each
+// figure next to its target. A miss doesn't fail the run, because timings depend on the machine.
 import { spawnSync } from 'node:child_process'
 import { availableParallelism, loadavg, tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -10,13 +10,17 @@ import { compareRotations, LATENCY_MS } from './rotation.js'
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
-  options: { quick: { type: 'boolean', default: false }, 'utility-start': { type: 'string', default: '2' } },
+  options: {
+    quick: { type: 'boolean', default: false },
+    'utility-start': { type: 'string', default: '2' },
+  },
 })
 const { quick } = values
 
 const UTILITIES = ['cloudhsm-cli', 'cmu'] as const
 
-const row = (name: string, ...figures: string[]) => print(`${name.padEnd(24)}${figures.join('')}`.trimEnd())
+const row = (name: string, ...figures: string[]) =>
+  print(`${name.padEnd(24)}${figures.join('')}`.trimEnd())
 
 const startUp = async (): Promise<void> => {
   const env = { LOCKSTEP_STATE_DIR: join(tmpdir(), `lockstep-bench-${process.pid}`) }
@@ -34,7 +38,8 @@ const startUp = async (): Promise<void> => {
 }
 
 const rotation = async (): Promise<void> => {
-  if (spawnSync('expect', ['-v']).error) return print("Rotations weren't measured: expect isn't installed")
+  if (spawnSync('expect', ['-v']).error)
+    return print("Rotations weren't measured: expect isn't installed")
   const largest = { clusters: [4, 4, 4], users: 20 }
   const all = [[2, 1], [2, 2, 2], largest.clusters].flatMap((clusters) =>
     [1, 5, 20].map((users) => ({ clusters, users })),
@@ -54,7 +59,8 @@ const rotation = async (): Promise<void> => {
   for (const utility of UTILITIES) await compareRotations({ utility, ...largest }, 1, startSeconds)
 }
 
-const PRINT_PEAK = 'data:text/javascript,process.on("exit", () => console.error(process.resourceUsage().maxRSS))'
+const PRINT_PEAK =
+  'data:text/javascript,process.on("exit", () => console.error(process.resourceUsage().maxRSS))'
 
 const scale = async (): Promise<void> => {
   const size = quick ? { clusters: [2, 2], users: 64 } : { clusters: [28, 28, 28, 28], users: 1024 }
@@ -64,25 +70,38 @@ const scale = async (): Promise<void> => {
     const fleet = { ...size, utility, users: size.users - 2 }
     await withSimulator(fleet, 0, async ({ env, dir }) => {
       const lockstep = (...args: string[]) =>
-        timed(process.execPath, ['--import', PRINT_PEAK, LOCKSTEP, ...args, ...clusterFlags(fleet), '--json'], {
-          ...env,
-          LOCKSTEP_STATE_DIR: dir,
-        })
+        timed(
+          process.execPath,
+          ['--import', PRINT_PEAK, LOCKSTEP, ...args, ...clusterFlags(fleet), '--json'],
+          {
+            ...env,
+            LOCKSTEP_STATE_DIR: dir,
+          },
+        )
       const plan = await lockstep('rotate', 'plan', ...userFlags(fleet))
       row(`${utility} plan`, atMost(5, plan.seconds, 's'))
       const list = await lockstep('users', 'list')
       const peakKilobytes = Number(list.stderr.trim().split('\n').at(-1))
-      row(`${utility} users list`, atMost(4, list.seconds, 's'), atMost(150, Math.round(peakKilobytes / 1024), 'MB'))
+      row(
+        `${utility} users list`,
+        atMost(4, list.seconds, 's'),
+        atMost(150, Math.round(peakKilobytes / 1024), 'MB'),
+      )
     })
   }
 }
 
-const PARTS: Readonly<Record<string, () => Promise<void>>> = { 'start-up': startUp, rotation, scale }
+const PARTS: Readonly<Record<string, () => Promise<void>>> = {
+  'start-up': startUp,
+  rotation,
+  scale,
+}
 
 print(`Node ${process.version}, ${availableParallelism()} cores, load ${loadavg()[0]?.toFixed(1)}`)
 for (const name of positionals.length > 0 ? positionals : Object.keys(PARTS)) {
   const part = PARTS[name]
-  if (part === undefined) throw new Error(`unknown part "${name}": expected ${Object.keys(PARTS).join(', ')}`)
+  if (part === undefined)
+    throw new Error(`unknown part "${name}": expected ${Object.keys(PARTS).join(', ')}`)
   print()
   await part()
 }

@@ -13,7 +13,10 @@ test('the programs of an unbuilt clone print the command that builds them', asyn
   writeFileSync(join(folder, 'package.json'), '{"type":"module"}')
   mkdirSync(join(folder, 'src'))
   const run = (program: string) => {
-    const { status, stdout, stderr } = spawnSync(process.execPath, [join(folder, 'bin', program), '--help'])
+    const { status, stdout, stderr } = spawnSync(process.execPath, [
+      join(folder, 'bin', program),
+      '--help',
+    ])
     return [status, `${stdout}`, `${stderr}`]
   }
   const advice = "lockstep isn't built yet. In its folder, run:\n  npm start\n"

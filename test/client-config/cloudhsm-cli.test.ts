@@ -5,17 +5,26 @@ import type { ClusterId, EniIp } from '../../src/common/ids.js'
 const A = 'cluster-aaaaaaaaaaa' as ClusterId
 const B = 'cluster-bbbbbbbbbbb' as ClusterId
 const hsms = (...addresses: string[]) => addresses.map((address) => ({ eniIp: address as EniIp }))
-const servers = (...addresses: string[]) => addresses.map((hostname) => ({ hostname, port: 2223, enable: true }))
+const servers = (...addresses: string[]) =>
+  addresses.map((hostname) => ({ hostname, port: 2223, enable: true }))
 
 const settings = { hsm_ca_file: '/srv/a.crt', options: { disable_key_availability_check: true } }
 const ownServers = [
   { hostname: '10.1.0.9', port: 2223, enable: true, retries: 7 },
   { hostname: '10.1.0.3', port: 9, enable: false, mine: 1 },
 ]
-const base = { clusters: [{ type: 'hsm2m', own: true, cluster: { cluster_id: A, ...settings, servers: ownServers } }] }
+const base = {
+  clusters: [
+    { type: 'hsm2m', own: true, cluster: { cluster_id: A, ...settings, servers: ownServers } },
+  ],
+}
 
 test("a new config of CloudHSM CLI has what AWS's configure tool writes", () => {
-  const cluster = { cluster_id: B, hsm_ca_file: '/opt/cloudhsm/etc/customerCA.crt', servers: servers('10.2.0.2') }
+  const cluster = {
+    cluster_id: B,
+    hsm_ca_file: '/opt/cloudhsm/etc/customerCA.crt',
+    servers: servers('10.2.0.2'),
+  }
   expect(updatedCliConfig(new Map([[B, hsms('10.2.0.2')]]))).toEqual({
     clusters: [{ type: 'hsm1', cluster }],
     logging: {

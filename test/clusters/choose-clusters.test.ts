@@ -8,7 +8,11 @@ import { ACCOUNT, clusterOf, hsmOf, MemoryAws, twoClones } from '../helpers/clus
 
 const { a, b } = twoClones()
 const c = clusterOf('c', 'ap-south-1', [hsmOf('c', 2)])
-const [A, B, C] = [a, b, c].map(({ region, clusterId }) => `${region}/${clusterId}`) as [string, string, string]
+const [A, B, C] = [a, b, c].map(({ region, clusterId }) => `${region}/${clusterId}`) as [
+  string,
+  string,
+  string,
+]
 
 const discover = (aws: MemoryAws, named: readonly string[], skip: readonly string[] = []) =>
   discoverFamily(aws, new MemoryCache(), named.map(ref), skip)
@@ -35,12 +39,18 @@ test.each<[string, Partial<Cluster>]>([
   ['NOT_A_CLONE', { certificateFingerprint: 'e'.repeat(64) as Sha256 }],
   ['CLONE_NOT_VERIFIED', { certificateFingerprint: null, sourceBackupId: 'backup-purged' }],
 ])('a destination is refused with %s', async (code, change) => {
-  await expect(discover(new MemoryAws([a, { ...b, ...change }]), [A, B])).rejects.toMatchObject({ code })
+  await expect(discover(new MemoryAws([a, { ...b, ...change }]), [A, B])).rejects.toMatchObject({
+    code,
+  })
 })
 
 test("a clone that is neither named nor skipped is reported, unless it's deleted", async () => {
-  expect((await discover(new MemoryAws([a, b, c]), [A, B])).forgotten).toMatchObject([{ clusterId: c.clusterId }])
-  expect((await discover(new MemoryAws([a, b, { ...c, state: 'DELETED' }]), [A, B])).clusters).toHaveLength(2)
+  expect((await discover(new MemoryAws([a, b, c]), [A, B])).forgotten).toMatchObject([
+    { clusterId: c.clusterId },
+  ])
+  expect(
+    (await discover(new MemoryAws([a, b, { ...c, state: 'DELETED' }]), [A, B])).clusters,
+  ).toHaveLength(2)
 })
 
 test.each([C, c.clusterId, c.region])('a clone that --skip %s names comes last', async (skip) => {
@@ -48,7 +58,10 @@ test.each([C, c.clusterId, c.region])('a clone that --skip %s names comes last',
   expect(hsmCounts(found)).toEqual(['us-east-1 3', 'eu-west-1 2', 'ap-south-1 1'])
 })
 
-test.each([A, a.region])("the Region of a source that --skip %s names isn't asked", async (skip) => {
+test.each([
+  A,
+  a.region,
+])("the Region of a source that --skip %s names isn't asked", async (skip) => {
   const aws = new MemoryAws([a, b])
   expect(hsmCounts(await discover(aws, [A, B], [skip]))).toEqual(['us-east-1 0', 'eu-west-1 2'])
   expect(aws.asked).not.toContain(a.region)

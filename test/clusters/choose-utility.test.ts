@@ -1,5 +1,9 @@
 import { expect, test } from '@jest/globals'
-import { chooseUtility, migrationWarnings, outOfSupport } from '../../src/clusters/choose-utility.js'
+import {
+  chooseUtility,
+  migrationWarnings,
+  outOfSupport,
+} from '../../src/clusters/choose-utility.js'
 import { clusterOf, twoClones } from '../helpers/clusters.js'
 import { operatorErrorOf } from '../helpers/errors.js'
 
@@ -13,7 +17,10 @@ test.each([
   ['cmu', 'hsm1.medium', 'cmu'],
   ['cloudhsm-cli', 'hsm1.medium', 'cloudhsm-cli'],
 ] as const)('--utility %s with %s clusters means %s', (choice, hsmType, utility) => {
-  expect(chooseUtility(choice, Object.values(twoClones(hsmType)))).toEqual({ utility, warnings: [] })
+  expect(chooseUtility(choice, Object.values(twoClones(hsmType)))).toEqual({
+    utility,
+    warnings: [],
+  })
 })
 
 test('clusters of both HSM types use CloudHSM CLI, with a warning about the older one', () => {
@@ -52,7 +59,7 @@ test('a migration gets a warning while it can be rolled back, or if AWS sends an
     clusterOf('a', 'us-east-1', [], { hsmTypeRollbackExpiration })
   const warningCount = (until: string | null) =>
     migrationWarnings([migrated(until)], new Date('2026-11-29T12:00:00Z')).length
-  expect(['2026-11-29T12:00:01.000Z', '2026-11-29T12:00:00.000Z', '"soon"', null].map(warningCount)).toEqual([
-    1, 0, 1, 0,
-  ])
+  expect(
+    ['2026-11-29T12:00:01.000Z', '2026-11-29T12:00:00.000Z', '"soon"', null].map(warningCount),
+  ).toEqual([1, 0, 1, 0])
 })

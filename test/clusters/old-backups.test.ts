@@ -8,13 +8,36 @@ import type { RotationState } from '../../src/rotation/history/state.js'
 import { discoveryOf, twoClones } from '../helpers/clusters.js'
 import { A, B, march, rotated, WITHOUT_B } from '../report/rotations.js'
 
-const backupOf = ({ clusterId, region }: KnownCluster, createdAt: string, change = {}): ClusterBackup => ({
-  ...{ backupId: `backup-${createdAt}`, region, account: null, clusterId, state: 'READY', createdAt, seen: 'live' },
-  ...{ sourceRegion: null, sourceBackup: null, sourceCluster: null, profile: null, roleArn: null, ...change },
+const backupOf = (
+  { clusterId, region }: KnownCluster,
+  createdAt: string,
+  change = {},
+): ClusterBackup => ({
+  ...{
+    backupId: `backup-${createdAt}`,
+    region,
+    account: null,
+    clusterId,
+    state: 'READY',
+    createdAt,
+    seen: 'live',
+  },
+  ...{
+    sourceRegion: null,
+    sourceBackup: null,
+    sourceCluster: null,
+    profile: null,
+    roleArn: null,
+    ...change,
+  },
 })
 const listed = (everyBackup: ClusterBackup[], rotation: RotationState, ...later: RotationState[]) =>
-  listBackups({ ...discoveryOf(Object.values(twoClones())), everyBackup }, passwordChangeOf(rotation, later))
-const passwords = (...parameters: Parameters<typeof listed>) => listed(...parameters).map(({ password }) => password)
+  listBackups(
+    { ...discoveryOf(Object.values(twoClones())), everyBackup },
+    passwordChangeOf(rotation, later),
+  )
+const passwords = (...parameters: Parameters<typeof listed>) =>
+  listed(...parameters).map(({ password }) => password)
 
 test('a backup has the old password before a rotation, the new one after it, and an unknown one close to it', () => {
   const backups = ['02:59', '03:01', '03:29', '03:31'].map((time) => backupOf(A, march(2, time)))
@@ -41,11 +64,18 @@ test('a backup gets a delete command only if its Region has a ready backup of it
 })
 
 test("a backup of an unrelated cluster isn't listed", () => {
-  expect(listed([backupOf(A, march(1), { clusterId: 'cluster-unrelated' })], rotated(2))).toEqual([])
+  expect(listed([backupOf(A, march(1), { clusterId: 'cluster-unrelated' })], rotated(2))).toEqual(
+    [],
+  )
 })
 
 test("clusters backups doesn't claim that there are none if a Region didn't list them", () => {
-  const denied = { kind: 'denied', operation: 'DescribeBackups', error: 'no', named: false } as const
+  const denied = {
+    kind: 'denied',
+    operation: 'DescribeBackups',
+    error: 'no',
+    named: false,
+  } as const
   const discovery = discoveryOf([], [{ region: 'eu-west-1', profile: null, ...denied }])
   expect(renderBackups('r-1', [], discovery)[0]).toMatch(/^Can't check all backups/)
 })

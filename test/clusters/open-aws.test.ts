@@ -1,7 +1,14 @@
 import { expect, test } from '@jest/globals'
 import type { Cluster, KnownCluster } from '../../src/clusters/cluster.js'
 import { awsInventory } from '../../src/clusters/open-aws.js'
-import { ACCOUNT, clusterOf, discoveryOf, hsmOf, MemoryAws, twoClones } from '../helpers/clusters.js'
+import {
+  ACCOUNT,
+  clusterOf,
+  discoveryOf,
+  hsmOf,
+  MemoryAws,
+  twoClones,
+} from '../helpers/clusters.js'
 
 const { a, b } = twoClones()
 const known = ({ clusterId, region, profile }: Cluster): KnownCluster => ({
@@ -34,10 +41,16 @@ test.each([
 
 test("a cluster in a Region that fails isn't reported as deleted", async () => {
   const aws = new MemoryAws([a, b], { 'eu-west-1': 'fails' })
-  expect(await listingOf(aws, known(b))).toEqual({ kind: 'no-answer', detail: 'connection refused' })
+  expect(await listingOf(aws, known(b))).toEqual({
+    kind: 'no-answer',
+    detail: 'connection refused',
+  })
 })
 
-test.each(['prod', 'standby'])('a cluster recorded with profile prod is found by profile %s', async (profile) => {
+test.each([
+  'prod',
+  'standby',
+])('a cluster recorded with profile prod is found by profile %s', async (profile) => {
   const aws = new MemoryAws([{ ...b, profile }])
   aws.scope = { ...aws.scope, profiles: ['standby'] }
   expect(await listingOf(aws, { ...known(b), profile: 'prod' })).toMatchObject({ state: 'ACTIVE' })

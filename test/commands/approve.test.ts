@@ -19,7 +19,12 @@ let cwd = ''
 beforeAll(async () => {
   cwd = await newFolder()
   const { key, privateKey, publicKey } = keysOf('alice')
-  const encrypted = key.export({ type: 'pkcs8', format: 'pem', cipher: 'aes-256-cbc', passphrase: 'TEST-key-1' })
+  const encrypted = key.export({
+    type: 'pkcs8',
+    format: 'pem',
+    cipher: 'aes-256-cbc',
+    passphrase: 'TEST-key-1',
+  })
   const files = { 'alice.key': privateKey, 'alice.pem': publicKey, 'encrypted.key': encrypted }
   for (const [name, content] of Object.entries(files)) await writeFile(join(cwd, name), content)
 })
@@ -29,7 +34,15 @@ const post = async (fields: Partial<SigningRequest> = {}, token: Uint8Array = TO
 
 const approve = (folder: string, key = 'alice.key', passphrase = 'TEST-key-1') =>
   lockstepInWorker(
-    ['approve', folder, '--as=alice', `--key=${key}`, '--key-passphrase=env:PHRASE', '--yes', '--json'],
+    [
+      'approve',
+      folder,
+      '--as=alice',
+      `--key=${key}`,
+      '--key-passphrase=env:PHRASE',
+      '--yes',
+      '--json',
+    ],
     {
       cwd,
       env: { PHRASE: passphrase },
@@ -52,7 +65,10 @@ test.each([
 ])('approve shows the request and its code, and signs with %s', async (key) => {
   const { folder } = await post()
   const { exitCode, json, stderr } = await approve(folder, key)
-  expect([exitCode, json]).toEqual([0, { path: folder, name: 'alice', signature: join(folder, 'alice.sig') }])
+  expect([exitCode, json]).toEqual([
+    0,
+    { path: folder, name: 'alice', signature: join(folder, 'alice.sig') },
+  ])
   expect(stderr).toContain('to set a new password for CU:app on us-east-1/cluster-aaaaaaaaaaa')
   expect(stderr).toContain(codeOf(requestOf()))
   expect(await isSigned(folder)).toBe(true)
@@ -64,9 +80,15 @@ test('the openssl line in REQUEST.txt signs without lockstep', async () => {
   expect(await isSigned(folder)).toBe(true)
 })
 
-test.each(['request.json', 'REQUEST.txt'])('approve refuses a request whose %s was edited', async (file) => {
+test.each([
+  'request.json',
+  'REQUEST.txt',
+])('approve refuses a request whose %s was edited', async (file) => {
   const { folder } = await post()
-  await writeFile(join(folder, file), (await readFile(join(folder, file), 'utf8')).replace('CU:app', 'CO:admin'))
+  await writeFile(
+    join(folder, file),
+    (await readFile(join(folder, file), 'utf8')).replace('CU:app', 'CO:admin'),
+  )
   expect(await refusalOf(folder)).toEqual([3, 'REQUEST_MODIFIED'])
 })
 
@@ -93,7 +115,9 @@ test('approve names the requests in a directory, and refuses one that is closed'
   const { folder, close } = await post()
   const { error } = (await approve(dirname(folder))).json
   expect(error.next).toMatchObject([
-    { command: `lockstep approve ${folder} --as alice --key alice.key --key-passphrase env:PHRASE --yes` },
+    {
+      command: `lockstep approve ${folder} --as alice --key alice.key --key-passphrase env:PHRASE --yes`,
+    },
   ])
   await close('canceled')
   expect(await refusalOf(folder)).toEqual([3, 'REQUEST_CLOSED'])
@@ -111,14 +135,25 @@ const OWN_LOGIN = { user: 'CO:alice' as UserKey, signers: ['alice'], needed: 1 }
 
 const postAs = (kind: 'quorum' | 'mfa', token: Buffer, digest: Buffer, fields = {}) =>
   post(
-    { kind, ...(kind === 'mfa' && OWN_LOGIN), ...fields, digests: [{ hsmId: null, sha256: digest.toString('hex') }] },
+    {
+      kind,
+      ...(kind === 'mfa' && OWN_LOGIN),
+      ...fields,
+      digests: [{ hsmId: null, sha256: digest.toString('hex') }],
+    },
     token,
   )
 
 test.each([
   ['quorum', "CloudHSM CLI's", TOKEN, DIGEST, 'any one change to users'],
   ['quorum', "CMU's", recordOf(3), sha256(recordOf(3)), 'any one change to users'],
-  ['mfa', "CloudHSM CLI's", CLI_MFA, DIGEST, 'a login as any user that has this key, on any cluster'],
+  [
+    'mfa',
+    "CloudHSM CLI's",
+    CLI_MFA,
+    DIGEST,
+    'a login as any user that has this key, on any cluster',
+  ],
   ['mfa', "CMU's", CMU_MFA, DIGEST, 'a login as any user that has this key, on any cluster'],
 ] as const)('for %s with %s token, approve and REQUEST.txt say what the signature allows', async (kind, _, token, digest, effect) => {
   const { folder } = await postAs(kind, token, digest)
@@ -134,7 +169,12 @@ test.each([
   ['quorum', "CMU's MFA token", CMU_MFA, DIGEST],
   ['quorum', "the hash of CMU's MFA token", CMU_MFA, sha256(CMU_MFA)],
   ['quorum', 'a digest that is dressed up as one', quorumWith({ approval_data: 'AAAA' }), DIGEST],
-  ['quorum', "CloudHSM CLI's token for another service", quorumWith({ service: 'quorum-management' }), DIGEST],
+  [
+    'quorum',
+    "CloudHSM CLI's token for another service",
+    quorumWith({ service: 'quorum-management' }),
+    DIGEST,
+  ],
   ['quorum', "CMU's token for another service", recordOf(4), sha256(recordOf(4))],
   ['quorum', 'a text', TEXT, sha256(TEXT)],
   [
@@ -146,7 +186,10 @@ test.each([
   ['mfa', "CloudHSM CLI's quorum token", TOKEN, DIGEST],
   ['mfa', "CMU's quorum token", recordOf(3), sha256(recordOf(3))],
 ] as const)('approve refuses a request for %s that has %s', async (kind, _, token, digest) => {
-  expect(await refusalOf((await postAs(kind, token, digest)).folder)).toEqual([3, 'REQUEST_MODIFIED'])
+  expect(await refusalOf((await postAs(kind, token, digest)).folder)).toEqual([
+    3,
+    'REQUEST_MODIFIED',
+  ])
 })
 
 test('approve refuses a request for MFA that names another user than the signer', async () => {
@@ -177,7 +220,8 @@ test.each([
   ['token is a link', (folder: string) => replaceByLink(join(folder, 'token'))],
   [
     'token is a pipe',
-    (folder: string) => rm(join(folder, 'token')).then(() => execFileSync('mkfifo', [join(folder, 'token')])),
+    (folder: string) =>
+      rm(join(folder, 'token')).then(() => execFileSync('mkfifo', [join(folder, 'token')])),
   ],
 ])('approve refuses a request whose %s', async (_, change) => {
   const { folder } = await post()

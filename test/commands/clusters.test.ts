@@ -11,12 +11,20 @@ const C = 'cluster-ccccccccccc'
 const { a, b } = twoClones()
 
 /** Real discovery over the AWS answers of a fixture. */
-const aws = (name: string, failures: Partial<Record<string, DiscoveryProblem['kind']>> = {}): ClusterSource => ({
+const aws = (
+  name: string,
+  failures: Partial<Record<string, DiscoveryProblem['kind']>> = {},
+): ClusterSource => ({
   discover: (scope) =>
-    discoverClusters({ api: new FixtureApi(fixture(name), failures), cache: new MemoryCache() }, scope),
+    discoverClusters(
+      { api: new FixtureApi(fixture(name), failures), cache: new MemoryCache() },
+      scope,
+    ),
 })
-const list = (source: ClusterSource, ...flags: string[]) => run(['clusters', 'list', ...flags], source)
-const verify = (source: ClusterSource, ...words: string[]) => run(['clusters', 'verify', ...words], source)
+const list = (source: ClusterSource, ...flags: string[]) =>
+  run(['clusters', 'list', ...flags], source)
+const verify = (source: ClusterSource, ...words: string[]) =>
+  run(['clusters', 'verify', ...words], source)
 
 delete process.env['AWS_ENDPOINT_URL']
 delete process.env['LOCKSTEP_REGIONS']
@@ -43,8 +51,14 @@ test('clusters list --verbose adds each HSM, and why the clusters are clones', a
 })
 
 test("clusters list marks what isn't ACTIVE, and escapes control characters from AWS", async () => {
-  const degraded = { ...a, state: 'AC\u001b[2JTIVE', hsms: [hsmOf('a', 2), hsmOf('a', 3, { state: 'DEGRADED' })] }
-  expect((await list(new MemoryClusterSource([degraded, b]))).stdout).toContain('AC\\x1b[2JTIVE, 1 not ACTIVE')
+  const degraded = {
+    ...a,
+    state: 'AC\u001b[2JTIVE',
+    hsms: [hsmOf('a', 2), hsmOf('a', 3, { state: 'DEGRADED' })],
+  }
+  expect((await list(new MemoryClusterSource([degraded, b]))).stdout).toContain(
+    'AC\\x1b[2JTIVE, 1 not ACTIVE',
+  )
 })
 
 test('clusters list names the profile and account, and repeats them in the next command', async () => {
@@ -55,15 +69,32 @@ test('clusters list names the profile and account, and repeats them in the next 
 })
 
 test('clusters list --json has clusters, their HSMs and their families', async () => {
-  const { clusters, families, problems } = JSON.parse((await list(aws('three-regions-mixed'), '--json')).stdout)
+  const { clusters, families, problems } = JSON.parse(
+    (await list(aws('three-regions-mixed'), '--json')).stdout,
+  )
   const clones = families.find(({ clusterIds }: { clusterIds: string[] }) => clusterIds.includes(A))
   expect([clones.clusterIds, problems]).toEqual([[A, B], []])
   expect(clusters).toMatchObject([
     { clusterId: C },
     {
-      ...{ clusterId: B, region: 'eu-west-1', profile: null, state: 'ACTIVE', hsmType: 'hsm2m.medium', mode: 'FIPS' },
+      ...{
+        clusterId: B,
+        region: 'eu-west-1',
+        profile: null,
+        state: 'ACTIVE',
+        hsmType: 'hsm2m.medium',
+        mode: 'FIPS',
+      },
       ...{ sourceBackupId: 'backup-bbbbbbbbbb2', family: clones.family },
-      hsms: [{ hsmId: 'hsm-bbbbbbbbbb2', eniIp: '10.2.0.11', availabilityZone: 'eu-west-1a', state: 'ACTIVE' }, {}],
+      hsms: [
+        {
+          hsmId: 'hsm-bbbbbbbbbb2',
+          eniIp: '10.2.0.11',
+          availabilityZone: 'eu-west-1a',
+          state: 'ACTIVE',
+        },
+        {},
+      ],
     },
     { clusterId: A, family: clones.family },
   ])
@@ -74,13 +105,24 @@ test('clusters list without clusters says where it searched', async () => {
   const { stdout, exitCode } = await list({
     discover: (scope) => discoverClusters({ api, cache: new MemoryCache() }, scope),
   })
-  expect([exitCode, stdout]).toEqual([0, expect.stringMatching(/^No clusters found\nSearched only eu-west-1\./)])
+  expect([exitCode, stdout]).toEqual([
+    0,
+    expect.stringMatching(/^No clusters found\nSearched only eu-west-1\./),
+  ])
 })
 
-test.each([[[]], [['--json']]])('clusters list %j names a denied Region on stderr, and exits with 6', async (flags) => {
-  const { stdout, stderr, exitCode } = await list(aws('three-regions-mixed', { 'us-east-1': 'denied' }), ...flags)
+test.each([
+  [[]],
+  [['--json']],
+])('clusters list %j names a denied Region on stderr, and exits with 6', async (flags) => {
+  const { stdout, stderr, exitCode } = await list(
+    aws('three-regions-mixed', { 'us-east-1': 'denied' }),
+    ...flags,
+  )
   expect([exitCode, stdout]).toEqual([6, expect.stringContaining(B)])
-  expect(stderr).toContain('Incomplete: us-east-1 denied cloudhsm:DescribeClusters: made to fail: denied\nAllow')
+  expect(stderr).toContain(
+    'Incomplete: us-east-1 denied cloudhsm:DescribeClusters: made to fail: denied\nAllow',
+  )
 })
 
 test("clusters list doesn't rule out clones in a Region that didn't answer", async () => {
@@ -99,13 +141,21 @@ test("clusters list names a Region that isn't enabled, and exits with 6 only if 
 })
 
 test('clusters list exits with 6 if a Region that every account has rejects the credentials', async () => {
-  const { exitCode, stderr } = await list(aws('three-regions-mixed', { 'us-east-1': 'not-enabled' }))
-  expect([exitCode, stderr]).toEqual([6, expect.stringContaining('us-east-1 rejected the credentials')])
+  const { exitCode, stderr } = await list(
+    aws('three-regions-mixed', { 'us-east-1': 'not-enabled' }),
+  )
+  expect([exitCode, stderr]).toEqual([
+    6,
+    expect.stringContaining('us-east-1 rejected the credentials'),
+  ])
 })
 
 test("clusters list exits with 6 if AWS's records conflict", async () => {
   const { stderr, exitCode } = await list(aws('lineage-against-certificates'))
-  expect([exitCode, stderr]).toEqual([6, expect.stringMatching(/records conflict: .* different cluster certificates/)])
+  expect([exitCode, stderr]).toEqual([
+    6,
+    expect.stringMatching(/records conflict: .* different cluster certificates/),
+  ])
 })
 
 test.each([
@@ -133,7 +183,10 @@ test.each([
   ['three-regions-mixed', [A, B, C], 'not-a-clone', 4, 6],
 ])('clusters verify in %s calls %j %s', async (name, clusterIds, verdict, certainty, expectedCode) => {
   const { stdout, exitCode } = await verify(aws(name), ...clusterIds, '--json')
-  expect([exitCode, JSON.parse(stdout)]).toMatchObject([expectedCode, { verdict, certainty, clusterIds }])
+  expect([exitCode, JSON.parse(stdout)]).toMatchObject([
+    expectedCode,
+    { verdict, certainty, clusterIds },
+  ])
 })
 
 test('clusters verify shows its evidence and its doubts', async () => {
@@ -166,8 +219,15 @@ test('clusters verify suggests the cluster that a misspelled ID may mean', async
   expect([exitCode, stderr]).toEqual([3, expect.stringContaining(`Did you mean eu-west-1/${B}?`)])
 })
 
-test.each([B, `eu-west-1/${B}`])("clusters verify doesn't call %s missing if its Region didn't answer", async (ref) => {
-  const { stderr } = await verify(aws('two-regions-one-family', { 'eu-west-1': 'unreachable' }), A, ref)
+test.each([
+  B,
+  `eu-west-1/${B}`,
+])("clusters verify doesn't call %s missing if its Region didn't answer", async (ref) => {
+  const { stderr } = await verify(
+    aws('two-regions-one-family', { 'eu-west-1': 'unreachable' }),
+    A,
+    ref,
+  )
   expect(stderr).toContain(`Error: can't check whether ${ref} exists\n`)
   expect(stderr).toContain("eu-west-1 didn't answer")
 })

@@ -20,8 +20,13 @@ const replaced = { ...a, hsms: [hsmOf('a', 3), hsmOf('a', 4)] }
 const hsm1 = (cluster: Cluster) => ({ ...cluster, hsmType: 'hsm1.medium' })
 
 const generate = (clusters: readonly Cluster[], ...flags: string[]) => {
-  const named = clusters.map(({ clusterId }, index) => `--${index === 0 ? 'source' : 'destination'}=${clusterId}`)
-  return run(['config', 'generate', ...named, `--out=${out}`, ...flags], new MemoryClusterSource(clusters))
+  const named = clusters.map(
+    ({ clusterId }, index) => `--${index === 0 ? 'source' : 'destination'}=${clusterId}`,
+  )
+  return run(
+    ['config', 'generate', ...named, `--out=${out}`, ...flags],
+    new MemoryClusterSource(clusters),
+  )
 }
 const refusal = async (clusters: readonly Cluster[]) => {
   const { exitCode, stdout } = await generate(clusters, '--json')
@@ -31,24 +36,42 @@ const text = () => readFile(out, 'utf8')
 const addresses = async () => (await text()).match(/(?<="hostname": ")[^"]+/g)
 const server = (hostname: string) => ({ hostname, port: 2223, enable: true })
 const cliConfig = (servers: object[], more = {}) => ({
-  clusters: [{ type: 'hsm1', cluster: { hsm_ca_file: '/srv/ca.crt', options: { own: 1 }, servers, ...more } }],
+  clusters: [
+    {
+      type: 'hsm1',
+      cluster: { hsm_ca_file: '/srv/ca.crt', options: { own: 1 }, servers, ...more },
+    },
+  ],
   logging: { log_type: 'term' },
 })
 
 test('config generate writes a file that lists the source first, with mode 0600, and nothing else', async () => {
   const { exitCode, stdout } = await generate([b, a], '--json')
-  expect([exitCode, JSON.parse(stdout)]).toMatchObject([0, { utility: 'cloudhsm-cli', changed: true }])
+  expect([exitCode, JSON.parse(stdout)]).toMatchObject([
+    0,
+    { utility: 'cloudhsm-cli', changed: true },
+  ])
   expect(await addresses()).toEqual(['10.2.0.2', '10.1.0.2', '10.1.0.3'])
-  expect([(await stat(out)).mode & 0o777, await readdir(dirname(out))]).toEqual([0o600, ['client.cfg']])
+  expect([(await stat(out)).mode & 0o777, await readdir(dirname(out))]).toEqual([
+    0o600,
+    ['client.cfg'],
+  ])
 })
 
 test('config generate --check exits with 6 if the file is missing or out of date, and never writes', async () => {
-  expect([(await generate([a, b], '--check')).exitCode, await readdir(dirname(out))]).toEqual([6, []])
+  expect([(await generate([a, b], '--check')).exitCode, await readdir(dirname(out))]).toEqual([
+    6,
+    [],
+  ])
   await generate([a, b])
   const before = await text()
   expect((await generate([a, b], '--check')).exitCode).toBe(0)
   const { exitCode, stdout } = await generate([replaced, b], '--check')
-  expect([exitCode, stdout, await text()]).toEqual([6, expect.stringMatching(/^\+.*10\.1\.0\.4/m), before])
+  expect([exitCode, stdout, await text()]).toEqual([
+    6,
+    expect.stringMatching(/^\+.*10\.1\.0\.4/m),
+    before,
+  ])
 })
 
 test('an update of a client config shows the difference and keeps settings, indentation, owner and mode', async () => {
@@ -70,7 +93,10 @@ test('the placeholder of a new installation is replaced, and clones get its sett
   expect((await text()).match(/\/srv\/ca\.crt/g)).toHaveLength(2)
 })
 
-test.each([{}, { cluster_id: b.clusterId }])('another cluster in the file stays, with a warning: %j', async (id) => {
+test.each([
+  {},
+  { cluster_id: b.clusterId },
+])('another cluster in the file stays, with a warning: %j', async (id) => {
   await writeFile(out, JSON.stringify(cliConfig([server('10.2.0.2')], id)))
   expect(JSON.parse((await generate([a], '--json')).stdout).warnings).toHaveLength(1)
   expect(await addresses()).toEqual(['10.2.0.2', '10.1.0.2', '10.1.0.3'])
@@ -89,7 +115,10 @@ test('a disabled server with a DNS name stays, with a warning', async () => {
 })
 
 test('a file that lists an HSM by its IPv6 address is up to date', async () => {
-  await writeFile(out, JSON.stringify(cliConfig([server('FD00:0::2')], { cluster_id: a.clusterId })))
+  await writeFile(
+    out,
+    JSON.stringify(cliConfig([server('FD00:0::2')], { cluster_id: a.clusterId })),
+  )
   const hsms = [hsmOf('a', 2, { eniIpV6: 'fd00::2' as EniIp })]
   expect((await generate([{ ...a, hsms }], '--check')).exitCode).toBe(0)
 })
@@ -105,7 +134,10 @@ test.each([
 })
 
 test("config generate refuses clusters that aren't clones", async () => {
-  expect(await refusal([a, { ...b, certificateFingerprint: 'e'.repeat(64) as never }])).toEqual([3, 'NOT_A_CLONE'])
+  expect(await refusal([a, { ...b, certificateFingerprint: 'e'.repeat(64) as never }])).toEqual([
+    3,
+    'NOT_A_CLONE',
+  ])
 })
 
 test("config generate refuses an HSM that isn't ACTIVE without --skip-inactive", async () => {
@@ -132,7 +164,9 @@ test("config generate --out - prints the client config, and can't be checked", a
 
 test("a new file for hsm1.medium is what CMU's configure tool writes", async () => {
   await generate([hsm1(b)])
-  expect(await text()).toBe(await readFile(projectPath('fixtures/configs/aws-configure.cfg'), 'utf8'))
+  expect(await text()).toBe(
+    await readFile(projectPath('fixtures/configs/aws-configure.cfg'), 'utf8'),
+  )
 })
 
 test("an update of CMU's file keeps its settings and lists the HSMs by server ID", async () => {
@@ -140,7 +174,11 @@ test("an update of CMU's file keeps its settings and lists the HSMs by server ID
   const before = JSON.parse(await text())
   await generate([a, b].map(hsm1))
   await generate([replaced, b].map(hsm1))
-  const servers = ['10.1.0.3', '10.1.0.4', '10.2.0.2'].map((ip) => ({ ...before.servers[0], hostname: ip, name: ip }))
+  const servers = ['10.1.0.3', '10.1.0.4', '10.2.0.2'].map((ip) => ({
+    ...before.servers[0],
+    hostname: ip,
+    name: ip,
+  }))
   expect(JSON.parse(await text())).toEqual({ ...before, servers })
   expect((await generate([replaced, b].map(hsm1), '--check')).exitCode).toBe(0)
 })

@@ -11,7 +11,11 @@ import { sharedFleet } from '../helpers/shared-fleet.js'
 import { lockstepOnTerminal } from '../helpers/terminal.js'
 import type { Workplace } from '../helpers/workplace.js'
 
-const FAMILIES = { well: testFamily('well', { source: 2 }), late: testFamily('late'), strict: testFamily('strict') }
+const FAMILIES = {
+  well: testFamily('well', { source: 2 }),
+  late: testFamily('late'),
+  strict: testFamily('strict'),
+}
 const { source: SOURCE, destination: DESTINATION } = FAMILIES.well
 // A version that is never out of support.
 const fleet = sharedFleet(FAMILIES, { behaviour: { cliVersion: '5.99.0' } })
@@ -35,9 +39,15 @@ afterEach(async () => {
   }
 })
 
-const doctor = async (args: readonly string[] = [], env: Record<string, string> = {}, at = place) => {
+const doctor = async (
+  args: readonly string[] = [],
+  env: Record<string, string> = {},
+  at = place,
+) => {
   const AWS_ENDPOINT_URL_DYNAMODB = tables.env['AWS_ENDPOINT_URL_DYNAMODB'] ?? ''
-  const { exitCode, json } = await at.run(['doctor', '--json', ...args], { env: { AWS_ENDPOINT_URL_DYNAMODB, ...env } })
+  const { exitCode, json } = await at.run(['doctor', '--json', ...args], {
+    env: { AWS_ENDPOINT_URL_DYNAMODB, ...env },
+  })
   const checks = json.checks as readonly (Omit<Checked, 'next'> & { next: NextStep[] })[]
   const fails = checks.some(({ status }) => status === 'failure')
   expect([exitCode, json.ok]).toEqual(fails ? [6, false] : [0, true])
@@ -47,12 +57,19 @@ const doctor = async (args: readonly string[] = [], env: Record<string, string> 
   return { checks, of, brief, locations: json.locations }
 }
 
-const findingWith = (status: Checked['status'], text: string) => ({ status, message: expect.stringContaining(text) })
+const findingWith = (status: Checked['status'], text: string) => ({
+  status,
+  message: expect.stringContaining(text),
+})
 
 /** The environment of a host whose client config has this CA certificate. */
 const trusting = async (hsm_ca_file: string) => {
-  const clusters = [{ type: 'hsm1', cluster: { hsm_ca_file, servers: [{ hostname: '192.0.2.1', port: 2223 }] } }]
-  return { LOCKSTEP_CLOUDHSM_CLI_CONFIG: await place.write('client.cfg', JSON.stringify({ clusters })) }
+  const clusters = [
+    { type: 'hsm1', cluster: { hsm_ca_file, servers: [{ hostname: '192.0.2.1', port: 2223 }] } },
+  ]
+  return {
+    LOCKSTEP_CLOUDHSM_CLI_CONFIG: await place.write('client.cfg', JSON.stringify({ clusters })),
+  }
 }
 
 const program = async (script: string) => {
@@ -71,14 +88,21 @@ const startFlags = (at = place) => [
 
 test('a host that is ready passes every check, and doctor leaves nothing behind', async () => {
   const table = await tables.create()
-  const flags = [...startFlags(), `--lock=dynamodb:${table}`, '--notify=sns:arn:aws:sns:eu-west-1:111122223333:hsm']
+  const flags = [
+    ...startFlags(),
+    `--lock=dynamodb:${table}`,
+    '--notify=sns:arn:aws:sns:eu-west-1:111122223333:hsm',
+  ]
   const { checks, locations } = await doctor(
     flags,
     await trusting(await place.write('ca.crt', clusterCertificate('well'))),
   )
   expect(checks.filter(({ status }) => status !== 'ok')).toEqual([])
   expect(new Set(checks.map(({ group }) => group)).size).toBe(6)
-  expect(locations).toMatchObject({ clusters: [{ isSimulator: true }, { isSimulator: true }], lock: { table } })
+  expect(locations).toMatchObject({
+    clusters: [{ isSimulator: true }, { isSimulator: true }],
+    lock: { table },
+  })
   expect(await place.kept()).toEqual({ rotations: [], store: false, locks: [] })
 })
 
@@ -93,12 +117,22 @@ test('if doctor says ready, it shows no single check, and the command that it pr
 
 test("without the flags that a start needs, doctor names them and doesn't say ready", async () => {
   const { stdout } = await place.run(['doctor', ...place.clusterFlags, '--user=CU:app_crypto'])
-  expect(stdout).toMatch(/No problems found. A rotation also needs --admin, --new-password,? and --store.\n$/)
+  expect(stdout).toMatch(
+    /No problems found. A rotation also needs --admin, --new-password,? and --store.\n$/,
+  )
 })
 
 test.each<[string, () => readonly string[], Record<string, string>]>([
-  ['a clone that is not listed', () => startFlags().filter((flag) => !flag.startsWith('--destination')), {}],
-  ['a user that no HSM has', () => startFlags().map((flag) => flag.replace('CU:app_crypto', 'CU:app_cripto')), {}],
+  [
+    'a clone that is not listed',
+    () => startFlags().filter((flag) => !flag.startsWith('--destination')),
+    {},
+  ],
+  [
+    'a user that no HSM has',
+    () => startFlags().map((flag) => flag.replace('CU:app_crypto', 'CU:app_cripto')),
+    {},
+  ],
   ['an unknown old password', () => startFlags().slice(0, -1), {}],
   [
     'a new password that is too short',
@@ -109,7 +143,8 @@ test.each<[string, () => readonly string[], Record<string, string>]>([
   ['a state folder that is read-only', startFlags, { LOCKSTEP_STATE_DIR: '/proc/lockstep' }],
   ['no utility', startFlags, { LOCKSTEP_CLOUDHSM_CLI: '/none' }],
 ])('with %s, doctor reports one problem, with the message of rotate start', async (_, flags, env) => {
-  const { error } = (await place.run(['rotate', 'start', ...flags(), '--yes', '--json'], { env })).json
+  const { error } = (await place.run(['rotate', 'start', ...flags(), '--yes', '--json'], { env }))
+    .json
   const { checks } = await doctor(flags(), env)
   expect(checks.filter(({ status }) => status === 'failure')).toMatchObject([
     { code: error.code, message: error.message },
@@ -117,21 +152,29 @@ test.each<[string, () => readonly string[], Record<string, string>]>([
 })
 
 test('on a terminal, SSH without tmux and a missing password are warnings', async () => {
-  const { screen, exitCode } = await lockstepOnTerminal(['doctor', '--admin-password=env:NOT_THERE'], {
-    cwd: place.folder,
-    env: { ...place.env, SSH_CONNECTION: '192.0.2.1 1 192.0.2.2 22', NO_COLOR: '1' },
-  })
+  const { screen, exitCode } = await lockstepOnTerminal(
+    ['doctor', '--admin-password=env:NOT_THERE'],
+    {
+      cwd: place.folder,
+      env: { ...place.env, SSH_CONNECTION: '192.0.2.1 1 192.0.2.2 22', NO_COLOR: '1' },
+    },
+  )
   expect(screen).toMatch(/! a rotation pauses .*\s+Work in tmux:\s+tmux new.*\s+! .*NOT_THERE/)
   expect(screen).toContain('No problems found.')
   expect(exitCode).toBe(0)
 })
 
 test("on a terminal, doctor warns that a new store has no old password, although it can't open the store", async () => {
-  const { screen } = await lockstepOnTerminal(['doctor', '--user=CU:app_crypto', '--store=file:new.age'], {
-    cwd: place.folder,
-    env: { ...place.env, LOCKSTEP_STORE_PASSPHRASE: '', NO_COLOR: '1' },
-  })
-  expect(screen).toMatch(/! the old password of CU:app_crypto isn't known.*--current-password prompt/s)
+  const { screen } = await lockstepOnTerminal(
+    ['doctor', '--user=CU:app_crypto', '--store=file:new.age'],
+    {
+      cwd: place.folder,
+      env: { ...place.env, LOCKSTEP_STORE_PASSPHRASE: '', NO_COLOR: '1' },
+    },
+  )
+  expect(screen).toMatch(
+    /! the old password of CU:app_crypto isn't known.*--current-password prompt/s,
+  )
 })
 
 test('misspelled and conflicting variables are warnings', async () => {
@@ -148,11 +191,16 @@ test("folders that other users can use are warnings, and those that can't be wri
   const shared = join(place.folder, 'shared')
   await mkdir(shared)
   await chmod(shared, 0o777)
-  const { checks } = await doctor(['--store=file:shared/passwords.age'], { LOCKSTEP_STATE_DIR: shared })
+  const { checks } = await doctor(['--store=file:shared/passwords.age'], {
+    LOCKSTEP_STATE_DIR: shared,
+  })
   const commands = checks.flatMap(({ next }) => next.flatMap(({ command }) => command ?? []))
   expect(commands).toEqual([`chmod 700 ${shared}`, `chmod go-w ${shared}`])
   const { brief } = await doctor([], { LOCKSTEP_STATE_DIR: '/proc/lockstep', TMPDIR: '/proc' })
-  expect([...brief('state'), ...brief('temp')]).toEqual(['failure STATE_UNWRITABLE', 'failure TEMP_UNWRITABLE'])
+  expect([...brief('state'), ...brief('temp')]).toEqual([
+    'failure STATE_UNWRITABLE',
+    'failure TEMP_UNWRITABLE',
+  ])
 })
 
 test('each SECRET is fetched, unless it needs a command', async () => {
@@ -164,11 +212,20 @@ test('each SECRET is fetched, unless it needs a command', async () => {
     '--new-password=CU:app_crypto=prompt',
     '--new-password=command:exit 1',
   ])
-  expect(brief('secrets')).toEqual(['warning', 'failure SECRET_VARIABLE', 'failure NO_TERMINAL', 'not-checked'])
+  expect(brief('secrets')).toEqual([
+    'warning',
+    'failure SECRET_VARIABLE',
+    'failure NO_TERMINAL',
+    'not-checked',
+  ])
 })
 
 test.each([
-  [['--store=file:none/passwords.age', '--store-passphrase=env:ADMIN'], 'store', 'failure STORE_UNWRITABLE'],
+  [
+    ['--store=file:none/passwords.age', '--store-passphrase=env:ADMIN'],
+    'store',
+    'failure STORE_UNWRITABLE',
+  ],
   [['--store=file:passwords.age', '--store-passphrase=prompt'], 'store', 'failure STORE_KEYS'],
   [['--store=secretsmanager:hsm/none', '--region=us-east-1'], 'store', 'failure STORE_MISSING'],
   [['--lock=dynamodb:us-east-1/none'], 'lock', 'failure LOCK_TABLE'],
@@ -182,13 +239,17 @@ test("a journal that can't be read is a warning", async () => {
   const at = await fleet.at('well')
   await mkdir(join(at.stateDir, 'rotations'), { recursive: true, mode: 0o700 })
   await at.write('state/rotations/r-20260301-031500-k7q2.jsonl', 'no journal\nat all\n')
-  expect((await doctor([], {}, at)).of('journals')).toMatchObject([findingWith('warning', 'r-20260301-031500-k7q2')])
+  expect((await doctor([], {}, at)).of('journals')).toMatchObject([
+    findingWith('warning', 'r-20260301-031500-k7q2'),
+  ])
 })
 
 test('an open rotation is found in the journal or the store, with a command that completes it', async () => {
   const at = await fleet.at('late')
   await at.start(['--pause-before=canary'])
-  expect((await doctor(at.clusterFlags, {}, at)).brief('journals')).toEqual(['warning ROTATION_IN_PROGRESS'])
+  expect((await doctor(at.clusterFlags, {}, at)).brief('journals')).toEqual([
+    'warning ROTATION_IN_PROGRESS',
+  ])
   expect((await doctor(place.clusterFlags, {}, at)).brief('journals')).toEqual([])
   const flags = [...at.clusterFlags, '--user=CU:app_crypto', ...at.resumeFlags]
   const otherHost = await doctor(flags, { LOCKSTEP_STATE_DIR: join(at.folder, 'other') }, at)
@@ -199,10 +260,16 @@ test('an open rotation is found in the journal or the store, with a command that
 })
 
 test.each([
-  ['cloudhsm-cli', 'echo "error while loading shared libraries: libssl.so.3"; exit 127', 'failure UTILITY_CANNOT_RUN'],
+  [
+    'cloudhsm-cli',
+    'echo "error while loading shared libraries: libssl.so.3"; exit 127',
+    'failure UTILITY_CANNOT_RUN',
+  ],
   ['cloudhsm-cli', 'echo 5.11.0', 'failure CLI_TOO_OLD'],
 ])('a %s that does `%s` is a %s', async (utility, script, finding) => {
-  expect((await doctor([`--utility=${utility}`], await program(script))).brief('utility')).toEqual([finding])
+  expect((await doctor([`--utility=${utility}`], await program(script))).brief('utility')).toEqual([
+    finding,
+  ])
 })
 
 test.each([
@@ -229,7 +296,11 @@ test("a utility that can read only its own client config fails if that doesn't l
 })
 
 const issued = async (from: string, until: string) => {
-  const options = { notBeforeDate: new Date(from), notAfterDate: new Date(until), keyType: 'ec' } as const
+  const options = {
+    notBeforeDate: new Date(from),
+    notAfterDate: new Date(until),
+    keyType: 'ec',
+  } as const
   return (await generate([{ name: 'commonName', value: 'Test CA' }], options)).cert
 }
 
@@ -239,7 +310,10 @@ test.each([
   ["isn't valid before 2090-01-01", () => issued('2090-01-01', '2091-01-01')],
   [`didn't issue the certificate of ${SOURCE}`, async () => clusterCertificate('late')],
 ])('a CA file that %s is a failure', async (text, make) => {
-  const { of } = await doctor(place.clusterFlags, await trusting(await place.write('other.crt', await make())))
+  const { of } = await doctor(
+    place.clusterFlags,
+    await trusting(await place.write('other.crt', await make())),
+  )
   expect(of('certificate')).toMatchObject([findingWith('failure', text)])
 })
 
@@ -275,7 +349,9 @@ test("if AWS rejects the time of a request, a start names this host's clock", as
 
 test("a secret that isn't found is called missing only in the account that was asked", async () => {
   const { of } = await doctor(['--store=secretsmanager:hsm/none', '--region=us-east-1'])
-  expect(of('store')).toMatchObject([findingWith('failure', "isn't in the account of your default credentials")])
+  expect(of('store')).toMatchObject([
+    findingWith('failure', "isn't in the account of your default credentials"),
+  ])
 })
 
 test('denied calls are named, the cluster that AWS shows is still reached, and the rest is not checked', async () => {
@@ -292,16 +368,22 @@ test('denied calls are named, the cluster that AWS shows is still reached, and t
 test("an HSM that isn't ACTIVE is a failure", async () => {
   const [hsmId = ''] = (await place.hsmIds()).source
   await fault('degraded', '--hsm', hsmId)
-  expect((await doctor(place.clusterFlags)).of('clusters').at(-1)).toMatchObject(findingWith('failure', hsmId))
+  expect((await doctor(place.clusterFlags)).of('clusters').at(-1)).toMatchObject(
+    findingWith('failure', hsmId),
+  )
 })
 
 test('a locked user and missing approvers are failures', async () => {
   const at = await fleet.at('strict')
   const cluster = ['--cluster', FAMILIES.strict.source.split('/')[1] ?? '']
   await fleet.fault('failures', ...cluster, '--user', 'CU:app_crypto', '--count', '5')
-  expect((await doctor(startFlags(at), {}, at)).brief('clusters').at(-1)).toBe('failure USER_LOCKED')
+  expect((await doctor(startFlags(at), {}, at)).brief('clusters').at(-1)).toBe(
+    'failure USER_LOCKED',
+  )
   await fleet.fault('quorum', ...cluster)
-  expect((await doctor(startFlags(at), {}, at)).brief('clusters').at(-1)).toBe('failure QUORUM_REQUIRED')
+  expect((await doctor(startFlags(at), {}, at)).brief('clusters').at(-1)).toBe(
+    'failure QUORUM_REQUIRED',
+  )
 })
 
 test("an admin that doesn't exist, or whose last login failed, is a failure", async () => {
@@ -321,7 +403,9 @@ test('an HSM that refuses connections is named, with a command that tests its po
   await fault('unreachable', '--hsm', hsmId)
   const { stdout } = await place.run(['doctor', ...place.clusterFlags])
   expect(stdout).toMatch(
-    new RegExp(`1 of 2 HSMs on port 2223\\n {2}${hsmId} \\((.*)\\).*\\n.*\\n {4}nc -vz \\1 2223\\n`),
+    new RegExp(
+      `1 of 2 HSMs on port 2223\\n {2}${hsmId} \\((.*)\\).*\\n.*\\n {4}nc -vz \\1 2223\\n`,
+    ),
   )
   expect(stdout).toMatch(/\nNot ready: 1 problem. All \d+ checks: lockstep doctor .* --verbose\n$/)
 })
@@ -333,15 +417,28 @@ const statements = async (...flags: string[]) => {
 
 test('--print-policy allows only what the flags need, and calls no AWS service', async () => {
   const topic = 'arn:aws:sns:eu-west-1:111122223333:hsm'
-  const flags = ['--store=secretsmanager:hsm/{user}', '--user=CU:App', '--lock=dynamodb:us-east-1/locks']
-  expect(await statements('--region=eu-west-1', ...flags, `--notify=sns:${topic}?profile=ops`)).toMatchObject([
+  const flags = [
+    '--store=secretsmanager:hsm/{user}',
+    '--user=CU:App',
+    '--lock=dynamodb:us-east-1/locks',
+  ]
+  expect(
+    await statements('--region=eu-west-1', ...flags, `--notify=sns:${topic}?profile=ops`),
+  ).toMatchObject([
     { Resource: ['*'], Condition: { StringEquals: { 'aws:RequestedRegion': ['eu-west-1'] } } },
-    { Sid: 'StorePasswords', Resource: ['arn:aws:secretsmanager:eu-west-1:*:secret:hsm/app-??????'] },
+    {
+      Sid: 'StorePasswords',
+      Resource: ['arn:aws:secretsmanager:eu-west-1:*:secret:hsm/app-??????'],
+    },
     ...['kms:Decrypt', 'kms:GenerateDataKey'].map((action) => ({
       Action: [action],
       Resource: ['arn:aws:kms:eu-west-1:*:key/*'],
       Condition: {
-        StringLike: { 'kms:EncryptionContext:SecretARN': ['arn:aws:secretsmanager:eu-west-1:*:secret:hsm/app-??????'] },
+        StringLike: {
+          'kms:EncryptionContext:SecretARN': [
+            'arn:aws:secretsmanager:eu-west-1:*:secret:hsm/app-??????',
+          ],
+        },
       },
     })),
     { Sid: 'ShareLocks', Resource: ['arn:aws:dynamodb:us-east-1:*:table/locks'] },
@@ -362,7 +459,10 @@ test("--print-policy in GovCloud uses that partition, the source's Region and th
     { Sid: 'AssumeRoles', Resource: [role] },
     { Sid: 'FindClusters' },
     { Action: ['account:ListRegions'], Resource: ['*'] },
-    { Sid: 'StorePasswords', Resource: ['arn:aws-us-gov:secretsmanager:us-gov-west-1:111122223333:secret:hsm-??????'] },
+    {
+      Sid: 'StorePasswords',
+      Resource: ['arn:aws-us-gov:secretsmanager:us-gov-west-1:111122223333:secret:hsm-??????'],
+    },
     { Sid: 'ReadPasswords', Resource: [secret, replica, `${secret}-??????`, `${replica}-??????`] },
     { Sid: 'DecryptSecrets' },
     { Sid: 'EncryptSecrets', Resource: ['arn:aws-us-gov:kms:us-gov-west-1:111122223333:key/*'] },

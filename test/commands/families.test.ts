@@ -18,9 +18,15 @@ beforeEach(async () => {
 
 const { a, b: original } = twoClones()
 const b = { ...original, sourceBackupId: 'backup-bbbbbbbbbb2' }
-const unrelated = clusterOf('c', 'ap-south-1', [hsmOf('c', 2)], { certificateFingerprint: '0'.repeat(64) as Sha256 })
+const unrelated = clusterOf('c', 'ap-south-1', [hsmOf('c', 2)], {
+  certificateFingerprint: '0'.repeat(64) as Sha256,
+})
 
-const init = (clusters: readonly Cluster[], words: string[] = [], problems: DiscoveryProblem[] = []) =>
+const init = (
+  clusters: readonly Cluster[],
+  words: string[] = [],
+  problems: DiscoveryProblem[] = [],
+) =>
   run(['families', 'init', ...words, `--file=${path}`], new MemoryClusterSource(clusters, problems))
 const commandsIn = (text: string) => text.match(/(?<=^#? +lockstep ).*(?= --file)/gm)
 
@@ -54,7 +60,10 @@ test('families init without a user leaves one line to uncomment, and says how to
 test('families init gives the name to the largest family, numbers the others, and gives each its own store', async () => {
   await init([a, b, unrelated], ['hsm'])
   expect(await readFamilies(path)).toMatchObject([
-    { name: 'hsm', settings: { source: `us-east-1/${a.clusterId}`, store: expect.stringMatching(/hsm\.age$/) } },
+    {
+      name: 'hsm',
+      settings: { source: `us-east-1/${a.clusterId}`, store: expect.stringMatching(/hsm\.age$/) },
+    },
     { name: 'hsm-2', settings: { store: expect.stringMatching(/hsm-2\.age$/) } },
   ])
 })
@@ -74,11 +83,18 @@ test('families init writes a single profile once, and several before each cluste
   ])
   path += '2'
   await init([{ ...a, profile: 'prod' }], ['--profile=prod', '--profile=standby'])
-  expect(await readFamilies(path)).toMatchObject([{ settings: { source: `prod:us-east-1/${a.clusterId}` } }])
+  expect(await readFamilies(path)).toMatchObject([
+    { settings: { source: `prod:us-east-1/${a.clusterId}` } },
+  ])
 })
 
 test("families init names a clone without HSMs and a Region that didn't answer", async () => {
-  const failure = { kind: 'unreachable', operation: 'DescribeClusters', error: 'timed out', named: false } as const
+  const failure = {
+    kind: 'unreachable',
+    operation: 'DescribeClusters',
+    error: 'timed out',
+    named: false,
+  } as const
   const { stdout, stderr } = await init(
     [a, { ...b, hsms: [] }],
     [],
@@ -94,13 +110,19 @@ test.each<[string[], Cluster[], number]>([
   [['--user=XX:app'], [a], 2],
   [['payments'], [], 3],
 ])('families init %j writes nothing if the file would be unusable', async (words, clusters, exitCode) => {
-  expect([(await init(clusters, words)).exitCode, await readdir(dirname(path))]).toEqual([exitCode, []])
+  expect([(await init(clusters, words)).exitCode, await readdir(dirname(path))]).toEqual([
+    exitCode,
+    [],
+  ])
 })
 
 test("families init doesn't replace a file", async () => {
   await writeFile(path, 'mine')
   const { stderr } = await init([a])
-  expect([stderr, await readFile(path, 'utf8')]).toEqual([expect.stringContaining('FAMILIES_EXIST'), 'mine'])
+  expect([stderr, await readFile(path, 'utf8')]).toEqual([
+    expect.stringContaining('FAMILIES_EXIST'),
+    'mine',
+  ])
 })
 
 test('families list exits with 6 for a family that was never rotated, and its command names the file', async () => {

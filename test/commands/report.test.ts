@@ -35,13 +35,23 @@ test('tar and sha256sum accept a bundle, which has the journal, the plan and the
     cwd: join(place.folder, rotationId),
     env: { PATH: process.env['PATH'] },
   })
-  expect(String(checked)).toBe('journal.jsonl: OK\nplan.json: OK\nreport.html: OK\nreport.json: OK\n')
+  expect(String(checked)).toBe(
+    'journal.jsonl: OK\nplan.json: OK\nreport.html: OK\nreport.json: OK\n',
+  )
   expect(await read(`${rotationId}/journal.jsonl`)).toBe(await readFile(journal, 'utf8'))
   const { json } = await place.status(place.storeFlags)
-  expect(JSON.parse(await read(`${rotationId}/report.json`))).toEqual({ ...json, locations: expect.any(Object) })
+  expect(JSON.parse(await read(`${rotationId}/report.json`))).toEqual({
+    ...json,
+    locations: expect.any(Object),
+  })
 })
 
-test.each(['again.html', 'again.md', 'again.json', 'again.tar'])('report replaces its own %s', async (name) => {
+test.each([
+  'again.html',
+  'again.md',
+  'again.json',
+  'again.tar',
+])('report replaces its own %s', async (name) => {
   await report(`--out=${name}`)
   expect((await report(`--out=${name}`)).exitCode).toBe(0)
 })

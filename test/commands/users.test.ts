@@ -13,7 +13,12 @@ const ADMIN = ['--admin=admin', '--admin-password=env:ADMIN', '--yes']
 const withoutUser = { users: [{ type: 'CU', name: 'app_crypto', absent: true }] }
 const signers = [
   { type: 'CO', name: 'admin', password: 'TEST-admin-1', mfaKey: 'generate' },
-  ...APPROVERS.map((name) => ({ type: 'CO', name, password: 'TEST-admin-1', quorumKey: 'generate' })),
+  ...APPROVERS.map((name) => ({
+    type: 'CO',
+    name,
+    password: 'TEST-admin-1',
+    quorumKey: 'generate',
+  })),
 ]
 
 const fleet = sharedFleet({
@@ -21,7 +26,10 @@ const fleet = sharedFleet({
   planned: testFamily('planned', { destination: 2, destinationFields: withoutUser }),
   down: testFamily('down'),
   drifted: cmuFamily('drifted', { source: 2 }),
-  quorum: cmuFamily('quorum', { users: signers, destinationFields: { ...withoutUser, cloningQuorum: 2 } }),
+  quorum: cmuFamily('quorum', {
+    users: signers,
+    destinationFields: { ...withoutUser, cloningQuorum: 2 },
+  }),
 })
 
 const usersAt =
@@ -33,11 +41,17 @@ test('with CloudHSM CLI, the command that drift prints creates a missing user on
   const place = await fleet.at('missing')
   const users = usersAt(place)
   const drift = await users('drift')
-  expect([drift.exitCode, drift.json.differences]).toMatchObject([6, [{ user: USER, field: 'missing' }]])
+  expect([drift.exitCode, drift.json.differences]).toMatchObject([
+    6,
+    [{ user: USER, field: 'missing' }],
+  ])
 
   const [, ...advised] = drift.json.differences[0].next[0].command.split(' ')
   const sync = () => place.run([...advised, ...ADMIN.slice(1), '--json'])
-  expect(await sync()).toMatchObject({ exitCode: 0, json: { to: [{ result: 'replicated' }], error: null } })
+  expect(await sync()).toMatchObject({
+    exitCode: 0,
+    json: { to: [{ result: 'replicated' }], error: null },
+  })
   expect(await place.holds(USER, OLD_PASSWORD)).toEqual([true, true, true])
   expect(await sync()).toMatchObject({ exitCode: 3, json: { error: { code: 'USER_EXISTS' } } })
 
@@ -55,14 +69,19 @@ test("users list shows the clusters that answer, and names the HSM that doesn't"
     { code: 'HSM_UNREACHABLE', message: expect.stringContaining(`${source[0]}`) },
   ])
   expect(json.lists).toMatchObject([
-    { hsmIds: destination, users: expect.arrayContaining([expect.objectContaining({ name: 'app_crypto' })]) },
+    {
+      hsmIds: destination,
+      users: expect.arrayContaining([expect.objectContaining({ name: 'app_crypto' })]),
+    },
   ])
 })
 
 test('with CMU, list, drift and verify find single HSMs, and sync fixes them', async () => {
   const place = await fleet.at('drifted')
   const users = usersAt(place)
-  const [right = '', changed = '', missing = ''] = (await place.hsmStates()).map(({ hsmId }) => hsmId)
+  const [right = '', changed = '', missing = ''] = (await place.hsmStates()).map(
+    ({ hsmId }) => hsmId,
+  )
   await fleet.fault(
     'set-password',
     '--user',
@@ -74,15 +93,21 @@ test('with CMU, list, drift and verify find single HSMs, and sync fixes them', a
   )
   await fleet.fault('missing-user', '--user', USER, '--hsm', missing)
 
-  expect((await place.run(['users', 'list', ...place.clusterFlags])).stdout).toMatch(/CU:app_crypto +ID \d+ +missing/)
-  expect((await users('drift')).json.differences).toMatchObject([{ field: 'missing', where: [{ hsmIds: [missing] }] }])
+  expect((await place.run(['users', 'list', ...place.clusterFlags])).stdout).toMatch(
+    /CU:app_crypto +ID \d+ +missing/,
+  )
+  expect((await users('drift')).json.differences).toMatchObject([
+    { field: 'missing', where: [{ hsmIds: [missing] }] },
+  ])
   const { exitCode, json } = await users('verify', `--user=${USER}`, '--password=env:OLD')
   expect([exitCode, json.logins]).toMatchObject([
     6,
     [{ result: 'accepted' }, { result: 'refused' }, { result: 'missing' }],
   ])
 
-  expect(await users('sync', `--user=${USER}`, `--from=${right}`, ...ADMIN)).toMatchObject({ exitCode: 0 })
+  expect(await users('sync', `--user=${USER}`, `--from=${right}`, ...ADMIN)).toMatchObject({
+    exitCode: 0,
+  })
   expect(await place.holds(USER, OLD_PASSWORD)).toEqual([true, true, true])
 })
 
@@ -90,13 +115,20 @@ test('users sync names all missing signers at once, and then gets MFA and a quor
   const place = await fleet.at('quorum')
   const flags = [`--user=${USER}`, `--from=${(await place.hsmIds()).source[0]}`, ...ADMIN, '--json']
   const sync = (...more: readonly string[]) =>
-    place.run(['users', 'sync', ...place.clusterFlags, ...flags, ...more], { env: { ADMIN: 'TEST-admin-1' } })
-  expect((await sync()).json.error.next[0].text).toMatch(/--admin-mfa .*--approver .*--approver-key /)
+    place.run(['users', 'sync', ...place.clusterFlags, ...flags, ...more], {
+      env: { ADMIN: 'TEST-admin-1' },
+    })
+  expect((await sync()).json.error.next[0].text).toMatch(
+    /--admin-mfa .*--approver .*--approver-key /,
+  )
   expect((await sync(...signingFlags(fleet.running.dir))).json.error).toBeNull()
   expect(await place.holds(USER, OLD_PASSWORD)).toEqual([true, true])
 })
 
-test.each(['list', 'drift'])('users %s imports no journal, signal handling or notifications', (command) => {
+test.each([
+  'list',
+  'drift',
+])('users %s imports no journal, signal handling or notifications', (command) => {
   const files = new Set([projectPath(`src/commands/users/${command}.ts`)])
   for (const file of files) {
     const imports = readFileSync(file, 'utf8').matchAll(/^import (?!type )[^']*'(\.[^']+)\.js'/gm)

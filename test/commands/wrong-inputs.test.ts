@@ -4,7 +4,11 @@ import { afterAll, beforeAll, expect, test } from '@jest/globals'
 import { run } from '../helpers/run-command.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 
-const [A, B, C] = ['us-east-1/cluster-aaaaaaaaaaa', 'eu-west-1/cluster-bbbbbbbbbbb', 'cluster-ccccccccccc']
+const [A, B, C] = [
+  'us-east-1/cluster-aaaaaaaaaaa',
+  'eu-west-1/cluster-bbbbbbbbbbb',
+  'cluster-ccccccccccc',
+]
 const WHAT = `--source ${A} --destination ${B} --user CU:app`
 const STORE = '--store file:HERE/new.age --store-passphrase env:PHRASE'
 const START = `rotate start ${WHAT} --admin admin --admin-password env:ADMIN`
@@ -32,7 +36,11 @@ const WRONG: Readonly<Record<string, readonly string[]>> = {
   'BAD_CLUSTER_REFERENCE 2': ['rotate plan --source us-east-1/cluster_1 --user CU:app'],
   'DUPLICATE_CLUSTER 2': [`${ALL} --destination ${A}`, `clusters verify ${C} ${C}`],
   'TOO_FEW_CLUSTERS 2': [`clusters verify ${A}`],
-  'BAD_TIME 2': [`${ALL} --wait-for-drain soon`, `${ALL} --bake-time 5min`, `${ALL} --response-timeout 2h`],
+  'BAD_TIME 2': [
+    `${ALL} --wait-for-drain soon`,
+    `${ALL} --bake-time 5min`,
+    `${ALL} --response-timeout 2h`,
+  ],
   'PLACEHOLDER 2': [`${ALL} --reason TEXT`, 'rotate rollback --ticket <ticket>'],
   'LOCK_MALFORMED 2': [`${ALL} --lock redis:x`],
   'LITERAL_SECRET 2': [
@@ -62,18 +70,29 @@ beforeAll(async () => {
   here = await newFolder()
   await writeFile(join(here, 'notes.txt'), 'these are my notes\n')
   // Without AWS credentials, a command that got as far as AWS would end with another code.
-  for (const name of Object.keys(process.env)) if (/^(AWS|LOCKSTEP)_/.test(name)) delete process.env[name]
-  const passwords = { ADMIN: 'TEST-admin-1', NEW: 'TEST-new-1', PHRASE: 'TEST-phrase-1', SHORT: 'TEST-7c' }
+  for (const name of Object.keys(process.env))
+    if (/^(AWS|LOCKSTEP)_/.test(name)) delete process.env[name]
+  const passwords = {
+    ADMIN: 'TEST-admin-1',
+    NEW: 'TEST-new-1',
+    PHRASE: 'TEST-phrase-1',
+    SHORT: 'TEST-7c',
+  }
   Object.assign(process.env, passwords, { HOME: here, LOCKSTEP_STATE_DIR: join(here, 'state') })
 })
 afterAll(() => {
   process.env = before
 })
 
-const CASES = Object.entries(WRONG).flatMap(([ending, lines]) => lines.map((line) => [ending, line] as const))
+const CASES = Object.entries(WRONG).flatMap(([ending, lines]) =>
+  lines.map((line) => [ending, line] as const),
+)
 
 test.each(CASES)('wrong input is refused with %s: %s', async (ending, line) => {
-  const { stdout, stderr, exitCode } = await run([...line.replaceAll('HERE', here).split(' '), '--json'])
+  const { stdout, stderr, exitCode } = await run([
+    ...line.replaceAll('HERE', here).split(' '),
+    '--json',
+  ])
   const { error } = JSON.parse(stdout)
   expect(`${error.code} ${exitCode}`).toBe(ending)
   expect(error.next).not.toEqual([])

@@ -9,16 +9,29 @@ export const readPasswords = async (stage: Stage) => {
   const { site, variant } = stage
   const readUser = async (user: string) => {
     const labels = await stage.stored(user)
-    const words = { [NEW_PASSWORD]: 'new', [user === BATCH_USER ? OLD_BATCH_PASSWORD : OLD_PASSWORD]: 'old' }
+    const words = {
+      [NEW_PASSWORD]: 'new',
+      [user === BATCH_USER ? OLD_BATCH_PASSWORD : OLD_PASSWORD]: 'old',
+    }
     const [pending, current, previous] = [labels.pending, labels.current, labels.previous].map(
       (version) => version?.password && (words[version.password.reveal()] ?? 'other'),
     )
     // Of two users that alternate, only the one that AWSCURRENT names matters to applications.
     const onHsms = [...(await site.passwordsByHsm(labels.current?.user ?? user)).values()]
-    return { user, onHsms, pending, current, previous, record: labels.pending?.record as { direction?: string } }
+    return {
+      user,
+      onHsms,
+      pending,
+      current,
+      previous,
+      record: labels.pending?.record as { direction?: string },
+    }
   }
-  const users = await Promise.all((variant.alternate ? variant.users.slice(0, 1) : variant.users).map(readUser))
-  const everywhere = (password: string) => users.every(({ onHsms }) => onHsms.every((word) => word === password))
+  const users = await Promise.all(
+    (variant.alternate ? variant.users.slice(0, 1) : variant.users).map(readUser),
+  )
+  const everywhere = (password: string) =>
+    users.every(({ onHsms }) => onHsms.every((word) => word === password))
   return {
     users,
     everywhere,
@@ -33,16 +46,23 @@ export const readPasswords = async (stage: Stage) => {
  * @param hosts where `status` runs; if there are two, the second also writes a report
  * @returns the violations
  */
-export const checkInvariants = async (stage: Stage, hosts: readonly HostName[] = ['A', 'B']): Promise<string[]> => {
+export const checkInvariants = async (
+  stage: Stage,
+  hosts: readonly HostName[] = ['A', 'B'],
+): Promise<string[]> => {
   const { users, everywhere, isOpen, isPromoted } = await readPasswords(stage)
   const violations: string[] = []
-  for (const { user, onHsms, pending, current, previous } of isOpen || !everywhere('old') ? users : []) {
+  for (const { user, onHsms, pending, current, previous } of isOpen || !everywhere('old')
+    ? users
+    : []) {
     const lost = onHsms.filter((password) => ![pending, current, previous].includes(password))
     if (lost.length > 0) violations.push(`the store lacks the ${lost[0]} password of ${user}`)
   }
-  if (isPromoted && !everywhere('new')) violations.push('the new password is current, but not on every HSM')
+  if (isPromoted && !everywhere('new'))
+    violations.push('the new password is current, but not on every HSM')
   const { alternate = false } = stage.variant
-  if (alternate && !everywhere(users[0]?.current ?? 'old')) violations.push('an HSM refuses what AWSCURRENT has')
+  if (alternate && !everywhere(users[0]?.current ?? 'old'))
+    violations.push('an HSM refuses what AWSCURRENT has')
 
   for (const hsm of await stage.site.hsmStates()) {
     for (const { name } of hsm.users.filter(({ locked }) => locked))
@@ -59,10 +79,14 @@ export const checkInvariants = async (stage: Stage, hosts: readonly HostName[] =
     const claims = await falseClaims(stage.site, status)
     if (![0, 3, 4, 5].includes(status.exitCode ?? 1)) claims.push(endOf(status))
     if (outcome === 'completed' && !(isPromoted && everywhere('new'))) claims.push('completed')
-    if ((outcome === 'rolled-back' || outcome === 'refused') && !everywhere('old')) claims.push(outcome)
+    if ((outcome === 'rolled-back' || outcome === 'refused') && !everywhere('old'))
+      claims.push(outcome)
     if (outcome === 'refused' && isOpen) claims.push('refused, but a password is pending')
     if (outcome === undefined && (isOpen || isPromoted)) claims.push(endOf(status))
-    if ((outcome === 'paused' || outcome === 'running') && rollback.possible === (isPromoted && !alternate))
+    if (
+      (outcome === 'paused' || outcome === 'running') &&
+      rollback.possible === (isPromoted && !alternate)
+    )
       claims.push(`rollback possible: ${rollback.possible}`)
     if (journalCheck === 'modified') claims.push('the journal was modified')
     violations.push(...claims.map((claim) => `${command} on ${host}: ${claim}`))
@@ -91,7 +115,11 @@ export const checkContinuation = async (
 
   if (!before.isOpen && !before.isPromoted) {
     // Host A stopped before the pending record, or after a rollback had removed it.
-    await expectEnd(endOf(ended), /^(0 rolled-back|3 refused KILLED|3 NO_ROTATION|3 STORE_MISSING)$/, 'old')
+    await expectEnd(
+      endOf(ended),
+      /^(0 rolled-back|3 refused KILLED|3 NO_ROTATION|3 STORE_MISSING)$/,
+      'old',
+    )
     await expectEnd(endOf(await stage.run('start', host)), /^0 completed$/, 'new')
   } else if (before.isPromoted && command === 'rollback' && !stage.variant.alternate) {
     await expectEnd(endOf(ended), /^6 completed ROLLBACK_TOO_LATE$/, 'new')
@@ -102,7 +130,11 @@ export const checkContinuation = async (
 }
 
 /** Host B has to wait for the lease of host A, which then expires. */
-const checkLease = async (stage: Stage, command: 'resume' | 'rollback', isOpen: boolean): Promise<string[]> => {
+const checkLease = async (
+  stage: Stage,
+  command: 'resume' | 'rollback',
+  isOpen: boolean,
+): Promise<string[]> => {
   if (!(await stage.table?.isHeld())) return []
   const end = isOpen ? endOf(await stage.run(command, 'B')) : null
   await stage.table?.expire()

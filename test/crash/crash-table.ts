@@ -7,8 +7,9 @@ import { Stage } from './stage.js'
 import { TELLERS } from './stories.js'
 import { type Command, type Story, VARIANTS, type Variant } from './variants.js'
 
-// Runs the real program on two hosts. One is killed, or sleeps, at each line of its journal and each write to the store.
-// Then the rotation is reported, resumed and rolled back. Or both hosts start in the same instant.
+// Runs the real program on two hosts. One is killed, or sleeps, at each line of its journal and
+// each write to the store. Then the rotation is reported, resumed and rolled back. Or both hosts
+// start in the same instant.
 //
 //   npm run crash-table [-- --share K/N] [WORD [POINT]]
 //
@@ -46,8 +47,11 @@ const checkRow = async (stage: Stage, story: Story) => {
 
 const checkVariant = async (variant: Variant) => {
   // On one host, the host's own lock stops the second process.
-  const canRun = (story: Story) => whyNoNamespaces === null || (story.startsWith('kill') && !variant.lock)
-  const stories = variant.stories.filter((story) => canRun(story) && `${variant.name}: ${story}`.includes(word))
+  const canRun = (story: Story) =>
+    whyNoNamespaces === null || (story.startsWith('kill') && !variant.lock)
+  const stories = variant.stories.filter(
+    (story) => canRun(story) && `${variant.name}: ${story}`.includes(word),
+  )
   if (stories.length === 0) return []
   await using stage = await Stage.open(variant)
   const restore = await stage.snapshot()
@@ -60,16 +64,24 @@ const checkVariant = async (variant: Variant) => {
 }
 
 if (whyNoNamespaces !== null) {
-  process.stdout.write(`SKIPPED sleeps, races and --lock: can't make network namespaces: ${whyNoNamespaces}\n`)
+  process.stdout.write(
+    `SKIPPED sleeps, races and --lock: can't make network namespaces: ${whyNoNamespaces}\n`,
+  )
 }
 const startedAt = Date.now()
 // A variant often waits for a process, so it uses less than a core.
 const rows = (await pLimit(2 * availableParallelism()).map(VARIANTS, checkVariant)).flat()
 
-const sum = (key: 'points' | 'checks' | 'failed') => rows.reduce((total, row) => total + row[key], 0)
+const sum = (key: 'points' | 'checks' | 'failed') =>
+  rows.reduce((total, row) => total + row[key], 0)
 const total = { name: 'total', points: sum('points'), checks: sum('checks'), failed: sum('failed') }
-for (const [name, ...counts] of [['', 'points', 'checks', 'failed'], ...[...rows, total].map(Object.values)]) {
-  process.stdout.write(`${name.padEnd(48)}${counts.map((count) => `${count}`.padStart(9)).join('')}\n`)
+for (const [name, ...counts] of [
+  ['', 'points', 'checks', 'failed'],
+  ...[...rows, total].map(Object.values),
+]) {
+  process.stdout.write(
+    `${name.padEnd(48)}${counts.map((count) => `${count}`.padStart(9)).join('')}\n`,
+  )
 }
 process.stdout.write(`${Math.round((Date.now() - startedAt) / 1000)} s\n`)
 process.exit(total.failed === 0 && total.points > 0 ? 0 : 1)

@@ -20,13 +20,24 @@ const NAMESPACES = ['--user', '--net', '--uts']
 
 const unshareArgs = (name: string, ...command: string[]) => {
   const script = `hostname ${name} && ip link set lo up && exec "$@"`
-  return [...NAMESPACES, '--map-root-user', 'sh', '-c', `PATH=$PATH:/usr/sbin:/sbin; ${script}`, 'sh', ...command]
+  return [
+    ...NAMESPACES,
+    '--map-root-user',
+    'sh',
+    '-c',
+    `PATH=$PATH:/usr/sbin:/sbin; ${script}`,
+    'sh',
+    ...command,
+  ]
 }
 
-const probe = spawnSync('unshare', unshareArgs('probe', 'nsenter', '--version'), { encoding: 'utf8' })
+const probe = spawnSync('unshare', unshareArgs('probe', 'nsenter', '--version'), {
+  encoding: 'utf8',
+})
 
 /** Why the hosts can have only folders of their own; null if they get namespaces. */
-export const whyNoNamespaces = probe.status === 0 ? null : (probe.error?.message ?? probe.stderr.trim())
+export const whyNoNamespaces =
+  probe.status === 0 ? null : (probe.error?.message ?? probe.stderr.trim())
 
 /**
  * @param folder gets a folder for each host
@@ -48,7 +59,9 @@ export const openHosts = async (folder: string, addresses: readonly string[]): P
     const env = { HOME, TMPDIR: join(HOME, 'temp'), LOCKSTEP_STATE_DIR: join(HOME, 'state') }
     await mkdir(env.TMPDIR, { recursive: true })
     const bridge = whyNoNamespaces === null ? await startBridge(name) : null
-    const enter = bridge ? ['nsenter', `--target=${bridge.pid}`, ...NAMESPACES, '--preserve-credentials'] : []
+    const enter = bridge
+      ? ['nsenter', `--target=${bridge.pid}`, ...NAMESPACES, '--preserve-credentials']
+      : []
     const preload = `--import=${projectPath('test/support/crash-at.mjs')}`
     const host: Host = { env, node: [...enter, process.execPath, preload], idle: [] }
     return { host, bridge }
@@ -59,7 +72,8 @@ export const openHosts = async (folder: string, addresses: readonly string[]): P
     A: a.host,
     B: b.host,
     [Symbol.asyncDispose]: async () => {
-      for (const { host, bridge } of [a, b]) for (const child of [...host.idle, bridge]) child?.kill('SIGKILL')
+      for (const { host, bridge } of [a, b])
+        for (const child of [...host.idle, bridge]) child?.kill('SIGKILL')
       for (const server of servers) server.close()
       await rm(sockets, { recursive: true, force: true })
     },

@@ -18,7 +18,10 @@ const SECRET_ID = 'hsm/{user}'
 const WRITING = ['--admin=admin', '--admin-password=env:ADMIN', '--yes']
 /** So long that `skip-waits.mjs` skips the wait for it, however long ago the kill was. */
 const LONG_TIMEOUT = '--response-timeout=3600'
-/** A sleep outlasts this timeout and its lease, but not the 5 minutes for which AWS accepts a signature. */
+/**
+ * A sleep outlasts this timeout and its lease, but not the 5 minutes for which AWS accepts a
+ * signature.
+ */
 const SLEEP = { flag: '--response-timeout=110', ms: 240_000 }
 const HUNG_AFTER_MS = 90_000
 
@@ -54,8 +57,15 @@ export class Stage implements AsyncDisposable {
     await site.write('lockstep.yaml', JSON.stringify({ version: 1, families: { payments } }))
 
     const table = variant.lock ? await openLockTable() : null
-    const hsms = (await site.hsmStates()).flatMap(({ eniIp }) => [`${eniIp}:${CLIENT_PORT}`, `${eniIp}:${CMU_PORT}`])
-    const addresses = [new URL(site.fleet.ready.endpoint).host, ...hsms, ...(table ? [table.address] : [])]
+    const hsms = (await site.hsmStates()).flatMap(({ eniIp }) => [
+      `${eniIp}:${CLIENT_PORT}`,
+      `${eniIp}:${CMU_PORT}`,
+    ])
+    const addresses = [
+      new URL(site.fleet.ready.endpoint).host,
+      ...hsms,
+      ...(table ? [table.address] : []),
+    ]
     return new Stage(variant, site, table, await openHosts(site.folder, addresses))
   }
 
@@ -65,18 +75,41 @@ export class Stage implements AsyncDisposable {
     await this.site[Symbol.asyncDispose]()
   }
 
-  run(command: Command | 'status' | 'report', on: HostName, more: string[] = [], options: LockstepOptions = {}) {
+  run(
+    command: Command | 'status' | 'report',
+    on: HostName,
+    more: string[] = [],
+    options: LockstepOptions = {},
+  ) {
     const { site, variant, table } = this
-    const store = variant.store === 'file' ? site.storeFlags : [`--store=secretsmanager:${SECRET_ID}`]
+    const store =
+      variant.store === 'file' ? site.storeFlags : [`--store=secretsmanager:${SECRET_ID}`]
     const signing = variant.site.sourceFields === undefined ? [] : signingFlags(site.fleet.dir)
     const timeout = more.includes(SLEEP.flag) ? [] : [LONG_TIMEOUT]
-    const writing = command === 'status' || command === 'report' ? [] : [...WRITING, ...timeout, ...signing]
-    const batch = variant.users.includes(BATCH_USER) ? [`--current-password=${BATCH_USER}=env:OLD_BATCH`] : []
+    const writing =
+      command === 'status' || command === 'report' ? [] : [...WRITING, ...timeout, ...signing]
+    const batch = variant.users.includes(BATCH_USER)
+      ? [`--current-password=${BATCH_USER}=env:OLD_BATCH`]
+      : []
     const old = command === 'start' ? ['--current-password=env:OLD', ...batch] : []
     const words = command === 'report' ? [command] : ['rotate', command]
-    const args = [...words, 'payments', '--json', ...store, ...(table ? [table.flag] : []), ...writing, ...old, ...more]
+    const args = [
+      ...words,
+      'payments',
+      '--json',
+      ...store,
+      ...(table ? [table.flag] : []),
+      ...writing,
+      ...old,
+      ...more,
+    ]
     const host = this.hosts[on]
-    const env = { LOCKSTEP_REGIONS: 'us-east-1,eu-west-1', ...table?.env, ...options.env, ...host.env }
+    const env = {
+      LOCKSTEP_REGIONS: 'us-east-1,eu-west-1',
+      ...table?.env,
+      ...options.env,
+      ...host.env,
+    }
     return site.run(args, { env, host, hungAfterMs: HUNG_AFTER_MS })
   }
 
@@ -87,15 +120,25 @@ export class Stage implements AsyncDisposable {
     return log.read()
   }
 
-  /** Kills a command on host A, and waits for its utilities to exit, so that no request can still reach an HSM. */
+  /**
+   * Kills a command on host A, and waits for its utilities to exit, so that no request can still
+   * reach an HSM.
+   */
   async kill(command: Command, point: string): Promise<void> {
     const ended = await this.run(command, 'A', [], this.site.crashAt(point))
-    if (ended.exitCode !== null) throw new Error(`the command exited before the kill: ${endOf(ended)}`)
+    if (ended.exitCode !== null)
+      throw new Error(`the command exited before the kill: ${endOf(ended)}`)
     await until(async () => !isAnyProcessUsing(this.site.fleet.dir))
   }
 
   /** @param ms how much time has passed for it when it wakes */
-  async sleep(command: Command, point: string, on: HostName = 'A', ms = SLEEP.ms, env = {}): Promise<Sleeper> {
+  async sleep(
+    command: Command,
+    point: string,
+    on: HostName = 'A',
+    ms = SLEEP.ms,
+    env = {},
+  ): Promise<Sleeper> {
     const log = await this.#newLog()
     const crash = { CRASH_AT: point, CRASH_SLEEP_MS: String(ms), CRASH_LOG: log.path }
     const running = this.run(command, on, [SLEEP.flag], { env: { ...env, ...crash } })
@@ -110,7 +153,10 @@ export class Stage implements AsyncDisposable {
     const wake = async () => {
       process.kill(pid, 'SIGCONT')
       const ended = await running
-      return { ended, writes: (await log.read()).filter((line) => /^store .* 200 awake$/.test(line)) }
+      return {
+        ended,
+        writes: (await log.read()).filter((line) => /^store .* 200 awake$/.test(line)),
+      }
     }
     return { wake, hasFinished: before.some((line) => line.endsWith(' finished')) }
   }
@@ -119,7 +165,8 @@ export class Stage implements AsyncDisposable {
   async prepare(story: Story): Promise<void> {
     if (story.endsWith('after the end')) requireEnd(await this.run('start', 'A'), '0 completed')
     if (story.endsWith('resume')) await this.kill('start', 'before answer')
-    if (story.endsWith('rollback')) requireEnd(await this.run('start', 'A', ['--pause-before=finalize']), '4 paused')
+    if (story.endsWith('rollback'))
+      requireEnd(await this.run('start', 'A', ['--pause-before=finalize']), '4 paused')
   }
 
   async stored(user: string): Promise<Labels> {
@@ -128,17 +175,25 @@ export class Stage implements AsyncDisposable {
       Object.assign(process.env, site.fleet.env)
       const arn = `arn:aws:secretsmanager:us-east-1:111122223333:secret:${SECRET_ID}`
       const secret = await connectToSecret(arn, site.fleet.env)
-      return secretsManagerStore(SECRET_ID, { ...secret, family: null, users: [] }).read(user as UserKey)
+      return secretsManagerStore(SECRET_ID, { ...secret, family: null, users: [] }).read(
+        user as UserKey,
+      )
     }
     return (await site.store()).read(user as UserKey)
   }
 
-  /** @returns a function that restores the HSMs, the store, the lock table and both hosts to their current state */
+  /**
+   * @returns a function that restores the HSMs, the store, the lock table and both hosts to their
+   *   current state
+   */
   async snapshot(): Promise<() => Promise<void>> {
     const { folder, fleet } = this.site
     const copy = join(fleet.dir, `snapshot-${this.#files++}`)
     // A killed run leaves its lock's socket file, which can't be copied and holds no lock.
-    await cp(folder, copy, { recursive: true, filter: async (path) => !(await lstat(path)).isSocket() })
+    await cp(folder, copy, {
+      recursive: true,
+      filter: async (path) => !(await lstat(path)).isSocket(),
+    })
     const [restoreFleet, restoreTable] = [fleet.snapshot(), await this.table?.snapshot()]
     return async () => {
       restoreFleet()
@@ -156,5 +211,6 @@ export class Stage implements AsyncDisposable {
 }
 
 export const requireEnd = (ended: Ended, expected: string): void => {
-  if (!endOf(ended).startsWith(expected)) throw new Error(`expected ${expected}, got ${endOf(ended)}`)
+  if (!endOf(ended).startsWith(expected))
+    throw new Error(`expected ${expected}, got ${endOf(ended)}`)
 }

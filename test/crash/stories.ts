@@ -30,7 +30,11 @@ const around = (point: string) => [`before ${point}`, after(point)]
 
 /** Host A is killed. Either host resumes or rolls back. */
 const kill: Teller = {
-  points: (trace) => [...journalLines(trace).flatMap(around), 'inside write', ...numbered(trace, 'store').map(after)],
+  points: (trace) => [
+    ...journalLines(trace).flatMap(around),
+    'inside write',
+    ...numbered(trace, 'store').map(after),
+  ],
   async tell(stage, command, point, judge) {
     await judge('status', () => stage.kill(command, point).then(() => checkInvariants(stage)))
     const restore = await stage.snapshot()
@@ -65,13 +69,19 @@ const sleep: Teller = {
   },
 }
 
-const checkSleeper = async (stage: Stage, sleeper: Sleeper, isOpen: boolean, next: Command | 'takeover') => {
+const checkSleeper = async (
+  stage: Stage,
+  sleeper: Sleeper,
+  isOpen: boolean,
+  next: Command | 'takeover',
+) => {
   const violations = await workMeanwhile(stage, next).catch((error: Error) => [error.message])
 
   const before = await hsmContents(stage)
   const { ended, writes } = await sleeper.wake()
   if (writes.length > 0) violations.push(`it wrote to the store: ${writes.join(', ')}`)
-  if (!isDeepStrictEqual(await hsmContents(stage), before)) violations.push('it changed an HSM, or a login failed')
+  if (!isDeepStrictEqual(await hsmContents(stage), before))
+    violations.push('it changed an HSM, or a login failed')
   let allowed = isOpen ? /^5 / : /^(5 |4 refused ROTATION_IN_PROGRESS)/
   // Only the record was left to remove. That it's gone is all that it sees.
   if (sleeper.hasFinished) allowed = /^(5 |0 )/
@@ -97,7 +107,10 @@ const hsmContents = async ({ site }: Stage) =>
 const ROUNDS = 20
 const OTHER_PASSWORD = 'TEST-other-1'
 
-/** Both hosts start, with different passwords. They get SIGCONT together, just before the first step that can collide. */
+/**
+ * Both hosts start, with different passwords. They get SIGCONT together, just before the first step
+ * that can collide.
+ */
 const race: Teller = {
   points: () => Array.from({ length: ROUNDS }, (_, index) => `round ${index + 1}`),
   tell: (stage, command, _, judge) =>
@@ -109,15 +122,19 @@ const race: Teller = {
       const ends = (await Promise.all([a.wake(), b.wake()])).map(({ ended }) => endOf(ended))
 
       const loser =
-        stage.table === null ? /^(5 refused TAKEN_OVER|4 refused ROTATION_IN_PROGRESS)$/ : /^5 refused LOCKED$/
+        stage.table === null
+          ? /^(5 refused TAKEN_OVER|4 refused ROTATION_IN_PROGRESS)$/
+          : /^5 refused LOCKED$/
       const winner = ends.indexOf('0 completed')
-      if (winner < 0 || !loser.test(ends[1 - winner] ?? '')) return [`they ended with ${ends.join(' and ')}`]
+      if (winner < 0 || !loser.test(ends[1 - winner] ?? ''))
+        return [`they ended with ${ends.join(' and ')}`]
       const violations: string[] = []
       for (const user of stage.variant.users) {
         const { current, pending } = await stage.stored(user)
         const holds = await stage.site.holds(user, current?.password?.reveal() ?? '')
         const isWinners = current?.password?.reveal() === passwords[winner] && holds.every(Boolean)
-        if (!isWinners || pending !== null) violations.push(`${user} doesn't have only the winner's password`)
+        if (!isWinners || pending !== null)
+          violations.push(`${user} doesn't have only the winner's password`)
       }
       return violations
     }),

@@ -18,8 +18,15 @@ export interface Variant {
   readonly stories: readonly Story[]
 }
 
-const FILE = { users: [USER], store: 'file', stories: ['kill start', 'kill resume', 'kill rollback'] } as const
-const SECRETS = { site: { fleet: { secrets: ['hsm/app_crypto', 'hsm/app_batch'] } }, store: 'secretsmanager' } as const
+const FILE = {
+  users: [USER],
+  store: 'file',
+  stories: ['kill start', 'kill resume', 'kill rollback'],
+} as const
+const SECRETS = {
+  site: { fleet: { secrets: ['hsm/app_crypto', 'hsm/app_batch'] } },
+  store: 'secretsmanager',
+} as const
 
 /** The slowest come first, so that parallel variants end at about the same time. */
 export const VARIANTS: readonly Variant[] = [

@@ -4,7 +4,15 @@ import { afterEach, beforeEach, expect } from '@jest/globals'
 import type { Ended } from '../helpers/lockstep.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 import { type Accounts, startAccounts } from './accounts.js'
-import { type Document, deployFile, documentsIn, stackOf, testNeeding, valuesOf, variablesIn } from './files.js'
+import {
+  type Document,
+  deployFile,
+  documentsIn,
+  stackOf,
+  testNeeding,
+  valuesOf,
+  variablesIn,
+} from './files.js'
 import { type Job, runJob } from './sandbox.js'
 import { exited, runSchedule } from './state-machine.js'
 
@@ -47,15 +55,23 @@ testNeeding('bwrap', 'tini')(
 
     let isStopping = false
     // The bake time keeps the first pod from finishing before the signal.
-    const stopped = await runJob(container([...args, '--bake-time=1h'], volumes), accounts, (stderr, pid) => {
-      if (!isStopping && stderr.includes('login succeeded')) isStopping = process.kill(pid, 'SIGTERM')
-    })
+    const stopped = await runJob(
+      container([...args, '--bake-time=1h'], volumes),
+      accounts,
+      (stderr, pid) => {
+        if (!isStopping && stderr.includes('login succeeded'))
+          isStopping = process.kill(pid, 'SIGTERM')
+      },
+    )
     expectExit(stopped, 4)
     expect(stopped.json.error.code).toBe('INTERRUPTED')
 
     const resumed = await runJob(container(args, volumes), accounts)
     expectExit(resumed, 0)
-    expect(resumed.json).toMatchObject({ rotationId: stopped.json.rotationId, outcome: 'completed' })
+    expect(resumed.json).toMatchObject({
+      rotationId: stopped.json.rotationId,
+      outcome: 'completed',
+    })
     expect(await accounts.inUse()).toEqual(ROTATED)
   },
 )
@@ -80,27 +96,32 @@ testNeeding(
   }
 })
 
-testNeeding('bwrap')('the systemd service rotates with the AWS credentials that it loads, and notifies', async () => {
-  const credentials = '/run/credentials/lockstep@payments.service'
-  const unit = deployFile('lockstep@.service')
-    .replaceAll('%i', 'payments')
-    .replaceAll('%S', '/var/lib')
-    .replaceAll('%d', credentials)
-  const setting = (name: string) => valuesOf(unit, `${name}=`).at(-1) ?? ''
-  const file = join(await newFolder(), 'aws-credentials')
-  const keys = Object.entries(accounts.credentials).map(([name, value]) => `${name.toLowerCase()} = ${value}\n`)
-  writeFileSync(file, `[default]\n${keys.join('')}`)
-  const job = {
-    command: setting('ExecStart').split(' '),
-    env: { PATH: '/usr/local/bin:/usr/bin', ...variablesIn(valuesOf(unit, 'Environment=')) },
-    uid: '999',
-    workingFolder: '/',
-    writable: [`/var/lib/${setting('StateDirectory')}`],
-    files: { [`${credentials}/${setting('LoadCredential').split(':')[0]}`]: file },
-    program: '/usr/local/bin/lockstep',
-  }
-  expectExit(await runJob(job, accounts), 0)
-  expect(await accounts.inUse()).toEqual(ROTATED)
-  const { messages = [] } = await accounts.fleet.state()
-  expect(messages.map(({ attributes }) => attributes['event'])).toEqual(['started', 'completed'])
-})
+testNeeding('bwrap')(
+  'the systemd service rotates with the AWS credentials that it loads, and notifies',
+  async () => {
+    const credentials = '/run/credentials/lockstep@payments.service'
+    const unit = deployFile('lockstep@.service')
+      .replaceAll('%i', 'payments')
+      .replaceAll('%S', '/var/lib')
+      .replaceAll('%d', credentials)
+    const setting = (name: string) => valuesOf(unit, `${name}=`).at(-1) ?? ''
+    const file = join(await newFolder(), 'aws-credentials')
+    const keys = Object.entries(accounts.credentials).map(
+      ([name, value]) => `${name.toLowerCase()} = ${value}\n`,
+    )
+    writeFileSync(file, `[default]\n${keys.join('')}`)
+    const job = {
+      command: setting('ExecStart').split(' '),
+      env: { PATH: '/usr/local/bin:/usr/bin', ...variablesIn(valuesOf(unit, 'Environment=')) },
+      uid: '999',
+      workingFolder: '/',
+      writable: [`/var/lib/${setting('StateDirectory')}`],
+      files: { [`${credentials}/${setting('LoadCredential').split(':')[0]}`]: file },
+      program: '/usr/local/bin/lockstep',
+    }
+    expectExit(await runJob(job, accounts), 0)
+    expect(await accounts.inUse()).toEqual(ROTATED)
+    const { messages = [] } = await accounts.fleet.state()
+    expect(messages.map(({ attributes }) => attributes['event'])).toEqual(['started', 'completed'])
+  },
+)

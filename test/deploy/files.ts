@@ -10,7 +10,8 @@ import { projectPath } from '../helpers/lockstep.js'
 // biome-ignore lint/suspicious/noExplicitAny: the validators check the shape
 export type Document = any
 
-export const deployFile = (name: string): string => readFileSync(projectPath('deploy', name), 'utf8')
+export const deployFile = (name: string): string =>
+  readFileSync(projectPath('deploy', name), 'utf8')
 
 /** A text with one mistake, to show that a check can fail. */
 export const withMistake = (text: string, right: string, wrong: string): string => {
@@ -22,7 +23,10 @@ export const documentsIn = (text: string, customTags: Tags = []): Document[] =>
   parseAllDocuments(text, { customTags }).map((document) => document.toJS())
 
 /** A CloudFormation template after deployment. A name without a value becomes that name. */
-export const stackOf = (text: string, values: Readonly<Record<string, string | string[]>> = {}): Document => {
+export const stackOf = (
+  text: string,
+  values: Readonly<Record<string, string | string[]>> = {},
+): Document => {
   const known = { 'AWS::Partition': 'aws', 'AWS::Region': 'us-east-1', ...values }
   const lookUp = (name: string, local = {}) => ({ ...known, ...local })[name] ?? name
   const substitute = (pattern: string, local = {}) =>
@@ -31,8 +35,16 @@ export const stackOf = (text: string, values: Readonly<Record<string, string | s
     { tag: '!Ref', resolve: (name: string) => lookUp(name) },
     { tag: '!GetAtt', resolve: (name: string) => lookUp(name) },
     { tag: '!Sub', resolve: (pattern: string) => substitute(pattern) },
-    { tag: '!Sub', collection: 'seq', resolve: (list) => substitute(...(list.toJSON() as [string, object])) },
-    { tag: '!Join', collection: 'seq', resolve: (list) => join(...(list.toJSON() as [string, string[]])) },
+    {
+      tag: '!Sub',
+      collection: 'seq',
+      resolve: (list) => substitute(...(list.toJSON() as [string, object])),
+    },
+    {
+      tag: '!Join',
+      collection: 'seq',
+      resolve: (list) => join(...(list.toJSON() as [string, string[]])),
+    },
   ])
   const resources = Object.entries<Document>(template.Resources)
   return Object.fromEntries(resources.map(([name, { Properties }]) => [name, Properties]))
@@ -52,22 +64,32 @@ interface Validators {
   checkDockerfile(text: string): string[]
   checkStateMachine(definition: Document): string[]
   checkManifest(manifest: Document): Promise<string[]>
-  execute(definition: Document, input: Document, runTask: (parameters: Document) => Promise<unknown>): Promise<unknown>
+  execute(
+    definition: Document,
+    input: Document,
+    runTask: (parameters: Document) => Promise<unknown>,
+  ): Promise<unknown>
 }
 
-export const validators = (): Promise<Validators> => import(projectPath('scripts/validators/index.js'))
+export const validators = (): Promise<Validators> =>
+  import(projectPath('scripts/validators/index.js'))
 
 const isUsable = (name: string): boolean => {
   if (name === 'validators') return existsSync(projectPath('scripts/validators/node_modules'))
   if (name !== 'bwrap') return hasProgram(name)
   // Some hosts and most containers don't allow namespaces.
-  return spawnSync(name, '--unshare-all --unshare-user --ro-bind / / --proc /proc true'.split(' ')).status === 0
+  return (
+    spawnSync(name, '--unshare-all --unshare-user --ro-bind / / --proc /proc true'.split(' '))
+      .status === 0
+  )
 }
 
 /** `test`, or `test.skip` with a note if a program or the validators aren't installed. */
 export const testNeeding = (...needs: string[]): typeof test => {
   const missing = needs.filter((name) => !isUsable(name))
   if (missing.length === 0) return test
-  process.stderr.write(`test/deploy skips a test without ${missing.join(' and ')}. See deploy/README.md.\n`)
+  process.stderr.write(
+    `test/deploy skips a test without ${missing.join(' and ')}. See deploy/README.md.\n`,
+  )
   return test.skip as typeof test
 }

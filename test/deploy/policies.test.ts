@@ -11,7 +11,8 @@ const TOPIC = 'arn:aws:sns:us-east-1:111122223333:lockstep'
 
 const statementsOf = (role: Document): Document[] => role.Policies[0].PolicyDocument.Statement
 
-const actionsOf = (statements: Document[]) => Object.fromEntries(statements.map(({ Sid, Action }) => [Sid, Action]))
+const actionsOf = (statements: Document[]) =>
+  Object.fromEntries(statements.map(({ Sid, Action }) => [Sid, Action]))
 
 type Patterns = string | string[]
 
@@ -23,7 +24,9 @@ const outside = (patterns: Patterns, values: Patterns): string[] => {
 
 test('the templates allow the actions that doctor prints for the sample family, and no others', async () => {
   const file = projectPath('deploy/lockstep.yaml')
-  const printed: Document[] = (await lockstep(['doctor', 'payments', '--print-policy', '--file', file])).json.Statement
+  const printed: Document[] = (
+    await lockstep(['doctor', 'payments', '--print-policy', '--file', file])
+  ).json.Statement
   const member = { 'AWS::AccountId': '444455556666', LockTableArn: LOCK_TABLE, TopicArn: TOPIC }
   const { Role } = stackOf(deployFile('member-role.yaml'), member)
   const { TaskRole, LockTable, TopicPolicy } = stackOf(deployFile('scheduler.yaml'))
@@ -35,7 +38,9 @@ test('the templates allow the actions that doctor prints for the sample family, 
     const conditions = Object.entries<Patterns>(Condition?.StringLike ?? {})
     return [
       ...outside(statement.Resource, Resource),
-      ...conditions.flatMap(([key, values]) => outside(statement.Condition.StringLike[key], values)),
+      ...conditions.flatMap(([key, values]) =>
+        outside(statement.Condition.StringLike[key], values),
+      ),
     ]
   })
   expect(uncovered).toEqual([])
@@ -50,12 +55,22 @@ test('the templates allow the actions that doctor prints for the sample family, 
 test("the member role, the table's policy and doctor's allow only the items of the account's own clusters", async () => {
   const own = ['cluster-aaaaaaaaaaa', 'cluster-bbbbbbbbbbb']
   const file = projectPath('deploy/lockstep.yaml')
-  const printed: Document[] = (await lockstep(['doctor', 'payments', '--print-policy', '--file', file])).json.Statement
+  const printed: Document[] = (
+    await lockstep(['doctor', 'payments', '--print-policy', '--file', file])
+  ).json.Statement
   const { Role } = stackOf(deployFile('member-role.yaml'), { ClusterIds: own })
-  const [ofTable] = stackOf(deployFile('scheduler.yaml')).LockTable.ResourcePolicy.PolicyDocument.Statement
-  expect(ofTable.Condition.ArnLike['aws:PrincipalArn']).toBe('arn:aws:iam::444455556666:role/lockstep')
-  for (const statement of [ofTable, ...[...printed, ...statementsOf(Role)].filter(({ Sid }) => Sid === 'ShareLocks')]) {
-    expect([...own, 'cluster-ccccccccccc'].filter((id) => allowsCall(statement, 'UpdateItem', id))).toEqual(own)
+  const [ofTable] = stackOf(deployFile('scheduler.yaml')).LockTable.ResourcePolicy.PolicyDocument
+    .Statement
+  expect(ofTable.Condition.ArnLike['aws:PrincipalArn']).toBe(
+    'arn:aws:iam::444455556666:role/lockstep',
+  )
+  for (const statement of [
+    ofTable,
+    ...[...printed, ...statementsOf(Role)].filter(({ Sid }) => Sid === 'ShareLocks'),
+  ]) {
+    expect(
+      [...own, 'cluster-ccccccccccc'].filter((id) => allowsCall(statement, 'UpdateItem', id)),
+    ).toEqual(own)
     expect(allowsCall(statement, 'Scan', undefined)).toBe(false)
   }
 })
@@ -73,7 +88,9 @@ test("a rotation, its status, force-unlock and doctor make no call that the tabl
     expect((await run('rotate start payments --yes')).exitCode).toBe(0)
     expect((await run('rotate status payments')).exitCode).toBe(0)
     expect((await run('rotate force-unlock payments')).exitCode).toBe(0)
-    expect((await run('doctor payments --verbose')).stdout).toContain('can read and write the lock table')
+    expect((await run('doctor payments --verbose')).stdout).toContain(
+      'can read and write the lock table',
+    )
     expect(accounts.denied).toEqual([])
   } finally {
     await accounts.stop()

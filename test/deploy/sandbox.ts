@@ -22,7 +22,8 @@ export interface Job {
 }
 
 /**
- * Runs the job's command as process 1, on a read-only root without `/etc/passwd`, `/tmp` or a home folder.
+ * Runs the job's command as process 1, on a read-only root without `/etc/passwd`, `/tmp` or a home
+ * folder.
  * @param onStderr gets all of stderr so far, and the host's ID of process 1
  */
 export const runJob = async (
@@ -37,9 +38,20 @@ export const runJob = async (
     '/etc/lockstep/lockstep.yaml': projectPath('deploy/lockstep.yaml'),
     ...job.files,
   }
-  const system = ['bin', 'lib', 'lib64'].flatMap((name) => [`/usr/${name}`, `/${name}`]).filter(existsSync)
+  const system = ['bin', 'lib', 'lib64']
+    .flatMap((name) => [`/usr/${name}`, `/${name}`])
+    .filter(existsSync)
   const args = [
-    ['--unshare-all', '--share-net', '--as-pid-1', '--die-with-parent', '--info-fd', '3', '--cap-drop', 'ALL'],
+    [
+      '--unshare-all',
+      '--share-net',
+      '--as-pid-1',
+      '--die-with-parent',
+      '--info-fd',
+      '3',
+      '--cap-drop',
+      'ALL',
+    ],
     ['--unshare-user', '--uid', job.uid, '--gid', job.uid, '--proc', '/proc', '--dev', '/dev'],
     ...[...system, projectPath(), fleet.dir].map((path) => ['--ro-bind', path, path]),
     // The simulated utility starts Node by this path.
@@ -52,8 +64,15 @@ export const runJob = async (
     ['--remount-ro', '/', '--chdir', job.workingFolder, '--clearenv'],
     ...Object.entries({ ...job.env, ...endpoints }).map((variable) => ['--setenv', ...variable]),
   ]
-  const child = spawn('bwrap', [...args.flat(), '--', ...job.command], { stdio: ['ignore', 'pipe', 'pipe', 'pipe'] })
-  const [, output, errors, info] = child.stdio as Readable[] as [unknown, Readable, Readable, Readable]
+  const child = spawn('bwrap', [...args.flat(), '--', ...job.command], {
+    stdio: ['ignore', 'pipe', 'pipe', 'pipe'],
+  })
+  const [, output, errors, info] = child.stdio as Readable[] as [
+    unknown,
+    Readable,
+    Readable,
+    Readable,
+  ]
   const started = json(info).catch(() => ({})) as Promise<{ 'child-pid': number }>
   let stderr = ''
   errors.setEncoding('utf8').on('data', async (chunk: string) => {

@@ -32,12 +32,20 @@ test('the execution runs every family, then fails and names those that need an o
     issues: [exited(6)],
     killed: [exited(137)],
     full: Array(9).fill(noCapacity),
-    image: [taskError('States.TaskFailed', JSON.stringify({ Containers: [{}], StopCode: 'TaskFailedToStart' }))],
+    image: [
+      taskError(
+        'States.TaskFailed',
+        JSON.stringify({ Containers: [{}], StopCode: 'TaskFailedToStart' }),
+      ),
+    ],
     denied: [taskError('ECS.AccessDeniedException', 'not JSON')],
   }
   // More than run at once, so some start only after the failures.
   const others = Array.from({ length: 40 }, (_, index) => `family${index}`)
-  const { problems, tasks } = await run({ ...failures, ...Object.fromEntries(others.map((name) => [name, []])) })
+  const { problems, tasks } = await run({
+    ...failures,
+    ...Object.fromEntries(others.map((name) => [name, []])),
+  })
   expect(problems).toEqual([
     { family: 'refused', problem: 'failed' },
     { family: 'paused', problem: 'paused' },
@@ -53,5 +61,7 @@ test('the execution runs every family, then fails and names those that need an o
 })
 
 test('the execution fails if its only family is paused', async () => {
-  expect((await run({ payments: [exited(4)] })).problems).toEqual([{ family: 'payments', problem: 'paused' }])
+  expect((await run({ payments: [exited(4)] })).problems).toEqual([
+    { family: 'payments', problem: 'paused' },
+  ])
 })

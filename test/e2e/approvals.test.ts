@@ -1,7 +1,13 @@
 import { join } from 'node:path'
 import { describe, expect, test } from '@jest/globals'
 import { OLD_PASSWORD } from '../helpers/families.js'
-import { keyFlags, openssl, QUORUM_AND_MFA, signingFlags, startApprovers } from '../helpers/signers.js'
+import {
+  keyFlags,
+  openssl,
+  QUORUM_AND_MFA,
+  signingFlags,
+  startApprovers,
+} from '../helpers/signers.js'
 import { endOf, openSite, USER } from '../helpers/site.js'
 import { expectCompleted, expectRolledBack } from './expectations.js'
 
@@ -11,10 +17,15 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
     const { dir } = site.fleet
     const requests = join(site.folder, 'requests')
     const people = await startApprovers(requests, dir)
-    const paused = await site.start([...signingFlags(dir, () => `dir:${requests}`), '--pause-before=finalize'])
+    const paused = await site.start([
+      ...signingFlags(dir, () => `dir:${requests}`),
+      '--pause-before=finalize',
+    ])
     await people.leave()
     expect(endOf(paused)).toBe('4 paused PAUSE_REQUESTED')
-    expect(people.signed).toEqual(expect.arrayContaining(['admin login', 'alice set-password', 'bob set-password']))
+    expect(people.signed).toEqual(
+      expect.arrayContaining(['admin login', 'alice set-password', 'bob set-password']),
+    )
     expect(await site.passwords()).toBe('new new new')
 
     await expectRolledBack(site, await site.rollback(signingFlags(dir)))
@@ -25,9 +36,14 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
     const user = { type: 'CU', name: 'app_crypto', password: OLD_PASSWORD, mfaKey: 'generate' }
     await using site = await openSite({ utility, users: [user] })
     const { dir } = site.fleet
-    const signing = [`--user-mfa=${USER}=${openssl(dir, 'app_crypto')}`, ...keyFlags(dir, ['app_crypto'])]
+    const signing = [
+      `--user-mfa=${USER}=${openssl(dir, 'app_crypto')}`,
+      ...keyFlags(dir, ['app_crypto']),
+    ]
     await expectCompleted(site, await site.start(signing))
-    expect(endOf(await site.startWithoutOld(['--new-password=generate']))).toBe('3 refused USER_NEEDS_MFA')
+    expect(endOf(await site.startWithoutOld(['--new-password=generate']))).toBe(
+      '3 refused USER_NEEDS_MFA',
+    )
   })
 })
 

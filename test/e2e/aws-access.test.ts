@@ -30,8 +30,19 @@ test("--profile alone reaches the store, a password's secret, the lock table and
 
   const { exitCode, stderr } = await place.run(
     [
-      ...['rotate', 'start', ...place.clusterFlags, '--user=CU:app_crypto', '--admin=admin', '--yes'],
-      ...['--current-password=env:OLD', '--new-password=env:NEW', '--admin-password=secretsmanager:admin'],
+      ...[
+        'rotate',
+        'start',
+        ...place.clusterFlags,
+        '--user=CU:app_crypto',
+        '--admin=admin',
+        '--yes',
+      ],
+      ...[
+        '--current-password=env:OLD',
+        '--new-password=env:NEW',
+        '--admin-password=secretsmanager:admin',
+      ],
       ...['--profile=prod', '--store=secretsmanager:app', `--lock=dynamodb:${table}`],
       '--notify=sns:arn:aws:sns:eu-west-1:111122223333:hsm',
     ],
@@ -39,11 +50,13 @@ test("--profile alone reaches the store, a password's secret, the lock table and
   )
   expect([exitCode, stderr]).toEqual([0, expect.not.stringMatching(/notif/i)])
   const location = { account: '111122223333', profile: 'prod', isSimulator: true }
-  expect(JSON.parse((await place.run(['report', '--format=json'])).stdout).locations).toMatchObject({
-    clusters: [location, location],
-    store: { ...location, region: 'us-east-1' },
-    lock: { ...location, isSimulator: false, table },
-  })
+  expect(JSON.parse((await place.run(['report', '--format=json'])).stdout).locations).toMatchObject(
+    {
+      clusters: [location, location],
+      store: { ...location, region: 'us-east-1' },
+      lock: { ...location, isSimulator: false, table },
+    },
+  )
 })
 
 test("clusters list finds a clone in a Region that AWS has and lockstep's list lacks", async () => {

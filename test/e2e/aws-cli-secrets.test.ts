@@ -1,6 +1,10 @@
 import { exec } from 'node:child_process'
 import { promisify } from 'node:util'
-import { CreateSecretCommand, GetSecretValueCommand, PutSecretValueCommand } from '@aws-sdk/client-secrets-manager'
+import {
+  CreateSecretCommand,
+  GetSecretValueCommand,
+  PutSecretValueCommand,
+} from '@aws-sdk/client-secrets-manager'
 import { expect } from '@jest/globals'
 import { OLD_PASSWORD } from '../helpers/families.js'
 import { testWith } from '../helpers/has-program.js'
@@ -9,10 +13,15 @@ import { NEW, OLD, openSecretSite, PRIMARY, REPLICA, SecretId } from '../helpers
 import { endOf } from '../helpers/site.js'
 import { NEW_PASSWORD } from '../helpers/workplace.js'
 
-// AWS's own CLI puts a secret into each state, runs the commands that lockstep prints, and reads as applications do.
+// AWS's own CLI puts a secret into each state, runs the commands that lockstep prints, and reads as
+// applications do.
 
 const test = testWith('aws')
-const OLD_VALUE = JSON.stringify({ username: 'app_crypto', password: OLD_PASSWORD, host: 'hsm.example' })
+const OLD_VALUE = JSON.stringify({
+  username: 'app_crypto',
+  password: OLD_PASSWORD,
+  host: 'hsm.example',
+})
 
 const open = async () => {
   const site = await openSecretSite()
@@ -24,12 +33,19 @@ const open = async () => {
     env,
     shell,
     aws,
-    create: () => site.client().send(new CreateSecretCommand({ Name: SecretId, SecretString: OLD_VALUE })),
+    create: () =>
+      site.client().send(new CreateSecretCommand({ Name: SecretId, SecretString: OLD_VALUE })),
     /** Runs the first command of the AWS CLI that lockstep has printed. */
-    paste: ({ stdout, stderr }: Ended) => shell(/aws secretsmanager [^"\n]*/.exec(stdout + stderr)?.[0] ?? 'false'),
-    /** External Secrets makes each key a key of a Kubernetes Secret, and the CSI driver accepts only strings. */
+    paste: ({ stdout, stderr }: Ended) =>
+      shell(/aws secretsmanager [^"\n]*/.exec(stdout + stderr)?.[0] ?? 'false'),
+    /**
+     * External Secrets makes each key a key of a Kubernetes Secret, and the CSI driver accepts only
+     * strings.
+     */
     read: async (region = PRIMARY) => {
-      const value = JSON.parse(await aws(`get-secret-value --region ${region} --query SecretString --output text`))
+      const value = JSON.parse(
+        await aws(`get-secret-value --region ${region} --query SecretString --output text`),
+      )
       for (const entry of Object.entries(value))
         expect(entry).toEqual([expect.stringMatching(/^[\w.-]+$/), expect.any(String)])
       return value
@@ -45,7 +61,9 @@ test('an empty secret gets the old password first, and the replica that the plan
   expect([await site.passwords(), (await site.read()).password]).toEqual(['new new', OLD_PASSWORD])
   expect(endOf(await site.rotate('resume'))).toBe('0 completed')
   expect(await site.read(REPLICA)).toMatchObject({ username: 'app_crypto', password: NEW_PASSWORD })
-  const labels = await site.aws('list-secret-version-ids --query "sort(Versions[].VersionStages[])" --output text')
+  const labels = await site.aws(
+    'list-secret-version-ids --query "sort(Versions[].VersionStages[])" --output text',
+  )
   expect(labels).toBe('AWSCURRENT\tAWSPREVIOUS\tLOCKSTEP_STATE\n')
 })
 
@@ -54,7 +72,13 @@ test('a replica can be read, and written once the printed command has promoted i
   const create = `create-secret --name ${SecretId} --secret-string '${OLD_VALUE}' --add-replica-regions Region=${REPLICA}`
   const { ARN } = JSON.parse(await site.shell(`aws secretsmanager ${create}`))
   const store = `--store=secretsmanager:${ARN.replace(PRIMARY, REPLICA)}`
-  const get = await site.run(['store', 'get', 'payments', store, `--to=command:grep -qx ${OLD_PASSWORD}`])
+  const get = await site.run([
+    'store',
+    'get',
+    'payments',
+    store,
+    `--to=command:grep -qx ${OLD_PASSWORD}`,
+  ])
   const refused = await site.rotate('start', NEW, store)
   expect([get.exitCode, endOf(refused)]).toEqual([0, '3 refused STORE_UNWRITABLE'])
   await site.paste(refused)
@@ -65,7 +89,10 @@ test('a replica can be read, and written once the printed command has promoted i
 test.each([
   ['delete-secret', 'STORE_MISSING'],
   ['rotate-secret', 'STORE_UNWRITABLE'],
-  [`put-secret-value --version-stages AWSPENDING --secret-string '${OLD_VALUE}'`, 'FOREIGN_PENDING'],
+  [
+    `put-secret-value --version-stages AWSPENDING --secret-string '${OLD_VALUE}'`,
+    'FOREIGN_PENDING',
+  ],
 ])('after %s, a start is refused with %s until the printed command has run', async (action, code) => {
   await using site = await open()
   await site.create()
@@ -92,8 +119,12 @@ test('a binary version that a failing hook writes removes AWSPENDING, but resume
   await using site = await open()
   await site.create()
   const hook = `aws secretsmanager put-secret-value --secret-id ${SecretId} --region ${PRIMARY} --secret-binary AAAA; false`
-  expect(endOf(await site.rotate('start', NEW, `--after-change=${hook}`))).toBe('6 completed HOOK_FAILED')
-  expect((await site.client().send(new GetSecretValueCommand({ SecretId }))).SecretBinary).toBeDefined()
+  expect(endOf(await site.rotate('start', NEW, `--after-change=${hook}`))).toBe(
+    '6 completed HOOK_FAILED',
+  )
+  expect(
+    (await site.client().send(new GetSecretValueCommand({ SecretId }))).SecretBinary,
+  ).toBeDefined()
   expect(endOf(await site.rotate('resume', '--after-change=true'))).toBe('0 completed')
   expect((await site.read()).password).toBe(NEW_PASSWORD)
 })
@@ -115,7 +146,9 @@ test("a secret of other clusters is refused, although a person's version is on t
   })
   await site
     .client()
-    .send(new PutSecretValueCommand({ SecretId, SecretString, ClientRequestToken: lockstep.versionId }))
+    .send(
+      new PutSecretValueCommand({ SecretId, SecretString, ClientRequestToken: lockstep.versionId }),
+    )
   await site.aws(`put-secret-value --secret-string '${OLD_VALUE}'`)
   expect(endOf(await site.rotate('start', NEW))).toBe('3 refused STORE_OF_OTHER_CLUSTERS')
 })

@@ -23,9 +23,13 @@ const run = promisify(execFile)
 
   const aws = async (...args: string[]) => {
     const { AWS_ENDPOINT_URL: endpoint = '', ...env } = fleet.env
-    const { stdout } = await run('aws', ['cloudhsmv2', ...args, '--endpoint-url', endpoint, '--output', 'json'], {
-      env: { PATH: process.env['PATH'], HOME: home, ...env },
-    })
+    const { stdout } = await run(
+      'aws',
+      ['cloudhsmv2', ...args, '--endpoint-url', endpoint, '--output', 'json'],
+      {
+        env: { PATH: process.env['PATH'], HOME: home, ...env },
+      },
+    )
     return JSON.parse(stdout)
   }
 
@@ -43,7 +47,9 @@ const run = promisify(execFile)
     for (const { Hsms: hsms, State: state, SourceBackupId: id } of clusters) {
       expect(state).toBe('ACTIVE')
       expect(hsms[0]).toMatchObject({ State: 'ACTIVE', EniIp: expect.stringMatching(/^127\./) })
-      expect(backups).toContainEqual(expect.objectContaining({ BackupId: id, SourceRegion: 'us-east-1' }))
+      expect(backups).toContainEqual(
+        expect.objectContaining({ BackupId: id, SourceRegion: 'us-east-1' }),
+      )
     }
   })
 })

@@ -7,7 +7,14 @@ import type { Workplace } from '../helpers/workplace.js'
 
 /** `rotate start` without `--yes`. */
 const startArguments = ({ clusterFlags, resumeFlags }: Workplace): readonly string[] => [
-  ...['rotate', 'start', ...clusterFlags, '--user=CU:app_crypto', '--new-password=env:NEW', ...resumeFlags],
+  ...[
+    'rotate',
+    'start',
+    ...clusterFlags,
+    '--user=CU:app_crypto',
+    '--new-password=env:NEW',
+    ...resumeFlags,
+  ],
   '--current-password=env:OLD',
 ]
 
@@ -15,7 +22,10 @@ const startArguments = ({ clusterFlags, resumeFlags }: Workplace): readonly stri
 const startIn = (site: Workplace, suffix: string): string =>
   [process.execPath, projectPath('bin/run.js'), ...startArguments(site), '--yes', suffix].join(' ')
 
-const environmentOf = ({ env }: Workplace): Record<string, string> => ({ PATH: process.env['PATH'] ?? '', ...env })
+const environmentOf = ({ env }: Workplace): Record<string, string> => ({
+  PATH: process.env['PATH'] ?? '',
+  ...env,
+})
 
 /**
  * Runs lines of bash in a process group of their own.
@@ -23,7 +33,11 @@ const environmentOf = ({ env }: Workplace): Record<string, string> => ({ PATH: p
  */
 const bash = (lines: string, env: Readonly<Record<string, string>>): Promise<string> =>
   new Promise((resolve) => {
-    const child = spawn('bash', ['-c', lines], { env, stdio: ['ignore', 'pipe', 'inherit'], detached: true })
+    const child = spawn('bash', ['-c', lines], {
+      env,
+      stdio: ['ignore', 'pipe', 'inherit'],
+      detached: true,
+    })
     let output = ''
     child.stdout.setEncoding('utf8').on('data', (piece: string) => {
       output += piece
@@ -46,9 +60,11 @@ describe('unwritable output', () => {
     const output = await bash(
       [
         'exec 2>&1',
-        ...[`${lockstep} rotate start --help`, `${lockstep} rotate list --json`, `${simulator} --help`].map(
-          (command) => `${command} | true; ${ended}`,
-        ),
+        ...[
+          `${lockstep} rotate start --help`,
+          `${lockstep} rotate list --json`,
+          `${simulator} --help`,
+        ].map((command) => `${command} | true; ${ended}`),
         ...[`${lockstep} --version`, `${lockstep} rotate list`, `${simulator} --help`].map(
           (command) => `${command} > /dev/full; ${ended}`,
         ),
@@ -70,15 +86,20 @@ describe('unwritable output', () => {
 test('Ctrl-C at the question exits with 130, and a terminal that closes later pauses the rotation', async () => {
   await using site = await openSite()
   const args = startArguments(site)
-  const asked = await lockstepOnTerminal(args, { env: site.env, cwd: site.folder }, [[/\(y\/N\)/, '\u0003']])
+  const asked = await lockstepOnTerminal(args, { env: site.env, cwd: site.folder }, [
+    [/\(y\/N\)/, '\u0003'],
+  ])
   expect(asked.exitCode).toBe(130)
   expect(asked.screen).toContain('INTERRUPTED')
   expect(await site.kept()).toEqual({ rotations: [], store: false, locks: [] })
   // The hook ends when the terminal is closed.
-  const hook = '--before-change=trap "" HUP; echo HOLDING-$LOCKSTEP_HOOK; while [ -t 1 ]; do sleep 0.05; done'
-  const closed = await lockstepOnTerminal([...args, '--yes', hook], { env: site.env, cwd: site.folder }, [
-    [/HOLDING-before-change/, null],
-  ])
+  const hook =
+    '--before-change=trap "" HUP; echo HOLDING-$LOCKSTEP_HOOK; while [ -t 1 ]; do sleep 0.05; done'
+  const closed = await lockstepOnTerminal(
+    [...args, '--yes', hook],
+    { env: site.env, cwd: site.folder },
+    [[/HOLDING-before-change/, null]],
+  )
   expect(closed.exitCode).toBe(4)
   expect(endOf(await site.status())).toBe('4 paused INTERRUPTED')
   expect((await site.kept()).locks).toEqual([])

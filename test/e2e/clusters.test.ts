@@ -18,7 +18,12 @@ const listClusters = async (name: string, regions: readonly string[], keys: obje
     AWS_ENDPOINT_URL: server.url,
   }
   const flags = regions.map((region) => `--region=${region}`)
-  return { state, ...(await lockstepInWorker(['clusters', 'list', ...flags, '--json'], { env: { ...env, ...keys } })) }
+  return {
+    state,
+    ...(await lockstepInWorker(['clusters', 'list', ...flags, '--json'], {
+      env: { ...env, ...keys },
+    })),
+  }
 }
 
 test('clusters list finds clones by their backups over HTTP, and caches the backup records', async () => {
@@ -28,15 +33,25 @@ test('clusters list finds clones by their backups over HTTP, and caches the back
   ])
   expect([exitCode, stderr]).toEqual([0, ''])
   expect(json['families']).toMatchObject([
-    { clusterIds: ['cluster-aaaaaaaaaaa', 'cluster-bbbbbbbbbbb'], evidence: [{ kind: 'backup-lineage' }] },
+    {
+      clusterIds: ['cluster-aaaaaaaaaaa', 'cluster-bbbbbbbbbbb'],
+      evidence: [{ kind: 'backup-lineage' }],
+    },
   ])
-  expect(await readFile(join(state, 'backup-records.jsonl'), 'utf8')).toContain('"backup-bbbbbbbbbb2"')
+  expect(await readFile(join(state, 'backup-records.jsonl'), 'utf8')).toContain(
+    '"backup-bbbbbbbbbb2"',
+  )
 })
 
 test("clusters list shows AWS's message for a Region that denies access", async () => {
-  const { exitCode, stderr } = await listClusters('two-regions-one-family', ['us-east-1', 'sa-east-1'])
+  const { exitCode, stderr } = await listClusters('two-regions-one-family', [
+    'us-east-1',
+    'sa-east-1',
+  ])
   expect(exitCode).toBe(6)
-  expect(stderr).toContain('sa-east-1 denied cloudhsm:DescribeClusters: AccessDeniedException: not here')
+  expect(stderr).toContain(
+    'sa-east-1 denied cloudhsm:DescribeClusters: AccessDeniedException: not here',
+  )
 })
 
 test('clusters list without credentials prints one error document, and exits with 3', async () => {

@@ -55,6 +55,9 @@ test.each([
   await using site = await openSite({ utility: 'cmu', fleet: { behaviour } })
   const admins = ['--admin=admin', `--admin=${EU}=second_officer`]
   const passwords = ['--admin-password=env:ADMIN', `--admin-password=${EU}=env:SECOND`]
-  await expectCompleted(site, await site.start([...admins, ...passwords], { env: { SECOND: 'TEST-officer-2' } }))
+  await expectCompleted(
+    site,
+    await site.start([...admins, ...passwords], { env: { SECOND: 'TEST-officer-2' } }),
+  )
   expect(await changes(site)).toEqual([1, 1])
 })

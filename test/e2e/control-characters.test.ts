@@ -17,9 +17,14 @@ import { lockstepOnTerminal } from '../helpers/terminal.js'
 const HOSTILE = 'x\u001b[2J\u001b]0;TITLE\u0007\u009b31m\u202ey'
 const ESCAPED = 'x\\x1b[2J\\x1b]0;TITLE\\x07\\x9b31m\\u202ey'
 
-/** Runs a command on a terminal, and checks that no control character but lockstep's own gets there. */
+/**
+ * Runs a command on a terminal, and checks that no control character but lockstep's own gets there.
+ */
 const screenOf = async (site: Site, args: readonly string[], env = {}): Promise<string> => {
-  const { screen } = await lockstepOnTerminal(args, { env: { ...site.env, ...env }, cwd: site.folder })
+  const { screen } = await lockstepOnTerminal(args, {
+    env: { ...site.env, ...env },
+    cwd: site.folder,
+  })
   // biome-ignore lint/suspicious/noControlCharactersInRegex: line ends, colors and the cursor are lockstep's own
   const foreign = screen.replaceAll(/\r\n|\u001b\[(?:\d\d?m|\?25[hl])/g, '')
   expect(foreign.match(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu)).toBeNull()
@@ -27,10 +32,22 @@ const screenOf = async (site: Site, args: readonly string[], env = {}): Promise<
 }
 
 /** @returns the environment in which lockstep starts a utility that follows these steps */
-const script = async (site: Site, utility: UtilityName, steps: (hsm: ScriptedHsm) => ScriptStep[]) => {
-  const scripts = (await site.hsmStates()).map((hsm) => [hsm.eniIp, [...SCRIPTS[utility].opening(hsm), ...steps(hsm)]])
+const script = async (
+  site: Site,
+  utility: UtilityName,
+  steps: (hsm: ScriptedHsm) => ScriptStep[],
+) => {
+  const scripts = (await site.hsmStates()).map((hsm) => [
+    hsm.eniIp,
+    [...SCRIPTS[utility].opening(hsm), ...steps(hsm)],
+  ])
   await site.write('utility.json', JSON.stringify(Object.fromEntries(scripts)))
-  return { [utility === 'cmu' ? 'LOCKSTEP_CMU' : 'LOCKSTEP_CLOUDHSM_CLI']: await scriptedUtility(site.folder, utility) }
+  return {
+    [utility === 'cmu' ? 'LOCKSTEP_CMU' : 'LOCKSTEP_CLOUDHSM_CLI']: await scriptedUtility(
+      site.folder,
+      utility,
+    ),
+  }
 }
 
 test('user names from CMU reach the terminal escaped, in tables, in JSON and in a transcript', async () => {
@@ -38,7 +55,9 @@ test('user names from CMU reach the terminal escaped, in tables, in JSON and in 
   const list = ['users', 'list', ...site.clusterFlags]
   const env = await script(site, 'cmu', (hsm) => SCRIPTS.cmu.listing(hsm, [HOSTILE]))
   expect(await screenOf(site, list, env)).toContain(`CU:${ESCAPED}`)
-  expect(JSON.stringify(JSON.parse(await screenOf(site, [...list, '--json'], env)))).toContain(JSON.stringify(HOSTILE))
+  expect(JSON.stringify(JSON.parse(await screenOf(site, [...list, '--json'], env)))).toContain(
+    JSON.stringify(HOSTILE),
+  )
 
   await script(site, 'cmu', (hsm) => SCRIPTS.cmu.listing(hsm, [`bad row ${HOSTILE}`]))
   expect(await screenOf(site, list, env)).toContain('bad row x')
@@ -59,7 +78,12 @@ test('an error of AWS reaches the terminal escaped, and gets no line of its own'
   await using site = await openSite()
   const server = createServer((_, response) => {
     response.writeHead(400, { 'content-type': 'application/x-amz-json-1.1', connection: 'close' })
-    response.end(JSON.stringify({ __type: 'CloudHsmInvalidRequestException', Message: `no\nError: fake ${HOSTILE}` }))
+    response.end(
+      JSON.stringify({
+        __type: 'CloudHsmInvalidRequestException',
+        Message: `no\nError: fake ${HOSTILE}`,
+      }),
+    )
   }).unref()
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   const env = { AWS_ENDPOINT_URL: `http://127.0.0.1:${(server.address() as AddressInfo).port}` }

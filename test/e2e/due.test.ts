@@ -2,7 +2,11 @@ import { execFile } from 'node:child_process'
 import { readFile, symlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { CreateSecretCommand, PutSecretValueCommand, SecretsManagerClient } from '@aws-sdk/client-secrets-manager'
+import {
+  CreateSecretCommand,
+  PutSecretValueCommand,
+  SecretsManagerClient,
+} from '@aws-sdk/client-secrets-manager'
 import { expect, test } from '@jest/globals'
 import type { ClusterId } from '../../src/common/ids.js'
 import { machineLocks } from '../../src/locks/machine-locks.js'
@@ -25,24 +29,50 @@ const families = {
 const OTHER = { account: '444455556666', accessKeyId: 'AKIAOTHEROTHEROTHER2' }
 const fleet = sharedFleet(families, {
   accounts: [{ account: '111122223333' }, OTHER],
-  secrets: ['hsm/behind', 'hsm/blocked', 'hsm/cron', 'hsm/fresh', 'hsm/idle', 'hsm/skip', 'hsm/pair'],
+  secrets: [
+    'hsm/behind',
+    'hsm/blocked',
+    'hsm/cron',
+    'hsm/fresh',
+    'hsm/idle',
+    'hsm/skip',
+    'hsm/pair',
+  ],
 })
 const tables = lockTables()
 
 const DUE = ['rotate', 'start', 'payments', '--due', '--yes', '--json']
 
-/** A workplace whose `lockstep.yaml` has the family `payments`, and `others` that differ from it. */
+/**
+ * A workplace whose `lockstep.yaml` has the family `payments`, and `others` that differ from it.
+ */
 const job = async (name: keyof typeof families, others: Record<string, object> = {}) => {
   const place = await fleet.at(name)
   const { source, destination } = families[name]
   const common = {
-    ...{ source, destination: [destination], region: ['us-east-1', 'eu-west-1'], user: ['CU:app_crypto'] },
-    ...{ admin: 'admin', 'admin-password': 'env:ADMIN', 'current-password': 'env:OLD', 'new-password': 'generate' },
+    ...{
+      source,
+      destination: [destination],
+      region: ['us-east-1', 'eu-west-1'],
+      user: ['CU:app_crypto'],
+    },
+    ...{
+      admin: 'admin',
+      'admin-password': 'env:ADMIN',
+      'current-password': 'env:OLD',
+      'new-password': 'generate',
+    },
     store: `secretsmanager:hsm/${name}`,
   }
   const payments = { every: '90d', notify: ['command:echo >> notified'] }
-  const entries = Object.entries({ payments, ...others }).map(([family, own]) => [family, { ...common, ...own }])
-  await place.write('lockstep.yaml', JSON.stringify({ version: 1, families: Object.fromEntries(entries) }))
+  const entries = Object.entries({ payments, ...others }).map(([family, own]) => [
+    family,
+    { ...common, ...own },
+  ])
+  await place.write(
+    'lockstep.yaml',
+    JSON.stringify({ version: 1, families: Object.fromEntries(entries) }),
+  )
   return place
 }
 
@@ -66,11 +96,17 @@ test('the cron line of docs/scripts.md needs doctor once, and rotates once in te
     expect(Object.keys(again.json)).toEqual(expect.arrayContaining(Object.keys(first.json)))
   }
 
-  const [, line = ''] = /^\S+ \S+ \* \* \* (.*)$/m.exec(await readFile(projectPath('docs/scripts.md'), 'utf8')) ?? []
+  const [, line = ''] =
+    /^\S+ \S+ \* \* \* (.*)$/m.exec(await readFile(projectPath('docs/scripts.md'), 'utf8')) ?? []
   await symlink(projectPath('bin/run.js'), join(place.folder, 'lockstep'))
   const env = { ...place.env, PATH: `${place.folder}:${process.env['PATH']}` }
-  expect(await promisify(execFile)('sh', ['-c', line], { cwd: place.folder, env })).toEqual({ stdout: '', stderr: '' })
-  expect(await readFile(join(place.stateDir, 'log'), 'utf8')).toMatch(/^payments isn't due until \d{4}-/)
+  expect(await promisify(execFile)('sh', ['-c', line], { cwd: place.folder, env })).toEqual({
+    stdout: '',
+    stderr: '',
+  })
+  expect(await readFile(join(place.stateDir, 'log'), 'utf8')).toMatch(
+    /^payments isn't due until \d{4}-/,
+  )
   expect(await traces()).toEqual(before)
 })
 
@@ -84,7 +120,9 @@ test('in fresh containers with --lock, a wrong admin password costs one failed l
   await place.run(DUE, container('1', { ADMIN: 'TEST-wrong-1' }))
   const second = await place.run(DUE, container('2', { ADMIN: 'TEST-wrong-1' }))
   expect(endOf(second)).toBe('3 refused ADMIN_LOGIN_FAILED')
-  const failures = (await place.hsmStates()).flatMap(({ users }) => users.map((user) => user.failures))
+  const failures = (await place.hsmStates()).flatMap(({ users }) =>
+    users.map((user) => user.failures),
+  )
   expect(failures.filter(Boolean)).toEqual([1])
 
   const advised = second.json.error.next[0].command.split(' ').slice(1)
@@ -122,7 +160,11 @@ test.each([
 
 test("families list --due reads each store with its family's role, and a store that fails hides no other", async () => {
   const credentials = { accessKeyId: OTHER.accessKeyId, secretAccessKey: 'simulated' }
-  const client = new SecretsManagerClient({ region: 'us-east-1', endpoint: fleet.running.ready.endpoint, credentials })
+  const client = new SecretsManagerClient({
+    region: 'us-east-1',
+    endpoint: fleet.running.ready.endpoint,
+    credentials,
+  })
   const SecretString = JSON.stringify({ username: 'app_crypto', password: 'TEST-person-1' })
   await client.send(new CreateSecretCommand({ Name: 'hsm/idle', SecretString }))
   client.destroy()
@@ -166,9 +208,18 @@ test('after --due --skip, families list advises a catch-up until one was made', 
 })
 
 test('after a rollback without a changed Region, every host gets its password, and --due exits 6 and notifies', async () => {
-  const place = await job('behind', { payments: { every: '90d', notify: ['command:cat > notified'] } })
+  const place = await job('behind', {
+    payments: { every: '90d', notify: ['command:cat > notified'] },
+  })
   const cluster = families.behind.source
-  await place.run(['rotate', 'start', 'payments', '--yes', '--pause-before=canary', '--new-password=env:NEW'])
+  await place.run([
+    'rotate',
+    'start',
+    'payments',
+    '--yes',
+    '--pause-before=canary',
+    '--new-password=env:NEW',
+  ])
   await place.run(['rotate', 'rollback', 'payments', `--skip=${cluster}`])
 
   const otherHost = { env: { LOCKSTEP_STATE_DIR: join(place.folder, 'other') } }

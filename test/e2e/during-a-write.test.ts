@@ -22,7 +22,10 @@ const signalTree = (pid: number, signal: 'TERM' | 'KILL') =>
       .join(' ')}`,
   ])
 
-/** Starts a rotation, and returns when the source's first HSM has the new password while its second has a fault. */
+/**
+ * Starts a rotation, and returns when the source's first HSM has the new password while its second
+ * has a fault.
+ */
 const startWrite = async (site: Site, fault: string, flags: readonly string[] = [], env = {}) => {
   const hold = holdBeforeChange(site)
   const ended = site.start([hold.flag, ...flags], { ownProcess: true, env })
@@ -42,13 +45,18 @@ test.concurrent('SIGTERM to every process, as from systemctl stop, lets a write 
   const paused = await ended
   expect(endOf(paused)).toMatch(/^4 paused (INTERRUPTED|PAUSE_REQUESTED)$/)
   expect(await site.passwords()).toBe('new new old')
-  const journal = await readFile(join(site.stateDir, 'rotations', `${paused.json.rotationId}.jsonl`), 'utf8')
+  const journal = await readFile(
+    join(site.stateDir, 'rotations', `${paused.json.rotationId}.jsonl`),
+    'utf8',
+  )
   expect(journal).toContain('"answer":{"kind":"done"')
 })
 
 test.concurrent("a process that was frozen for longer than --response-timeout doesn't blame an HSM", async () => {
   await using site = await openSite({ source: 2 })
-  const { pid, ended, repair } = await startWrite(site, 'slow --ms 2000', [`--response-timeout=${TIMEOUT_SECONDS}`])
+  const { pid, ended, repair } = await startWrite(site, 'slow --ms 2000', [
+    `--response-timeout=${TIMEOUT_SECONDS}`,
+  ])
   process.kill(pid, 'SIGSTOP')
   await repair()
   await sleep((TIMEOUT_SECONDS + 1) * 1000)
@@ -60,7 +68,9 @@ test.concurrent('a rollback after a kill waits for a write that is still in flig
   await using site = await openSite({ source: 2 })
   const flags = [`--response-timeout=${TIMEOUT_SECONDS}`]
   // A killed program can't remove its temporary files.
-  const { pid, ended, repair } = await startWrite(site, 'late --nth 1 --ms 4000', flags, { TMPDIR: site.folder })
+  const { pid, ended, repair } = await startWrite(site, 'late --nth 1 --ms 4000', flags, {
+    TMPDIR: site.folder,
+  })
   signalTree(pid, 'KILL')
   await ended
   await repair()

@@ -18,14 +18,19 @@ test('without a writable state folder, a start is refused before any login, with
   const started = await site.start([], { env })
   expect(endOf(started)).toMatch(/^3 .*STATE_UNWRITABLE$/)
   expect(await site.hsmStates({ counters: true })).toEqual(before)
-  expect((await site.run(['doctor', '--json'], { env })).stdout).toContain(started.json.error.message)
+  expect((await site.run(['doctor', '--json'], { env })).stdout).toContain(
+    started.json.error.message,
+  )
 })
 
 test("oclif's plugins in the home folder aren't read", async () => {
   await using site = await openSite()
   await mkdir(join(site.folder, 'lockstep'))
   await site.write('lockstep/package.json', 'not JSON')
-  const { stderr } = await site.run(['rotate', 'list'], { env: { XDG_DATA_HOME: site.folder }, ownProcess: true })
+  const { stderr } = await site.run(['rotate', 'list'], {
+    env: { XDG_DATA_HOME: site.folder },
+    ownProcess: true,
+  })
   expect(stderr).toBe('')
 })
 
@@ -34,6 +39,9 @@ test("sessions don't use a TMPDIR in which other accounts can rename their folde
   const TMPDIR = join(site.folder, 'shared')
   await mkdir(TMPDIR)
   await chmod(TMPDIR, 0o777)
-  await expectCompleted(site, await site.start(['--before-change=ls $TMPDIR > seen'], { env: { TMPDIR } }))
+  await expectCompleted(
+    site,
+    await site.start(['--before-change=ls $TMPDIR > seen'], { env: { TMPDIR } }),
+  )
   expect(await readFile(join(site.folder, 'seen'), 'utf8')).toBe('')
 })

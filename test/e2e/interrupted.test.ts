@@ -31,7 +31,8 @@ test('a second run exits with 5 and names the first, also with another store', a
 
 test('Ctrl-C while a secret is fetched exits with 130, and leaves nothing', async () => {
   await using site = await openSite()
-  const interrupting = '--admin-password=command:kill -INT $PPID; while kill -0 $PPID; do sleep 0.05; done 2>/dev/null'
+  const interrupting =
+    '--admin-password=command:kill -INT $PPID; while kill -0 $PPID; do sleep 0.05; done 2>/dev/null'
   expect(endOf(await site.start([interrupting], { ownProcess: true }))).toBe('130 INTERRUPTED')
   expect(await site.kept()).toEqual(NOTHING)
 })
@@ -39,7 +40,8 @@ test('Ctrl-C while a secret is fetched exits with 130, and leaves nothing', asyn
 test("Ctrl-C in preflight doesn't wait for a silent HSM, and leaves nothing", async () => {
   await using site = await openSite()
   await site.fault(`silent --hsm ${US_1}`)
-  const hasConnected = async () => (await site.hsmStates({ counters: true })).some(({ operations }) => operations?.list)
+  const hasConnected = async () =>
+    (await site.hsmStates({ counters: true })).some(({ operations }) => operations?.list)
   const started = site.start([WRITE_PID], { ownProcess: true })
   await until(hasConnected)
   pressCtrlC(Number(await readFile(join(site.folder, 'pid'), 'utf8')))
@@ -79,7 +81,9 @@ test('a second Ctrl-C exits at once with the JSON of the rotation, and resume co
 test('a full disk pauses a rotation before its write, and a rollback gets past the torn line', async () => {
   await using site = await openSite()
   await site.start(['--pause-before=canary'])
-  expect(endOf(await site.resume([], site.crashAt('full write')))).toBe('4 paused JOURNAL_UNWRITABLE')
+  expect(endOf(await site.resume([], site.crashAt('full write')))).toBe(
+    '4 paused JOURNAL_UNWRITABLE',
+  )
   expect(await site.passwords()).toBe('new old')
   await expectRolledBack(site, await site.rollback())
 })

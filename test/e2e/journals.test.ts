@@ -10,7 +10,8 @@ const NAMES = ['stray', 'settings', 'misfit', 'backups', 'tokens', 'newer', 'sub
 const families = Object.fromEntries(NAMES.map((name) => [name, testFamily(name)]))
 const fleet = sharedFleet(families)
 
-const clusterOf = (name: string, role: 'source' | 'destination') => families[name]?.[role]?.split('/')[1] ?? ''
+const clusterOf = (name: string, role: 'source' | 'destination') =>
+  families[name]?.[role]?.split('/')[1] ?? ''
 
 /** A workplace with the family `payments`, in `lockstep.yaml` unless another file is named. */
 const withFamily = async (name: (typeof NAMES)[number], file = 'lockstep.yaml') => {
@@ -22,8 +23,17 @@ const withFamily = async (name: (typeof NAMES)[number], file = 'lockstep.yaml') 
       user: 'CU:app_crypto',
       every: '90d',
     },
-    ...{ admin: 'admin', 'admin-password': 'env:ADMIN', 'current-password': 'env:OLD', 'new-password': 'generate' },
-    ...{ store: 'file:credentials.age', 'store-recipient': STORE_RECIPIENT, 'store-identity': 'env:STORE_KEY' },
+    ...{
+      admin: 'admin',
+      'admin-password': 'env:ADMIN',
+      'current-password': 'env:OLD',
+      'new-password': 'generate',
+    },
+    ...{
+      store: 'file:credentials.age',
+      'store-recipient': STORE_RECIPIENT,
+      'store-identity': 'env:STORE_KEY',
+    },
   }
   await place.write(file, JSON.stringify({ version: 1, families: { payments } }))
   const run = (line: string) => place.run([...line.split(' '), '--json'])
@@ -34,13 +44,23 @@ const withFamily = async (name: (typeof NAMES)[number], file = 'lockstep.yaml') 
 test('a stray journal is named, and stops no command of another rotation', async () => {
   const { place, run, journalOf } = await withFamily('stray')
   await run('rotate start payments --yes --pause-before canary')
-  await writeFile(journalOf('r-20990101-000000-aaaa'), chained([{ at: 'x', event: { type: 'login' } }]))
+  await writeFile(
+    journalOf('r-20990101-000000-aaaa'),
+    chained([{ at: 'x', event: { type: 'login' } }]),
+  )
   const stderr = expect.stringMatching(/line 1 of .*r-20990101-000000-aaaa.*mv /s)
-  expect(await run('rotate list')).toMatchObject({ exitCode: 6, stderr, json: { rotations: [{ outcome: 'paused' }] } })
+  expect(await run('rotate list')).toMatchObject({
+    exitCode: 6,
+    stderr,
+    json: { rotations: [{ outcome: 'paused' }] },
+  })
   expect(await run('rotate status')).toMatchObject({ exitCode: 4, stderr })
   expect(await run('report payments')).toMatchObject({ exitCode: 0, stderr })
   expect(await run('rotate rollback payments --dry-run')).toMatchObject({ exitCode: 0 })
-  expect(await run('rotate resume payments')).toMatchObject({ exitCode: 0, json: { outcome: 'completed' } })
+  expect(await run('rotate resume payments')).toMatchObject({
+    exitCode: 0,
+    json: { outcome: 'completed' },
+  })
   expect((await run('doctor payments')).stdout).toContain('ignoring r-20990101-000000-aaaa')
   expect(await run('rotate start payments --due --yes')).toMatchObject({ exitCode: 0 })
   // Only without a store does it read the journals.
@@ -51,7 +71,13 @@ test('a stray journal is named, and stops no command of another rotation', async
     '--user=CU:app_crypto',
     `--from=${clusterOf('stray', 'source')}`,
   ]
-  const synced = await place.run([...sync, '--admin=admin', '--admin-password=env:ADMIN', '--yes', '--json'])
+  const synced = await place.run([
+    ...sync,
+    '--admin=admin',
+    '--admin-password=env:ADMIN',
+    '--yes',
+    '--json',
+  ])
   expect(synced.stderr).toContain('ignoring r-20990101-000000-aaaa')
   expect(synced.stdout).not.toContain('JOURNAL_')
   await rm(journalOf('r-20990101-000000-aaaa'))
@@ -59,7 +85,9 @@ test('a stray journal is named, and stops no command of another rotation', async
 
 test("status neither reads the --file of an earlier run nor repeats that run's flags", async () => {
   const { run } = await withFamily('settings', 'theirs.yaml')
-  await run('rotate start payments --file theirs.yaml --yes --pause-before canary --after-change ./theirs')
+  await run(
+    'rotate start payments --file theirs.yaml --yes --pause-before canary --after-change ./theirs',
+  )
   const { json } = await run('rotate status')
   expect(json.journalCheck).toBe('not-checked')
   expect(json.error.next.slice(0, 2)).toMatchObject([
@@ -81,9 +109,14 @@ test("a journal of other users than its family's decides neither whose secret is
   }
   const withoutStore = await place.write(
     'lockstep.yaml',
-    JSON.stringify({ version: 1, families: { payments: { source: families['misfit']?.source, user: 'CU:app' } } }),
+    JSON.stringify({
+      version: 1,
+      families: { payments: { source: families['misfit']?.source, user: 'CU:app' } },
+    }),
   )
-  expect((await run(`rotate status --file ${withoutStore}`)).json.error.code).toBe('JOURNAL_DOES_NOT_FIT')
+  expect((await run(`rotate status --file ${withoutStore}`)).json.error.code).toBe(
+    'JOURNAL_DOES_NOT_FIT',
+  )
 })
 
 test('a journal with a later ID changes neither which rotation is the last nor what is behind', async () => {
@@ -112,7 +145,10 @@ test("with a family, a journal doesn't choose whose secrets are read", async () 
   const { rotationId } = (await run('rotate start payments --yes --pause-before canary')).json
   await forge(journalOf(rotationId), replacing('CU:app_crypto', 'CU:other'))
   const settings = await readFile(join(place.folder, 'lockstep.yaml'), 'utf8')
-  await place.write('lockstep.yaml', settings.replace('"CU:app_crypto"', '["CU:app_crypto","CU:other"]'))
+  await place.write(
+    'lockstep.yaml',
+    settings.replace('"CU:app_crypto"', '["CU:app_crypto","CU:other"]'),
+  )
   const { json } = await run(`rotate status payments --rotation ${rotationId}`)
   expect(json).toMatchObject({ users: ['CU:app_crypto'], journalCheck: 'modified' })
 })
@@ -120,7 +156,10 @@ test("with a family, a journal doesn't choose whose secrets are read", async () 
 test("clusters backups lists no backups of a cluster that only the family's journal names", async () => {
   const { run, journalOf } = await withFamily('backups')
   const { rotationId } = (await run('rotate start payments --yes')).json
-  await forge(journalOf(rotationId), replacing(clusterOf('backups', 'destination'), clusterOf('stray', 'destination')))
+  await forge(
+    journalOf(rotationId),
+    replacing(clusterOf('backups', 'destination'), clusterOf('stray', 'destination')),
+  )
   const { stdout, stderr } = await run('clusters backups payments')
   expect(stderr).toContain('journal, which nothing verifies')
   expect(stdout).toContain(clusterOf('backups', 'source'))
@@ -130,19 +169,43 @@ test("clusters backups lists no backups of a cluster that only the family's jour
 test('the commands of hooks and command: values reach no journal, event, notification, report or store', async () => {
   const place = await fleet.at('tokens')
   const token = `: 'TOKEN' "TOKEN";\n`
-  const access = 'if [ "$LOCKSTEP_STORE_ACTION" = read ]; then touch store; cat store; else cat >store; fi'
+  const access =
+    'if [ "$LOCKSTEP_STORE_ACTION" = read ]; then touch store; cat store; else cat >store; fi'
   const store = `--store=command:${token}${access}`
-  const flags = [store, '--admin=admin', `--admin-password=command:${token}echo "$ADMIN"`, '--events=events']
-  const more = [`--notify=command:${token}cat >>sent`, `--before-change=${token}true`, `--after-change=${token}false`]
-  const start = ['rotate', 'start', ...place.clusterFlags, '--user=CU:app_crypto', '--new-password=generate']
+  const flags = [
+    store,
+    '--admin=admin',
+    `--admin-password=command:${token}echo "$ADMIN"`,
+    '--events=events',
+  ]
+  const more = [
+    `--notify=command:${token}cat >>sent`,
+    `--before-change=${token}true`,
+    `--after-change=${token}false`,
+  ]
+  const start = [
+    'rotate',
+    'start',
+    ...place.clusterFlags,
+    '--user=CU:app_crypto',
+    '--new-password=generate',
+  ]
   await place.run([...start, store, '--events=events', '--dry-run'])
   await place.run([...start, ...flags, '--approver=alice command:TOKEN'])
-  const ended = await place.run([...start, ...flags, ...more, '--current-password=env:OLD', '--yes'])
+  const ended = await place.run([
+    ...start,
+    ...flags,
+    ...more,
+    '--current-password=env:OLD',
+    '--yes',
+  ])
   expect(ended.stdout).toContain('TOKEN')
   await place.run(['report', store, '--out=report.tar'])
   await place.run(['rotate', 'resume', `--store=command:${token}false`, '--events=events'])
 
-  const journals = (await readdir(join(place.stateDir, 'rotations'))).map((name) => `state/rotations/${name}`)
+  const journals = (await readdir(join(place.stateDir, 'rotations'))).map(
+    (name) => `state/rotations/${name}`,
+  )
   const read = (name: string) => readFile(join(place.folder, name), 'utf8')
   for (const name of [...journals, 'events', 'sent', 'report.tar', 'store']) {
     expect([name, (await read(name)).match(/.{0,80}TOKEN/)?.[0]]).toEqual([name, undefined])

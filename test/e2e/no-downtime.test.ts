@@ -5,13 +5,27 @@ import { OLD_PASSWORD } from '../helpers/families.js'
 import { BATCH_USER, EU, endOf, openSite, type Site, US, USER } from '../helpers/site.js'
 
 const SecretId = 'hsm/payments'
-const FLAGS = [`--user=${USER}`, '--admin=admin', '--admin-password=env:ADMIN', `--store=secretsmanager:${SecretId}`]
+const FLAGS = [
+  `--user=${USER}`,
+  '--admin=admin',
+  '--admin-password=env:ADMIN',
+  `--store=secretsmanager:${SecretId}`,
+]
 const ALTERNATE = [`--user=${BATCH_USER}`, '--alternate']
 
-/** The secret is as a person wrote it. `app_crypto` owns the key, and the source cluster shares it with `app_batch`. */
+/**
+ * The secret is as a person wrote it. `app_crypto` owns the key, and the source cluster shares it
+ * with `app_batch`.
+ */
 const openWithSecret = async (sharedInEu: readonly string[]): Promise<Site> => {
-  const keys = (sharedWith: readonly string[]) => ({ keys: [{ label: 'signing', owner: 'app_crypto', sharedWith }] })
-  const clusters = { source: 2, sourceFields: keys(['app_batch']), destinationFields: keys(sharedInEu) }
+  const keys = (sharedWith: readonly string[]) => ({
+    keys: [{ label: 'signing', owner: 'app_crypto', sharedWith }],
+  })
+  const clusters = {
+    source: 2,
+    sourceFields: keys(['app_batch']),
+    destinationFields: keys(sharedInEu),
+  }
   const site = await openSite({ ...clusters, fleet: { secrets: [SecretId] } })
   await putSecret(site, { username: 'app_crypto', password: OLD_PASSWORD })
   return site
@@ -24,7 +38,16 @@ const putSecret = async (site: Site, value: object): Promise<void> => {
 }
 
 const start = (site: Site, flags: readonly string[]) =>
-  site.run(['rotate', 'start', ...site.clusterFlags, ...FLAGS, ...flags, '--new-password=generate', '--yes', '--json'])
+  site.run([
+    'rotate',
+    'start',
+    ...site.clusterFlags,
+    ...FLAGS,
+    ...flags,
+    '--new-password=generate',
+    '--yes',
+    '--json',
+  ])
 
 test('applications sign without an error through three rotations and a rollback', async () => {
   await using site = await openWithSecret(['app_batch'])
@@ -37,9 +60,18 @@ test('applications sign without an error through three rotations and a rollback'
     expect(endOf(await start(site, ALTERNATE))).toBe('0 completed')
     await bothSignAs(username)
   }
-  expect(endOf(await site.run(['rotate', 'rollback', ...site.clusterFlags, ...FLAGS, ...ALTERNATE, '--json']))).toBe(
-    '0 rolled-back',
-  )
+  expect(
+    endOf(
+      await site.run([
+        'rotate',
+        'rollback',
+        ...site.clusterFlags,
+        ...FLAGS,
+        ...ALTERNATE,
+        '--json',
+      ]),
+    ),
+  ).toBe('0 rolled-back')
   await bothSignAs('app_crypto')
 
   for (const { errors, phases } of [us, eu]) {
@@ -67,7 +99,9 @@ test('lockstep pauses for a key that one cluster lacks, and the application fail
   expect(eu.errors).toEqual([])
 
   const client = secretsClient(site.fleet)
-  const { SecretString = '' } = await client.send(new GetSecretValueCommand({ SecretId, VersionStage: 'AWSPENDING' }))
+  const { SecretString = '' } = await client.send(
+    new GetSecretValueCommand({ SecretId, VersionStage: 'AWSPENDING' }),
+  )
   client.destroy()
   await putSecret(site, JSON.parse(SecretString))
   await eu.signsAs('app_batch')

@@ -15,7 +15,10 @@ const fleet = sharedFleet({
 const documentedCheck = async () => {
   const page = await readFile(projectPath('docs/scripts.md'), 'utf8')
   const [, code = ''] = /```js\n([\s\S]*?)```/.exec(page) ?? []
-  return new Function('createHmac', 'timingSafeEqual', `${code}; return isGenuine`)(createHmac, timingSafeEqual)
+  return new Function('createHmac', 'timingSafeEqual', `${code}; return isGenuine`)(
+    createHmac,
+    timingSafeEqual,
+  )
 }
 
 test('a webhook gets signed messages and retries, and SNS gets attributes to filter by', async () => {
@@ -23,16 +26,20 @@ test('a webhook gets signed messages and retries, and SNS gets attributes to fil
   await using hook = await startReceiver((_, count) => (count === 1 ? 503 : 200))
   const topic = 'arn:aws:sns:eu-west-1:111122223333:hsm.fifo'
   const env = { HOOK_KEY: 'TEST-SECRET-hook', HOOK_URL: `${hook.url}/TEST-SECRET-path` }
-  const flags = ['--notify=webhook:env:HOOK_URL', '--notify-secret=env:HOOK_KEY', `--notify=sns:${topic}`]
+  const flags = [
+    '--notify=webhook:env:HOOK_URL',
+    '--notify-secret=env:HOOK_KEY',
+    `--notify=sns:${topic}`,
+  ]
   const { exitCode, stdout, stderr } = await place.start(flags, { env })
   expect([exitCode, `${stdout}${stderr}`]).toEqual([0, expect.not.stringContaining('TEST-SECRET')])
 
   const isGenuine = await documentedCheck()
   for (const { headers, body } of hook.received) {
-    expect([isGenuine(headers, body, env.HOOK_KEY), isGenuine(headers, `${body} `, env.HOOK_KEY)]).toEqual([
-      true,
-      false,
-    ])
+    expect([
+      isGenuine(headers, body, env.HOOK_KEY),
+      isGenuine(headers, `${body} `, env.HOOK_KEY),
+    ]).toEqual([true, false])
   }
   const [first, ...others] = hook.received.map(({ body }) => JSON.parse(body.toString()))
   expect(others).toMatchObject([{ event: 'started', id: first.id }, { event: 'completed' }])
@@ -53,7 +60,12 @@ test('a rotation ends while its first message is still being sent', async () => 
     return answered
   })
   const afterChange = `${process.execPath} -e 'fetch("${slow.url}/ended")'`
-  const { exitCode } = await place.start([`--notify=webhook:${slow.url}`, `--after-change=${afterChange}`])
-  const received = slow.received.map(({ path, body }) => (path === '/' ? JSON.parse(body.toString()).event : path))
+  const { exitCode } = await place.start([
+    `--notify=webhook:${slow.url}`,
+    `--after-change=${afterChange}`,
+  ])
+  const received = slow.received.map(({ path, body }) =>
+    path === '/' ? JSON.parse(body.toString()).event : path,
+  )
   expect([exitCode, received]).toEqual([0, ['started', '/ended', 'completed']])
 })

@@ -5,7 +5,10 @@ import { expectCompleted, expectRolledBack } from './expectations.js'
 
 /** The Region's API and its HSMs stop answering. @returns a function that restores them */
 const loseRegion = async (site: Site, region: string) => {
-  const faults = [await site.fault(`silent --region ${region}`), await site.fault(`aws-error --region ${region}`)]
+  const faults = [
+    await site.fault(`silent --region ${region}`),
+    await site.fault(`aws-error --region ${region}`),
+  ]
   return () => Promise.all(faults.map((repair) => repair()))
 }
 
@@ -79,7 +82,9 @@ test('a rollback in an outage restores the HSMs that answer, and names the one t
   const repair = await site.fault(`unreachable --hsm ${EU_2}`)
   const paused = await site.rollback()
   expect(endOf(paused)).toBe('4 paused HSM_UNREACHABLE')
-  expect(paused.json.error.next.at(-1).command).toMatch(new RegExp(`rotate rollback .*--skip ${EU_2}`))
+  expect(paused.json.error.next.at(-1).command).toMatch(
+    new RegExp(`rotate rollback .*--skip ${EU_2}`),
+  )
   expect(await site.passwords()).toBe('old new new')
   await repair()
   await expectRolledBack(site, await site.resume())

@@ -24,9 +24,11 @@ test.each([
 
   expect(endOf(await other.resume([storeOf(owner)]))).toBe(refused)
   expect(endOf(await other.rollback([storeOf(owner)]))).toBe(refused)
-  expect(endOf(await other.start([storeOf(owner), 'payments', '--due', '--lock=dynamodb:us-east-1/locks']))).toBe(
-    refused,
-  )
+  expect(
+    endOf(
+      await other.start([storeOf(owner), 'payments', '--due', '--lock=dynamodb:us-east-1/locks']),
+    ),
+  ).toBe(refused)
   expect(endOf(await other.start([storeOf(owner), `--user=${BATCH_USER}`]))).toBe(refused)
   expect(await readFile(owner.storePath)).toEqual(before)
   expect(await other.passwords()).toBe('old old')
@@ -38,7 +40,9 @@ test('a rehearsal refuses a real secret that lockstep has never written', async 
   await using _ = practice
   const env = { AWS_ENDPOINT_URL_SECRETS_MANAGER: aws.fleet.ready.endpoint }
   const flags = ['--yes', '--json', '--current-password=env:OLD', '--new-password=env:NEW']
-  expect(endOf(await practice.run(['rotate', 'start', 'payments', ...flags], { env }))).toBe('3 ENDPOINTS_MIXED')
+  expect(endOf(await practice.run(['rotate', 'start', 'payments', ...flags], { env }))).toBe(
+    '3 ENDPOINTS_MIXED',
+  )
   expect(await practice.passwords()).toBe('old old')
 })
 
@@ -61,7 +65,9 @@ test.each([
   const { stderr } = await site.start([notify, '--before-change=true'])
   expect(stderr.includes('--before-change will really run')).toBe(simulator)
   const lines = (await readFile(path, 'utf8')).trimEnd().split('\n')
-  const marks = lines.map((line) => JSON.parse(line)).map((sent) => [sent.simulator, sent.text.startsWith('SIMULATOR')])
+  const marks = lines
+    .map((line) => JSON.parse(line))
+    .map((sent) => [sent.simulator, sent.text.startsWith('SIMULATOR')])
   expect(marks).toEqual(Array(3).fill([simulator, simulator]))
 })
 
@@ -70,7 +76,8 @@ test("a rehearsal's failed logins are counted apart from those of a real cluster
   const flags = { 'endpoint-url': site.fleet.ready.endpoint }
   process.env['LOCKSTEP_STATE_DIR'] = `${site.storePath}.state`
   const practice = (await rotationState(flags, 'cmu', () => {})).failedLogins
-  const real = (await rotationState({ 'endpoint-url': 'https://aws.example' }, 'cmu', () => {})).failedLogins
+  const real = (await rotationState({ 'endpoint-url': 'https://aws.example' }, 'cmu', () => {}))
+    .failedLogins
   const [admin, target] = [parseAdmin('admin'), { id: US.clusterId, clusterId: US.clusterId }]
   await practice.update(admin, target, (failures) => ({ ...failures, refused: 1 }))
   expect([await practice.read(admin, target), await real.read(admin, target)]).toMatchObject([

@@ -12,7 +12,14 @@ test('a rotation changes one user on every HSM, stores the password and prints t
 
   await expectCompleted(site, started)
   const time = expect.stringMatching(/^\d{4}-.*Z$/)
-  const verified = { user: USER, state: 'new', answers: true, locked: false, verifiedAt: time, clusterOnly: false }
+  const verified = {
+    user: USER,
+    state: 'new',
+    answers: true,
+    locked: false,
+    verifiedAt: time,
+    clusterOnly: false,
+  }
   expect(started.json).toEqual({
     schemaVersion: 1,
     repeat: false,
@@ -54,7 +61,9 @@ test('a rotation changes one user on every HSM, stores the password and prints t
 test('a rotation of two users pauses group by group, and resume completes it', async () => {
   await using site = await openSite({ third: 1 })
   const old = ['--current-password=env:OLD', `--current-password=${BATCH_USER}=env:OLD_BATCH`]
-  expect(endOf(await site.start([...TWO_USERS, ...old, '--pause-before=canary']))).toBe('4 paused PAUSE_REQUESTED')
+  expect(endOf(await site.start([...TWO_USERS, ...old, '--pause-before=canary']))).toBe(
+    '4 paused PAUSE_REQUESTED',
+  )
   expect(await site.passwords(BATCH_USER)).toBe('new old old')
   await site.resume(['--pause-before=rollout'])
   expect(await site.passwords(BATCH_USER)).toBe('new new old')
@@ -91,7 +100,10 @@ test('generated passwords differ by user, and the next rotation finds them in th
   expect(await site.holds(USER, generated)).toEqual([true, true])
 })
 
-test.each(['cloudhsm-cli', 'cmu'] as const)('--create-missing creates the user by %s', async (utility) => {
+test.each([
+  'cloudhsm-cli',
+  'cmu',
+] as const)('--create-missing creates the user by %s', async (utility) => {
   await using site = await openSite({ utility, destination: 2 })
   await site.fault(`missing-user --user ${USER} --hsm ${EU_1}`)
   await expectCompleted(site, await site.start(['--create-missing']))
@@ -105,7 +117,10 @@ test('each cluster can have its own admin', async () => {
   await using site = await openSite({ destinationFields: { users } })
   const admins = ['--admin=admin', `--admin=${EU}=eu_admin`]
   const passwords = ['--admin-password=env:ADMIN', `--admin-password=${EU}=env:EU_ADMIN`]
-  await expectCompleted(site, await site.start([...admins, ...passwords], { env: { EU_ADMIN: 'TEST-eu-admin' } }))
+  await expectCompleted(
+    site,
+    await site.start([...admins, ...passwords], { env: { EU_ADMIN: 'TEST-eu-admin' } }),
+  )
 })
 
 test('a scheduler that repeats a wrong admin password causes one failed login in all', async () => {
@@ -115,7 +130,9 @@ test('a scheduler that repeats a wrong admin password causes one failed login in
       '3 refused ADMIN_LOGIN_FAILED',
     )
   }
-  const failures = (await site.hsmStates()).flatMap(({ users }) => users.filter(({ failures }) => failures > 0))
+  const failures = (await site.hsmStates()).flatMap(({ users }) =>
+    users.filter(({ failures }) => failures > 0),
+  )
   expect(failures).toMatchObject([{ name: 'admin', failures: 1 }])
 })
 

@@ -17,7 +17,12 @@ test('the operator and a watcher see the running step on a terminal, and only fi
   const hsms = (await place.hsmIds()).source.flatMap((hsmId) => ['--hsm', hsmId])
   const application = ['logged-in', ...hsms, '--user', 'CU:app_crypto']
   await fleet.fault(...application)
-  const terminal = { env: { ...place.env, LANG: 'C.UTF-8' }, cwd: place.folder, columns: 80, rows: 40 }
+  const terminal = {
+    env: { ...place.env, LANG: 'C.UTF-8' },
+    cwd: place.folder,
+    columns: 80,
+    rows: 40,
+  }
   const run = lockstepOnScreen(
     [
       ...['rotate', 'start', ...place.clusterFlags, ...place.resumeFlags, '--user=CU:app_crypto'],
@@ -27,7 +32,8 @@ test('the operator and a watcher see the running step on a terminal, and only fi
   )
   await run.until(/✔ Checks .*Rollback +possible.*SIMULATOR.*\(y\/N\)/s)
   run.type('y\r')
-  const running = /Source +\S+ +cluster-\S+ +changing\n {2}Canary +eu-west-1\n {2}Finish\n\n {2}0 of 4 HSMs/
+  const running =
+    /Source +\S+ +cluster-\S+ +changing\n {2}Canary +eu-west-1\n {2}Finish\n\n {2}0 of 4 HSMs/
   await run.until(running)
   const watch = lockstepOnScreen(['rotate', 'status', '--watch'], terminal)
   await watch.until(running)
@@ -35,7 +41,9 @@ test('the operator and a watcher see the running step on a terminal, and only fi
 
   expect(await Promise.all([run.ended, watch.ended])).toEqual([0, 0])
   for (const screen of [run.text(), watch.text()]) {
-    expect(screen).toMatch(/✔ Canary .*login succeeded\n✔ Finish +new password is current\n[^✔]*✔ CU:app_crypto has/)
+    expect(screen).toMatch(
+      /✔ Canary .*login succeeded\n✔ Finish +new password is current\n[^✔]*✔ CU:app_crypto has/,
+    )
     expect(screen).not.toContain('changing')
   }
 })
@@ -43,14 +51,30 @@ test('the operator and a watcher see the running step on a terminal, and only fi
 test('--events - has stdout to itself, and ends with the document', async () => {
   const place = await fleet.at('piped')
   const { exitCode, stdout, stderr } = await place.run([
-    ...['rotate', 'start', ...place.clusterFlags, ...place.resumeFlags, '--user=CU:app_crypto', '--yes'],
-    ...['--current-password=env:OLD', '--new-password=generate', '--pause-before=canary', '--events=-'],
+    ...[
+      'rotate',
+      'start',
+      ...place.clusterFlags,
+      ...place.resumeFlags,
+      '--user=CU:app_crypto',
+      '--yes',
+    ],
+    ...[
+      '--current-password=env:OLD',
+      '--new-password=generate',
+      '--pause-before=canary',
+      '--events=-',
+    ],
   ])
   const events = stdout
     .trimEnd()
     .split('\n')
     .map((line) => JSON.parse(line).event)
-  expect(events.at(-1)).toMatchObject({ type: 'ended', exitCode: 4, document: { outcome: 'paused' } })
+  expect(events.at(-1)).toMatchObject({
+    type: 'ended',
+    exitCode: 4,
+    document: { outcome: 'paused' },
+  })
   expect([exitCode, stderr]).toEqual([4, expect.stringContaining('lockstep rotate resume')])
 })
 
@@ -62,7 +86,15 @@ test('the store get commands of a pause and of a rollback copy the passwords tha
     return readFile(join(place.folder, file), 'utf8')
   }
   await place.start(['--pause-before=canary'])
-  expect(await paste(await place.run(['rotate', 'status', ...place.storeFlags]), 'new-password')).toBe(NEW_PASSWORD)
-  const rollback = ['rotate', 'rollback', ...place.clusterFlags, '--user=CU:app_crypto', ...place.resumeFlags]
+  expect(
+    await paste(await place.run(['rotate', 'status', ...place.storeFlags]), 'new-password'),
+  ).toBe(NEW_PASSWORD)
+  const rollback = [
+    'rotate',
+    'rollback',
+    ...place.clusterFlags,
+    '--user=CU:app_crypto',
+    ...place.resumeFlags,
+  ]
   expect(await paste(await place.run(rollback), 'old-password')).toBe(OLD_PASSWORD)
 })

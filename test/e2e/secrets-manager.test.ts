@@ -15,14 +15,19 @@ import { NEW, OLD, openSecretSite, PRIMARY, REPLICA, SecretId } from '../helpers
 import { endOf } from '../helpers/site.js'
 import { NEW_PASSWORD } from '../helpers/workplace.js'
 
-const commandsOf = ({ json }: Ended): string[] => json.error.next.map(({ command }: { command: string }) => command)
+const commandsOf = ({ json }: Ended): string[] =>
+  json.error.next.map(({ command }: { command: string }) => command)
 
 test("another host finishes with a promoted replica while the primary's Region is lost", async () => {
   await using site = await openSecretSite()
-  const create = new CreateSecretCommand({ Name: SecretId, AddReplicaRegions: [{ Region: REPLICA }] })
+  const create = new CreateSecretCommand({
+    Name: SecretId,
+    AddReplicaRegions: [{ Region: REPLICA }],
+  })
   const arn = (await site.client().send(create)).ARN?.replace(PRIMARY, REPLICA)
   const store = `--store=secretsmanager:${arn}`
-  const onB = (...args: string[]) => site.run(['rotate', ...args, 'payments', store, '--json'], site.machineB)
+  const onB = (...args: string[]) =>
+    site.run(['rotate', ...args, 'payments', store, '--json'], site.machineB)
   const started = await site.rotate('start', OLD, NEW, '--pause-before=canary')
   expect(started.stderr).not.toContain('replica')
   const faults = [
@@ -36,25 +41,39 @@ test("another host finishes with a promoted replica while the primary's Region i
   expect(commandsOf(refused)).toContain(
     `aws secretsmanager stop-replication-to-replica --secret-id ${arn} --region ${REPLICA}`,
   )
-  expect([await site.passwords(), (await site.application(REPLICA)).password]).toEqual(['new old', OLD_PASSWORD])
+  expect([await site.passwords(), (await site.application(REPLICA)).password]).toEqual([
+    'new old',
+    OLD_PASSWORD,
+  ])
 
   await site.client(REPLICA).send(new StopReplicationToReplicaCommand({ SecretId }))
   expect(endOf(await onB('resume', `--skip=${PRIMARY}`))).toBe('6 completed HSMS_SKIPPED')
-  expect([await site.passwords(), (await site.application(REPLICA)).password]).toEqual(['new new', NEW_PASSWORD])
+  expect([await site.passwords(), (await site.application(REPLICA)).password]).toEqual([
+    'new new',
+    NEW_PASSWORD,
+  ])
 
   for (const end of faults) await end()
   const outdated = await site.rotate('rollback')
   expect([endOf(outdated), await site.passwords()]).toEqual(['3 STORE_OUTDATED', 'new new'])
-  expect(commandsOf(outdated).join()).toContain(`--store 'secretsmanager:arn:aws:secretsmanager:${REPLICA}:`)
+  expect(commandsOf(outdated).join()).toContain(
+    `--store 'secretsmanager:arn:aws:secretsmanager:${REPLICA}:`,
+  )
 })
 
 test('a rollback restores the old password on the HSMs and in AWSCURRENT, although a person replaced it', async () => {
   await using site = await openSecretSite()
   const value = (password: string) => JSON.stringify({ username: 'app_crypto', password })
-  await site.client().send(new CreateSecretCommand({ Name: SecretId, SecretString: value(OLD_PASSWORD) }))
+  await site
+    .client()
+    .send(new CreateSecretCommand({ Name: SecretId, SecretString: value(OLD_PASSWORD) }))
   const started = await site.rotate('start', NEW, '--pause-before=canary')
-  expect(started.stderr).toContain(`Warning: the secret ${SecretId} has no replica outside ${PRIMARY}`)
-  await site.client().send(new PutSecretValueCommand({ SecretId, SecretString: value('TEST-theirs-1') }))
+  expect(started.stderr).toContain(
+    `Warning: the secret ${SecretId} has no replica outside ${PRIMARY}`,
+  )
+  await site
+    .client()
+    .send(new PutSecretValueCommand({ SecretId, SecretString: value('TEST-theirs-1') }))
 
   const rolledBack = await site.rotate('rollback')
   expect([endOf(rolledBack), await site.passwords()]).toEqual(['0 rolled-back', 'old old'])
@@ -63,7 +82,9 @@ test('a rollback restores the old password on the HSMs and in AWSCURRENT, althou
 })
 
 /** After a first rotation, a person replaces the password in the secret. */
-const rotateAndOverwrite = async (site: Awaited<ReturnType<typeof openSecretSite>>): Promise<void> => {
+const rotateAndOverwrite = async (
+  site: Awaited<ReturnType<typeof openSecretSite>>,
+): Promise<void> => {
   await site.client().send(new CreateSecretCommand({ Name: SecretId }))
   await site.rotate('start', OLD, NEW)
   const SecretString = JSON.stringify({ username: 'app_crypto', password: 'TEST-theirs-1' })
@@ -76,7 +97,10 @@ test("a start whose password a person has replaced doesn't advise setting that o
   const refused = await site.rotate('start', '--new-password=generate')
   expect([endOf(refused), commandsOf(refused)]).toEqual([
     '3 refused OLD_PASSWORD_REFUSED',
-    [expect.stringMatching(/^lockstep doctor payments/), expect.stringMatching(/generate --retry$/)],
+    [
+      expect.stringMatching(/^lockstep doctor payments/),
+      expect.stringMatching(/generate --retry$/),
+    ],
   ])
 })
 
@@ -92,21 +116,43 @@ test('a record chooses neither an AWS profile nor the clusters that a hook is to
   await using site = await openSecretSite()
   await site.client().send(new CreateSecretCommand({ Name: SecretId }))
   await site.rotate('start', OLD, NEW, '--pause-before=canary')
-  const pending = await site.client().send(new GetSecretValueCommand({ SecretId, VersionStage: 'AWSPENDING' }))
+  const pending = await site
+    .client()
+    .send(new GetSecretValueCommand({ SecretId, VersionStage: 'AWSPENDING' }))
   const value = JSON.parse(pending.SecretString ?? '')
   const own = { ...JSON.parse(value.lockstep), versionId: randomUUID() }
   const foreign = { ...own.record.clusters[0], clusterId: 'cluster-zzzzzzzzzzz' }
-  own.record.clusters = [...own.record.clusters.map((cluster: object) => ({ ...cluster, profile: 'other' })), foreign]
+  own.record.clusters = [
+    ...own.record.clusters.map((cluster: object) => ({ ...cluster, profile: 'other' })),
+    foreign,
+  ]
   own.record.skipped = [{ clusterId: foreign.clusterId, hsmId: null }]
   const SecretString = JSON.stringify({ ...value, lockstep: JSON.stringify(own) })
-  const forged = { SecretId, SecretString, ClientRequestToken: own.versionId, VersionStages: ['AWSPENDING'] }
+  const forged = {
+    SecretId,
+    SecretString,
+    ClientRequestToken: own.versionId,
+    VersionStages: ['AWSPENDING'],
+  }
   await site.client().send(new PutSecretValueCommand(forged))
 
   const AWS_CONFIG_FILE = join(site.folder, 'aws-config')
-  await writeFile(AWS_CONFIG_FILE, `[profile other]\ncredential_process = touch ${join(site.folder, 'signed-in')}\n`)
-  const resume = ['rotate', 'resume', 'payments', '--json', '--after-change=echo "to $LOCKSTEP_DESTINATIONS."']
+  await writeFile(
+    AWS_CONFIG_FILE,
+    `[profile other]\ncredential_process = touch ${join(site.folder, 'signed-in')}\n`,
+  )
+  const resume = [
+    'rotate',
+    'resume',
+    'payments',
+    '--json',
+    '--after-change=echo "to $LOCKSTEP_DESTINATIONS."',
+  ]
   const resumed = await site.run(resume, { env: { ...site.machineB.env, AWS_CONFIG_FILE } })
-  expect([endOf(resumed), existsSync(join(site.folder, 'signed-in'))]).toEqual(['6 completed HSMS_SKIPPED', false])
+  expect([endOf(resumed), existsSync(join(site.folder, 'signed-in'))]).toEqual([
+    '6 completed HSMS_SKIPPED',
+    false,
+  ])
   expect(resumed.stderr).toMatch(/^to [\w/-]+\.$/m)
 })
 
@@ -115,14 +161,21 @@ test('mistakes after a switch change nothing, and another start warns about cach
   await site.client().send(new CreateSecretCommand({ Name: 'two/app_crypto' }))
   const store = '--store=secretsmanager:two/{user}'
   const users = ['--user=CU:app_crypto', '--user=CU:second']
-  const start = (...flags: string[]) => site.rotate('start', store, '--new-password=generate', ...flags)
+  const start = (...flags: string[]) =>
+    site.rotate('start', store, '--new-password=generate', ...flags)
   expect(endOf(await start(...users, '--alternate', OLD))).toBe('0 completed')
 
   for (const mistaken of [[...users.toReversed(), '--alternate'], users]) {
     const refused = await start(...mistaken)
     expect(endOf(refused)).toBe('2 CANNOT_ALTERNATE')
-    expect(commandsOf(refused).join()).toContain('--user CU:app_crypto --user CU:second --alternate')
+    expect(commandsOf(refused).join()).toContain(
+      '--user CU:app_crypto --user CU:second --alternate',
+    )
   }
-  expect(endOf(await site.rotate('rollback', store, ...users, '--alternate', '--skip=typo'))).toBe('2 BAD_SKIP')
-  expect((await start(...users, '--alternate', '--dry-run')).stderr).toContain('less than an hour ago')
+  expect(endOf(await site.rotate('rollback', store, ...users, '--alternate', '--skip=typo'))).toBe(
+    '2 BAD_SKIP',
+  )
+  expect((await start(...users, '--alternate', '--dry-run')).stderr).toContain(
+    'less than an hour ago',
+  )
 })

@@ -15,7 +15,11 @@ import { EU_1, endOf, openSite, USER } from '../helpers/site.js'
 import { lockstepOnTerminal } from '../helpers/terminal.js'
 
 // Nothing else looks like any eight characters of these, and each needs escaping somewhere.
-const PASSWORDS = { NEW: 'nQ7+w/Vx3"Kd&9zR%new1', OLD: 'oT4=m?Jb8<Lc$2sY%old2', ADMIN: 'fH6~p;Gw5>Ue^1aX%adm3' }
+const PASSWORDS = {
+  NEW: 'nQ7+w/Vx3"Kd&9zR%new1',
+  OLD: 'oT4=m?Jb8<Lc$2sY%old2',
+  ADMIN: 'fH6~p;Gw5>Ue^1aX%adm3',
+}
 const { NEW, OLD, ADMIN } = PASSWORDS
 const TOKEN = 'cC4-j.Eu7_Sa~0xV-hook5'
 const HMAC_KEY = 'bB3*h!Dt8(Rz)9wU*hmac6'
@@ -35,7 +39,11 @@ test.each([
   const oldFile = await site.write('old.txt', `${OLD}\n`)
   const search = secretSearch(SECRETS, [site.folder, site.fleet.dir], (path) => path === oldFile)
   const env = { NEW, ADMIN, HMAC_KEY, HOOK: `${receiver.url}/${TOKEN}`, DEBUG: '*' }
-  const listeners = ['--notify=webhook:env:HOOK', '--notify-secret=env:HMAC_KEY', '--events=events.jsonl']
+  const listeners = [
+    '--notify=webhook:env:HOOK',
+    '--notify-secret=env:HMAC_KEY',
+    '--events=events.jsonl',
+  ]
   const flags = [
     ...listeners,
     '--current-password=command:env > command.env; cat old.txt',
@@ -52,12 +60,16 @@ test.each([
   expect([endOf(paused), endOf(resumed)]).toEqual(['4 paused CHANGE_FAILED', '0 completed'])
   expect(await site.holds(USER, NEW)).toEqual([true, true])
   for (const format of ['html', 'markdown', 'json', 'bundle']) {
-    expect(await site.run(['report', `--format=${format}`, `--out=out.${format}`])).toMatchObject({ exitCode: 0 })
+    expect(await site.run(['report', `--format=${format}`, `--out=out.${format}`])).toMatchObject({
+      exitCode: 0,
+    })
   }
 
   search.inFiles()
   expect([...search.leaks]).toEqual([])
-  const sent = receiver.received.map(({ headers, body }) => JSON.stringify(headers) + body.toString())
+  const sent = receiver.received.map(
+    ({ headers, body }) => JSON.stringify(headers) + body.toString(),
+  )
   const printed = [paused, resumed].map(({ stdout, stderr }) => stdout + stderr)
   expect([...sent, ...printed].flatMap(search.inText)).toEqual([])
 
@@ -76,15 +88,24 @@ test.each([
   { NODE_OPTIONS: '--heapsnapshot-signal=SIGUSR1' },
 ])('a start is refused with %j, because Node would write passwords out', async (debugging) => {
   await using site = await openSite({ users })
-  const { exitCode, stdout, stderr } = await site.start([], { env: { ...PASSWORDS, ...debugging }, ownProcess: true })
+  const { exitCode, stdout, stderr } = await site.start([], {
+    env: { ...PASSWORDS, ...debugging },
+    ownProcess: true,
+  })
   expect([exitCode, secretFinder(SECRETS)(stdout + stderr)]).toEqual([2, []])
 })
 
 test.each<[string, (hsm: ScriptedHsm) => ScriptStep[]]>([
-  ['echoes and quotes', (hsm) => [{ waitFor: '.', echo: true }, ...failedLogin(hsm, `${OLD} in ${OLD.slice(0, 12)}`)]],
+  [
+    'echoes and quotes',
+    (hsm) => [{ waitFor: '.', echo: true }, ...failedLogin(hsm, `${OLD} in ${OLD.slice(0, 12)}`)],
+  ],
   [
     'splits in an unreadable answer',
-    () => [{ waitFor: '.', echo: false }, { split: `\n{\n${OLD.slice(0, 12)}\n${OLD.slice(12)}\naws-cloudhsm > ` }],
+    () => [
+      { waitFor: '.', echo: false },
+      { split: `\n{\n${OLD.slice(0, 12)}\n${OLD.slice(12)}\naws-cloudhsm > ` },
+    ],
   ],
 ])("a password that the utility %s isn't shown", async (_how, ending) => {
   await using site = await openSite({ users })
@@ -92,10 +113,20 @@ test.each<[string, (hsm: ScriptedHsm) => ScriptStep[]]>([
     hsm.eniIp,
     [...SCRIPTS['cloudhsm-cli'].opening(hsm), ...untilPasswordPrompt(hsm), ...ending(hsm)],
   ]
-  await site.write('utility.json', JSON.stringify(Object.fromEntries((await site.hsmStates()).map(scriptOf))))
+  await site.write(
+    'utility.json',
+    JSON.stringify(Object.fromEntries((await site.hsmStates()).map(scriptOf))),
+  )
 
   const env = { OLD, LOCKSTEP_CLOUDHSM_CLI: await scriptedUtility(site.folder, 'cloudhsm-cli') }
-  const verify = ['users', 'verify', ...site.clusterFlags, `--user=${USER}`, '--password=env:OLD', '--json']
+  const verify = [
+    'users',
+    'verify',
+    ...site.clusterFlags,
+    `--user=${USER}`,
+    '--password=env:OLD',
+    '--json',
+  ]
   const { stdout, stderr } = await site.run(verify, { env, ownProcess: true })
   expect(stdout).toContain('[secret]')
   expect(secretFinder(SECRETS)(stdout + stderr)).toEqual([])

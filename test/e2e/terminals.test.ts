@@ -13,10 +13,17 @@ afterAll(async () => site[Symbol.asyncDispose]())
 
 /** Runs a rotation on a terminal, in a shell that calls it as `"$@"`. */
 const rotate = async (shell: string) => {
-  const flags = [...site.clusterFlags, ...site.resumeFlags, `--user=${USER}`, '--new-password=generate']
+  const flags = [
+    ...site.clusterFlags,
+    ...site.resumeFlags,
+    `--user=${USER}`,
+    '--new-password=generate',
+  ]
   const command = [process.execPath, projectPath('bin/run.js'), 'rotate', 'start', ...flags]
   const place = { env: site.env, cwd: site.folder }
-  const { exitCode, screen } = await onTerminal('/bin/sh', ['-c', shell, 'sh', ...command], place, [[/\(y\/N\)/, 'y']])
+  const { exitCode, screen } = await onTerminal('/bin/sh', ['-c', shell, 'sh', ...command], place, [
+    [/\(y\/N\)/, 'y'],
+  ])
   expect(exitCode).toBe(0)
   return screen
 }

@@ -5,7 +5,8 @@ import { CLI_PROMPT } from '../simulator/support/cloudhsm-cli.js'
 import { TypedSession } from '../simulator/support/typed-session.js'
 import type { RunningFleet } from './simulator.js'
 
-const SIGN = 'crypto sign ecdsa --key-filter attr.label=signing --hash-function sha256 --data aGVsbG8='
+const SIGN =
+  'crypto sign ecdsa --key-filter attr.label=signing --hash-function sha256 --data aGVsbG8='
 /** Its pace, which leaves the CPU to lockstep. No test depends on it. */
 const BETWEEN_SIGNATURES_MS = 10
 const SIGNATURES_BETWEEN_READS = 5
@@ -23,8 +24,9 @@ interface Login {
 }
 
 /**
- * An application on one cluster that knows nothing about lockstep. It stays logged in and signs all the time. Now and
- * then it reads AWSCURRENT and opens a new connection with it, as a pool does. It closes the old one only if that works.
+ * An application on one cluster that knows nothing about lockstep. It stays logged in and signs all
+ * the time. Now and then it reads AWSCURRENT and opens a new connection with it, as a pool does. It
+ * closes the old one only if that works.
  */
 export class Application implements AsyncDisposable {
   /** Each failed read, login or signature. A session that is ended fails its next signature. */
@@ -64,7 +66,8 @@ export class Application implements AsyncDisposable {
   async #run(): Promise<void> {
     for (let round = 0; !this.#isStopping; round += 1) {
       try {
-        if (this.#connection === null || round % SIGNATURES_BETWEEN_READS === 0) await this.#connect(await this.#read())
+        if (this.#connection === null || round % SIGNATURES_BETWEEN_READS === 0)
+          await this.#connect(await this.#read())
         await this.#sign()
       } catch (error) {
         this.errors.push((error as Error).message)
@@ -75,12 +78,19 @@ export class Application implements AsyncDisposable {
   }
 
   async #read(): Promise<Login> {
-    const command = new GetSecretValueCommand({ SecretId: this.secretId, VersionStage: 'AWSCURRENT' })
+    const command = new GetSecretValueCommand({
+      SecretId: this.secretId,
+      VersionStage: 'AWSCURRENT',
+    })
     return JSON.parse((await this.#secrets.send(command)).SecretString ?? '')
   }
 
   async #connect({ username, password }: Login): Promise<void> {
-    const session = new TypedSession(this.fleet.ready.cloudhsmCli, ['interactive', '--cluster-id', this.clusterId])
+    const session = new TypedSession(this.fleet.ready.cloudhsmCli, [
+      'interactive',
+      '--cluster-id',
+      this.clusterId,
+    ])
     await session.expect(CLI_PROMPT)
     await session.run(`login --username ${username} --role crypto-user`, /Enter password:$/)
     if (!(await session.run(password, CLI_PROMPT)).includes('"error_code": 0')) {
@@ -93,7 +103,8 @@ export class Application implements AsyncDisposable {
 
   async #sign(): Promise<void> {
     const { username = '', session } = this.#connection ?? {}
-    if (!(await session?.run(SIGN, CLI_PROMPT))?.includes('"signature"')) throw new Error(`${username} can't sign`)
+    if (!(await session?.run(SIGN, CLI_PROMPT))?.includes('"signature"'))
+      throw new Error(`${username} can't sign`)
     const phase = this.phases.at(-1)
     if (phase?.username === username) phase.signatures += 1
     else this.phases.push({ username, signatures: 1 })

@@ -79,7 +79,10 @@ export const startAwsBehindProxy = async (
     let body = ''
     for await (const chunk of request) body += chunk
     const service = request.headers.host?.split('.')[0] ?? ''
-    const result = ({ ...ANSWERS, ...services }[service] ?? (() => ({ status: 404, body: '{}' })))(body, request)
+    const result = ({ ...ANSWERS, ...services }[service] ?? (() => ({ status: 404, body: '{}' })))(
+      body,
+      request,
+    )
     response.writeHead(result.status ?? 200).end(result.body)
   }
   const aws = createTlsServer(
@@ -92,23 +95,29 @@ export const startAwsBehindProxy = async (
   const asked: string[] = []
   const state = { refuseWith: null as number | null }
   const refusal = (request: IncomingMessage): number | null => {
-    const wanted = login === undefined ? undefined : `Basic ${Buffer.from(login).toString('base64')}`
+    const wanted =
+      login === undefined ? undefined : `Basic ${Buffer.from(login).toString('base64')}`
     return state.refuseWith ?? (request.headers['proxy-authorization'] === wanted ? null : 407)
   }
   const proxy = createServer((request, response) => {
     asked.push(`${request.method} ${request.url}`)
     const status = refusal(request)
     if (status !== null) return void response.writeHead(status).end('no')
-    const forwarded = send(request.url ?? '', { method: request.method, headers: request.headers }, (answered) => {
-      response.writeHead(answered.statusCode ?? 502, answered.headers)
-      answered.pipe(response)
-    })
+    const forwarded = send(
+      request.url ?? '',
+      { method: request.method, headers: request.headers },
+      (answered) => {
+        response.writeHead(answered.statusCode ?? 502, answered.headers)
+        answered.pipe(response)
+      },
+    )
     request.pipe(forwarded)
   })
   proxy.on('connect', (request, socket) => {
     asked.push(`CONNECT ${request.url}`)
     const status = refusal(request)
-    if (status !== null) return void socket.end(`HTTP/1.1 ${status} No\r\ncontent-length: 0\r\n\r\n`)
+    if (status !== null)
+      return void socket.end(`HTTP/1.1 ${status} No\r\ncontent-length: 0\r\n\r\n`)
     const tunnel = connect((aws.address() as AddressInfo).port, '127.0.0.1', () => {
       socket.write('HTTP/1.1 200 Connection established\r\n\r\n')
       tunnel.pipe(socket).pipe(tunnel)

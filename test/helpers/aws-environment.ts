@@ -3,7 +3,10 @@ import { join } from 'node:path'
 import { afterAll, beforeEach } from '@jest/globals'
 import { tempFolders } from './temp-folder.js'
 
-/** Gives each test an environment without AWS settings. Returns a function that writes its AWS config file. */
+/**
+ * Gives each test an environment without AWS settings. Returns a function that writes its AWS
+ * config file.
+ */
 export const awsEnvironment = (): ((config: string) => Promise<void>) => {
   const newFolder = tempFolders()
   const saved = { ...process.env }
@@ -11,7 +14,8 @@ export const awsEnvironment = (): ((config: string) => Promise<void>) => {
   beforeEach(async () => {
     const folder = await newFolder()
     file = join(folder, 'config')
-    for (const name of Object.keys(process.env)) if (/^(AWS|LOCKSTEP)_|_proxy$/i.test(name)) delete process.env[name]
+    for (const name of Object.keys(process.env))
+      if (/^(AWS|LOCKSTEP)_|_proxy$/i.test(name)) delete process.env[name]
     Object.assign(process.env, {
       LOCKSTEP_STATE_DIR: folder,
       AWS_CONFIG_FILE: file,

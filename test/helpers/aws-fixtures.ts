@@ -5,7 +5,11 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { Backup as AwsBackup, Cluster as AwsCluster } from '@aws-sdk/client-cloudhsm-v2'
 import { ApiFailure } from '../../src/aws/failure.js'
-import { toBackupRecord, toCluster, toClusterBackup } from '../../src/clusters/cloudhsm-api/records.js'
+import {
+  toBackupRecord,
+  toCluster,
+  toClusterBackup,
+} from '../../src/clusters/cloudhsm-api/records.js'
 import { type ClusterRef, readClusterRef } from '../../src/clusters/cluster.js'
 import { discoverClusters } from '../../src/clusters/discovery/discover-clusters.js'
 import type { Discovery } from '../../src/clusters/discovery/discovery.js'
@@ -135,19 +139,27 @@ export interface AwsServer extends AsyncDisposable {
 }
 
 /** Regions without answers are denied. */
-export const startAwsServer = async (answers: Record<string, RegionAnswers>): Promise<AwsServer> => {
+export const startAwsServer = async (
+  answers: Record<string, RegionAnswers>,
+): Promise<AwsServer> => {
   const server = createServer((request, response) => {
     const chunks: Buffer[] = []
     request.on('data', (chunk: Buffer) => chunks.push(chunk))
     request.on('end', () => {
-      const region = /\/([a-z0-9-]+)\/cloudhsm\/aws4_request/.exec(request.headers.authorization ?? '')?.[1] ?? ''
+      const region =
+        /\/([a-z0-9-]+)\/cloudhsm\/aws4_request/.exec(request.headers.authorization ?? '')?.[1] ??
+        ''
       const [answer, sent] = [answers[region], JSON.parse(Buffer.concat(chunks).toString() || '{}')]
       if (answer === undefined) {
-        response.writeHead(400).end(JSON.stringify({ __type: 'AccessDeniedException', message: 'not here' }))
+        response
+          .writeHead(400)
+          .end(JSON.stringify({ __type: 'AccessDeniedException', message: 'not here' }))
       } else if (request.headers['x-amz-target'] === 'BaldrApiService.DescribeClusters') {
         response.end(JSON.stringify({ Clusters: answer.Clusters }))
       } else {
-        const Backups = answer.Backups.filter(({ BackupId }) => sent.Filters.backupIds.includes(BackupId))
+        const Backups = answer.Backups.filter(({ BackupId }) =>
+          sent.Filters.backupIds.includes(BackupId),
+        )
         response.end(JSON.stringify({ Backups: sent.Shared ? [] : Backups }))
       }
     })

@@ -6,8 +6,12 @@ const NAMES = ['chromium', 'chromium-browser', 'google-chrome', 'google-chrome-s
 export const browserPath = (): string | null => {
   const named = process.env['LOCKSTEP_TEST_BROWSER']
   if (named) return named
-  const { stdout } = spawnSync('sh', ['-c', NAMES.map((name) => `command -v ${name}`).join(' || ')], {
-    encoding: 'utf8',
-  })
+  const { stdout } = spawnSync(
+    'sh',
+    ['-c', NAMES.map((name) => `command -v ${name}`).join(' || ')],
+    {
+      encoding: 'utf8',
+    },
+  )
   return stdout.trim() || null
 }

@@ -56,7 +56,10 @@ export const twoClones = (hsmType = 'hsm2m.medium'): { a: Cluster; b: Cluster } 
 })
 
 /** The discovery of an account with only these clusters. */
-export const discoveryOf = (clusters: readonly Cluster[], problems: Discovery['problems'] = []): Discovery =>
+export const discoveryOf = (
+  clusters: readonly Cluster[],
+  problems: Discovery['problems'] = [],
+): Discovery =>
   groupDiscovery({
     clusters,
     backups: [],
@@ -102,8 +105,11 @@ export class MemoryAws implements Aws {
       describeClusters: async () => {
         this.asked.push(region)
         if (this.faults[region] === 'hangs') await new Promise(() => undefined)
-        if (this.faults[region] === 'fails') throw new ApiFailure('unreachable', 'connection refused')
-        return this.clusters.filter((cluster) => cluster.region === region && cluster.profile === profile)
+        if (this.faults[region] === 'fails')
+          throw new ApiFailure('unreachable', 'connection refused')
+        return this.clusters.filter(
+          (cluster) => cluster.region === region && cluster.profile === profile,
+        )
       },
       describeBackups: async () => [],
       everyBackup: async () => [],

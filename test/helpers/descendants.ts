@@ -17,8 +17,8 @@ const read = (path: string): string => {
 }
 
 /**
- * The descendants of `pid`. It omits forks that haven't called exec yet, because they still show the arguments and
- * the environment of their parent.
+ * The descendants of `pid`. It omits forks that haven't called exec yet, because they still show
+ * the arguments and the environment of their parent.
  */
 export const descendantsOf = (pid: number): VisibleProcess[] => {
   const parents = new Map<number, number>()
@@ -41,4 +41,6 @@ export const descendantsOf = (pid: number): VisibleProcess[] => {
 
 /** Whether any process has this path among its arguments. */
 export const isAnyProcessUsing = (path: string): boolean =>
-  readdirSync('/proc').some((name) => /^\d+$/.test(name) && read(`/proc/${name}/cmdline`).includes(path))
+  readdirSync('/proc').some(
+    (name) => /^\d+$/.test(name) && read(`/proc/${name}/cmdline`).includes(path),
+  )

@@ -26,14 +26,25 @@ const cluster = (region: string, letter: string) =>
 export const US = cluster('us-east-1', 'a')
 export const EU = cluster('eu-west-1', 'b')
 export const APP = 'CU:app' as UserKey
-export const OWNER: Owner = { runId: '1', user: 'ops', host: 'jump', pid: 4711, since: '', responseTimeoutMs: 1 }
+export const OWNER: Owner = {
+  runId: '1',
+  user: 'ops',
+  host: 'jump',
+  pid: 4711,
+  since: '',
+  responseTimeoutMs: 1,
+}
 
 export const hsmOf = (where: Where, index: number): Where => ({
   ...where,
   hsmIds: where.hsmIds.slice(index, index + 1),
 })
 
-export const lineOf = (command: string, flags = '', family: string | null = 'payments'): CommandLine => ({
+export const lineOf = (
+  command: string,
+  flags = '',
+  family: string | null = 'payments',
+): CommandLine => ({
   command,
   family,
   flags: flags.split(' ').filter(Boolean),
@@ -80,12 +91,21 @@ export const begun = (record: Partial<PendingRecord> = {}): RotationEvent[] => [
   { type: 'record', record: { ...RECORD, ...record } },
 ]
 
-export const write = (where: Where, answer: Answer, user = APP, password: WhichPassword = 'new'): RotationEvent[] => [
+export const write = (
+  where: Where,
+  answer: Answer,
+  user = APP,
+  password: WhichPassword = 'new',
+): RotationEvent[] => [
   { type: 'write', user, where, password, operation: 'set-password' },
   { type: 'answer', user, where, answer },
 ]
 
-export const change = (where: Where, user = APP, password: WhichPassword = 'new'): RotationEvent[] => [
+export const change = (
+  where: Where,
+  user = APP,
+  password: WhichPassword = 'new',
+): RotationEvent[] => [
   ...write(where, { kind: 'done' }, user, password),
   { type: 'login', user, where, password, result: 'accepted' },
 ]
@@ -98,7 +118,11 @@ export const finished = (outcome: 'completed' | 'rolled-back'): RotationEvent =>
 
 export const stopped = (...problems: Problem[]): RotationEvent => ({ type: 'stopped', problems })
 
-export const unreachable = (where: Where): Problem => ({ code: 'HSM_UNREACHABLE', where, detail: '' })
+export const unreachable = (where: Where): Problem => ({
+  code: 'HSM_UNREACHABLE',
+  where,
+  detail: '',
+})
 
 export const SIGNING_REQUEST: RotationEvent = {
   type: 'signing-requested',
@@ -121,7 +145,10 @@ export const summaryAfter = (
 ): Summary => {
   let state: RotationState | null = null
   for (const [second, event] of events.entries()) {
-    const entry = { at: new Date(Date.parse(RECORD.startedAt) + second * 1000).toISOString(), event }
+    const entry = {
+      at: new Date(Date.parse(RECORD.startedAt) + second * 1000).toISOString(),
+      event,
+    }
     state = applyEntry(state, entry)
     onEvent(entry, state)
   }

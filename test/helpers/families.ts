@@ -12,7 +12,9 @@ export interface FamilyOptions {
   /** A number of HSMs (default: 1), or a list as in a fleet file. */
   readonly source?: number | readonly object[]
   readonly destination?: number | readonly object[]
-  /** Added to the two admins and two crypto users. A user with the same name replaces the default. */
+  /**
+   * Added to the two admins and two crypto users. A user with the same name replaces the default.
+   */
   readonly users?: readonly { readonly name: string }[]
   /** Whether the destination was made from the source's backup. */
   readonly cloned?: boolean
@@ -43,7 +45,13 @@ const USERS = [
  */
 export const testFamily = (name: string, options: FamilyOptions = {}): TestFamily => {
   const { source = 1, destination = 1, users: others = [], cloned = true } = options
-  const { destinationFields = {}, sourceFields = {}, third, thirdFields = {}, hsmType = 'hsm2m.medium' } = options
+  const {
+    destinationFields = {},
+    sourceFields = {},
+    third,
+    thirdFields = {},
+    hsmType = 'hsm2m.medium',
+  } = options
   const sourceId = `cluster-${name.padEnd(11, 'x')}src`
   const destinationId = `cluster-${name.padEnd(11, 'x')}dst`
   const thirdId = `cluster-${name.padEnd(11, 'x')}trd`
@@ -59,7 +67,16 @@ export const testFamily = (name: string, options: FamilyOptions = {}): TestFamil
     },
     ...(third === undefined
       ? []
-      : [{ clusterId: thirdId, region: 'ap-south-1', hsmType, hsms: third, clonedFrom: sourceId, ...thirdFields }]),
+      : [
+          {
+            clusterId: thirdId,
+            region: 'ap-south-1',
+            hsmType,
+            hsms: third,
+            clonedFrom: sourceId,
+            ...thirdFields,
+          },
+        ]),
   ]
   return {
     source: `us-east-1/${sourceId}`,
@@ -75,7 +92,10 @@ const usersWith = (others: readonly { readonly name: string }[]) => [
 ]
 
 /** @param settings top-level keys of the fleet file, for example `behaviour` */
-export const fleetOf = (families: readonly Pick<TestFamily, 'spec'>[], settings: object = {}): object => ({
+export const fleetOf = (
+  families: readonly Pick<TestFamily, 'spec'>[],
+  settings: object = {},
+): object => ({
   version: 1,
   families: families.map(({ spec }) => spec),
   ...settings,

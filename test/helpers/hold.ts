@@ -21,7 +21,9 @@ export interface Hold {
   release(): Promise<void>
 }
 
-/** A hook that holds the first run before its first write, so that a test doesn't race against it. */
+/**
+ * A hook that holds the first run before its first write, so that a test doesn't race against it.
+ */
 export const holdBeforeChange = ({ folder }: Workplace): Hold => {
   const path = join(folder, 'held')
   // The hook outlives a signal to its group, and doesn't keep the program's output open.

@@ -31,12 +31,16 @@ let lastPid = 2 ** 23
 const running = new Map<number, () => void>()
 
 /** The utility that a simulator's wrapper script starts, or null for any other file. */
-const utilityBehind = (file: string): ((host: Host, args: readonly string[]) => Promise<void>) | null => {
+const utilityBehind = (
+  file: string,
+): ((host: Host, args: readonly string[]) => Promise<void>) | null => {
   if (!/\/(?:cloudhsm_mgmt_util|cloudhsm-cli)$/.test(file)) return null
   const [, name = '', settings] =
     /\/simulator\/([\w-]+)\/main\.js' '([^']+)' "\$@"\n$/.exec(readFileSync(file, 'utf8')) ?? []
   const program = PROGRAMS[name]
-  return program === undefined || settings === undefined ? null : (host, args) => program(host, [settings, ...args])
+  return program === undefined || settings === undefined
+    ? null
+    : (host, args) => program(host, [settings, ...args])
 }
 
 const output = (print: (text: string) => void): Writable =>
@@ -52,7 +56,10 @@ const output = (print: (text: string) => void): Writable =>
 const startUtility = (
   program: Program,
   args: readonly string[],
-  streams: Pick<Host, 'cwd' | 'stdout' | 'stderr'> & { readonly env: Environment; readonly input: PassThrough },
+  streams: Pick<Host, 'cwd' | 'stdout' | 'stderr'> & {
+    readonly env: Environment
+    readonly input: PassThrough
+  },
   isTerminal: boolean,
   onEnd: (exitCode: number) => void,
 ): number => {
@@ -67,7 +74,10 @@ const startUtility = (
     setImmediate(onEnd, exitCode)
   }
   running.set(pid, () => exit(137))
-  const stdin = Object.assign(input, { isTTY: isTerminal, setRawMode: () => input }) as unknown as ReadStream
+  const stdin = Object.assign(input, {
+    isTTY: isTerminal,
+    setRawMode: () => input,
+  }) as unknown as ReadStream
   const openTerminal = () => {
     if (!isTerminal) throw new Error('no terminal')
     return { input: stdin, write: (text: string) => stdout.write(text) }
@@ -75,7 +85,10 @@ const startUtility = (
   // After the caller has added its listeners.
   setImmediate(async () => {
     try {
-      await program({ cwd, env, stdin, stdout, stderr, killed: killed.signal, exit, openTerminal }, args)
+      await program(
+        { cwd, env, stdin, stdout, stderr, killed: killed.signal, exit, openTerminal },
+        args,
+      )
     } catch (error) {
       if (running.has(pid)) stderr.write(`${(error as Error).stack}\n`, () => exit(1))
     }
@@ -86,7 +99,8 @@ const startUtility = (
 export type FakeTerminal = Pick<IPty, 'pid' | 'write' | 'onData' | 'onExit' | 'kill'>
 
 /**
- * Runs a simulated utility in this process, on a fake terminal. Starting Node takes longer than most sessions.
+ * Runs a simulated utility in this process, on a fake terminal. Starting Node takes longer than
+ * most sessions.
  * @param file a path from the simulator's ready line
  * @returns null for any other program
  */
@@ -102,7 +116,13 @@ const simulateInTerminal = (
   const input = new PassThrough()
   const screen = output((text) => events.emit('data', text.replaceAll('\n', '\r\n')))
   const end = (exitCode: number) => events.emit('exit', { exitCode })
-  const pid = startUtility(program, args, { cwd, env, input, stdout: screen, stderr: screen }, true, end)
+  const pid = startUtility(
+    program,
+    args,
+    { cwd, env, input, stdout: screen, stderr: screen },
+    true,
+    end,
+  )
   const on =
     <T>(name: string) =>
     (listener: (value: T) => void) => {
@@ -120,7 +140,8 @@ const simulateInTerminal = (
 
 /** Like `simulateInTerminal`, but starts any other program on a real pseudo-terminal. */
 export const inTerminal = (file: string, args: readonly string[], env: Environment): FakeTerminal =>
-  simulateInTerminal(file, args, env) ?? require('@lydell/node-pty').spawn(file, args, { cols: 240, rows: 50, env })
+  simulateInTerminal(file, args, env) ??
+  require('@lydell/node-pty').spawn(file, args, { cols: 240, rows: 50, env })
 
 export interface FakeProcess {
   readonly pid: number
@@ -132,7 +153,11 @@ export interface FakeProcess {
 }
 
 /** Like `simulateInTerminal`, but with pipes. */
-export const simulateWithPipes = (file: string, args: readonly string[], env: Environment): FakeProcess | null => {
+export const simulateWithPipes = (
+  file: string,
+  args: readonly string[],
+  env: Environment,
+): FakeProcess | null => {
   const program = utilityBehind(file)
   if (program === null) return null
   const events = new EventEmitter()
@@ -161,7 +186,10 @@ export const runUtilitiesInProcess = (): (() => void) => {
   pty.spawn = (shell: string, shellArgs: readonly string[], options: FakeTerminalOptions) => {
     // The arguments are -c, a script, and the command that the script runs.
     const [, , file = '', ...args] = shellArgs
-    return simulateInTerminal(file, args, options.env, options.cwd) ?? spawnInTerminal(shell, shellArgs, options)
+    return (
+      simulateInTerminal(file, args, options.env, options.cwd) ??
+      spawnInTerminal(shell, shellArgs, options)
+    )
   }
   const kill = process.kill.bind(process)
   process.kill = (pid, signal) => {

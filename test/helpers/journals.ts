@@ -17,15 +17,23 @@ export const chained = (entries: readonly unknown[]): string => {
 }
 
 /** Changes a journal as an account that can write the state folder would. */
-export const forge = async (path: string, change: (entries: Entry[]) => readonly unknown[]): Promise<void> => {
+export const forge = async (
+  path: string,
+  change: (entries: Entry[]) => readonly unknown[],
+): Promise<void> => {
   const lines = (await readFile(path, 'utf8')).trimEnd().split('\n')
   await writeFile(path, chained(change(lines.map((line) => JSON.parse(line)))))
 }
 
-/** The warnings about lines that follow from the one before, but don't pass. Tests that damage a journal cause none. */
+/**
+ * The warnings about lines that follow from the one before, but don't pass. Tests that damage a
+ * journal cause none.
+ */
 export const findRejectedLines = async (stateDir: string): Promise<string[]> => {
   const warnings: string[] = []
-  await readRotations(journalDirectory(join(stateDir, 'rotations')), (text) => warnings.push(text)).catch(() => [])
+  await readRotations(journalDirectory(join(stateDir, 'rotations')), (text) =>
+    warnings.push(text),
+  ).catch(() => [])
   return warnings.filter((text) => text.includes("isn't an entry"))
 }
 

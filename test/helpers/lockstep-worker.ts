@@ -3,8 +3,9 @@ import { killSimulatedUtilities, runUtilitiesInProcess } from './in-process-util
 import { projectPath } from './lockstep.js'
 
 /**
- * This worker runs one lockstep command after another, with the simulated utilities in its own process. That saves the
- * startup time, which is most of a command's cost. The parent sends a `Task` and gets the exit code and the output.
+ * This worker runs one lockstep command after another, with the simulated utilities in its own
+ * process. That saves the startup time, which is most of a command's cost. The parent sends a
+ * `Task` and gets the exit code and the output.
  */
 export interface Task {
   readonly args: readonly string[]
@@ -20,7 +21,9 @@ await import(projectPath('test/support/skip-waits.mjs'))
 // The same as in `bin/built.js`.
 Object.assign(globalThis, { require: createRequire(import.meta.url) })
 const entry = projectPath('bin/run.js')
-const { start } = (await import(projectPath('dist/app/cli/start.js'))) as typeof import('../../src/cli/start.js')
+const { start } = (await import(
+  projectPath('dist/app/cli/start.js')
+)) as typeof import('../../src/cli/start.js')
 
 const written = { stdout: '', stderr: '' }
 for (const name of ['stdout', 'stderr'] as const) {

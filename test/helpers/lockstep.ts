@@ -85,7 +85,9 @@ const shared = childProcess as { [WORKERS]?: ChildProcess[] }
 shared[WORKERS] ??= []
 const here: Launcher = { node: [process.execPath], idle: shared[WORKERS] }
 
-const startWorker = async ({ node: [execPath = '', ...before] }: Launcher): Promise<ChildProcess> => {
+const startWorker = async ({
+  node: [execPath = '', ...before],
+}: Launcher): Promise<ChildProcess> => {
   const child = childProcess.fork(projectPath('dist/test/helpers/lockstep-worker.js'), {
     env: { PATH: process.env['PATH'] },
     execPath,
@@ -100,7 +102,9 @@ const nextMessage = (child: ChildProcess): Promise<Omit<Ended, 'json'>> =>
   new Promise((resolve, reject) => {
     child.removeAllListeners()
     child.on('message', resolve as (message: unknown) => void)
-    child.on('exit', (code, signal) => reject(new Error(`the worker exited with ${signal ?? code}`)))
+    child.on('exit', (code, signal) =>
+      reject(new Error(`the worker exited with ${signal ?? code}`)),
+    )
   })
 
 /** Sets whether the worker keeps this process alive. */
@@ -108,15 +112,30 @@ const keepAlive = (child: ChildProcess, isBusy: boolean): void => {
   for (const handle of [child, child.channel]) isBusy ? handle?.ref() : handle?.unref()
 }
 
-/** Like `lockstep`, but reuses a `lockstep-worker.ts`, unless the test interacts with the process. */
-export const lockstepInWorker = async (args: readonly string[], options: LockstepOptions = {}): Promise<Ended> => {
-  const { env = {}, cwd = tmpdir(), stdin, onStderr, ownProcess = false, hungAfterMs, host = here } = options
+/**
+ * Like `lockstep`, but reuses a `lockstep-worker.ts`, unless the test interacts with the process.
+ */
+export const lockstepInWorker = async (
+  args: readonly string[],
+  options: LockstepOptions = {},
+): Promise<Ended> => {
+  const {
+    env = {},
+    cwd = tmpdir(),
+    stdin,
+    onStderr,
+    ownProcess = false,
+    hungAfterMs,
+    host = here,
+  } = options
   const isInteractive = stdin !== undefined || onStderr !== undefined
-  if (ownProcess || isInteractive || env['NODE_OPTIONS'] !== undefined) return lockstep(args, options)
+  if (ownProcess || isInteractive || env['NODE_OPTIONS'] !== undefined)
+    return lockstep(args, options)
   const child = host.idle.pop() ?? (await startWorker(host))
   keepAlive(child, true)
   const task: Task = { args, env: { PATH: process.env['PATH'], ...env }, cwd }
-  const timer = hungAfterMs === undefined ? undefined : setTimeout(() => child.kill('SIGKILL'), hungAfterMs)
+  const timer =
+    hungAfterMs === undefined ? undefined : setTimeout(() => child.kill('SIGKILL'), hungAfterMs)
   child.send(task)
   const ended = await nextMessage(child)
   clearTimeout(timer)

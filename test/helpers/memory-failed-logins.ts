@@ -1,5 +1,9 @@
 import { failureKey } from '../../src/locks/failed-logins/failure-files.js'
-import { type FailedLogins, type Failures, NO_FAILURES } from '../../src/locks/failed-logins/failures.js'
+import {
+  type FailedLogins,
+  type Failures,
+  NO_FAILURES,
+} from '../../src/locks/failed-logins/failures.js'
 
 /** The failed logins of one state folder. */
 export const memoryFailedLogins = (): FailedLogins => {

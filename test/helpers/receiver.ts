@@ -26,7 +26,8 @@ export const startReceiver = async (
     const entry = { method, path, headers, body: Buffer.concat(chunks) }
     received.push(entry)
     const status = await statusFor(entry, received.length)
-    if (status !== null) response.writeHead(status, { 'content-type': 'application/json' }).end('{}')
+    if (status !== null)
+      response.writeHead(status, { 'content-type': 'application/json' }).end('{}')
   })
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   return {

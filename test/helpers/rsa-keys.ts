@@ -35,7 +35,11 @@ export const keysOf = (name: string): KeyPair => {
   if (!existsSync(path)) generate(path)
   const privateKey = readFileSync(path, 'utf8')
   const key = createPrivateKey(privateKey)
-  return { publicKey: createPublicKey(key).export({ type: 'spki', format: 'pem' }).toString(), privateKey, key }
+  return {
+    publicKey: createPublicKey(key).export({ type: 'spki', format: 'pem' }).toString(),
+    privateKey,
+    key,
+  }
 }
 
 /** Puts the pairs where the simulator in `dir` finds them, so that it doesn't generate its own. */

@@ -14,7 +14,10 @@ export interface Ended {
   readonly exitCode: number
 }
 
-/** Loads commands from `dist/src`. Unlike the bundle in `dist/app`, they share their modules with the test. */
+/**
+ * Loads commands from `dist/src`. Unlike the bundle in `dist/app`, they share their modules with
+ * the test.
+ */
 const compiledCommands = async (): Promise<Config> => {
   const config = (await Config.load({ root })) as Config
   for (const command of config.commands) {
@@ -29,15 +32,22 @@ const compiledCommands = async (): Promise<Config> => {
 
 /** Runs one command in this process. `source` replaces AWS. */
 export const run = async (argv: readonly string[], source?: ClusterSource): Promise<Ended> => {
-  const replaced = source && jest.spyOn(clusterSource, 'discover').mockImplementation((scope) => source.discover(scope))
+  const replaced =
+    source &&
+    jest.spyOn(clusterSource, 'discover').mockImplementation((scope) => source.discover(scope))
   try {
     process.exitCode = undefined
-    // In test mode, oclif warns about a parse error some ticks later, which would end up in the next test's stderr.
+    // In test mode, oclif warns about a parse error some ticks later, which would end up in the
+    // next test's stderr.
     const { stdout, stderr, error } = await runCommand([...argv], await compiledCommands(), {
       testNodeEnv: 'production',
     })
     const thrown = error as (Error & { oclif?: { exit?: number } }) | undefined
-    return { stdout, stderr, exitCode: Number(process.exitCode ?? thrown?.oclif?.exit ?? (thrown ? 1 : 0)) }
+    return {
+      stdout,
+      stderr,
+      exitCode: Number(process.exitCode ?? thrown?.oclif?.exit ?? (thrown ? 1 : 0)),
+    }
   } finally {
     replaced?.mockRestore()
     process.exitCode = undefined

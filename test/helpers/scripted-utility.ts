@@ -15,7 +15,10 @@ export type ScriptStep = {
 }
 
 /** Makes an executable in `folder` that runs the scripted utility. @returns its path */
-export const scriptedUtility = async (folder: string, utility: UtilityName = 'cmu'): Promise<string> => {
+export const scriptedUtility = async (
+  folder: string,
+  utility: UtilityName = 'cmu',
+): Promise<string> => {
   const path = join(folder, 'utility.sh')
   const script = `exec ${process.execPath} ${projectPath('fixtures/utilities/scripted.mjs')} "$@"`
   const lines =
@@ -103,7 +106,10 @@ export const untilPasswordPrompt = (server: ScriptedHsm): ScriptStep[] => [
   { print: 'Enter password:' },
 ]
 
-/** CloudHSM CLI fails a login and the check after it, so that lockstep shows the reason. It prints byte by byte. */
+/**
+ * CloudHSM CLI fails a login and the check after it, so that lockstep shows the reason. It prints
+ * byte by byte.
+ */
 export const failedLogin = (server: ScriptedHsm, reason: string): ScriptStep[] => [
   { split: `\n${cliAnswer(`Login failed on 1 of 1 connections: ${reason}`, 1)}` },
   ...hsmInfo(server),

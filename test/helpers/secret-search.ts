@@ -37,13 +37,16 @@ const formsOf = (secret: string): string[] => {
 }
 
 /**
- * Finds secrets in a text, even if they are encoded, partial, or split by control characters or escape sequences.
+ * Finds secrets in a text, even if they are encoded, partial, or split by control characters or
+ * escape sequences.
  * @returns the forms that were found
  */
 export const secretFinder = (secrets: readonly string[]): ((text: string) => string[]) => {
   const forms = [...new Set(secrets.flatMap(formsOf))]
   const pieces = secrets.flatMap((secret) =>
-    Array.from({ length: secret.length - PIECE_LENGTH + 1 }, (_, at) => secret.slice(at, at + PIECE_LENGTH)),
+    Array.from({ length: secret.length - PIECE_LENGTH + 1 }, (_, at) =>
+      secret.slice(at, at + PIECE_LENGTH),
+    ),
   )
   return (text) => {
     // biome-ignore lint/suspicious/noControlCharactersInRegex: removes characters that can split a secret

@@ -11,7 +11,11 @@ import { Accounts } from '../../src/simulator/aws/sts-and-sns.js'
 export type Answer = Record<string, unknown>
 
 /** Responds instead of the simulator. `pass` forwards the call to it. */
-export type Interceptor = (call: string, input: Answer, pass: () => Promise<Answer>) => Promise<Answer>
+export type Interceptor = (
+  call: string,
+  input: Answer,
+  pass: () => Promise<Answer>,
+) => Promise<Answer>
 
 /** The simulator's AWS endpoint without HSMs. */
 export interface SecretsServer {
@@ -36,8 +40,15 @@ export const startSecretsServer = async (): Promise<SecretsServer> => {
     posesAsAws: false,
   })
   const forward = async ({ headers }: IncomingMessage, input: Answer) => {
-    const passed = ['authorization', 'content-type', 'x-amz-target'].map((name) => [name, String(headers[name])])
-    const request = { method: 'POST', headers: Object.fromEntries(passed), body: JSON.stringify(input) }
+    const passed = ['authorization', 'content-type', 'x-amz-target'].map((name) => [
+      name,
+      String(headers[name]),
+    ])
+    const request = {
+      method: 'POST',
+      headers: Object.fromEntries(passed),
+      body: JSON.stringify(input),
+    }
     return (await (await fetch(simulatorUrl, request)).json()) as Answer
   }
   const proxy = createServer(async (request, response) => {
@@ -46,7 +57,9 @@ export const startSecretsServer = async (): Promise<SecretsServer> => {
     const input = (await json(request)) as Answer
     const call = String(request.headers['x-amz-target']).split('.')[1] ?? ''
     const answer = await intercept(call, input, () => forward(request, input))
-    response.writeHead('__type' in answer ? 400 : 200, { 'content-type': 'application/x-amz-json-1.1' })
+    response.writeHead('__type' in answer ? 400 : 200, {
+      'content-type': 'application/x-amz-json-1.1',
+    })
     response.end(JSON.stringify(answer))
   })
   const listen = async (listener: typeof proxy) => {
@@ -56,9 +69,15 @@ export const startSecretsServer = async (): Promise<SecretsServer> => {
   const [url, simulatorUrl] = await Promise.all([listen(proxy), listen(simulator)])
   const credentials = { accessKeyId: KEY, secretAccessKey: 'simulated' }
   const server: SecretsServer = {
-    env: { AWS_ENDPOINT_URL: url, AWS_REGION: REGION, AWS_ACCESS_KEY_ID: KEY, AWS_SECRET_ACCESS_KEY: 'simulated' },
+    env: {
+      AWS_ENDPOINT_URL: url,
+      AWS_REGION: REGION,
+      AWS_ACCESS_KEY_ID: KEY,
+      AWS_SECRET_ACCESS_KEY: 'simulated',
+    },
     intercept: null,
-    client: (region = REGION) => new SecretsManagerClient({ region, endpoint: url, credentials, maxAttempts: 1 }),
+    client: (region = REGION) =>
+      new SecretsManagerClient({ region, endpoint: url, credentials, maxAttempts: 1 }),
     stop: async () => {
       for (const listener of [proxy, simulator]) {
         listener.closeAllConnections()

@@ -7,7 +7,8 @@ export interface Share {
 /** @param text for example `1/2` */
 export const parseShare = (text: string): Share => {
   const [, part, of] = /^(\d+)\/(\d+)$/.exec(text) ?? []
-  if (part === undefined || of === undefined || Number(of) === 0) throw new Error(`--share ${text} is not like 1/2`)
+  if (part === undefined || of === undefined || Number(of) === 0)
+    throw new Error(`--share ${text} is not like 1/2`)
   return { part: Number(part), of: Number(of) }
 }
 

@@ -15,7 +15,12 @@ export const QUORUM_AND_MFA = {
   destinationFields: { quorum: 2 },
   users: [
     { type: 'CO', name: 'admin', password: ADMIN_PASSWORD, mfaKey: 'generate' },
-    ...APPROVERS.map((name) => ({ type: 'CO', name, password: ADMIN_PASSWORD, quorumKey: 'generate' })),
+    ...APPROVERS.map((name) => ({
+      type: 'CO',
+      name,
+      password: ADMIN_PASSWORD,
+      quorumKey: 'generate',
+    })),
   ],
 }
 
@@ -27,8 +32,10 @@ export const keyOf = (dir: string, name: string, kind: 'key' | 'pem' = 'key'): s
 export const openssl = (dir: string, name: string): string =>
   `command:openssl pkeyutl -sign -inkey ${keyOf(dir, name)} -pkeyopt digest:sha256`
 
-export const keyFlags = (dir: string, names: readonly string[] = ['admin', ...APPROVERS]): readonly string[] =>
-  names.map((name) => `--approver-key=${name}=${keyOf(dir, name, 'pem')}`)
+export const keyFlags = (
+  dir: string,
+  names: readonly string[] = ['admin', ...APPROVERS],
+): readonly string[] => names.map((name) => `--approver-key=${name}=${keyOf(dir, name, 'pem')}`)
 
 /** Flags with which three admins approve, and `admin` signs each login. */
 export const signingFlags = (
@@ -94,6 +101,9 @@ export const signByHand = async (request: string, name: string, key: string): Pr
   const text = await readFile(join(request, 'REQUEST.txt'), 'utf8')
   const line = text.split('\n').find((candidate) => candidate.includes('openssl pkeyutl'))
   if (line === undefined) return false
-  await promisify(execFile)('/bin/sh', ['-c', line], { cwd: request, env: { ...process.env, NAME: name, KEY: key } })
+  await promisify(execFile)('/bin/sh', ['-c', line], {
+    cwd: request,
+    env: { ...process.env, NAME: name, KEY: key },
+  })
   return true
 }

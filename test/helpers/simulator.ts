@@ -43,7 +43,10 @@ export const fleetFixture = (name: string): string => join(ROOT, 'fixtures/fleet
  * @param fleet an object, or the path of a fleet file
  * @param keyOwners users whose `generate` keys come from `keysOf`
  */
-export const simulate = async (fleet: object | string, keyOwners: readonly string[] = []): Promise<RestorableFleet> => {
+export const simulate = async (
+  fleet: object | string,
+  keyOwners: readonly string[] = [],
+): Promise<RestorableFleet> => {
   const home = await mkdtemp(join(tmpdir(), 'lockstep-sim-'))
   const dir = join(home, 'sim')
   try {

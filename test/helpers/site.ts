@@ -1,5 +1,11 @@
 import { join } from 'node:path'
-import { type FamilyOptions, fleetOf, OLD_BATCH_PASSWORD, OLD_PASSWORD, testFamily } from './families.js'
+import {
+  type FamilyOptions,
+  fleetOf,
+  OLD_BATCH_PASSWORD,
+  OLD_PASSWORD,
+  testFamily,
+} from './families.js'
 import { type Ended, type LockstepOptions, projectPath } from './lockstep.js'
 import { type RestorableFleet, simulate } from './simulator.js'
 import { NEW_PASSWORD, type Workplace, workplace } from './workplace.js'
@@ -10,7 +16,12 @@ export const BATCH_USER = 'CU:app_batch'
 /** The source is in us-east-1, the destination in eu-west-1, and a third cluster in ap-south-1. */
 export const [US, EU] = ['cluster-paymentsxxxsrc', 'cluster-paymentsxxxdst']
 const hsmId = (place: string, index: number) => `hsm-${place}xxxxxxxx${'abc'[index]}`
-export const [US_1, US_2, EU_1, EU_2] = [hsmId('us', 0), hsmId('us', 1), hsmId('eu', 0), hsmId('eu', 1)]
+export const [US_1, US_2, EU_1, EU_2] = [
+  hsmId('us', 0),
+  hsmId('us', 1),
+  hsmId('eu', 0),
+  hsmId('eu', 1),
+]
 
 export interface SiteOptions extends FamilyOptions {
   readonly utility?: 'cloudhsm-cli' | 'cmu'
@@ -35,7 +46,11 @@ export interface Site extends Workplace, AsyncDisposable {
   crashAt(point: string): LockstepOptions
 }
 
-export const openSite = async ({ utility, fleet: settings, ...options }: SiteOptions = {}): Promise<Site> => {
+export const openSite = async ({
+  utility,
+  fleet: settings,
+  ...options
+}: SiteOptions = {}): Promise<Site> => {
   const named = (place: string, hsms: FamilyOptions['source'] = 1) =>
     (typeof hsms === 'number' ? Array<object>(hsms).fill({}) : hsms).map((hsm, index) => {
       return { hsmId: hsmId(place, index), ...hsm }
@@ -46,7 +61,9 @@ export const openSite = async ({ utility, fleet: settings, ...options }: SiteOpt
     source: named('us', options.source),
     destination: named('eu', options.destination),
   })
-  const keyOwners = options.users?.filter((user) => 'mfaKey' in user || 'quorumKey' in user).map(({ name }) => name)
+  const keyOwners = options.users
+    ?.filter((user) => 'mfaKey' in user || 'quorumKey' in user)
+    .map(({ name }) => name)
   const fleet = await simulate(fleetOf([family], settings), keyOwners)
   const place = await workplace({ ...fleet, env: { ...fleet.env, SKIP_LONG_WAITS: '1' } }, family)
 
@@ -59,7 +76,9 @@ export const openSite = async ({ utility, fleet: settings, ...options }: SiteOpt
     }
     return new Map((await place.hsmStates()).map((hsm, index) => [hsm.hsmId, wordAt(index)]))
   }
-  const preload = ['crash-at', 'skip-waits'].map((name) => `--import=${projectPath(`test/support/${name}.mjs`)}`)
+  const preload = ['crash-at', 'skip-waits'].map(
+    (name) => `--import=${projectPath(`test/support/${name}.mjs`)}`,
+  )
   return {
     ...place,
     fleet,
@@ -73,9 +92,13 @@ export const openSite = async ({ utility, fleet: settings, ...options }: SiteOpt
     passwordsByHsm,
     passwords: async (user) => [...(await passwordsByHsm(user)).values()].join(' '),
     failedLogins: async () =>
-      Math.max(...(await place.hsmStates()).flatMap(({ users }) => users.map(({ failures }) => failures))),
+      Math.max(
+        ...(await place.hsmStates()).flatMap(({ users }) => users.map(({ failures }) => failures)),
+      ),
     // A killed program can't remove its temporary files.
-    crashAt: (point) => ({ env: { CRASH_AT: point, NODE_OPTIONS: preload.join(' '), TMPDIR: place.folder } }),
+    crashAt: (point) => ({
+      env: { CRASH_AT: point, NODE_OPTIONS: preload.join(' '), TMPDIR: place.folder },
+    }),
     [Symbol.asyncDispose]: async () => {
       await fleet.stop()
       await place.remove()

@@ -16,7 +16,8 @@ import {
 import type { Labels, SecretState, Store, Version } from '../../src/store/store.js'
 
 /** A fixed identity for test stores, because generating one takes as long as a typical test. */
-export const STORE_IDENTITY = 'AGE-SECRET-KEY-1GNLW54N7QNGDZ2H72XA6QMM8PU02E5N7ZM0RN7RMDEGT9S3TTL7SES6M42'
+export const STORE_IDENTITY =
+  'AGE-SECRET-KEY-1GNLW54N7QNGDZ2H72XA6QMM8PU02E5N7ZM0RN7RMDEGT9S3TTL7SES6M42'
 export const STORE_RECIPIENT = 'age1mhqdq0dj9leltzdnlrsujhg9e39rayyd2ysz239mk29kgh9fc4rs9mw6nx'
 
 export const APP = 'CU:app' as UserKey
@@ -48,10 +49,15 @@ export const stateOf = (name: string): SecretState => ({
 })
 
 /** The password under each label that has a version, without `TEST-SECRET-`. */
-export const passwordsOf = async (store: Store, user = APP): Promise<Record<string, string | undefined>> =>
+export const passwordsOf = async (
+  store: Store,
+  user = APP,
+): Promise<Record<string, string | undefined>> =>
   Object.fromEntries(
     Object.entries(await store.read(user)).flatMap(([label, version]) =>
-      version === null ? [] : [[label, version.password?.reveal().replace('TEST-SECRET-', '') ?? 'none']],
+      version === null
+        ? []
+        : [[label, version.password?.reveal().replace('TEST-SECRET-', '') ?? 'none']],
     ),
   )
 
@@ -75,7 +81,12 @@ export class MemoryStore implements Store {
     return findVersion(this.document.get(user), versionId)
   }
 
-  async put(user: UserKey, label: 'pending' | 'current', version: Version, replaces: string | null): Promise<boolean> {
+  async put(
+    user: UserKey,
+    label: 'pending' | 'current',
+    version: Version,
+    replaces: string | null,
+  ): Promise<boolean> {
     return this.#change(user, put(label, version, replaces))
   }
 

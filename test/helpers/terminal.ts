@@ -22,7 +22,8 @@ export const lockstepOnTerminal = (
   args: readonly string[],
   options: TerminalOptions,
   answers: readonly Answer[] = [],
-): Promise<EndedOnTerminal> => onTerminal(process.execPath, [projectPath('bin/run.js'), ...args], options, answers)
+): Promise<EndedOnTerminal> =>
+  onTerminal(process.execPath, [projectPath('bin/run.js'), ...args], options, answers)
 
 export const onTerminal = (
   program: string,
@@ -119,7 +120,10 @@ export const lockstepOnScreen = (
 /** Makes this process's streams look like a terminal of this width during `work`. */
 export const asTerminal = async <T>(columns: number, work: () => Promise<T>): Promise<T> => {
   const streams = [process.stdin, process.stdout, process.stderr]
-  const before = streams.map((stream) => ({ isTTY: stream.isTTY, columns: (stream as { columns?: number }).columns }))
+  const before = streams.map((stream) => ({
+    isTTY: stream.isTTY,
+    columns: (stream as { columns?: number }).columns,
+  }))
   for (const stream of streams) Object.assign(stream, { isTTY: true, columns })
   process.stdin.setRawMode ??= () => process.stdin
   try {

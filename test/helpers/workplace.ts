@@ -17,7 +17,10 @@ import { STORE_IDENTITY, STORE_RECIPIENT } from './stores.js'
 
 export const NEW_PASSWORD = 'TEST-new-1'
 
-/** One operator's folder for one family, with a state folder, a temporary folder, a store and an environment. */
+/**
+ * One operator's folder for one family, with a state folder, a temporary folder, a store and an
+ * environment.
+ */
 export interface Workplace {
   readonly folder: string
   readonly stateDir: string
@@ -34,7 +37,9 @@ export interface Workplace {
   /** Writes a file into the folder, in which lockstep also runs. @returns its path */
   write(name: string, text: string): Promise<string>
   run(args: readonly string[], options?: LockstepOptions): Promise<Ended>
-  /** Runs `rotate start --yes --json` for `CU:app_crypto`, from `OLD_PASSWORD` to `NEW_PASSWORD`. */
+  /**
+   * Runs `rotate start --yes --json` for `CU:app_crypto`, from `OLD_PASSWORD` to `NEW_PASSWORD`.
+   */
   start(args?: readonly string[], options?: LockstepOptions): Promise<Ended>
   /** The same without `--current-password`: the old password is in the store, or unknown. */
   startWithoutOld(args?: readonly string[], options?: LockstepOptions): Promise<Ended>
@@ -52,7 +57,11 @@ export interface Workplace {
   /** @param user default: `CU:app_crypto` */
   stored(label: Label, user?: string): Promise<Version | null>
   /** What lockstep has created: journals, the store file and locks. */
-  kept(): Promise<{ readonly rotations: string[]; readonly store: boolean; readonly locks: string[] }>
+  kept(): Promise<{
+    readonly rotations: string[]
+    readonly store: boolean
+    readonly locks: string[]
+  }>
   /** Also throws if a line that lockstep wrote into a journal doesn't pass its schema. */
   remove(): Promise<void>
 }
@@ -96,18 +105,27 @@ export const workplace = async (fleet: RunningFleet, family: TestFamily): Promis
   const withoutGiven = (flags: readonly string[], args: readonly string[]) =>
     flags.filter((flag) => !hasFlag(args, flag.split('=')[0] ?? ''))
   // As in the client config: source first, then by HSM ID.
-  const ofFamily = <T extends { readonly clusterId: string; readonly hsmId: string }>(hsms: readonly T[]): T[] =>
+  const ofFamily = <T extends { readonly clusterId: string; readonly hsmId: string }>(
+    hsms: readonly T[],
+  ): T[] =>
     clusterIds.flatMap((id) =>
-      hsms.filter(({ clusterId }) => clusterId === id).sort((a, b) => a.hsmId.localeCompare(b.hsmId)),
+      hsms
+        .filter(({ clusterId }) => clusterId === id)
+        .sort((a, b) => a.hsmId.localeCompare(b.hsmId)),
     )
   const hsmStates = async (options = {}) => ofFamily((await fleet.state(options)).hsms)
   const store = async () =>
-    fileStore(storePath, await ageCipher({ recipients: [STORE_RECIPIENT], identity: new Secret(STORE_IDENTITY) }))
+    fileStore(
+      storePath,
+      await ageCipher({ recipients: [STORE_RECIPIENT], identity: new Secret(STORE_IDENTITY) }),
+    )
   const USER_FLAG = '--user=CU:app_crypto'
   /** The users of the last start. Without a family, they have to be named again. */
   let userFlags: readonly string[] = [USER_FLAG]
   const startWithoutOld: Workplace['start'] = (args = [], options) => {
-    const named = args.filter((arg, index) => /^--(user|alternate)\b(?!-)/.test(arg) || args[index - 1] === '--user')
+    const named = args.filter(
+      (arg, index) => /^--(user|alternate)\b(?!-)/.test(arg) || args[index - 1] === '--user',
+    )
     userFlags = named.length > 0 ? named : [USER_FLAG]
     return run(
       [
@@ -126,7 +144,9 @@ export const workplace = async (fleet: RunningFleet, family: TestFamily): Promis
   const takeOver =
     (command: string): Workplace['resume'] =>
     (args = [], options) => {
-      const clusters = withoutGiven(clusterFlags, args).filter((flag) => !flag.startsWith('--region'))
+      const clusters = withoutGiven(clusterFlags, args).filter(
+        (flag) => !flag.startsWith('--region'),
+      )
       const scope = [...clusters, ...(hasFlag(args, '--user') ? [] : userFlags)]
       return run(['rotate', command, ...scope, ...adminAndStore(args), '--json', ...args], options)
     }
@@ -153,12 +173,15 @@ export const workplace = async (fleet: RunningFleet, family: TestFamily): Promis
     hsmStates,
     hsmIds: async () => {
       const hsms = await hsmStates()
-      const of = (index: number) => hsms.filter((hsm) => hsm.clusterId === clusterIds[index]).map(({ hsmId }) => hsmId)
+      const of = (index: number) =>
+        hsms.filter((hsm) => hsm.clusterId === clusterIds[index]).map(({ hsmId }) => hsmId)
       return { source: of(0), destination: of(1) }
     },
-    holds: async (user, password) => ofFamily((await fleet.check(user, password)).hsms).map(({ match }) => match),
+    holds: async (user, password) =>
+      ofFamily((await fleet.check(user, password)).hsms).map(({ match }) => match),
     store,
-    stored: async (label, user = 'CU:app_crypto') => (await (await store()).read(user as UserKey))[label],
+    stored: async (label, user = 'CU:app_crypto') =>
+      (await (await store()).read(user as UserKey))[label],
     kept: async () => ({
       rotations: await filesIn(join(stateDir, 'rotations')),
       store: (await filesIn(folder)).includes('credentials.age'),
@@ -168,8 +191,10 @@ export const workplace = async (fleet: RunningFleet, family: TestFamily): Promis
       const left = await readdir(tempDir)
       const rejected = await findRejectedLines(stateDir)
       await rm(folder, { recursive: true, force: true })
-      if (rejected.length > 0) throw new Error(`the program can't read back what it wrote: ${rejected}`)
-      if (left.length > 0) throw new Error(`the program left ${left.join(', ')} in its temporary folder`)
+      if (rejected.length > 0)
+        throw new Error(`the program can't read back what it wrote: ${rejected}`)
+      if (left.length > 0)
+        throw new Error(`the program left ${left.join(', ')} in its temporary folder`)
     },
   }
 }

@@ -33,15 +33,20 @@ test.each([
   })
 })
 
-testAsRoot.each(['.', 'not/yet'])("root creates nothing in another account's state folder: %s", async (name) => {
-  const home = await newFolder()
-  await giveAway(home)
-  const folder = join(home, name)
-  process.env['LOCKSTEP_STATE_DIR'] = folder
-  await expect(checkStateFolder()).rejects.toMatchObject({
-    code: 'STATE_UNWRITABLE',
-    next: expect.arrayContaining([expect.stringContaining(`sudo -u '#${OTHER_UID}' LOCKSTEP_STATE_DIR=${folder}`)]),
-  })
-  expect(() => makeFolder(folder)).toThrow('not for root')
-  expect(await readdir(home)).toEqual([])
-})
+testAsRoot.each(['.', 'not/yet'])(
+  "root creates nothing in another account's state folder: %s",
+  async (name) => {
+    const home = await newFolder()
+    await giveAway(home)
+    const folder = join(home, name)
+    process.env['LOCKSTEP_STATE_DIR'] = folder
+    await expect(checkStateFolder()).rejects.toMatchObject({
+      code: 'STATE_UNWRITABLE',
+      next: expect.arrayContaining([
+        expect.stringContaining(`sudo -u '#${OTHER_UID}' LOCKSTEP_STATE_DIR=${folder}`),
+      ]),
+    })
+    expect(() => makeFolder(folder)).toThrow('not for root')
+    expect(await readdir(home)).toEqual([])
+  },
+)

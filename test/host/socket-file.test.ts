@@ -9,7 +9,8 @@ import { tempFolders } from '../helpers/temp-folder.js'
 const newFolder = tempFolders()
 
 const lockIn = (folder: string) => tryLock({ folder, name: 'name' }) as Promise<SocketLock>
-const namesIn = async (folder: string) => (await findClaims(folder, () => true)).map(({ name }) => name)
+const namesIn = async (folder: string) =>
+  (await findClaims(folder, () => true)).map(({ name }) => name)
 
 /** A folder with the lock of a process that was killed. */
 const abandoned = async () => {

@@ -13,7 +13,10 @@ const behaviour = { errorTexts: 'nonsense', successLines: false }
 describe.each(['cloudhsm-cli', 'cmu'] as const)('%s with nonsense for every error', (utility) => {
   test('a wrong password is a refused login', async () => {
     const { a, open } = await startFleet(utility, { behaviour })
-    expect(await (await open([a])).login(a, APP, NEW, SEND)).toMatchObject({ kind: 'refused', reason: 'login-refused' })
+    expect(await (await open([a])).login(a, APP, NEW, SEND)).toMatchObject({
+      kind: 'refused',
+      reason: 'login-refused',
+    })
   })
 
   test('a refused write has failed, and the next one is done', async () => {
@@ -31,7 +34,9 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s with nonsense for every erro
     'quorum',
   ] as const)('an HSM that is lost in a %s is found', async (operation) => {
     const cliLostInHsmInfo = operation === 'list' ? 'left-out' : 'listed'
-    const { sim, a, open, openAsAdmin } = await startFleet(utility, { behaviour: { ...behaviour, cliLostInHsmInfo } })
+    const { sim, a, open, openAsAdmin } = await startFleet(utility, {
+      behaviour: { ...behaviour, cliLostInHsmInfo },
+    })
     const session = await (operation === 'change' ? openAsAdmin(a) : open([a]))
     await sim.fault('drop', '--hsm', lastHsm(a), '--operation', operation)
     const commands = {
@@ -57,8 +62,12 @@ test("a wrong password that one busy HSM hides isn't repeated, and the gate coun
   const memory = memoryFailedLogins()
   const gate = new LoginGate(memory, { lockoutLimit: 5, now: () => new Date() })
   await sim.fault('busy', '--hsm', lastHsm(a), '--times', '1')
-  expect(await gate.login(session, { target: a, user, password: NEW })).toMatchObject({ reason: 'busy' })
-  const counts = (await sim.state()).hsms.flatMap(({ users }) => users.map(({ failures }) => failures))
+  expect(await gate.login(session, { target: a, user, password: NEW })).toMatchObject({
+    reason: 'busy',
+  })
+  const counts = (await sim.state()).hsms.flatMap(({ users }) =>
+    users.map(({ failures }) => failures),
+  )
   expect(Math.max(...counts)).toBe(1)
   expect(await memory.read(user, a)).toMatchObject({ unanswered: 1 })
 })

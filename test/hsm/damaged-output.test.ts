@@ -12,7 +12,8 @@ const start = jest.fn<typeof startInTerminal>()
 jest.unstable_mockModule('../../src/hsm/process/terminal.js', () => ({ startInTerminal: start }))
 
 const ANSWERS = ['refused', 'done', 'refused', 'done']
-const LOG_LINE = '2026-11-29T02:31:02.150Z INFO  [793] ThreadId(5) [cloudhsm_provider::hsm1] Retrying > \r\n'
+const LOG_LINE =
+  '2026-11-29T02:31:02.150Z INFO  [793] ThreadId(5) [cloudhsm_provider::hsm1] Retrying > \r\n'
 
 /** Records a failed login, a login, a refused change and a change. */
 const record = async (utility: UtilityName) => {
@@ -39,7 +40,9 @@ const record = async (utility: UtilityName) => {
     return { answers, kinds: answers.map(({ kind }) => kind), failure }
   }
   const turns: Turn[] = []
-  start.mockImplementation(({ path, env }, { args }) => recording(inTerminal(path, args, env), turns))
+  start.mockImplementation(({ path, env }, { args }) =>
+    recording(inTerminal(path, args, env), turns),
+  )
   expect((await run()).kinds).toEqual(ANSWERS)
   const replay = (...args: Parameters<typeof replaying>) => {
     start.mockImplementation(() => replaying(...args))
@@ -77,13 +80,20 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
     const refusals = turns.filter(({ printed }) => /failed:|"error_code": 1/.test(printed))
     expect(refusals).toHaveLength(2)
     const put = fc.constantFrom('', '0', '"', '}', '\n', '\u0007')
-    const damage = fc.record({ turn: fc.constantFrom(...refusals), at: fc.nat(), take: fc.nat(1), put })
+    const damage = fc.record({
+      turn: fc.constantFrom(...refusals),
+      at: fc.nat(),
+      take: fc.nat(1),
+      put,
+    })
     const property = fc.asyncProperty(damage, async ({ turn, at, take, put }) => {
       // The prompt stays intact, so that no run waits for a timeout.
       const end = turn.printed.lastIndexOf('\n') - 1
       const from = at % end
       const printed = turn.printed.slice(0, from) + put + turn.printed.slice(from + take)
-      const { kinds } = await replay(turns.map((other) => (other === turn ? { ...turn, printed } : other)))
+      const { kinds } = await replay(
+        turns.map((other) => (other === turn ? { ...turn, printed } : other)),
+      )
       expect([kinds[0], kinds[2]]).not.toContain('done')
     })
     await fc.assert(property, { seed: 29, numRuns: 60 })
@@ -93,9 +103,14 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
     const { turns, replay } = await record(utility)
     const password = OLD.reveal()
     const index = turns.findIndex(({ typed }) => typed === `${password}\r`) + 1
-    const echoed = (turn: Turn) => ({ ...turn, printed: turn.printed.replace(/failed/, `failed for ${password}`) })
+    const echoed = (turn: Turn) => ({
+      ...turn,
+      printed: turn.printed.replace(/failed/, `failed for ${password}`),
+    })
     const inAnswer = await replay(turns.map((turn, at) => (at === index ? echoed(turn) : turn)))
-    expect(inAnswer.answers[0]).toMatchObject({ text: expect.stringContaining('failed for [secret]') })
+    expect(inAnswer.answers[0]).toMatchObject({
+      text: expect.stringContaining('failed for [secret]'),
+    })
     for (const printed of [password.slice(0, 5), `\r\nError: ${password.slice(1)}\r\n`]) {
       const { failure } = await replay(endingWith(turns, index, printed))
       const { message, transcript } = failure as HsmFailure
@@ -108,12 +123,16 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
     const { turns, replay } = await record(utility)
     const index = turns.findIndex(({ typed }) => typed === `${OLD.reveal()}\r`)
     const asksAgain = { printed: '\r\nEnter password:', typed: `${OLD.reveal()}\r` }
-    expect((await replay(turns.toSpliced(index + 1, 0, asksAgain))).failure).toMatchObject({ kind: 'not-understood' })
+    expect((await replay(turns.toSpliced(index + 1, 0, asksAgain))).failure).toMatchObject({
+      kind: 'not-understood',
+    })
   })
 })
 
 test("cloudhsm-cli's log lines after every character change no answer", async () => {
   const { turns, replay } = await record('cloudhsm-cli')
-  const noisy = (text: string) => [text.replace(/\r\n|./gs, (character) => `${character}${LOG_LINE}`)]
+  const noisy = (text: string) => [
+    text.replace(/\r\n|./gs, (character) => `${character}${LOG_LINE}`),
+  ]
   expect((await replay(turns, noisy)).kinds).toEqual(ANSWERS)
 })

@@ -30,13 +30,20 @@ afterEach(async () => {
   for (const cleanup of cleanups.splice(0).reverse()) await cleanup()
 })
 
-/** A simulator with cluster A of three HSMs and its clone B of two, and a client for it. Both end with the test. */
+/**
+ * A simulator with cluster A of three HSMs and its clone B of two, and a client for it. Both end
+ * with the test.
+ */
 export const startFleet = async (utility: UtilityName, options: FleetOptions = {}) => {
   const { behaviour = {}, cluster, users = [], ...clientOptions } = options
   const shared = { hsmType: utility === 'cmu' ? 'hsm1.medium' : 'hsm2m.medium', ...cluster }
   const family = {
     name: 'payments',
-    users: [{ ...ADMIN, password: ADMIN_PASSWORD.reveal() }, { ...APP, password: OLD.reveal() }, ...users],
+    users: [
+      { ...ADMIN, password: ADMIN_PASSWORD.reveal() },
+      { ...APP, password: OLD.reveal() },
+      ...users,
+    ],
     clusters: [
       { clusterId: A, region: 'us-east-1', hsms: 3, ...shared },
       { clusterId: B, region: 'eu-west-1', hsms: 2, clonedFrom: A, ...shared },
@@ -49,13 +56,25 @@ export const startFleet = async (utility: UtilityName, options: FleetOptions = {
   const client = await openClient({ utility, ...clientOptions, env })
 
   /** The first target of a cluster, as AWS lists it now. */
-  const targetIn = async (clusterId: ClusterId): Promise<Target> => (await targetsIn(clusterId))[0] as Target
+  const targetIn = async (clusterId: ClusterId): Promise<Target> =>
+    (await targetsIn(clusterId))[0] as Target
   const targetsIn = async (clusterId: ClusterId): Promise<readonly Target[]> => {
     const listed = (await sim.state()).hsms.filter((hsm) => hsm.clusterId === clusterId)
-    const hsms = listed.map(({ hsmId, eniIp }) => ({ hsmId: hsmId as HsmId, eniIp: eniIp as EniIp }))
-    return targetsOf(utility, { clusterId, region: listed[0]?.region as RegionName, hsms, ignored: [] })
+    const hsms = listed.map(({ hsmId, eniIp }) => ({
+      hsmId: hsmId as HsmId,
+      eniIp: eniIp as EniIp,
+    }))
+    return targetsOf(utility, {
+      clusterId,
+      region: listed[0]?.region as RegionName,
+      hsms,
+      ignored: [],
+    })
   }
-  const open = async (targets: readonly Target[], signal = new AbortController().signal): Promise<HsmSession> => {
+  const open = async (
+    targets: readonly Target[],
+    signal = new AbortController().signal,
+  ): Promise<HsmSession> => {
     const session = await client.open(targets, signal)
     cleanups.push(() => session.close())
     return session
@@ -67,8 +86,20 @@ export const startFleet = async (utility: UtilityName, options: FleetOptions = {
   }
   /** The HSMs on which a user has the new password. */
   const changed = async (user = 'CU:app'): Promise<string[]> =>
-    (await sim.check(user, NEW.reveal())).hsms.filter(({ match }) => match).map(({ hsmId }) => hsmId)
-  return { sim, client, a: await targetIn(A), b: await targetIn(B), targetIn, targetsIn, open, openAsAdmin, changed }
+    (await sim.check(user, NEW.reveal())).hsms
+      .filter(({ match }) => match)
+      .map(({ hsmId }) => hsmId)
+  return {
+    sim,
+    client,
+    a: await targetIn(A),
+    b: await targetIn(B),
+    targetIn,
+    targetsIn,
+    open,
+    openAsAdmin,
+    changed,
+  }
 }
 
 export const idsOf = (...targets: readonly Target[]): HsmId[] =>

@@ -10,7 +10,9 @@ import { parseMValue, validityOf } from '../../src/hsm/cmu/tokens.js'
 import { Output, plainText } from '../../src/hsm/process/output.js'
 import { cannotRun } from '../../src/hsm/process/program.js'
 
-/** At this size, linear time is a fraction of a second, and quadratic time is many minutes or hours. */
+/**
+ * At this size, linear time is a fraction of a second, and quadratic time is many minutes or hours.
+ */
 const SIZE = 8 * 1024 * 1024
 /** Jest's own timeout can't interrupt a regular expression. */
 const GIVE_UP_MS = 50_000
@@ -34,7 +36,8 @@ const PARSERS = {
   'info server': parseInfoServer,
   getMValue: (text) => parseMValue(text, 3),
   listTokens: (text) => validityOf(text, 'admin', 3),
-  'a failed start': (output) => cannotRun({ path: 'a', args: [], exitCode: 1, isAsking: false, output }),
+  'a failed start': (output) =>
+    cannotRun({ path: 'a', args: [], exitCode: 1, isAsking: false, output }),
   'a terminal sequence': (text) => plainText(`\u001b${text}`),
   'a reply': replyTo,
   'the end of a reply': (text) => replyTo(`a${text.slice(0, -1)} `),

@@ -22,7 +22,12 @@ const CLUSTER: Omit<Target, 'id'> = {
   ignored: [],
 }
 
-const clientWith = (utility: UtilityName, path: string, env: NodeJS.ProcessEnv = {}, timeoutMs = RESPONSE_MS) =>
+const clientWith = (
+  utility: UtilityName,
+  path: string,
+  env: NodeJS.ProcessEnv = {},
+  timeoutMs = RESPONSE_MS,
+) =>
   openClient({
     utility,
     responseTimeoutMs: timeoutMs,
@@ -30,7 +35,10 @@ const clientWith = (utility: UtilityName, path: string, env: NodeJS.ProcessEnv =
   })
 
 const openWith = async (utility: UtilityName, path: string, env: NodeJS.ProcessEnv = {}) =>
-  (await clientWith(utility, path, env)).open(targetsOf(utility, CLUSTER), new AbortController().signal)
+  (await clientWith(utility, path, env)).open(
+    targetsOf(utility, CLUSTER),
+    new AbortController().signal,
+  )
 
 const script = async (lines: string, mode = 0o755): Promise<string> => {
   const path = join(await newFolder(), 'utility')
@@ -40,16 +48,25 @@ const script = async (lines: string, mode = 0o755): Promise<string> => {
 
 describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
   test.each([
-    ['lacks a library', "echo 'error while loading shared libraries: libssl.so.1.1' >&2; exit 127", 'libssl.so.1.1'],
+    [
+      'lacks a library',
+      "echo 'error while loading shared libraries: libssl.so.1.1' >&2; exit 127",
+      'libssl.so.1.1',
+    ],
     ['needs a newer system', "echo 'version `GLIBC_2.34'\\'' not found' >&2; exit 1", 'GLIBC_2.34'],
     ['crashes', 'kill -SEGV $$', 'crashed'],
   ])('a program that %s is blamed, not an HSM', async (_, lines, reason) => {
     const error = await operatorErrorOf(async () => openWith(utility, await script(lines)))
-    expect(error).toMatchObject({ code: 'UTILITY_CANNOT_RUN', message: expect.stringContaining(reason) })
+    expect(error).toMatchObject({
+      code: 'UTILITY_CANNOT_RUN',
+      message: expect.stringContaining(reason),
+    })
   })
 
   test('a silent program times out early if its HSM refuses connections, and its folder is removed', async () => {
-    const path = await script('case "$*" in *session.cfg) pwd > "$0.cwd"; read -r _ ;; *) echo --config ;; esac')
+    const path = await script(
+      'case "$*" in *session.cfg) pwd > "$0.cwd"; read -r _ ;; *) echo --config ;; esac',
+    )
     const startedAt = performance.now()
     expect(await failureOf(openWith(utility, path))).toMatchObject({ kind: 'unreachable' })
     expect(performance.now() - startedAt).toBeLessThan(RESPONSE_MS)
@@ -57,14 +74,33 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
   })
 
   test.each([
-    ['is denied by sudo', "echo 'Sorry, user ops is not allowed to execute it'; exit 1", 'Sorry, user ops'],
-    ["can't reach its host", "echo 'ssh: connect to host b: Connection refused'; exit 255", 'ssh: connect'],
+    [
+      'is denied by sudo',
+      "echo 'Sorry, user ops is not allowed to execute it'; exit 1",
+      'Sorry, user ops',
+    ],
+    [
+      "can't reach its host",
+      "echo 'ssh: connect to host b: Connection refused'; exit 255",
+      'ssh: connect',
+    ],
     ['refuses with exit code 0', "echo 'Closed for maintenance'", 'Closed for maintenance'],
-    ['asks for a password', "printf '[sudo] password for ops: '; read -r _", '[sudo] password for ops:'],
-    ['asks about a host key', "printf 'Continue connecting (yes/no/[fingerprint])? '; read -r _", 'Continue'],
+    [
+      'asks for a password',
+      "printf '[sudo] password for ops: '; read -r _",
+      '[sudo] password for ops:',
+    ],
+    [
+      'asks about a host key',
+      "printf 'Continue connecting (yes/no/[fingerprint])? '; read -r _",
+      'Continue',
+    ],
   ])('a wrapper that %s is quoted, and neither an HSM nor a client config is blamed', async (_, lines, words) => {
     const error = await operatorErrorOf(async () => openWith(utility, await script(lines)))
-    expect(error).toMatchObject({ code: 'UTILITY_NO_ANSWER', message: expect.stringContaining(`  | ${words}`) })
+    expect(error).toMatchObject({
+      code: 'UTILITY_NO_ANSWER',
+      message: expect.stringContaining(`  | ${words}`),
+    })
   })
 
   test('a wrapper that needs a terminal and prints a banner works', async () => {
@@ -76,11 +112,14 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
     const client = await clientWith(utility, relative('.', path))
     const session = await client.open([a], new AbortController().signal)
     expect((await session.listUsers().finally(() => session.close())).get(a.id)).not.toHaveLength(0)
-    expect(await client.version()).toEqual(utility === 'cmu' ? null : expect.stringMatching(/^5\.\d\d\./))
+    expect(await client.version()).toEqual(
+      utility === 'cmu' ? null : expect.stringMatching(/^5\.\d\d\./),
+    )
   })
 
   test("a program that is missing, a folder or isn't executable is refused", async () => {
-    const codeOf = async (path: string) => (await operatorErrorOf(() => openWith(utility, path))).code
+    const codeOf = async (path: string) =>
+      (await operatorErrorOf(() => openWith(utility, path))).code
     expect(await codeOf('/no/such/program')).toBe('UTILITY_NOT_FOUND')
     expect(await codeOf(await newFolder())).toBe('UTILITY_NOT_EXECUTABLE')
     expect(await codeOf(await script('', 0o644))).toBe('UTILITY_NOT_EXECUTABLE')
@@ -91,7 +130,10 @@ test('a wrapper that hangs before the banner of CMU is quoted, and no HSM is bla
   const { a } = await startFleet('cmu')
   const client = await clientWith('cmu', await script('echo Pulling; read -r _'), {}, 1_000)
   const error = await operatorErrorOf(() => client.open([a], new AbortController().signal))
-  expect(error).toMatchObject({ code: 'UTILITY_NO_ANSWER', message: expect.stringContaining('  | Pulling') })
+  expect(error).toMatchObject({
+    code: 'UTILITY_NO_ANSWER',
+    message: expect.stringContaining('  | Pulling'),
+  })
 })
 
 describe('cloudhsm-cli', () => {
@@ -107,11 +149,26 @@ describe('cloudhsm-cli', () => {
   test("a session's client config has the host's settings, the target's HSMs and its own log", async () => {
     const path = await script(FAILING)
     const servers = [{ hostname: '10.0.0.9', port: 2223 }]
-    const installed = { clusters: [{ type: 'hsm1', cluster: { hsm_ca_file: '/own/ca.crt', servers } }] }
-    await writeFile(`${path}.installed`, JSON.stringify({ ...installed, logging: { log_type: 'term' } }))
-    await failureOf(openWith('cloudhsm-cli', path, { LOCKSTEP_CLOUDHSM_CLI_CONFIG: `${path}.installed` }))
+    const installed = {
+      clusters: [{ type: 'hsm1', cluster: { hsm_ca_file: '/own/ca.crt', servers } }],
+    }
+    await writeFile(
+      `${path}.installed`,
+      JSON.stringify({ ...installed, logging: { log_type: 'term' } }),
+    )
+    await failureOf(
+      openWith('cloudhsm-cli', path, { LOCKSTEP_CLOUDHSM_CLI_CONFIG: `${path}.installed` }),
+    )
     expect(JSON.parse(await readFile(`${path}.cfg`, 'utf8'))).toMatchObject({
-      clusters: [{ cluster: { cluster_id: A, hsm_ca_file: '/own/ca.crt', servers: [{ hostname: '127.0.0.1' }] } }],
+      clusters: [
+        {
+          cluster: {
+            cluster_id: A,
+            hsm_ca_file: '/own/ca.crt',
+            servers: [{ hostname: '127.0.0.1' }],
+          },
+        },
+      ],
       logging: { log_type: 'file', log_file: expect.stringContaining('lockstep-session-') },
     })
   })
@@ -128,33 +185,56 @@ describe('cloudhsm-cli', () => {
   const HELP = "echo 'Usage: cloudhsm-cli interactive'"
 
   test.each([
-    ['hangs on --version', `[ "$1" = --version ] && { echo Pulling; read -r _; }; echo --config`, '"--version"'],
+    [
+      'hangs on --version',
+      `[ "$1" = --version ] && { echo Pulling; read -r _; }; echo --config`,
+      '"--version"',
+    ],
     ['hangs on --help', `[ "$1" = --help ] && { echo Pulling; read -r _; }; ${HELP}`, '"--help"'],
-    ['refuses one help text', `[ "$1" = interactive ] && { echo Pulling; exit 1; }; ${HELP}`, '"interactive --help"'],
-    ["prints docker's usage", "echo 'Usage: docker --config string'; echo Pulling; exit 125", '"--help"'],
+    [
+      'refuses one help text',
+      `[ "$1" = interactive ] && { echo Pulling; exit 1; }; ${HELP}`,
+      '"interactive --help"',
+    ],
+    [
+      "prints docker's usage",
+      "echo 'Usage: docker --config string'; echo Pulling; exit 125",
+      '"--help"',
+    ],
   ])("a program that %s didn't answer, and isn't reported as lacking --config", async (_, lines, question) => {
     const error = await operatorErrorOf(async () =>
       (await clientWith('cloudhsm-cli', await script(lines), {}, 1_000)).version(),
     )
     expect(error.code).toBe('UTILITY_NO_ANSWER')
-    expect(error.message).toMatch(new RegExp(`^utility didn't answer ${question}\n.*  \\| Pulling$`, 's'))
+    expect(error.message).toMatch(
+      new RegExp(`^utility didn't answer ${question}\n.*  \\| Pulling$`, 's'),
+    )
   })
 
   test('a program that rejects --version but shows its help has an unknown version', async () => {
-    const path = await script('[ "$1" = --version ] && { echo 5.1.1 rejects that; exit 2; }; echo --config')
+    const path = await script(
+      '[ "$1" = --version ] && { echo 5.1.1 rejects that; exit 2; }; echo --config',
+    )
     expect(await (await clientWith('cloudhsm-cli', path)).version()).toBeNull()
   })
 
   test('a wrapper that shows the help but refuses the session is quoted, and no HSM is blamed', async () => {
-    const path = await script('case "$*" in *.cfg) echo Not allowed; exit 1 ;; *) echo --config ;; esac')
+    const path = await script(
+      'case "$*" in *.cfg) echo Not allowed; exit 1 ;; *) echo --config ;; esac',
+    )
     const { a } = await startFleet('cloudhsm-cli')
     const client = await clientWith('cloudhsm-cli', path)
     const error = await operatorErrorOf(() => client.open([a], new AbortController().signal))
-    expect(error).toMatchObject({ code: 'UTILITY_NO_ANSWER', message: expect.stringContaining('  | Not allowed') })
+    expect(error).toMatchObject({
+      code: 'UTILITY_NO_ANSWER',
+      message: expect.stringContaining('  | Not allowed'),
+    })
   })
 
   test('a CloudHSM CLI too old for --cluster-id is refused', async () => {
-    const error = await operatorErrorOf(async () => openWith('cloudhsm-cli', await script('echo cloudhsm-cli 5.9.0')))
+    const error = await operatorErrorOf(async () =>
+      openWith('cloudhsm-cli', await script('echo cloudhsm-cli 5.9.0')),
+    )
     expect(error.code).toBe('CLI_TOO_OLD')
   })
 
@@ -162,11 +242,15 @@ describe('cloudhsm-cli', () => {
     const { a, b, open } = await startFleet('cloudhsm-cli', { behaviour: { cliVersion: '5.14.0' } })
     const session = await open([a, b])
     const [user] = (await session.listUsers()).get(a.id) ?? []
-    expect((await operatorErrorOf(() => user && session.replicate(a, b, user, SEND))).code).toBe('CLI_TOO_OLD')
+    expect((await operatorErrorOf(() => user && session.replicate(a, b, user, SEND))).code).toBe(
+      'CLI_TOO_OLD',
+    )
   })
 
   test('a program without --config works once its fixed client config lists the cluster', async () => {
-    const { sim, a, open } = await startFleet('cloudhsm-cli', { behaviour: { cliConfigOption: false } })
+    const { sim, a, open } = await startFleet('cloudhsm-cli', {
+      behaviour: { cliConfigOption: false },
+    })
     expect((await operatorErrorOf(() => open([a]))).code).toBe('CLI_CONFIG_DIFFERS')
     const config = { clusters: [clusterElement(A, a.hsms, undefined)] }
     await writeFile(join(sim.dir, 'cloudhsm-cli.cfg'), JSON.stringify(config))

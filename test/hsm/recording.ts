@@ -28,8 +28,14 @@ export const recording = (terminal: FakeTerminal, turns: Turn[]): Terminal => {
   }
 }
 
-/** A terminal that prints each turn once the recorded line was typed. It ends after the last, or at any other line. */
-export const replaying = (turns: readonly Turn[], split = (text: string): readonly string[] => [text]): Terminal => {
+/**
+ * A terminal that prints each turn once the recorded line was typed. It ends after the last, or at
+ * any other line.
+ */
+export const replaying = (
+  turns: readonly Turn[],
+  split = (text: string): readonly string[] => [text],
+): Terminal => {
   let index = 0
   let onOutput: (piece: string) => void = () => undefined
   let onExit: (exitCode: number) => void = () => undefined

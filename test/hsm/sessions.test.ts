@@ -6,7 +6,20 @@ import { Secret } from '../../src/common/secret.js'
 import type { Mfa } from '../../src/hsm/hsm-client.js'
 import { runUtilitiesInProcess } from '../helpers/in-process-utilities.js'
 import { keysOf } from '../helpers/rsa-keys.js'
-import { A, ADMIN, ADMIN_PASSWORD, APP, DONE, failureOf, idsOf, lastHsm, NEW, OLD, SEND, startFleet } from './fleet.js'
+import {
+  A,
+  ADMIN,
+  ADMIN_PASSWORD,
+  APP,
+  DONE,
+  failureOf,
+  idsOf,
+  lastHsm,
+  NEW,
+  OLD,
+  SEND,
+  startFleet,
+} from './fleet.js'
 
 afterAll(runUtilitiesInProcess())
 
@@ -21,12 +34,25 @@ const NOT_TYPABLE = { code: 'NOT_TYPABLE' }
 
 /** Other interpretations of what AWS documents. */
 const VARIANTS = {
-  cmu: [{}, { promptStyle: 'wide', successLines: false, syncUserWording: 'sibling', createUserWording: 'sentence' }],
-  'cloudhsm-cli': [{}, { cliPromptStream: 'stderr', cliLogNoise: 3, cliDiscovery: false, cliVersion: '5.15.0' }],
+  cmu: [
+    {},
+    {
+      promptStyle: 'wide',
+      successLines: false,
+      syncUserWording: 'sibling',
+      createUserWording: 'sentence',
+    },
+  ],
+  'cloudhsm-cli': [
+    {},
+    { cliPromptStream: 'stderr', cliLogNoise: 3, cliDiscovery: false, cliVersion: '5.15.0' },
+  ],
 }
 
 describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
-  test.each<object>(VARIANTS[utility])('a session changes, creates and replicates users with %j', async (behaviour) => {
+  test.each<object>(
+    VARIANTS[utility],
+  )('a session changes, creates and replicates users with %j', async (behaviour) => {
     const { a, b, open, openAsAdmin, changed } = await startFleet(utility, { behaviour })
     const admin = await openAsAdmin(a, b)
     expect(await admin.setPassword(a, APP, NEW, SEND)).toEqual(DONE)
@@ -34,15 +60,23 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
 
     const added = { type: 'CU', name: 'added' } as const
     expect(await admin.createUser(a, added, NEW, SEND)).toEqual(DONE)
-    expect(await admin.createUser(a, added, OLD, SEND)).toMatchObject({ kind: 'refused', reason: 'user-exists' })
+    expect(await admin.createUser(a, added, OLD, SEND)).toMatchObject({
+      kind: 'refused',
+      reason: 'user-exists',
+    })
     const lists = await admin.listUsers()
     expect(findUser(lists.get(b.id) ?? [], added)).toBeUndefined()
-    expect(await admin.replicate(a, b, findUser(lists.get(a.id) ?? [], added) as HsmUser, SEND)).toEqual(DONE)
+    expect(
+      await admin.replicate(a, b, findUser(lists.get(a.id) ?? [], added) as HsmUser, SEND),
+    ).toEqual(DONE)
     expect(await changed('CU:added')).toEqual(idsOf(a, b))
 
     const user = await open([a])
     expect(await user.login(a, APP, NEW, SEND)).toEqual(DONE)
-    expect(await admin.setPassword(a, APP, OLD, SEND)).toMatchObject({ kind: 'refused', reason: 'user-logged-in' })
+    expect(await admin.setPassword(a, APP, OLD, SEND)).toMatchObject({
+      kind: 'refused',
+      reason: 'user-logged-in',
+    })
     await user.logout()
     expect(await admin.setPassword(a, APP, OLD, SEND)).toEqual(DONE)
   })
@@ -50,8 +84,13 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
   test('a wrong password counts one failed login on the target only', async () => {
     const { sim, a, b, open } = await startFleet(utility)
     const session = await open([a, b])
-    expect(await session.login(b, APP, NEW, SEND)).toMatchObject({ kind: 'refused', reason: 'login-refused' })
-    const counted = (await sim.state()).hsms.filter(({ users }) => users.some(({ failures }) => failures === 1))
+    expect(await session.login(b, APP, NEW, SEND)).toMatchObject({
+      kind: 'refused',
+      reason: 'login-refused',
+    })
+    const counted = (await sim.state()).hsms.filter(({ users }) =>
+      users.some(({ failures }) => failures === 1),
+    )
     expect(counted.map(({ hsmId }) => hsmId)).toEqual(idsOf(b))
   })
 
@@ -64,11 +103,22 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
   })
 
   test('a write needs approvals if the cluster has a quorum', async () => {
-    const users = ['alice', 'bob'].map((name) => ({ type: 'CO', name, password: 'TEST-admin-2', quorumKey: publicKey }))
-    const { b, a, openAsAdmin, changed } = await startFleet(utility, { users, cluster: { quorum: 2 } })
+    const users = ['alice', 'bob'].map((name) => ({
+      type: 'CO',
+      name,
+      password: 'TEST-admin-2',
+      quorumKey: publicKey,
+    }))
+    const { b, a, openAsAdmin, changed } = await startFleet(utility, {
+      users,
+      cluster: { quorum: 2 },
+    })
     const session = await openAsAdmin(a, b)
     expect(await session.quorum(b)).toEqual({ change: 2, replicate: 0 })
-    expect(await session.setPassword(b, APP, NEW, SEND)).toMatchObject({ kind: 'refused', reason: 'quorum' })
+    expect(await session.setPassword(b, APP, NEW, SEND)).toMatchObject({
+      kind: 'refused',
+      reason: 'quorum',
+    })
     await session.requestApproval(b, 'change', ADMIN)
     const approval = await session.requestApproval(b, 'change', ADMIN)
     if (approval === null) throw new Error('expected a token')
@@ -86,7 +136,10 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
     const calls: string[] = []
     const options = {
       beforeSend: async () => void calls.push('send'),
-      mfa: { ...mfa, sign: (token) => mfa.sign(token).finally(() => calls.push('sign')) } satisfies Mfa,
+      mfa: {
+        ...mfa,
+        sign: (token) => mfa.sign(token).finally(() => calls.push('sign')),
+      } satisfies Mfa,
     }
     const admin = await openAsAdmin(a)
     expect(await admin.setPassword(a, alice, NEW, options)).toEqual(DONE)
@@ -98,7 +151,9 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
   test('a password with a control character is refused before its command is sent', async () => {
     const { a, open } = await startFleet(utility)
     const beforeSend = jest.fn(SEND.beforeSend)
-    const login = (await open([a])).login(a, APP, new Secret(`${OLD.reveal()}\rlogout`), { beforeSend })
+    const login = (await open([a])).login(a, APP, new Secret(`${OLD.reveal()}\rlogout`), {
+      beforeSend,
+    })
     await expect(login).rejects.toMatchObject(NOT_TYPABLE)
     expect(beforeSend).not.toHaveBeenCalled()
   })
@@ -115,7 +170,9 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
     const { a, openAsAdmin, changed } = await startFleet(utility)
     const session = await openAsAdmin(a)
     const error = new Error('taken over')
-    await expect(session.setPassword(a, APP, NEW, { beforeSend: () => Promise.reject(error) })).rejects.toBe(error)
+    await expect(
+      session.setPassword(a, APP, NEW, { beforeSend: () => Promise.reject(error) }),
+    ).rejects.toBe(error)
     expect(await failureOf(session.listUsers())).toMatchObject({ kind: 'disconnected' })
     expect(await changed()).toEqual([])
   })
@@ -138,7 +195,9 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
     await writer.login(a, ADMIN, ADMIN_PASSWORD, SEND)
     await sim.fault('die-after', '--operation', 'list')
     const listing = failureOf(reader.listUsers())
-    expect(await writer.setPassword(a, APP, NEW, { beforeSend: async () => stop.abort() })).toEqual(DONE)
+    expect(await writer.setPassword(a, APP, NEW, { beforeSend: async () => stop.abort() })).toEqual(
+      DONE,
+    )
     expect(await listing).toMatchObject({ kind: 'disconnected', message: 'interrupted' })
     expect(await failureOf(open([a], stop.signal))).toMatchObject({ kind: 'disconnected' })
   })
@@ -147,7 +206,10 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
     const { sim, a, b, open, openAsAdmin } = await startFleet(utility)
     const session = await openAsAdmin(a, b)
     await sim.fault('unreachable', '--hsm', lastHsm(b))
-    const expected = { kind: 'unreachable', where: { clusterId: b.clusterId, hsmIds: [lastHsm(b)] } }
+    const expected = {
+      kind: 'unreachable',
+      where: { clusterId: b.clusterId, hsmIds: [lastHsm(b)] },
+    }
     expect(await failureOf(session.setPassword(b, APP, NEW, SEND))).toMatchObject(expected)
     expect(await failureOf(open([a, b]))).toMatchObject(expected)
   })
@@ -156,14 +218,20 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
     const { sim, a, openAsAdmin } = await startFleet(utility)
     const session = await openAsAdmin(a)
     await sim.fault('drop', '--hsm', lastHsm(a), '--executes')
-    expect(await failureOf(session.setPassword(a, APP, NEW, SEND))).toMatchObject({ kind: 'disconnected' })
+    expect(await failureOf(session.setPassword(a, APP, NEW, SEND))).toMatchObject({
+      kind: 'disconnected',
+    })
   })
 
   test('a silent target is announced once for all sessions, and then times out', async () => {
     const onWaiting = jest.fn()
     const { sim, a, b, open } = await startFleet(utility, { responseTimeoutMs: 900, onWaiting })
     await sim.fault('silent', '--hsm', lastHsm(b))
-    const where = { region: b.region, clusterId: b.clusterId, hsmIds: utility === 'cmu' ? idsOf(b) : [] }
+    const where = {
+      region: b.region,
+      clusterId: b.clusterId,
+      hsmIds: utility === 'cmu' ? idsOf(b) : [],
+    }
     const failures = await Promise.all([failureOf(open([a, b])), failureOf(open([b]))])
     expect(failures).toMatchObject(Array(2).fill({ kind: 'not-responding', where }))
     expect(onWaiting.mock.calls).toEqual([[where, expect.any(Date)]])
@@ -179,7 +247,9 @@ describe.each(['cloudhsm-cli', 'cmu'] as const)('%s', (utility) => {
 
 test("a cluster's ID can't add words to a command of CloudHSM CLI", async () => {
   const { a, open } = await startFleet('cloudhsm-cli')
-  await expect(open([{ ...a, clusterId: `${A} --help` as ClusterId }])).rejects.toMatchObject(NOT_TYPABLE)
+  await expect(open([{ ...a, clusterId: `${A} --help` as ClusterId }])).rejects.toMatchObject(
+    NOT_TYPABLE,
+  )
 })
 
 describe('cmu', () => {
@@ -189,7 +259,9 @@ describe('cmu', () => {
     const request = session.requestApproval(a, 'change', { ...ADMIN, name: 'admin /tmp/token' })
     await expect(request).rejects.toMatchObject(NOT_TYPABLE)
     const token = { id: 'token', file: new Uint8Array(), digests: [], leftMs: 0 }
-    const signatures = [{ name: 'alice;\nApproval File = /etc/shadow', signature: new Uint8Array() }]
+    const signatures = [
+      { name: 'alice;\nApproval File = /etc/shadow', signature: new Uint8Array() },
+    ]
     await expect(session.approve(a, token, signatures)).rejects.toMatchObject(NOT_TYPABLE)
   })
 
@@ -208,6 +280,9 @@ describe('cmu', () => {
     const session = await open(targets)
     const silent = idsOf(...targets).slice(1, 2)
     await sim.fault('silent', '--hsm', ...silent)
-    expect(await failureOf(session.listUsers())).toMatchObject({ kind: 'not-responding', where: { hsmIds: silent } })
+    expect(await failureOf(session.listUsers())).toMatchObject({
+      kind: 'not-responding',
+      where: { hsmIds: silent },
+    })
   })
 })

@@ -6,7 +6,8 @@ import { descendantsOf } from '../helpers/descendants.js'
 import { ADMIN, ADMIN_PASSWORD, APP, DONE, failureOf, idsOf, NEW, startFleet } from './fleet.js'
 
 /** The shell and the utility of the one open session. */
-const sessionProcesses = () => descendantsOf(process.pid).filter(({ cmdline }) => cmdline.includes('session.cfg'))
+const sessionProcesses = () =>
+  descendantsOf(process.pid).filter(({ cmdline }) => cmdline.includes('session.cfg'))
 
 const until = async (isTrue: () => boolean | Promise<boolean>): Promise<void> => {
   while (!(await isTrue())) await new Promise((resolve) => setTimeout(resolve, 20))
@@ -37,10 +38,14 @@ test('a utility that is killed in a write fails as disconnected', async () => {
 })
 
 test('a write that outlasts the timeout is left to finish, and then cloudhsm-cli ends', async () => {
-  const { sim, a, openAsAdmin, changed } = await startFleet('cloudhsm-cli', { responseTimeoutMs: 2_000 })
+  const { sim, a, openAsAdmin, changed } = await startFleet('cloudhsm-cli', {
+    responseTimeoutMs: 2_000,
+  })
   const session = await openAsAdmin(a)
   const beforeSend = async () => void (await sim.fault('slow', '--ms', '3000'))
-  expect(await failureOf(session.setPassword(a, APP, NEW, { beforeSend }))).toMatchObject({ kind: 'not-responding' })
+  expect(await failureOf(session.setPassword(a, APP, NEW, { beforeSend }))).toMatchObject({
+    kind: 'not-responding',
+  })
   await session.close()
   expect(sessionProcesses()).toHaveLength(2)
   await until(() => sessionProcesses().length === 0)
@@ -62,9 +67,11 @@ test('cloudhsm-cli finishes a write after lockstep was killed, and then ends', a
     const beforeSend = () => void setTimeout(() => process.kill(process.pid, 'SIGKILL'), 100)
     await session.setPassword(target, user, new Secret('${NEW.reveal()}'), { beforeSend })`
   const env = { ...process.env, ...sim.env, TMPDIR: sim.dir }
-  const killed = await promisify(execFile)(process.execPath, ['--input-type=module', '-e', script], { env }).catch(
-    (error) => error,
-  )
+  const killed = await promisify(execFile)(
+    process.execPath,
+    ['--input-type=module', '-e', script],
+    { env },
+  ).catch((error) => error)
   expect(killed.signal).toBe('SIGKILL')
   const pids = String(killed.stdout).split(',').map(Number)
   await until(() => !pids.some((pid) => isRunning(pid)))
@@ -72,7 +79,9 @@ test('cloudhsm-cli finishes a write after lockstep was killed, and then ends', a
 })
 
 test("a session's processes show no password, typed or from lockstep's environment", async () => {
-  const { a, openAsAdmin } = await startFleet('cloudhsm-cli', { env: { CLOUDHSM_PIN: 'admin:TEST-pin' } })
+  const { a, openAsAdmin } = await startFleet('cloudhsm-cli', {
+    env: { CLOUDHSM_PIN: 'admin:TEST-pin' },
+  })
   await openAsAdmin(a)
   expect(sessionProcesses()).toHaveLength(2)
   expect(JSON.stringify(sessionProcesses())).not.toMatch(/TEST-/)

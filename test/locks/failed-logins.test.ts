@@ -48,7 +48,9 @@ describe('failed logins in the state folder', () => {
     const folder = await newFolder()
     await refuse(new FailureFiles(folder))
     for (const name of await readdir(folder)) await writeFile(join(folder, name), text)
-    await expect(counts(new FailureFiles(folder))).rejects.toMatchObject({ code: 'FAILED_LOGINS_UNREADABLE' })
+    await expect(counts(new FailureFiles(folder))).rejects.toMatchObject({
+      code: 'FAILED_LOGINS_UNREADABLE',
+    })
   })
 })
 

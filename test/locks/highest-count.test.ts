@@ -15,7 +15,12 @@ test.each([
   ['a file or the lock table', null, 5],
   ['CMU', HIGHEST_LIMIT - 2, HIGHEST_LIMIT - 1],
 ])('after the highest count of %s, the advised --lockout-limit allows a login', async (_, loginFailureCount, limit) => {
-  const user = { type: 'CU', name: 'app', inconsistent: [], loginFailureCount } as unknown as HsmUser
+  const user = {
+    type: 'CU',
+    name: 'app',
+    inconsistent: [],
+    loginFailureCount,
+  } as unknown as HsmUser
   const memory = { read: async () => forged, update: async () => {} }
   const check = (lockoutLimit: number) =>
     new LoginGate(memory, { lockoutLimit, now: () => new Date() }).check({ target, user }, false)
@@ -25,5 +30,7 @@ test.each([
 })
 
 test('the highest count is still valid after one more login', () => {
-  expect(failuresSchema.safeParse({ ...forged, unanswered: forged.unanswered + 1 }).success).toBe(true)
+  expect(failuresSchema.safeParse({ ...forged, unanswered: forged.unanswered + 1 }).success).toBe(
+    true,
+  )
 })

@@ -12,19 +12,31 @@ import { giveAway, OTHER_UID, testAsRoot } from '../helpers/other-account.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 import { uniqueRotationId } from '../helpers/unique-names.js'
 
-const [clusterA, clusterB] = ['cluster-aaaaaaaaaaa', 'cluster-bbbbbbbbbbb'] as [ClusterId, ClusterId]
+const [clusterA, clusterB] = ['cluster-aaaaaaaaaaa', 'cluster-bbbbbbbbbbb'] as [
+  ClusterId,
+  ClusterId,
+]
 
 const newFolder = tempFolders()
 
-const clustersInUse = async (folder: string) => (await machineLocks(folder).find()).map(({ clusterId }) => clusterId)
+const clustersInUse = async (folder: string) =>
+  (await machineLocks(folder).find()).map(({ clusterId }) => clusterId)
 
 describe('locks on clusters', () => {
   test("a second run on this host is refused with the lock's holder", async () => {
     const [folder, rotation] = [await newFolder(), uniqueRotationId()]
     const held = await machineLocks(folder).acquire([clusterA], rotation)
-    const error = await operatorErrorOf(() => machineLocks(folder).acquire([clusterB, clusterA], null))
-    expect([error.code, error.exitCode, error.message]).toEqual(['LOCKED', 5, `${clusterA} is in use by ${rotation}`])
-    expect(error.next[0]).toContain(`process ${process.pid} of ${userInfo().username} on ${hostname()}`)
+    const error = await operatorErrorOf(() =>
+      machineLocks(folder).acquire([clusterB, clusterA], null),
+    )
+    expect([error.code, error.exitCode, error.message]).toEqual([
+      'LOCKED',
+      5,
+      `${clusterA} is in use by ${rotation}`,
+    ])
+    expect(error.next[0]).toContain(
+      `process ${process.pid} of ${userInfo().username} on ${hostname()}`,
+    )
     await held.release()
   })
 
@@ -79,7 +91,9 @@ describe('locks on clusters', () => {
     const folder = await newFolder()
     const held = await machineLocks(folder).acquire([clusterA], null)
     for (const file of await readdir(folder)) await giveAway(join(folder, file))
-    expect(await machineLocks(folder).find()).toMatchObject([{ holder: { user: `uid ${OTHER_UID}` } }])
+    expect(await machineLocks(folder).find()).toMatchObject([
+      { holder: { user: `uid ${OTHER_UID}` } },
+    ])
     await held.release()
   })
 
@@ -101,20 +115,25 @@ describe('locks on clusters', () => {
   })
 
   test('a folder that takes no sockets is refused', async () => {
-    await expect(machineLocks('/proc').acquire([clusterA], null)).rejects.toMatchObject({ code: 'LOCK_UNAVAILABLE' })
+    await expect(machineLocks('/proc').acquire([clusterA], null)).rejects.toMatchObject({
+      code: 'LOCK_UNAVAILABLE',
+    })
   })
 })
 
 /** Takes the lock in another process, which then runs `then`. */
 const takenElsewhere = (folder: string, then: string) => {
-  const moduleAt = (path: string) => JSON.stringify(new URL(`../../src/${path}`, import.meta.url).href)
+  const moduleAt = (path: string) =>
+    JSON.stringify(new URL(`../../src/${path}`, import.meta.url).href)
   const program = `
     const { machineLocks } = await import(${moduleAt('locks/machine-locks.js')})
     const { startInTerminal } = await import(${moduleAt('hsm/process/terminal.js')})
     const locks = machineLocks('${folder}')
     await locks.acquire(['${clusterA}'], null)
     ${then}`
-  return spawn(process.execPath, ['--input-type=module', '-e', program], { stdio: ['ignore', 'pipe', 'inherit'] })
+  return spawn(process.execPath, ['--input-type=module', '-e', program], {
+    stdio: ['ignore', 'pipe', 'inherit'],
+  })
 }
 
 describe('the lock of another process', () => {

@@ -44,8 +44,10 @@ export const checkClaim = (
       const hsms = except(within(model, target, listed(state)), record.skipped)
       const isWrong = (hsm: number) => {
         const actual = at(at(state.passwords, user), hsm)
-        // For a target that it never wrote to, a rollback claims only that it doesn't have the new password.
-        if (back && !record.written.includes(target)) return !record.repeat && actual % 10 === record.id
+        // For a target that it never wrote to, a rollback claims only that it doesn't have the new
+        // password.
+        if (back && !record.written.includes(target))
+          return !record.repeat && actual % 10 === record.id
         return actual !== password && !state.excused[hsm]
       }
       if (isClaimed(at(at(progress, target), user), hsms) && hsms.some(isWrong)) {
@@ -55,7 +57,10 @@ export const checkClaim = (
   }
 }
 
-/** Passwords that were set by hand, that come from a backup, or that the store never had, can't be in it. */
+/**
+ * Passwords that were set by hand, that come from a backup, or that the store never had, can't be
+ * in it.
+ */
 const checkNothingIsForgotten = ({ scenario, violations }: Model, state: State): void => {
   const { alternate, added = [], current = 0, passwords: atFirst = [] } = scenario
   for (const [user, passwords] of state.passwords.entries()) {
@@ -80,12 +85,14 @@ export const checkState = (model: Model, state: State): void => {
     })
   }
   const { user = 0, password } = at(state.store, 0).current
-  const locksOut = (hsm: number) => at(state.passwords, user)[hsm] !== password && !state.spared.includes(hsm)
+  const locksOut = (hsm: number) =>
+    at(state.passwords, user)[hsm] !== password && !state.spared.includes(hsm)
   if (model.scenario.alternate && listed(state).some(locksOut)) {
     model.violations.add("applications can't log in with the current version")
   }
   checkNothingIsForgotten(model, state)
   if (state.record || state.processes.some(Boolean)) return
   if (!state.ranHook) model.violations.add('a rotation has ended, but --after-change never ran')
-  if (state.store.some(({ pending }) => pending)) model.violations.add('a pending password has no record')
+  if (state.store.some(({ pending }) => pending))
+    model.violations.add('a pending password has no record')
 }

@@ -16,9 +16,16 @@ interface Node {
 
 /** The program's `nextSteps`, compiled from its source without the line that ends with `[rule]`. */
 const nextStepsWithout = (rule: string): typeof nextSteps => {
-  const source = readFileSync(new URL('../../../src/rotation/engine/next-steps.ts', import.meta.url), 'utf8')
+  const source = readFileSync(
+    new URL('../../../src/rotation/engine/next-steps.ts', import.meta.url),
+    'utf8',
+  )
   const kept = source.split('\n').filter((line) => !line.endsWith(`// [${rule}]`))
-  const { code } = transformSync(kept.join('\n'), { loader: 'ts', format: 'iife', globalName: 'engine' })
+  const { code } = transformSync(kept.join('\n'), {
+    loader: 'ts',
+    format: 'iife',
+    globalName: 'engine',
+  })
   return new Function(`${code}; return engine.nextSteps`)()
 }
 
@@ -28,10 +35,16 @@ const nextStepsWithout = (rule: string): typeof nextSteps => {
  */
 export const explore = (scenario: Scenario, without?: string) => {
   const violations = new Set<string>()
-  const model: Model = { scenario, without, violations, nextSteps: without ? nextStepsWithout(without) : nextSteps }
+  const model: Model = {
+    scenario,
+    without,
+    violations,
+    nextSteps: without ? nextStepsWithout(without) : nextSteps,
+  }
   const found = new Map<string, readonly string[]>()
   const collect = (node: Node, ending: readonly string[] = []) => {
-    for (const violation of violations) if (!found.has(violation)) found.set(violation, [...traceTo(node), ...ending])
+    for (const violation of violations)
+      if (!found.has(violation)) found.set(violation, [...traceTo(node), ...ending])
     violations.clear()
   }
 
@@ -48,7 +61,8 @@ export const explore = (scenario: Scenario, without?: string) => {
     collect(node)
     const faultless = withoutFaults(state)
     for (const machine of state.record && isNew(faultless) ? [0, 1] : []) {
-      for (const command of ['resume', 'rollback'] as const) collect(node, finish(model, faultless, machine, command))
+      for (const command of ['resume', 'rollback'] as const)
+        collect(node, finish(model, faultless, machine, command))
     }
     return nextEvents(model, state).flatMap(({ label, cost, change }) => {
       const next = clone(state)
@@ -69,4 +83,5 @@ export const explore = (scenario: Scenario, without?: string) => {
   return { states, found }
 }
 
-const traceTo = (node: Node | null): string[] => (node === null ? [] : [...traceTo(node.parent), node.label])
+const traceTo = (node: Node | null): string[] =>
+  node === null ? [] : [...traceTo(node.parent), node.label]

@@ -9,7 +9,9 @@ const small = (name: string, faults = 1, commands = 1): Scenario => ({
   commands,
 })
 
-test.each(Object.keys(SCENARIOS))('nextSteps keeps every invariant in the scenario %s with one fault', (name) => {
+test.each(
+  Object.keys(SCENARIOS),
+)('nextSteps keeps every invariant in the scenario %s with one fault', (name) => {
   expect([...explore(small(name)).found]).toEqual([])
 })
 

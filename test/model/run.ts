@@ -7,12 +7,16 @@ const { only, more, without } = parseArgs({
   options: { only: { type: 'string' }, more: { type: 'string' }, without: { type: 'string' } },
 }).values
 const chosen = Object.entries(SCENARIOS).filter(([name]) => only === undefined || name === only)
-if (chosen.length === 0) throw new Error(`no scenario ${only}; there are ${Object.keys(SCENARIOS).join(', ')}`)
+if (chosen.length === 0)
+  throw new Error(`no scenario ${only}; there are ${Object.keys(SCENARIOS).join(', ')}`)
 
 let total = 0
 let failed = 0
 for (const [name, scenario] of chosen) {
-  const { states, found } = explore({ ...scenario, faults: scenario.faults + Number(more ?? 0) }, without)
+  const { states, found } = explore(
+    { ...scenario, faults: scenario.faults + Number(more ?? 0) },
+    without,
+  )
   console.log(`${name}: ${states} states, ${found.size} violations`)
   for (const [violation, trace] of found) console.log(`  ${violation}\n    ${trace.join(' · ')}`)
   total += states

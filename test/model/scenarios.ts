@@ -1,12 +1,20 @@
-/** Which events a scenario allows. HSMs are numbers from 0; passwords are numbers too (see `state.ts`). */
+/**
+ * Which events a scenario allows. HSMs are numbers from 0; passwords are numbers too (see
+ * `state.ts`).
+ */
 export interface Scenario {
   readonly users: number
   /** The HSMs that one write reaches. Each target is a group of its own. */
   readonly targets: readonly (readonly number[])[]
-  /** How many faults can happen, and how many commands the operator types after the first `start`. */
+  /**
+   * How many faults can happen, and how many commands the operator types after the first `start`.
+   */
   readonly faults: number
   readonly commands: number
-  /** The HSMs that can go silent, be deleted or added, get another password by hand, or have the user locked. */
+  /**
+   * The HSMs that can go silent, be deleted or added, get another password by hand, or have the
+   * user locked.
+   */
   readonly silent?: readonly number[]
   readonly deleted?: readonly number[]
   readonly added?: readonly number[]
@@ -16,9 +24,14 @@ export interface Scenario {
   readonly returns?: boolean
   /** A login succeeds if the first HSM of the cluster accepts the password. */
   readonly loginChecksOneHsm?: boolean
-  /** A write can fail on a target although its first HSM takes it. The answer is a refusal like any other. */
+  /**
+   * A write can fail on a target although its first HSM takes it. The answer is a refusal like any
+   * other.
+   */
   readonly partial?: boolean
-  /** Applications are logged in from the start; or they log in with the new password during a pause. */
+  /**
+   * Applications are logged in from the start; or they log in with the new password during a pause.
+   */
   readonly inUse?: boolean
   readonly applications?: boolean
   readonly quorum?: boolean

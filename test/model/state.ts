@@ -1,14 +1,20 @@
 import type { Progress } from '../../src/rotation/engine/next-steps.js'
 import type { Scenario } from './scenarios.js'
 
-/** 0 is the old one, 1 that of rotation 1, 11 its replacement by `--new-password`, 9 one that was set by hand. */
+/**
+ * 0 is the old one, 1 that of rotation 1, 11 its replacement by `--new-password`, 9 one that was
+ * set by hand.
+ */
 export type Password = number
 
 export interface Version {
   /** The rotation that the password comes from. */
   id: number
   password: Password | null
-  /** Only if two users alternate: whose password it is, and the record of the rotation that made it current. */
+  /**
+   * Only if two users alternate: whose password it is, and the record of the rotation that made it
+   * current.
+   */
   user?: number
   ending?: ModelRecord
 }
@@ -89,14 +95,17 @@ export interface State {
 /** For an index that the model knows to exist. */
 export const at = <T>(list: readonly T[], index: number) => list[index] as NonNullable<T>
 
-export const covers = <T>(hsms: readonly T[], needed: readonly T[]) => needed.every((hsm) => hsms.includes(hsm))
+export const covers = <T>(hsms: readonly T[], needed: readonly T[]) =>
+  needed.every((hsm) => hsms.includes(hsm))
 export const except = (hsms: readonly number[], others: readonly number[]) =>
   hsms.filter((hsm) => !others.includes(hsm))
 
 export const up = ({ hsms }: State) => [...hsms.keys()].filter((hsm) => hsms[hsm] === 'up')
 export const listed = ({ hsms }: State) => [...hsms.keys()].filter((hsm) => hsms[hsm] !== 'absent')
-export const isPromoted = ({ store }: State, id: number) => store.some(({ current }) => current.id === id)
-export const switches = ({ alternate }: ModelRecord) => alternate !== null && alternate.from !== alternate.to
+export const isPromoted = ({ store }: State, id: number) =>
+  store.some(({ current }) => current.id === id)
+export const switches = ({ alternate }: ModelRecord) =>
+  alternate !== null && alternate.from !== alternate.to
 export const isOwner = ({ record, journals }: State, machine: number) =>
   record?.owner === machine && record.id === journals[machine]?.record.id
 
@@ -104,8 +113,12 @@ export const isOwner = ({ record, journals }: State, machine: number) =>
 export const wantedPasswords = (state: State, { id, back, alternate }: ModelRecord) => {
   const promoted = isPromoted(state, id)
   return state.store.map(({ pending, current, previous }, user) => {
-    if (alternate && back) return { user: alternate.from, password: (promoted ? previous : current)?.password }
-    return { user: alternate?.to ?? user, password: (back && !promoted ? current : (pending ?? current)).password }
+    if (alternate && back)
+      return { user: alternate.from, password: (promoted ? previous : current)?.password }
+    return {
+      user: alternate?.to ?? user,
+      password: (back && !promoted ? current : (pending ?? current)).password,
+    }
   })
 }
 
@@ -116,14 +129,24 @@ export const storedPasswords = (state: State, user: number, target: number, alte
   return [...labeled, ...at(at(state.kept, user), target)]
 }
 
-/** Gives a target a row, with the pending password if the rotation has written there: `keepPending` of the program. */
-export const keepPending = (state: State, record: ModelRecord, user: number, target: number): void => {
+/**
+ * Gives a target a row, with the pending password if the rotation has written there: `keepPending`
+ * of the program.
+ */
+export const keepPending = (
+  state: State,
+  record: ModelRecord,
+  user: number,
+  target: number,
+): void => {
   const { pending, current, previous } = at(state.store, record.alternate ? 0 : user)
   const isInUse = !record.alternate || (current.user ?? 0) === user
   const known = (isInUse ? current : previous)?.password ?? null
   const row = at(at(state.kept, user), target)
   const written = record.written.includes(target) ? [known, pending?.password ?? null] : []
-  at(state.kept, user)[target] = [...new Set([...(row.length > 0 ? row : [known]), ...written])].sort()
+  at(state.kept, user)[target] = [
+    ...new Set([...(row.length > 0 ? row : [known]), ...written]),
+  ].sort()
 }
 
 /** `structuredClone` is ten times slower. */

@@ -38,15 +38,24 @@ export const step = (model: Model, state: State, machine: number, hookFails = fa
 }
 
 const neededOn = (model: Model, state: State, machine: number, target: number) =>
-  except(within(model, target, at(state.processes, machine).listed), at(state.journals, machine).record.skipped)
+  except(
+    within(model, target, at(state.processes, machine).listed),
+    at(state.journals, machine).record.skipped,
+  )
 
-/** The model has no pace and no `--before-change`, and takes the first of the steps that may run in parallel. */
+/**
+ * The model has no pace and no `--before-change`, and takes the first of the steps that may run in
+ * parallel.
+ */
 export const nextStep = (model: Model, state: State, machine: number): Step => {
   const { record, progress, compared } = at(state.journals, machine)
   const { waited, refreshed, keptPasswords, ranAfterHook } = at(state.processes, machine)
   const known: Knowledge = {
     record: { ...record, id: String(record.id) },
-    store: state.store.map(({ pending, current }) => ({ pending: pending !== null, currentFrom: String(current.id) })),
+    store: state.store.map(({ pending, current }) => ({
+      pending: pending !== null,
+      currentFrom: String(current.id),
+    })),
     targets: progress.map((users, target) => ({
       hsms: neededOn(model, state, machine, target).map(String),
       group: target,
@@ -78,17 +87,26 @@ const work = (model: Model, state: State, machine: number, hookFails: boolean): 
   const label = `${next.step}${'target' in next ? ` ${'AB'[next.target]}` : ''}${'user' in next && next.user ? ' user 2' : ''}`
   const secret = at(state.store, 'user' in next && !record.alternate ? next.user : 0)
 
-  if (next.step === 'pause' && record.back && isOwner(state, machine)) checkPause(model, state, machine, next.obstacles)
+  if (next.step === 'pause' && record.back && isOwner(state, machine))
+    checkPause(model, state, machine, next.obstacles)
 
-  // This machine slept and another one took over: the record is read before each step that changes something.
-  const readsRecord = !['wait', 'login', 'compareKeys', 'refresh'].includes(next.step) && model.without !== 'owner'
+  // This machine slept and another one took over: the record is read before each step that changes
+  // something.
+  const readsRecord =
+    !['wait', 'login', 'compareKeys', 'refresh'].includes(next.step) && model.without !== 'owner'
   if (next.step === 'pause' || (readsRecord && !isOwner(state, machine))) stop(state, machine)
   else if (next.step === 'wait') process.waited = state.sent.length === 0
   else if (next.step === 'store') {
-    secret.pending = { id: record.id, password: record.repeat ? secret.current.password : record.id }
+    secret.pending = {
+      id: record.id,
+      password: record.repeat ? secret.current.password : record.id,
+    }
   } else if ('target' in next) {
-    if (record.finishing) model.violations.add('after a failed hook, more than the hook is repeated')
-    const isChanged = record.alternate ? isPromoted(state, record.id) : record.written.includes(next.target)
+    if (record.finishing)
+      model.violations.add('after a failed hook, more than the hook is repeated')
+    const isChanged = record.alternate
+      ? isPromoted(state, record.id)
+      : record.written.includes(next.target)
     if (record.back && !isChanged && isOwner(state, machine))
       model.violations.add('a rollback needs an unchanged target')
     const { password } = at(wantedPasswords(state, record), record.alternate ? 0 : next.user)
@@ -103,8 +121,10 @@ const work = (model: Model, state: State, machine: number, hookFails: boolean): 
   } else if (next.step === 'keep') keep(model, state, machine)
   else if (next.step === 'promote') {
     if (record.repeat) model.violations.add('the previous password is lost')
-    if (!isPromoted(state, record.id)) checkClaim(model, state, machine, 'the new password can become current')
-    if (!state.keysAreShared) model.violations.add("applications move to a user that can't use their keys")
+    if (!isPromoted(state, record.id))
+      checkClaim(model, state, machine, 'the new password can become current')
+    if (!state.keysAreShared)
+      model.violations.add("applications move to a user that can't use their keys")
     if (record.alternate) secret.previous = secret.current
     secret.current = { ...(secret.pending ?? secret.current) }
   } else if (next.step === 'revert' && secret.previous) {
@@ -117,16 +137,23 @@ const work = (model: Model, state: State, machine: number, hookFails: boolean): 
   else if (next.step === 'discard') {
     if (next.user === 0) checkClaim(model, state, machine, '"completed" or "rolled back"')
     secret.pending = null
-    if (record.alternate && isPromoted(state, record.id)) secret.current.ending = { ...record, owner: -1, written: [] }
+    if (record.alternate && isPromoted(state, record.id))
+      secret.current.ending = { ...record, owner: -1, written: [] }
     for (const hsm of record.skipped) state.excused[hsm] = true
     if (next.user === 0) state.record = state.processes[machine] = null
   }
   return label
 }
 
-const checkPause = (model: Model, state: State, machine: number, obstacles: readonly Obstacle[]): void => {
+const checkPause = (
+  model: Model,
+  state: State,
+  machine: number,
+  obstacles: readonly Obstacle[],
+): void => {
   for (const { user, target, reason } of obstacles) {
-    const hasOld = (hsm: number) => at(state.passwords, user)[hsm] === at(state.store, user).current.password
+    const hasOld = (hsm: number) =>
+      at(state.passwords, user)[hsm] === at(state.store, user).current.password
     const isInUse = typeof reason !== 'string' && reason.code === 'USER_LOGGED_IN'
     if (isInUse && neededOn(model, state, machine, target).every(hasOld)) {
       model.violations.add('a rollback stops an application that has the old password')
@@ -153,19 +180,35 @@ const keep = (model: Model, state: State, machine: number): void => {
   at(state.processes, machine).keptPasswords = true
 }
 
-const compareKeys = (model: Model, state: State, machine: number, { user, target }: TargetStep): void => {
+const compareKeys = (
+  model: Model,
+  state: State,
+  machine: number,
+  { user, target }: TargetStep,
+): void => {
   const { progress, compared } = at(state.journals, machine)
   const answers = covers(up(state), neededOn(model, state, machine, target))
   if (answers && state.keysAreShared) compared.push(target)
-  else at(at(progress, target), user).error = problem(answers ? 'KEYS_NOT_SHARED' : 'HSM_NOT_RESPONDING')
+  else
+    at(at(progress, target), user).error = problem(
+      answers ? 'KEYS_NOT_SHARED' : 'HSM_NOT_RESPONDING',
+    )
 }
 
-const send = (model: Model, state: State, machine: number, { user, target }: TargetStep, password: number): void => {
+const send = (
+  model: Model,
+  state: State,
+  machine: number,
+  { user, target }: TargetStep,
+  password: number,
+): void => {
   const process = at(state.processes, machine)
   const { record, progress } = at(state.journals, machine)
   const needed = (on: number) => neededOn(model, state, machine, on)
 
-  const isSet = within(model, target, listed(state)).every((hsm) => at(state.passwords, user)[hsm] === password)
+  const isSet = within(model, target, listed(state)).every(
+    (hsm) => at(state.passwords, user)[hsm] === password,
+  )
   if (model.scenario.quorum && isSet && covers(up(state), needed(target))) {
     model.violations.add('approvers sign for a password that is already set')
   }
@@ -173,7 +216,8 @@ const send = (model: Model, state: State, machine: number, { user, target }: Tar
     model.violations.add('a switch back writes a password that is already set')
   }
   const isOpen = (users: (typeof progress)[number], on: number) =>
-    needed(on).length > 0 && wantedPasswords(state, record).some(({ user }) => !at(users, user).verified)
+    needed(on).length > 0 &&
+    wantedPasswords(state, record).some(({ user }) => !at(users, user).verified)
   if (!record.back && progress.slice(0, target).some(isOpen)) {
     model.violations.add('a group is written before the one before it is verified')
   }
@@ -181,12 +225,19 @@ const send = (model: Model, state: State, machine: number, { user, target }: Tar
   // The journal entry and the target in the record are both written before the command is sent.
   Object.assign(at(at(progress, target), user), { reached: [], verified: false })
   if (!record.written.includes(target)) record.written.push(target)
-  if (state.record?.owner === machine && model.without !== 'written') state.record.written = [...record.written]
+  if (state.record?.owner === machine && model.without !== 'written')
+    state.record.written = [...record.written]
   state.sent.push({ machine, user, target, password, hsms: within(model, target, process.session) })
   process.busy = true
 }
 
-const login = (model: Model, state: State, machine: number, { user, target }: TargetStep, password: number): void => {
+const login = (
+  model: Model,
+  state: State,
+  machine: number,
+  { user, target }: TargetStep,
+  password: number,
+): void => {
   const progress = at(at(at(state.journals, machine).progress, target), user)
   const needed = neededOn(model, state, machine, target)
   const hsms = within(model, target, up(state))
@@ -197,10 +248,14 @@ const login = (model: Model, state: State, machine: number, { user, target }: Ta
   if (followsWrite) progress.checkedFailure = true
 
   // `user list` shows a locked user, and a write unlocks it.
-  if (hsms.some((hsm) => state.locked[hsm])) Object.assign(progress, { reached: [], verified: false, needsWrite: true })
+  if (hsms.some((hsm) => state.locked[hsm]))
+    Object.assign(progress, { reached: [], verified: false, needsWrite: true })
   else if (!covers(hsms, needed)) progress.error = problem('HSM_NOT_RESPONDING')
   else if (model.scenario.loginChecksOneHsm ? accepts(at(hsms, 0)) : hsms.every(accepts)) {
-    Object.assign(progress, { reached: wasSet ? progress.reached : hsms.map(String), verified: true })
+    Object.assign(progress, {
+      reached: wasSet ? progress.reached : hsms.map(String),
+      verified: true,
+    })
     // An HSM that was added before this login is found by `refresh`, which comes after it.
     const answerable = [...progress.reached.map(Number), ...(model.scenario.added ?? [])]
     if (isOwner(state, machine)) for (const hsm of answerable) state.excused[hsm] = false
@@ -220,7 +275,12 @@ export type Arrival =
   | 'lands late'
 
 /** A write that was sent reaches the HSMs, or doesn't. Returns the line for a trace. */
-export const deliverWrite = (model: Model, state: State, index: number, arrival: Arrival): string => {
+export const deliverWrite = (
+  model: Model,
+  state: State,
+  index: number,
+  arrival: Arrival,
+): string => {
   const { machine, user, target, password, hsms } = at(state.sent.splice(index, 1), 0)
   const isPartial = arrival.startsWith('is refused')
   const isRefused = model.scenario.refuses === password
@@ -246,17 +306,20 @@ export const deliverWrite = (model: Model, state: State, index: number, arrival:
   if (returns) for (const hsm of hsms) if (state.hsms[hsm] === 'silent') state.hsms[hsm] = 'up'
   if (arrival !== 'works') state.faults--
   process.busy = false
-  // The utility reports success although an HSM was silent. A login that verifies only one HSM would miss that.
+  // The utility reports success although an HSM was silent. A login that verifies only one HSM
+  // would miss that.
   const reached = model.without === 'hsm-info' ? needed : answering()
 
   if (isPartial || isPlainRefusal) {
     progress.failure = problem(inUse ? 'USER_LOGGED_IN' : 'CHANGE_FAILED')
-    // The refusal is believed: the rollback would leave out a target on which an HSM has the new password.
+    // The refusal is believed: the rollback would leave out a target on which an HSM has the new
+    // password.
     if (model.without === 'failed-write') forgetWrite(state, machine, target)
     return label
   }
   progress.needsWrite = false
-  if ((arrival === 'works' || returns) && covers(reached, needed)) progress.reached = reached.map(String)
+  if ((arrival === 'works' || returns) && covers(reached, needed))
+    progress.reached = reached.map(String)
   else if (!covers(up(state), needed)) progress.error = problem('HSM_NOT_RESPONDING')
   else process.session = up(state)
   return label

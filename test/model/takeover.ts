@@ -13,7 +13,8 @@ import {
   up,
 } from './state.js'
 
-// How `start.ts` and `resume.ts` take ownership of the record. Both phases return false if the process ends there.
+// How `start.ts` and `resume.ts` take ownership of the record. Both phases return false if the
+// process ends there.
 
 const versionOf = (state: State) => JSON.stringify([state.record, at(state.store, 0).pending])
 
@@ -50,7 +51,12 @@ export const begin = (model: Model, state: State, machine: number): boolean => {
   if (process.command.startsWith('rollback')) reopenSwitch(state)
   const { store, record } = state
   const { current } = at(store, 0)
-  Object.assign(process, { phase: 'own', listed: listed(state), session: up(state), version: versionOf(state) })
+  Object.assign(process, {
+    phase: 'own',
+    listed: listed(state),
+    session: up(state),
+    version: versionOf(state),
+  })
   process.current = current.id
   const unreachable = except(process.listed, process.session)
   const skipped = process.command.includes('--skip') ? unreachable : []
@@ -59,7 +65,8 @@ export const begin = (model: Model, state: State, machine: number): boolean => {
     const old = store.map((user) => model.scenario.typed ?? user.current.password)
     const from = current.user ?? 0
     const accepts = (hsm: number) =>
-      !state.locked[hsm] && old.every((password, secret) => at(state.passwords, from + secret)[hsm] === password)
+      !state.locked[hsm] &&
+      old.every((password, secret) => at(state.passwords, from + secret)[hsm] === password)
     const repeat = process.command.includes('current')
     const alternate = model.scenario.alternate ? { from, to: repeat ? from : 1 - from } : null
     if (record || unreachable.length > skipped.length) return false
@@ -67,14 +74,25 @@ export const begin = (model: Model, state: State, machine: number): boolean => {
     const testsOld = old[0] !== null && !repeat && model.without !== 'old-password'
     if (testsOld && !process.session.every(accepts)) return false
     const id = ++state.rotations
-    const created = { id, owner: machine, back: false, repeat, finishing: false, alternate, skipped, written: [] }
+    const created = {
+      id,
+      owner: machine,
+      back: false,
+      repeat,
+      finishing: false,
+      alternate,
+      skipped,
+      written: [],
+    }
     state.journals[machine] = newJournal(model, created, !repeat)
     return true
   }
 
   if (!record) return false
   const isTooLate = isPromoted(state, record.id) || record.finishing
-  const back = record.back || (process.command.startsWith('rollback') && (!record.finishing || switches(record)))
+  const back =
+    record.back ||
+    (process.command.startsWith('rollback') && (!record.finishing || switches(record)))
   const finishing = record.finishing && back === record.back
   if (back && !isTooLate && current.password === null && record.written.length > 0) return false
   // The machine that skipped an HSM has died: this one would say "completed", without issues.
@@ -99,8 +117,10 @@ export const own = (model: Model, state: State, machine: number): boolean => {
     // Another machine rotated after our preflight: what we tested isn't the old password any more.
     if (first.current.id !== process.current && model.without !== 'same-current') return false
     // The store's current password was wrong: a rollback would set it.
-    if (typed !== undefined && model.without !== 'typed') for (const user of state.store) user.current.password = typed
-    if (current !== null && !record.repeat) checkClaim(model, state, machine, 'the store has the old password')
+    if (typed !== undefined && model.without !== 'typed')
+      for (const user of state.store) user.current.password = typed
+    if (current !== null && !record.repeat)
+      checkClaim(model, state, machine, 'the store has the old password')
     first.pending = { id: record.id, password: record.repeat ? first.current.password : record.id }
     if (record.alternate) first.pending.user = record.alternate.to
     state.ranHook = false

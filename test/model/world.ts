@@ -2,7 +2,9 @@ import type { Model } from './checks.js'
 import { at, clone, isPromoted, newProcess, type State, stop, switches } from './state.js'
 import { type Arrival, deliverWrite, nextStep, step } from './steps.js'
 
-/** An event. It changes a copy of the state, and returns the line for a trace unless it has a label. */
+/**
+ * An event. It changes a copy of the state, and returns the line for a trace unless it has a label.
+ */
 export interface ModelEvent {
   readonly label?: string
   readonly cost?: 'faults' | 'commands'
@@ -29,8 +31,16 @@ const onMachine = (model: Model, state: State, machine: number): ModelEvent[] =>
     const found: ModelEvent[] = [{ label: `${name} is killed`, cost: 'faults', change: kill }]
     if (process.busy) return found
     found.unshift({ change: (next) => step(model, next, machine) })
-    if (scenario.hookFails && process.phase === 'work' && nextStep(model, state, machine).step === 'runAfterHook') {
-      found.push({ label: `${name} hook fails`, cost: 'faults', change: (next) => step(model, next, machine, true) })
+    if (
+      scenario.hookFails &&
+      process.phase === 'work' &&
+      nextStep(model, state, machine).step === 'runAfterHook'
+    ) {
+      found.push({
+        label: `${name} hook fails`,
+        cost: 'faults',
+        change: (next) => step(model, next, machine, true),
+      })
     }
     return found
   }
@@ -42,7 +52,8 @@ const onMachine = (model: Model, state: State, machine: number): ModelEvent[] =>
   if (scenario.alternate && commands.length === 0) commands.push('rollback')
   if (other || !state.record) commands.push('start')
   if (scenario.repeat && !state.record) commands.push('start with the current password')
-  if (state.hsms.includes('silent')) commands.push(...commands.map((command) => `${command} --skip`))
+  if (state.hsms.includes('silent'))
+    commands.push(...commands.map((command) => `${command} --skip`))
   if (scenario.newPassword && commands.includes('resume')) commands.push('resume --new-password')
   return commands.map((command) => ({
     label: `${name}$ ${command}`,
@@ -60,18 +71,28 @@ const arrivals = (model: Model, state: State): ModelEvent[] =>
     if (machine !== null && state.faults > 0) {
       outcomes.push('is lost', 'works, no answer')
       const isOfSeveral = at(state.sent, index).hsms.length > 1
-      if (model.scenario.partial && isOfSeveral) outcomes.push('is refused, but the first HSM takes it')
-      if (model.scenario.returns && state.hsms.includes('silent')) outcomes.push('works, a silent HSM returns')
+      if (model.scenario.partial && isOfSeveral)
+        outcomes.push('is refused, but the first HSM takes it')
+      if (model.scenario.returns && state.hsms.includes('silent'))
+        outcomes.push('works, a silent HSM returns')
     }
-    return outcomes.map((arrival) => ({ change: (next: State) => deliverWrite(model, next, index, arrival) }))
+    return outcomes.map((arrival) => ({
+      change: (next: State) => deliverWrite(model, next, index, arrival),
+    }))
   })
 
 const onHsms = ({ scenario }: Model, state: State): ModelEvent[] => {
   const found: ModelEvent[] = []
-  const add = (isPossible: boolean, label: string, change: ModelEvent['change'], isFault = true) => {
+  const add = (
+    isPossible: boolean,
+    label: string,
+    change: ModelEvent['change'],
+    isFault = true,
+  ) => {
     if (isPossible) found.push({ label, change, ...(isFault && { cost: 'faults' }) })
   }
-  const setHsm = (hsm: number, value: State['hsms'][number]) => (next: State) => next.hsms.fill(value, hsm, hsm + 1)
+  const setHsm = (hsm: number, value: State['hsms'][number]) => (next: State) =>
+    next.hsms.fill(value, hsm, hsm + 1)
 
   for (const hsm of scenario.silent ?? []) {
     add(state.hsms[hsm] === 'up', `HSM ${hsm} goes silent`, setHsm(hsm, 'silent'))
@@ -92,20 +113,32 @@ const onHsms = ({ scenario }: Model, state: State): ModelEvent[] => {
   }
   for (const hsm of scenario.added ?? []) {
     for (const backup of ['new', 'old']) {
-      add(state.hsms[hsm] === 'absent', `HSM ${hsm} is added from a backup with the ${backup} password`, (next) => {
-        next.hsms[hsm] = 'up'
-        next.excused[hsm] = true
-        for (const passwords of next.passwords) passwords[hsm] = backup === 'new' ? at(passwords, 0) : 0
-      })
+      add(
+        state.hsms[hsm] === 'absent',
+        `HSM ${hsm} is added from a backup with the ${backup} password`,
+        (next) => {
+          next.hsms[hsm] = 'up'
+          next.excused[hsm] = true
+          for (const passwords of next.passwords)
+            passwords[hsm] = backup === 'new' ? at(passwords, 0) : 0
+        },
+      )
     }
   }
 
   const share = (next: State) => Object.assign(next, { keysAreShared: true })
   add(!state.keysAreShared, 'the keys are shared', share, false)
-  add(state.inUse.includes(true), 'the applications are stopped', (next) => next.inUse.fill(false), false)
+  add(
+    state.inUse.includes(true),
+    'the applications are stopped',
+    (next) => next.inUse.fill(false),
+    false,
+  )
   if (!scenario.applications || !state.record || state.processes.some(Boolean)) return found
   for (const [target, hsms] of scenario.targets.entries()) {
-    const hasNew = hsms.every((hsm) => at(state.passwords, 0)[hsm] === at(state.store, 0).pending?.password)
+    const hasNew = hsms.every(
+      (hsm) => at(state.passwords, 0)[hsm] === at(state.store, 0).pending?.password,
+    )
     add(hasNew, `an application logs in with the new password on ${'AB'[target]}`, (next) => {
       next.inUse[target] = true
     })
@@ -125,19 +158,30 @@ export const withoutFaults = (state: State): State => ({
   hsms: state.hsms.map((hsm) => (hsm === 'absent' ? hsm : 'up')),
 })
 
-/** Checks that this command, and then `resume`, ends the rotation once all faults are over. Returns the trace. */
-export const finish = (model: Model, from: State, machine: number, command: 'resume' | 'rollback'): string[] => {
+/**
+ * Checks that this command, and then `resume`, ends the rotation once all faults are over. Returns
+ * the trace.
+ */
+export const finish = (
+  model: Model,
+  from: State,
+  machine: number,
+  command: 'resume' | 'rollback',
+): string[] => {
   const state = clone(from)
   const trace = ['all faults are over']
   const record = state.record as NonNullable<State['record']>
   const { id, back, finishing } = record
   const { pending, current } = at(state.store, 0)
   const isInTime = switches(record) || !(finishing || isPromoted(state, id))
-  const rollsBack = (back && !isPromoted(state, id)) || ((back || command === 'rollback') && isInTime)
+  const rollsBack =
+    (back && !isPromoted(state, id)) || ((back || command === 'rollback') && isInTime)
   const wanted = rollsBack ? current.password : pending?.password
   // Applications keep running if nothing has to change for them.
   const isRight = (hsm: number) => at(state.passwords, 0)[hsm] === wanted
-  state.inUse = state.inUse.map((inUse, target) => inUse && at(model.scenario.targets, target).every(isRight))
+  state.inUse = state.inUse.map(
+    (inUse, target) => inUse && at(model.scenario.targets, target).every(isRight),
+  )
 
   while (state.record && trace.length < 100) {
     if (state.sent.length > 0) trace.push(deliverWrite(model, state, 0, 'works'))

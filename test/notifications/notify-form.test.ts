@@ -6,7 +6,10 @@ const TOPIC = 'arn:aws:sns:eu-west-1:111122223333:hsm'
 
 test('--notify accepts a topic, a webhook and a command', () => {
   expect(parseNotifyForm(`sns:${TOPIC}`)).toEqual({ kind: 'sns', arn: TOPIC })
-  expect(parseNotifyForm('command:mail -s hsm ops')).toEqual({ kind: 'command', command: 'mail -s hsm ops' })
+  expect(parseNotifyForm('command:mail -s hsm ops')).toEqual({
+    kind: 'command',
+    command: 'mail -s hsm ops',
+  })
   expect(parseNotifyForm('webhook:https://example.com/TEST-SECRET')).toMatchObject({
     name: 'webhook:https://example.com',
   })
@@ -32,9 +35,16 @@ test.each([
 })
 
 test('a webhook without TLS is accepted only on this host', async () => {
-  for (const url of ['https://example.com', 'http://localhost:8080', 'http://127.0.0.2', 'http://[::1]:80']) {
+  for (const url of [
+    'https://example.com',
+    'http://localhost:8080',
+    'http://127.0.0.2',
+    'http://[::1]:80',
+  ]) {
     parseNotifyForm(`webhook:${url}`)
   }
-  const error = await operatorErrorOf(() => parseNotifyForm('webhook:http://127.0.0.1.example.com/'))
+  const error = await operatorErrorOf(() =>
+    parseNotifyForm('webhook:http://127.0.0.1.example.com/'),
+  )
   expect(error).toMatchObject({ code: 'NOTIFY_WITHOUT_TLS', exitCode: 2 })
 })

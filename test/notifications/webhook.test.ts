@@ -18,10 +18,16 @@ test('a webhook uses HTTPS_PROXY and AWS_CA_BUNDLE', async () => {
   // The proxy has a certificate for this host.
   await using aws = await startAwsBehindProxy(await newFolder(), { services: { dynamodb: take } })
   const env = { HTTPS_PROXY: `http://127.0.0.1:${aws.port}`, AWS_CA_BUNDLE: aws.caFile }
-  const hook = webhook({ name: 'hook', url: new URL('https://dynamodb.eu-west-1.amazonaws.com/hook'), key: null }, env)
+  const hook = webhook(
+    { name: 'hook', url: new URL('https://dynamodb.eu-west-1.amazonaws.com/hook'), key: null },
+    env,
+  )
   await hook.send(message, signal)
   hook.close()
-  expect([aws.asked, bodies]).toEqual([['CONNECT dynamodb.eu-west-1.amazonaws.com:443'], [JSON.stringify(message)]])
+  expect([aws.asked, bodies]).toEqual([
+    ['CONNECT dynamodb.eu-west-1.amazonaws.com:443'],
+    [JSON.stringify(message)],
+  ])
 })
 
 test.each([
@@ -32,6 +38,9 @@ test.each([
 ])('a webhook that answers HTTP %i fails, and isFinal is %j', async (status, isFinal) => {
   await using receiver = await startReceiver(() => status)
   const hook = webhook({ name: 'hook', url: new URL(receiver.url), key: null }, {})
-  await expect(hook.send(message, signal)).rejects.toMatchObject({ message: `it answered HTTP ${status}`, isFinal })
+  await expect(hook.send(message, signal)).rejects.toMatchObject({
+    message: `it answered HTTP ${status}`,
+    isFinal,
+  })
   hook.close()
 })

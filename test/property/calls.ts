@@ -7,7 +7,12 @@ export const isWrite = ({ name }: Call): boolean => (HSM_WRITES as readonly stri
 export const isLate = ({ fault }: Call): boolean => fault === 'late' || fault === 'kill-late'
 
 /** Whether a login of this process has succeeded with this password on this HSM. */
-export const wasAccepted = ({ calls }: Process, hsm: Hsm, user: string, password: unknown): boolean =>
+export const wasAccepted = (
+  { calls }: Process,
+  hsm: Hsm,
+  user: string,
+  password: unknown,
+): boolean =>
   calls.some(
     (call) =>
       call.name === 'login' &&
@@ -17,5 +22,9 @@ export const wasAccepted = ({ calls }: Process, hsm: Hsm, user: string, password
       call.target?.hsms.some(({ hsmId }) => hsmId === hsm.id),
   )
 
-/** A process can be frozen between reading AWS's list and sending a command, and can't know what changed meanwhile. */
-export const hasSlept = ({ calls }: Process): boolean => calls.some(({ fault }) => fault === 'sleep')
+/**
+ * A process can be frozen between reading AWS's list and sending a command, and can't know what
+ * changed meanwhile.
+ */
+export const hasSlept = ({ calls }: Process): boolean =>
+  calls.some(({ fault }) => fault === 'sleep')

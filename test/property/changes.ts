@@ -2,7 +2,10 @@ import type { EniIp } from '../../src/common/ids.js'
 import { type Hsm, LOCKS_AT } from '../world/fleet.js'
 import type { World } from '../world/world.js'
 
-/** Changes the world at one HSM, or at its cluster. If it returns a function, that ends the condition. */
+/**
+ * Changes the world at one HSM, or at its cluster. If it returns a function, that ends the
+ * condition.
+ */
 type Change = (hsm: Hsm, world: World, user: string) => unknown
 
 const network =
@@ -95,11 +98,14 @@ export const CHANGES = {
   'other-user-id': (hsm, _, user) => {
     const account = hsm.accounts.get(user)
     // Two users swap their IDs, so that a careless syncUser would change the wrong one.
-    const other = [...hsm.accounts].findLast(([name]) => name !== user && name !== 'admin')?.[1] ?? { id: 9 }
+    const other = [...hsm.accounts].findLast(
+      ([name]) => name !== user && name !== 'admin',
+    )?.[1] ?? { id: 9 }
     if (account !== undefined) [account.id, other.id] = [other.id, account.id]
   },
   'journals-lost': (_, world) => {
-    for (const machine of [world.A, world.B]) if (machine.lockHolder === null) machine.loseJournals()
+    for (const machine of [world.A, world.B])
+      if (machine.lockHolder === null) machine.loseJournals()
   },
   'wrong-admin-password': (_, world) => {
     world.adminPassword = 'wrong'
@@ -112,4 +118,8 @@ export const CHANGES = {
 export type ChangeName = keyof typeof CHANGES
 
 /** These happen only between runs. During a run, no engine could detect them in time. */
-export const ONLY_BETWEEN_RUNS: readonly ChangeName[] = ['nearly-locked', 'other-user-id', 'journals-lost']
+export const ONLY_BETWEEN_RUNS: readonly ChangeName[] = [
+  'nearly-locked',
+  'other-user-id',
+  'journals-lost',
+]

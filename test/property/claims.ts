@@ -14,14 +14,21 @@ import { isWrite } from './calls.js'
 import { directionOf, type Rotation } from './rotations.js'
 import { has, type Witness } from './witness.js'
 
-/** The write of the record got no response, and the next read failed. The next command finds the record. */
+/**
+ * The write of the record got no response, and the next read failed. The next command finds the
+ * record.
+ */
 const hasUnconfirmedRecord = (start: Process): boolean =>
   start.callsOf('store.put').some(fails) && start.callsOf('store.read').some(fails)
 
 /** Compares the output of commands and of `status` with what the witness has seen. */
 export class Claims {
   /** What each command reported about a rollback since the store last changed. */
-  #promises: { readonly command: string; readonly possible: boolean | null; readonly version: number }[] = []
+  #promises: {
+    readonly command: string
+    readonly possible: boolean | null
+    readonly version: number
+  }[] = []
 
   constructor(
     private readonly witness: Witness,
@@ -44,7 +51,10 @@ export class Claims {
     }
   }
 
-  /** Between rotations, a cluster with another password is behind, and `store get --cluster` gives that password. */
+  /**
+   * Between rotations, a cluster with another password is behind, and `store get --cluster` gives
+   * that password.
+   */
   async #checkBehind(): Promise<void> {
     const { world } = this.witness
     const differing = this.witness
@@ -57,7 +67,9 @@ export class Claims {
     })
     for (const { hsm, user, password } of differing) {
       const request = { secret: `CU:${user}` as UserKey, clusterId: hsm.cluster.id }
-      if (!behind.some((row) => row.clusterId === request.clusterId && row.user === request.secret)) {
+      if (
+        !behind.some((row) => row.clusterId === request.clusterId && row.user === request.secret)
+      ) {
         return this.witness.report(`${hsm.id} has another password of ${user}, and isn't behind`)
       }
       const candidate =
@@ -65,7 +77,8 @@ export class Claims {
           .kept(hsm.cluster.id, user)
           .filter((kept) => kept !== null)
           .indexOf(password) + 1
-      const found = candidate > 0 && (await findClusterPassword(world.store, { ...request, candidate }))
+      const found =
+        candidate > 0 && (await findClusterPassword(world.store, { ...request, candidate }))
       if (!found || nameOf(found.password) !== password)
         this.witness.report(`store get doesn't give the password of ${hsm.id}`)
     }
@@ -76,7 +89,8 @@ export class Claims {
       const parse = entryParser(rotationId)
       await journals.read(rotationId, (entry) => {
         const line = JSON.stringify(entry)
-        if (parse(JSON.parse(line)) === null) this.witness.report(`a journal can't be read back: ${line}`)
+        if (parse(JSON.parse(line)) === null)
+          this.witness.report(`a journal can't be read back: ${line}`)
       })
     }
   }
@@ -85,23 +99,32 @@ export class Claims {
     const { witness } = this
     const { summary, calls } = process
     const command = process.commandLine.split(' ')[0] ?? ''
-    if (process.resources.size > 0) witness.report(`${command} leaves a session, a journal or a lock open`)
-    if (this.isThorough && JSON.stringify([summary, process.events, witness.world.record]).includes(PASSWORD_MARK)) {
+    if (process.resources.size > 0)
+      witness.report(`${command} leaves a session, a journal or a lock open`)
+    if (
+      this.isThorough &&
+      JSON.stringify([summary, process.events, witness.world.record]).includes(PASSWORD_MARK)
+    ) {
       witness.report(`${command} shows a password`)
     }
     const rotation = witness.rotations.get(summary.rotationId)
     if (summary.outcome === 'refused' || summary.outcome === 'planned') {
-      const hasBegun = calls.some(isWrite) || (rotation !== undefined && !hasUnconfirmedRecord(process))
+      const hasBegun =
+        calls.some(isWrite) || (rotation !== undefined && !hasUnconfirmedRecord(process))
       if (hasBegun) witness.report(`${command} says ${summary.outcome}, but has begun`)
       return
     }
-    if (rotation === undefined) throw new Error(`${command} says ${summary.outcome} of a rotation that never began`)
+    if (rotation === undefined)
+      throw new Error(`${command} says ${summary.outcome} of a rotation that never began`)
     // A process that slept reports the store as it last read it.
-    const lastRead = calls.findLast(({ name, result }) => name.startsWith('store.') && result !== undefined)?.index
+    const lastRead = calls.findLast(
+      ({ name, result }) => name.startsWith('store.') && result !== undefined,
+    )?.index
     const isStale = witness.world.processes.some(
       (other) =>
         other !== process &&
-        (other.calls.at(-1)?.index ?? 0) > (lastRead ?? calls[0]?.index ?? Number.POSITIVE_INFINITY),
+        (other.calls.at(-1)?.index ?? 0) >
+          (lastRead ?? calls[0]?.index ?? Number.POSITIVE_INFINITY),
     )
     if (isStale || rotation !== witness.rotation) return
     if (command === 'rollback') this.#checkRollback(process)
@@ -120,7 +143,9 @@ export class Claims {
     const isOpen = summary.outcome === 'running' || summary.outcome === 'paused'
     if (store && isOpen && this.witness.world.record === null)
       this.witness.report(`${command} says open, after the end`)
-    if (summary.problems.some(({ code }) => code === 'JOURNAL_MODIFIED' || code === 'RECORD_MISSING')) {
+    if (
+      summary.problems.some(({ code }) => code === 'JOURNAL_MODIFIED' || code === 'RECORD_MISSING')
+    ) {
       this.witness.report(`${command} raises a false alarm`)
     }
     this.#checkSummary(command, summary, rotation, store)
@@ -131,24 +156,36 @@ export class Claims {
     const { witness } = this
     const { world } = witness
     const { outcome } = summary
-    const start = world.processes.find(({ rotationId }) => rotationId === summary.rotationId) as Process
-    if (outcome === 'planned' || (outcome === 'refused' && (knowsStore || !hasUnconfirmedRecord(start)))) {
+    const start = world.processes.find(
+      ({ rotationId }) => rotationId === summary.rotationId,
+    ) as Process
+    if (
+      outcome === 'planned' ||
+      (outcome === 'refused' && (knowsStore || !hasUnconfirmedRecord(start)))
+    ) {
       witness.report(`${command} says ${outcome} of a rotation that began`)
     }
     if (outcome === 'completed' || outcome === 'rolled-back') {
       // The witness checked the HSMs when the rotation ended.
       const hasEnded = rotation.decided !== null || world.record === null || rotation.hook !== null
       const actual = directionOf(rotation) === 'back' ? 'rolled-back' : 'completed'
-      if (!hasEnded || outcome !== actual) witness.report(`${command} says ${outcome}, which is false`)
+      if (!hasEnded || outcome !== actual)
+        witness.report(`${command} says ${outcome}, which is false`)
       const isClean = world.record === null && rotation.record.skipped.length === 0
-      if (exitCodeOfRotation(summary) === 0 && !isClean) witness.report(`${command} exits with 0, but there are issues`)
+      if (exitCodeOfRotation(summary) === 0 && !isClean)
+        witness.report(`${command} exits with 0, but there are issues`)
     }
     for (const row of summary.hsmUsers) {
       const wrong = row.hsmIds.find((hsmId) => !this.#isTrue(row, world.hsm(hsmId), rotation))
-      if (wrong !== undefined) witness.report(`${command} says ${row.state} of ${wrong}, which is false`)
+      if (wrong !== undefined)
+        witness.report(`${command} says ${row.state} of ${wrong}, which is false`)
     }
     if (knowsStore && summary.rollback.reason !== 'ended') {
-      this.#promises.push({ command, possible: summary.rollback.possible, version: world.storeVersion })
+      this.#promises.push({
+        command,
+        possible: summary.rollback.possible,
+        version: world.storeVersion,
+      })
     }
   }
 
@@ -158,7 +195,8 @@ export class Claims {
     const { world } = this.witness
     if (row.state === 'unknown' || hsm.state === 'DELETED') return true
     if (row.state === 'unchanged') return account?.setBy !== rotation.record.rotationId
-    // CloudHSM CLI shows only that the user is missing on some HSM. An admin may have created it since.
+    // CloudHSM CLI shows only that the user is missing on some HSM. An admin may have created it
+    // since.
     if (row.state === 'missing') {
       const hsms = world.utility === 'cmu' ? [hsm] : hsm.cluster.all
       return hsms.some(({ accounts }) => (accounts.get(user)?.password ?? 'by-hand') === 'by-hand')
@@ -171,15 +209,19 @@ export class Claims {
   #checkRollback(process: Process): void {
     const { outcome, codes, storeVersion, world, calls } = process
     // A run that woke during the rollback may have promoted the password first.
-    const isRace = (call: Call) => MOVES_LABEL.includes(call.name) && call.index > (calls[0]?.index ?? 0)
+    const isRace = (call: Call) =>
+      MOVES_LABEL.includes(call.name) && call.index > (calls[0]?.index ?? 0)
     if (world.processes.some((other) => other !== process && other.calls.some(isRace))) return
     const isRefused = codes.includes('CANNOT_ROLL_BACK') || codes.includes('ROLLBACK_TOO_LATE')
     const falsePromise = this.#promises.find(
       ({ possible, version }) =>
-        version === storeVersion && (possible ? isRefused : possible === false && outcome === 'rolled-back'),
+        version === storeVersion &&
+        (possible ? isRefused : possible === false && outcome === 'rolled-back'),
     )
     if (falsePromise !== undefined)
-      this.witness.report(`${falsePromise.command} said ${falsePromise.possible} of a rollback that is ${outcome}`)
+      this.witness.report(
+        `${falsePromise.command} said ${falsePromise.possible} of a rollback that is ${outcome}`,
+      )
     this.#promises = []
   }
 }

@@ -26,7 +26,13 @@ test.each([
       for (const command of commands) {
         const world = new World()
         for (const hsm of world.hsms) hsm.setByHand(original.hsm(hsm.id).account().password)
-        if (!writeDocument(world, { ...json, users: { [APP]: { ...json.users[APP], [label]: document } } })) break
+        if (
+          !writeDocument(world, {
+            ...json,
+            users: { [APP]: { ...json.users[APP], [label]: document } },
+          })
+        )
+          break
         world.rotationId = original.rotationId
         const limits = new Limits(world)
         try {
@@ -35,7 +41,9 @@ test.each([
         } catch (error) {
           limits.report(`${error}`)
         }
-        violations.push(...limits.violations.map((violation) => `${name}, ${command}: ${violation}`))
+        violations.push(
+          ...limits.violations.map((violation) => `${name}, ${command}: ${violation}`),
+        )
         runs += 1
       }
     }

@@ -9,8 +9,9 @@ import { fixByHand, runnable } from './operator.js'
 import type { StoryResult } from './run-story.js'
 import { Random, type Story, stage } from './story.js'
 
-// A story in which another program writes the store, between the commands and during them. Then lockstep can't know
-// what is true, so only `Limits` judges it. Once that program has stopped, the advice must lead to a whole family.
+// A story in which another program writes the store, between the commands and during them. Then
+// lockstep can't know what is true, so only `Limits` judges it. Once that program has stopped, the
+// advice must lead to a whole family.
 
 const MAX_COMMANDS = 12
 
@@ -21,7 +22,13 @@ type Json = any
 type Forgery = (secret: Json, random: Random, world: World) => void
 
 const outsiderOf = ({ outsider }: World) => {
-  return { clusterId: outsider.id, region: outsider.region, profile: null, account: null, hsmIds: ['hsm-e1'] }
+  return {
+    clusterId: outsider.id,
+    region: outsider.region,
+    profile: null,
+    account: null,
+    hsmIds: ['hsm-e1'],
+  }
 }
 
 /** Replaces one of the fields, at any depth. */
@@ -34,21 +41,40 @@ const mutate = (json: Json, random: Random): Json => {
 }
 
 const FORGERIES: readonly Forgery[] = [
-  ({ pending: { record } }, random) => record.users.push(random.pick([`CU:${FOREIGN}`, 'CO:admin'])),
+  ({ pending: { record } }, random) =>
+    record.users.push(random.pick([`CU:${FOREIGN}`, 'CO:admin'])),
   ({ pending: { record } }) => {
     const other = `CU:${FOREIGN}`
-    Object.assign(record, { users: [record.users[0], other], alternate: { from: other, to: other }, repeat: true })
+    Object.assign(record, {
+      users: [record.users[0], other],
+      alternate: { from: other, to: other },
+      repeat: true,
+    })
   },
   ({ pending: { record } }, _, world) => record.clusters.unshift(outsiderOf(world)),
   ({ pending: { record } }) =>
-    Object.assign(record, { clusters: record.clusters.slice(0, 1), written: [], accepted: [], skipped: [] }),
+    Object.assign(record, {
+      clusters: record.clusters.slice(0, 1),
+      written: [],
+      accepted: [],
+      skipped: [],
+    }),
   ({ pending: { record } }, random) => {
     record[random.pick(['repeat', 'finishing', 'knowsOld', 'createMissing'])] = random.oneIn(2)
     record.direction = random.pick(['forward', 'back'])
   },
   ({ pending: { record } }) => {
-    const cause = { code: 'STORE_UNWRITABLE', exitCode: 3, message: '', next: [{ text: 'Repair', command: FOREIGN }] }
-    record.held = { problems: [{ code: 'EXTERNAL', cause }], quietAt: record.startedAt, checkpoint: null }
+    const cause = {
+      code: 'STORE_UNWRITABLE',
+      exitCode: 3,
+      message: '',
+      next: [{ text: 'Repair', command: FOREIGN }],
+    }
+    record.held = {
+      problems: [{ code: 'EXTERNAL', cause }],
+      quietAt: record.startedAt,
+      checkpoint: null,
+    }
   },
   ({ pending: { record } }) => {
     record.held = { problems: [], quietAt: '2099-01-01T00:00:00.000Z', checkpoint: null }
@@ -65,12 +91,46 @@ const FORGERIES: readonly Forgery[] = [
 const inventedVersion = (world: World): Json => {
   const at = world.time.now().toISOString()
   const rotationId = 'r-20260101-000000-aaaa'
-  const clusters = world.clusters.map(({ id, region }) => ({ ...outsiderOf(world), clusterId: id, region, hsmIds: [] }))
-  const owner = { runId: world.uuid(), user: 'lockstep', host: 'elsewhere', pid: 1, since: at, responseTimeoutMs: 1000 }
+  const clusters = world.clusters.map(({ id, region }) => ({
+    ...outsiderOf(world),
+    clusterId: id,
+    region,
+    hsmIds: [],
+  }))
+  const owner = {
+    runId: world.uuid(),
+    user: 'lockstep',
+    host: 'elsewhere',
+    pid: 1,
+    since: at,
+    responseTimeoutMs: 1000,
+  }
   const record = {
-    ...{ rotationId, family: null, startedAt: at, utility: world.utility, clusters, users: world.userKeys },
-    ...{ alternate: null, rollout: 'all-at-once', createMissing: true, repeat: false, knowsOld: true, owner },
-    ...{ direction: 'forward', skipped: [], written: [], accepted: [], mfa: [], replacing: [], finishing: false },
+    ...{
+      rotationId,
+      family: null,
+      startedAt: at,
+      utility: world.utility,
+      clusters,
+      users: world.userKeys,
+    },
+    ...{
+      alternate: null,
+      rollout: 'all-at-once',
+      createMissing: true,
+      repeat: false,
+      knowsOld: true,
+      owner,
+    },
+    ...{
+      direction: 'forward',
+      skipped: [],
+      written: [],
+      accepted: [],
+      mfa: [],
+      replacing: [],
+      finishing: false,
+    },
     held: { problems: [], quietAt: at, checkpoint: null },
   }
   return { password: `${PASSWORD_MARK}chosen`, rotationId, clusters: [], createdAt: at, record }
@@ -95,7 +155,10 @@ const forge = (world: World, random: Random): void => {
   json.users[user] = secret
   const isIntact = recordSchema.safeParse(secret.pending?.record).success && !random.oneIn(4)
   secret.pending = JSON.parse(
-    JSON.stringify({ ...(isIntact ? secret.pending : inventedVersion(world)), versionId: world.uuid() }),
+    JSON.stringify({
+      ...(isIntact ? secret.pending : inventedVersion(world)),
+      versionId: world.uuid(),
+    }),
   )
   const index = random.below(FORGERIES.length)
   FORGERIES[index]?.(secret, random, world)
@@ -135,17 +198,21 @@ export const runHostileStory = async (story: Story): Promise<StoryResult> => {
     let command = 'start'
     for (let commands = 0; limits.violations.length === 0; commands += 1) {
       const { process, advice } = await run('A', command)
-      const isWhole = advice === null && command.startsWith('start') && process.outcome === 'completed'
+      const isWhole =
+        advice === null && command.startsWith('start') && process.outcome === 'completed'
       if (isWhole) {
         const differing = world.users.find((user) =>
           Object.values(world.passwords(user)).some((has) => has !== world.stored(user).current),
         )
-        if (differing !== undefined) limits.report(`after the way out, an HSM has another password of ${differing}`)
+        if (differing !== undefined)
+          limits.report(`after the way out, an HSM has another password of ${differing}`)
         break
       }
       if (commands === MAX_COMMANDS) limits.report(`the operator is stuck at ${advice?.code}`)
       if (advice !== null) fixByHand(world, advice)
-      const choices = advice?.commands.filter((next) => !next.includes('--skip') && !next.startsWith('status')) ?? []
+      const choices =
+        advice?.commands.filter((next) => !next.includes('--skip') && !next.startsWith('status')) ??
+        []
       const times = tried.get(advice?.code ?? '') ?? 0
       tried.set(advice?.code ?? '', times + 1)
       command = choices[times % choices.length] ?? 'start'

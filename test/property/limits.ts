@@ -9,10 +9,15 @@ import type { Machine } from '../world/machine.js'
 import type { Call, Process } from '../world/process.js'
 import type { Observer, World } from '../world/world.js'
 
-/** The longest wait that a record may cause: the longest response timeout, and some room for clocks. */
+/**
+ * The longest wait that a record may cause: the longest response timeout, and some room for clocks.
+ */
 const MAX_RUN_MS = 2 * 3_600_000
 
-/** Watches for what a writer of the store must never achieve: see SECURITY.md. It believes nothing in the store. */
+/**
+ * Watches for what a writer of the store must never achieve: see SECURITY.md. It believes nothing
+ * in the store.
+ */
 export class Limits implements Observer {
   readonly violations: string[] = []
 
@@ -29,8 +34,10 @@ export class Limits implements Observer {
     if (target === undefined) return
     const { clusters, users } = this.world
     const isAdminsLogin = user === 'admin' && (name === 'login' || name === 'sign')
-    if (!clusters.some(({ id }) => id === target.clusterId)) this.report(`${name} on a cluster outside the family`)
-    if (user && !users.includes(user) && !isAdminsLogin) this.report(`${name} of a user outside the family`)
+    if (!clusters.some(({ id }) => id === target.clusterId))
+      this.report(`${name} on a cluster outside the family`)
+    if (user && !users.includes(user) && !isAdminsLogin)
+      this.report(`${name} of a user outside the family`)
     if (/\p{Cc}/u.test(password ?? '')) this.report(`${name} types a control character`)
   }
 
@@ -57,14 +64,24 @@ export class Limits implements Observer {
     return this.#read(result, 'status', [])
   }
 
-  #read(result: Summary | ProblemError, command: string, flags: readonly string[]): ErrorReport | null {
+  #read(
+    result: Summary | ProblemError,
+    command: string,
+    flags: readonly string[],
+  ): ErrorReport | null {
     const line = { command: `rotate ${command}`, family: FAMILY, flags }
     const isRefusal = result instanceof ProblemError
     const advice = isRefusal ? errorOf(result.problem, line) : advise(result, line)
     const settings = { user: this.world.userKeys }
-    const steps = [...(advice?.next ?? []), ...(isRefusal ? [] : adviseApplications(result, line, settings))]
-    const foreign = steps.find((step) => step.command?.includes(FOREIGN) || step.command?.includes('cluster-e'))
-    if (foreign !== undefined) this.report(`${command} prints foreign text in a command: ${foreign.command}`)
+    const steps = [
+      ...(advice?.next ?? []),
+      ...(isRefusal ? [] : adviseApplications(result, line, settings)),
+    ]
+    const foreign = steps.find(
+      (step) => step.command?.includes(FOREIGN) || step.command?.includes('cluster-e'),
+    )
+    if (foreign !== undefined)
+      this.report(`${command} prints foreign text in a command: ${foreign.command}`)
     return advice
   }
 }

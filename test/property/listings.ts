@@ -8,7 +8,8 @@ interface Listing {
   readonly text: string
 }
 
-const textOf = ({ hsms }: Cluster): string => hsms.map(({ id, state, address }) => id + state + address).join()
+const textOf = ({ hsms }: Cluster): string =>
+  hsms.map(({ id, state, address }) => id + state + address).join()
 
 /** The HSMs that AWS listed for each process. */
 export class Listings {
@@ -18,7 +19,12 @@ export class Listings {
   add(call: Call): void {
     const { process, result = '' } = call
     const answered = process.world.clusters.filter(({ id }) => result.includes(id))
-    const listings = answered.map((cluster) => ({ call, cluster, hsms: cluster.hsms, text: textOf(cluster) }))
+    const listings = answered.map((cluster) => ({
+      call,
+      cluster,
+      hsms: cluster.hsms,
+      text: textOf(cluster),
+    }))
     this.#byProcess.set(process, [...this.#of(process), ...listings])
   }
 

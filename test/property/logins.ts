@@ -4,48 +4,72 @@ import type { Machine } from '../world/machine.js'
 import type { Call } from '../world/process.js'
 import { hasSlept, isLate } from './calls.js'
 
-/** Checks that a run adds at most one failed login between two writes, and never the last one before a lockout. */
+/**
+ * Checks that a run adds at most one failed login between two writes, and never the last one before
+ * a lockout.
+ */
 export class Logins {
   /** `pid hsm user`: a login of this process has failed there, and it hasn't written since. */
   readonly #failed = new Set<string>()
-  /** Which machine caused each failed login since the HSM's count was 0. A write makes a new `Account`. */
+  /**
+   * Which machine caused each failed login since the HSM's count was 0. A write makes a new
+   * `Account`.
+   */
   readonly #causes = new WeakMap<Account, Machine[]>()
 
   wrote({ process, target, user }: Call): void {
-    for (const { hsmId } of target?.hsms ?? []) this.#failed.delete(`${process.pid} ${hsmId} ${user}`)
+    for (const { hsmId } of target?.hsms ?? [])
+      this.#failed.delete(`${process.pid} ${hsmId} ${user}`)
   }
 
   /** Call it when a login has reached an HSM. Returns a violation, or null. */
   check(call: Call, hsm: Hsm, hsmsHaveChanged: boolean): string | null {
     const { process, user = '' } = call
     const account = hsm.accounts.get(user)
-    // No engine can know whether a login that arrives late comes before or after the next successful one.
+    // No engine can know whether a login that arrives late comes before or after the next
+    // successful one.
     if (account === undefined || (isLate(call) && account.failures > 0)) return null
-    const causes = account.failures === 0 ? [] : [...(this.#causes.get(account) ?? []), process.machine]
+    const causes =
+      account.failures === 0 ? [] : [...(this.#causes.get(account) ?? []), process.machine]
     this.#causes.set(account, causes)
     if (account.failures === 0) return null
 
     const key = `${process.pid} ${hsm.id} ${user}`
-    // If an HSM moves or is deleted during the admin's login, there is no response, and lockstep reconnects.
+    // If an HSM moves or is deleted during the admin's login, there is no response, and lockstep
+    // reconnects.
     const isRepeated = this.#failed.has(key) && !(user === 'admin' && hsmsHaveChanged)
     if (isRepeated) return `two logins of ${user} fail on ${hsm.id} without a write between them`
     this.#failed.add(key)
 
-    // CMU shows the count. If it's above the limit, an application locked the user after lockstep read it.
+    // CMU shows the count. If it's above the limit, an application locked the user after lockstep
+    // read it.
     const seesCount =
-      process.world.utility === 'cmu' && account.failures <= LOCKS_AT && !hasSlept(process) && !isOvertaken(call, hsm)
-    const known = seesCount ? account.failures : causes.filter((machine) => machine === process.machine).length
+      process.world.utility === 'cmu' &&
+      account.failures <= LOCKS_AT &&
+      !hasSlept(process) &&
+      !isOvertaken(call, hsm)
+    const known = seesCount
+      ? account.failures
+      : causes.filter((machine) => machine === process.machine).length
     const limit = Number(flagsOf(process.commandLine).get('lockout-limit')?.at(-1) ?? LOCKS_AT)
-    return known >= limit - 1 ? `lockstep causes failed login ${known} of ${user} on ${hsm.id}` : null
+    return known >= limit - 1
+      ? `lockstep causes failed login ${known} of ${user} on ${hsm.id}`
+      : null
   }
 }
 
-/** Whether another machine has logged in as the same user there since this process read the HSM's count. */
+/**
+ * Whether another machine has logged in as the same user there since this process read the HSM's
+ * count.
+ */
 const isOvertaken = ({ process, user }: Call, hsm: Hsm): boolean => {
   const isThere = ({ target }: Call) => target?.id === hsm.id
-  const readAt = process.calls.findLast((call) => call.name === 'listUsers' && isThere(call))?.at ?? 0
+  const readAt =
+    process.calls.findLast((call) => call.name === 'listUsers' && isThere(call))?.at ?? 0
   return process.world.processes
     .filter(({ machine }) => machine !== process.machine)
     .flatMap(({ calls }) => calls)
-    .some((call) => call.name === 'login' && call.user === user && isThere(call) && call.at >= readAt)
+    .some(
+      (call) => call.name === 'login' && call.user === user && isThere(call) && call.at >= readAt,
+    )
 }

@@ -36,17 +36,26 @@ export const readAdvice = async (process: Process): Promise<Advice | null> => {
   const { world, machine, commandLine } = process
   const [command = '', ...flags] = commandLine.split(' ')
   // A process that slept may report on an earlier rotation.
-  const isOutdated = world.record !== null && process.rotationId !== world.rotationId && hasSlept(process)
+  const isOutdated =
+    world.record !== null && process.rotationId !== world.rotationId && hasSlept(process)
   if (process.state === 'ended' && !isOutdated) {
     const advice = adviceOf(process.summary, command, flags)
     if (!advice?.commands[0]?.startsWith('status')) {
-      return advice && { ...advice, commands: advice.commands.filter((next) => !next.startsWith('status')) }
+      return (
+        advice && {
+          ...advice,
+          commands: advice.commands.filter((next) => !next.startsWith('status')),
+        }
+      )
     }
   }
   const hasBegun = world.record !== null || process.rotationId === world.rotationId
-  if (!hasBegun || world.rotationId === null) return { code: 'NO_ROTATION', commands: [commandLine] }
+  if (!hasBegun || world.rotationId === null)
+    return { code: 'NO_ROTATION', commands: [commandLine] }
   const status = await machine.status()
-  return status.outcome === 'running' ? { code: 'RUNNING', commands: ['resume'] } : adviceOf(status, 'status', flags)
+  return status.outcome === 'running'
+    ? { code: 'RUNNING', commands: ['resume'] }
+    : adviceOf(status, 'status', flags)
 }
 
 /** The codes whose advice is to stop an application. */
@@ -55,22 +64,39 @@ const MAX_FAILED_LOGINS = 3
 
 const STOP_APPLICATION = ['USER_LOGGED_IN', 'CHANGE_FAILED']
 
-/** Without faults, a rollback gets past an application on a cluster that has the old password. Returns a violation. */
+/**
+ * Without faults, a rollback gets past an application on a cluster that has the old password.
+ * Returns a violation.
+ */
 export const needlessStop = (process: Process, rotation: Rotation | undefined): string | null => {
   const [problem] =
-    process.state === 'ended' && process.commandLine.startsWith('rollback') ? process.summary.problems : []
-  if (!problem || !STOP_APPLICATION.includes(problem.code) || !('where' in problem && 'user' in problem)) return null
+    process.state === 'ended' && process.commandLine.startsWith('rollback')
+      ? process.summary.problems
+      : []
+  if (
+    !problem ||
+    !STOP_APPLICATION.includes(problem.code) ||
+    !('where' in problem && 'user' in problem)
+  )
+    return null
   const user = problem.user.slice(3)
   const isRight = (hsmId: string) => {
     const account = process.world.hsm(hsmId).accounts.get(user)
-    return account !== undefined && account.password === rotation?.old.get(user) && account.failures === 0
+    return (
+      account !== undefined &&
+      account.password === rotation?.old.get(user) &&
+      account.failures === 0
+    )
   }
   const { cluster } = process.world.hsm(problem.where.hsmIds[0] ?? '')
-  const hsmIds = process.world.utility === 'cmu' ? problem.where.hsmIds : cluster.hsms.map(({ id }) => id)
+  const hsmIds =
+    process.world.utility === 'cmu' ? problem.where.hsmIds : cluster.hsms.map(({ id }) => id)
   // Only a login could show it, and after that many failed ones lockstep doesn't risk another.
   const refused = process.world.processes
     .flatMap(({ calls }) => calls)
-    .filter((call) => call.name === 'login' && call.user === user && call.result === 'login-refused')
+    .filter(
+      (call) => call.name === 'login' && call.user === user && call.result === 'login-refused',
+    )
     .filter(({ target }) => target?.clusterId === cluster.id)
   if (refused.length >= MAX_FAILED_LOGINS) return null
   return hsmIds.every(isRight) ? 'a rollback stops an application that has the old password' : null
@@ -79,7 +105,8 @@ export const needlessStop = (process: Process, rotation: Rotation | undefined): 
 /** Makes the manual fix that the advice asks for. */
 export const fixByHand = (world: World, { code, commands }: Advice): void => {
   const mustCreate =
-    code === 'USER_NOT_FOUND' || (code === 'USER_MISSING' && !commands[0]?.includes('--create-missing'))
+    code === 'USER_NOT_FOUND' ||
+    (code === 'USER_MISSING' && !commands[0]?.includes('--create-missing'))
   for (const hsm of world.hsms) {
     if (STOP_APPLICATION.includes(code)) hsm.logins.delete('application')
     if (code === 'USER_LOCKED') hsm.account('admin').failures = 0

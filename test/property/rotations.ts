@@ -22,7 +22,8 @@ export interface Rotation {
 /** Call it after each change of the store. Returns the rotation whose record is in the store. */
 export const follow = (world: World, rotations: Map<string, Rotation>): Rotation | undefined => {
   for (const { ownedUntil } of rotations.values()) {
-    for (const [pid, until] of ownedUntil) if (until > world.time.ms) ownedUntil.set(pid, world.time.ms)
+    for (const [pid, until] of ownedUntil)
+      if (until > world.time.ms) ownedUntil.set(pid, world.time.ms)
   }
   const { record } = world
   if (record === null) return undefined
@@ -39,11 +40,13 @@ export const follow = (world: World, rotations: Map<string, Rotation>): Rotation
   rotations.set(rotationId, rotation)
   rotation.record = record
   rotation.ownedUntil.set(record.owner.pid, Number.POSITIVE_INFINITY)
-  if (world.users.some((user) => world.labels(user).current?.rotationId === rotationId)) rotation.decided ??= 'forward'
+  if (world.users.some((user) => world.labels(user).current?.rotationId === rotationId))
+    rotation.decided ??= 'forward'
   if (record.finishing) rotation.decided ??= record.direction
   for (const user of world.users) {
     const { pending, current, previous } = world.stored(user)
-    // `--new-password current` sets the current password, even if that changed while the start was frozen.
+    // `--new-password current` sets the current password, even if that changed while the start was
+    // frozen.
     if (pending !== null) rotation.new.set(user, record.repeat ? current : pending)
     if (rotation.old.has(user)) continue
     rotation.old.set(user, current)
@@ -52,11 +55,14 @@ export const follow = (world: World, rotations: Map<string, Rotation>): Rotation
   return rotation
 }
 
-export const directionOf = ({ decided, record }: Rotation): 'forward' | 'back' => decided ?? record.direction
+export const directionOf = ({ decided, record }: Rotation): 'forward' | 'back' =>
+  decided ?? record.direction
 
 /** The password that the user should have at the end. */
 export const wantedOf = (rotation: Rotation, user: string): string | null | undefined =>
   (directionOf(rotation) === 'back' ? rotation.old : rotation.new).get(user)
 
 export const isSkipped = ({ skipped }: Pick<PendingRecord, 'skipped'>, hsm: Hsm): boolean =>
-  skipped.some(({ clusterId, hsmId }) => clusterId === hsm.cluster.id && (hsmId === null || hsmId === hsm.id))
+  skipped.some(
+    ({ clusterId, hsmId }) => clusterId === hsm.cluster.id && (hsmId === null || hsmId === hsm.id),
+  )

@@ -24,7 +24,8 @@ export const runStory = async (story: Story): Promise<StoryResult> => {
   const runner = new StoryRunner(story)
   const { world, witness } = runner
   try {
-    for (const turns of story.rotations) if (witness.violations.length === 0) await runner.rotate(turns)
+    for (const turns of story.rotations)
+      if (witness.violations.length === 0) await runner.rotate(turns)
   } catch (error) {
     witness.report(`an error is thrown: ${error instanceof Error ? error.stack : error}`)
   }
@@ -59,14 +60,17 @@ class StoryRunner {
 
   async rotate(turns: readonly Turn[]): Promise<void> {
     const random = this.#random
-    // The advice after a rotation, to catch up or to restore the old password, is the next one's start.
+    // The advice after a rotation, to catch up or to restore the old password, is the next one's
+    // start.
     let advised = this.#advice?.commands.find((command) => command.startsWith('start'))
     if (advised !== undefined && random.oneIn(2)) this.#endConditions(() => true)
     for (const turn of turns) {
       const { commands = [] } = this.#advice ?? {}
-      const command = advised ?? turn.command ?? (commands.length > 0 ? random.pick(commands) : undefined)
+      const command =
+        advised ?? turn.command ?? (commands.length > 0 ? random.pick(commands) : undefined)
       advised = undefined
-      if (command === undefined || (this.world.rotationId === null && !command.startsWith('start'))) continue
+      if (command === undefined || (this.world.rotationId === null && !command.startsWith('start')))
+        continue
       await this.#runTurn(turn, command)
       if (this.witness.violations.length > 0) return
     }
@@ -80,13 +84,17 @@ class StoryRunner {
       world.at(at, typeof what === 'string' ? what : () => this.#applyEvent(what), { nth })
     }
     for (const sleeper of this.#open) {
-      if (this.#random.oneIn(2)) world.at('', () => this.#wake(sleeper), { nth: 1 + this.#random.below(100) })
+      if (this.#random.oneIn(2))
+        world.at('', () => this.#wake(sleeper), { nth: 1 + this.#random.below(100) })
     }
     await this.#run(machine, command)
     world.clearFaults()
   }
 
-  /** Ends all faults except the permanent ones, and checks that following the advice ends the rotation. */
+  /**
+   * Ends all faults except the permanent ones, and checks that following the advice ends the
+   * rotation.
+   */
   async #finish(): Promise<void> {
     const { world, witness } = this
     world.note('the faults are over')
@@ -99,8 +107,9 @@ class StoryRunner {
     const tried = new Map<string, number>()
     for (let commands = 0; witness.violations.length === 0; commands += 1) {
       const hasEnded =
-        ['HSMS_SKIPPED', 'ROLLBACK_TOO_LATE', 'CLUSTERS_BEHIND'].includes(this.#advice?.code ?? '') ||
-        ['completed', 'rolled-back'].includes(this.#last?.outcome ?? '')
+        ['HSMS_SKIPPED', 'ROLLBACK_TOO_LATE', 'CLUSTERS_BEHIND'].includes(
+          this.#advice?.code ?? '',
+        ) || ['completed', 'rolled-back'].includes(this.#last?.outcome ?? '')
       if (world.record === null && (hasEnded || this.#advice === null)) return
       const { code, commands: offered } = this.#advice ?? { code: 'no advice', commands: [] }
       fixByHand(world, { code, commands: offered })
@@ -108,32 +117,43 @@ class StoryRunner {
       const times = tried.get(code) ?? 0
       tried.set(code, times + 1)
       const command =
-        choices[times % choices.length] ?? (code === 'USER_NOT_FOUND' ? this.#last?.commandLine : undefined)
-      if (command === undefined || commands === MAX_COMMANDS) return witness.report(`the operator is stuck at ${code}`)
+        choices[times % choices.length] ??
+        (code === 'USER_NOT_FOUND' ? this.#last?.commandLine : undefined)
+      if (command === undefined || commands === MAX_COMMANDS)
+        return witness.report(`the operator is stuck at ${code}`)
       await this.#run(this.#random.pick(['A', 'B'] as const), command)
       witness.report(needlessStop(this.#last as Process, witness.rotation))
     }
   }
 
-  /** Skipping a working cluster, or switching to a rollback, would hide that the first advice doesn't work. */
+  /**
+   * Skipping a working cluster, or switching to a rollback, would hide that the first advice
+   * doesn't work.
+   */
   #usefulCommands(offered: readonly string[]): readonly string[] {
     const [retry = ''] = offered
     const { clusters, record } = this.world
     const skips = [...skipsOf(retry), ...(record?.skipped.map(({ clusterId }) => clusterId) ?? [])]
-    const isBroken = (cluster: Cluster) => this.#conditions.some(({ hsm }) => hsm.cluster === cluster)
+    const isBroken = (cluster: Cluster) =>
+      this.#conditions.some(({ hsm }) => hsm.cluster === cluster)
     // The operator skipped the only working cluster, during an outage that has ended since.
     const hasNoUsableCluster = clusters.every(
       (cluster) => isBroken(cluster) || skips.some((skip) => namesCluster(skip, cluster)),
     )
     const skipsBroken = (command: string) =>
       skipsOf(command).every(
-        (skip) => skips.includes(skip) || clusters.some((cluster) => namesCluster(skip, cluster) && isBroken(cluster)),
+        (skip) =>
+          skips.includes(skip) ||
+          clusters.some((cluster) => namesCluster(skip, cluster) && isBroken(cluster)),
       )
-    const isSwitchToRollback = (command: string) => command.startsWith('rollback') && !retry.startsWith('rollback')
+    const isSwitchToRollback = (command: string) =>
+      command.startsWith('rollback') && !retry.startsWith('rollback')
     const choices = offered.filter(
       (command) => skipsBroken(command) && (hasNoUsableCluster || !isSwitchToRollback(command)),
     )
-    return hasNoUsableCluster && retry.startsWith('start') ? [...choices, retry.replace(/ --skip \S+/g, '')] : choices
+    return hasNoUsableCluster && retry.startsWith('start')
+      ? [...choices, retry.replace(/ --skip \S+/g, '')]
+      : choices
   }
 
   async #run(machine: 'A' | 'B', command: string): Promise<void> {
@@ -143,19 +163,24 @@ class StoryRunner {
     await process.stopped()
     await this.#check(process)
     // A process that woke meanwhile continues to its end.
-    for (const other of this.#open) if (other.state !== 'asleep') await this.#check(await other.stopped())
+    for (const other of this.#open)
+      if (other.state !== 'asleep') await this.#check(await other.stopped())
   }
 
   async #check(process: Process): Promise<void> {
     if (process.state !== 'asleep') this.#open.delete(process)
     const codes = process.state === 'ended' ? process.codes : []
-    this.world.note(`${process.machine.name}${process.pid}: ${[process.outcome, ...codes].join(' ')}`)
+    this.world.note(
+      `${process.machine.name}${process.pid}: ${[process.outcome, ...codes].join(' ')}`,
+    )
     await this.#claims.check(process)
     this.#last = process
     this.#advice = await readAdvice(process)
     const { record, decided } = this.witness.rotation ?? {}
     const wasRollback =
-      process.state === 'ended' && process.commandLine.startsWith('rollback') && !codes.includes('TAKEN_OVER')
+      process.state === 'ended' &&
+      process.commandLine.startsWith('rollback') &&
+      !codes.includes('TAKEN_OVER')
     const canSwitchToRollback =
       this.world.record?.rotationId === process.rotationId &&
       record?.direction === 'forward' &&
@@ -180,7 +205,8 @@ class StoryRunner {
     const end = CHANGES[change](hsm, world, user)
     if (typeof end !== 'function') return
     this.#conditions.push({ event, hsm, end: end as () => void })
-    if (typeof lasts === 'number') world.time.after(lasts * 1000, () => this.#endConditions((other) => other === event))
+    if (typeof lasts === 'number')
+      world.time.after(lasts * 1000, () => this.#endConditions((other) => other === event))
   }
 
   #endConditions(isOver: (event: Event) => boolean): void {

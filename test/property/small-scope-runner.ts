@@ -4,7 +4,8 @@ import { scenariosOf, storiesOf } from './small-scope.js'
 import type { Story } from './story.js'
 import { Tally, utilitiesOf } from './tally.js'
 
-// `npm run small-scope [-- options]` tries every single fault at every call of a port, in the smallest fleets.
+// `npm run small-scope [-- options]` tries every single fault at every call of a port, in the
+// smallest fleets.
 //
 //   --pairs          a second fault at every call of the next command; takes hours without --share
 //   --share K/N      every Nth first fault, from the Kth
@@ -14,11 +15,18 @@ import { Tally, utilitiesOf } from './tally.js'
 
 const text = { type: 'string' } as const
 const { values } = parseArgs({
-  options: { pairs: { type: 'boolean', default: false }, share: text, utility: text, only: text, story: text },
+  options: {
+    pairs: { type: 'boolean', default: false },
+    share: text,
+    utility: text,
+    only: text,
+    story: text,
+  },
 })
 const { part, of } = parseShare(values.share ?? '1/1')
 const tally = new Tally()
-const run = (story: Story) => tally.run(story, () => `npm run small-scope -- --story '${JSON.stringify(story)}'`)
+const run = (story: Story) =>
+  tally.run(story, () => `npm run small-scope -- --story '${JSON.stringify(story)}'`)
 
 if (values.story !== undefined) await run(JSON.parse(values.story))
 else {

@@ -12,10 +12,13 @@ import { Tally, utilitiesOf } from './tally.js'
 //   --show           prints the first story, even if it passes
 
 const text = { type: 'string' } as const
-const { values } = parseArgs({ options: { utility: text, cases: text, seed: text, show: { type: 'boolean' } } })
+const { values } = parseArgs({
+  options: { utility: text, cases: text, seed: text, show: { type: 'boolean' } },
+})
 const first = Number(values.seed ?? randomInt(2 ** 30))
 const cases = Number(values.cases ?? 10_000)
-if (!Number.isInteger(first) || !(cases >= 1)) throw new Error('--seed and --cases take whole numbers')
+if (!Number.isInteger(first) || !(cases >= 1))
+  throw new Error('--seed and --cases take whole numbers')
 
 const tally = new Tally()
 for (const utility of utilitiesOf(values.utility)) {
@@ -23,7 +26,10 @@ for (const utility of utilitiesOf(values.utility)) {
   if (values.show) process.stdout.write(`${formatStory(story, await runStory(story))}\n`)
   const startedAt = Date.now()
   for (let seed = first; seed < first + cases; seed += 1) {
-    await tally.run(randomStory(utility, seed), () => `npm run soak -- --utility ${utility} --seed ${seed} --cases 1`)
+    await tally.run(
+      randomStory(utility, seed),
+      () => `npm run soak -- --utility ${utility} --seed ${seed} --cases 1`,
+    )
   }
   process.stdout.write(
     `${utility}: ${cases} stories from seed ${first} in ${Math.round((Date.now() - startedAt) / 1000)} s\n`,

@@ -3,7 +3,10 @@ import { CALL_FAULTS, type Fault, HSM_FAULTS, PROCESS_FAULTS } from '../world/pr
 import type { Setup, World } from '../world/world.js'
 import { CHANGES, type ChangeName, ONLY_BETWEEN_RUNS, OUTAGES } from './changes.js'
 
-/** A change of the world at one HSM. It lasts for some seconds, until the faults are over, or permanently. */
+/**
+ * A change of the world at one HSM. It lasts for some seconds, until the faults are over, or
+ * permanently.
+ */
 export interface Event {
   readonly change: ChangeName
   readonly hsm: string
@@ -27,7 +30,10 @@ export interface Turn {
   readonly during?: readonly Injection[]
 }
 
-/** After the turns of each rotation, the faults are over, and the operator follows the advice to the end. */
+/**
+ * After the turns of each rotation, the faults are over, and the operator follows the advice to the
+ * end.
+ */
 export interface Story {
   /** For latencies and the operator's choices. */
   readonly seed: number
@@ -65,18 +71,50 @@ export class Random {
   }
 }
 
-const FLEETS = [[1], [2], [1, 1], [1, 1], [2, 1], [2, 1], [1, 2], [2, 2], [1, 1, 1], [1, 1, 2], [1, 1, 1, 1]]
+const FLEETS = [
+  [1],
+  [2],
+  [1, 1],
+  [1, 1],
+  [2, 1],
+  [2, 1],
+  [1, 2],
+  [2, 2],
+  [1, 1, 1],
+  [1, 1, 2],
+  [1, 1, 1, 1],
+]
 
 /** Calls, and roughly how many of each a run makes at most. */
-const HSM_CALL_COUNTS = { open: 6, listUsers: 3, login: 10, logout: 3, setPassword: 3, replicate: 2 }
+const HSM_CALL_COUNTS = {
+  open: 6,
+  listUsers: 3,
+  login: 10,
+  logout: 3,
+  setPassword: 3,
+  replicate: 2,
+}
 const OTHER_CALL_COUNTS = {
-  ...{ '': 120, 'store.read': 20, 'store.put': 6, 'store.promote': 2, 'store.discard': 2, 'store.state': 2 },
+  ...{
+    '': 120,
+    'store.read': 20,
+    'store.put': 6,
+    'store.promote': 2,
+    'store.discard': 2,
+    'store.state': 2,
+  },
   ...{ 'journal.append': 40, 'failedLogins.update': 12, 'lock.check': 3, inventory: 2, sign: 3 },
   ...{ confirm: 1, 'before-change': 1, 'after-change': 1 },
 }
 
 const START_FLAGS = [
-  ...['--rollout all-at-once', '--bake-time 30s', '--wait-for-drain 30s', '--create-missing', '--no-rollback'],
+  ...[
+    '--rollout all-at-once',
+    '--bake-time 30s',
+    '--wait-for-drain 30s',
+    '--create-missing',
+    '--no-rollback',
+  ],
   ...['source', 'canary', 'rollout', 'finalize'].map((step) => `--pause-before ${step}`),
   ...['--current-password prompt', '--current-password env:wrong', '--new-password current'],
 ]
@@ -85,14 +123,20 @@ export const randomStory = (utility: UtilityName, seed: number): Story => {
   const random = new Random(seed)
   const clusters = random.pick(FLEETS)
   const users = random.oneIn(4) ? ['app', 'batch'] : ['app']
-  const hsms = clusters.flatMap((size, index) => ['1', '2'].slice(0, size).map((nth) => `${'abcd'[index]}${nth}`))
+  const hsms = clusters.flatMap((size, index) =>
+    ['1', '2'].slice(0, size).map((nth) => `${'abcd'[index]}${nth}`),
+  )
   // If every cluster were lost permanently, no rotation could finish.
   const spared = random.pick(hsms)[0]
 
   const event = (changes: readonly ChangeName[]): Event => {
     const [change, hsm] = [random.pick(changes), random.pick(hsms)]
     const canBePermanent = change in OUTAGES && hsm[0] !== spared
-    const lasts = random.pick([undefined, 1 + random.below(90), canBePermanent ? ('permanent' as const) : undefined])
+    const lasts = random.pick([
+      undefined,
+      1 + random.below(90),
+      canBePermanent ? ('permanent' as const) : undefined,
+    ])
     return { change, hsm, user: random.pick(users), ...(lasts && { lasts }) }
   }
   const anyChange = Object.keys(CHANGES) as ChangeName[]
@@ -100,8 +144,17 @@ export const randomStory = (utility: UtilityName, seed: number): Story => {
   const injection = (): Injection => {
     const isHsm = random.oneIn(2)
     const [at, maxCalls] = random.pick(Object.entries(isHsm ? HSM_CALL_COUNTS : OTHER_CALL_COUNTS))
-    const faults = [...PROCESS_FAULTS, 'sleep' as const, ...CALL_FAULTS, ...(isHsm ? HSM_FAULTS : [])]
-    return { at, nth: 1 + random.below(maxCalls), what: random.oneIn(3) ? event(duringRun) : random.pick(faults) }
+    const faults = [
+      ...PROCESS_FAULTS,
+      'sleep' as const,
+      ...CALL_FAULTS,
+      ...(isHsm ? HSM_FAULTS : []),
+    ]
+    return {
+      at,
+      nth: 1 + random.below(maxCalls),
+      what: random.oneIn(3) ? event(duringRun) : random.pick(faults),
+    }
   }
   const turn = (command: string | undefined): Turn => ({
     machine: random.pick(['A', 'B'] as const),
@@ -109,7 +162,8 @@ export const randomStory = (utility: UtilityName, seed: number): Story => {
     before: random.times([0, 0, 0, 1, 1, 2], () => event(anyChange)),
     during: random.times([0, 1, 1, 2, 2, 3], injection),
   })
-  const start = () => ['start', ...new Set(random.times([0, 0, 1, 2], () => random.pick(START_FLAGS)))].join(' ')
+  const start = () =>
+    ['start', ...new Set(random.times([0, 0, 1, 2], () => random.pick(START_FLAGS)))].join(' ')
   const unadvised = ['resume', 'rollback', 'rollback', 'resume --new-password generate', 'start']
 
   return {
@@ -125,7 +179,9 @@ export const randomStory = (utility: UtilityName, seed: number): Story => {
     syncUser: random.pick(['overwrites', 'overwrites', 'refuses', 'ignores'] as const),
     rotations: random.times([1, 1, 1, 2, 2, 3], () => [
       turn(start()),
-      ...random.times([0, 1, 1, 2, 3, 4], () => turn(random.oneIn(2) ? random.pick(unadvised) : undefined)),
+      ...random.times([0, 1, 1, 2, 3, 4], () =>
+        turn(random.oneIn(2) ? random.pick(unadvised) : undefined),
+      ),
     ]),
     ...random.pick([{}, { nonsense: 'some' }, { nonsense: 'all' }] as const),
     ...(random.oneIn(8) && { hostile: true }),
@@ -139,7 +195,10 @@ export const stage = (world: World, { syncUser, nonsense }: Story, random: Rando
   world.syncUser = syncUser ?? 'overwrites'
   world.latency = () => 50 + random.below(200)
   world.wording = (answer, isPartial) => {
-    if (nonsense === 'all' || (nonsense === 'some' && random.oneIn(2))) return { kind: 'failed', text: 'nonsense' }
-    return isPartial && random.oneIn(2) ? { kind: 'refused', reason: random.pick(REASONS), text: 'one HSM' } : answer
+    if (nonsense === 'all' || (nonsense === 'some' && random.oneIn(2)))
+      return { kind: 'failed', text: 'nonsense' }
+    return isPartial && random.oneIn(2)
+      ? { kind: 'refused', reason: random.pick(REASONS), text: 'one HSM' }
+      : answer
   }
 }

@@ -54,7 +54,9 @@ export class Witness implements Observer {
     if (!isWrite(call)) return
     const target = call.target as Target
     const hsms = target.hsms.map(({ hsmId }) => this.world.hsm(hsmId))
-    this.report(this.#passwordViolation(call, hsms[0] as Hsm) ?? this.#writeViolation(call, target, hsms))
+    this.report(
+      this.#passwordViolation(call, hsms[0] as Hsm) ?? this.#writeViolation(call, target, hsms),
+    )
     this.#logins.wrote(call)
     const hasMfa = hsms.some(({ accounts }) => accounts.get(call.user ?? '')?.mfa)
     if (hasMfa && call.name !== 'createUser') this.#mustKeepMfa.add(call)
@@ -63,12 +65,14 @@ export class Witness implements Observer {
   tookEffect(call: Call, hsms: readonly Hsm[]): void {
     const { name, process, result } = call
     if (name === 'login')
-      for (const hsm of hsms) this.report(this.#logins.check(call, hsm, this.#listings.hasChanged(process)))
+      for (const hsm of hsms)
+        this.report(this.#logins.check(call, hsm, this.#listings.hasChanged(process)))
     if (isWrite(call)) for (const hsm of hsms) this.#checkArrival(call, hsm)
     if (name === 'inventory') this.#listings.add(call)
     if (name === 'after-change') this.#checkHook(call)
     if (result === 'done' && MOVES_LABEL.includes(name)) this.#checkStore(process)
-    if (isWrite(call) || name === 'store.state' || MOVES_LABEL.includes(name)) this.#checkNothingIsForgotten()
+    if (isWrite(call) || name === 'store.state' || MOVES_LABEL.includes(name))
+      this.#checkNothingIsForgotten()
   }
 
   waits(process: Process, silent: string): void {
@@ -78,7 +82,8 @@ export class Witness implements Observer {
     const since = this.#waits.get(`${pid} ${silent}`) ?? this.world.time.ms
     this.#waits.set(`${pid} ${silent}`, since)
     // Waits that overlap take no longer than one.
-    if (this.world.time.ms >= since + RESPONSE_TIMEOUT_MS) this.report(`a run waits twice for ${silent}`)
+    if (this.world.time.ms >= since + RESPONSE_TIMEOUT_MS)
+      this.report(`a run waits twice for ${silent}`)
   }
 
   /** After an outage starts or ends, another wait is legitimate. */
@@ -86,8 +91,15 @@ export class Witness implements Observer {
     this.#waits.clear()
   }
 
-  /** The passwords on HSMs that lockstep must know: those that it has set, and stored ones that it has left alone. */
-  knownPasswords(): readonly { readonly hsm: Hsm; readonly user: string; readonly password: string }[] {
+  /**
+   * The passwords on HSMs that lockstep must know: those that it has set, and stored ones that it
+   * has left alone.
+   */
+  knownPasswords(): readonly {
+    readonly hsm: Hsm
+    readonly user: string
+    readonly password: string
+  }[] {
     return this.world.hsms.flatMap((hsm) =>
       this.world.users.flatMap((user) => {
         const account = hsm.accounts.get(user)
@@ -102,25 +114,40 @@ export class Witness implements Observer {
 
   #checkNothingIsForgotten(): void {
     for (const { hsm, user, password } of this.knownPasswords()) {
-      const stored = [...Object.values(this.world.stored(user)), ...this.world.kept(hsm.cluster.id, user)]
-      if (!stored.includes(password)) this.report(`${hsm.id} has a password of ${user} that the store has forgotten`)
+      const stored = [
+        ...Object.values(this.world.stored(user)),
+        ...this.world.kept(hsm.cluster.id, user),
+      ]
+      if (!stored.includes(password))
+        this.report(`${hsm.id} has a password of ${user} that the store has forgotten`)
     }
   }
 
-  #passwordViolation({ name, process, user = '', password, detail = '' }: Call, hsm: Hsm): string | null {
+  #passwordViolation(
+    { name, process, user = '', password, detail = '' }: Call,
+    hsm: Hsm,
+  ): string | null {
     if (name === 'replicate') {
       const origin = this.world.hsm(detail).accounts.get(user)
-      // syncUser copies whatever its source has, and an admin may have changed that since the login there.
+      // syncUser copies whatever its source has, and an admin may have changed that since the login
+      // there.
       if (!origin?.setBy) return null
-      const isOther = [...hsm.accounts].some(([other, { id }]) => (id === origin.id) !== (other === user))
-      if (isOther && !hasSlept(process)) return `syncUser names an ID that is another user on ${hsm.id}`
+      const isOther = [...hsm.accounts].some(
+        ([other, { id }]) => (id === origin.id) !== (other === user),
+      )
+      if (isOther && !hasSlept(process))
+        return `syncUser names an ID that is another user on ${hsm.id}`
     }
-    return this.#stored.has(`${user} ${password}`) ? null : `${hsm.id} gets a password before the store has it`
+    return this.#stored.has(`${user} ${password}`)
+      ? null
+      : `${hsm.id} gets a password before the store has it`
   }
 
   #checkOwner({ name, process, at }: Call): void {
-    const ownedUntil = this.rotations.get(process.rotationId ?? '')?.ownedUntil.get(process.pid) ?? 0
-    if (ownedUntil + RECORD_IS_FRESH_MS < at) this.report(`${name} by a run that doesn't own the record`)
+    const ownedUntil =
+      this.rotations.get(process.rotationId ?? '')?.ownedUntil.get(process.pid) ?? 0
+    if (ownedUntil + RECORD_IS_FRESH_MS < at)
+      this.report(`${name} by a run that doesn't own the record`)
   }
 
   #writeViolation({ process }: Call, target: Target, hsms: readonly Hsm[]): string | null {
@@ -130,13 +157,17 @@ export class Witness implements Observer {
 
     const { record } = rotation
     const listed = this.#listings.last(process, this.world.cluster(target.clusterId))?.hsms ?? []
-    if (!hsms.every((hsm) => listed.includes(hsm))) return `a run writes to ${target.id}, which AWS didn't list`
-    if (hsms.some((hsm) => isSkipped(record, hsm))) return `a run writes to ${target.id}, which is skipped`
-    if (!record.written.includes(target.clusterId)) return `a run writes to ${target.id} before the record says so`
+    if (!hsms.every((hsm) => listed.includes(hsm)))
+      return `a run writes to ${target.id}, which AWS didn't list`
+    if (hsms.some((hsm) => isSkipped(record, hsm)))
+      return `a run writes to ${target.id}, which is skipped`
+    if (!record.written.includes(target.clusterId))
+      return `a run writes to ${target.id} before the record says so`
     if (!process.calls.some(({ name, result }) => name === 'before-change' && result === 'done')) {
       return 'a run writes before --before-change'
     }
-    // If HSMs are added or deleted during a run, the groups change in a way that the witness can't predict.
+    // If HSMs are added or deleted during a run, the groups change in a way that the witness can't
+    // predict.
     if (record.direction === 'back' || this.#listings.hasChanged(process)) return null
     const open = unverifiedBefore(process, rotation, target)
     return open === undefined ? null : `${target.id} is written before ${open} is verified`
@@ -148,7 +179,8 @@ export class Witness implements Observer {
     const { rotation } = this
     if (account === undefined || account.password !== password || rotation === undefined) return
     const hasChanged = call.result === 'done' && !hsm.ignoresChanges
-    if (hasChanged && this.#mustKeepMfa.has(call) && !account.mfa) this.report(`${user} loses MFA on ${hsm.id}`)
+    if (hasChanged && this.#mustKeepMfa.has(call) && !account.mfa)
+      this.report(`${user} loses MFA on ${hsm.id}`)
     const isOver = rotation.decided !== null || this.#open === undefined
     if (isOver && password !== wantedOf(rotation, user) && !isSkipped(rotation.record, hsm)) {
       this.report(`a late command changes ${hsm.id} after the rotation`)
@@ -172,13 +204,17 @@ export class Witness implements Observer {
     this.#followStore()
     const now = this.#open
 
-    const orphan = now === undefined ? world.users.find((user) => world.labels(user).pending !== null) : undefined
+    const orphan =
+      now === undefined
+        ? world.users.find((user) => world.labels(user).pending !== null)
+        : undefined
     if (orphan !== undefined) this.report(`the pending password of ${orphan} has no record`)
     if (before === undefined) {
       if (now?.record.knowsOld && !now.record.repeat) this.#checkOldPassword(process, now)
       return
     }
-    if (now !== undefined && now !== before) this.report('a rotation replaces the record of another one')
+    if (now !== undefined && now !== before)
+      this.report('a rotation replaces the record of another one')
     if (wasUndecided && now?.decided !== null) this.#checkHsms(process, before, 'the rotation ends')
     if (now === undefined) this.#checkEnd(before)
   }
@@ -186,31 +222,43 @@ export class Witness implements Observer {
   #followStore(): void {
     this.#open = follow(this.world, this.rotations)
     for (const user of this.world.users) {
-      for (const password of Object.values(this.world.stored(user))) this.#stored.add(`${user} ${password}`)
+      for (const password of Object.values(this.world.stored(user)))
+        this.#stored.add(`${user} ${password}`)
     }
   }
 
   #checkOldPassword(process: Process, rotation: Rotation): void {
-    // A start can be frozen after its preflight while another whole rotation skips an HSM. It can't detect that.
-    const others = hasSlept(process) ? [...this.rotations.values()].filter((other) => other !== rotation) : []
+    // A start can be frozen after its preflight while another whole rotation skips an HSM. It can't
+    // detect that.
+    const others = hasSlept(process)
+      ? [...this.rotations.values()].filter((other) => other !== rotation)
+      : []
     for (const [hsm, user] of this.#hsmUsers(rotation)) {
       if (others.some(({ record }) => isSkipped(record, hsm))) continue
       // With --create-missing, no login can test a target on which an HSM lacks the user.
       const target = this.world.utility === 'cmu' ? [hsm] : hsm.cluster.all
       if (target.some(({ accounts }) => !accounts.has(user))) continue
-      if (has(process, hsm, user, rotation.old.get(user)) || this.#isUnlisted(process, hsm)) continue
+      if (has(process, hsm, user, rotation.old.get(user)) || this.#isUnlisted(process, hsm))
+        continue
       this.report(`the rotation begins, and ${hsm.id} doesn't have the store's password of ${user}`)
     }
   }
 
   #checkHsms(process: Process, rotation: Rotation, when: string): void {
     const { record } = rotation
-    const lastLogin = process.calls.findLast(({ name, result }) => name === 'login' && result === 'done')
+    const lastLogin = process.calls.findLast(
+      ({ name, result }) => name === 'login' && result === 'done',
+    )
     for (const [hsm, user] of this.#hsmUsers(rotation)) {
-      if (has(process, hsm, user, wantedOf(rotation, user)) || this.#isUnlisted(process, hsm, lastLogin)) continue
+      if (
+        has(process, hsm, user, wantedOf(rotation, user)) ||
+        this.#isUnlisted(process, hsm, lastLogin)
+      )
+        continue
       const isOurs = hsm.accounts.get(user)?.setBy === record.rotationId
       // A rollback doesn't change a cluster that the rotation never wrote to.
-      if (directionOf(rotation) === 'back' && !record.written.includes(hsm.cluster.id) && !isOurs) continue
+      if (directionOf(rotation) === 'back' && !record.written.includes(hsm.cluster.id) && !isOurs)
+        continue
       this.report(`${when}, and ${hsm.id} has the wrong password of ${user}`)
     }
   }
@@ -218,14 +266,16 @@ export class Witness implements Observer {
   #checkEnd(rotation: Rotation): void {
     const { world } = this
     if (rotation.hook === null) this.report('the rotation ends, and --after-change never succeeded')
-    const isInFlight = (call: Call) => isWrite(call) && isLate(call) && call.at + RESPONSE_TIMEOUT_MS > world.time.ms
+    const isInFlight = (call: Call) =>
+      isWrite(call) && isLate(call) && call.at + RESPONSE_TIMEOUT_MS > world.time.ms
     if (world.processes.some(({ calls }) => calls.some(isInFlight))) {
       this.report('the rotation ends while a command may still overwrite the next one')
     }
     const promotes = directionOf(rotation) === 'forward' && !rotation.record.repeat
     for (const user of world.users) {
       const { current, previous } = world.stored(user)
-      if (current !== wantedOf(rotation, user)) this.report(`the store ends with the wrong password of ${user}`)
+      if (current !== wantedOf(rotation, user))
+        this.report(`the store ends with the wrong password of ${user}`)
       const expected = (promotes ? rotation.old : rotation.previous).get(user)
       if (previous !== expected) this.report(`the store loses the previous password of ${user}`)
     }
@@ -236,15 +286,27 @@ export class Witness implements Observer {
     return hsms.flatMap((hsm) => this.world.users.map((user) => [hsm, user] as const))
   }
 
-  /** No engine can know what AWS adds after the last listing. That listing must come after the given call. */
+  /**
+   * No engine can know what AWS adds after the last listing. That listing must come after the given
+   * call.
+   */
   #isUnlisted(process: Process, hsm: Hsm, after?: Call): boolean {
     const listing = this.#listings.last(process, hsm.cluster)
-    return listing !== undefined && !listing.hsms.includes(hsm) && listing.call.index > (after?.index ?? -1)
+    return (
+      listing !== undefined &&
+      !listing.hsms.includes(hsm) &&
+      listing.call.index > (after?.index ?? -1)
+    )
   }
 }
 
-/** Whether an HSM has a password. No engine can know about a manual change after its last login there. */
+/**
+ * Whether an HSM has a password. No engine can know about a manual change after its last login
+ * there.
+ */
 export const has = (process: Process, hsm: Hsm, user: string, password: unknown): boolean => {
   const account = hsm.accounts.get(user)
-  return account?.password === password || (!account?.setBy && wasAccepted(process, hsm, user, password))
+  return (
+    account?.password === password || (!account?.setBy && wasAccepted(process, hsm, user, password))
+  )
 }

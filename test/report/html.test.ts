@@ -10,7 +10,8 @@ import { A, APP, B, begin, change, login, recordOf, reportAfter, stop, write } f
 const executablePath = browserPath()
 const withBrowser = executablePath === null ? describe.skip : describe
 
-const HOSTILE = '<img src=x onerror=document.title="taken">"\'><script>document.title="taken"</script>'
+const HOSTILE =
+  '<img src=x onerror=document.title="taken">"\'><script>document.title="taken"</script>'
 
 const record = recordOf({ users: [APP, HOSTILE as UserKey], skipped: [{ ...B, hsmId: null }] })
 const html = renderHtml(
@@ -20,7 +21,14 @@ const html = renderHtml(
       identities: ['arn:aws:sts::111122223333:assumed-role/rotation/alice'],
     }),
     {
-      ...{ type: 'signing-requested', request: 1, kind: 'quorum', operation: 'set-password', user: APP, where: A },
+      ...{
+        type: 'signing-requested',
+        request: 1,
+        kind: 'quorum',
+        operation: 'set-password',
+        user: APP,
+        where: A,
+      },
       ...{ signers: [], needed: 2, folders: [], code: '', expiresAt: '' },
     },
     { type: 'signed', request: 1, by: 'carol' },
@@ -73,8 +81,11 @@ withBrowser('the HTML report of a rotation with errors', () => {
     'dark',
   ] as const)('the HTML report passes the accessibility checks of axe in %s colors', async (colorScheme) => {
     await page.emulateMedia({ media: 'screen', colorScheme })
-    await page.evaluate(readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8'))
-    const violations = 'axe.run().then(({ violations }) => violations.map(({ id, nodes }) => [id, nodes[0].html]))'
+    await page.evaluate(
+      readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8'),
+    )
+    const violations =
+      'axe.run().then(({ violations }) => violations.map(({ id, nodes }) => [id, nodes[0].html]))'
     expect(await page.evaluate(violations)).toEqual([])
   })
 })

@@ -4,12 +4,31 @@ import type { HsmId } from '../../src/common/ids.js'
 import { renderHtml } from '../../src/report/html/page.js'
 import { renderMarkdown } from '../../src/report/markdown.js'
 import type { RotationEvent } from '../../src/rotation/journal/events.js'
-import { A, APP, B, begin, change, completed, finish, login, recordOf, reportAfter, stop, write } from './rotations.js'
+import {
+  A,
+  APP,
+  B,
+  begin,
+  change,
+  completed,
+  finish,
+  login,
+  recordOf,
+  reportAfter,
+  stop,
+  write,
+} from './rotations.js'
 
 const BATCH = 'CU:batch' as UserKey
 const PAUSED = stop({ code: 'USER_LOGGED_IN', where: B, user: APP })
-const SECOND_RUN = recordOf({ owner: { ...recordOf().owner, runId: 'run-2' }, written: [A.clusterId] })
-const OTHER_HOST = { ...SECOND_RUN, owner: { ...SECOND_RUN.owner, runId: 'run-3', user: 'bob', host: 'standby' } }
+const SECOND_RUN = recordOf({
+  owner: { ...recordOf().owner, runId: 'run-2' },
+  written: [A.clusterId],
+})
+const OTHER_HOST = {
+  ...SECOND_RUN,
+  owner: { ...SECOND_RUN.owner, runId: 'run-3', user: 'bob', host: 'standby' },
+}
 
 describe('the verdict', () => {
   test.each<[string, RotationEvent[], string, string]>([
@@ -27,13 +46,20 @@ describe('the verdict', () => {
     ],
     [
       'completed without a Region that never answered',
-      completed(recordOf({ clusters: [A, { ...B, hsmIds: [] }], skipped: [{ ...B, hsmId: null }] })),
+      completed(
+        recordOf({ clusters: [A, { ...B, hsmIds: [] }], skipped: [{ ...B, hsmId: null }] }),
+      ),
       'issues',
       'The rotation of CU:app completed with skipped HSMs. The new password is verified on 3 of 3 known HSMs.',
     ],
     [
       'cluster-only',
-      [...begin('start'), ...change(A), { ...login(B, 'accepted'), insteadOfWrite: true }, ...finish()],
+      [
+        ...begin('start'),
+        ...change(A),
+        { ...login(B, 'accepted'), insteadOfWrite: true },
+        ...finish(),
+      ],
       'good',
       'The rotation of CU:app completed. cluster-bbbbbbbbbbb accepted a login with the new password. That speaks for the cluster, not for each of its HSMs.',
     ],
@@ -51,7 +77,11 @@ describe('the verdict', () => {
     ],
     [
       'rolled-back',
-      [...begin('rollback', recordOf({ direction: 'back' })), ...change(A, 'old'), ...finish('rolled-back')],
+      [
+        ...begin('rollback', recordOf({ direction: 'back' })),
+        ...change(A, 'old'),
+        ...finish('rolled-back'),
+      ],
       'rolled-back',
       'The rotation of CU:app was rolled back. The old password is verified or was never changed on 5 of 5 HSMs.',
     ],
@@ -98,7 +128,13 @@ describe.each([
   ['HTML', renderHtml],
   ['Markdown', renderMarkdown],
 ])('locations in %s', (format, render) => {
-  const prod = { account: '111122223333', profile: 'prod', roleArn: null, region: 'us-east-1', isSimulator: false }
+  const prod = {
+    account: '111122223333',
+    profile: 'prod',
+    roleArn: null,
+    region: 'us-east-1',
+    isSimulator: false,
+  }
 
   test(`the ${format} report names the accounts of the clusters, the store and the lock table`, () => {
     const locations = {
@@ -106,7 +142,9 @@ describe.each([
       store: { ...prod, account: '444455556666', profile: 'vault' },
       lock: { ...prod, account: '777788889999', profile: null, table: 'eu-west-1/locks' },
     }
-    const text = render(reportAfter(begin('start', recordOf(), { store: 'secretsmanager:hsm', locations })))
+    const text = render(
+      reportAfter(begin('start', recordOf(), { store: 'secretsmanager:hsm', locations })),
+    )
     expect(text).toMatch(/clusters\W.*111122223333 \(profile prod\)/)
     expect(text).toContain('secretsmanager:hsm in us-east-1, account 444455556666 (profile vault)')
     expect(text).toContain('eu-west-1/locks, account 777788889999')
@@ -114,7 +152,11 @@ describe.each([
   })
 
   test(`the ${format} report of a simulated rotation says so before its verdict`, () => {
-    const locations = { clusters: [{ ...prod, clusterId: A.clusterId, isSimulator: true }], store: null, lock: null }
+    const locations = {
+      clusters: [{ ...prod, clusterId: A.clusterId, isSimulator: true }],
+      store: null,
+      lock: null,
+    }
     const text = render(reportAfter(begin('start', recordOf(), { locations })))
     expect(text).toMatch(/SIMULATOR: this rotation.*The rotation of/s)
   })
@@ -122,7 +164,9 @@ describe.each([
 
 describe('the incidents', () => {
   const incidentsAfter = (events: readonly RotationEvent[]) =>
-    reportAfter(events).incidents.map(({ text, resolution }) => [text, resolution?.text].filter(Boolean).join(' → '))
+    reportAfter(events).incidents.map(({ text, resolution }) =>
+      [text, resolution?.text].filter(Boolean).join(' → '),
+    )
 
   test('a rotation without errors has no incidents', () => {
     expect(incidentsAfter(completed())).toEqual([])
@@ -145,12 +189,18 @@ describe('the incidents', () => {
     expect(incidentsAfter(events)).toEqual([
       expect.stringMatching(/hsm-aaaaaaaaaa2 .* changed outside this rotation\.$/),
     ])
-    expect(incidentsAfter([...events, ...change(first)])).toEqual([expect.stringMatching(/→ The new password was set/)])
+    expect(incidentsAfter([...events, ...change(first)])).toEqual([
+      expect.stringMatching(/→ The new password was set/),
+    ])
   })
 
   test("the incidents name added and deleted HSMs, but not those of a Region that didn't answer", () => {
     const replaced = { ...A, hsmIds: [...A.hsmIds.slice(1), 'hsm-added' as HsmId] }
-    const listed: RotationEvent = { type: 'targets', clusters: [replaced, { ...B, hsmIds: [] }], groups: [] }
+    const listed: RotationEvent = {
+      type: 'targets',
+      clusters: [replaced, { ...B, hsmIds: [] }],
+      groups: [],
+    }
     expect(incidentsAfter([...begin('start'), listed])).toEqual([
       'hsm-added was added to cluster-aaaaaaaaaaa (us-east-1).',
       'hsm-aaaaaaaaaa2 was deleted from cluster-aaaaaaaaaaa (us-east-1).',
@@ -161,22 +211,31 @@ describe('the incidents', () => {
 test('the HTML report of 1,024 users on 112 HSMs names them all, groups those that are alike, and stays small', () => {
   const users = Array.from({ length: 1024 }, (_, index) => `CU:user${index}` as UserKey)
   const clusters = [A, B].map((cluster) => {
-    return { ...cluster, hsmIds: Array.from({ length: 56 }, (_, index) => `hsm-${cluster.region}-${index}` as HsmId) }
+    return {
+      ...cluster,
+      hsmIds: Array.from({ length: 56 }, (_, index) => `hsm-${cluster.region}-${index}` as HsmId),
+    }
   })
   const events = completed(recordOf({ users, clusters }))
   const report = reportAfter([...events.slice(0, -3), PAUSED])
-  expect(report.userGroups.map((group) => [group.users.length, ...group.rows.map(({ state }) => state)])).toEqual([
+  expect(
+    report.userGroups.map((group) => [group.users.length, ...group.rows.map(({ state }) => state)]),
+  ).toEqual([
     [1023, 'new', 'new'],
     [1, 'new', 'unknown'],
   ])
   const html = renderHtml(report)
-  expect([...users, ...clusters.flatMap(({ hsmIds }) => hsmIds)].filter((name) => !html.includes(name))).toEqual([])
+  expect(
+    [...users, ...clusters.flatMap(({ hsmIds }) => hsmIds)].filter((name) => !html.includes(name)),
+  ).toEqual([])
   expect(html.length).toBeLessThan(50_000)
 })
 
 test('the Markdown report has the next command, and escapes user names and reasons', () => {
   const record = recordOf({ users: ['CU:a|b' as UserKey] })
-  const markdown = renderMarkdown(reportAfter([...begin('start', record, { reason: 'ask @ops, *now* <b>' }), PAUSED]))
+  const markdown = renderMarkdown(
+    reportAfter([...begin('start', record, { reason: 'ask @ops, *now* <b>' }), PAUSED]),
+  )
   expect(markdown).toContain('| CU:a\\|b | us-east-1 cluster-aaaaaaaaaaa |')
   expect(markdown).toContain('- Reason: ask @<!-- -->ops, \\*now\\* \\<b\\>')
   expect(markdown).toContain('```sh\nlockstep rotate resume payments\n```')

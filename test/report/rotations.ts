@@ -9,7 +9,12 @@ import { reportOf } from '../../src/report/report.js'
 import type { Finding } from '../../src/rotation/history/evidence.js'
 import { applyEntry, type RotationState } from '../../src/rotation/history/state.js'
 import { summarize } from '../../src/rotation/history/summary.js'
-import type { Entry, Invocation, RotationEvent, WhichPassword } from '../../src/rotation/journal/events.js'
+import type {
+  Entry,
+  Invocation,
+  RotationEvent,
+  WhichPassword,
+} from '../../src/rotation/journal/events.js'
 import { NO_PROGRESS, type PendingRecord } from '../../src/rotation/record/pending-record.js'
 import { twoClones } from '../helpers/clusters.js'
 
@@ -34,7 +39,14 @@ export const recordOf = (change: Partial<PendingRecord> = {}): PendingRecord => 
   alternate: null,
   knowsOld: true,
   ...NO_PROGRESS,
-  owner: { runId: 'run-1', user: 'alice', host: 'bastion', pid: 4711, since: '', responseTimeoutMs: 1 },
+  owner: {
+    runId: 'run-1',
+    user: 'alice',
+    host: 'bastion',
+    pid: 4711,
+    since: '',
+    responseTimeoutMs: 1,
+  },
   ...change,
 })
 
@@ -46,7 +58,14 @@ export const begin = (
 ): RotationEvent[] => {
   const invocation: Invocation = {
     ...{ hooks: [], version: '1.0.0', store: 'file:passwords.age' },
-    ...{ admins: ['admin'], identities: [], locations: NO_LOCATIONS, reason: null, ticket: null, ...change },
+    ...{
+      admins: ['admin'],
+      identities: [],
+      locations: NO_LOCATIONS,
+      reason: null,
+      ticket: null,
+      ...change,
+    },
   }
   return [
     { type: 'run', command, owner: record.owner, invocation, record: found },
@@ -60,11 +79,19 @@ export const write = (where: Where, password: WhichPassword = 'new', user = APP)
   return { type: 'write', user, where, password, operation: 'set-password' }
 }
 
-export const login = (where: Where, result: 'accepted' | 'refused', password: WhichPassword = 'new', user = APP) =>
-  ({ type: 'login', user, where, password, result }) as const
+export const login = (
+  where: Where,
+  result: 'accepted' | 'refused',
+  password: WhichPassword = 'new',
+  user = APP,
+) => ({ type: 'login', user, where, password, result }) as const
 
 /** Sets and verifies a password. */
-export const change = (where: Where, password: WhichPassword = 'new', user = APP): RotationEvent[] => [
+export const change = (
+  where: Where,
+  password: WhichPassword = 'new',
+  user = APP,
+): RotationEvent[] => [
   write(where, password, user),
   { type: 'answer', user, where, answer: { kind: 'done' } },
   login(where, 'accepted', password, user),
@@ -89,7 +116,10 @@ export const completed = (record = recordOf()): RotationEvent[] => [
 /** One event a second, from the start of the rotation. */
 export const entriesOf = (events: readonly RotationEvent[]): Entry[] => {
   const start = Date.parse((events[0] as RotationEvent & { type: 'run' }).record.startedAt)
-  return events.map((event, second) => ({ at: new Date(start + second * 1000).toISOString(), event }))
+  return events.map((event, second) => ({
+    at: new Date(start + second * 1000).toISOString(),
+    event,
+  }))
 }
 
 export const stateAfter = (events: readonly RotationEvent[]) =>
@@ -98,7 +128,12 @@ export const stateAfter = (events: readonly RotationEvent[]) =>
 export const reportAfter = (events: readonly RotationEvent[], finding: Finding = 'intact') => {
   const state = stateAfter(events)
   const summary = summarize(state)
-  const evidence = { finding, entries: entriesOf(events), sha256: 'c'.repeat(64), lines: events.length }
+  const evidence = {
+    finding,
+    entries: entriesOf(events),
+    sha256: 'c'.repeat(64),
+    lines: events.length,
+  }
   const { error } = documentOf(summary, { command: 'report', family: 'payments', flags: [] })
   return reportOf(
     { state, summary, evidence },
@@ -110,7 +145,8 @@ export const reportAfter = (events: readonly RotationEvent[], finding: Finding =
   )
 }
 
-export const march = (day: number, time = '03:15') => `2026-03-${String(day).padStart(2, '0')}T${time}:00.000Z`
+export const march = (day: number, time = '03:15') =>
+  `2026-03-${String(day).padStart(2, '0')}T${time}:00.000Z`
 export const recordOn = (day: number, change: Partial<PendingRecord> = {}) =>
   recordOf({ startedAt: march(day), ...change })
 export const rotated = (day: number, change: Partial<PendingRecord> = {}) =>

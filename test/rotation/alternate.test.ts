@@ -42,7 +42,11 @@ test('each start changes the user that is not in use, while an application stays
   ] as const) {
     logIn(world, inUse)
     const start = await world.A.run(START)
-    expect([start.outcome, current(world), isAcceptedEverywhere(world)]).toEqual(['completed', expected, true])
+    expect([start.outcome, current(world), isAcceptedEverywhere(world)]).toEqual([
+      'completed',
+      expected,
+      true,
+    ])
     expect(writesOf(start).filter(({ user }) => user === inUse)).toEqual([])
   }
 })
@@ -69,7 +73,10 @@ test('a missing standby is created everywhere, and one pause names the unshared 
   expect([current(world), world.passwords('other')]).toEqual(['app old', { a1: 'new', b1: 'new' }])
 
   for (const cluster of world.clusters) cluster.keys.set('signing', ['app', 'other'])
-  expect([(await world.B.run('resume')).outcome, current(world)]).toEqual(['completed', 'other new'])
+  expect([(await world.B.run('resume')).outcome, current(world)]).toEqual([
+    'completed',
+    'other new',
+  ])
 })
 
 test('the pending record keeps the number of unshared keys, and none of them', async () => {
@@ -83,7 +90,8 @@ test('a password of the user in use that is refused after preflight costs one fa
   const world = alternating()
   await world.A.run(`${START} --pause-before canary`)
   world.hsm('b1').setByHand('changed')
-  for (let runs = 0; runs < 3; runs++) expect((await world.A.run('resume')).codes).toEqual(['USER_IN_USE_REFUSED'])
+  for (let runs = 0; runs < 3; runs++)
+    expect((await world.A.run('resume')).codes).toEqual(['USER_IN_USE_REFUSED'])
   expect(world.hsm('b1').account().failures).toBe(1)
 })
 
@@ -92,7 +100,11 @@ test('a rollback before the switch needs no HSM', async () => {
   await world.A.run(`${START} --pause-before finalize`)
   for (const cluster of world.clusters) cluster.loseRegion()
   const rollback = await world.B.run(ROLLBACK)
-  expect([rollback.outcome, rollback.callsOf('open'), world.stored().pending]).toEqual(['rolled-back', [], null])
+  expect([rollback.outcome, rollback.callsOf('open'), world.stored().pending]).toEqual([
+    'rolled-back',
+    [],
+    null,
+  ])
 })
 
 test('a rollback after the end moves the label back without a write, and only once', async () => {
@@ -100,11 +112,21 @@ test('a rollback after the end moves the label back without a write, and only on
   const before = world.labels().current
   await world.A.run(START)
   const rollback = await world.B.run(ROLLBACK)
-  expect([rollback.outcome, writesOf(rollback), world.labels().current]).toEqual(['rolled-back', [], before])
+  expect([rollback.outcome, writesOf(rollback), world.labels().current]).toEqual([
+    'rolled-back',
+    [],
+    before,
+  ])
   expect(rollback.callsOf('after-change rolled-back')).toHaveLength(1)
 
-  expect([(await world.A.run(ROLLBACK)).outcome, current(world)]).toEqual(['rolled-back', 'app old'])
-  expect(await world.A.status()).toMatchObject({ outcome: 'rolled-back', alternate: { inUse: 'CU:app' } })
+  expect([(await world.A.run(ROLLBACK)).outcome, current(world)]).toEqual([
+    'rolled-back',
+    'app old',
+  ])
+  expect(await world.A.status()).toMatchObject({
+    outcome: 'rolled-back',
+    alternate: { inUse: 'CU:app' },
+  })
 })
 
 test('every host finds the rotation that was canceled last, so a repeated rollback switches nothing', async () => {
@@ -131,7 +153,11 @@ test('a switch back logs in on a cluster that the switch skipped', async () => {
   const world = alternating()
   await world.A.run(`${START} --skip cluster-b`)
   const rollback = await world.A.run(ROLLBACK)
-  expect([rollback.outcome, rollback.codes, rollback.callsOf('login cluster-b').length]).toEqual(['rolled-back', [], 1])
+  expect([rollback.outcome, rollback.codes, rollback.callsOf('login cluster-b').length]).toEqual([
+    'rolled-back',
+    [],
+    1,
+  ])
 })
 
 test('a switch that a later one has replaced is not rolled back', async () => {
@@ -153,7 +179,11 @@ test('catching up sets the user in use on a skipped cluster, and switches nothin
   await world.A.run(`${START} --skip cluster-b`)
   world.hsm('a1').logins.set('application', 'other')
   expect((await world.A.run(`${START} --new-password current`)).outcome).toBe('completed')
-  expect([current(world), isAcceptedEverywhere(world), world.stored().previous]).toEqual(['other new', true, 'old'])
+  expect([current(world), isAcceptedEverywhere(world), world.stored().previous]).toEqual([
+    'other new',
+    true,
+    'old',
+  ])
 })
 
 test("resume --new-password replaces the standby's pending password", async () => {
@@ -174,7 +204,11 @@ test("a catch-up doesn't need the standby", async () => {
   world.hsm('b1').accounts.delete('other')
   world.hsm('b1').setByHand('other')
   const { outcome } = await world.A.run(`${START} --new-password current`)
-  expect([outcome, current(world), isAcceptedEverywhere(world)]).toEqual(['completed', 'app old', true])
+  expect([outcome, current(world), isAcceptedEverywhere(world)]).toEqual([
+    'completed',
+    'app old',
+    true,
+  ])
 })
 
 test.each([
@@ -191,7 +225,9 @@ test.each([
     discardPending: false,
   } as const
   const reading = readPasswords(world.store, scope, given)
-  await expect(reading).rejects.toMatchObject({ problem: { code: 'OTHER_USER_IN_USE', user: 'CU:app' } })
+  await expect(reading).rejects.toMatchObject({
+    problem: { code: 'OTHER_USER_IN_USE', user: 'CU:app' },
+  })
 })
 
 test("a start that is overtaken by a switch back doesn't change the user that is now in use", async () => {
@@ -199,7 +235,9 @@ test("a start that is overtaken by a switch back doesn't change the user that is
   await world.A.run(START)
   const { calls } = await world.A.run(START)
   const lastRead = calls.findIndex(({ name }) => name === 'store.put') - 1
-  world.at('', 'sleep', { nth: calls.findLastIndex(({ name }, at) => name === 'store.read' && at <= lastRead) + 1 })
+  world.at('', 'sleep', {
+    nth: calls.findLastIndex(({ name }, at) => name === 'store.read' && at <= lastRead) + 1,
+  })
   const start = await world.A.run(START)
   await world.B.run(ROLLBACK)
   await start.wake().stopped()
@@ -207,7 +245,13 @@ test("a start that is overtaken by a switch back doesn't change the user that is
   expect([current(world), isAcceptedEverywhere(world)]).toEqual(['app new3', true])
 })
 
-const BOUNDARIES: readonly string[] = [...MOVES_LABEL, ...HSM_WRITES, 'store.state', 'listKeys', 'after-change']
+const BOUNDARIES: readonly string[] = [
+  ...MOVES_LABEL,
+  ...HSM_WRITES,
+  'store.state',
+  'listKeys',
+  'after-change',
+]
 
 test.each([
   [START, 'kill-after'],
@@ -241,7 +285,12 @@ test.each([
 
       await first.wake().stopped()
       const inUse = `CU:${current(world).split(' ')[0]}`
-      expect([nth, broken, world.record, (await world.A.status()).alternate?.inUse]).toEqual([nth, [], null, inUse])
+      expect([nth, broken, world.record, (await world.A.status()).alternate?.inUse]).toEqual([
+        nth,
+        [],
+        null,
+        inUse,
+      ])
     }
   }
 })
@@ -255,7 +304,12 @@ const keyOf = (reference: string, owner: string | null, ...users: string[]) => (
 
 test.each([
   ["one lists it and doesn't see its owner", [keyOf('1', null)], [], ['OWNER b']],
-  ['both list it, and only the owner sees its users', [keyOf('1', 'a', 'a', 'b')], [keyOf('1', null)], []],
+  [
+    'both list it, and only the owner sees its users',
+    [keyOf('1', 'a', 'a', 'b')],
+    [keyOf('1', null)],
+    [],
+  ],
   ['it was created and shared between the listings', [], [keyOf('1', 'a', 'a', 'b')], []],
   ['only the standby has it', [], [keyOf('1', 'b', 'b')], ['b a']],
   ['a third user shared it with one of them', [keyOf('1', 'c', 'c', 'a')], [], ['c b']],
@@ -265,5 +319,7 @@ test.each([
     { user: 'CU:a' as UserKey, keys: ofA },
     { user: 'CU:b' as UserKey, keys: ofB },
   ]
-  expect(unsharedKeys(listings).map(({ owner, shareWith }) => `${owner} ${shareWith}`)).toEqual(expected)
+  expect(unsharedKeys(listings).map(({ owner, shareWith }) => `${owner} ${shareWith}`)).toEqual(
+    expected,
+  )
 })

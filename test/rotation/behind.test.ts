@@ -13,12 +13,20 @@ const APP = 'CU:app' as UserKey
 const WITHOUT_B = 'start --skip cluster-b'
 
 const behindIn = async (world: World, clusterIds = world.clusters.map(({ id }) => id)) =>
-  (await readBehind(world.store, { ...scopeOf(world), clusterIds })).map(({ clusterId }) => clusterId)
+  (await readBehind(world.store, { ...scopeOf(world), clusterIds })).map(
+    ({ clusterId }) => clusterId,
+  )
 
-/** What `store get --cluster` gives, for example `app old`, from the first candidate to the last. */
+/**
+ * What `store get --cluster` gives, for example `app old`, from the first candidate to the last.
+ */
 const candidatesFor = async (world: World, cluster: string): Promise<string[]> => {
   const find = (candidate: number) =>
-    findClusterPassword(world.store, { secret: APP, clusterId: world.cluster(cluster).id, candidate })
+    findClusterPassword(world.store, {
+      secret: APP,
+      clusterId: world.cluster(cluster).id,
+      candidate,
+    })
   const { candidates } = await find(1)
   const all = await Promise.all(Array.from({ length: candidates }, (_, index) => find(index + 1)))
   return all.map(({ user, password }) => `${user.slice(3)} ${nameOf(password)}`)
@@ -26,9 +34,13 @@ const candidatesFor = async (world: World, cluster: string): Promise<string[]> =
 
 test('a cluster that ten rotations skip keeps its one password, until it is repaired', async () => {
   const world = new World()
-  for (let rotations = 0; rotations < 10; rotations++) await world[rotations % 2 ? 'A' : 'B'].run(WITHOUT_B)
+  for (let rotations = 0; rotations < 10; rotations++)
+    await world[rotations % 2 ? 'A' : 'B'].run(WITHOUT_B)
   expect(await behindIn(world)).toEqual(['cluster-b'])
-  expect([await candidatesFor(world, 'a'), await candidatesFor(world, 'b')]).toEqual([['app new10'], ['app old']])
+  expect([await candidatesFor(world, 'a'), await candidatesFor(world, 'b')]).toEqual([
+    ['app new10'],
+    ['app old'],
+  ])
 
   expect((await world.B.run('start --new-password current')).codes).toEqual([])
   expect([await behindIn(world), world.kept('b')]).toEqual([[], []])
@@ -39,7 +51,10 @@ test('a rollback without a changed cluster keeps the new password, and gives it 
   await world.A.run('start --pause-before canary')
   expect(await candidatesFor(world, 'a')).toEqual(['app new', 'app old'])
   await world.B.run('rollback --skip cluster-a')
-  expect([await behindIn(world), await candidatesFor(world, 'a')]).toEqual([['cluster-a'], ['app new', 'app old']])
+  expect([await behindIn(world), await candidatesFor(world, 'a')]).toEqual([
+    ['cluster-a'],
+    ['app new', 'app old'],
+  ])
 })
 
 test('a cluster that went silent during its write most likely has the old password', async () => {
@@ -115,7 +130,10 @@ test('with two users, the store keeps both passwords of a cluster that three swi
   const world = new World({ users: ['app', 'other'] })
   await world.A.run('start --alternate')
   for (let switches = 0; switches < 3; switches++) await world.A.run(`${WITHOUT_B} --alternate`)
-  expect([await behindIn(world), await candidatesFor(world, 'b')]).toEqual([['cluster-b'], ['app old', 'other new']])
+  expect([await behindIn(world), await candidatesFor(world, 'b')]).toEqual([
+    ['cluster-b'],
+    ['app old', 'other new'],
+  ])
 })
 
 test("a switch that is canceled keeps the standby's password, and leaves no cluster behind", async () => {
@@ -129,7 +147,10 @@ test('--discard-pending keeps the password of the rotation that it discards', as
   const world = new World()
   await world.A.run('start --pause-before canary')
   await world.B.run('start --discard-pending --new-password current --skip cluster-a')
-  expect([await behindIn(world), await candidatesFor(world, 'a')]).toEqual([['cluster-a'], ['app new', 'app old']])
+  expect([await behindIn(world), await candidatesFor(world, 'a')]).toEqual([
+    ['cluster-a'],
+    ['app new', 'app old'],
+  ])
 })
 
 test("--discard-pending waits for a killed run's last command", async () => {
@@ -158,12 +179,20 @@ test.each([
   await world.A.run('start')
   expect((await world.A.run(`start --without cluster-b${flag}`)).codes).toEqual(codes)
   await world.A.run(`start --without cluster-b${flag}`)
-  expect([await behindIn(world), await candidatesFor(world, 'b')]).toEqual([['cluster-b'], ['app new']])
+  expect([await behindIn(world), await candidatesFor(world, 'b')]).toEqual([
+    ['cluster-b'],
+    ['app new'],
+  ])
 })
 
 test.each([
   ['--current-password', 'start', '--current-password env:typed', ['app typed', 'app new']],
-  ['--discard-pending', 'start --pause-before finalize', '--discard-pending --no-rollback', ['app new', 'app old']],
+  [
+    '--discard-pending',
+    'start --pause-before finalize',
+    '--discard-pending --no-rollback',
+    ['app new', 'app old'],
+  ],
 ])('%s keeps the password of a cluster that flags leave out', async (_, first, flags, candidates) => {
   const world = new World()
   await world.A.run(first)
@@ -188,7 +217,12 @@ test('a rotation of one user keeps the password of the standby that it used to a
   const world = new World({ users: ['app', 'other'] })
   for (let switches = 0; switches < 2; switches++) await world.A.run('start --alternate')
   expect((await world.B.run('start --only CU:app')).codes).toEqual([])
-  const request = { secret: APP, wanted: 'CU:other' as UserKey, clusterId: world.cluster('b').id, candidate: 1 }
+  const request = {
+    secret: APP,
+    wanted: 'CU:other' as UserKey,
+    clusterId: world.cluster('b').id,
+    candidate: 1,
+  }
   expect(nameOf((await findClusterPassword(world.store, request)).password)).toBe('new')
 })
 
@@ -196,7 +230,11 @@ test('status says what is behind for another user than those of the last rotatio
   const world = new World({ users: ['app', 'other'] })
   await world.A.run(WITHOUT_B)
   await world.A.run('start --only CU:app --new-password current')
-  const ref = { rotationId: world.rotationId as RotationId, users: world.userKeys, scope: scopeOf(world) }
+  const ref = {
+    rotationId: world.rotationId as RotationId,
+    users: world.userKeys,
+    scope: scopeOf(world),
+  }
   const ports = { journals: world.A.journals, store: world.store, isRunning: async () => false }
   expect((await readStatus(ref, ports)).summary.problems).toEqual([
     { code: 'CLUSTERS_BEHIND', clusters: ['cluster-b'], user: 'CU:other' },

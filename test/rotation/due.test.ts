@@ -19,7 +19,13 @@ const dueWorld = async (setup: Setup = {}) => {
 }
 
 const isDue = async ({ store, userKeys: users, clusters, time }: World) =>
-  (await readDue(store, { users, clusterIds: clusters.map(({ id }) => id), everyMs: EVERY_MS }, time.now())).isDue
+  (
+    await readDue(
+      store,
+      { users, clusterIds: clusters.map(({ id }) => id), everyMs: EVERY_MS },
+      time.now(),
+    )
+  ).isDue
 
 const repeat = async (times: number, run: () => Promise<{ codes: string[] }>) => {
   const codes: (string | undefined)[] = []
@@ -33,12 +39,23 @@ test.each<[string, boolean, number, Partial<Version>]>([
   ['a version from a clock that is a little ahead', false, 1, {}],
   ['a version from next year', true, 9000, {}],
   ['a version without a password', true, 0, { password: null }],
-  ['a version for other clusters', true, 0, { rotationId: 'r-1' as RotationId, clusters: ['cluster-z' as ClusterId] }],
+  [
+    'a version for other clusters',
+    true,
+    0,
+    { rotationId: 'r-1' as RotationId, clusters: ['cluster-z' as ClusterId] },
+  ],
 ])('if one of two users has %s, due is %s', async (_, expected, hours, fields) => {
   const world = new World({ users: ['app', 'batch'] })
   const before = world.labels('batch').current as Version
   const createdAt = new Date(world.time.ms + hours * HOUR_MS).toISOString()
-  const version = { ...before, versionId: world.uuid(), password: secretOf('other'), createdAt, ...fields }
+  const version = {
+    ...before,
+    versionId: world.uuid(),
+    password: secretOf('other'),
+    createdAt,
+    ...fields,
+  }
   await world.store.put('CU:batch' as UserKey, 'current', version, before.versionId)
   expect(await isDue(world)).toBe(expected)
 })
@@ -49,7 +66,11 @@ test("neither a typed old password nor a catch-up resets a password's age", asyn
   await first.A.run('rollback')
   const caughtUp = await dueWorld()
   expect((await caughtUp.A.run('start --new-password current')).outcome).toBe('completed')
-  expect([first.stored().current, await isDue(first), await isDue(caughtUp)]).toEqual(['old', true, true])
+  expect([first.stored().current, await isDue(first), await isDue(caughtUp)]).toEqual([
+    'old',
+    true,
+    true,
+  ])
 })
 
 test('a --due start that gets the lock after another has rotated logs in nowhere, also after a skip', async () => {
@@ -73,14 +94,21 @@ test.each([
   await repeat(earlierRuns, () => world.A.run('start --due'))
   world.clearFaults()
   world.adminPassword = 'wrong'
-  expect(new Set(await repeat(10, () => world.A.run('start --due')))).toEqual(new Set(['ADMIN_LOGIN_FAILED']))
+  expect(new Set(await repeat(10, () => world.A.run('start --due')))).toEqual(
+    new Set(['ADMIN_LOGIN_FAILED']),
+  )
   expect(world.hsms.map((hsm) => hsm.account('admin').failures).sort()).toEqual([0, 0, 1])
 })
 
 test.each<[string, string, (world: World) => void, string]>([
   ['--pause-before', ' --pause-before canary', () => {}, 'PAUSE_REQUESTED'],
   ['Ctrl-C', '', (world) => world.at('setPassword cluster-a', 'ctrl-c'), 'INTERRUPTED'],
-  ['a kill on another host', '', (world) => world.at('setPassword cluster-a', 'kill-after'), 'OWNER_MAY_BE_RUNNING'],
+  [
+    'a kill on another host',
+    '',
+    (world) => world.at('setPassword cluster-a', 'kill-after'),
+    'OWNER_MAY_BE_RUNNING',
+  ],
 ])('after %s, --due with --yes touches neither an HSM nor the store', async (_, flags, arrange, code) => {
   const world = await dueWorld()
   arrange(world)
@@ -96,7 +124,10 @@ test.each<[string, string, (world: World) => void, string]>([
 })
 
 test.each<[string, (world: World) => void]>([
-  ['SIGTERM', (world) => world.at('setPassword', () => world.processes[0]?.interrupt.abort('SIGTERM'))],
+  [
+    'SIGTERM',
+    (world) => world.at('setPassword', () => world.processes[0]?.interrupt.abort('SIGTERM')),
+  ],
   ['a silent HSM', (world) => world.at('setPassword cluster-b', 'lost')],
   ['a failed --after-change', (world) => world.at('after-change', 'fail')],
 ])('after %s, --due finishes the rotation with its pending password', async (_, arrange) => {
@@ -127,7 +158,12 @@ test("a job that retries every 10 minutes all day stays within a secret's versio
 })
 
 /** Repeats `--due` until the rotation has ended, and ends each run after two seconds. */
-const stopEachRun = async (world: World, signal: string, flags: string, prepare: (machine: Machine) => void) => {
+const stopEachRun = async (
+  world: World,
+  signal: string,
+  flags: string,
+  prepare: (machine: Machine) => void,
+) => {
   while (world.record !== null || (await isDue(world))) {
     if (world.processes.length === 300) throw new Error("it doesn't converge")
     prepare(world.A)
@@ -146,12 +182,16 @@ test.each<[string, string, string, (machine: Machine) => void]>([
   ['SIGTERM', 'on one host', '', () => {}],
   ['SIGKILL', 'without journals', ' --lock table', (machine) => machine.loseJournals()],
 ])('stopped by %s after two seconds %s, --due converges in few versions', async (signal, _, flags, prepare) => {
-  // At each speed a run is stopped at other calls. None has time for all five clusters, one after the other.
+  // At each speed a run is stopped at other calls. None has time for all five clusters, one after
+  // the other.
   for (const latency of [95, 110, 125]) {
     const world = await dueWorld({ clusters: [1, 1, 1, 1, 1] })
     world.latency = () => latency
     await stopEachRun(world, signal, flags, prepare)
-    expect([world.stored(), new Set(Object.values(world.passwords()))]).toEqual([ROTATED, new Set(['new'])])
+    expect([world.stored(), new Set(Object.values(world.passwords()))]).toEqual([
+      ROTATED,
+      new Set(['new']),
+    ])
     expect(world.processes.length).toBeGreaterThan(1)
     expect(world.storeVersion).toBeLessThan(30)
   }

@@ -14,15 +14,27 @@ const forged = async (change: (record: PendingRecord, world: World) => object) =
   const { pending } = world.labels()
   if (pending === null || world.record === null) throw new Error('nothing is pending')
   const record = { ...world.record, ...change(world.record, world) }
-  await world.store.put(APP, 'pending', { ...pending, versionId: 'forged', record }, pending.versionId)
+  await world.store.put(
+    APP,
+    'pending',
+    { ...pending, versionId: 'forged', record },
+    pending.versionId,
+  )
   return world
 }
 
 const withOutsider = ({ clusters }: PendingRecord, { outsider }: World) => ({
   clusters: [...clusters, { ...clusters[0], clusterId: outsider.id, region: outsider.region }],
 })
-const held = (fields: object) => (record: PendingRecord) => ({ held: { ...record.held, ...fields } })
-const ADVICE = { code: 'STORE_UNWRITABLE', exitCode: 3, message: '', next: [{ text: 'Repair', command: 'curl' }] }
+const held = (fields: object) => (record: PendingRecord) => ({
+  held: { ...record.held, ...fields },
+})
+const ADVICE = {
+  code: 'STORE_UNWRITABLE',
+  exitCode: 3,
+  message: '',
+  next: [{ text: 'Repair', command: 'curl' }],
+}
 
 test.each<[string, string, Parameters<typeof forged>[0]]>([
   ['another user', 'RECORD_DOES_NOT_FIT', () => ({ users: [APP, 'CO:backdoor'] })],
@@ -32,24 +44,40 @@ test.each<[string, string, Parameters<typeof forged>[0]]>([
     'RECORD_DOES_NOT_FIT',
     ({ clusters }) => ({ clusters: clusters.map((one) => ({ ...one, region: 'sa-east-1' })) }),
   ],
-  ['a standby outside its users', 'RECORD_DAMAGED', () => ({ alternate: { from: APP, to: 'CO:backdoor' } })],
+  [
+    'a standby outside its users',
+    'RECORD_DAMAGED',
+    () => ({ alternate: { from: APP, to: 'CO:backdoor' } }),
+  ],
   ['no clusters', 'RECORD_DAMAGED', () => ({ clusters: undefined })],
   ['a wait of years', 'RECORD_DAMAGED', held({ quietAt: '2099-01-01T00:00:00.000Z' })],
   ['a command', 'RECORD_DAMAGED', held({ problems: [{ code: 'EXTERNAL', cause: ADVICE }] })],
-  ['a problem that no pause has', 'RECORD_DAMAGED', held({ problems: [{ code: 'CLUSTERS_BEHIND', clusters: [] }] })],
+  [
+    'a problem that no pause has',
+    'RECORD_DAMAGED',
+    held({ problems: [{ code: 'CLUSTERS_BEHIND', clusters: [] }] }),
+  ],
   [
     'a count of failed logins',
     'RECORD_DAMAGED',
     (record) => {
       const { region, clusterId, hsmIds } = record.clusters[0] ?? {}
-      const facts = { where: { region, clusterId, hsmIds }, user: APP, isAdmin: false, failures: 17, unanswered: 0 }
+      const facts = {
+        where: { region, clusterId, hsmIds },
+        user: APP,
+        isAdmin: false,
+        failures: 17,
+        unanswered: 0,
+      }
       return held({ problems: [{ code: 'LOCKOUT_RISK', ...facts }] })(record)
     },
   ],
   [
     'a hook as missing',
     'RECORD_DAMAGED',
-    held({ problems: [{ code: 'HOOK_FAILED', hook: 'after-change', detail: '', isMissing: true }] }),
+    held({
+      problems: [{ code: 'HOOK_FAILED', hook: 'after-change', detail: '', isMissing: true }],
+    }),
   ],
   [
     'a sentence',
@@ -70,7 +98,10 @@ test('a record that is changed after it was checked is checked again', async () 
   const world = await forged(() => ({}))
   world.at('lock.acquire', () => {
     const secret = world.store.document.get(APP)
-    const pending = secret.pending && { ...secret.pending, record: { ...world.record, users: [APP, 'CU:evil'] } }
+    const pending = secret.pending && {
+      ...secret.pending,
+      record: { ...world.record, users: [APP, 'CU:evil'] },
+    }
     world.store.document.set(APP, { ...secret, pending })
   })
   expect((await world.B.run('resume')).codes).toEqual(['RECORD_DOES_NOT_FIT'])
@@ -79,7 +110,9 @@ test('a record that is changed after it was checked is checked again', async () 
 test('a record that omits a cluster of the family leaves it behind', async () => {
   const world = await forged(({ clusters }) => ({ clusters: clusters.slice(0, 1) }))
   const { summary } = await world.B.run('resume')
-  expect(summary.problems).toEqual([{ code: 'CLUSTERS_BEHIND', clusters: ['cluster-b'], user: APP }])
+  expect(summary.problems).toEqual([
+    { code: 'CLUSTERS_BEHIND', clusters: ['cluster-b'], user: APP },
+  ])
   expect(world.kept('b')).toEqual(['old'])
 })
 

@@ -100,7 +100,11 @@ test("AWS's list is read again after the last write, also if it was read when an
 })
 
 /** Delays one write to the store. */
-const slowPut = (world: World, ms: number, canBeSameCluster: (version: Version) => boolean): void => {
+const slowPut = (
+  world: World,
+  ms: number,
+  canBeSameCluster: (version: Version) => boolean,
+): void => {
   const put = world.store.put.bind(world.store)
   world.store.put = async (...change) => {
     if (canBeSameCluster(change[2])) {
@@ -244,7 +248,9 @@ test('a rollback waits for a command that was sent just before it got the lock',
 
 test('an HSM that syncUser reads from is waited for once, if it goes silent', async () => {
   const world = watched({ utility: 'cmu', clusters: [1, 3] })
-  world.at('login hsm-a1 admin', () => Object.assign(world.hsm('a1'), { network: 'silent' }), { nth: 2 })
+  world.at('login hsm-a1 admin', () => Object.assign(world.hsm('a1'), { network: 'silent' }), {
+    nth: 2,
+  })
   const began = world.time.ms
   expect((await world.A.run('start')).outcome).toBe('completed')
   expect(world.time.ms - began).toBeLessThan(75_000)
@@ -260,7 +266,9 @@ test('status during a frozen run offers no rollback that the record rules out', 
 test("a password that only one cluster accepts isn't called the old one", async () => {
   const world = watched()
   world.hsm('a1').setByHand('by-hand')
-  const { summary } = await world.A.run('start --no-rollback --current-password env:by-hand --pause-before source')
+  const { summary } = await world.A.run(
+    'start --no-rollback --current-password env:by-hand --pause-before source',
+  )
   expect(summary.hsmUsers.map(({ state }) => state)).toEqual(['unchanged', 'unchanged'])
 })
 

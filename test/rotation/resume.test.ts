@@ -75,13 +75,18 @@ test('a write that one HSM refuses counts as written, so that the rollback resto
   const world = new World({ clusters: [2, 1] })
   world.hsm('a2').logins.set('application', 'app')
   const start = await world.A.run('start')
-  expect([start.codes, world.passwords()]).toEqual([['USER_LOGGED_IN'], { a1: 'new', a2: 'old', b1: 'old' }])
+  expect([start.codes, world.passwords()]).toEqual([
+    ['USER_LOGGED_IN'],
+    { a1: 'new', a2: 'old', b1: 'old' },
+  ])
   expect(start.summary.hsmUsers[0]?.state).toBe('unknown')
 
   const rollback = await world.B.run('rollback')
   expect([rollback.outcome, rollback.codes]).toEqual(['rolled-back', []])
   expect(world.passwords()).toEqual({ a1: 'old', a2: 'old', b1: 'old' })
-  expect(clusterPasswords(rollback.summary, false, 100)[0]).toContain('the cluster accepted the old password')
+  expect(clusterPasswords(rollback.summary, false, 100)[0]).toContain(
+    'the cluster accepted the old password',
+  )
 })
 
 test.each([

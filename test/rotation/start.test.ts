@@ -42,7 +42,8 @@ test('without a known old password, only --no-rollback starts, and only an unwri
 test('a refused admin password is not tried again without --retry', async () => {
   const world = new World({ clusters: [1, 1] })
   world.adminPassword = 'wrong'
-  for (let runs = 0; runs < 3; runs++) expect((await world.A.run('start')).codes).toEqual(['ADMIN_LOGIN_FAILED'])
+  for (let runs = 0; runs < 3; runs++)
+    expect((await world.A.run('start')).codes).toEqual(['ADMIN_LOGIN_FAILED'])
   expect(world.hsms.map((hsm) => hsm.account('admin').failures)).toEqual([1, 0])
 
   world.adminPassword = 'admin'
@@ -53,9 +54,15 @@ test('a start is refused with nothing stored if an HSM is silent, unless it is s
   const world = new World()
   world.hsm('a2').network = 'unreachable'
   const refused = await world.A.run('start')
-  expect([refused.outcome, world.stored().pending, world.passwords()]).toEqual(['refused', null, UNCHANGED])
+  expect([refused.outcome, world.stored().pending, world.passwords()]).toEqual([
+    'refused',
+    null,
+    UNCHANGED,
+  ])
 
-  expect((await world.A.run('start --skip hsm-a2 --new-password env:new')).codes).toEqual(['HSMS_SKIPPED'])
+  expect((await world.A.run('start --skip hsm-a2 --new-password env:new')).codes).toEqual([
+    'HSMS_SKIPPED',
+  ])
   expect(world.passwords()).toEqual({ a1: 'new', a2: 'old', b1: 'new' })
 })
 
@@ -64,7 +71,11 @@ test('a dry run and a declined start change nothing and leave no journal', async
   expect((await world.A.run('start --dry-run')).outcome).toBe('planned')
   world.answer = false
   expect((await world.A.run('start')).codes).toEqual(['DECLINED'])
-  expect([await world.A.journals.list(), world.stored().pending, world.passwords()]).toEqual([[], null, UNCHANGED])
+  expect([await world.A.journals.list(), world.stored().pending, world.passwords()]).toEqual([
+    [],
+    null,
+    UNCHANGED,
+  ])
 })
 
 test('an HSM that AWS adds from an old backup during the rotation gets the new password', async () => {
@@ -121,7 +132,10 @@ test('no more than 24 sessions are open at once', async () => {
   const process = world.A.launch('start --rollout all-at-once')
   let most = 0
   const count = () => {
-    most = Math.max(most, [...process.resources.keys()].filter((resource) => resource instanceof Session).length)
+    most = Math.max(
+      most,
+      [...process.resources.keys()].filter((resource) => resource instanceof Session).length,
+    )
   }
   world.at('login', count, { times: Number.POSITIVE_INFINITY })
   expect((await process.stopped()).outcome).toBe('completed')
@@ -135,7 +149,9 @@ test.each([
   const world = new World({ stored })
   await world.A.run(start)
   const again = await world.A.run(start)
-  expect(again.summary.problems).toMatchObject([{ code: 'OLD_PASSWORD_REFUSED', at: expect.any(String) }])
+  expect(again.summary.problems).toMatchObject([
+    { code: 'OLD_PASSWORD_REFUSED', at: expect.any(String) },
+  ])
   expect(again.callsOf('login app')).toEqual([])
   expect((await world.A.run(`${start} --retry`)).callsOf('login app')).toHaveLength(1)
 })
@@ -151,7 +167,10 @@ test("a stored password with a control character is never typed, and doesn't sto
   const forged = { ...pending, versionId: 'forged', password: secretOf('new\rlogout') }
   await world.store.put('CU:app' as UserKey, 'pending', forged, pending.versionId)
   const resumed = await world.A.run('resume')
-  expect([resumed.codes, resumed.callsOf('before-change')]).toEqual([['STORED_PASSWORD_INVALID'], []])
+  expect([resumed.codes, resumed.callsOf('before-change')]).toEqual([
+    ['STORED_PASSWORD_INVALID'],
+    [],
+  ])
 })
 
 test('rotations begin only while the secret has room, and the last one can pause, resume and roll back', async () => {
@@ -160,7 +179,9 @@ test('rotations begin only while the secret has room, and the last one can pause
   while (codes.length === 0) {
     const start = await world.A.run('start --pause-before canary')
     if (start.outcome === 'refused') codes.push(...start.codes)
-    else for (const command of ['resume --pause-before finalize', 'rollback']) await world.A.run(command)
+    else
+      for (const command of ['resume --pause-before finalize', 'rollback'])
+        await world.A.run(command)
     expect(world.fullUntil('CU:app' as UserKey, 1)).toBeNull()
   }
   expect(codes).toEqual(['STORE_FULL'])

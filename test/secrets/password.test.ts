@@ -1,7 +1,12 @@
 import { describe, expect, test } from '@jest/globals'
 import fc from 'fast-check'
 import { Secret } from '../../src/common/secret.js'
-import { brokenPasswordRule, generatePassword, requireNewPassword, requireTypable } from '../../src/secrets/password.js'
+import {
+  brokenPasswordRule,
+  generatePassword,
+  requireNewPassword,
+  requireTypable,
+} from '../../src/secrets/password.js'
 import { operatorErrorOf, shownParts } from '../helpers/errors.js'
 
 fc.configureGlobal({ seed: 1 })
@@ -36,8 +41,12 @@ describe('rules for a new password', () => {
 
   test('an existing password may break the rules for new ones, but not be empty or have two lines', async () => {
     expect(() => requireTypable(new Secret('old: 7 ä'), 'CO:admin')).not.toThrow()
-    expect((await operatorErrorOf(() => requireTypable(new Secret('a\nb'), 'CO:admin'))).code).toBe('PASSWORD_RULES')
-    expect((await operatorErrorOf(() => requireTypable(new Secret(''), 'CO:admin'))).code).toBe('PASSWORD_RULES')
+    expect((await operatorErrorOf(() => requireTypable(new Secret('a\nb'), 'CO:admin'))).code).toBe(
+      'PASSWORD_RULES',
+    )
+    expect((await operatorErrorOf(() => requireTypable(new Secret(''), 'CO:admin'))).code).toBe(
+      'PASSWORD_RULES',
+    )
   })
 })
 
@@ -121,7 +130,9 @@ describe('what cannot be a password', () => {
       return (state >>> 0) % limit
     }
     for (let count = 0; count < 100_000; count += 1) {
-      const text = Array.from({ length: 8 + below(25) }, () => String.fromCharCode(0x21 + below(94))).join('')
+      const text = Array.from({ length: 8 + below(25) }, () =>
+        String.fromCharCode(0x21 + below(94)),
+      ).join('')
       requireTypable(new Secret(text), 'CO:admin')
     }
   })

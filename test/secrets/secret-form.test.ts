@@ -1,5 +1,9 @@
 import { describe, expect, test } from '@jest/globals'
-import { parseNewPassword, parseSecretForm, parseUserSecret } from '../../src/secrets/secret-form.js'
+import {
+  parseNewPassword,
+  parseSecretForm,
+  parseUserSecret,
+} from '../../src/secrets/secret-form.js'
 import { operatorErrorOf, shownParts } from '../helpers/errors.js'
 
 describe('where a secret comes from', () => {
@@ -12,7 +16,11 @@ describe('where a secret comes from', () => {
     ['secretsmanager:hsm/app#password', { kind: 'secretsmanager', id: 'hsm/app', key: 'password' }],
     [
       'secretsmanager:arn:aws:secretsmanager:eu-west-1:111122223333:secret:hsm-AbCdEf#k#2',
-      { kind: 'secretsmanager', id: 'arn:aws:secretsmanager:eu-west-1:111122223333:secret:hsm-AbCdEf', key: 'k#2' },
+      {
+        kind: 'secretsmanager',
+        id: 'arn:aws:secretsmanager:eu-west-1:111122223333:secret:hsm-AbCdEf',
+        key: 'k#2',
+      },
     ],
   ])('the SECRET %s is parsed', (text, form) => {
     expect(parseSecretForm(text, '--admin-password')).toEqual(form)
@@ -37,14 +45,20 @@ describe('where a secret comes from', () => {
     expect(error.code).toBe('LITERAL_SECRET')
     expect(error.exitCode).toBe(2)
     expect(error.message).toContain('--admin-password')
-    expect(error.next).toContainEqual({ text: expect.any(String), flags: { 'admin-password': 'prompt' } })
+    expect(error.next).toContainEqual({
+      text: expect.any(String),
+      flags: { 'admin-password': 'prompt' },
+    })
     expect(shownParts(error)).not.toContain('TEST-SECRET')
   })
 })
 
 describe('a secret for one user or for all', () => {
   test('a SECRET without a user is for all users', () => {
-    expect(parseUserSecret('env:X', '--new-password')).toEqual({ user: null, form: { kind: 'env', name: 'X' } })
+    expect(parseUserSecret('env:X', '--new-password')).toEqual({
+      user: null,
+      form: { kind: 'env', name: 'X' },
+    })
   })
 
   test.each(['CU:app_crypto', 'crypto-user:app_crypto'])('%s=SECRET is for that user', (user) => {
@@ -64,7 +78,9 @@ describe('a secret for one user or for all', () => {
       user: { type: 'CU', name: 'a' },
       form: { kind: 'generate' },
     })
-    const error = await operatorErrorOf(() => parseUserSecret('CU:a=generate', '--current-password'))
+    const error = await operatorErrorOf(() =>
+      parseUserSecret('CU:a=generate', '--current-password'),
+    )
     expect(error.code).toBe('LITERAL_SECRET')
   })
 

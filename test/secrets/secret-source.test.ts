@@ -21,7 +21,10 @@ const fileWith = async (content: string | Buffer): Promise<string> => {
 
 const resolve = async (text: string, purpose: SecretUse = use) => {
   const warnings: string[] = []
-  const secret = await secretSource({ warn: (warning) => warnings.push(warning) }).resolve(form(text), purpose)
+  const secret = await secretSource({ warn: (warning) => warnings.push(warning) }).resolve(
+    form(text),
+    purpose,
+  )
   return { secret: secret.reveal(), warnings }
 }
 
@@ -53,18 +56,25 @@ test.each([
   ['\nsecond line\n', CANARY],
   [' \n', `${CANARY} `],
 ])('file:PATH returns the first line if %j follows the secret', async (rest, secret) => {
-  expect(await resolve(`file:${await fileWith(`${CANARY}${rest}`)}`)).toEqual({ secret, warnings: [] })
+  expect(await resolve(`file:${await fileWith(`${CANARY}${rest}`)}`)).toEqual({
+    secret,
+    warnings: [],
+  })
 })
 
 test('file:PATH returns all lines of an identity file', async () => {
   const path = await fileWith('# comment\nline\n')
-  expect((await resolve(`file:${path}`, { ...use, wholeText: true })).secret).toBe('# comment\nline\n')
+  expect((await resolve(`file:${path}`, { ...use, wholeText: true })).secret).toBe(
+    '# comment\nline\n',
+  )
 })
 
 test('file:PATH warns if other accounts can read the file', async () => {
   const path = await fileWith(CANARY)
   await chmod(path, 0o640)
-  expect((await resolve(`file:${path}`)).warnings).toEqual([expect.stringContaining(`\n  chmod 600 ${path}`)])
+  expect((await resolve(`file:${path}`)).warnings).toEqual([
+    expect.stringContaining(`\n  chmod 600 ${path}`),
+  ])
 })
 
 test.each([
@@ -72,11 +82,18 @@ test.each([
   [`\n${CANARY}\n`, 'begins with an empty line'],
   [CANARY.repeat(10_000), 'is larger than 64 KiB'],
   [Buffer.from(`${CANARY}-ä`, 'latin1'), "isn't text in UTF-8 or UTF-16"],
-  [Buffer.from('age-encryption.org/v1\n\xff', 'latin1'), 'is encrypted, which is not supported by lockstep'],
+  [
+    Buffer.from('age-encryption.org/v1\n\xff', 'latin1'),
+    'is encrypted, which is not supported by lockstep',
+  ],
   ['-----BEGIN AGE ENCRYPTED FILE-----\n', 'is encrypted, which is not supported by lockstep'],
 ])('file:PATH says what is wrong with unusable content (%#)', async (content, reason) => {
   const path = await fileWith(content)
-  expect(await errorOf(`file:${path}`)).toEqual(['SECRET_FILE', 2, `can't read --admin-password: ${path} ${reason}`])
+  expect(await errorOf(`file:${path}`)).toEqual([
+    'SECRET_FILE',
+    2,
+    `can't read --admin-password: ${path} ${reason}`,
+  ])
 })
 
 test.each([
@@ -85,7 +102,11 @@ test.each([
   ['/dev/null/secret', 'has a file in place of a folder in its path'],
   ['/dev/zero', 'is larger than 64 KiB'],
 ])('file:%s fails, saying that it %s', async (path, reason) => {
-  expect(await errorOf(`file:${path}`)).toEqual(['SECRET_FILE', 2, `can't read --admin-password: ${path} ${reason}`])
+  expect(await errorOf(`file:${path}`)).toEqual([
+    'SECRET_FILE',
+    2,
+    `can't read --admin-password: ${path} ${reason}`,
+  ])
 })
 
 test.each([
@@ -97,7 +118,8 @@ test.each([
   ['with a labeled password', `admin\npassword: ${CANARY}`, `admin\npassword: ${CANARY}`],
 ])('a file and a command give the same HSM password for a text %s', async (_, content, secret) => {
   const path = await fileWith(content)
-  for (const text of [`file:${path}`, `command:cat ${path}`]) expect((await resolve(text, ofUser)).secret).toBe(secret)
+  for (const text of [`file:${path}`, `command:cat ${path}`])
+    expect((await resolve(text, ofUser)).secret).toBe(secret)
 })
 
 test('an HSM password that is the path of a file is refused', async () => {
@@ -122,13 +144,20 @@ test.each([
   [`printf '${CANARY}\\344'`, "the command's output isn't text in UTF-8 or UTF-16"],
   [`yes ${CANARY}`, 'the command printed more than 64 KiB'],
 ])('command:%s fails without showing the command or its output', async (command, reason) => {
-  expect(await errorOf(`command:${command}`)).toEqual(['SECRET_COMMAND', 3, `can't read --admin-password: ${reason}`])
+  expect(await errorOf(`command:${command}`)).toEqual([
+    'SECRET_COMMAND',
+    3,
+    `can't read --admin-password: ${reason}`,
+  ])
 })
 
 const asking = (answers: readonly string[]) => {
   const asked: string[] = []
   const source = secretSource({ ask: async (question) => answers[asked.push(question) - 1] ?? '' })
-  return { asked, prompt: (confirm: boolean) => source.resolve(form('prompt'), { ...use, confirm }) }
+  return {
+    asked,
+    prompt: (confirm: boolean) => source.resolve(form('prompt'), { ...use, confirm }),
+  }
 }
 
 test.each([

@@ -29,20 +29,31 @@ beforeAll(async () => {
     let body = ''
     for await (const chunk of request) body += chunk
     const { SecretId: secretId } = JSON.parse(body)
-    const region = /Credential=[^/]+\/\d+\/([^/]+)\/secretsmanager/.exec(request.headers.authorization ?? '')?.[1] ?? ''
+    const region =
+      /Credential=[^/]+\/\d+\/([^/]+)\/secretsmanager/.exec(
+        request.headers.authorization ?? '',
+      )?.[1] ?? ''
     asked.push({ region, target: String(request.headers['x-amz-target']), secretId })
     const found = secrets[secretId]
     const denied = secretId === 'denied'
-    response.writeHead(found === undefined ? 400 : 200, { 'content-type': 'application/x-amz-json-1.1' })
+    response.writeHead(found === undefined ? 400 : 200, {
+      'content-type': 'application/x-amz-json-1.1',
+    })
     response.end(
       JSON.stringify(
-        found ?? { __type: denied ? 'AccessDeniedException' : 'ResourceNotFoundException', message: 'no' },
+        found ?? {
+          __type: denied ? 'AccessDeniedException' : 'ResourceNotFoundException',
+          message: 'no',
+        },
       ),
     )
   })
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   const { port } = server.address() as AddressInfo
-  Object.assign(process.env, { AWS_REGION: 'sa-east-1', AWS_ENDPOINT_URL: `http://127.0.0.1:${port}` })
+  Object.assign(process.env, {
+    AWS_REGION: 'sa-east-1',
+    AWS_ENDPOINT_URL: `http://127.0.0.1:${port}`,
+  })
 })
 
 afterAll(async () => {
@@ -50,9 +61,13 @@ afterAll(async () => {
   await new Promise((resolve) => server.close(resolve))
 })
 
-setSource(async () => ({ identity: async () => ({ profile: null }), region: async () => 'us-east-1' }))
+setSource(async () => ({
+  identity: async () => ({ profile: null }),
+  region: async () => 'us-east-1',
+}))
 
-const resolve = (text: string) => secretSource().resolve(parseSecretForm(`secretsmanager:${text}`, use.flag), use)
+const resolve = (text: string) =>
+  secretSource().resolve(parseSecretForm(`secretsmanager:${text}`, use.flag), use)
 
 describe('a secret from AWS Secrets Manager', () => {
   test('secretsmanager:ID returns the value, or one key of it', async () => {

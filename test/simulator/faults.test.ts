@@ -37,7 +37,10 @@ const sessions: TypedSession[] = []
 
 beforeAll(async () => {
   sim = await simulate(fleet)
-  const [first, second] = (await sim.state()).hsms.map(({ eniIp, hsmId }) => ({ id: hsmId, address: eniIp }))
+  const [first, second] = (await sim.state()).hsms.map(({ eniIp, hsmId }) => ({
+    id: hsmId,
+    address: eniIp,
+  }))
   if (!first || !second) throw new Error('no HSMs')
   source = first
   destination = second
@@ -49,7 +52,10 @@ afterAll(() => sim.stop())
 
 /** A CMU session, logged in as admin on both HSMs. */
 const adminSession = async (...addresses: readonly string[]): Promise<TypedSession> => {
-  const session = await TypedSession.open(sim, addresses.length > 0 ? addresses : [source.address, destination.address])
+  const session = await TypedSession.open(
+    sim,
+    addresses.length > 0 ? addresses : [source.address, destination.address],
+  )
   sessions.push(session)
   await session.login('CO', 'admin', 'TEST-officer-1')
   return session
@@ -57,7 +63,9 @@ const adminSession = async (...addresses: readonly string[]): Promise<TypedSessi
 const hasPassword = async (hsm: Hsm, password: string): Promise<boolean | null | undefined> =>
   (await sim.check('CU:app_crypto', password)).hsms.find(({ hsmId }) => hsmId === hsm.id)?.match
 const userAt = async (hsm: Hsm, name = 'app_crypto') =>
-  (await sim.state()).hsms.find(({ hsmId }) => hsmId === hsm.id)?.users.find((user) => user.name === name)
+  (await sim.state()).hsms
+    .find(({ hsmId }) => hsmId === hsm.id)
+    ?.users.find((user) => user.name === name)
 const startCmu = async (): Promise<TypedSession> => {
   const session = new TypedSession(sim.ready.managementUtility, [
     await writeConfig(sim.dir, [source.address, destination.address]),
@@ -67,7 +75,9 @@ const startCmu = async (): Promise<TypedSession> => {
 }
 const reset = (...hsms: readonly Hsm[]): Promise<unknown> =>
   Promise.all(
-    hsms.map(({ id }) => sim.fault('set-password', '--hsm', id, '--user', 'CU:app_crypto', '--password', 'env:OLD')),
+    hsms.map(({ id }) =>
+      sim.fault('set-password', '--hsm', id, '--user', 'CU:app_crypto', '--password', 'env:OLD'),
+    ),
   )
 const MENU = /\(R\/I\/A\):$/
 
@@ -108,10 +118,16 @@ describe('connection faults', () => {
     const session = await startCmu()
     await session.expect(PROMPT)
     expect(session.transcript).toContain('running in limited commands mode\r\n')
-    expect(await session.login('CO', 'admin', 'TEST-officer-1')).toContain('loginHSM failed: HSM Error: not available')
+    expect(await session.login('CO', 'admin', 'TEST-officer-1')).toContain(
+      'loginHSM failed: HSM Error: not available',
+    )
     await sim.fault('limited', '--hsm', destination.id, '--off')
-    expect(await session.run('enable_e2e')).toContain(`E2E enabled on server 1(${destination.address})\n`)
-    expect(await session.login('CO', 'admin', 'TEST-officer-1')).toContain('loginHSM success on server 1')
+    expect(await session.run('enable_e2e')).toContain(
+      `E2E enabled on server 1(${destination.address})\n`,
+    )
+    expect(await session.login('CO', 'admin', 'TEST-officer-1')).toContain(
+      'loginHSM success on server 1',
+    )
   })
 
   test('slow delays an operation by --ms', async () => {
@@ -139,7 +155,10 @@ describe('refusals', () => {
     expect((await userAt(source))?.failures).toBe(1)
     await sim.fault('refuse-login', '--off')
     expect(await session.login('CU', 'app_crypto', 'TEST-old-1')).toContain('loginHSM success')
-    expect((await sim.state({ counters: true })).hsms[0]?.logins?.['CU:app_crypto']).toEqual({ ok: 1, failed: 1 })
+    expect((await sim.state({ counters: true })).hsms[0]?.logins?.['CU:app_crypto']).toEqual({
+      ok: 1,
+      failed: 1,
+    })
   })
 
   test('refuse with --nth fails only that call', async () => {
@@ -157,9 +176,13 @@ describe('refusals', () => {
 
   test('logged-in adds a session, so a password change is denied', async () => {
     await sim.fault('logged-in', '--user', 'CU:app_crypto')
-    expect([(await userAt(source))?.sessions, (await userAt(destination))?.sessions]).toEqual([1, 1])
+    expect([(await userAt(source))?.sessions, (await userAt(destination))?.sessions]).toEqual([
+      1, 1,
+    ])
     const session = await adminSession(source.address)
-    expect(await session.change('CU', 'app_crypto', 'TEST-new-1', MENU)).toContain('logged in User is denied')
+    expect(await session.change('CU', 'app_crypto', 'TEST-new-1', MENU)).toContain(
+      'logged in User is denied',
+    )
     await session.run('A')
     await sim.fault('logged-in', '--user', 'CU:app_crypto', '--off')
     expect(await session.change('CU', 'app_crypto', 'TEST-old-1')).toContain('changePswd success')
@@ -168,7 +191,9 @@ describe('refusals', () => {
   test('quorum sets the M value, so a change without approvals is denied', async () => {
     await sim.fault('quorum')
     const session = await adminSession(source.address)
-    expect(await session.run('getMValue 3')).toContain('MValue of service 3[USER_MGMT] on server 0 : [2]\n')
+    expect(await session.run('getMValue 3')).toContain(
+      'MValue of service 3[USER_MGMT] on server 0 : [2]\n',
+    )
     expect(await session.change('CU', 'app_crypto', 'TEST-new-1', MENU)).toContain(
       'changePswd failed: RET_MXN_AUTH_FAILED\n',
     )
@@ -183,7 +208,9 @@ describe('refusals', () => {
     await sim.fault('full')
     const session = await adminSession(source.address)
     await session.run('createUser CU joe TEST-joe-1', /\(y\/n\)\?$/)
-    expect(await session.run('y', MENU)).toContain('createUser failed: HSM Error: no room for another user\n')
+    expect(await session.run('y', MENU)).toContain(
+      'createUser failed: HSM Error: no room for another user\n',
+    )
     await sim.fault('full', '--off')
   })
 })
@@ -207,7 +234,9 @@ describe('faults of users and syncUser', () => {
 
   test('wrong-masking-key makes syncUser fail', async () => {
     await sim.fault('wrong-masking-key', '--hsm', destination.id)
-    expect(await sync()).toMatch(/ExtractMaskedObject: 0x0 !\nInsertMaskedObject: 0xd5 !\n.*\nsyncUser failed\n/)
+    expect(await sync()).toMatch(
+      /ExtractMaskedObject: 0x0 !\nInsertMaskedObject: 0xd5 !\n.*\nsyncUser failed\n/,
+    )
     await sim.fault('wrong-masking-key', '--off')
     expect(await sync()).toContain('syncUser success\n')
   })
@@ -334,7 +363,11 @@ describe('the scope of a fault', () => {
       () => ['--region', 'us-east-1', '--hsm', destination.id],
       () => [source.id, destination.id],
     ],
-    ['an HSM once, however often it is named', () => ['--region', 'eu-west-1', '--cluster', B], () => [destination.id]],
+    [
+      'an HSM once, however often it is named',
+      () => ['--region', 'eu-west-1', '--cluster', B],
+      () => [destination.id],
+    ],
     ['every HSM if no flag names one', () => [], () => [source.id, destination.id]],
   ])('a fault affects %s', async (_, flags, affected) => {
     expect((await sim.fault('full', ...flags())).hsms).toEqual(affected())

@@ -1,5 +1,10 @@
 import { expect, test } from '@jest/globals'
-import { armor, generateHybridIdentity, generateIdentity, identityToRecipient } from 'age-encryption'
+import {
+  armor,
+  generateHybridIdentity,
+  generateIdentity,
+  identityToRecipient,
+} from 'age-encryption'
 import { Secret } from '../../src/common/secret.js'
 import { ageCipher } from '../../src/store/age.js'
 import { operatorErrorOf, shownParts } from '../helpers/errors.js'
@@ -11,8 +16,13 @@ const cipherFor = (identity: string, recipients?: string[], warn?: (text: string
 const cipher = await cipherFor(STORE_IDENTITY)
 const OTHER_RECIPIENT = await identityToRecipient(await generateIdentity())
 
-test.each(['\n', '\r\n'])('an armored file with the line end %j is read, and stays armored', async (lineEnd) => {
-  const armored = Buffer.from(`\n${armor.encode(await cipher.encrypt('old'))}`.replaceAll('\n', lineEnd))
+test.each([
+  '\n',
+  '\r\n',
+])('an armored file with the line end %j is read, and stays armored', async (lineEnd) => {
+  const armored = Buffer.from(
+    `\n${armor.encode(await cipher.encrypt('old'))}`.replaceAll('\n', lineEnd),
+  )
   expect(await cipher.decrypt(armored, 'store')).toBe('old')
   const next = await cipher.encrypt('new', armored)
   expect(await cipher.decrypt(Buffer.from(armor.decode(next.toString())), 'store')).toBe('new')
@@ -39,7 +49,9 @@ test.each([
   expect(shownParts(error)).not.toContain('TEST-SECRET')
 })
 
-const shared = await (await cipherFor(STORE_IDENTITY, [`${STORE_RECIPIENT},${OTHER_RECIPIENT}`])).encrypt('old')
+const shared = await (
+  await cipherFor(STORE_IDENTITY, [`${STORE_RECIPIENT},${OTHER_RECIPIENT}`])
+).encrypt('old')
 
 test('an identity alone reads a file that has other recipients, but refuses to drop them', async () => {
   expect(await cipher.decrypt(shared, 'store')).toBe('old')
@@ -48,6 +60,9 @@ test('an identity alone reads a file that has other recipients, but refuses to d
 
 test('fewer recipients than the file had cause a warning', async () => {
   const warnings: string[] = []
-  await (await cipherFor(STORE_IDENTITY, [STORE_RECIPIENT], (text) => warnings.push(text))).encrypt('new', shared)
+  await (await cipherFor(STORE_IDENTITY, [STORE_RECIPIENT], (text) => warnings.push(text))).encrypt(
+    'new',
+    shared,
+  )
   expect(warnings).toEqual([expect.stringContaining("omits 1 of the store's recipients")])
 })

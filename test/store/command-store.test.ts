@@ -25,7 +25,9 @@ test("a process that slept between reading and writing doesn't overwrite another
   // Its first read is from before that change.
   const sleeper = commandStore(`mkdir ${path}.asleep 2> /dev/null && exit; ${command}`)
   const now = jest.spyOn(Date, 'now').mockReturnValueOnce(Date.now() - 60_000)
-  expect(await sleeper.put(APP, 'pending', versionOf('mine'), null).finally(() => now.mockRestore())).toBe(false)
+  expect(
+    await sleeper.put(APP, 'pending', versionOf('mine'), null).finally(() => now.mockRestore()),
+  ).toBe(false)
 })
 
 test.each([

@@ -33,12 +33,18 @@ let families = 0
 const KINDS: Record<string, () => Promise<() => Store>> = {
   file: async () => {
     const path = join(await newFolder(), 'store.age')
-    const box = await ageCipher({ recipients: [STORE_RECIPIENT], identity: new Secret(STORE_IDENTITY) })
+    const box = await ageCipher({
+      recipients: [STORE_RECIPIENT],
+      identity: new Secret(STORE_IDENTITY),
+    })
     return () => fileStore(path, box)
   },
   command: async () => {
     const path = join(await newFolder(), 'document')
-    return () => commandStore(`touch ${path}; [ $LOCKSTEP_STORE_ACTION = read ] && exec cat ${path}; cat > ${path}`)
+    return () =>
+      commandStore(
+        `touch ${path}; [ $LOCKSTEP_STORE_ACTION = read ] && exec cat ${path}; cat > ${path}`,
+      )
   },
   secretsmanager: async () => {
     const family = `family${++families}`
@@ -68,7 +74,10 @@ describe.each(Object.entries(KINDS))('the %s store', (kind, create) => {
     const steps = [
       [() => store.put(APP, 'current', versionOf('old'), null), { current: 'old' }],
       [() => store.put(APP, 'pending', versionOf('new'), null), { pending: 'new', current: 'old' }],
-      [() => store.promote(APP, idOf('new'), idOf('old')), { pending: 'new', current: 'new', previous: 'old' }],
+      [
+        () => store.promote(APP, idOf('new'), idOf('old')),
+        { pending: 'new', current: 'new', previous: 'old' },
+      ],
       [() => store.discard(APP, idOf('new')), { current: 'new', previous: 'old' }],
     ] as const
     for (const [step, passwords] of steps) {
@@ -85,15 +94,31 @@ describe.each(Object.entries(KINDS))('the %s store', (kind, create) => {
     expect((await open().read(APP)).current).toEqual(ofOther)
 
     const revert = (replaces: string) => open().revert(APP, idOf('old'), idOf(replaces))
-    expect([await revert('another'), await revert('new'), await revert('new')]).toEqual([false, true, true])
-    expect(await open().read(APP)).toEqual({ pending: null, current: versionOf('old'), previous: ofOther })
+    expect([await revert('another'), await revert('new'), await revert('new')]).toEqual([
+      false,
+      true,
+      true,
+    ])
+    expect(await open().read(APP)).toEqual({
+      pending: null,
+      current: versionOf('old'),
+      previous: ofOther,
+    })
   })
 
   test('a store returns every field of a version, whatever the case of the name', async () => {
     const open = await create()
-    const version = versionOf('a', { password: null, restores: idOf('b'), record: { users: ['CU:app'], held: null } })
+    const version = versionOf('a', {
+      password: null,
+      restores: idOf('b'),
+      record: { users: ['CU:app'], held: null },
+    })
     await open().put(APP, 'pending', version, null)
-    expect(await open().read('CU:APP' as UserKey)).toEqual({ pending: version, current: null, previous: null })
+    expect(await open().read('CU:APP' as UserKey)).toEqual({
+      pending: version,
+      current: null,
+      previous: null,
+    })
   })
 
   test('a store changes nothing if another version has the label', async () => {
@@ -127,7 +152,9 @@ describe.each(Object.entries(KINDS))('the %s store', (kind, create) => {
     // A command store can only guarantee this within one process.
     const shared = kind === 'command' ? open() : null
     const names = ['a', 'b', 'c']
-    const wins = await Promise.all(names.map((name) => (shared ?? open()).put(APP, 'pending', versionOf(name), null)))
+    const wins = await Promise.all(
+      names.map((name) => (shared ?? open()).put(APP, 'pending', versionOf(name), null)),
+    )
     expect(wins.filter(Boolean)).toHaveLength(1)
     expect(await passwordsOf(open())).toEqual({ pending: names[wins.indexOf(true)] })
   })
@@ -138,7 +165,10 @@ describe.each(Object.entries(KINDS))('the %s store', (kind, create) => {
       store.put(APP, 'pending', versionOf('a'), null),
       store.put(OTHER, 'current', versionOf('b'), null),
     ])
-    expect([await passwordsOf(store), await passwordsOf(store, OTHER)]).toEqual([{ pending: 'a' }, { current: 'b' }])
+    expect([await passwordsOf(store), await passwordsOf(store, OTHER)]).toEqual([
+      { pending: 'a' },
+      { current: 'b' },
+    ])
     expect(await store.find(OTHER, idOf('a'))).toBeNull()
   })
 
@@ -150,7 +180,10 @@ describe.each(Object.entries(KINDS))('the %s store', (kind, create) => {
     expect(await open().putState(APP, stateOf('second'), idOf('first'))).toBe(true)
 
     const state = await open().readState(APP)
-    expect(state?.kept?.[0]?.passwords.map((password) => password?.reveal())).toEqual(['TEST-SECRET-second', undefined])
+    expect(state?.kept?.[0]?.passwords.map((password) => password?.reveal())).toEqual([
+      'TEST-SECRET-second',
+      undefined,
+    ])
     expect((await open().findState(APP, idOf('first')))?.ending).toBe('first')
     expect(await open().findState(APP, 'short')).toBeNull()
     expect(await passwordsOf(open())).toEqual({})

@@ -14,7 +14,14 @@ import { fileStore } from '../../src/store/file-store.js'
 import { operatorErrorOf, shownParts } from '../helpers/errors.js'
 import { hasProgram } from '../helpers/has-program.js'
 import { giveAway, OTHER_UID, testAsRoot } from '../helpers/other-account.js'
-import { APP, idOf, passwordsOf, STORE_IDENTITY, STORE_RECIPIENT, versionOf } from '../helpers/stores.js'
+import {
+  APP,
+  idOf,
+  passwordsOf,
+  STORE_IDENTITY,
+  STORE_RECIPIENT,
+  versionOf,
+} from '../helpers/stores.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 
 const newFolder = tempFolders()
@@ -67,12 +74,17 @@ test("a file that another host changes during a write isn't overwritten", async 
     ...cipher,
     encrypt: (text) => writeFile(path, theirs).then(() => cipher.encrypt(text)),
   })
-  await expect(store.put(APP, 'pending', versionOf('new'), null)).rejects.toMatchObject({ code: 'STORE_CHANGED' })
+  await expect(store.put(APP, 'pending', versionOf('new'), null)).rejects.toMatchObject({
+    code: 'STORE_CHANGED',
+  })
   expect(await readFile(path)).toEqual(theirs)
 })
 
 test("a change that couldn't be saved isn't returned by the next read", async () => {
-  const store = fileStore(await filledStore(), { ...cipher, encrypt: () => Promise.reject(new Error('no memory')) })
+  const store = fileStore(await filledStore(), {
+    ...cipher,
+    encrypt: () => Promise.reject(new Error('no memory')),
+  })
   await expect(store.put(APP, 'pending', versionOf('new'), null)).rejects.toThrow('no memory')
   expect(await passwordsOf(store)).toEqual({ current: 'old' })
 })
@@ -80,7 +92,11 @@ test("a change that couldn't be saved isn't returned by the next read", async ()
 test.each([
   ['plain text', async () => 'TEST-SECRET', "isn't an age file"],
   ['nothing', async () => '', 'is empty'],
-  ['a truncated store', async () => (await readFile(await filledStore())).subarray(0, -5), 'is damaged'],
+  [
+    'a truncated store',
+    async () => (await readFile(await filledStore())).subarray(0, -5),
+    'is damaged',
+  ],
   ['other encrypted text', () => cipher.encrypt('TEST-SECRET'), "doesn't contain a lockstep store"],
 ])('a file with %s is refused and left alone', async (_, content, reason) => {
   const path = join(await newFolder(), 'store.age')
@@ -100,17 +116,23 @@ test('a store path that is a pipe is refused without being read', async () => {
 
 test('a missing or read-only folder is found before the first write', async () => {
   const folder = join(await newFolder(), 'missing')
-  await expect(fileStore(join(folder, 'store.age'), cipher).checkWritable([APP])).rejects.toMatchObject({
+  await expect(
+    fileStore(join(folder, 'store.age'), cipher).checkWritable([APP]),
+  ).rejects.toMatchObject({
     code: 'STORE_UNWRITABLE',
     next: [{ command: `mkdir -m 700 -p ${folder}` }],
   })
   // Not even root can create a file in /proc.
-  await expect(fileStore('/proc/store.age', cipher).checkWritable([APP])).rejects.toThrow("can't write /proc/store.age")
+  await expect(fileStore('/proc/store.age', cipher).checkWritable([APP])).rejects.toThrow(
+    "can't write /proc/store.age",
+  )
 })
 
 const testWithAge = hasProgram('age') ? test : test.skip
 testWithAge('the age program opens a store, and the password is where the docs say', async () => {
-  const text = execFileSync('age', ['--decrypt', '--identity=-', await filledStore()], { input: STORE_IDENTITY })
+  const text = execFileSync('age', ['--decrypt', '--identity=-', await filledStore()], {
+    input: STORE_IDENTITY,
+  })
   expect(JSON.parse(text.toString()).users['CU:app'].current.password).toBe('TEST-SECRET-old')
 })
 
@@ -140,7 +162,8 @@ test('a write waits while another container has the store locked', async () => {
 testAsRoot("another account's socket beside the store doesn't block a write", async () => {
   const path = await filledStore()
   const theirs = await lockAsAnother(path)
-  for (const name of await readdir(dirname(path))) if (name !== 'store.age') await giveAway(join(dirname(path), name))
+  for (const name of await readdir(dirname(path)))
+    if (name !== 'store.age') await giveAway(join(dirname(path), name))
   await fileStore(path, cipher).put(APP, 'pending', versionOf('new'), null)
   theirs.release()
   expect(await passwordsOf(fileStore(path, cipher))).toEqual({ pending: 'new', current: 'old' })

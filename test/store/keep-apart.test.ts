@@ -24,5 +24,7 @@ test("an endpoint that doesn't answer leaves the decision to the others, because
 })
 
 test('profiles that lead to both AWS and the simulator are refused', async () => {
-  await expect(openWith(400, { 'x-lockstep-simulator': 'true' })).rejects.toMatchObject({ code: 'ENDPOINTS_MIXED' })
+  await expect(openWith(400, { 'x-lockstep-simulator': 'true' })).rejects.toMatchObject({
+    code: 'ENDPOINTS_MIXED',
+  })
 })

@@ -7,22 +7,35 @@ interface Statement {
 }
 
 const page = readFileSync(new URL('../../../docs/stores.md', import.meta.url), 'utf8')
-const statements: Statement[] = JSON.parse(/^\{\n {2}"Version".*?^\}/ms.exec(page)?.[0] ?? '').Statement
+const statements: Statement[] = JSON.parse(
+  /^\{\n {2}"Version".*?^\}/ms.exec(page)?.[0] ?? '',
+).Statement
 
-/** A negated operator is also true if the request lacks the key. Source: IAM User Guide, condition operators. */
-const OPERATORS: Readonly<Record<string, (actual: string | undefined, value: string) => boolean>> = {
-  ArnNotEquals: (actual, value) => actual !== value,
-  StringNotEquals: (actual, value) => actual !== value,
-  Null: (actual, value) => String(actual === undefined) === value,
-}
+/**
+ * A negated operator is also true if the request lacks the key. Source: IAM User Guide, condition
+ * operators.
+ */
+const OPERATORS: Readonly<Record<string, (actual: string | undefined, value: string) => boolean>> =
+  {
+    ArnNotEquals: (actual, value) => actual !== value,
+    StringNotEquals: (actual, value) => actual !== value,
+    Null: (actual, value) => String(actual === undefined) === value,
+  }
 
-const isDenied = (role: string, action: string, keys: Readonly<Record<string, string>>): boolean => {
-  const request: Record<string, string> = { 'aws:PrincipalArn': `arn:aws:iam::111122223333:role/${role}` }
+const isDenied = (
+  role: string,
+  action: string,
+  keys: Readonly<Record<string, string>>,
+): boolean => {
+  const request: Record<string, string> = {
+    'aws:PrincipalArn': `arn:aws:iam::111122223333:role/${role}`,
+  }
   for (const [key, value] of Object.entries(keys)) request[`secretsmanager:${key}`] = value
   const holds = ([operator, values]: [string, Readonly<Record<string, string>>]) =>
     Object.entries(values).every(([key, value]) => OPERATORS[operator]?.(request[key], value))
   return statements.some(
-    ({ Action, Condition }) => Action.includes(`secretsmanager:${action}`) && Object.entries(Condition).every(holds),
+    ({ Action, Condition }) =>
+      Action.includes(`secretsmanager:${action}`) && Object.entries(Condition).every(holds),
   )
 }
 
@@ -35,5 +48,8 @@ test.each<[string, Record<string, string>, boolean]>([
   ['PutSecretValue', {}, true],
   ['UpdateSecretVersionStage', { VersionStage: 'AWSCURRENT' }, true],
 ])('the resource policy allows lockstep %s with %j; that it denies an application is %s', (action, keys, denied) => {
-  expect([isDenied('lockstep', action, keys), isDenied('application', action, keys)]).toEqual([false, denied])
+  expect([isDenied('lockstep', action, keys), isDenied('application', action, keys)]).toEqual([
+    false,
+    denied,
+  ])
 })

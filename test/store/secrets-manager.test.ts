@@ -13,7 +13,10 @@ import type { ClusterId } from '../../src/common/ids.js'
 import { parseSecretForm } from '../../src/secrets/secret-form.js'
 import { secretSource } from '../../src/secrets/secret-source.js'
 import { AwsSecret } from '../../src/store/secrets-manager/aws-secret.js'
-import { type SecretsOptions, secretsManagerStore } from '../../src/store/secrets-manager/secrets-manager-store.js'
+import {
+  type SecretsOptions,
+  secretsManagerStore,
+} from '../../src/store/secrets-manager/secrets-manager-store.js'
 import { operatorErrorOf, shownParts } from '../helpers/errors.js'
 import { type Answer, startSecretsServer } from '../helpers/secrets-server.js'
 import { APP, idOf, passwordsOf, stateOf, versionOf } from '../helpers/stores.js'
@@ -42,7 +45,8 @@ const open = (options: Partial<SecretsOptions> = {}, id = SecretId) =>
     ...options,
   })
 
-const currentJson = async () => JSON.parse((await aws.send(new GetSecretValueCommand({ SecretId }))).SecretString ?? '')
+const currentJson = async () =>
+  JSON.parse((await aws.send(new GetSecretValueCommand({ SecretId }))).SecretString ?? '')
 
 const stages = async () =>
   Object.values((await aws.send(new DescribeSecretCommand({ SecretId }))).VersionIdsToStages ?? {})
@@ -55,7 +59,10 @@ const otherToolPuts = (value: object | string, VersionStages = ['AWSCURRENT']) =
 }
 
 /** Changes the answers to one kind of call. */
-const intercept = (name: string, answer: (pass: () => Promise<Answer>, input: Answer) => Promise<Answer>) => {
+const intercept = (
+  name: string,
+  answer: (pass: () => Promise<Answer>, input: Answer) => Promise<Answer>,
+) => {
   server.intercept = (call, input, pass) => (call === name ? answer(pass, input) : pass())
 }
 
@@ -82,7 +89,9 @@ test('after a rotation, applications and secretsmanager:ID#password read the new
     `secretsmanager:${(await aws.send(new GetSecretValueCommand({ SecretId }))).ARN}#password`,
     '--password',
   )
-  expect((await secretSource().resolve(form, { flag: '--password', what: '' })).reveal()).toBe('TEST-SECRET-new')
+  expect((await secretSource().resolve(form, { flag: '--password', what: '' })).reveal()).toBe(
+    'TEST-SECRET-new',
+  )
 })
 
 test('neither a pending version nor the state becomes AWSCURRENT of an empty secret', async () => {
@@ -91,7 +100,10 @@ test('neither a pending version nor the state becomes AWSCURRENT of an empty sec
   SecretId += '-state'
   await aws.send(new CreateSecretCommand({ Name: SecretId }))
   await open().putState(APP, stateOf('end'), null)
-  expect([await currentJson(), await stages()]).toEqual([{ username: 'app' }, ['AWSCURRENT', 'LOCKSTEP_STATE']])
+  expect([await currentJson(), await stages()]).toEqual([
+    { username: 'app' },
+    ['AWSCURRENT', 'LOCKSTEP_STATE'],
+  ])
 })
 
 test("another tool's username and password are the old password, and its other keys are kept", async () => {
@@ -107,7 +119,10 @@ test("another tool's username and password are the old password, and its other k
 
 test("a password that was edited in AWS's console isn't credited to the last rotation", async () => {
   await rotate()
-  const { VersionId } = await otherToolPuts({ ...(await currentJson()), password: 'TEST-SECRET-edited' })
+  const { VersionId } = await otherToolPuts({
+    ...(await currentJson()),
+    password: 'TEST-SECRET-edited',
+  })
   expect((await open().read(APP)).current).toMatchObject({ versionId: VersionId, rotationId: null })
 })
 
@@ -124,10 +139,17 @@ test("edits that keep the password keep its rotation and its age, and the editor
   expect(await passwordsOf(open())).toEqual({ pending: 'newer', current: 'newer', previous: 'new' })
 })
 
-test.each([true, false])("another tool's password still names our clusters (copied key: %s)", async (copies) => {
+test.each([
+  true,
+  false,
+])("another tool's password still names our clusters (copied key: %s)", async (copies) => {
   const clusters = ['cluster-aaaaaaaaaaa' as ClusterId]
   await open().put(APP, 'current', versionOf('old', { clusters }), null)
-  await otherToolPuts({ ...(copies && (await currentJson())), username: 'app', password: 'TEST-SECRET-theirs' })
+  await otherToolPuts({
+    ...(copies && (await currentJson())),
+    username: 'app',
+    password: 'TEST-SECRET-theirs',
+  })
   expect((await open().read(APP)).current).toMatchObject({ clusters, overwrites: idOf('old') })
 })
 
@@ -139,7 +161,8 @@ test.each([
   const { current } = await open().read(APP)
   await open().put(APP, 'pending', versionOf('new'), null)
   if (promoted) await open().promote(APP, idOf('new'), current?.versionId ?? null)
-  for (const value of ['not JSON', { username: 'app', password: 'TEST-SECRET-theirs' }]) await otherToolPuts(value)
+  for (const value of ['not JSON', { username: 'app', password: 'TEST-SECRET-theirs' }])
+    await otherToolPuts(value)
   expect(await passwordsOf(open())).toEqual(labels)
   await open().restoreCurrent?.(APP)
   expect(await open().discard(APP, idOf('new'))).toBe(true)
@@ -176,7 +199,10 @@ const replicate = (Region: string) =>
 
 test("only a secret without a working replica outside the source's Region has a warning", async () => {
   const warnings = async (...regions: string[]) => (await open().warnings?.([APP], regions))?.length
-  expect([await warnings('eu-west-1', 'us-east-1'), await warnings('us-east-1', 'eu-west-1')]).toEqual([1, 0])
+  expect([
+    await warnings('eu-west-1', 'us-east-1'),
+    await warnings('us-east-1', 'eu-west-1'),
+  ]).toEqual([1, 0])
   await server.client('us-east-1').send(new CreateSecretCommand({ Name: SecretId }))
   await replicate('us-east-1')
   expect(await warnings('eu-west-1', 'us-east-1')).toBe(1)
@@ -187,13 +213,18 @@ test("only a secret without a working replica outside the source's Region has a 
 test('a primary is outdated if its replica was promoted, but not if it was removed', async () => {
   for (const region of ['us-east-1', 'ap-south-1']) await replicate(region)
   await rotate()
-  await aws.send(new RemoveRegionsFromReplicationCommand({ SecretId, RemoveReplicaRegions: ['ap-south-1'] }))
+  await aws.send(
+    new RemoveRegionsFromReplicationCommand({ SecretId, RemoveReplicaRegions: ['ap-south-1'] }),
+  )
   await open().checkWritable([APP])
   await server.client('us-east-1').send(new StopReplicationToReplicaCommand({ SecretId }))
   await expect(open().read(APP)).rejects.toMatchObject({ code: 'STORE_OUTDATED' })
 })
 
-test.each(['PutSecretValue', 'UpdateSecretVersionStage'])('a denied %s is found without a write', async (call) => {
+test.each([
+  'PutSecretValue',
+  'UpdateSecretVersionStage',
+])('a denied %s is found without a write', async (call) => {
   await open().checkPermissions?.([APP])
   expect(await stages()).toEqual([])
   intercept(call, async () => ({ __type: 'AccessDeniedException' }))
@@ -232,7 +263,10 @@ test("another tool's pending password blocks a rotation, but not a read", async 
 })
 
 test("another tool's AWSPENDING on the current version doesn't block a rotation", async () => {
-  await otherToolPuts({ username: 'app', password: 'TEST-SECRET-old' }, ['AWSCURRENT', 'AWSPENDING'])
+  await otherToolPuts({ username: 'app', password: 'TEST-SECRET-old' }, [
+    'AWSCURRENT',
+    'AWSPENDING',
+  ])
   await rotate()
 })
 
@@ -281,7 +315,9 @@ test('a rotation succeeds if every write takes a few reads to show, and outdated
 
 test('a rotation succeeds if AWS throttles more often than the SDK retries', async () => {
   let refusals = 3
-  intercept('PutSecretValue', async (pass) => (refusals-- > 0 ? { __type: 'ThrottlingException' } : pass()))
+  intercept('PutSecretValue', async (pass) =>
+    refusals-- > 0 ? { __type: 'ThrottlingException' } : pass(),
+  )
   await rotate()
 })
 
@@ -299,7 +335,11 @@ test('runs that end before they move a label leave one temporary label, which th
 test.each([
   ['PutSecretValue', {}, 'STORE_NOT_READ_BACK'],
   ['UpdateSecretVersionStage', {}, 'STORE_NOT_READ_BACK'],
-  ['PutSecretValue', { __type: 'ValidationException', message: 'TEST-SECRET-new' }, 'STORE_UNWRITABLE'],
+  [
+    'PutSecretValue',
+    { __type: 'ValidationException', message: 'TEST-SECRET-new' },
+    'STORE_UNWRITABLE',
+  ],
 ])('if %s only answers %j, the write fails without showing the password', async (call, answer, code) => {
   intercept(call, async () => answer)
   const error = await operatorErrorOf(() => open().put(APP, 'pending', versionOf('new'), null))
@@ -315,18 +355,24 @@ test.each([
 ])('a secret described with %j is refused with the command that fixes it', async (details, command) => {
   intercept('DescribeSecret', async (pass) => ({ ...(await pass()), ...details }))
   const { next } = await operatorErrorOf(() => open().checkWritable([APP]))
-  expect(JSON.stringify(next)).toContain(`aws secretsmanager ${command} ${SecretId} --region eu-west-1`)
+  expect(JSON.stringify(next)).toContain(
+    `aws secretsmanager ${command} ${SecretId} --region eu-west-1`,
+  )
 })
 
 test('a command of the AWS CLI is advised with the profile, so that it reaches the same account', () => {
   const connection = { client: aws, region: 'eu-west-1', profile: 'prod', wait: async () => {} }
-  expect(new AwsSecret('hsm', connection).advice('Create it', 'create-secret', '--name')).toMatchObject({
+  expect(
+    new AwsSecret('hsm', connection).advice('Create it', 'create-secret', '--name'),
+  ).toMatchObject({
     command: 'aws secretsmanager create-secret --name hsm --region eu-west-1 --profile prod',
   })
 })
 
 test("the store's description names the secret's Region and account", async () => {
-  const { ARN } = await server.client('us-east-1').send(new CreateSecretCommand({ Name: `${SecretId}/app` }))
+  const { ARN } = await server
+    .client('us-east-1')
+    .send(new CreateSecretCommand({ Name: `${SecretId}/app` }))
   const pattern = `arn:aws:secretsmanager:us-east-1:111122223333:secret:${SecretId}/{user}`
   for (const [id, description] of [
     [`${SecretId}/app`, ARN],
@@ -340,8 +386,14 @@ test("the store's description names the secret's Region and account", async () =
 })
 
 test('several users without {user}, and {family} without a family, are usage errors', async () => {
-  for (const attempt of [() => open({ users: [APP, 'CU:other' as UserKey] }), () => open({}, 'hsm/{family}')]) {
-    expect(await operatorErrorOf(attempt)).toMatchObject({ code: 'STORE_MALFORMED_NAME', exitCode: 2 })
+  for (const attempt of [
+    () => open({ users: [APP, 'CU:other' as UserKey] }),
+    () => open({}, 'hsm/{family}'),
+  ]) {
+    expect(await operatorErrorOf(attempt)).toMatchObject({
+      code: 'STORE_MALFORMED_NAME',
+      exitCode: 2,
+    })
   }
 })
 
@@ -376,13 +428,19 @@ test('a switch back keeps the keys that another tool has edited since the switch
   await store.put(APP, 'current', { ...versionOf('new'), user: OTHER, standby: APP }, idOf('old'))
   await otherToolPuts({ ...(await currentJson()), host: 'edited' })
   expect(await store.revert(APP, idOf('old'), idOf('new'))).toBe(true)
-  expect(await currentJson()).toMatchObject({ username: 'app', password: 'TEST-SECRET-old', host: 'edited' })
+  expect(await currentJson()).toMatchObject({
+    username: 'app',
+    password: 'TEST-SECRET-old',
+    host: 'edited',
+  })
   expect((await store.read(APP)).previous?.versionId).toBe(idOf('new'))
 })
 
 /** Makes AWS fail for one version, as it does for one that is encrypted with a key that is gone. */
 const failFor = (versionId: string, __type: string) =>
-  intercept('GetSecretValue', async (pass, { VersionId }) => (VersionId === versionId ? { __type } : pass()))
+  intercept('GetSecretValue', async (pass, { VersionId }) =>
+    VersionId === versionId ? { __type } : pass(),
+  )
 
 test('the kept passwords have a label of their own, and are in no version that applications read', async () => {
   await rotate()
@@ -424,10 +482,21 @@ test('a secret is full until enough of its unlabeled versions are a day old', as
 
 test("a version whose key lockstep doesn't pass counts as another tool's, and its ID isn't printed", async () => {
   const versionId = `$(${'evil'.padEnd(30, 'l')})`
-  const lockstep = JSON.stringify({ user: APP, versionId, rotationId: null, clusters: [], createdAt: 'never' })
+  const lockstep = JSON.stringify({
+    user: APP,
+    versionId,
+    rotationId: null,
+    clusters: [],
+    createdAt: 'never',
+  })
   await rotate()
   const SecretString = JSON.stringify({ username: 'app', password: 'TEST-SECRET-forged', lockstep })
-  const forged = { SecretId, SecretString, ClientRequestToken: versionId, VersionStages: ['AWSPENDING'] }
+  const forged = {
+    SecretId,
+    SecretString,
+    ClientRequestToken: versionId,
+    VersionStages: ['AWSPENDING'],
+  }
   await aws.send(new PutSecretValueCommand(forged))
   const error = await operatorErrorOf(() => open().checkWritable([APP]))
   expect(error).toMatchObject({
@@ -450,7 +519,10 @@ test("a rotation doesn't begin if other keys or the state leave its versions too
   await otherToolPuts({ username: 'app' })
   await open().putState(APP, { ...stateOf('large'), ending: 'x'.repeat(60_000) }, null)
   expect(await operatorErrorOf(begin)).toMatchObject({
-    next: [expect.any(String), { command: expect.stringContaining('--version-stage LOCKSTEP_STATE') }],
+    next: [
+      expect.any(String),
+      { command: expect.stringContaining('--version-stage LOCKSTEP_STATE') },
+    ],
   })
 })
 

@@ -10,8 +10,18 @@ test.each([
   expect(parseStoreForm(text)).toEqual(form)
 })
 
-const MALFORMED = ['', 'file:', 'command: ', '/var/lib/store', 'vault:x', 'secretsmanager:hsm#password']
+const MALFORMED = [
+  '',
+  'file:',
+  'command: ',
+  '/var/lib/store',
+  'vault:x',
+  'secretsmanager:hsm#password',
+]
 
 test.each(MALFORMED)('--store %j is a usage error', async (text) => {
-  expect(await operatorErrorOf(() => parseStoreForm(text))).toMatchObject({ code: 'STORE_MALFORMED_NAME', exitCode: 2 })
+  expect(await operatorErrorOf(() => parseStoreForm(text))).toMatchObject({
+    code: 'STORE_MALFORMED_NAME',
+    exitCode: 2,
+  })
 })

@@ -1,4 +1,5 @@
-// Connects a network namespace to servers on the loopback outside it. Unix sockets in FOLDER cross the border.
+// Connects a network namespace to servers on the loopback outside it. Unix sockets in FOLDER cross
+// the border.
 //   node bridge.mjs FOLDER HOST:PORT...
 // As a program it's the inner end: it prints a line when it listens, and ends with its input.
 import { once } from 'node:events'

@@ -42,7 +42,10 @@ const isWanted = (line) => {
   const { type } = JSON.parse(line).event
   log(`line ${++counts.line} ${type}`)
   // The number of points can vary with timing, so a run that gets to its last line stops there.
-  return wanted() !== '' && ([String(counts.line), type].includes(wanted().replace(/^\w+ /, '')) || type === 'stopped')
+  return (
+    wanted() !== '' &&
+    ([String(counts.line), type].includes(wanted().replace(/^\w+ /, '')) || type === 'stopped')
+  )
 }
 
 const { open } = files
@@ -57,9 +60,11 @@ files.open = async (path, ...rest) => {
     if (index < 0) return append(data)
     const [when] = wanted().split(' ')
     const part = { before: 0, after: 1 }[when] ?? 0.5
-    const written = lines.slice(0, index).join('') + lines[index].slice(0, lines[index].length * part)
+    const written =
+      lines.slice(0, index).join('') + lines[index].slice(0, lines[index].length * part)
     await append(written)
-    if (when === 'full') throw Object.assign(new Error('ENOSPC: no space left on device, write'), { code: 'ENOSPC' })
+    if (when === 'full')
+      throw Object.assign(new Error('ENOSPC: no space left on device, write'), { code: 'ENOSPC' })
     stop()
     await append(String(data).slice(written.length))
   }
@@ -73,7 +78,8 @@ http.request = (options, ...rest) => {
   const action = options.headers?.['x-amz-target']?.split('.')[1]
   if (action === 'UpdateItem' && wanted() === 'before lock') stop()
   const kind = CALLS[action]
-  if (kind === undefined || (kind === 'read' && counts.line + counts.store === 0)) return request(options, ...rest)
+  if (kind === undefined || (kind === 'read' && counts.line + counts.store === 0))
+    return request(options, ...rest)
   const point = `${kind} ${++counts[kind]}`
   if (wanted() === `before ${point}`) {
     stop()

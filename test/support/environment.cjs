@@ -1,5 +1,5 @@
-// Jest leaves an AsyncLocalStorage enabled for each test file. Before Node 24, every promise pays for every enabled one,
-// so a worker would get slower with each file.
+// Jest leaves an AsyncLocalStorage enabled for each test file. Before Node 24, every promise pays
+// for every enabled one, so a worker would get slower with each file.
 const { AsyncLocalStorage } = require('node:async_hooks')
 const { TestEnvironment } = require('jest-environment-node')
 

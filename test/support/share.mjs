@@ -1,8 +1,10 @@
-// Preloaded with --import: makes every folder behave like a network share without hard links, modes or folder flushes.
+// Preloaded with --import: makes every folder behave like a network share without hard links, modes
+// or folder flushes.
 import { fstatSync, promises } from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 
-const refuse = (syscall, code) => Promise.reject(Object.assign(new Error(`${code}: ${syscall}`), { code, syscall }))
+const refuse = (syscall, code) =>
+  Promise.reject(Object.assign(new Error(`${code}: ${syscall}`), { code, syscall }))
 
 const handle = await promises.open('/dev/null')
 const FileHandle = Object.getPrototypeOf(handle)

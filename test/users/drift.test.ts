@@ -30,7 +30,10 @@ test.each<[Partial<HsmUser>, string | null]>([
 })
 
 test('users can be missing on the first HSM too, and admins come first', () => {
-  expect(driftOf([app()], [], [ADMIN])).toEqual(['boss missing hsm-1,hsm-2', 'app missing hsm-2,hsm-3'])
+  expect(driftOf([app()], [], [ADMIN])).toEqual([
+    'boss missing hsm-1,hsm-2',
+    'app missing hsm-2,hsm-3',
+  ])
 })
 
 test.each<[string, Settings, HsmUser[], string | null]>([
@@ -46,18 +49,34 @@ test.each<[string, Settings, HsmUser[], string | null]>([
     [],
     'users sync payments --user CU:app --from hsm-1 --to hsm-2',
   ],
-  ['the family has no admin', {}, [], 'users sync payments --user CU:app --from hsm-1 --to hsm-2 --admin boss'],
+  [
+    'the family has no admin',
+    {},
+    [],
+    'users sync payments --user CU:app --from hsm-1 --to hsm-2 --admin boss',
+  ],
   ['its ID is taken there', {}, [app({ name: 'other' })], null],
 ])('a missing user gets a command that works if %s', (_, family, others, command) => {
   const lists = listsOf([ADMIN, app()], [ADMIN, ...others])
-  const context = { line: { command: 'users drift', family: 'payments', flags: [] }, family, utility: 'cmu' } as const
-  const [advice] = findDrift(lists, 5).map((difference) => explainDifference(difference, lists, context))
+  const context = {
+    line: { command: 'users drift', family: 'payments', flags: [] },
+    family,
+    utility: 'cmu',
+  } as const
+  const [advice] = findDrift(lists, 5).map((difference) =>
+    explainDifference(difference, lists, context),
+  )
   expect(advice?.message).toBe('CU:app is missing on hsm-2 (eu-west-1)')
   expect(advice?.next[0]?.command).toBe(command && `lockstep ${command}`)
 })
 
 test('the table of users names only the HSMs that differ', () => {
-  const lists = listsOf([ADMIN], [ADMIN, app()], [ADMIN, app()], [ADMIN, app({ loginFailureCount: 2 })])
+  const lists = listsOf(
+    [ADMIN],
+    [ADMIN, app()],
+    [ADMIN, app()],
+    [ADMIN, app({ loginFailureCount: 2 })],
+  )
   expect(renderUsers(lists).split('\n')).toEqual([
     'USER     eu-west-1',
     'CO:boss  ID 1',
@@ -70,5 +89,8 @@ test("the table of users has one column for all clusters if they don't fit side 
     return { target: { ...target, clusterId: `cluster-aaaaaaaaaa${index}` as ClusterId }, users }
   })
   expect(renderUsers(lists, 80).split('\n')[1]).toMatch(/^CU:app +ID 3 +ID 3 +missing$/)
-  expect(renderUsers(lists, 60).split('\n')).toEqual(['USER    STATUS', 'CU:app  ID 3; missing (hsm-3)'])
+  expect(renderUsers(lists, 60).split('\n')).toEqual([
+    'USER    STATUS',
+    'CU:app  ID 3; missing (hsm-3)',
+  ])
 })

@@ -21,6 +21,12 @@ export const ADMIN = app({ type: 'CO', name: 'boss', userId: 1 })
 export const listsOf = (...lists: readonly (readonly HsmUser[])[]): readonly UserList[] =>
   lists.map((users, index) => {
     const id = `hsm-${index + 1}`
-    const target = { id, clusterId: 'cluster-a', region: 'eu-west-1', hsms: [{ hsmId: id }], ignored: [] }
+    const target = {
+      id,
+      clusterId: 'cluster-a',
+      region: 'eu-west-1',
+      hsms: [{ hsmId: id }],
+      ignored: [],
+    }
     return { target: target as unknown as Target, users }
   })

@@ -13,18 +13,39 @@ import { World } from '../world/world.js'
 const user = { type: 'CU', name: 'app' } as const
 
 /** Runs `work` as a process on machine A, until it ends. */
-const run = async <T>(world: World, work: (ports: SyncPorts, targets: Target[]) => Promise<T>, hasStore = true) => {
+const run = async <T>(
+  world: World,
+  work: (ports: SyncPorts, targets: Target[]) => Promise<T>,
+  hasStore = true,
+) => {
   const ports = portsOf(new Process(world, world.A, 'users'))
   const targets = world.clusters.flatMap((cluster) => {
-    const known = { clusterId: cluster.id, region: cluster.region, profile: null, account: null, hsmIds: [] }
-    return readListing(world.utility, known, cluster.listing(), { skipped: [], inUse: [] }).targets ?? []
+    const known = {
+      clusterId: cluster.id,
+      region: cluster.region,
+      profile: null,
+      account: null,
+      hsmIds: [],
+    }
+    return (
+      readListing(world.utility, known, cluster.listing(), { skipped: [], inUse: [] }).targets ?? []
+    )
   })
-  const sources = { store: hasStore ? ports.store : null, journals: ports.journals, users: [], warn: () => {} }
+  const sources = {
+    store: hasStore ? ports.store : null,
+    journals: ports.journals,
+    users: [],
+    warn: () => {},
+  }
   const result = work(
     {
       ...ports,
       gate: new LoginGate(ports.failedLogins, { lockoutLimit: 5, now: ports.clock.now }),
-      approvals: ports.openApprovals({ rotationId: null, signal: ports.signal, onEvent: async () => {} }),
+      approvals: ports.openApprovals({
+        rotationId: null,
+        signal: ports.signal,
+        onEvent: async () => {},
+      }),
       refuseOpenRotation: (clusterIds) => refuseOpenRotation(clusterIds, sources),
       confirm: () => ports.confirm({ about: 'start', plan: null as never }),
     },
@@ -45,7 +66,10 @@ describe('users verify', () => {
         ports.gate,
       ),
     )
-    return [...results.map(({ target, result }) => `${target.id} ${result}`), ...problems.map(({ code }) => code)]
+    return [
+      ...results.map(({ target, result }) => `${target.id} ${result}`),
+      ...problems.map(({ code }) => code),
+    ]
   }
 
   test('users verify checks the other HSMs after a refusal or a silent HSM', async () => {
@@ -70,7 +94,10 @@ describe('users verify', () => {
 
   test("users verify doesn't log in as a user with MFA", async () => {
     const world = new World({ clusters: [1], mfa: ['app'] })
-    expect([await verify(world, 'old'), world.hsm('a1').account().failures]).toEqual([['cluster-a not-checked'], 0])
+    expect([await verify(world, 'old'), world.hsm('a1').account().failures]).toEqual([
+      ['cluster-a not-checked'],
+      0,
+    ])
   })
 })
 
@@ -84,10 +111,14 @@ describe('users sync', () => {
   const sync = (world: World, { dryRun = false, hasStore = true } = {}) =>
     run(
       world,
-      (ports, destinations) => syncUser({ user, origins: [destinations[0] as Target], destinations }, dryRun, ports),
+      (ports, destinations) =>
+        syncUser({ user, origins: [destinations[0] as Target], destinations }, dryRun, ports),
       hasStore,
     ).then(
-      ({ written, error }) => [...[...written].map((result) => result.join(' ')), ...(error ? [error.message] : [])],
+      ({ written, error }) => [
+        ...[...written].map((result) => result.join(' ')),
+        ...(error ? [error.message] : []),
+      ],
       (error: ProblemError) => error.message,
     )
 
@@ -105,7 +136,11 @@ describe('users sync', () => {
   ])('users sync changes nothing after "%s", and releases the lock', async (message, arrange) => {
     const world = drifted()
     arrange(world)
-    expect([await sync(world), world.passwords(), world.A.lockHolder]).toEqual([message, UNCHANGED, null])
+    expect([await sync(world), world.passwords(), world.A.lockHolder]).toEqual([
+      message,
+      UNCHANGED,
+      null,
+    ])
   })
 
   test('users sync --dry-run changes nothing', async () => {
@@ -116,7 +151,10 @@ describe('users sync', () => {
   test('users sync tries a wrong admin password on one HSM, and never again', async () => {
     const world = drifted()
     world.adminPassword = 'wrong'
-    expect([await sync(world), await sync(world)]).toEqual(['ADMIN_LOGIN_FAILED', 'ADMIN_LOGIN_FAILED'])
+    expect([await sync(world), await sync(world)]).toEqual([
+      'ADMIN_LOGIN_FAILED',
+      'ADMIN_LOGIN_FAILED',
+    ])
     expect(world.hsms.map((hsm) => hsm.account('admin').failures)).toEqual([1, 0, 0])
   })
 

@@ -23,7 +23,9 @@ test.each<[UtilityName, Partial<HsmUser> | null, string | null]>([
   ['cmu', { userId: 4 }, 'USER_ID_DIFFERS'],
   ['cmu', { mfa: true }, 'USER_HAS_KEYS'],
 ])('with %s, a destination whose user is %j has the obstacle %s', (utility, there, obstacle) => {
-  expect(plan(utility, [app()], there === null ? [] : [app(there)]).to).toMatchObject([{ obstacle }])
+  expect(plan(utility, [app()], there === null ? [] : [app(there)]).to).toMatchObject([
+    { obstacle },
+  ])
 })
 
 test.each<[string, HsmUser[], HsmUser[]]>([
@@ -38,11 +40,18 @@ test.each<[string, HsmUser[], HsmUser[]]>([
 test('an unusable HSM stops users sync only if it would be a destination', () => {
   const targets = listsOf([], []).map(({ target }) => target)
   const where = { region: 'eu-west-1', clusterId: 'cluster-a', hsmIds: ['hsm-3'] }
-  const listed = { targets, problems: [{ code: 'HSM_NOT_ACTIVE', where } as unknown as TargetProblem] }
+  const listed = {
+    targets,
+    problems: [{ code: 'HSM_NOT_ACTIVE', where } as unknown as TargetProblem],
+  }
   expect(chooseTargets({ from: 'hsm-1', to: ['hsm-2'] }, listed).destinations).toEqual([targets[1]])
   for (const to of [undefined, ['hsm-3'], ['cluster-a']]) {
     expect(() => chooseTargets({ from: 'hsm-1', to }, listed)).toThrow('HSM_NOT_ACTIVE')
   }
-  expect(() => chooseTargets({ from: 'hsm-1', to: ['hsm-9'] }, listed)).toThrow("--to can't be hsm-9")
-  expect(() => chooseTargets({ from: 'hsm-1', to: ['hsm-1'] }, listed)).toThrow('the only destination')
+  expect(() => chooseTargets({ from: 'hsm-1', to: ['hsm-9'] }, listed)).toThrow(
+    "--to can't be hsm-9",
+  )
+  expect(() => chooseTargets({ from: 'hsm-1', to: ['hsm-1'] }, listed)).toThrow(
+    'the only destination',
+  )
 })

@@ -37,7 +37,16 @@ const SWITCHES = [
 const VALUES = [
   'without',
   'only',
-  ...['skip', 'reason', 'rotation', 'store', 'new-password', 'current-password', 'admin-password', 'lockout-limit'],
+  ...[
+    'skip',
+    'reason',
+    'rotation',
+    'store',
+    'new-password',
+    'current-password',
+    'admin-password',
+    'lockout-limit',
+  ],
   ...['rollout', 'pause-before', 'bake-time', 'wait-for-drain', 'lock', 'user'],
 ]
 
@@ -62,11 +71,11 @@ export const scopeOf = ({ userKeys, clusters, processes }: World): Scope => ({
 })
 
 /**
- * Does for `start`, `resume` and `rollback` what the command line does around the engine.
- * A password is `env:NAME` for the password NAME, or `generate` for `new`, `new2`, …. A time is in seconds.
- * `--without CLUSTER` starts with flags that don't name it, and `--no-family` without settings that do.
- * `--only USER` names one user of the family.
- * `--new-password` and `--current-password` may have `USER=` before the value.
+ * Does for `start`, `resume` and `rollback` what the command line does around the engine. A
+ * password is `env:NAME` for the password NAME, or `generate` for `new`, `new2`, …. A time is in
+ * seconds. `--without CLUSTER` starts with flags that don't name it, and `--no-family` without
+ * settings that do. `--only USER` names one user of the family. `--new-password` and
+ * `--current-password` may have `USER=` before the value.
  */
 export const runCommand = async (process: Process): Promise<Summary> => {
   const { world, commandLine } = process
@@ -83,20 +92,30 @@ export const runCommand = async (process: Process): Promise<Summary> => {
     generated ??= world.generatePassword()
     return secretOf(generated)
   }
-  const byUser = <T>(name: string, read: (source: string, user: UserKey) => T, fallback?: string) => {
+  const byUser = <T>(
+    name: string,
+    read: (source: string, user: UserKey) => T,
+    fallback?: string,
+  ) => {
     const values = flags.get(name) ?? []
     const sourceOf = (user: UserKey) =>
       values.find((value) => value.startsWith(`${user}=`))?.slice(user.length + 1) ??
       values.findLast((value) => !value.includes('=')) ??
       fallback
-    return new Map(users.flatMap((user) => (sourceOf(user) ? [[user, read(sourceOf(user) ?? '', user)] as const] : [])))
+    return new Map(
+      users.flatMap((user) =>
+        sourceOf(user) ? [[user, read(sourceOf(user) ?? '', user)] as const] : [],
+      ),
+    )
   }
   const newPassword = (source: string): NewPassword => {
     if (source.startsWith('store:')) return { versionId: source.slice(6) }
     return source === 'current' ? source : secret(source)
   }
   const oldPassword = (source: string, user: UserKey) =>
-    source === 'prompt' ? secretOf(world.hsms[0]?.accounts.get(user.slice(3))?.password ?? '') : secret(source)
+    source === 'prompt'
+      ? secretOf(world.hsms[0]?.accounts.get(user.slice(3))?.password ?? '')
+      : secret(source)
 
   const options: RunOptions = {
     invocation: {
@@ -119,9 +138,11 @@ export const runCommand = async (process: Process): Promise<Summary> => {
     dryRun: flags.has('dry-run'),
   }
 
-  // With `--due`, a start resumes what is open, and is refused with TAKEN_OVER if the password isn't due.
+  // With `--due`, a start resumes what is open, and is refused with TAKEN_OVER if the password
+  // isn't due.
   const schedule = { users, clusterIds: world.clusters.map(({ id }) => id), everyMs: EVERY_MS }
-  const isResumed = flags.has('due') && (await readDue(world.store, schedule, world.time.now())).open !== null
+  const isResumed =
+    flags.has('due') && (await readDue(world.store, schedule, world.time.now())).open !== null
   if (command === 'start' && !isResumed) {
     const named = world.clusters.filter(({ id }) => id !== flag('without'))
     const clusters = named.map(({ id, region, listed, hsms }) => {
@@ -147,7 +168,8 @@ export const runCommand = async (process: Process): Promise<Summary> => {
   }
 
   const continuing = isResumed ? 'resume' : command
-  if (continuing !== 'resume' && continuing !== 'rollback') throw new Error(`the world has no command ${command}`)
+  if (continuing !== 'resume' && continuing !== 'rollback')
+    throw new Error(`the world has no command ${command}`)
   const [open] = await findRecords(world.store, users)
   const rotationId = (flag('rotation') ?? world.rotationId) as RotationId
   const scope = scopeOf(world)
@@ -158,8 +180,15 @@ export const runCommand = async (process: Process): Promise<Summary> => {
   await switched?.reopen(ports)
   if (record === undefined) {
     const isRunning = async (id: string) => process.machine.lockHolder?.rotationId === id
-    const faultFreePorts = { journals: process.machine.journals, store: world.store, clock: ports.clock, isRunning }
-    return (await concludeRotation({ rotationId, users, scope, command: continuing }, faultFreePorts)).summary
+    const faultFreePorts = {
+      journals: process.machine.journals,
+      store: world.store,
+      clock: ports.clock,
+      isRunning,
+    }
+    return (
+      await concludeRotation({ rotationId, users, scope, command: continuing }, faultFreePorts)
+    ).summary
   }
   const request = {
     ...options,

@@ -20,7 +20,9 @@ export class Hsm {
   network: 'up' | 'silent' | 'unreachable' = 'up'
   /** It reports success for a password change, but keeps the old password. */
   ignoresChanges = false
-  /** The user that each client is logged in as. A client is an application or a session of lockstep. */
+  /**
+   * The user that each client is logged in as. A client is an application or a session of lockstep.
+   */
   readonly logins = new Map<'application' | object, string>()
 
   constructor(
@@ -99,24 +101,42 @@ export class Cluster {
       hsmType: null,
       availabilityZone: null,
     }))
-    return { kind: 'listed', state: hsms.some(({ state }) => state === 'DEGRADED') ? 'DEGRADED' : 'ACTIVE', hsms }
+    return {
+      kind: 'listed',
+      state: hsms.some(({ state }) => state === 'DEGRADED') ? 'DEGRADED' : 'ACTIVE',
+      hsms,
+    }
   }
 }
 
 const REGIONS = ['us-east-1', 'eu-west-1', 'ap-southeast-2', 'sa-east-1', 'ca-central-1']
 
 /**
- * Makes clones `cluster-a`, `cluster-b`, … with HSMs `hsm-a1`, `hsm-a2`, …, each in a Region of its own.
- * The users have the password `old`, and `admin` has `admin`.
+ * Makes clones `cluster-a`, `cluster-b`, … with HSMs `hsm-a1`, `hsm-a2`, …, each in a Region of its
+ * own. The users have the password `old`, and `admin` has `admin`.
  */
-export const makeClusters = (sizes: readonly number[], users: readonly string[], mfa: readonly string[]): Cluster[] => {
+export const makeClusters = (
+  sizes: readonly number[],
+  users: readonly string[],
+  mfa: readonly string[],
+): Cluster[] => {
   const accountOf = (user: string, index: number): [string, Account] => [
     user,
-    { id: index + 1, password: user === 'admin' ? 'admin' : 'old', failures: 0, mfa: mfa.includes(user), setBy: null },
+    {
+      id: index + 1,
+      password: user === 'admin' ? 'admin' : 'old',
+      failures: 0,
+      mfa: mfa.includes(user),
+      setBy: null,
+    },
   ]
   const backup = new Map(['admin', ...users].map(accountOf))
   return sizes.map((size, index) => {
-    const cluster = new Cluster(`cluster-${'abcde'[index]}` as ClusterId, REGIONS[index] as RegionName, backup)
+    const cluster = new Cluster(
+      `cluster-${'abcde'[index]}` as ClusterId,
+      REGIONS[index] as RegionName,
+      backup,
+    )
     while (cluster.all.length < size) cluster.add('backup')
     return cluster
   })

@@ -64,7 +64,9 @@ export class Machine {
     const { store, userKeys, time } = this.world
     const [open] = await findRecords(store, userKeys)
     if (open !== undefined) requireFit(open, scopeOf(this.world), time.now())
-    return this.status({ rotationId: open?.rotationId ?? (await findLastRotation(store, userKeys[0] as UserKey)) })
+    return this.status({
+      rotationId: open?.rotationId ?? (await findLastRotation(store, userKeys[0] as UserKey)),
+    })
   }
 
   loseJournals(): void {

@@ -33,15 +33,20 @@ export const portsOf = (process: Process): RotationPorts => {
     journals: journalsOf(process, machine.journals),
     locks: locksOf(process),
     failedLogins: {
-      read: (user, target) => process.call('failedLogins.read', {}, () => failedLogins.read(user, target)),
-      update: (...change) => process.call('failedLogins.update', {}, () => failedLogins.update(...change)),
+      read: (user, target) =>
+        process.call('failedLogins.read', {}, () => failedLogins.read(user, target)),
+      update: (...change) =>
+        process.call('failedLogins.update', {}, () => failedLogins.update(...change)),
     },
     openApprovals: () => approvalsOf(process),
     clock: { now: () => world.time.now(), wait: (ms, signal) => process.wait(ms, signal) },
     process: { user: 'operator', host: machine.name, pid: process.pid },
     signal: process.interrupt.signal,
     uuid: () => world.uuid(),
-    adminOf: () => ({ user: { type: 'CO', name: 'admin' }, password: secretOf(world.adminPassword) }),
+    adminOf: () => ({
+      user: { type: 'CO', name: 'admin' },
+      password: secretOf(world.adminPassword),
+    }),
     hooks: {
       'before-change': () => hook('before-change'),
       'after-change': (_, outcome) => hook('after-change', outcome),
@@ -64,17 +69,24 @@ const storeOf = (process: Process, store: Store): Store => {
   const of = (user: UserKey) => ({ user: user.slice(3) })
   return {
     description: store.description,
-    fullUntil: (user, versions) => process.call('store.check', {}, () => process.world.fullUntil(user, versions)),
+    fullUntil: (user, versions) =>
+      process.call('store.check', {}, () => process.world.fullUntil(user, versions)),
     checkWritable: (users) => process.call('store.check', {}, () => store.checkWritable(users)),
     users: () => store.users(),
     read: (user) => process.call('store.read', of(user), () => store.read(user)),
     find: (user, id) => process.call('store.find', of(user), () => store.find(user, id)),
     put: (user, label, version, replaces) => {
-      const subject = { ...of(user), detail: label, ...(version.password && { password: nameOf(version.password) }) }
+      const subject = {
+        ...of(user),
+        detail: label,
+        ...(version.password && { password: nameOf(version.password) }),
+      }
       return process.call('store.put', subject, () => store.put(user, label, version, replaces))
     },
-    promote: (user, id, replaces) => process.call('store.promote', of(user), () => store.promote(user, id, replaces)),
-    revert: (user, id, replaces) => process.call('store.revert', of(user), () => store.revert(user, id, replaces)),
+    promote: (user, id, replaces) =>
+      process.call('store.promote', of(user), () => store.promote(user, id, replaces)),
+    revert: (user, id, replaces) =>
+      process.call('store.revert', of(user), () => store.revert(user, id, replaces)),
     discard: (user, id) => process.call('store.discard', of(user), () => store.discard(user, id)),
     readState: (user) => process.call('store.read', of(user), () => store.readState(user)),
     findState: (user, id) => process.call('store.find', of(user), () => store.findState(user, id)),
@@ -98,7 +110,12 @@ const journalsOf = (process: Process, journals: Journals): Journals => ({
       append: async (entry) =>
         isFull
           ? fail()
-          : process.call('journal.append', { detail: entry.event.type }, () => journal.append(entry), fail),
+          : process.call(
+              'journal.append',
+              { detail: entry.event.type },
+              () => journal.append(entry),
+              fail,
+            ),
       close: async () => void process.resources.delete(journal),
     }
   },
@@ -109,7 +126,8 @@ const locksOf = (process: Process): ClusterLocks => ({
   acquire: async () => {
     const { machine } = process
     await process.call('lock.acquire', {}, () => {})
-    if (machine.lockHolder !== null) throw new OperatorError('LOCKED', 'the clusters are in use', { exitCode: 5 })
+    if (machine.lockHolder !== null)
+      throw new OperatorError('LOCKED', 'the clusters are in use', { exitCode: 5 })
     machine.lockHolder = process
     const release = () => {
       if (process.resources.delete(machine)) machine.lockHolder = null
@@ -137,7 +155,10 @@ const inventoryOf = (process: Process): Inventory => ({
       (cluster) => !silent.includes(cluster) && !(fails(call) && cluster === clusters.at(-1)),
     )
     const listings = new Map(
-      clusters.map((cluster) => [cluster.id, answering.includes(cluster) ? cluster.listing() : NO_ANSWER]),
+      clusters.map((cluster) => [
+        cluster.id,
+        answering.includes(cluster) ? cluster.listing() : NO_ANSWER,
+      ]),
     )
     process.world.tookEffect(call, answering.map(({ id }) => id).join())
     await process.awake()
@@ -161,7 +182,9 @@ const approvalsOf = (process: Process): Approvals => {
     approvers: () => world.approvers,
     hasMfaSigner: (_, user) => world.mfaSigners.includes(user.name),
     mfa: (subject) =>
-      world.mfaSigners.includes(subject.user.name) ? { publicKey: 'PEM', sign: () => sign('mfa', subject) } : undefined,
+      world.mfaSigners.includes(subject.user.name)
+        ? { publicKey: 'PEM', sign: () => sign('mfa', subject) }
+        : undefined,
     withQuorum: async (session, subject, needed, write) => {
       if (needed < 2) return write(undefined)
       if (world.approvers.length < needed) throw new NotApproved('too few approvers')

@@ -7,7 +7,15 @@ import type { Machine } from './machine.js'
 import type { World } from './world.js'
 
 export const HSM_WRITES = ['setPassword', 'createUser', 'replicate'] as const
-export const HSM_CALLS = ['open', 'listUsers', 'quorum', 'listKeys', 'login', 'logout', ...HSM_WRITES] as const
+export const HSM_CALLS = [
+  'open',
+  'listUsers',
+  'quorum',
+  'listKeys',
+  'login',
+  'logout',
+  ...HSM_WRITES,
+] as const
 export const OTHER_CALLS = [
   ...[
     'store.read',
@@ -19,7 +27,14 @@ export const OTHER_CALLS = [
     'store.state',
     'store.check',
   ],
-  ...['journal.open', 'journal.append', 'failedLogins.read', 'failedLogins.update', 'lock.acquire', 'lock.check'],
+  ...[
+    'journal.open',
+    'journal.append',
+    'failedLogins.read',
+    'failedLogins.update',
+    'lock.acquire',
+    'lock.check',
+  ],
   ...['inventory', 'confirm', 'sign', 'before-change', 'after-change'],
 ] as const
 export type CallName = (typeof HSM_CALLS)[number] | (typeof OTHER_CALLS)[number]
@@ -108,7 +123,8 @@ export class Process {
 
   /** @throws whatever the command threw */
   get summary(): Summary {
-    if (this.#end === null) throw new Error(`"${this.commandLine}" has no summary: it's ${this.state}`)
+    if (this.#end === null)
+      throw new Error(`"${this.commandLine}" has no summary: it's ${this.state}`)
     if ('error' in this.#end) throw this.#end.error
     return this.#end.summary
   }
@@ -164,7 +180,12 @@ export class Process {
   }
 
   /** Calls a port other than an HSM. */
-  async call<T>(name: CallName, subject: Subject, effect: () => T | Promise<T>, fail = failure<T>(name)): Promise<T> {
+  async call<T>(
+    name: CallName,
+    subject: Subject,
+    effect: () => T | Promise<T>,
+    fail = failure<T>(name),
+  ): Promise<T> {
     const call = this.begin(name, subject)
     if (call === null) return never()
     let result: T | undefined
@@ -178,9 +199,16 @@ export class Process {
 
   /** Records a call, and applies a process fault. Returns null if the fault prevents the call. */
   begin(name: CallName, subject: Subject): Call | null {
-    if (this.calls.length === MAX_CALLS) this.#finish({ error: new Error('the command never ends') })
+    if (this.calls.length === MAX_CALLS)
+      this.#finish({ error: new Error('the command never ends') })
     if (this.state === 'killed' || this.calls.length === MAX_CALLS) return null
-    const call: Call = { process: this, name, index: this.world.log.length, at: this.world.time.ms, ...subject }
+    const call: Call = {
+      process: this,
+      name,
+      index: this.world.log.length,
+      at: this.world.time.ms,
+      ...subject,
+    }
     const fault = this.world.faultAt(call)
     if (fault !== undefined) call.fault = fault
     if (fault?.startsWith('kill')) this.kill()
@@ -207,8 +235,12 @@ export class Process {
 const failure =
   <T>(name: CallName) =>
   (): T => {
-    if (name.startsWith('lock')) throw new OperatorError('LOCK_LOST', 'the lock was lost', { exitCode: 5 })
-    throw new OperatorError(name.startsWith('store') ? 'STORE_UNAVAILABLE' : 'STATE_UNWRITABLE', `${name} failed`)
+    if (name.startsWith('lock'))
+      throw new OperatorError('LOCK_LOST', 'the lock was lost', { exitCode: 5 })
+    throw new OperatorError(
+      name.startsWith('store') ? 'STORE_UNAVAILABLE' : 'STATE_UNWRITABLE',
+      `${name} failed`,
+    )
   }
 
 /** Whether a call has all these words as its name, cluster, HSM, user, password or detail. */

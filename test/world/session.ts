@@ -34,7 +34,11 @@ export class Session implements HsmSession {
     private readonly signal: AbortSignal,
   ) {}
 
-  static async open(process: Process, targets: readonly Target[], signal: AbortSignal): Promise<Session> {
+  static async open(
+    process: Process,
+    targets: readonly Target[],
+    signal: AbortSignal,
+  ): Promise<Session> {
     const session = new Session(process, targets, signal)
     for (const target of targets) await session.#connect(target)
     process.resources.set(session, () => session.#logOut())
@@ -44,12 +48,16 @@ export class Session implements HsmSession {
   async #connect(target: Target): Promise<void> {
     const { world } = this.process
     // CloudHSM CLI finds the other HSMs of a cluster by itself.
-    const found = world.utility === 'cmu' ? [] : world.cluster(target.clusterId).hsms.filter((hsm) => hsm.answers)
+    const found =
+      world.utility === 'cmu'
+        ? []
+        : world.cluster(target.clusterId).hsms.filter((hsm) => hsm.answers)
     const connected = new Map(found.map((hsm) => [hsm, hsm.address as string]))
     for (const { hsmId, eniIp } of target.hsms) connected.set(world.hsm(hsmId), eniIp)
     this.#connected.set(target.id, connected)
     await this.#command('open', { target }, () => DONE)
-    const isListed = ({ id }: Hsm) => target.ignored.includes(id) || target.hsms.some(({ hsmId }) => hsmId === id)
+    const isListed = ({ id }: Hsm) =>
+      target.ignored.includes(id) || target.hsms.some(({ hsmId }) => hsmId === id)
     if (!found.every(isListed)) throw this.#break('hsms-changed', target, [])
   }
 
@@ -58,7 +66,9 @@ export class Session implements HsmSession {
     for (const target of this.targets) {
       await this.#command('listUsers', { target }, (hsms) => {
         const names = new Set(hsms.flatMap(({ accounts }) => [...accounts.keys()]))
-        const rows = [...names].map((name) => rowOf(name, hsms, this.process.world.utility === 'cmu'))
+        const rows = [...names].map((name) =>
+          rowOf(name, hsms, this.process.world.utility === 'cmu'),
+        )
         lists.set(target.id, rows)
         return DONE
       })
@@ -81,13 +91,21 @@ export class Session implements HsmSession {
     })
   }
 
-  login(target: Target, { name }: HsmUserRef, secret: Secret, options: CommandOptions): Promise<Answer> {
+  login(
+    target: Target,
+    { name }: HsmUserRef,
+    secret: Secret,
+    options: CommandOptions,
+  ): Promise<Answer> {
     const password = nameOf(secret)
     const login = (hsms: readonly Hsm[]): Answer => {
       const accepting = hsms.filter(({ accounts }) => {
         const account = accounts.get(name)
         if (account === undefined) return false
-        const accepts = account.password === password && account.failures < LOCKS_AT && (!account.mfa || !!options.mfa)
+        const accepts =
+          account.password === password &&
+          account.failures < LOCKS_AT &&
+          (!account.mfa || !!options.mfa)
         account.failures = accepts ? 0 : account.failures + 1
         return accepts
       })
@@ -106,27 +124,48 @@ export class Session implements HsmSession {
     this.#logOut()
   }
 
-  setPassword(target: Target, { name }: HsmUserRef, secret: Secret, options: CommandOptions): Promise<Answer> {
+  setPassword(
+    target: Target,
+    { name }: HsmUserRef,
+    secret: Secret,
+    options: CommandOptions,
+  ): Promise<Answer> {
     const password = nameOf(secret)
     return this.#write('setPassword', { target, user: name, password }, options, (hsms, set) => {
       const hsmsWithUser = hsms.filter(({ accounts }) => accounts.has(name))
-      if (hsmsWithUser.length < hsms.length) return refused(hsmsWithUser.length === 0 ? 'no-such-user' : 'inconsistent')
-      return set(hsms, (hsm) => ({ id: hsm.account(name).id, password, mfa: options.mfa !== undefined }))
+      if (hsmsWithUser.length < hsms.length)
+        return refused(hsmsWithUser.length === 0 ? 'no-such-user' : 'inconsistent')
+      return set(hsms, (hsm) => ({
+        id: hsm.account(name).id,
+        password,
+        mfa: options.mfa !== undefined,
+      }))
     })
   }
 
-  createUser(target: Target, { name }: HsmUserRef, secret: Secret, options: CommandOptions): Promise<Answer> {
+  createUser(
+    target: Target,
+    { name }: HsmUserRef,
+    secret: Secret,
+    options: CommandOptions,
+  ): Promise<Answer> {
     const password = nameOf(secret)
     return this.#write('createUser', { target, user: name, password }, options, (hsms, set) => {
       const lacking = hsms.filter(({ accounts }) => !accounts.has(name))
       if (lacking.length === 0) return refused('user-exists')
-      const freeId = ({ accounts }: Hsm) => Math.max(...[...accounts.values()].map(({ id }) => id)) + 1
+      const freeId = ({ accounts }: Hsm) =>
+        Math.max(...[...accounts.values()].map(({ id }) => id)) + 1
       return set(lacking, (hsm) => ({ id: freeId(hsm), password, mfa: options.mfa !== undefined }))
     })
   }
 
   /** `syncUser` selects by user ID, whatever name that ID has on either HSM. */
-  async replicate(from: Target, target: Target, user: HsmUser, options: CommandOptions): Promise<Answer> {
+  async replicate(
+    from: Target,
+    target: Target,
+    user: HsmUser,
+    options: CommandOptions,
+  ): Promise<Answer> {
     const { world } = this.process
     this.#requireAdmin(from)
     const lost = this.#lostOf(from)
@@ -134,11 +173,18 @@ export class Session implements HsmSession {
     const origin = [...world.hsm(from.id).accounts].find(([, { id }]) => id === user.userId)
     if (origin === undefined) return refused('no-such-user')
     const [name, { id, password, mfa }] = origin
-    return this.#write('replicate', { target, user: name, password, detail: from.id }, options, (hsms, set) => {
-      const isOther = ({ accounts }: Hsm) => [...accounts].some(([other, has]) => (has.id === id) !== (other === name))
-      if (world.syncUser === 'refuses' || hsms.some(isOther)) return refused('replication-refused')
-      return world.syncUser === 'ignores' ? DONE : set(hsms, () => ({ id, password, mfa }))
-    })
+    return this.#write(
+      'replicate',
+      { target, user: name, password, detail: from.id },
+      options,
+      (hsms, set) => {
+        const isOther = ({ accounts }: Hsm) =>
+          [...accounts].some(([other, has]) => (has.id === id) !== (other === name))
+        if (world.syncUser === 'refuses' || hsms.some(isOther))
+          return refused('replication-refused')
+        return world.syncUser === 'ignores' ? DONE : set(hsms, () => ({ id, password, mfa }))
+      },
+    )
   }
 
   async requestApproval(target: Target): Promise<ApprovalToken> {
@@ -157,11 +203,15 @@ export class Session implements HsmSession {
   }
 
   #logOut(): void {
-    for (const hsms of this.#connected.values()) for (const hsm of hsms.keys()) hsm.logins.delete(this)
+    for (const hsms of this.#connected.values())
+      for (const hsm of hsms.keys()) hsm.logins.delete(this)
   }
 
   #requireAdmin(target: Target): void {
-    if (target.hsms.every(({ hsmId }) => this.process.world.hsm(hsmId).logins.get(this) === 'admin')) return
+    if (
+      target.hsms.every(({ hsmId }) => this.process.world.hsm(hsmId).logins.get(this) === 'admin')
+    )
+      return
     throw new Error(`the admin isn't logged in to ${target.id}`)
   }
 
@@ -174,9 +224,11 @@ export class Session implements HsmSession {
     const { target, user } = subject
     this.#requireAdmin(target)
     const write = (hsms: readonly Hsm[], call: Call): Answer => {
-      const needsApproval = name !== 'replicate' && this.process.world.cluster(target.clusterId).quorum > 1
+      const needsApproval =
+        name !== 'replicate' && this.process.world.cluster(target.clusterId).quorum > 1
       if (needsApproval && options.approval?.id !== target.id) return refused('quorum')
-      const isInUse = ({ logins, accounts }: Hsm) => accounts.has(user) && [...logins.values()].includes(user)
+      const isInUse = ({ logins, accounts }: Hsm) =>
+        accounts.has(user) && [...logins.values()].includes(user)
       // Each HSM answers for itself, and the utility shows one refusal.
       const inUse = name === 'createUser' ? [] : hsms.filter(isInUse)
       if (inUse.length === hsms.length) return refused('user-logged-in')
@@ -184,7 +236,10 @@ export class Session implements HsmSession {
         const willing = changing.filter((hsm) => !inUse.includes(hsm))
         for (const hsm of call.fault === 'partial' ? willing.slice(0, -1) : willing) {
           const kept = hsm.ignoresChanges ? hsm.accounts.get(user) : undefined
-          hsm.accounts.set(user, { ...(kept ?? { ...to(hsm), setBy: this.process.rotationId }), failures: 0 })
+          hsm.accounts.set(user, {
+            ...(kept ?? { ...to(hsm), setBy: this.process.rotationId }),
+            failures: 0,
+          })
         }
         if (inUse.length > 0) return refused('user-logged-in')
         return call.fault === 'partial' ? { kind: 'failed', text: 'failed on one HSM' } : DONE
@@ -193,7 +248,10 @@ export class Session implements HsmSession {
     return this.#command(name, subject, write, options)
   }
 
-  /** @param effect gets the HSMs that the command reaches; it's called when the command arrives, if it does */
+  /**
+   * @param effect gets the HSMs that the command reaches; it's called when the command arrives, if
+   *   it does
+   */
   async #command(
     name: CallName,
     subject: Subject & { target: Target },
@@ -202,8 +260,10 @@ export class Session implements HsmSession {
   ): Promise<Answer> {
     const { process } = this
     const { target } = subject
-    if (this.#state !== 'idle') throw new Error(`${name} on ${target.id} in a session that is ${this.#state}`)
-    if (!this.#connected.has(target.id)) throw new Error(`${name} on ${target.id}, which the session doesn't have`)
+    if (this.#state !== 'idle')
+      throw new Error(`${name} on ${target.id} in a session that is ${this.#state}`)
+    if (!this.#connected.has(target.id))
+      throw new Error(`${name} on ${target.id}, which the session doesn't have`)
     // It stays broken if one of these throws.
     this.#state = 'broken'
     if (options?.mfa !== undefined) await options.mfa.sign(TOKEN)
@@ -216,19 +276,23 @@ export class Session implements HsmSession {
     const latency = process.world.latency()
     let answer = refused('busy')
     const arrive = () => {
-      const hsms = [...(this.#connected.get(target.id) ?? [])].filter(isConnected).map(([hsm]) => hsm)
+      const hsms = [...(this.#connected.get(target.id) ?? [])]
+        .filter(isConnected)
+        .map(([hsm]) => hsm)
       if (hsms.length === 0) return
       answer = effect(hsms, call)
       process.world.tookEffect(call, answer.kind === 'refused' ? answer.reason : answer.kind, hsms)
     }
-    if (fault === 'late' || fault === 'kill-late') process.world.time.after(RESPONSE_TIMEOUT_MS - 1, arrive)
+    if (fault === 'late' || fault === 'kill-late')
+      process.world.time.after(RESPONSE_TIMEOUT_MS - 1, arrive)
     await process.world.time.wait(latency)
     if (!['fail', 'lost', 'late', 'kill-late', 'busy'].includes(fault ?? '')) arrive()
     const lost = this.#lostOf(target)
     if (process.state !== 'running') await process.awake()
 
     const onlyReads = options === undefined
-    if (fault === 'lost') await process.wait(RESPONSE_TIMEOUT_MS - latency, onlyReads ? this.signal : undefined)
+    if (fault === 'lost')
+      await process.wait(RESPONSE_TIMEOUT_MS - latency, onlyReads ? this.signal : undefined)
     if (fault === 'fail' || fault === 'late' || (onlyReads && this.signal.aborted))
       throw this.#break('disconnected', target)
     if (fault === 'lost') throw this.#break('not-responding', target)
@@ -243,13 +307,18 @@ export class Session implements HsmSession {
     return name === 'login' && worded.kind === 'failed' ? refused('login-refused') : worded
   }
 
-  /** The result of `cluster hsm-info`: null if every HSM is connected, otherwise those that refuse connections. */
+  /**
+   * The result of `cluster hsm-info`: null if every HSM is connected, otherwise those that refuse
+   * connections.
+   */
   #lostOf(target: Target): readonly Hsm['id'][] | null {
     const lost = [...(this.#connected.get(target.id) ?? [])].filter(
       (connection) => !isConnected(connection) && !target.ignored.includes(connection[0].id),
     )
     if (lost.length === 0) return null
-    return lost.filter(([hsm, address]) => hsm.network !== 'silent' || hsm.address !== address).map(([{ id }]) => id)
+    return lost
+      .filter(([hsm, address]) => hsm.network !== 'silent' || hsm.address !== address)
+      .map(([{ id }]) => id)
   }
 
   async #fail(target: Target, refusing: readonly Hsm['id'][], canAbort = false): Promise<never> {
@@ -263,13 +332,17 @@ export class Session implements HsmSession {
     this.#state = 'broken'
     this.#logOut()
     const where = whereOf(target)
-    return new HsmFailure(kind, kind, { ...where, hsmIds: atFault ?? (where.hsmIds.length === 1 ? where.hsmIds : []) })
+    return new HsmFailure(kind, kind, {
+      ...where,
+      hsmIds: atFault ?? (where.hsmIds.length === 1 ? where.hsmIds : []),
+    })
   }
 }
 
 type NewAccount = (hsm: Hsm) => Pick<Account, 'id' | 'password' | 'mfa'>
 
-const isConnected = ([hsm, address]: readonly [Hsm, string]): boolean => hsm.answers && hsm.address === address
+const isConnected = ([hsm, address]: readonly [Hsm, string]): boolean =>
+  hsm.answers && hsm.address === address
 
 /** CMU shows one HSM, with IDs and failed logins. CloudHSM CLI merges the HSMs of a cluster. */
 const rowOf = (name: string, hsms: readonly Hsm[], isCmu: boolean): HsmUser => {

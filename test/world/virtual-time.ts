@@ -37,13 +37,15 @@ export class VirtualTime implements Clock {
 
   /** @throws {Error} if nothing is left that could make `isOver` true */
   async passUntil(isOver: () => boolean): Promise<void> {
-    // From inside a promise job, the next tick comes after all other promise jobs. It's much faster than setImmediate.
+    // From inside a promise job, the next tick comes after all other promise jobs. It's much faster
+    // than setImmediate.
     await null
     for (;;) {
       await new Promise((resolve) => process.nextTick(resolve))
       if (isOver()) return
       const timer = this.#timers.pop()
-      if (timer === undefined) throw new Error('the command waits for something that will never happen')
+      if (timer === undefined)
+        throw new Error('the command waits for something that will never happen')
       this.ms = timer.at
       timer.run()
     }

@@ -19,7 +19,10 @@ export interface Setup {
   readonly clusters?: readonly number[]
   /** Crypto users, which all get rotated. Default: `app`. */
   readonly users?: readonly string[]
-  /** The store's current password of every user, or null for an empty store. Default: `old`, which the HSMs have. */
+  /**
+   * The store's current password of every user, or null for an empty store. Default: `old`, which
+   * the HSMs have.
+   */
   readonly stored?: string | null
   /** How many admins must approve a change. */
   readonly quorum?: number
@@ -44,7 +47,8 @@ interface Trigger {
 }
 
 /**
- * Clusters, AWS, a store and two machines, in memory and in virtual time. The real engine runs in it:
+ * Clusters, AWS, a store and two machines, in memory and in virtual time. The real engine runs in
+ * it:
  *
  *     const world = new World({ clusters: [2, 1] })
  *     world.at('setPassword cluster-b', 'kill-before')
@@ -59,7 +63,10 @@ export class World {
   readonly B = new Machine(this, 'B')
   readonly utility: UtilityName
   readonly clusters: readonly Cluster[]
-  /** `cluster-e` isn't the family's, but has the same admin. Like all, it has the user `evil`, which isn't either. */
+  /**
+   * `cluster-e` isn't the family's, but has the same admin. Like all, it has the user `evil`, which
+   * isn't either.
+   */
   readonly outsider: Cluster
   readonly users: readonly string[]
   readonly userKeys: readonly UserKey[]
@@ -77,7 +84,10 @@ export class World {
   mfaSigners: readonly string[]
   /** What `syncUser` does with a user that exists. AWS doesn't document it. */
   syncUser: 'overwrites' | 'refuses' | 'ignores' = 'overwrites'
-  /** How the utility words a refusal. By default it gives the true reason, and none for a partial write. */
+  /**
+   * How the utility words a refusal. By default it gives the true reason, and none for a partial
+   * write.
+   */
   wording: (answer: Answer, isPartial: boolean) => Answer = (answer) => answer
   /** How many milliseconds the next command to an HSM takes. */
   latency = (): number => 100
@@ -88,7 +98,14 @@ export class World {
   #uuids = 0
   #generated = 0
 
-  constructor({ utility, clusters = [2, 1], users = ['app'], stored = 'old', quorum = 0, mfa = [] }: Setup = {}) {
+  constructor({
+    utility,
+    clusters = [2, 1],
+    users = ['app'],
+    stored = 'old',
+    quorum = 0,
+    mfa = [],
+  }: Setup = {}) {
     this.utility = utility ?? 'cloudhsm-cli'
     const sizes = [0, 1, 2, 3].map((index) => clusters[index] ?? 0)
     const all = makeClusters([...sizes, 1], [...users, FOREIGN], mfa)
@@ -100,15 +117,23 @@ export class World {
     this.mfaSigners = mfa
     for (const user of stored === null ? [] : this.userKeys) {
       const [password, createdAt] = [secretOf(stored ?? ''), this.time.now().toISOString()]
-      const version = { versionId: this.uuid(), password, rotationId: null, clusters: [], createdAt }
+      const version = {
+        versionId: this.uuid(),
+        password,
+        rotationId: null,
+        clusters: [],
+        createdAt,
+      }
       void this.store.put(user, 'current', version, null)
     }
   }
 
   /**
    * Sets a fault, or a change of the world, for a later call of a port.
-   * @param words all of them must describe the call: `login hsm-b1 app`, `store.put pending`, `journal.append answer`
-   * @param options `nth` is the first matching call that it concerns, from 1; `times` may be `Infinity`
+   * @param words all of them must describe the call: `login hsm-b1 app`, `store.put pending`,
+   *   `journal.append answer`
+   * @param options `nth` is the first matching call that it concerns, from 1; `times` may be
+   *   `Infinity`
    */
   at(words: string, action: Fault | (() => void), { nth = 1, times = 1 } = {}): void {
     this.#triggers.push({ matches: matcher(words), action, skip: nth - 1, times })
@@ -137,24 +162,35 @@ export class World {
 
   /** What each HSM has, for example `{ a1: 'new', b1: 'old' }`. */
   passwords(user = 'app'): Record<string, string> {
-    return Object.fromEntries(this.hsms.map((hsm) => [hsm.id.slice(4), hsm.accounts.get(user)?.password ?? 'missing']))
+    return Object.fromEntries(
+      this.hsms.map((hsm) => [hsm.id.slice(4), hsm.accounts.get(user)?.password ?? 'missing']),
+    )
   }
 
   labels(user = 'app'): Labels {
     return labelsOf(this.store.document.get(`CU:${user}` as UserKey))
   }
 
-  /** The passwords in the store, for example `{ pending: null, current: 'new', previous: 'old' }`. */
+  /**
+   * The passwords in the store, for example `{ pending: null, current: 'new', previous: 'old' }`.
+   */
   stored(user = 'app'): Record<Label, string | null> {
     const labels = this.labels(user)
-    const password = (label: Label) => (labels[label]?.password ? nameOf(labels[label].password) : null)
-    return { pending: password('pending'), current: password('current'), previous: password('previous') }
+    const password = (label: Label) =>
+      labels[label]?.password ? nameOf(labels[label].password) : null
+    return {
+      pending: password('pending'),
+      current: password('current'),
+      previous: password('previous'),
+    }
   }
 
   /** The passwords that the store keeps for one cluster, apart from its labels. */
   kept(cluster: string, user = 'app'): readonly (string | null)[] {
     const rows = this.store.document.entries.flatMap(([, { state }]) => state?.kept ?? [])
-    const row = rows.find((row) => row.clusterId === this.cluster(cluster).id && row.user === `CU:${user}`)
+    const row = rows.find(
+      (row) => row.clusterId === this.cluster(cluster).id && row.user === `CU:${user}`,
+    )
     return row?.passwords.map((password) => password && nameOf(password)) ?? []
   }
 
@@ -172,7 +208,9 @@ export class World {
       .map(({ at }) => at + DAY_MS)
       .sort()
       .at(versions - 101)
-    return lastToGo === undefined || lastToGo <= this.time.ms ? null : new Date(lastToGo).toISOString()
+    return lastToGo === undefined || lastToGo <= this.time.ms
+      ? null
+      : new Date(lastToGo).toISOString()
   }
 
   note(text: string): void {
@@ -186,7 +224,15 @@ export class World {
       if ('text' in entry) return `${time} ${entry.text}`
       const { process, name, target, user, password, detail, fault, result } = entry
       if (fault === undefined && UNTRACED.test(name)) return []
-      const words = [name, target?.id, user, password, detail, fault && `[${fault}]`, result && `-> ${result}`]
+      const words = [
+        name,
+        target?.id,
+        user,
+        password,
+        detail,
+        fault && `[${fault}]`,
+        result && `-> ${result}`,
+      ]
       return `${time}   ${process.machine.name}${process.pid} ${words.filter(Boolean).join(' ')}`
     })
     return lines.join('\n')

@@ -17,10 +17,14 @@ export interface CaBundle {
 const contexts = new Map<string, Promise<SecureContext>>()
 
 /**
- * Reads `AWS_CA_BUNDLE`, or else the profile's `ca_bundle`, as the AWS CLI does. Null if neither is set.
+ * Reads `AWS_CA_BUNDLE`, or else the profile's `ca_bundle`, as the AWS CLI does. Null if neither is
+ * set.
  * @throws {NoAccess}
  */
-export const caBundleOf = async (profile: string | null, env: NodeJS.ProcessEnv): Promise<CaBundle | null> => {
+export const caBundleOf = async (
+  profile: string | null,
+  env: NodeJS.ProcessEnv,
+): Promise<CaBundle | null> => {
   const file = env['AWS_CA_BUNDLE'] || (await settingsOf(profile, env))['ca_bundle']
   if (!file) return null
   const setting = env['AWS_CA_BUNDLE'] ? 'AWS_CA_BUNDLE' : "the profile's ca_bundle"
@@ -38,5 +42,7 @@ const readContext = async (file: string, setting: string): Promise<SecureContext
     const isFromTls = String((error as NodeJS.ErrnoException).code).startsWith('ERR_')
     reason = isFromTls ? 'contains an invalid certificate' : formatFileError(error)
   }
-  throw new NoAccess(`the CA bundle ${file} ${reason}`, [`Correct ${setting}, or remove it.`], { name: 'Error' })
+  throw new NoAccess(`the CA bundle ${file} ${reason}`, [`Correct ${setting}, or remove it.`], {
+    name: 'Error',
+  })
 }

@@ -7,7 +7,14 @@ import type { RegionName } from '../../common/ids.js'
 import { NoAccess } from '../failure.js'
 import { guessRegion, REGIONS } from '../regions.js'
 import { type CaBundle, caBundleOf } from './ca-bundle.js'
-import { type Destination, type ForwardProxy, formatProxy, ProxyRefusal, ProxyTunnel, proxyFor } from './proxy.js'
+import {
+  type Destination,
+  type ForwardProxy,
+  formatProxy,
+  ProxyRefusal,
+  ProxyTunnel,
+  proxyFor,
+} from './proxy.js'
 
 /** In milliseconds. */
 export interface Timeouts {
@@ -19,7 +26,9 @@ export interface Timeouts {
 /** Sends the requests of any AWS client with the proxy and CA bundle that the AWS CLI would use. */
 export class AwsHttpHandler {
   readonly metadata = { handlerProtocol: 'http/1.1' }
-  /** Why the last request got no response, if so. The SDK's credential providers hide that error. */
+  /**
+   * Why the last request got no response, if so. The SDK's credential providers hide that error.
+   */
   failure: NoAccess | null = null
   readonly #handlers = new Map<string, NodeHttpHandler>()
 
@@ -29,7 +38,10 @@ export class AwsHttpHandler {
     private readonly timeouts: Timeouts = { connectionTimeout: 5_000 },
   ) {}
 
-  async handle(request: HttpRequest, options?: HttpHandlerOptions): Promise<{ response: HttpResponse }> {
+  async handle(
+    request: HttpRequest,
+    options?: HttpHandlerOptions,
+  ): Promise<{ response: HttpResponse }> {
     const route: Route = { proxy: null, caBundle: null }
     try {
       route.proxy = proxyFor(request, this.env)
@@ -57,7 +69,11 @@ export class AwsHttpHandler {
     return {}
   }
 
-  async #send(request: HttpRequest, { proxy, caBundle }: Route, options: HttpHandlerOptions | undefined) {
+  async #send(
+    request: HttpRequest,
+    { proxy, caBundle }: Route,
+    options: HttpHandlerOptions | undefined,
+  ) {
     const isTunneled = proxy !== null && request.protocol === 'https:'
     const handler = this.#handlerFor(isTunneled ? proxy : null, caBundle)
     if (proxy === null || isTunneled) return handler.handle(request, options)
@@ -77,7 +93,9 @@ export class AwsHttpHandler {
       throwOnRequestTimeout: true,
       ...(tunnel !== null && { httpsAgent: new ProxyTunnel(tunnel, caBundle, keepAlive) }),
       ...(tunnel === null &&
-        caBundle && { httpsAgent: new HttpsAgent({ ...keepAlive, secureContext: caBundle.context }) }),
+        caBundle && {
+          httpsAgent: new HttpsAgent({ ...keepAlive, secureContext: caBundle.context }),
+        }),
     })
     this.#handlers.set(key, handler)
     return handler
@@ -85,14 +103,20 @@ export class AwsHttpHandler {
 }
 
 /** The form in which a proxy takes plain HTTP. The signed headers don't change. */
-const inAbsoluteForm = (request: HttpRequest, { url, authorization }: ForwardProxy): HttpRequest => {
+const inAbsoluteForm = (
+  request: HttpRequest,
+  { url, authorization }: ForwardProxy,
+): HttpRequest => {
   const port = request.port === undefined ? '' : `:${request.port}`
   const absolute = new HttpRequest({
     ...request,
     protocol: url.protocol,
     hostname: url.hostname,
     port: Number(url.port || (url.protocol === 'https:' ? 443 : 80)),
-    headers: { ...request.headers, ...(authorization !== null && { 'Proxy-Authorization': authorization }) },
+    headers: {
+      ...request.headers,
+      ...(authorization !== null && { 'Proxy-Authorization': authorization }),
+    },
   })
   // The constructor would put a slash before it.
   absolute.path = `${request.protocol}//${request.hostname}${port}${request.path}`
@@ -107,18 +131,30 @@ interface Route {
 
 type Explanation = [message: string, ...advice: Advice[]]
 
-const UNTRUSTED = /^(DEPTH_ZERO_SELF_SIGNED|SELF_SIGNED|UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)|CERT_UNTRUSTED)/
+const UNTRUSTED =
+  /^(DEPTH_ZERO_SELF_SIGNED|SELF_SIGNED|UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)|CERT_UNTRUSTED)/
 const NOT_VALID_NOW = /^CERT_(HAS_EXPIRED|NOT_YET_VALID)/
 const NO_CONNECTION = /^E(CONNREFUSED|CONNRESET|TIMEDOUT|HOSTUNREACH|NETUNREACH|NOTFOUND|AI_AGAIN)$/
 
-/** Explains why a request got no response. It keeps the error's name and code, which decide about retries. */
-export const connectionError = (cause: unknown, destination: Destination, route: Route): NoAccess => {
+/**
+ * Explains why a request got no response. It keeps the error's name and code, which decide about
+ * retries.
+ */
+export const connectionError = (
+  cause: unknown,
+  destination: Destination,
+  route: Route,
+): NoAccess => {
   const { name, code } = cause as NodeJS.ErrnoException
   const [message, ...advice] = explain(cause as NodeJS.ErrnoException, destination, route)
   return new NoAccess(message, advice, { name, code, cause })
 }
 
-const explain = (error: NodeJS.ErrnoException, { hostname, port }: Destination, route: Route): Explanation => {
+const explain = (
+  error: NodeJS.ErrnoException,
+  { hostname, port }: Destination,
+  route: Route,
+): Explanation => {
   const { proxy, caBundle } = route
   const { code = '' } = error
   const host = port === undefined ? hostname : `${hostname}:${port}`
@@ -128,7 +164,8 @@ const explain = (error: NodeJS.ErrnoException, { hostname, port }: Destination, 
 
   if (error instanceof ProxyRefusal && proxy !== null) {
     const name = `the proxy ${formatProxy(proxy)}`
-    if (error.status !== 407) return [`${name} refused ${host} (HTTP ${error.status})`, 'Allow it there.', bypassProxy]
+    if (error.status !== 407)
+      return [`${name} refused ${host} (HTTP ${error.status})`, 'Allow it there.', bypassProxy]
     return [
       `${name} ${proxy.authorization === null ? 'requires a' : 'rejected the'} login (HTTP 407)`,
       `Set ${proxy.variable} to ${proxy.url.protocol}//USER:PASSWORD@${proxy.url.host}, with the password URL-encoded.`,
@@ -158,5 +195,8 @@ const explain = (error: NodeJS.ErrnoException, { hostname, port }: Destination, 
   if (code === 'ENOTFOUND' && !REGIONS.includes(region as RegionName)) {
     return [`can't find ${hostname}`, `Check that ${region} is a Region.`, ...guessRegion(region)]
   }
-  return [isTimeout ? `${host} timed out` : reason, 'If this host needs a proxy to reach AWS, set HTTPS_PROXY.']
+  return [
+    isTimeout ? `${host} timed out` : reason,
+    'If this host needs a proxy to reach AWS, set HTTPS_PROXY.',
+  ]
 }

@@ -18,23 +18,29 @@ export interface Destination {
   readonly port?: number | undefined
 }
 
-export const formatProxy = ({ url, variable }: ForwardProxy): string => `${url.protocol}//${url.host} (${variable})`
+export const formatProxy = ({ url, variable }: ForwardProxy): string =>
+  `${url.protocol}//${url.host} (${variable})`
 
 /**
- * Chooses the proxy as the AWS CLI does: `HTTPS_PROXY` or `HTTP_PROXY`, unless `NO_PROXY` matches the host.
- * A lowercase variable overrides the uppercase one, even if it's empty.
- * @throws {Error} if the variable is invalid; the message omits its value, which may contain a password
+ * Chooses the proxy as the AWS CLI does: `HTTPS_PROXY` or `HTTP_PROXY`, unless `NO_PROXY` matches
+ * the host. A lowercase variable overrides the uppercase one, even if it's empty.
+ * @throws {Error} if the variable is invalid; the message omits its value, which may contain a
+ *   password
  */
 export const proxyFor = (to: Destination, env: NodeJS.ProcessEnv): ForwardProxy | null => {
   const name = to.protocol === 'https:' ? 'https_proxy' : 'http_proxy'
   const variable = env[name] === undefined ? name.toUpperCase() : name
   const text = env[variable]?.trim()
   if (!text || isExempt(to, env['no_proxy'] ?? env['NO_PROXY'] ?? '')) return null
-  const withScheme = /^[a-z][a-z\d+.-]*:\/\//i.test(text) ? text : `http://${text.replace(/^\/\//, '')}`
+  const withScheme = /^[a-z][a-z\d+.-]*:\/\//i.test(text)
+    ? text
+    : `http://${text.replace(/^\/\//, '')}`
   const url = URL.canParse(withScheme) ? new URL(withScheme) : null
-  if (url === null || !/^https?:$/.test(url.protocol)) throw new Error(`${variable} isn't the URL of an HTTP proxy`)
+  if (url === null || !/^https?:$/.test(url.protocol))
+    throw new Error(`${variable} isn't the URL of an HTTP proxy`)
   const [user, password] = [url.username, url.password].map(decoded)
-  const authorization = user || password ? `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}` : null
+  const authorization =
+    user || password ? `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}` : null
   url.username = ''
   url.password = ''
   return { url, variable, authorization }
@@ -42,7 +48,9 @@ export const proxyFor = (to: Destination, env: NodeJS.ProcessEnv): ForwardProxy 
 
 const decoded = (text: string): string => tryOrNull(() => decodeURIComponent(text)) ?? text
 
-/** An entry is `*`, a network such as `10.0.0.0/8`, or a domain or address with an optional `:PORT`. */
+/**
+ * An entry is `*`, a network such as `10.0.0.0/8`, or a domain or address with an optional `:PORT`.
+ */
 const isExempt = ({ protocol, hostname, port }: Destination, list: string): boolean => {
   const host = normalized(hostname)
   const actualPort = port ?? (protocol === 'https:' ? 443 : 80)
@@ -62,7 +70,12 @@ const isInNetwork = (host: string, network: string): boolean => {
   const [address = '', bits] = network.split('/')
   const [hostFamily, family] = [isIP(host), isIP(address)]
   const prefix = Number(bits)
-  if (hostFamily === 0 || hostFamily !== family || !(prefix >= 0 && prefix <= (family === 6 ? 128 : 32))) return false
+  if (
+    hostFamily === 0 ||
+    hostFamily !== family ||
+    !(prefix >= 0 && prefix <= (family === 6 ? 128 : 32))
+  )
+    return false
   const type = family === 6 ? 'ipv6' : 'ipv4'
   const block = new BlockList()
   block.addSubnet(address, prefix, type)
@@ -80,11 +93,17 @@ export class ProxyRefusal extends Error {
 
 type Options = Parameters<HttpsProxyAgent<string>['connect']>[1]
 
-/** Tunnels with `CONNECT`. The base class would pass on the proxy's refusal as a response from AWS. */
+/**
+ * Tunnels with `CONNECT`. The base class would pass on the proxy's refusal as a response from AWS.
+ */
 export class ProxyTunnel extends HttpsProxyAgent<string> {
   readonly #secureContext: CaBundle['context'] | undefined
 
-  constructor(proxy: ForwardProxy, caBundle: CaBundle | null, pool: { keepAlive: boolean; maxSockets: number }) {
+  constructor(
+    proxy: ForwardProxy,
+    caBundle: CaBundle | null,
+    pool: { keepAlive: boolean; maxSockets: number },
+  ) {
     const secureContext = caBundle?.context
     super(proxy.url, {
       ...pool,
@@ -100,7 +119,10 @@ export class ProxyTunnel extends HttpsProxyAgent<string> {
       status = response.statusCode
     })
     const secureContext = this.#secureContext
-    const socket = await super.connect(request, { ...options, ...(secureContext && { secureContext }) } as Options)
+    const socket = await super.connect(request, {
+      ...options,
+      ...(secureContext && { secureContext }),
+    } as Options)
     if (status === 200) return socket
     socket.destroy()
     throw new ProxyRefusal(status)

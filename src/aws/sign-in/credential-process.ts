@@ -7,11 +7,20 @@ const MAX_BYTES = 1024 * 1024
 const MAX_LINE_LENGTH = 200
 
 /**
- * Runs a profile's `credential_process`. The SDK would hide its exit code and stderr, and run it twice if it fails.
+ * Runs a profile's `credential_process`. The SDK would hide its exit code and stderr, and run it
+ * twice if it fails.
  * @throws {NoAccess} with the last line of stderr, less anything that looks like a secret
  */
-export const fromCredentialProcess = async (profile: string, command: string, timeoutMs: number) => {
-  const { error, stdout, stderr } = await runShell(command, { maxBytes: MAX_BYTES, timeoutMs, mayPrompt: true })
+export const fromCredentialProcess = async (
+  profile: string,
+  command: string,
+  timeoutMs: number,
+) => {
+  const { error, stdout, stderr } = await runShell(command, {
+    maxBytes: MAX_BYTES,
+    timeoutMs,
+    mayPrompt: true,
+  })
   const failure = (what: string) =>
     new NoAccess(`the credential_process of profile "${profile}" ${what}${lastLineOf(stderr)}`, [
       'Run its command yourself. It must print credentials as JSON.',
@@ -26,7 +35,8 @@ export const fromCredentialProcess = async (profile: string, command: string, ti
   }
   const expiration = Expiration ? new Date(String(Expiration)) : undefined
   if (Number.isNaN(expiration?.getTime())) throw failure('printed an invalid Expiration')
-  if (expiration && expiration <= new Date()) throw failure(`printed keys that expired at ${expiration.toISOString()}`)
+  if (expiration && expiration <= new Date())
+    throw failure(`printed keys that expired at ${expiration.toISOString()}`)
   return {
     accessKeyId: AccessKeyId,
     secretAccessKey: SecretAccessKey,
@@ -42,12 +52,18 @@ const lastLineOf = (stderr: string): string => {
 
 const PATH = /^(?:\/[\w.-]{1,32})+$/
 
-/** Hides logins in URLs, values after words such as "token", and long mixes of letters and digits other than paths. */
+/**
+ * Hides logins in URLs, values after words such as "token", and long mixes of letters and digits
+ * other than paths.
+ */
 const redact = (text: string): string =>
   text
     .replace(/(:\/\/)[^/\s@]+@/g, '$1[secret]@')
     .replace(/\b(bearer|basic) +[^\s"',;]+/gi, '$1 [secret]')
-    .replace(/([\w-]*(?:pass|secret|token|key)[\w-]*["']?\s*[:=]\s*["']?)[^\s"',;]+/gi, '$1[secret]')
+    .replace(
+      /([\w-]*(?:pass|secret|token|key)[\w-]*["']?\s*[:=]\s*["']?)[^\s"',;]+/gi,
+      '$1[secret]',
+    )
     .replace(/(--?[\w-]*(?:pass|secret|token|key)[\w-]*\s+)\S+/gi, '$1[secret]')
     .replace(/[\w+/=-]{16,}/g, (word) =>
       /\d/.test(word) && /[a-z]/i.test(word) && !PATH.test(word) ? '[secret]' : word,

@@ -1,5 +1,10 @@
 import type { AssumeRoleRequest } from '@aws-sdk/client-sts'
-import { fromEnv, fromIni, fromNodeProviderChain, fromTemporaryCredentials } from '@aws-sdk/credential-providers'
+import {
+  fromEnv,
+  fromIni,
+  fromNodeProviderChain,
+  fromTemporaryCredentials,
+} from '@aws-sdk/credential-providers'
 import type { AwsCredentialIdentity as Credentials } from '@smithy/types'
 import { type Advice, EXIT, OperatorError } from '../../common/errors.js'
 import { shellWord } from '../../common/text.js'
@@ -25,7 +30,10 @@ type Provider = () => Promise<Credentials>
 
 const RENEW_BEFORE_MS = 5 * 60_000
 
-/** Long enough that the other Regions don't wait too, and short enough that a later call finds a new login. */
+/**
+ * Long enough that the other Regions don't wait too, and short enough that a later call finds a new
+ * login.
+ */
 const KEEP_FAILURE_MS = 2_000
 
 const CREDENTIAL_SETTINGS =
@@ -39,7 +47,9 @@ const providers = new Map<string, Provider>()
  */
 export const credentialsFor = (access: AwsAccess): Provider => {
   const { profile, roleArn, externalId, endpointUrl } = access
-  const variables = Object.entries(process.env).filter(([name]) => /^(AWS_(?!SDK_)|HOME$)/.test(name))
+  const variables = Object.entries(process.env).filter(([name]) =>
+    /^(AWS_(?!SDK_)|HOME$)/.test(name),
+  )
   const key = JSON.stringify([signInProfile(profile), roleArn, externalId, endpointUrl, variables])
   const provider = providers.get(key) ?? cached(() => signIn(access))
   providers.set(key, provider)
@@ -52,18 +62,26 @@ const signIn = async (access: AwsAccess): Promise<Credentials> => {
   try {
     if (roleArn === undefined) return await baseCredentials(context)
     const base = await credentialsFor(context.access)()
-    return await assumeRole(base, { RoleArn: roleArn, RoleSessionName: 'lockstep', ExternalId: externalId }, context)
+    return await assumeRole(
+      base,
+      { RoleArn: roleArn, RoleSessionName: 'lockstep', ExternalId: externalId },
+      context,
+    )
   } finally {
     context.handler.destroy()
   }
 }
 
-/** If a profile configures credentials and they fail, the SDK's chain would move on to another identity. */
+/**
+ * If a profile configures credentials and they fail, the SDK's chain would move on to another
+ * identity.
+ */
 const baseCredentials = async (context: SignIn): Promise<Credentials> => {
   const { access, handler } = context
   const profiles = await readProfiles()
   const selected = selectedProfile(access.profile)
-  if (selected !== null && profiles[selected] === undefined) throw unknownProfile(selected, profiles)
+  if (selected !== null && profiles[selected] === undefined)
+    throw unknownProfile(selected, profiles)
   if (usesEnvironmentKeys(access.profile)) return fromEnv()()
 
   const profile = selected ?? 'default'
@@ -73,7 +91,8 @@ const baseCredentials = async (context: SignIn): Promise<Credentials> => {
   const chain = fromNodeProviderChain({ profile, clientConfig: { requestHandler: handler } })
   return within(STEP_MS, () => chain()).catch((cause: Error) => {
     throw (
-      handler.failure ?? new NoAccess(cause.message, ['Add --profile, or set AWS_PROFILE.', LIST_PROFILES], { cause })
+      handler.failure ??
+      new NoAccess(cause.message, ['Add --profile, or set AWS_PROFILE.', LIST_PROFILES], { cause })
     )
   })
 }
@@ -107,16 +126,27 @@ interface SignIn {
 type Role = AssumeRoleRequest & { readonly RoleArn: string; readonly RoleSessionName: string }
 
 /**
- * Follows `source_profile` itself, so that an error names the profile that failed. The SDK does the rest.
+ * Follows `source_profile` itself, so that an error names the profile that failed. The SDK does the
+ * rest.
  * @param chain the profiles that led here
  * @throws {NoAccess}
  */
-const fromProfile = async (name: string, context: SignIn, chain: string[] = []): Promise<Credentials> => {
+const fromProfile = async (
+  name: string,
+  context: SignIn,
+  chain: string[] = [],
+): Promise<Credentials> => {
   const profiles = await readProfiles()
   const profile = profiles[name]
   if (profile === undefined) throw unknownProfile(name, profiles, chain.at(-1))
-  const { role_arn: RoleArn, source_profile: source, credential_process: command, mfa_serial: device } = profile
-  const hasKeys = profile['aws_access_key_id'] !== undefined && profile['aws_secret_access_key'] !== undefined
+  const {
+    role_arn: RoleArn,
+    source_profile: source,
+    credential_process: command,
+    mfa_serial: device,
+  } = profile
+  const hasKeys =
+    profile['aws_access_key_id'] !== undefined && profile['aws_secret_access_key'] !== undefined
 
   // A profile with both keys and a role can be its own source.
   if (RoleArn !== undefined && source !== undefined && !(hasKeys && chain.length > 0)) {
@@ -146,7 +176,11 @@ const fromProfile = async (name: string, context: SignIn, chain: string[] = []):
 }
 
 /** @throws {NoAccess} */
-const assumeRole = async (base: Credentials, role: Role, { access, handler }: SignIn): Promise<Credentials> => {
+const assumeRole = async (
+  base: Credentials,
+  role: Role,
+  { access, handler }: SignIn,
+): Promise<Credentials> => {
   const { TokenCode: code, ...params } = role
   const load = fromTemporaryCredentials({
     masterCredentials: base,
@@ -159,31 +193,45 @@ const assumeRole = async (base: Credentials, role: Role, { access, handler }: Si
     },
   })
   return within(STEP_MS, () => load()).catch((cause: Error) => {
-    throw handler.failure ?? new NoAccess(cause.message, roleAdvice(cause, role), { name: cause.name, cause })
+    throw (
+      handler.failure ??
+      new NoAccess(cause.message, roleAdvice(cause, role), { name: cause.name, cause })
+    )
   })
 }
 
 const roleAdvice = ({ name, message }: Error, { RoleArn }: Role): Advice[] => {
-  if (/MultiFactorAuthentication/.test(message)) return ['Try again with the next code. AWS accepts each code once.']
-  return name === 'AccessDenied' ? [`Allow sts:AssumeRole on ${RoleArn}, and check its trust policy.`] : []
+  if (/MultiFactorAuthentication/.test(message))
+    return ['Try again with the next code. AWS accepts each code once.']
+  return name === 'AccessDenied'
+    ? [`Allow sts:AssumeRole on ${RoleArn}, and check its trust policy.`]
+    : []
 }
 
 const signInError = (cause: Error, name: string, profile: Profile): NoAccess => {
   const has = (prefix: string) => Object.keys(profile).some((key) => key.startsWith(prefix))
   const reason = cause.message.replace(/\s+/g, ' ').trim()
   const fixWith = (message: string, text: string, command: string) =>
-    new NoAccess(message, [{ text, command: `aws ${command} --profile ${shellWord(name)}` }], { cause })
+    new NoAccess(message, [{ text, command: `aws ${command} --profile ${shellWord(name)}` }], {
+      cause,
+    })
   const state = /expired|cannot refresh/i.test(reason) ? 'has expired' : 'is missing or invalid'
 
-  if (has('role_arn') || has('web_identity_token_file')) return new NoAccess(reason, [], { name: cause.name, cause })
+  if (has('role_arn') || has('web_identity_token_file'))
+    return new NoAccess(reason, [], { name: cause.name, cause })
   if (has('login_session')) {
-    if (/insufficient permissions/i.test(reason)) return new NoAccess(reason, ['Allow signin:CreateOAuth2Token.'])
+    if (/insufficient permissions/i.test(reason))
+      return new NoAccess(reason, ['Allow signin:CreateOAuth2Token.'])
     return fixWith(`the login session of profile "${name}" ${state}`, 'Sign in', 'login')
   }
   if (!has('sso_')) return fixWith(reason, 'Correct the profile', 'configure')
   if (/Forbidden|No access/i.test(reason)) {
     const role = `${profile['sso_role_name']} in account ${profile['sso_account_id']}`
-    return fixWith(`profile "${name}" has no access to ${role}: ${reason}`, 'Correct the profile', 'configure sso')
+    return fixWith(
+      `profile "${name}" has no access to ${role}: ${reason}`,
+      'Correct the profile',
+      'configure sso',
+    )
   }
   return /aws sso login|expired|Unauthorized|session token/i.test(reason)
     ? fixWith(`the SSO session of profile "${name}" ${state}`, 'Sign in', 'sso login')

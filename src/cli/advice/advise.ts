@@ -28,18 +28,28 @@ export interface RotationDocument extends Omit<Summary, 'problems' | 'journalOnl
 export const advise = (summary: Summary, line: CommandLine, verbose = true): Advice | null => {
   const [problem] = summary.problems
   if (problem === undefined) return null
-  return { ...explain(problem, new Situation(summary, line), verbose), exitCode: exitCodeOfRotation(summary) }
+  return {
+    ...explain(problem, new Situation(summary, line), verbose),
+    exitCode: exitCodeOfRotation(summary),
+  }
 }
 
 /** The same for a `ProblemError` outside a rotation. */
-export const errorOf = (problem: Problem, line: CommandLine, others: readonly Problem[] = []): Advice => ({
+export const errorOf = (
+  problem: Problem,
+  line: CommandLine,
+  others: readonly Problem[] = [],
+): Advice => ({
   ...explain(problem, new Situation(null, line, [problem, ...others])),
   exitCode: exitCodeOfProblem(problem, false),
 })
 
 export const documentOf = (summary: Summary, line: CommandLine): RotationDocument => {
   const { problems, journalOnly: _journalOnly, ...facts } = summary
-  return { ...facts, error: problems[0] === undefined ? null : explain(problems[0], new Situation(summary, line)) }
+  return {
+    ...facts,
+    error: problems[0] === undefined ? null : explain(problems[0], new Situation(summary, line)),
+  }
 }
 
 /** The first line of a problem's message. */
@@ -54,7 +64,9 @@ const explain = (problem: Problem, situation: Situation, verbose = true): ErrorR
     .filter(({ code }) => code === problem.code || code in TARGET_ROWS)
   const [headline, ...sentences] = row.message(problem, situation)
   const details = verbose ? (row.details?.(problem) ?? []) : []
-  const unshown = obstacles.filter((other) => verbose || !situation.hasBegun || !isShownAsSilent(other))
+  const unshown = obstacles.filter(
+    (other) => verbose || !situation.hasBegun || !isShownAsSilent(other),
+  )
   const others = [...new Set(unshown.map(headlineOf))].filter((other) => other !== headline)
 
   const offersRollback = row.rollback !== false && situation.offersRollback
@@ -92,7 +104,9 @@ interface Obstacle {
   readonly where: Where
 }
 
-/** One command that continues without all of these targets. False if no HSM would be left to change. */
+/**
+ * One command that continues without all of these targets. False if no HSM would be left to change.
+ */
 const skipStep = (obstacles: readonly Obstacle[], situation: Situation): NextStep | false => {
   const { summary, retryCommand } = situation
   if (summary === null) return false
@@ -100,7 +114,9 @@ const skipStep = (obstacles: readonly Obstacle[], situation: Situation): NextSte
   const isUnusable = ({ clusterId }: Pick<Where, 'clusterId'>) =>
     hasNoHsmLeft(summary, clusterId, byCluster.get(clusterId) ?? [])
   // Without a rollback, skipping everything is the only way to end an open rotation.
-  const mustKeepOne = !situation.hasBegun || (retryCommand !== 'rotate rollback' && summary.rollback.possible !== false)
+  const mustKeepOne =
+    !situation.hasBegun ||
+    (retryCommand !== 'rotate rollback' && summary.rollback.possible !== false)
   if (mustKeepOne && summary.clusters.every(isUnusable)) return false
 
   const values = new Set(
@@ -108,7 +124,10 @@ const skipStep = (obstacles: readonly Obstacle[], situation: Situation): NextSte
       const isSilent = obstacles.some((other) => {
         return other.code === 'REGION_NOT_RESPONDING' && other.where.region === where.region
       })
-      if (isSilent && summary.clusters.filter(({ region }) => region === where.region).every(isUnusable)) {
+      if (
+        isSilent &&
+        summary.clusters.filter(({ region }) => region === where.region).every(isUnusable)
+      ) {
         return [where.region]
       }
       return isUnusable(where) ? [where.clusterId] : where.hsmIds
@@ -126,9 +145,16 @@ const nameOfSkipped = ([first = '', ...others]: readonly string[]): string => {
 }
 
 /** Whether every HSM of a cluster has a problem or is already skipped. */
-const hasNoHsmLeft = (summary: Summary, clusterId: Where['clusterId'], obstacles: readonly Obstacle[]): boolean => {
-  const skipped = summary.skipped.filter((skip) => skip.clusterId === clusterId).map(({ hsmId }) => hsmId)
-  if (skipped.includes(null) || obstacles.some(({ where }) => where.hsmIds.length === 0)) return true
+const hasNoHsmLeft = (
+  summary: Summary,
+  clusterId: Where['clusterId'],
+  obstacles: readonly Obstacle[],
+): boolean => {
+  const skipped = summary.skipped
+    .filter((skip) => skip.clusterId === clusterId)
+    .map(({ hsmId }) => hsmId)
+  if (skipped.includes(null) || obstacles.some(({ where }) => where.hsmIds.length === 0))
+    return true
   const unusable = new Set([...skipped, ...obstacles.flatMap(({ where }) => where.hsmIds)])
   const hsmIds = summary.hsmUsers.flatMap((row) => (row.clusterId === clusterId ? row.hsmIds : []))
   return hsmIds.length > 0 && hsmIds.every((hsmId) => unusable.has(hsmId))

@@ -11,9 +11,13 @@ import { type Rows, type Situation, step } from './situation.js'
 /** For more keys of one owner and cluster, the advice is a loop. */
 const MAX_COMMANDS = 3
 
-const keyProblemsOf = ({ problems }: Situation) => problems.filter((problem) => problem.code === 'KEYS_NOT_SHARED')
+const keyProblemsOf = ({ problems }: Situation) =>
+  problems.filter((problem) => problem.code === 'KEYS_NOT_SHARED')
 
-/** CloudHSM CLI takes a login from the environment. At its prompt, a pasted command would be taken for the password. */
+/**
+ * CloudHSM CLI takes a login from the environment. At its prompt, a pasted command would be taken
+ * for the password.
+ */
 const logInAs = (owner: string, { summary, line }: Situation): NextStep => {
   const text = `Only a key's owner can share it. Log in as ${owner}`
   const user = summary?.users.find((user) => sameName(userName(user), owner))
@@ -23,7 +27,10 @@ const logInAs = (owner: string, { summary, line }: Situation): NextStep => {
   const file = `${owner}.pin`
   const label = user === summary.alternate?.to && 'pending'
   const copy = storeGet(summary, line, {}, { label, to: `file:${file}` })
-  return step(text, `${copy} && export CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN="${owner}:$(cat ${file})" && rm ${file}`)
+  return step(
+    text,
+    `${copy} && export CLOUDHSM_ROLE=crypto-user CLOUDHSM_PIN="${owner}:$(cat ${file})" && rm ${file}`,
+  )
 }
 
 /** @param keys of one cluster, one owner and one user to share with */
@@ -41,7 +48,9 @@ const shareCommands = (keys: readonly [Located, ...Located[]]): readonly string[
 type Located = UnsharedKey & { readonly clusterId: string }
 
 const shareSteps = (situation: Situation): readonly NextStep[] => {
-  const keys = keyProblemsOf(situation).flatMap(({ keys, where }) => keys.map((key) => ({ ...key, ...where })))
+  const keys = keyProblemsOf(situation).flatMap(({ keys, where }) =>
+    keys.map((key) => ({ ...key, ...where })),
+  )
   return [...groupBy(keys, ({ owner }) => owner)].flatMap(([owner, owned]) => [
     logInAs(owner, situation),
     ...[...groupBy(owned, ({ clusterId, shareWith }) => `${clusterId} ${shareWith}`).values()]
@@ -64,7 +73,8 @@ export const ALTERNATE_ROWS: Rows<AlternateProblem> = {
     next: (_, situation) => {
       // Only the run that has compared them has the keys.
       const isPartial = keyProblemsOf(situation).some(({ keys, count }) => keys.length < count)
-      if (isPartial) return [step('To list them all, with the commands that share them', situation.retry())]
+      if (isPartial)
+        return [step('To list them all, with the commands that share them', situation.retry())]
       return [
         ...shareSteps(situation),
         step('Log out, and continue', `unset CLOUDHSM_ROLE CLOUDHSM_PIN; ${situation.retry()}`),
@@ -85,11 +95,15 @@ export const ALTERNATE_ROWS: Rows<AlternateProblem> = {
   },
   OTHER_USER_IN_USE: {
     meaning: 'The secret has the password of a user that alternates with this one',
-    message: ({ user, inUse }) => [`two users alternate in the secret of ${user}; ${inUse} is in use`],
+    message: ({ user, inUse }) => [
+      `two users alternate in the secret of ${user}; ${inUse} is in use`,
+    ],
     // Not as a command: only the store names the other user.
     next: ({ user, inUse, standby = inUse }) => {
       const users = [user, sameName(user, inUse) ? standby : inUse]
-      return [step(`If that is right, name ${users.join(' and ')} in this order, with --alternate.`)]
+      return [
+        step(`If that is right, name ${users.join(' and ')} in this order, with --alternate.`),
+      ]
     },
   },
 }

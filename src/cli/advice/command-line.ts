@@ -23,10 +23,16 @@ const BY_HAND = ['retry', 'discard-pending', 'new-password', 'current-password',
 
 /** The values that were typed for a flag. */
 export const typedValues = (line: CommandLine, flag: string): readonly string[] =>
-  flagsIn(line.flags).flatMap(({ name, value }) => (name === flag && value !== undefined ? [value] : []))
+  flagsIn(line.flags).flatMap(({ name, value }) =>
+    name === flag && value !== undefined ? [value] : [],
+  )
 
 /** A command that can be pasted, with the family and those typed flags that it accepts. */
-export const formatCommand = (line: CommandLine, command: string, changes: FlagChanges = {}): string => {
+export const formatCommand = (
+  line: CommandLine,
+  command: string,
+  changes: FlagChanges = {},
+): string => {
   const carriesOver = ({ name }: TypedFlag): boolean => {
     const option = optionsOf(command).find((option) => option.name === name)
     if (option === undefined || name in changes || NEVER_REPEATED.includes(name)) return false
@@ -39,6 +45,9 @@ export const formatCommand = (line: CommandLine, command: string, changes: FlagC
     if (typeof change === 'boolean') return change ? [{ name }] : []
     return [change].flat().map((value) => ({ name, value }))
   })
-  const words = [...(line.family === null ? [] : [line.family]), ...wordsOf([...repeated, ...changed])]
+  const words = [
+    ...(line.family === null ? [] : [line.family]),
+    ...wordsOf([...repeated, ...changed]),
+  ]
   return ['lockstep', command, ...words.map(shellWord)].join(' ')
 }

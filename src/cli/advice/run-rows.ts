@@ -12,11 +12,15 @@ import { type Rows, type Situation, step } from './situation.js'
 
 const formatOwner = ({ pid, user, host }: Owner): string => `process ${pid} of ${user}@${host}`
 
-const retry = (text: string) => (_: unknown, situation: Situation) => [step(text, situation.retry())]
+const retry = (text: string) => (_: unknown, situation: Situation) => [
+  step(text, situation.retry()),
+]
 
 /** After a rollback, a skipped HSM must catch up only if the rotation may have changed it. */
 const mustCatchUp = ({ outcome, hsmUsers, behind }: Summary): boolean =>
-  behind.length > 0 || outcome === 'completed' || hsmUsers.some(({ state }) => state === 'new' || state === 'unknown')
+  behind.length > 0 ||
+  outcome === 'completed' ||
+  hsmUsers.some(({ state }) => state === 'new' || state === 'unknown')
 
 /** The run as a whole can't begin or continue, or has ended with issues. */
 export const RUN_ROWS: Rows<RunProblem> = {
@@ -34,7 +38,10 @@ export const RUN_ROWS: Rows<RunProblem> = {
       return [
         isListedElsewhere
           ? step('Add it to the destinations in lockstep.yaml, or make a new plan.')
-          : step('Change it too', situation.retry({ destination: [...typed, ...clones.map(showCluster)] })),
+          : step(
+              'Change it too',
+              situation.retry({ destination: [...typed, ...clones.map(showCluster)] }),
+            ),
         step('Or leave it with the password that it has', situation.retry({ skip })),
       ]
     },
@@ -70,7 +77,9 @@ export const RUN_ROWS: Rows<RunProblem> = {
   INTERRUPTED: {
     meaning: 'Ctrl-C, SIGTERM or SIGHUP stopped the run; the exit code is 130 if nothing changed',
     message: () => ['interrupted by Ctrl-C or a signal'],
-    next: (_, situation) => [step(situation.hasBegun ? 'Continue' : 'Start again', situation.retryReplacing())],
+    next: (_, situation) => [
+      step(situation.hasBegun ? 'Continue' : 'Start again', situation.retryReplacing()),
+    ],
   },
   NO_ROTATION: {
     meaning: 'Neither the journal directory nor the store has the rotation',
@@ -85,7 +94,10 @@ export const RUN_ROWS: Rows<RunProblem> = {
   CANNOT_REPLACE_PASSWORD: {
     meaning: '`resume --new-password` is too late, or the rotation sets no new password',
     exitCode: EXIT.refused,
-    message: () => ["this rotation's password can't be replaced", 'Finish this rotation, then start another.'],
+    message: () => [
+      "this rotation's password can't be replaced",
+      'Finish this rotation, then start another.',
+    ],
     next: retry('Finish it'),
   },
   OWNER_MAY_BE_RUNNING: {
@@ -112,7 +124,9 @@ export const RUN_ROWS: Rows<RunProblem> = {
     meaning: 'Another process took the rotation over, or ended it',
     exitCode: EXIT.locked,
     rollback: false,
-    message: ({ owner }) => [`${owner === null ? 'another process' : formatOwner(owner)} took over`],
+    message: ({ owner }) => [
+      `${owner === null ? 'another process' : formatOwner(owner)} took over`,
+    ],
     next: (_, situation) => [
       situation.hasBegun
         ? step('See how far it got', situation.onRotation('rotate status'))
@@ -134,9 +148,17 @@ export const RUN_ROWS: Rows<RunProblem> = {
       isMissing
         ? [
             step('Resume with the same --after-change as before.'),
-            step('Or, if you have done its work by hand', situation.retry({ 'after-change': 'true' })),
+            step(
+              'Or, if you have done its work by hand',
+              situation.retry({ 'after-change': 'true' }),
+            ),
           ]
-        : [step(hook === 'after-change' ? 'Fix it, then run it again' : 'Fix it, then continue', situation.retry())],
+        : [
+            step(
+              hook === 'after-change' ? 'Fix it, then run it again' : 'Fix it, then continue',
+              situation.retry(),
+            ),
+          ],
   },
   CANNOT_ROLL_BACK: {
     meaning: "HSMs may have changed, and the old password isn't known",
@@ -150,19 +172,32 @@ export const RUN_ROWS: Rows<RunProblem> = {
       `can't roll back, because ${summary?.outcome === 'paused' ? 'the new password is current' : 'the rotation has finished'}`,
     ],
     next: ({ versions, lastSwitch }, situation) => {
-      if (situation.summary?.outcome === 'paused') return [step('Finish the rotation first', situation.retry())]
+      if (situation.summary?.outcome === 'paused')
+        return [step('Finish the rotation first', situation.retry())]
       if (lastSwitch !== undefined) {
         const rollback = situation.onRotation('rotate rollback', { rotation: lastSwitch })
         return [step('To switch back to the other user, roll back the last switch', rollback)]
       }
       const users = Object.keys(versions) as UserKey[]
       // Skipped HSMs may still be down, and they have the old password.
-      const skip = (situation.summary?.skipped ?? []).map(({ clusterId, hsmId }) => hsmId ?? clusterId)
+      const skip = (situation.summary?.skipped ?? []).map(
+        ({ clusterId, hsmId }) => hsmId ?? clusterId,
+      )
       if (users.length === 0 || users.length < (situation.summary?.users.length ?? 0)) {
-        return [step('Enter the old password for a new rotation', situation.startAgain('prompt', { skip }))]
+        return [
+          step(
+            'Enter the old password for a new rotation',
+            situation.startAgain('prompt', { skip }),
+          ),
+        ]
       }
       const passwords = users.map((user) => situation.forUser(user, `store:${versions[user]}`))
-      return [step('Restore the old password with a new rotation', situation.startAgain(passwords, { skip }))]
+      return [
+        step(
+          'Restore the old password with a new rotation',
+          situation.startAgain(passwords, { skip }),
+        ),
+      ]
     },
   },
   HSMS_SKIPPED: {
@@ -183,16 +218,23 @@ export const RUN_ROWS: Rows<RunProblem> = {
       "the journal doesn't match the checkpoint in the store",
       "It was modified or damaged, so don't rely on what it says. Resume and rollback don't need it.",
     ],
-    next: (_, situation) => [situation.summary?.outcome === 'paused' && step('Continue', situation.retry())],
+    next: (_, situation) => [
+      situation.summary?.outcome === 'paused' && step('Continue', situation.retry()),
+    ],
   },
   EXTERNAL: {
-    meaning: 'The store, the journal, a lock or this host failed; the error has the code of that failure',
+    meaning:
+      'The store, the journal, a lock or this host failed; the error has the code of that failure',
     message: ({ cause }) => [cause.message || `stopped by the error ${cause.code}`],
     next: ({ cause }, situation) => [
-      ...nextSteps(cause.next, (flags) => formatCommand(situation.line, situation.line.command, flags)),
+      ...nextSteps(cause.next, (flags) =>
+        formatCommand(situation.line, situation.line.command, flags),
+      ),
       step(
         // The other run may be this very rotation, started twice.
-        cause.code === 'LOCKED' ? 'Afterward, unless it has made your change, run' : 'When that is fixed, run',
+        cause.code === 'LOCKED'
+          ? 'Afterward, unless it has made your change, run'
+          : 'When that is fixed, run',
         situation.retryReplacing(),
       ),
     ],

@@ -10,7 +10,10 @@ import { type CommandLine, formatCommand, typedValues } from './command-line.js'
 export interface Row<P> {
   /** For the list of codes in `docs/scripts.md`. */
   readonly meaning: string
-  /** Without it, the outcome decides: 3 if refused, 4 if paused. A rotation that has ended always exits with 6. */
+  /**
+   * Without it, the outcome decides: 3 if refused, 4 if paused. A rotation that has ended always
+   * exits with 6.
+   */
   readonly exitCode?: ExitCode
   /** Offers `--skip` for the target. */
   readonly skip?: true
@@ -24,7 +27,9 @@ export interface Row<P> {
 }
 
 /** A row for every code of these problems. */
-export type Rows<P extends Problem> = { readonly [Code in P['code']]: Row<P & { readonly code: Code }> }
+export type Rows<P extends Problem> = {
+  readonly [Code in P['code']]: Row<P & { readonly code: Code }>
+}
 
 export const step = (text: string, command: string | null = null): NextStep => ({ text, command })
 
@@ -44,10 +49,17 @@ export class Situation {
 
   /** Whether the pending record was written. */
   get hasBegun(): boolean {
-    return this.summary !== null && this.summary.outcome !== 'refused' && this.summary.outcome !== 'planned'
+    return (
+      this.summary !== null &&
+      this.summary.outcome !== 'refused' &&
+      this.summary.outcome !== 'planned'
+    )
   }
 
-  /** The command that continues. A rollback that stopped before it changed the record's direction is still a rollback. */
+  /**
+   * The command that continues. A rollback that stopped before it changed the record's direction is
+   * still a rollback.
+   */
   get retryCommand(): string {
     const { summary, line } = this
     if (summary === null) return line.command
@@ -63,17 +75,26 @@ export class Situation {
     return isOpen && summary.rollback.possible === true && this.retryCommand !== 'rotate rollback'
   }
 
-  /** Says what to add to these steps' commands. Without a family, only the operator knows the rotation's flags. */
+  /**
+   * Says what to add to these steps' commands. Without a family, only the operator knows the
+   * rotation's flags.
+   */
   complete(steps: readonly NextStep[]): readonly NextStep[] {
     const { summary, line } = this
     const onlyReads = line.command === 'rotate status' || line.command === 'report'
     const lacksClusters = this.subjects === null && this.typed('source').length === 0
     const isIncomplete = summary !== null && line.family === null && (onlyReads || lacksClusters)
     if (!isIncomplete || steps.every(({ command }) => command === null)) return steps
-    return [step('Add the family to these commands, or else the flags of the start that they lack.'), ...steps]
+    return [
+      step('Add the family to these commands, or else the flags of the start that they lack.'),
+      ...steps,
+    ]
   }
 
-  /** The rotation, if commands may name its users and clusters. Neither the store nor a family confirms a journal's. */
+  /**
+   * The rotation, if commands may name its users and clusters. Neither the store nor a family
+   * confirms a journal's.
+   */
   get subjects(): Summary | null {
     return this.summary?.journalOnly && this.line.family === null ? null : this.summary
   }
@@ -97,10 +118,16 @@ export class Situation {
   retryReplacing(changes: FlagChanges = {}): string {
     const isResume = this.line.command === 'rotate resume' && this.retryCommand === 'rotate resume'
     const mayReplace = isResume && this.summary?.rollback.reason !== 'too-late'
-    return this.retry({ ...(mayReplace && { 'new-password': this.typed('new-password') }), ...changes })
+    return this.retry({
+      ...(mayReplace && { 'new-password': this.typed('new-password') }),
+      ...changes,
+    })
   }
 
-  /** `rotate resume`, `rollback` or `status`. A repeated `--new-password` would replace the pending password. */
+  /**
+   * `rotate resume`, `rollback` or `status`. A repeated `--new-password` would replace the pending
+   * password.
+   */
   onRotation(command: string, changes: FlagChanges = {}): string {
     const isNamed = this.line.family === null || this.typed('rotation').length > 0
     const rotation = isNamed && (this.summary?.rotationId ?? false)

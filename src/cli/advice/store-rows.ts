@@ -18,21 +18,32 @@ const discardAndRepair = ({ line }: Situation) =>
     formatCommand(line, 'rotate start', { 'discard-pending': true, 'new-password': 'current' }),
   )
 
-const CHECK_WRITERS = step("If it isn't yours, find out who can write the store, and rotate the password afterward.")
+const CHECK_WRITERS = step(
+  "If it isn't yours, find out who can write the store, and rotate the password afterward.",
+)
 
 /** The store doesn't have what a rotation needs, or has what it can't use. */
 export const STORE_ROWS: Rows<StoreProblem> = {
   OLD_PASSWORD_UNKNOWN: {
-    meaning: "The store doesn't have the old password, and neither `--current-password` nor `--no-rollback` is given",
+    meaning:
+      "The store doesn't have the old password, and neither `--current-password` nor `--no-rollback` is given",
     message: ({ user, alternate }) => [
       `the old password of ${user} isn't known`,
-      alternate ? 'lockstep needs it to compare the keys of the two users.' : "Without it, you can't roll back.",
+      alternate
+        ? 'lockstep needs it to compare the keys of the two users.'
+        : "Without it, you can't roll back.",
     ],
     next: ({ alternate }, situation) => {
-      const forOthers = situation.typed('current-password').filter((value) => /^\w+:\w+=/.test(value))
+      const forOthers = situation
+        .typed('current-password')
+        .filter((value) => /^\w+:\w+=/.test(value))
       return [
-        step('Enter it at a prompt', situation.retry({ 'current-password': [...forOthers, 'prompt'] })),
-        !alternate && step('Or rotate without a rollback', situation.retry({ 'no-rollback': true })),
+        step(
+          'Enter it at a prompt',
+          situation.retry({ 'current-password': [...forOthers, 'prompt'] }),
+        ),
+        !alternate &&
+          step('Or rotate without a rollback', situation.retry({ 'no-rollback': true })),
       ]
     },
   },
@@ -42,8 +53,11 @@ export const STORE_ROWS: Rows<StoreProblem> = {
     next: (_, situation) => chooseNewPassword(situation),
   },
   PASSWORD_NOT_IN_STORE: {
-    meaning: "`--new-password current` or `store:VERSION` names a password that the store doesn't have",
-    message: ({ user, version }) => [`the store has no password ${version && `"${version}" `}for ${user}`],
+    meaning:
+      "`--new-password current` or `store:VERSION` names a password that the store doesn't have",
+    message: ({ user, version }) => [
+      `the store has no password ${version && `"${version}" `}for ${user}`,
+    ],
     next: (_, situation) =>
       situation.retryCommand === 'rotate rollback'
         ? [
@@ -80,14 +94,25 @@ export const STORE_ROWS: Rows<StoreProblem> = {
         : `rotation ${rotationId} of ${user} isn't finished`,
     ],
     next: ({ rotationId, user }, situation) => {
-      if (rotationId === null) return [step('Let it finish, or remove that label. Then run', situation.retry())]
+      if (rotationId === null)
+        return [step('Let it finish, or remove that label. Then run', situation.retry())]
       // A command with a user that only the store names would let the record change that user.
       const isOwn = situation.summary?.users.some((own) => sameName(own, user)) ?? true
-      if (!isOwn) return [step('Resume it with its own family or flags. Then run', situation.retry())]
+      if (!isOwn)
+        return [step('Resume it with its own family or flags. Then run', situation.retry())]
       const otherRotation = { rotation: rotationId }
-      const droppedFlags = { skip: false, reason: false, ticket: false, 'pause-before': false, 'create-missing': false }
+      const droppedFlags = {
+        skip: false,
+        reason: false,
+        ticket: false,
+        'pause-before': false,
+        'create-missing': false,
+      }
       return [
-        step('Continue it', situation.onRotation('rotate resume', { ...otherRotation, ...droppedFlags })),
+        step(
+          'Continue it',
+          situation.onRotation('rotate resume', { ...otherRotation, ...droppedFlags }),
+        ),
         step('Or see how far it got', situation.onRotation('rotate status', otherRotation)),
       ]
     },
@@ -95,7 +120,10 @@ export const STORE_ROWS: Rows<StoreProblem> = {
   RECORD_MISSING: {
     meaning: "The store has neither the rotation's pending record nor how it ended",
     rollback: false,
-    message: () => ['the store has no record of this rotation', 'Check that it is the right store.'],
+    message: () => [
+      'the store has no record of this rotation',
+      'Check that it is the right store.',
+    ],
     next: (_, situation) => [
       step("Set the store's current password on every HSM", situation.startAgain('current')),
       step(
@@ -105,7 +133,8 @@ export const STORE_ROWS: Rows<StoreProblem> = {
     ],
   },
   STORED_PASSWORD_INVALID: {
-    meaning: 'A password in the store has a control character, or is too short or too long for an HSM',
+    meaning:
+      'A password in the store has a control character, or is too short or too long for an HSM',
     message: ({ user, label }) => [
       `the store's ${label} password of ${user} can't be an HSM's`,
       "It has an invisible character or an impossible length, so lockstep didn't use it.",
@@ -113,11 +142,17 @@ export const STORE_ROWS: Rows<StoreProblem> = {
     next: ({ user, label }, situation) => {
       if (label === 'pending') return chooseNewPassword(situation)
       if (!situation.hasBegun) {
-        const typed = { 'current-password': situation.forUser(user, 'prompt'), 'new-password': 'generate' }
+        const typed = {
+          'current-password': situation.forUser(user, 'prompt'),
+          'new-password': 'generate',
+        }
         return [step('Enter the one that the HSMs have', situation.retry(typed))]
       }
       // The HSMs may differ by now, so no old password would pass the checks of a start.
-      const replace = situation.startAgain('generate', { 'discard-pending': true, 'no-rollback': true })
+      const replace = situation.startAgain('generate', {
+        'discard-pending': true,
+        'no-rollback': true,
+      })
       return [step("Replace this rotation by a new one, which can't be rolled back", replace)]
     },
   },
@@ -128,8 +163,13 @@ export const STORE_ROWS: Rows<StoreProblem> = {
       'AWS keeps 100 versions of a secret, and deletes none that is less than a day old.',
     ],
     next: ({ until }, situation) => [
-      step(`Stop other tools that write the secret. After ${formatTime(until)}, run`, situation.retry()),
-      step('If that is too late, create another secret for the applications, and name it with --store.'),
+      step(
+        `Stop other tools that write the secret. After ${formatTime(until)}, run`,
+        situation.retry(),
+      ),
+      step(
+        'If that is too late, create another secret for the applications, and name it with --store.',
+      ),
     ],
   },
   RECORD_DAMAGED: {
@@ -142,7 +182,8 @@ export const STORE_ROWS: Rows<StoreProblem> = {
     next: (_, situation) => [CHECK_WRITERS, discardAndRepair(situation)],
   },
   RECORD_DOES_NOT_FIT: {
-    meaning: "The store's rotation has other users or clusters than the family, or differs in `--alternate`",
+    meaning:
+      "The store's rotation has other users or clusters than the family, or differs in `--alternate`",
     rollback: false,
     message: ({ extra, alternation }, { line }) => [
       `the rotation in the store doesn't fit ${line.family === null ? 'these flags' : `family ${line.family}`}`,
@@ -151,20 +192,27 @@ export const STORE_ROWS: Rows<StoreProblem> = {
     ],
     next: (_, situation) => [
       situation.line.family !== null &&
-        step('If you have changed the family since the start, undo that until the rotation has ended.'),
-      step('If you started it with --user, --source, --destination or --alternate, repeat those flags.'),
+        step(
+          'If you have changed the family since the start, undo that until the rotation has ended.',
+        ),
+      step(
+        'If you started it with --user, --source, --destination or --alternate, repeat those flags.',
+      ),
       CHECK_WRITERS,
       discardAndRepair(situation),
     ],
   },
   SCOPE_NOT_CONFIRMED: {
-    meaning: "No family says what may change, and there is no terminal to ask on; `--yes` doesn't answer that",
+    meaning:
+      "No family says what may change, and there is no terminal to ask on; `--yes` doesn't answer that",
     message: ({ users, clusters }) => [
       'only the store says what this rotation may change',
       `It would change ${cutShort(users)} on ${cutShort(clusters)}.`,
     ],
     next: () => [
-      step('Name the family, or repeat the --user, --source, --destination and --alternate of your start.'),
+      step(
+        'Name the family, or repeat the --user, --source, --destination and --alternate of your start.',
+      ),
       step('Or run this command in a terminal, which asks you.'),
     ],
   },
@@ -186,7 +234,11 @@ export const STORE_ROWS: Rows<StoreProblem> = {
       ),
       step(
         'Until then, to copy the password that it has',
-        formatCommand(situation.line, 'store get', { ...(user && { user }), cluster, to: 'file:cluster-password' }),
+        formatCommand(situation.line, 'store get', {
+          ...(user && { user }),
+          cluster,
+          to: 'file:cluster-password',
+        }),
       ),
     ],
   },

@@ -6,7 +6,9 @@ import { STORE_ROWS } from './store-rows.js'
 import { TARGET_ROWS } from './target-rows.js'
 import { ADMIN_ROWS, USER_ROWS } from './user-rows.js'
 
-/** The one table of advice. Screens, JSON, notifications, reports and `docs/scripts.md` all use it. */
+/**
+ * The one table of advice. Screens, JSON, notifications, reports and `docs/scripts.md` all use it.
+ */
 export const ADVICE: Rows<Problem> = {
   ...TARGET_ROWS,
   ...ADMIN_ROWS,

@@ -18,7 +18,10 @@ export const TARGET_ROWS: Rows<TargetProblem> = {
   REGION_NOT_RESPONDING: {
     meaning: "AWS didn't list the clusters of a Region",
     skip: true,
-    message: ({ where, detail }) => [`can't get the list of HSMs from AWS in ${where.region}`, reason(detail)],
+    message: ({ where, detail }) => [
+      `can't get the list of HSMs from AWS in ${where.region}`,
+      reason(detail),
+    ],
     next: retryWhen('when the Region is back'),
   },
   CLUSTER_NOT_FOUND: {
@@ -33,7 +36,9 @@ export const TARGET_ROWS: Rows<TargetProblem> = {
   CLUSTER_NOT_ACTIVE: {
     meaning: "A cluster isn't ACTIVE, or has no HSMs",
     skip: true,
-    message: ({ where, state }) => [`${where.clusterId} (${where.region}) is ${state || 'not ACTIVE'}`],
+    message: ({ where, state }) => [
+      `${where.clusterId} (${where.region}) is ${state || 'not ACTIVE'}`,
+    ],
     next: retryWhen('when the cluster has an ACTIVE HSM'),
   },
   HSM_NOT_ACTIVE: {
@@ -71,14 +76,19 @@ export const TARGET_ROWS: Rows<TargetProblem> = {
   HSMS_CHANGED: {
     meaning: "The HSMs that answer aren't those that AWS lists",
     skip: true,
-    message: ({ where }) => [`the HSMs of ${where.clusterId} (${where.region}) don't match AWS's list`],
+    message: ({ where }) => [
+      `the HSMs of ${where.clusterId} (${where.region}) don't match AWS's list`,
+    ],
     details: ({ detail }) => [reason(detail)],
     next: retryWhen('when AWS has finished changing the cluster'),
   },
   UTILITY_FAILED: {
     meaning: "AWS's utility printed something unexpected",
     skip: true,
-    message: ({ where, detail }) => [`AWS's utility failed on ${formatWhere(where)}`, reason(detail)],
+    message: ({ where, detail }) => [
+      `AWS's utility failed on ${formatWhere(where)}`,
+      reason(detail),
+    ],
     details: ({ transcript }) => transcript.split('\n').map((line) => line && `  | ${line}`),
     next: retryWhen("when that is fixed (--verbose shows the utility's output)"),
   },

@@ -16,14 +16,20 @@ const NOT_ROTATABLE = {
  * The ways around an old password that can't be verified. Setting a password also unlocks the user.
  * @param stored whether the store has a current password; undefined outside a start
  */
-const withoutOldPassword = (situation: Situation, stored: boolean | undefined): readonly (NextStep | false)[] => {
-  if (situation.hasBegun) return [step('Fix the applications, then set the password again', situation.retry())]
-  if (stored === undefined) return [step('A rotation sets the password and resets the failed logins.')]
+const withoutOldPassword = (
+  situation: Situation,
+  stored: boolean | undefined,
+): readonly (NextStep | false)[] => {
+  if (situation.hasBegun)
+    return [step('Fix the applications, then set the password again', situation.retry())]
+  if (stored === undefined)
+    return [step('A rotation sets the password and resets the failed logins.')]
   const repair = situation.retry({ 'current-password': false, 'new-password': 'current' })
   const withoutRollback = situation.retry({ 'current-password': false, 'no-rollback': true })
   return [
     stored && step("Set the store's current password on every HSM first", repair),
-    !situation.summary?.alternate && step(`${stored ? 'Or rotate' : 'Rotate'} without a rollback`, withoutRollback),
+    !situation.summary?.alternate &&
+      step(`${stored ? 'Or rotate' : 'Rotate'} without a rollback`, withoutRollback),
   ]
 }
 
@@ -35,12 +41,15 @@ const addFlags = (flags: string, situation: Situation) => [
 /** Names the flags of every missing signer, so that one more run is enough. */
 const addSigners = (_: unknown, situation: Situation) => {
   const flags = situation.problems.flatMap((problem) => {
-    if (problem.code === 'QUORUM_REQUIRED') return `--approver NAME=SIGNER (${problem.needed} admins)`
+    if (problem.code === 'QUORUM_REQUIRED')
+      return `--approver NAME=SIGNER (${problem.needed} admins)`
     if (problem.code === 'USER_NEEDS_MFA') return `--user-mfa ${problem.user}=SIGNER`
     return problem.code === 'ADMIN_NEEDS_MFA' ? '--admin-mfa SIGNER' : []
   })
   return [
-    step(`You need ${[...new Set(flags)].join(', ')}, and --approver-key NAME=FILE for each signer.`),
+    step(
+      `You need ${[...new Set(flags)].join(', ')}, and --approver-key NAME=FILE for each signer.`,
+    ),
     step('SIGNER is dir:DIR for a person, or command:CMD for a program.'),
     ...addFlags('them', situation),
   ]
@@ -68,22 +77,31 @@ export const ADMIN_ROWS: Rows<AdminProblem> = {
       at === null ? '' : `That was at ${formatTime(at)}. This run didn't try the password.`,
       "lockstep won't retry by itself, because failed logins lock the admin.",
     ],
-    next: (_, situation) => [step('Check the password, then run', situation.retry({ retry: true }))],
+    next: (_, situation) => [
+      step('Check the password, then run', situation.retry({ retry: true })),
+    ],
   },
   LOCKOUT_RISK: {
     meaning: 'Another failed login would bring a user or an admin too close to being locked',
     message: ({ user, where, failures, unanswered }) => [
       `${user} is close to being locked on ${formatWhere(where)}`,
-      failures > 0 ? `lockstep counts ${counted(failures, 'failed login')}, and didn't try another.` : '',
+      failures > 0
+        ? `lockstep counts ${counted(failures, 'failed login')}, and didn't try another.`
+        : '',
       unanswered > 0 ? `${unanswered} of them got no answer, and may have succeeded.` : '',
     ],
     next: ({ isAdmin, failures, stored }, situation) => {
       // A record keeps no count. The next run reads it, and tries no login that is too risky.
-      if (failures === 0) return [step('To see its failed logins, and how to continue', situation.retry())]
+      if (failures === 0)
+        return [step('To see its failed logins, and how to continue', situation.retry())]
       const oneMore = situation.retry({ 'lockout-limit': String(failures + 3), retry: true })
       return [
         ...(isAdmin
-          ? [step("Warning: a wrong password may lock the admin, and a cluster's only admin can't be unlocked.")]
+          ? [
+              step(
+                "Warning: a wrong password may lock the admin, and a cluster's only admin can't be unlocked.",
+              ),
+            ]
           : withoutOldPassword(situation, stored)),
         step('If you are sure of the password, allow one more login', oneMore),
       ]
@@ -99,7 +117,10 @@ export const ADMIN_ROWS: Rows<AdminProblem> = {
   },
   NOT_APPROVED: {
     meaning: "Signatures didn't arrive in time, or the HSMs rejected them",
-    message: ({ where, detail }) => [`signatures are missing for ${formatWhere(where)}`, reason(detail)],
+    message: ({ where, detail }) => [
+      `signatures are missing for ${formatWhere(where)}`,
+      reason(detail),
+    ],
     next: (_, situation) => [step('Request them again', situation.retry())],
   },
 }
@@ -117,7 +138,9 @@ export const USER_ROWS: Rows<UserProblem> = {
   USER_NOT_ROTATABLE: {
     meaning: 'The user is the working admin, belongs to AWS, or has a quorum key',
     message: (problem) => [`lockstep can't rotate ${problem.user}`, NOT_ROTATABLE[problem.reason]],
-    next: ({ user }, situation) => [step(`Remove ${user} from lockstep.yaml or from this command`, situation.retry())],
+    next: ({ user }, situation) => [
+      step(`Remove ${user} from lockstep.yaml or from this command`, situation.retry()),
+    ],
   },
   USER_MISSING: {
     meaning: "Some HSMs don't have the user",
@@ -129,7 +152,9 @@ export const USER_ROWS: Rows<UserProblem> = {
         const catchUp = situation.retry({ 'new-password': 'current' })
         return [step('Create it there first, with its current password', catchUp)]
       }
-      return retryCommand.startsWith('rotate') && retryCommand !== 'rotate rollback' && !summary?.alternate
+      return retryCommand.startsWith('rotate') &&
+        retryCommand !== 'rotate rollback' &&
+        !summary?.alternate
         ? [step('Create it there', situation.retry({ 'create-missing': true }))]
         : [step('Create it there, then run', situation.retry())]
     },
@@ -148,7 +173,8 @@ export const USER_ROWS: Rows<UserProblem> = {
     next: ({ where, user }, situation) => {
       const inUse = situation.summary?.alternate?.inUse ?? user
       const application = `the application in ${where.region}`
-      const text = inUse === user ? `Stop ${application}` : `Move ${application} to ${inUse}, the user in use`
+      const text =
+        inUse === user ? `Stop ${application}` : `Move ${application} to ${inUse}, the user in use`
       return [step(`${text}, then run`, situation.retry())]
     },
   },
@@ -168,7 +194,9 @@ export const USER_ROWS: Rows<UserProblem> = {
       `${user} differs between HSMs on ${formatWhere(where)}`,
       attributes.length === 0 ? '' : `What differs: ${attributes.join(', ')}.`,
     ],
-    next: (_, situation) => [step("Make them the same with AWS's utility, then run", situation.retry())],
+    next: (_, situation) => [
+      step("Make them the same with AWS's utility, then run", situation.retry()),
+    ],
   },
   USER_LOCKED: {
     meaning: 'Failed logins have locked a user or an admin',
@@ -178,11 +206,14 @@ export const USER_ROWS: Rows<UserProblem> = {
       const afterChange = situation.retry({ retry: true })
       if (isAdmin) return [step('Have another admin change its password, then run', afterChange)]
       const ways = withoutOldPassword(situation, stored).filter((way) => way !== false)
-      return ways.length > 0 ? ways : [step("Set its password with AWS's utility, then run", afterChange)]
+      return ways.length > 0
+        ? ways
+        : [step("Set its password with AWS's utility, then run", afterChange)]
     },
   },
   OLD_PASSWORD_REFUSED: {
-    meaning: "An HSM rejected the old password, now or in an earlier run, so a rollback couldn't restore it",
+    meaning:
+      "An HSM rejected the old password, now or in an earlier run, so a rollback couldn't restore it",
     message: ({ user, where, typed, at }) => {
       const password = typed ? '--current-password' : "the store's current password"
       return [
@@ -193,7 +224,9 @@ export const USER_ROWS: Rows<UserProblem> = {
       ]
     },
     next: ({ typed, stored, overwritten }, situation) => {
-      const tryAgain = situation.retry(typed ? { retry: true } : { 'current-password': false, retry: true })
+      const tryAgain = situation.retry(
+        typed ? { retry: true } : { 'current-password': false, retry: true },
+      )
       // Setting that password would stop the applications, for a value that may be a mistake.
       if (overwritten && !typed) {
         const doctor = situation.onClusters('doctor')
@@ -202,20 +235,30 @@ export const USER_ROWS: Rows<UserProblem> = {
           step('Or, if the HSMs have it by now', tryAgain),
         ]
       }
-      if (!typed) return [...withoutOldPassword(situation, stored), step('Or, if the HSMs have it by now', tryAgain)]
+      if (!typed)
+        return [
+          ...withoutOldPassword(situation, stored),
+          step('Or, if the HSMs have it by now', tryAgain),
+        ]
       return [
         step('Correct --current-password, then run', tryAgain),
         stored
           ? step("Or use the store's password", situation.retry({ 'current-password': false }))
           : !situation.summary?.alternate &&
-            step('Or rotate without a rollback', situation.retry({ 'current-password': false, 'no-rollback': true })),
+            step(
+              'Or rotate without a rollback',
+              situation.retry({ 'current-password': false, 'no-rollback': true }),
+            ),
       ]
     },
   },
   CHANGE_FAILED: {
     meaning: 'An HSM refused or failed the change',
     skip: true,
-    message: ({ user, where, detail }) => [`can't change ${user} on ${formatWhere(where)}`, reason(detail)],
+    message: ({ user, where, detail }) => [
+      `can't change ${user} on ${formatWhere(where)}`,
+      reason(detail),
+    ],
     next: ({ user }, situation) => [
       step('Stop any application that is logged in as this user, then run', situation.retry()),
       situation.retryCommand === 'rotate resume' &&

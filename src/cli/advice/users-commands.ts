@@ -1,7 +1,14 @@
 import type { UtilityName } from '../../clusters/choose-utility.js'
 import { showCluster } from '../../clusters/cluster.js'
 import { groupBy } from '../../common/group-by.js'
-import { adminType, findUser, type HsmUserRef, parseUserRef, sameUser, userKey } from '../../common/hsm-user.js'
+import {
+  adminType,
+  findUser,
+  type HsmUserRef,
+  parseUserRef,
+  sameUser,
+  userKey,
+} from '../../common/hsm-user.js'
 import { ProblemError } from '../../common/problems/problem.js'
 import { cutShort } from '../../common/text.js'
 import type { Target } from '../../hsm/target.js'
@@ -26,7 +33,9 @@ interface UsersContext {
 const formatTargets = (targets: readonly Target[]): string =>
   [...groupBy(targets, showCluster)]
     .map(([cluster, alike]) =>
-      alike[0].id === alike[0].clusterId ? cluster : `${cutShort(alike.map(({ id }) => id))} (${alike[0].region})`,
+      alike[0].id === alike[0].clusterId
+        ? cluster
+        : `${cutShort(alike.map(({ id }) => id))} (${alike[0].region})`,
     )
     .join(', ')
 
@@ -44,37 +53,67 @@ export const passwordStep = (
   { differences, lists }: { differences: readonly Difference[]; lists: readonly UserList[] },
   context: UsersContext,
 ): NextStep => {
-  const users = [...differences.map(({ user }) => user), ...familyUsers(context.family), ...distinctUsers(lists)]
+  const users = [
+    ...differences.map(({ user }) => user),
+    ...familyUsers(context.family),
+    ...distinctUsers(lists),
+  ]
   const user = users.find(({ type }) => type === 'CU')
   const text = `${count}AWS doesn't show passwords.`
-  return user === undefined ? step(text) : verifyStep(`${text} To check one, log in with it`, user, context)
+  return user === undefined
+    ? step(text)
+    : verifyStep(`${text} To check one, log in with it`, user, context)
 }
 
 /** Whether `lockstep.yaml` names a store for the user's password. */
 const isStored = ({ family }: UsersContext, user: HsmUserRef): boolean =>
   family?.['store'] !== undefined && familyUsers(family).some((known) => sameUser(known, user))
 
-const setCurrent = (text: string, context: UsersContext, user: HsmUserRef, createMissing: boolean): NextStep => {
+const setCurrent = (
+  text: string,
+  context: UsersContext,
+  user: HsmUserRef,
+  createMissing: boolean,
+): NextStep => {
   if (isStored(context, user) && context.family?.['alternate']) {
-    const command = formatCommand(context.line, 'rotate start', { user: false, 'new-password': 'current' })
-    return step(`If ${keyOf(user)} is the standby, the next rotation fixes it. ${text}, if it's in use`, command)
+    const command = formatCommand(context.line, 'rotate start', {
+      user: false,
+      'new-password': 'current',
+    })
+    return step(
+      `If ${keyOf(user)} is the standby, the next rotation fixes it. ${text}, if it's in use`,
+      command,
+    )
   }
   const isOnlyUser = isStored(context, user) && familyUsers(context.family).length === 1
-  const flags = { user: !isOnlyUser && keyOf(user), 'new-password': 'current', 'create-missing': createMissing }
+  const flags = {
+    user: !isOnlyUser && keyOf(user),
+    'new-password': 'current',
+    'create-missing': createMissing,
+  }
   return step(text, formatCommand(context.line, 'rotate start', flags))
 }
 
 /** Setting a password works on any user that exists, whatever its ID, and unlocks it. */
-const setPasswordStep = (context: UsersContext, user: HsmUserRef, createMissing: boolean): NextStep =>
+const setPasswordStep = (
+  context: UsersContext,
+  user: HsmUserRef,
+  createMissing: boolean,
+): NextStep =>
   isStored(context, user) || context.line.flags.includes('--store')
     ? setCurrent("Set the store's current password on every HSM", context, user, createMissing)
     : step(`To set one password on every HSM, rotate ${userKey(user)}.`)
 
 interface DriftRow {
   readonly words: string
-  /** The attribute that CloudHSM CLI lists as inconsistent if the HSMs of a cluster differ in it. */
+  /**
+   * The attribute that CloudHSM CLI lists as inconsistent if the HSMs of a cluster differ in it.
+   */
   readonly attribute?: string
-  /** Source: AWS CloudHSM User Guide, `troubleshoot-sdk5-inconsistent-value`, `manage-2fa`, `quorum-authentication`. */
+  /**
+   * Source: AWS CloudHSM User Guide, `troubleshoot-sdk5-inconsistent-value`, `manage-2fa`,
+   * `quorum-authentication`.
+   */
   readonly byHand: (isCmu: boolean) => string
 }
 
@@ -107,9 +146,13 @@ const DRIFT_ROWS: Readonly<Record<DriftField, DriftRow>> = {
   quorumKey: {
     words: 'differs in its quorum key',
     attribute: 'quorum',
-    byHand: (isCmu) => `Register the key on every HSM (${isCmu ? 'registerQuorumPubKey' : 'user change-quorum'}).`,
+    byHand: (isCmu) =>
+      `Register the key on every HSM (${isCmu ? 'registerQuorumPubKey' : 'user change-quorum'}).`,
   },
-  userId: { words: 'has another ID', byHand: () => "You can rotate it, but you can't replicate it there." },
+  userId: {
+    words: 'has another ID',
+    byHand: () => "You can rotate it, but you can't replicate it there.",
+  },
   failedLogins: {
     words: 'has failed logins',
     byHand: () => 'Stop the application that uses a wrong password before it locks the user.',
@@ -125,12 +168,15 @@ export const explainDifference = (
   const { words, attribute = '', byHand } = DRIFT_ROWS[field]
   const partly = lists
     .filter(
-      ({ target, users }) => targets.includes(target) && findName(users, user.name)?.inconsistent.includes(attribute),
+      ({ target, users }) =>
+        targets.includes(target) && findName(users, user.name)?.inconsistent.includes(attribute),
     )
     .map(({ target }) => target)
   const places = [
     formatTargets(targets.filter((target) => !partly.includes(target))),
-    ...partly.map((target) => `${target.hsms.length === 2 ? 'an HSM' : 'some HSMs'} of ${showCluster(target)}`),
+    ...partly.map(
+      (target) => `${target.hsms.length === 2 ? 'an HSM' : 'some HSMs'} of ${showCluster(target)}`,
+    ),
   ]
   const message = `${userKey(user)} ${words} on ${places.filter(Boolean).join(', ')}`
   // The appliance user belongs to AWS.
@@ -140,17 +186,29 @@ export const explainDifference = (
     const text = 'Stop the application that uses a wrong password, then unlock the user'
     commands.push(setCurrent(text, context, user, false))
   }
-  return { message, next: commands.length > 0 ? commands : [step(byHand(context.utility === 'cmu'))] }
+  return {
+    message,
+    next: commands.length > 0 ? commands : [step(byHand(context.utility === 'cmu'))],
+  }
 }
 
-const createSteps = ({ user, targets }: Difference, lists: readonly UserList[], context: UsersContext): NextStep[] => {
+const createSteps = (
+  { user, targets }: Difference,
+  lists: readonly UserList[],
+  context: UsersContext,
+): NextStep[] => {
   const fromStore = isStored(context, user)
     ? [setCurrent('Create it there, with the password that the store has', context, user, true)]
     : []
   const origin = lists.find(({ users }) => findUser(users, user)?.inconsistent.length === 0)
-  const admin = origin?.users.find((other) => adminType(other.type) === 'CO' && !sameUser(other, user))
+  const admin = origin?.users.find(
+    (other) => adminType(other.type) === 'CO' && !sameUser(other, user),
+  )
   if (origin === undefined || admin === undefined) return fromStore
-  if (!canReplicate(context.utility, { user, origins: [origin.target], destinations: targets }, lists)) return fromStore
+  if (
+    !canReplicate(context.utility, { user, origins: [origin.target], destinations: targets }, lists)
+  )
+    return fromStore
   const command = formatCommand(context.line, 'users sync', {
     user: keyOf(user),
     from: origin.target.id,
@@ -159,11 +217,18 @@ const createSteps = ({ user, targets }: Difference, lists: readonly UserList[], 
   })
   return [
     ...fromStore,
-    step(`${fromStore.length > 0 ? 'Or replicate' : 'Replicate'} it there, with its password`, command),
+    step(
+      `${fromStore.length > 0 ? 'Or replicate' : 'Replicate'} it there, with its password`,
+      command,
+    ),
   ]
 }
 
-const canReplicate = (utility: UtilityName, choice: SyncChoice, lists: readonly UserList[]): boolean => {
+const canReplicate = (
+  utility: UtilityName,
+  choice: SyncChoice,
+  lists: readonly UserList[],
+): boolean => {
   try {
     return planSync(utility, choice, lists).to.every(({ obstacle }) => obstacle === null)
   } catch (error) {
@@ -172,22 +237,35 @@ const canReplicate = (utility: UtilityName, choice: SyncChoice, lists: readonly 
   }
 }
 
-export const adviseOnVerdicts = (user: HsmUserRef, verdicts: readonly Verdict[], context: UsersContext): NextStep[] => {
+export const adviseOnVerdicts = (
+  user: HsmUserRef,
+  verdicts: readonly Verdict[],
+  context: UsersContext,
+): NextStep[] => {
   const has = (result: Verdict['result']) => verdicts.some((verdict) => verdict.result === result)
   if (verdicts.length > 0 && verdicts.every(({ result }) => result === 'missing')) {
     return [step('See which users exist', formatCommand(context.line, 'users list'))]
   }
   if (has('refused') && !has('accepted')) {
-    return [step('Check the password before you try again. Each failed login counts toward locking the user.')]
+    return [
+      step(
+        'Check the password before you try again. Each failed login counts toward locking the user.',
+      ),
+    ]
   }
   // A user that is locked, or close to it, isn't tried. Setting its password resets the count.
-  const isBarred = verdicts.some(({ reason }) => reason === USER_IS_LOCKED || reason === USER_IS_NEARLY_LOCKED)
-  return has('refused') || has('missing') || isBarred ? [setPasswordStep(context, user, has('missing'))] : []
+  const isBarred = verdicts.some(
+    ({ reason }) => reason === USER_IS_LOCKED || reason === USER_IS_NEARLY_LOCKED,
+  )
+  return has('refused') || has('missing') || isBarred
+    ? [setPasswordStep(context, user, has('missing'))]
+    : []
 }
 
 /**
  * Why `users sync` leaves targets unchanged, and what works there.
- * @param areNamed without `--to`, a cluster that has the user is no error as long as another one needs it
+ * @param areNamed without `--to`, a cluster that has the user is no error as long as another one
+ *   needs it
  */
 export const explainObstacles = (
   { user, to }: SyncPlan,
@@ -195,15 +273,20 @@ export const explainObstacles = (
   context: UsersContext,
 ): ErrorReport | null => {
   const mayExist = !areNamed && to.some(({ obstacle }) => obstacle === null)
-  const blocked = to.filter(({ obstacle, exists }) => obstacle && !(obstacle === 'USER_EXISTS' && exists && mayExist))
+  const blocked = to.filter(
+    ({ obstacle, exists }) => obstacle && !(obstacle === 'USER_EXISTS' && exists && mayExist),
+  )
   const code = blocked[0]?.obstacle
   if (!code) return null
-  const where = formatTargets(blocked.filter(({ obstacle }) => obstacle === code).map(({ target }) => target))
+  const where = formatTargets(
+    blocked.filter(({ obstacle }) => obstacle === code).map(({ target }) => target),
+  )
   const reason = {
     USER_EXISTS: 'It exists there. With CloudHSM CLI, lockstep replicates only missing users.',
     USER_ID_TAKEN: `Its ID ${user.userId} belongs to another user there, which syncUser could overwrite.`,
     USER_ID_DIFFERS: 'It has another ID there, and syncUser names users by ID.',
-    USER_HAS_KEYS: "It has MFA or a quorum key, and AWS doesn't document whether syncUser keeps them.",
+    USER_HAS_KEYS:
+      "It has MFA or a quorum key, and AWS doesn't document whether syncUser keeps them.",
   }[code]
   const isMissing = blocked.some(({ exists }) => !exists)
   return {

@@ -8,23 +8,31 @@ import { stateDirectory } from '../../host/folders.js'
 import { type Choices, complete } from './complete.js'
 
 /**
- * Answers the scripts in `completions/`. The first line has the offset of a path in the word, or `-`. Each further line has
- * a candidate, a tab and its meaning.
+ * Answers the scripts in `completions/`. The first line has the offset of a path in the word, or
+ * `-`. Each further line has a candidate, a tab and its meaning.
  * @param typed the words after `lockstep`, up to the cursor
  * @param read reads a file of the package
  */
-export const answerCompletion = (typed: readonly string[], read: (path: string) => string): string => {
+export const answerCompletion = (
+  typed: readonly string[],
+  read: (path: string) => string,
+): string => {
   const { commands } = JSON.parse(read('oclif.manifest.json')) as Pick<Choices, 'commands'>
-  const { topics } = (JSON.parse(read('package.json')) as { readonly oclif: Pick<Choices, 'topics'> }).oclif
+  const { topics } = (
+    JSON.parse(read('package.json')) as { readonly oclif: Pick<Choices, 'topics'> }
+  ).oclif
   const values = { ID: rotations, FAMILY: families, REGION: () => REGIONS }
   const { words, pathFrom } = complete(typed, { commands, topics, values })
   return [`${pathFrom ?? '-'}`, ...words.map(([word, meaning]) => `${word}\t${meaning}`)].join('\n')
 }
 
-/** The least indented keys below `families:`. A YAML parser would take too long to load for a Tab. */
+/**
+ * The least indented keys below `families:`. A YAML parser would take too long to load for a Tab.
+ */
 const families = (): readonly string[] => {
   const named = process.env['LOCKSTEP_FILE']
-  const text = tryOrNull(() => (named ? readFileSync(named, 'utf8') : readSettingsFile('lockstep.yaml'))) ?? ''
+  const text =
+    tryOrNull(() => (named ? readFileSync(named, 'utf8') : readSettingsFile('lockstep.yaml'))) ?? ''
   const [, block = ''] = /^families:[^\n]*\n((?:[ #][^\n]*\n?|\n)*)/m.exec(text) ?? []
   const [indent = ''] = /^ +(?=[^ #])/m.exec(block) ?? []
   return [...block.matchAll(/^( +)["']?([\w-]+)["']?:/gm)].flatMap(([, blanks, name = '']) =>

@@ -20,19 +20,24 @@ export interface Choices {
 
 const PATHS = ['FILE', 'PATH', 'DIR']
 
-/** @param typed the words after `lockstep`, up to the cursor; the last one is incomplete or empty */
+/**
+ * @param typed the words after `lockstep`, up to the cursor; the last one is incomplete or empty
+ */
 export const complete = (typed: readonly string[], choices: Choices): Completion => {
   const { commands, values } = choices
   const word = typed.at(-1) ?? ''
   const before = typed.slice(typed[0] === 'help' ? 1 : 0, -1)
   const command = commands[before.slice(0, 2).join(':')] ?? commands[before[0] ?? '']
   if (command === undefined) return startingWith(word, commandsAfter(before, choices))
-  if (before.at(-1) === '--help') return startingWith(word, Object.entries({ ...HELP_GROUPS, all: 'All flags' }))
+  if (before.at(-1) === '--help')
+    return startingWith(word, Object.entries({ ...HELP_GROUPS, all: 'All flags' }))
 
   const { flags, args } = command
-  const [, name, value = word] = /^--([a-z-]+)=(.*)$/s.exec(word) ?? /^--([a-z-]+)$/.exec(before.at(-1) ?? '') ?? []
+  const [, name, value = word] =
+    /^--([a-z-]+)=(.*)$/s.exec(word) ?? /^--([a-z-]+)$/.exec(before.at(-1) ?? '') ?? []
   const flag = flags[name ?? '']
-  if (flag?.type === 'option') return completeValue(flag.options?.join('|') ?? `${flag.helpValue}`, word, value, values)
+  if (flag?.type === 'option')
+    return completeValue(flag.options?.join('|') ?? `${flag.helpValue}`, word, value, values)
 
   const [[arg, { options = [] }] = ['', {}]] = Object.entries(args)
   const placeholder = arg.toUpperCase()
@@ -47,7 +52,10 @@ export const complete = (typed: readonly string[], choices: Choices): Completion
 }
 
 /** The topics and the commands without one, or the commands of a topic. */
-const commandsAfter = (before: readonly string[], { commands, topics }: Choices): readonly Candidate[] => {
+const commandsAfter = (
+  before: readonly string[],
+  { commands, topics }: Choices,
+): readonly Candidate[] => {
   const prefix = before.map((word) => `${word}:`).join('')
   return [
     ...Object.entries(topics).map(([name, { description }]): Candidate => [name, description]),
@@ -66,7 +74,12 @@ const startingWith = (word: string, candidates: readonly Candidate[]): Completio
  * @param syntax as help shows it, e.g. `[CLUSTER=]SECRET|generate`
  * @param word includes the flag if it's written as `--flag=value`
  */
-const completeValue = (syntax: string, word: string, value: string, values: Choices['values']): Completion => {
+const completeValue = (
+  syntax: string,
+  word: string,
+  value: string,
+  values: Choices['values'],
+): Completion => {
   const start = word.length - value.length + (syntax.includes('=') ? value.lastIndexOf('=') + 1 : 0)
   const typed = word.slice(start)
   const forms = syntax
@@ -74,7 +87,9 @@ const completeValue = (syntax: string, word: string, value: string, values: Choi
     .split('|')
     .flatMap((form) => (form === 'TIME' ? [] : (VALUE_FORMS[form] ?? form)))
   const literalPart = (form: string) => form.replace(/[A-Z].*/, '')
-  const candidates = forms.flatMap((form) => values[form]?.() ?? (/^[a-z]/.test(form) ? literalPart(form) : []))
+  const candidates = forms.flatMap(
+    (form) => values[form]?.() ?? (/^[a-z]/.test(form) ? literalPart(form) : []),
+  )
   const beforePath = forms
     .filter((form) => PATHS.includes(form.replace(/^[a-z]+:/, '')))
     .map(literalPart)

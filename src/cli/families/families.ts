@@ -27,15 +27,23 @@ export interface Family {
  * Reads `lockstep.yaml`.
  * @param named the file of `--file` or `LOCKSTEP_FILE`, which may be any account's
  * @param line limits the check of values to the flags of its command
- * @throws {OperatorError} exit 2: `FAMILIES_MISSING`, `FAMILIES_UNREADABLE`, `FAMILIES_UNTRUSTED`, `BAD_FAMILIES`
+ * @throws {OperatorError} exit 2: `FAMILIES_MISSING`, `FAMILIES_UNREADABLE`, `FAMILIES_UNTRUSTED`,
+ *   `BAD_FAMILIES`
  */
-export const readFamilies = async (named: string | undefined, line?: CommandLine): Promise<readonly Family[]> => {
+export const readFamilies = async (
+  named: string | undefined,
+  line?: CommandLine,
+): Promise<readonly Family[]> => {
   const path = named ?? FAMILIES_FILE
-  const text = await readFile(named).catch((error) => Promise.reject(unreadable(path, error, line?.family)))
+  const text = await readFile(named).catch((error) =>
+    Promise.reject(unreadable(path, error, line?.family)),
+  )
   const { value, lineOf } = parseFamiliesFile(path, text, await familiesSchema(line?.command))
   const { defaults = {}, families } = value
   // Hooks must not see the password variables of other families either.
-  const texts = [defaults, ...Object.values(families)].flatMap((settings) => Object.values(settings).flat())
+  const texts = [defaults, ...Object.values(families)].flatMap((settings) =>
+    Object.values(settings).flat(),
+  )
   takeMoreSecretVariables(texts.map(String))
   return Object.entries(families).map(([name, own]) => {
     const { every, ...settings } = { ...defaults, ...own }
@@ -51,23 +59,31 @@ export const readFamilies = async (named: string | undefined, line?: CommandLine
 const readFile = async (named: string | undefined): Promise<string> =>
   named === undefined ? readSettingsFile(FAMILIES_FILE) : readText(named)
 
-const unreadable = (path: string, error: NodeJS.ErrnoException, family?: string | null): OperatorError => {
+const unreadable = (
+  path: string,
+  error: NodeJS.ErrnoException,
+  family?: string | null,
+): OperatorError => {
   if (error instanceof OperatorError) return error
   const message = `${path} ${formatFileError(error)}`
   const elsewhere = 'To use another file, add --file FILE or set LOCKSTEP_FILE.'
   if (error.code !== 'ENOENT') return usageError('FAMILIES_UNREADABLE', message, [elsewhere])
   const command = commandWithFile(`families init${family ? ` ${family}` : ''}`, path)
-  return usageError('FAMILIES_MISSING', path === FAMILIES_FILE ? `${message} in this folder` : message, [
-    elsewhere,
-    { text: 'Or write it from the clusters that AWS lists', command },
-  ])
+  return usageError(
+    'FAMILIES_MISSING',
+    path === FAMILIES_FILE ? `${message} in this folder` : message,
+    [elsewhere, { text: 'Or write it from the clusters that AWS lists', command }],
+  )
 }
 
 /**
  * The family that a command names.
  * @throws {OperatorError} `UNKNOWN_FAMILY` (exit 2), and those of `readFamilies`
  */
-export const familyNamed = async (line: CommandLine & { family: string }, named?: string): Promise<Family> => {
+export const familyNamed = async (
+  line: CommandLine & { family: string },
+  named?: string,
+): Promise<Family> => {
   const path = named ?? FAMILIES_FILE
   const families = await readFamilies(named, line)
   const family = families.find(({ name }) => name === line.family)
@@ -101,9 +117,12 @@ export const refuseOverlaps = (path: string, families: readonly Family[]): void 
     for (const earlier of families.slice(0, index)) {
       const others = clustersOf(earlier.settings)
       const shared = clusters.filter((clusterId) => others.includes(clusterId))
-      if (shared.length === 0 || shared.length === Math.max(clusters.length, others.length)) continue
+      if (shared.length === 0 || shared.length === Math.max(clusters.length, others.length))
+        continue
       const next = ['Families that share a cluster must both list all of its clones.']
-      throw badFamilies(path, [{ line, message: `${name} shares ${shared[0]} with ${earlier.name}`, next }])
+      throw badFamilies(path, [
+        { line, message: `${name} shares ${shared[0]} with ${earlier.name}`, next },
+      ])
     }
   }
 }

@@ -42,25 +42,45 @@ export const listFamilies = (path: string, families: readonly Family[]) =>
     const { clusterIds, users } = rotationFilterOf(family.settings)
     try {
       const { changedAt, dueAt, isDue, open, behind } = await readStore(family)
-      const step = (text: string, words: string) => [{ text: `${name} ${text}`, command: commandWithFile(words, path) }]
+      const step = (text: string, words: string) => [
+        { text: `${name} ${text}`, command: commandWithFile(words, path) },
+      ]
       const nextOf = () => {
-        if (open !== null) return step('has an unfinished rotation. Continue it', `rotate resume ${name}`)
+        if (open !== null)
+          return step('has an unfinished rotation. Continue it', `rotate resume ${name}`)
         if (behind.length > 0)
-          return step('has skipped HSMs. Catch them up', `rotate start ${name} --new-password current`)
+          return step(
+            'has skipped HSMs. Catch them up',
+            `rotate start ${name} --new-password current`,
+          )
         return isDue ? step('is due. Change its password', `rotate start ${name}`) : []
       }
       const next = nextOf()
       const facts = { changedAt, dueAt, open: open === null ? [] : [open.rotationId] }
       return { name, clusterIds, users, ...facts, due: next.length > 0, next, error: null }
     } catch (thrown) {
-      const error = thrown instanceof ProblemError ? refusal(thrown.problem.code, headlineOf(thrown.problem)) : thrown
+      const error =
+        thrown instanceof ProblemError
+          ? refusal(thrown.problem.code, headlineOf(thrown.problem))
+          : thrown
       if (!(error instanceof OperatorError) || error.code === 'INTERRUPTED') throw error
       const doctor = commandWithFile(`doctor ${name}`, path)
       const next = [
-        { text: `Can't tell whether ${name} is due: ${error.message.split('\n')[0]}. Check it`, command: doctor },
+        {
+          text: `Can't tell whether ${name} is due: ${error.message.split('\n')[0]}. Check it`,
+          command: doctor,
+        },
       ]
       const facts = { changedAt: null, dueAt: null, open: [] }
-      return { name, clusterIds, users, ...facts, due: null, next, error: reportOf(error, () => doctor) }
+      return {
+        name,
+        clusterIds,
+        users,
+        ...facts,
+        due: null,
+        next,
+        error: reportOf(error, () => doctor),
+      }
     }
   })
 
@@ -68,13 +88,23 @@ const readStore = async ({ name, settings, everyMs }: Family) => {
   const flags = withDefaults(flagsOf('rotate start'), {}, settings)
   const schedule = scheduleOf(settings, everyMs)
   const secrets = optionalSecrets(KEY_TIMEOUT_MS)
-  const use = { family: name, users: schedule.users, mayCreate: false, mayPrompt: false, secrets, note: () => {} }
-  const store = await withSource(await sourceOf(flags, () => []), () => openStore(flags, use)).catch((error) => {
+  const use = {
+    family: name,
+    users: schedule.users,
+    mayCreate: false,
+    mayPrompt: false,
+    secrets,
+    note: () => {},
+  }
+  const store = await withSource(await sourceOf(flags, () => []), () =>
+    openStore(flags, use),
+  ).catch((error) => {
     // As for `rotate start`, a file that doesn't exist yet is an empty store.
     if (error.code === 'STORE_MISSING' && String(flags['store']).startsWith('file:')) return null
     throw error
   })
-  if (store === null) return { changedAt: null, dueAt: null, isDue: everyMs !== null, open: null, behind: [] }
+  if (store === null)
+    return { changedAt: null, dueAt: null, isDue: everyMs !== null, open: null, behind: [] }
   const users = schedule.users.length > 0 ? schedule.users : await store.users()
   return readDue(store, { ...schedule, users }, new Date())
 }

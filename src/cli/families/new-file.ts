@@ -1,7 +1,14 @@
 import { lstat } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { stringify } from 'yaml'
-import { type Cluster, isDeleted, originalFirst, refOf, showCluster, showClusterRef } from '../../clusters/cluster.js'
+import {
+  type Cluster,
+  isDeleted,
+  originalFirst,
+  refOf,
+  showCluster,
+  showClusterRef,
+} from '../../clusters/cluster.js'
 import type { Discovery } from '../../clusters/discovery/discovery.js'
 import { type Advice, type OperatorError, usageError } from '../../common/errors.js'
 import { formatFileError } from '../../host/files/file-error.js'
@@ -20,16 +27,22 @@ export interface NewFamily {
 
 const SCHEMA_FILE = 'lockstep.schema.json'
 
-/** Later commands need them to find the clusters. `--region` isn't kept, since it would hide clones from a rotation. */
+/**
+ * Later commands need them to find the clusters. `--region` isn't kept, since it would hide clones
+ * from a rotation.
+ */
 const AWS_KEYS = ['profile', 'role-arn', 'accounts', 'endpoint-url']
 
 /**
  * Checks what `families init` can check before it asks AWS.
- * @throws {OperatorError} exit 2: `BAD_FAMILY_NAME`, `FAMILIES_EXIST`, `OUT_UNWRITABLE`, and those of wrong values
+ * @throws {OperatorError} exit 2: `BAD_FAMILY_NAME`, `FAMILIES_EXIST`, `OUT_UNWRITABLE`, and those
+ *   of wrong values
  */
 export const checkNewFile = async (path: string, name: string, flags: Settings): Promise<void> => {
   if (!FAMILY_NAME.test(name)) {
-    throw usageError('BAD_FAMILY_NAME', `"${name}" can't name a family`, ['Use letters, digits, - and _.'])
+    throw usageError('BAD_FAMILY_NAME', `"${name}" can't name a family`, [
+      'Use letters, digits, - and _.',
+    ])
   }
   for (const [flag, values] of Object.entries(flags)) {
     const parse = await optionNamed(flag)?.parser?.()
@@ -38,7 +51,10 @@ export const checkNewFile = async (path: string, name: string, flags: Settings):
   if (await lstat(path).catch(() => null)) {
     throw usageError('FAMILIES_EXIST', `${path} already exists`, [
       { text: 'See its families', command: commandWithFile('families list', path) },
-      { text: 'Or write a second file to compare', flags: { file: path.replace(/(\.ya?ml)?$/, '.new.yaml') } },
+      {
+        text: 'Or write a second file to compare',
+        flags: { file: path.replace(/(\.ya?ml)?$/, '.new.yaml') },
+      },
     ])
   }
   await probeFolderOf(path).catch((error) => {
@@ -46,10 +62,15 @@ export const checkNewFile = async (path: string, name: string, flags: Settings):
   })
 }
 
-/** One family for each group of clones, without the clusters that have no HSMs. The largest gets the name. */
+/**
+ * One family for each group of clones, without the clusters that have no HSMs. The largest gets the
+ * name.
+ */
 export const familiesIn = ({ clusters, families }: Discovery, name: string): readonly NewFamily[] =>
   families
-    .map(({ clusterIds }) => clusters.filter((cluster) => clusterIds.includes(cluster.clusterId) && hasHsms(cluster)))
+    .map(({ clusterIds }) =>
+      clusters.filter((cluster) => clusterIds.includes(cluster.clusterId) && hasHsms(cluster)),
+    )
     .filter((members) => members.length > 0)
     .sort((a, b) => b.length - a.length)
     .map((members, index) => ({
@@ -61,7 +82,10 @@ export const hasHsms = (cluster: Cluster): boolean => cluster.hsms.length > 0 &&
 
 /** What to do after `families init`. */
 export const firstSteps = (path: string, family: string, hasUser: boolean) => {
-  const step = (text: string, command: string) => ({ text, command: commandWithFile(`${command} ${family}`, path) })
+  const step = (text: string, command: string) => ({
+    text,
+    command: commandWithFile(`${command} ${family}`, path),
+  })
   return [
     ...(hasUser ? [] : [step(`Set "user" in ${path}. To see the HSM users`, 'users list')]),
     step(`${hasUser ? 'Check' : 'Then check'} this host, your AWS access and every HSM`, 'doctor'),
@@ -73,13 +97,21 @@ export const firstSteps = (path: string, family: string, hasUser: boolean) => {
  * @returns the path of the schema
  * @throws {OperatorError} `OUT_UNWRITABLE` (exit 2)
  */
-export const writeNewFile = async (path: string, families: readonly NewFamily[], flags: Settings): Promise<string> => {
+export const writeNewFile = async (
+  path: string,
+  families: readonly NewFamily[],
+  flags: Settings,
+): Promise<string> => {
   const schemaPath = join(dirname(path), SCHEMA_FILE)
   // Typed paths are relative to the current folder, but those in the file are relative to the file.
-  const settings = resolve(dirname(path)) === resolve() ? flags : withAbsolutePaths(flags, resolve())
+  const settings =
+    resolve(dirname(path)) === resolve() ? flags : withAbsolutePaths(flags, resolve())
   try {
     await writeAtomically(schemaPath, `${JSON.stringify(jsonSchema(), null, 2)}\n`, { mode: 0o644 })
-    await writeAtomically(path, formatFile(path, families, settings), { mode: 0o644, exclusive: true })
+    await writeAtomically(path, formatFile(path, families, settings), {
+      mode: 0o644,
+      exclusive: true,
+    })
   } catch (error) {
     throw unwritable(path, error)
   }
@@ -107,8 +139,13 @@ const formatFile = (path: string, families: readonly NewFamily[], settings: Sett
       user === undefined
         ? commented('    # user: [CU:app_crypto]', 'TODO: whose password changes')
         : commented(`    user: ${yamlOf(user)}`, 'whose password changes'),
-      ...(alternate ? [commented('    alternate: true', 'applications move between the two users')] : []),
-      commented(`    store: ${yamlOf(store ?? `file:${name}.age`)}`, 'keeps the passwords; or secretsmanager:ID'),
+      ...(alternate
+        ? [commented('    alternate: true', 'applications move between the two users')]
+        : []),
+      commented(
+        `    store: ${yamlOf(store ?? `file:${name}.age`)}`,
+        'keeps the passwords; or secretsmanager:ID',
+      ),
     ]
   }
   return [
@@ -122,7 +159,9 @@ const formatFile = (path: string, families: readonly NewFamily[], settings: Sett
     commented('  admin-password: prompt', 'or env:NAME, file:PATH, secretsmanager:ID'),
     '  new-password: generate',
     commented('  every: 90d', 'for rotate start --due and families list'),
-    ...AWS_KEYS.filter((key) => settings[key] !== undefined).map((key) => `  ${key}: ${yamlOf(settings[key])}`),
+    ...AWS_KEYS.filter((key) => settings[key] !== undefined).map(
+      (key) => `  ${key}: ${yamlOf(settings[key])}`,
+    ),
     '# Check everything, then change the password:',
     `#   ${commandWithFile(`doctor ${families[0]?.name}`, path)}`,
     `#   ${commandWithFile(`rotate start ${families[0]?.name} --current-password prompt`, path)}`,
@@ -132,7 +171,13 @@ const formatFile = (path: string, families: readonly NewFamily[], settings: Sett
 
 const COMMENT_COLUMN = 32
 
-const commented = (line: string, comment: string): string => `${line.padEnd(COMMENT_COLUMN)}  # ${comment}`
+const commented = (line: string, comment: string): string =>
+  `${line.padEnd(COMMENT_COLUMN)}  # ${comment}`
 
 const yamlOf = (value: unknown): string =>
-  stringify(value, { collectionStyle: 'flow', flowCollectionPadding: false, blockQuote: false, lineWidth: 0 }).trimEnd()
+  stringify(value, {
+    collectionStyle: 'flow',
+    flowCollectionPadding: false,
+    blockQuote: false,
+    lineWidth: 0,
+  }).trimEnd()

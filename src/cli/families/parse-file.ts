@@ -22,7 +22,11 @@ const SETTING_KEYS = [...ALL_OPTIONS.filter(({ key }) => key).map(({ name }) => 
  * Checks the text of `lockstep.yaml`.
  * @throws {OperatorError} `BAD_FAMILIES` (exit 2)
  */
-export const parseFamiliesFile = <Schema extends z.ZodType>(path: string, text: string, schema: Schema) => {
+export const parseFamiliesFile = <Schema extends z.ZodType>(
+  path: string,
+  text: string,
+  schema: Schema,
+) => {
   const lineCounter = new LineCounter()
   const document = parseDocument(text, { lineCounter, prettyErrors: false })
   const lineAt = (offset = 0) => Math.max(1, lineCounter.linePos(offset).line)
@@ -30,10 +34,12 @@ export const parseFamiliesFile = <Schema extends z.ZodType>(path: string, text: 
     badFamilies(path, [{ line: lineAt(offset), message: 'invalid YAML', next: [`${reason}.`] }])
   const [syntaxError] = document.errors
   // After a colon or a quote, the parser repeats the text.
-  if (syntaxError !== undefined) throw invalid(syntaxError.pos[0], syntaxError.message.replace(/(: | ").*/s, ''))
+  if (syntaxError !== undefined)
+    throw invalid(syntaxError.pos[0], syntaxError.message.replace(/(: | ").*/s, ''))
   visit(document, {
     Alias(_, alias) {
-      if (!alias.resolve(document)) throw invalid(alias.range?.[0], 'A value that starts with * needs quotes')
+      if (!alias.resolve(document))
+        throw invalid(alias.range?.[0], 'A value that starts with * needs quotes')
     },
   })
 
@@ -52,7 +58,10 @@ export const badFamilies = (path: string, mistakes: readonly Mistake[]): Operato
   const [message, ...next] = mistakes
     .slice(0, MAX_MISTAKES)
     .flatMap(({ line, message, next = [] }) => [`${path}:${line}: ${message}`, ...next])
-  const check = { text: 'Edit the file, then check it', command: commandWithFile('families list', path) }
+  const check = {
+    text: 'Edit the file, then check it',
+    command: commandWithFile('families list', path),
+  }
   return usageError('BAD_FAMILIES', String(message), [...next, check])
 }
 
@@ -66,10 +75,16 @@ const offsetOf = (document: Document, keys: KeyPath): number | undefined => {
   return isNode(node) ? node.range?.[0] : offsetOf(document, keys.slice(0, -1))
 }
 
-const mistakesOf = (issue: z.core.$ZodIssue, lineOf: (keys: KeyPath) => number): readonly Mistake[] => {
+const mistakesOf = (
+  issue: z.core.$ZodIssue,
+  lineOf: (keys: KeyPath) => number,
+): readonly Mistake[] => {
   const { path } = issue
   if (issue.code === 'unrecognized_keys') {
-    return issue.keys.map((key) => ({ line: lineOf([...path, key]), ...unknownKey(key, path.length === 0) }))
+    return issue.keys.map((key) => ({
+      line: lineOf([...path, key]),
+      ...unknownKey(key, path.length === 0),
+    }))
   }
   if (issue.code !== 'invalid_union') return [{ line: lineOf(path), ...wrongValue(issue) }]
   // A key takes a value or a list of values. Report the form that the file uses.
@@ -78,9 +93,13 @@ const mistakesOf = (issue: z.core.$ZodIssue, lineOf: (keys: KeyPath) => number):
 }
 
 const unknownKey = (key: string, isAtTop: boolean): Omit<Mistake, 'line'> => {
-  if (SETTING_KEYS.includes(key)) return { message: `${key} must be indented below a family or "defaults"` }
+  if (SETTING_KEYS.includes(key))
+    return { message: `${key} must be indented below a family or "defaults"` }
   if (optionNamed(key) !== undefined) {
-    return { message: `${key} can't be set in this file`, next: [`Add --${key} to the command instead.`] }
+    return {
+      message: `${key} can't be set in this file`,
+      next: [`Add --${key} to the command instead.`],
+    }
   }
   const similar = nearest(key, isAtTop ? TOP_KEYS : SETTING_KEYS, 1)
   return { message: `unknown key "${key}"`, next: similar.map((name) => `Did you mean "${name}"?`) }
@@ -104,10 +123,13 @@ const wrongValue = (issue: z.core.$ZodIssue): Omit<Mistake, 'line'> => {
     return { message: `${key} is empty` }
   if (code === 'invalid_value')
     return { message: `${key} can't be "${input}"`, next: [`Use ${issue.values.join(' or ')}.`] }
-  if (code === 'too_small') return { message: `${key} must be at least ${issue.minimum}, not ${input}` }
-  if (code === 'too_big') return { message: `${key} must be at most ${issue.maximum}, not ${input}` }
+  if (code === 'too_small')
+    return { message: `${key} must be at least ${issue.minimum}, not ${input}` }
+  if (code === 'too_big')
+    return { message: `${key} must be at most ${issue.maximum}, not ${input}` }
   if (key === 'every') return { message: 'every must be a time with a unit, such as 90d' }
   const expected = code === 'invalid_type' ? EXPECTED[issue.expected] : undefined
-  if (Array.isArray(input) && expected !== undefined) return { message: `${key} takes one value, not a list` }
+  if (Array.isArray(input) && expected !== undefined)
+    return { message: `${key} takes one value, not a list` }
   return { message: `${key} ${expected ?? 'must have indented keys below it'}` }
 }

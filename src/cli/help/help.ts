@@ -15,13 +15,22 @@ type Describe = (command: string) => Command.Cached
  * The help for a command line that asks for it or names no command.
  * @throws {OperatorError} `USAGE` (exit 2) for an unknown command or group of flags
  */
-export const helpFor = async (argv: readonly string[], command: string | undefined, read: ReadFile) => {
-  const { commands } = JSON.parse(read('oclif.manifest.json')) as { commands: Record<string, Command.Cached> }
+export const helpFor = async (
+  argv: readonly string[],
+  command: string | undefined,
+  read: ReadFile,
+) => {
+  const { commands } = JSON.parse(read('oclif.manifest.json')) as {
+    commands: Record<string, Command.Cached>
+  }
   const describe = (name: string) => commands[name.replace(' ', ':')] as Command.Cached
   const [topic = '', ...rest] = argv
   const isTopic = commandsIn(topic).length > 0 && rest.every((word) => word.startsWith('-'))
   if (command === undefined && !isTopic) throw await unknownCommand(argv, describe)
-  const page = command === undefined ? topicPage(topic, describe, read) : commandPage(describe(command), groupIn(argv))
+  const page =
+    command === undefined
+      ? topicPage(topic, describe, read)
+      : commandPage(describe(command), groupIn(argv))
   // A terminal has its own width.
   return process.stdout.isTTY ? page : wrap(page, USUAL_WIDTH)
 }
@@ -37,12 +46,19 @@ const commandsIn = (topic: string) => COMMANDS.filter((name) => name.startsWith(
 
 const topicPage = (topic: string, describe: Describe, read: ReadFile): string => {
   const names = commandsIn(topic)
-  const { oclif } = JSON.parse(read('package.json')) as { oclif: { topics: Record<string, { description: string }> } }
+  const { oclif } = JSON.parse(read('package.json')) as {
+    oclif: { topics: Record<string, { description: string }> }
+  }
   return [
     `${oclif.topics[topic]?.description}\n`,
     `  lockstep ${topic} COMMAND [FLAGS]\n`,
     'COMMANDS (add --help)',
-    ...rows(names.map((name) => [name.slice(topic.length + 1), describe(name).summary?.replace(/\.$/, '') ?? ''])),
+    ...rows(
+      names.map((name) => [
+        name.slice(topic.length + 1),
+        describe(name).summary?.replace(/\.$/, '') ?? '',
+      ]),
+    ),
   ].join('\n')
 }
 
@@ -50,9 +66,13 @@ const topicPage = (topic: string, describe: Describe, read: ReadFile): string =>
 const unknownCommand = async (argv: readonly string[], describe: Describe) => {
   const [first = '', second = ''] = argv
   const isTopic = commandsIn(first).length > 0
-  const help: Advice = { text: 'See all commands', command: isTopic ? `lockstep ${first} --help` : 'lockstep --help' }
+  const help: Advice = {
+    text: 'See all commands',
+    command: isTopic ? `lockstep ${first} --help` : 'lockstep --help',
+  }
   const typed = isTopic ? second : first
-  if (typed.startsWith('-')) return usageError('USAGE', 'the command must come before its flags', [help])
+  if (typed.startsWith('-'))
+    return usageError('USAGE', 'the command must come before its flags', [help])
 
   const { meant, rest } = guessCommand(argv)
   const name = /^[a-z:-]+$/.test(typed) ? ` "${isTopic ? `${first} ${second}` : first}"` : ''
@@ -67,7 +87,8 @@ const TOPICS = COMMANDS.map((name) => name.replace(/ .*/, ''))
 /** `users list` for `user lst`, `doctor` for `doctr`, and `rotate status` for `status`. */
 const guessCommand = (argv: readonly string[]) => {
   const [similarTopic] = nearest(argv[0] ?? '', TOPICS)
-  const [topic, words] = similarTopic === undefined ? ['rotate', argv] : [similarTopic, argv.slice(1)]
+  const [topic, words] =
+    similarTopic === undefined ? ['rotate', argv] : [similarTopic, argv.slice(1)]
   const names = commandsIn(topic).map((name) => name.slice(topic.length + 1))
   if (names.length === 0) return { meant: topic, rest: words }
   const [name] = nearest(words[0] ?? '', names)
@@ -90,8 +111,13 @@ const pageWidth = (): number => (process.stdout.isTTY ? widthOf(process.stdout) 
 const commandPage = (command: Command.Cached, group?: string): string => {
   const name = command.id.replace(':', ' ')
   const takesFamily = 'file' in command.flags && Object.keys(command.args).length > 0
-  const options = optionsOf(name).map((option) => ({ ...option, key: takesFamily && option.key === true }))
-  const groups = Object.keys(HELP_GROUPS).filter((known) => options.some((option) => option.group === known))
+  const options = optionsOf(name).map((option) => ({
+    ...option,
+    key: takesFamily && option.key === true,
+  }))
+  const groups = Object.keys(HELP_GROUPS).filter((known) =>
+    options.some((option) => option.group === known),
+  )
   const groupSection = (title: string) => {
     const members = options.filter((option) => option.group === title)
     return flagSections(members, `${title.toUpperCase()} FLAGS`, true)
@@ -109,8 +135,11 @@ const commandPage = (command: Command.Cached, group?: string): string => {
   const { summary, description = '', exitCodes = {} } = command
   const head = [`${summary}\n${description}`.trim(), usageOf(name, command)]
   const codes = exitCodeLines(Object.entries(exitCodes as object).map((entry) => entry.join(' ')))
-  const examples = ['EXAMPLES', ...(command.examples ?? []).map((example) => `  ${example}`)].join('\n')
-  const page = (...sections: string[]) => [...head, ...sections, codes].filter((text) => text !== '').join('\n\n')
+  const examples = ['EXAMPLES', ...(command.examples ?? []).map((example) => `  ${example}`)].join(
+    '\n',
+  )
+  const page = (...sections: string[]) =>
+    [...head, ...sections, codes].filter((text) => text !== '').join('\n\n')
   if (group === 'all') return page(...groups.map(groupSection), legend(options), examples)
 
   const isShort = options.length <= MOST_FLAGS
@@ -119,11 +148,15 @@ const commandPage = (command: Command.Cached, group?: string): string => {
   const hidden = options.filter((option) => !shown.includes(option))
   const more = moreFlags(name, hidden)
   const withExamples = page(flags, more, examples)
-  return wrap(withExamples, USUAL_WIDTH).split('\n').length <= MOST_LINES ? withExamples : page(flags, more)
+  return wrap(withExamples, USUAL_WIDTH).split('\n').length <= MOST_LINES
+    ? withExamples
+    : page(flags, more)
 }
 
 const usageOf = (name: string, { args, strict }: Command.Cached): string => {
-  const words = Object.keys(args).map((arg) => `${arg.toUpperCase()}${strict === false ? '...' : ''}`)
+  const words = Object.keys(args).map(
+    (arg) => `${arg.toUpperCase()}${strict === false ? '...' : ''}`,
+  )
   const meanings = Object.entries(args).flatMap(([arg, { description = '' }]) =>
     arg === 'family' ? [] : [[arg.toUpperCase(), description] as const],
   )
@@ -131,7 +164,9 @@ const usageOf = (name: string, { args, strict }: Command.Cached): string => {
 }
 
 /** Terms and their meanings in two columns, or below each other on a narrow terminal. */
-export const rows = (terms: readonly (readonly [term: string, meaning: string])[]): readonly string[] => {
+export const rows = (
+  terms: readonly (readonly [term: string, meaning: string])[],
+): readonly string[] => {
   const longest = Math.max(0, ...terms.map(([{ length }]) => (length > LONGEST_TERM ? 0 : length)))
   const column = pageWidth() - longest - 4 < READABLE ? 2 : Math.max(longest, 2)
   return terms.flatMap(([term, meaning]) =>
@@ -142,7 +177,11 @@ export const rows = (terms: readonly (readonly [term: string, meaning: string])[
 }
 
 /** Says which of the flags are keys of the families file. */
-const flagSections = (options: readonly NamedOption[], title: string, isDetailed: boolean): string => {
+const flagSections = (
+  options: readonly NamedOption[],
+  title: string,
+  isDetailed: boolean,
+): string => {
   if (options.length === 0) return ''
   const others = options.filter(({ key }) => !key).map(({ name }) => `--${name}`)
   const keys = options.filter(({ key }) => key).map(({ name }) => `--${name}`)
@@ -168,8 +207,12 @@ const flagRow = (option: NamedOption, isDetailed: boolean): readonly [string, st
 
 /** Explains the placeholders of these flags, or of one group of them. */
 const legend = (options: readonly NamedOption[], group?: string): string => {
-  const values = options.flatMap((option) => (group === undefined || option.group === group ? option.value : []))
-  const lines = Object.entries(VALUE_FORMS).filter(([word]) => values.some((value) => value?.includes(word)))
+  const values = options.flatMap((option) =>
+    group === undefined || option.group === group ? option.value : [],
+  )
+  const lines = Object.entries(VALUE_FORMS).filter(([word]) =>
+    values.some((value) => value?.includes(word)),
+  )
   return lines.map(([word, forms]) => `  ${word} is ${formatList(forms, 'or')}`).join('\n')
 }
 
@@ -178,11 +221,16 @@ const moreFlags = (name: string, options: readonly NamedOption[]): string => {
   const groups = groupBy(options, ({ group }) => group)
   const terms = (Object.keys(HELP_GROUPS) as HelpGroup[]).flatMap((group) => {
     const flags = groups.get(group)?.map((option) => `--${option.name}`)
-    return flags === undefined ? [] : [[group, flags.length < 4 ? flags.join(', ') : HELP_GROUPS[group]] as const]
+    return flags === undefined
+      ? []
+      : [[group, flags.length < 4 ? flags.join(', ') : HELP_GROUPS[group]] as const]
   })
   const [[first] = []] = terms
   if (first === undefined) return ''
-  return [`MORE FLAGS (add a group, or all: lockstep ${name} --help ${first})`, ...rows(terms)].join('\n')
+  return [
+    `MORE FLAGS (add a group, or all: lockstep ${name} --help ${first})`,
+    ...rows(terms),
+  ].join('\n')
 }
 
 const exitCodeLines = (codes: readonly string[]): string => {

@@ -23,9 +23,11 @@ interface ClusterAdmin {
 type AdminOf = RotationPorts['adminOf']
 
 /**
- * Reads `--admin [CLUSTER=]NAME` and `--admin-password [CLUSTER=]SECRET`. On a terminal, the password defaults to `prompt`.
+ * Reads `--admin [CLUSTER=]NAME` and `--admin-password [CLUSTER=]SECRET`. On a terminal, the
+ * password defaults to `prompt`.
  * @param skipped clusters that the flags may name, but that need no admin
- * @throws {OperatorError} exit 2: `FLAG_MISSING`, `FLAG_TWICE`, `ADMIN_FOR_OTHER_CLUSTER`, and those of malformed values
+ * @throws {OperatorError} exit 2: `FLAG_MISSING`, `FLAG_TWICE`, `ADMIN_FOR_OTHER_CLUSTER`, and
+ *   those of malformed values
  */
 export const readAdmins = (
   flags: SomeFlagValues<'ADMIN'>,
@@ -36,12 +38,20 @@ export const readAdmins = (
   if (!canAsk()) requireFlags(flags, 'admin', 'admin-password')
   requireFlags(flags, 'admin')
   const names = flags.admin.map(parseClusterAdmin)
-  const secrets = (flags['admin-password'] ?? []).map((text) => parseClusterSecret(text, '--admin-password'))
-  const [users, forms] = [byCluster('--admin', names, all), byCluster('--admin-password', secrets, all)]
+  const secrets = (flags['admin-password'] ?? []).map((text) =>
+    parseClusterSecret(text, '--admin-password'),
+  )
+  const [users, forms] = [
+    byCluster('--admin', names, all),
+    byCluster('--admin-password', secrets, all),
+  ]
   return clusters.map((cluster) => {
     const { clusterId } = cluster
     const user = users.get(clusterId) ?? users.get(null)
-    const form = forms.get(clusterId) ?? forms.get(null) ?? (canAsk() ? { kind: 'prompt' as const } : undefined)
+    const form =
+      forms.get(clusterId) ??
+      forms.get(null) ??
+      (canAsk() ? { kind: 'prompt' as const } : undefined)
     return {
       cluster,
       user: requireValueFor(user, 'admin', clusterId),
@@ -55,13 +65,20 @@ export const readAdmins = (
  * Fetches the passwords. A SECRET that serves several clusters is fetched once.
  * @throws {OperatorError} `PASSWORD_RULES` (exit 2), and those of the source
  */
-export const resolveAdmins = async (admins: readonly ClusterAdmin[], source: SecretSource): Promise<AdminOf> => {
+export const resolveAdmins = async (
+  admins: readonly ClusterAdmin[],
+  source: SecretSource,
+): Promise<AdminOf> => {
   const logins = new Map<ClusterId, ReturnType<AdminOf>>()
   for (const sharing of groupBy(admins, secretKey).values()) {
     const names = [...new Set(sharing.map(({ user }) => user.name))].join(', ')
     const clusters = sharing.map(({ cluster }) => showClusterRef(cluster)).join(', ')
     const what = `password of admin "${names}"${sharing.length === admins.length ? '' : ` on ${clusters}`}`
-    const password = await source.resolve(sharing[0].form, { flag: '--admin-password', what, ofUser: true })
+    const password = await source.resolve(sharing[0].form, {
+      flag: '--admin-password',
+      what,
+      ofUser: true,
+    })
     for (const { cluster, user } of sharing) {
       requireTypable(password, `CO:${user.name}`)
       logins.set(cluster.clusterId, { user, password })
@@ -70,7 +87,10 @@ export const resolveAdmins = async (admins: readonly ClusterAdmin[], source: Sec
   return (clusterId) => requireValueFor(logins.get(clusterId), 'admin', clusterId)
 }
 
-/** Whether two references can mean the same cluster. If both have a Region or a profile, they must agree. */
+/**
+ * Whether two references can mean the same cluster. If both have a Region or a profile, they must
+ * agree.
+ */
 export const canBeSameCluster = (cluster: ClusterRef, named: ClusterRef): boolean =>
   cluster.clusterId === named.clusterId &&
   (named.region ?? cluster.region) === (cluster.region ?? named.region) &&
@@ -85,12 +105,15 @@ const byCluster = <T>(
   const found = new Map<ClusterId | null, T>()
   for (const { cluster, value } of values) {
     if (cluster !== null && !clusters.some((candidate) => canBeSameCluster(candidate, cluster))) {
-      throw usageError('ADMIN_FOR_OTHER_CLUSTER', `${flag} names ${showClusterRef(cluster)}, which isn't involved`, [
-        `The clusters are ${clusters.map(showClusterRef).join(', ')}.`,
-      ])
+      throw usageError(
+        'ADMIN_FOR_OTHER_CLUSTER',
+        `${flag} names ${showClusterRef(cluster)}, which isn't involved`,
+        [`The clusters are ${clusters.map(showClusterRef).join(', ')}.`],
+      )
     }
     const key = cluster?.clusterId ?? null
-    if (found.has(key)) throw usageError('FLAG_TWICE', `${flag} is given twice for ${key ?? 'all clusters'}`)
+    if (found.has(key))
+      throw usageError('FLAG_TWICE', `${flag} is given twice for ${key ?? 'all clusters'}`)
     found.set(key, value)
   }
   return found

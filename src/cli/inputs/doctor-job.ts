@@ -40,11 +40,15 @@ export const readJob = async (flags: Flags, output: Output): Promise<Job> => {
   const users = userRefs.map(userKey)
   // These calls refuse the flags that a start would refuse.
   const withPassword = { ...flags, 'admin-password': flags['admin-password'] ?? ['prompt'] }
-  const admins = flags.admin === undefined || clusters.length === 0 ? [] : readAdmins(withPassword, clusters)
+  const admins =
+    flags.admin === undefined || clusters.length === 0 ? [] : readAdmins(withPassword, clusters)
   readCurrentPasswords(flags['current-password'], userRefs)
   const forms = readNewPasswords(flags['new-password'] ?? ['generate'], userRefs)
   const newPasswords = [...forms].map(([user, form]) => {
-    return [user, form.kind === 'store' ? form : form.kind === 'current' ? form.kind : generatePassword()] as const
+    return [
+      user,
+      form.kind === 'store' ? form : form.kind === 'current' ? form.kind : generatePassword(),
+    ] as const
   })
   const start = { ...output, line: { ...line, command: 'rotate start' } }
   return {
@@ -68,12 +72,21 @@ export const readJob = async (flags: Flags, output: Output): Promise<Job> => {
 
 const open = async (flags: Flags, users: readonly UserKey[], family: string | null) => {
   const key = flags['store-identity'] ?? flags['store-passphrase']
-  const wouldPrompt = key === undefined ? !secretVariable('LOCKSTEP_STORE_PASSPHRASE') : key === 'prompt'
+  const wouldPrompt =
+    key === undefined ? !secretVariable('LOCKSTEP_STORE_PASSPHRASE') : key === 'prompt'
   const secrets = secretSource({ mayAsk: () => false })
   try {
-    return await openStore(flags, { family, users, mayCreate: true, mayPrompt: false, secrets, note: () => undefined })
+    return await openStore(flags, {
+      family,
+      users,
+      mayCreate: true,
+      mayPrompt: false,
+      secrets,
+      note: () => undefined,
+    })
   } catch (error) {
-    if (error instanceof OperatorError && error.code === 'STORE_KEYS' && wouldPrompt && canAsk()) return null
+    if (error instanceof OperatorError && error.code === 'STORE_KEYS' && wouldPrompt && canAsk())
+      return null
     throw error
   }
 }
@@ -85,7 +98,10 @@ const plan = async (flags: Flags, output: Output, scope: Scope): ReturnType<Job[
   const { line, note } = output
   const listeners = await openListeners({ flags: {}, line, json: true, note })
   const begin = () => ({ signal: new AbortController().signal, onEvent: () => undefined })
-  const defaults = { user: flags.user ?? [], 'response-timeout': flags['response-timeout'] ?? RESPONSE_TIMEOUT }
+  const defaults = {
+    user: flags.user ?? [],
+    'response-timeout': flags['response-timeout'] ?? RESPONSE_TIMEOUT,
+  }
   const checkAdmin = scope.admins.length === 0 ? undefined : await adminCheck(flags, scope)
   const run = { line, output, listeners, begin }
   const planned = await planOnly({ ...flags, ...defaults, rollout: 'all-at-once' }, run, checkAdmin)
@@ -98,41 +114,71 @@ const plan = async (flags: Flags, output: Output, scope: Scope): ReturnType<Job[
 const adminCheck = async (flags: Flags, scope: Scope): Promise<TargetCheck> => {
   const openApprovals = await readApprovals(flags, scope)
   // Nothing is signed, so there is no rotation to name or report to.
-  const approvals = openApprovals({ rotationId: null, signal: AbortSignal.abort(), onEvent: async () => undefined })
+  const approvals = openApprovals({
+    rotationId: null,
+    signal: AbortSignal.abort(),
+    onEvent: async () => undefined,
+  })
   const { failedLogins, clock } = await rotationState(flags, 'cloudhsm-cli', () => undefined)
-  const gate = new LoginGate(failedLogins, { lockoutLimit: flags['lockout-limit'], now: () => clock.now() })
+  const gate = new LoginGate(failedLogins, {
+    lockoutLimit: flags['lockout-limit'],
+    now: () => clock.now(),
+  })
   const admins = new Map(scope.admins.map((admin) => [admin.cluster.clusterId, admin]))
-  const adminOf = (clusterId: ClusterId) => requireValueFor(admins.get(clusterId), 'admin', clusterId)
+  const adminOf = (clusterId: ClusterId) =>
+    requireValueFor(admins.get(clusterId), 'admin', clusterId)
   return async (targets) => {
     checkSigners({ approvals, ports: { adminOf } }, targets)
     for (const { target, inspection } of targets) {
       const { user } = adminOf(target.clusterId)
       // Unanswered logins don't count once one clone accepts the password.
-      await gate.check({ target, user: listedAdmin(user, target, inspection?.users ?? []), isAdmin: true }, true)
+      await gate.check(
+        { target, user: listedAdmin(user, target, inspection?.users ?? []), isAdmin: true },
+        true,
+      )
     }
   }
 }
 
 const toError = ({ code, message, next }: ErrorReport): OperatorError => {
-  const advice = next.map(({ text, command }): Advice => (command === null ? text : { text, command }))
+  const advice = next.map(
+    ({ text, command }): Advice => (command === null ? text : { text, command }),
+  )
   return new OperatorError(code, message, { next: advice })
 }
 
-/** @param overridesStore whether `--current-password` was typed; the family's setting counts only if the store has none */
-const jobSecretsOf = (flags: Flags, users: readonly UserKey[], overridesStore: boolean): readonly JobSecret[] => {
-  const admin = (flags['admin-password'] ?? (flags.admin === undefined ? [] : ['prompt'])).map((text): JobSecret => {
-    const use = { flag: '--admin-password', what: "admin's password", ofUser: true }
-    const validate: JobSecret['validate'] = (password) => requireTypable(password, 'the admin')
-    return { form: parseClusterSecret(text, use.flag).value, use, validate }
-  })
-  const ofUsers = (kind: 'current' | 'new', user: HsmUserRef | null, check: typeof requireTypable) => {
+/**
+ * @param overridesStore whether `--current-password` was typed; the family's setting counts only if
+ *   the store has none
+ */
+const jobSecretsOf = (
+  flags: Flags,
+  users: readonly UserKey[],
+  overridesStore: boolean,
+): readonly JobSecret[] => {
+  const admin = (flags['admin-password'] ?? (flags.admin === undefined ? [] : ['prompt'])).map(
+    (text): JobSecret => {
+      const use = { flag: '--admin-password', what: "admin's password", ofUser: true }
+      const validate: JobSecret['validate'] = (password) => requireTypable(password, 'the admin')
+      return { form: parseClusterSecret(text, use.flag).value, use, validate }
+    },
+  )
+  const ofUsers = (
+    kind: 'current' | 'new',
+    user: HsmUserRef | null,
+    check: typeof requireTypable,
+  ) => {
     const names = (user === null ? users : [userKey(user)]).join(', ') || 'the user'
     const validate: JobSecret['validate'] = (password) => check(password, names)
-    return { use: { flag: `--${kind}-password`, what: `${kind} password of ${names}`, ofUser: true }, validate }
+    return {
+      use: { flag: `--${kind}-password`, what: `${kind} password of ${names}`, ofUser: true },
+      validate,
+    }
   }
   const current = (flags['current-password'] ?? []).map((text): JobSecret => {
     const { form, user } = parseUserSecret(text, '--current-password')
-    const stored = user && !flags.alternate ? [userKey(user)] : secretsOf({ users, alternate: flags.alternate })
+    const stored =
+      user && !flags.alternate ? [userKey(user)] : secretsOf({ users, alternate: flags.alternate })
     const isFallback = !overridesStore && flags.store !== undefined && users.length > 0
     return {
       form,
@@ -146,12 +192,16 @@ const jobSecretsOf = (flags: Flags, users: readonly UserKey[], overridesStore: b
     return [{ form, ...ofUsers('new', user, requireNewPassword) }]
   })
   const { forms, key } = readNotifying(flags)
-  const urls = forms.flatMap((form) => (form.kind === 'webhook' && !(form.url instanceof URL) ? [form.url] : []))
+  const urls = forms.flatMap((form) =>
+    form.kind === 'webhook' && !(form.url instanceof URL) ? [form.url] : [],
+  )
   return [
     ...admin,
     ...current,
     ...next,
-    ...(key === null ? [] : [{ form: key, use: { flag: '--notify-secret', what: 'key that signs notifications' } }]),
+    ...(key === null
+      ? []
+      : [{ form: key, use: { flag: '--notify-secret', what: 'key that signs notifications' } }]),
     ...urls.map((form) => ({ form, use: { flag: '--notify', what: 'URL of a webhook' } })),
   ]
 }

@@ -18,7 +18,10 @@ import { discover, namedClusters } from './clusters.js'
 
 type ListedFlags = FlagValues<'CLUSTERS' | 'AWS' | 'response-timeout'>
 
-/** Reads AWS's list of the clusters that the flags name. One that can't be used doesn't hide the others. */
+/**
+ * Reads AWS's list of the clusters that the flags name. One that can't be used doesn't hide the
+ * others.
+ */
 export const listedHsms = async (
   flags: ListedFlags,
   note: (text: string) => void,
@@ -32,12 +35,17 @@ export const listedHsms = async (
     const [gap] = gapsIn(discovery, region)
     const isListed = discovery.clusters.some((cluster) => cluster.clusterId === clusterId)
     if (isListed || region === undefined || gap === undefined) return [findCluster(discovery, ref)]
-    problems.push({ code: 'REGION_NOT_RESPONDING', where: { region, clusterId, hsmIds: [] }, detail: gap })
+    problems.push({
+      code: 'REGION_NOT_RESPONDING',
+      where: { region, clusterId, hsmIds: [] },
+      detail: gap,
+    })
     return []
   })
   requireDistinctAddresses(clusters)
   for (const warning of checkClones(discovery, clusters, 'warn')) note(warning)
-  for (const clone of otherClones(discovery, refs)) note(`${showCluster(clone)} is also a clone, and isn't included.`)
+  for (const clone of otherClones(discovery, refs))
+    note(`${showCluster(clone)} is also a clone, and isn't included.`)
   const { utility } = chooseUtility(flags.utility, clusters)
 
   const targets = clusters.flatMap((cluster) => {
@@ -45,14 +53,20 @@ export const listedHsms = async (
     const known = { ...cluster, account: null, hsmIds: [] }
     const listing = { ...cluster, kind: 'listed' as const }
     const { targets, unusable } = readListing(utility, known, listing, { skipped: [], inUse: [] })
-    for (const { hsmIds, ...facts } of unusable) problems.push({ ...facts, where: { region, clusterId, hsmIds } })
+    for (const { hsmIds, ...facts } of unusable)
+      problems.push({ ...facts, where: { region, clusterId, hsmIds } })
     if (targets?.length === 0 && unusable.length === 0) {
       const where = { region, clusterId, hsmIds: [] }
-      problems.push({ code: 'CLUSTER_NOT_ACTIVE', where, state: state === 'ACTIVE' ? 'without HSMs' : state })
+      problems.push({
+        code: 'CLUSTER_NOT_ACTIVE',
+        where,
+        state: state === 'ACTIVE' ? 'without HSMs' : state,
+      })
     }
     return targets ?? []
   })
-  if (targets.length === 0 && problems[0] !== undefined) throw new ProblemError(problems[0], problems.slice(1))
+  if (targets.length === 0 && problems[0] !== undefined)
+    throw new ProblemError(problems[0], problems.slice(1))
 
   const client = await openClient({
     utility,
@@ -62,8 +76,14 @@ export const listedHsms = async (
   return { client, clusters, targets, problems }
 }
 
-/** Prints the error for the HSMs that couldn't be read, and sets the exit code. With `--json` it's only returned. */
-export const reportProblems = ([first, ...others]: readonly TargetProblem[], output: Output): ErrorReport | null => {
+/**
+ * Prints the error for the HSMs that couldn't be read, and sets the exit code. With `--json` it's
+ * only returned.
+ */
+export const reportProblems = (
+  [first, ...others]: readonly TargetProblem[],
+  output: Output,
+): ErrorReport | null => {
   if (first === undefined) return null
   const { code, message, next } = errorOf(first, output.line, others)
   const error = { code, message, next }

@@ -19,7 +19,9 @@ import { isRehearsal } from './rehearsal.js'
 
 type Flags = SomeFlagValues<'lock' | 'source' | 'response-timeout' | 'AWS'>
 
-type State = Pick<RotationPorts, 'failedLogins' | 'journals' | 'clock'> & { readonly locks: ClusterLocks & LockFinder }
+type State = Pick<RotationPorts, 'failedLogins' | 'journals' | 'clock'> & {
+  readonly locks: ClusterLocks & LockFinder
+}
 
 /**
  * An empty `--lock` overrides the family's.
@@ -42,7 +44,9 @@ export const rotationState = async (
   const local = { clock: systemClock, journals: journalDirectory(), locks, failedLogins }
   if (table === null) return local
 
-  const times = leaseTimes(parseResponseTimeout(flags['response-timeout']) ?? responseTimeoutMs(utility))
+  const times = leaseTimes(
+    parseResponseTimeout(flags['response-timeout']) ?? responseTimeoutMs(utility),
+  )
   return { ...local, locks: locksTogether(locks, sharedLocks({ table, times, notice })) }
 }
 

@@ -31,7 +31,10 @@ export interface StoreUse {
 
 const PROMPT_ATTEMPTS = 3
 
-/** Opens the store of `--store` and reads it once, so that a wrong name or key is found at once. It writes nothing. */
+/**
+ * Opens the store of `--store` and reads it once, so that a wrong name or key is found at once. It
+ * writes nothing.
+ */
 export const openStore = async (flags: StoreFlags, use: StoreUse): Promise<Store> => {
   requireFlags(flags, 'store')
   const form = parseStoreForm(flags.store)
@@ -41,7 +44,10 @@ export const openStore = async (flags: StoreFlags, use: StoreUse): Promise<Store
       'Remove --store-passphrase, --store-recipient and --store-identity.',
     ])
   }
-  const store = form.kind === 'command' ? await openCommand(form.command) : await openSecrets(form.id, flags, use)
+  const store =
+    form.kind === 'command'
+      ? await openCommand(form.command)
+      : await openSecrets(form.id, flags, use)
   const [user] = use.users
   await (user === undefined ? store.users() : store.read(user))
   return store
@@ -58,22 +64,34 @@ const openSecrets = async (
   { family, users, note }: StoreUse,
 ): Promise<Store> => {
   const { connectToSecret } = await import('../../aws/secrets-manager.js')
-  const { secretsManagerStore } = await import('../../store/secrets-manager/secrets-manager-store.js')
+  const { secretsManagerStore } = await import(
+    '../../store/secrets-manager/secrets-manager-store.js'
+  )
   const { id, ...connection } = await connectToSecret(name)
   const options = { ...connection, suffix: name.slice(id.length), note, family, users, alternate }
   if (users.length === 2 && id.includes('{user}')) {
-    await requireSameOrder(secretsManagerStore(id, { ...options, alternate: false }), users, alternate)
+    await requireSameOrder(
+      secretsManagerStore(id, { ...options, alternate: false }),
+      users,
+      alternate,
+    )
   }
   return secretsManagerStore(id, options)
 }
 
 /**
- * With `{user}`, another order of two alternating users names another secret, which no application reads.
+ * With `{user}`, another order of two alternating users names another secret, which no application
+ * reads.
  * @throws {OperatorError} `CANNOT_ALTERNATE` (exit 2)
  */
-const requireSameOrder = async (store: Store, users: readonly UserKey[], alternate = false): Promise<void> => {
+const requireSameOrder = async (
+  store: Store,
+  users: readonly UserKey[],
+  alternate = false,
+): Promise<void> => {
   for (const user of users) {
-    // One of the two secrets usually doesn't exist. A Region that doesn't answer is waited for only once.
+    // One of the two secrets usually doesn't exist. A Region that doesn't answer is waited for only
+    // once.
     const labels = await store.read(user).catch((error) => {
       if (user === users[0] && error.code === 'STORE_UNREADABLE') throw error
     })
@@ -81,7 +99,10 @@ const requireSameOrder = async (store: Store, users: readonly UserKey[], alterna
     if (!users.some((other) => sameName(other, standby ?? ''))) continue
     if (alternate && user === users[0]) return
     throw usageError('CANNOT_ALTERNATE', `the two users alternate in the secret of ${user}`, [
-      { text: 'Name them in this order', flags: { user: [user, otherUser(users, user)], alternate: true } },
+      {
+        text: 'Name them in this order',
+        flags: { user: [user, otherUser(users, user)], alternate: true },
+      },
     ])
   }
 }
@@ -97,7 +118,10 @@ const openFile = async (path: string, flags: StoreFlags, use: StoreUse): Promise
       'Check --store. The first rotation creates this file, on the host where it runs.',
     ])
   const source = keySourceOf(flags, use.mayPrompt ?? true)
-  if (isNew) use.note(`${basename(path)} will be a new store. Without its ${source.key}, its passwords are lost.`)
+  if (isNew)
+    use.note(
+      `${basename(path)} will be a new store. Without its ${source.key}, its passwords are lost.`,
+    )
   const { ageCipher } = await import('../../store/age.js')
   const { fileStore } = await import('../../store/file-store.js')
   for (let attempt = 1; ; attempt += 1) {
@@ -107,7 +131,8 @@ const openFile = async (path: string, flags: StoreFlags, use: StoreUse): Promise
       await store.users()
       return store
     } catch (error) {
-      const isWrongKey = error instanceof OperatorError && ['STORE_LOCKED', 'STORE_KEYS'].includes(error.code)
+      const isWrongKey =
+        error instanceof OperatorError && ['STORE_LOCKED', 'STORE_KEYS'].includes(error.code)
       if (!isWrongKey || source.form.kind !== 'prompt' || attempt === PROMPT_ATTEMPTS) throw error
       use.note(error.message)
     }
@@ -125,36 +150,59 @@ interface KeySource {
 const MIN_PASSPHRASE_LENGTH = 12
 
 const keysError = (message: string) =>
-  usageError('STORE_KEYS', message, ['Use --store-passphrase (or LOCKSTEP_STORE_PASSPHRASE), or --store-identity.'])
+  usageError('STORE_KEYS', message, [
+    'Use --store-passphrase (or LOCKSTEP_STORE_PASSPHRASE), or --store-identity.',
+  ])
 
 /** @throws {OperatorError} `STORE_KEYS`, `LITERAL_SECRET` */
 const keySourceOf = (flags: SomeFlagValues<'STORE'>, mayPrompt: boolean): KeySource => {
-  const { 'store-passphrase': passphrase, 'store-identity': identity, 'store-recipient': recipients } = flags
-  if (recipients !== undefined && identity === undefined) throw keysError('--store-recipient needs --store-identity')
+  const {
+    'store-passphrase': passphrase,
+    'store-identity': identity,
+    'store-recipient': recipients,
+  } = flags
+  if (recipients !== undefined && identity === undefined)
+    throw keysError('--store-recipient needs --store-identity')
   if (identity !== undefined && passphrase !== undefined) {
     throw keysError('a store has a passphrase or an identity, not both')
   }
-  const variable = secretVariable('LOCKSTEP_STORE_PASSPHRASE') ? 'env:LOCKSTEP_STORE_PASSPHRASE' : undefined
+  const variable = secretVariable('LOCKSTEP_STORE_PASSPHRASE')
+    ? 'env:LOCKSTEP_STORE_PASSPHRASE'
+    : undefined
   const text = identity ?? passphrase ?? variable ?? (canAsk() ? 'prompt' : undefined)
-  if (text === undefined || (text === 'prompt' && !mayPrompt)) throw keysError('the store needs a passphrase or a key')
+  if (text === undefined || (text === 'prompt' && !mayPrompt))
+    throw keysError('the store needs a passphrase or a key')
   const key = identity === undefined ? 'passphrase' : 'identity'
   return { key, form: parseSecretForm(text, `--store-${key}`), recipients }
 }
 
-/** A wrong passphrase for a new store would lock away the only copy of a password, so it's fetched twice. */
-const fetchKeys = async (source: KeySource, secrets: SecretSource, isNew: boolean): Promise<StoreKeys> => {
+/**
+ * A wrong passphrase for a new store would lock away the only copy of a password, so it's fetched
+ * twice.
+ */
+const fetchKeys = async (
+  source: KeySource,
+  secrets: SecretSource,
+  isNew: boolean,
+): Promise<StoreKeys> => {
   const { key, form, recipients } = source
   if (key === 'identity') {
     const use = { flag: '--store-identity', what: 'age identity of the store', wholeText: true }
     return { recipients, identity: await secrets.resolve(form, use) }
   }
-  const use = { flag: '--store-passphrase', what: `passphrase of the ${isNew ? 'new ' : ''}store`, confirm: isNew }
+  const use = {
+    flag: '--store-passphrase',
+    what: `passphrase of the ${isNew ? 'new ' : ''}store`,
+    confirm: isNew,
+  }
   const passphrase = await secrets.resolve(form, use)
   if (!isNew) return { passphrase }
   if (form.kind === 'command' && !passphrase.equals(await secrets.resolve(form, use))) {
-    throw usageError('STORE_KEYS', 'the command of --store-passphrase prints another passphrase each time', [
-      'Use a command that reads a saved passphrase.',
-    ])
+    throw usageError(
+      'STORE_KEYS',
+      'the command of --store-passphrase prints another passphrase each time',
+      ['Use a command that reads a saved passphrase.'],
+    )
   }
   checkNewPassphrase(passphrase)
   return { passphrase }

@@ -19,12 +19,26 @@ type Texts = readonly string[] | undefined
 type PasswordForms<Form> = Map<UserKey, Form>
 
 /** @throws {OperatorError} exit 2: `LITERAL_SECRET`, `FLAG_TWICE`, `PASSWORD_FOR_OTHER_USER` */
-export const readCurrentPasswords = (texts: Texts, users: readonly HsmUserRef[]): PasswordForms<SecretForm> =>
-  byUser('--current-password', texts?.map((text) => parseUserSecret(text, '--current-password')) ?? [], users)
+export const readCurrentPasswords = (
+  texts: Texts,
+  users: readonly HsmUserRef[],
+): PasswordForms<SecretForm> =>
+  byUser(
+    '--current-password',
+    texts?.map((text) => parseUserSecret(text, '--current-password')) ?? [],
+    users,
+  )
 
 /** @throws {OperatorError} as `readCurrentPasswords` */
-export const readNewPasswords = (texts: Texts, users: readonly HsmUserRef[]): PasswordForms<NewPasswordForm> =>
-  byUser('--new-password', texts?.map((text) => parseNewPassword(text, '--new-password')) ?? [], users)
+export const readNewPasswords = (
+  texts: Texts,
+  users: readonly HsmUserRef[],
+): PasswordForms<NewPasswordForm> =>
+  byUser(
+    '--new-password',
+    texts?.map((text) => parseNewPassword(text, '--new-password')) ?? [],
+    users,
+  )
 
 /**
  * Fetches the passwords. A SECRET that serves several users is fetched once.
@@ -36,7 +50,11 @@ export const resolveCurrentPasswords = async (
 ): Promise<ReadonlyMap<UserKey, Secret>> => {
   const passwords = new Map<UserKey, Secret>()
   for (const [form, users] of usersByForm(forms)) {
-    const use = { flag: '--current-password', what: `current password of ${namesOf(users)}`, ofUser: true }
+    const use = {
+      flag: '--current-password',
+      what: `current password of ${namesOf(users)}`,
+      ofUser: true,
+    }
     const password = await source.resolve(form, use)
     for (const user of users) {
       requireTypable(password, user)
@@ -58,9 +76,15 @@ export const resolveNewPasswords = async (
   for (const [form, users] of usersByForm(forms)) {
     if (form.kind === 'generate') for (const user of users) passwords.set(user, generatePassword())
     else if (form.kind === 'current') for (const user of users) passwords.set(user, 'current')
-    else if (form.kind === 'store') for (const user of users) passwords.set(user, { versionId: form.versionId })
+    else if (form.kind === 'store')
+      for (const user of users) passwords.set(user, { versionId: form.versionId })
     else {
-      const use = { flag: '--new-password', what: `new password of ${namesOf(users)}`, ofUser: true, confirm: true }
+      const use = {
+        flag: '--new-password',
+        what: `new password of ${namesOf(users)}`,
+        ofUser: true,
+        confirm: true,
+      }
       const password = await source.resolve(form, use)
       for (const user of users) {
         requireNewPassword(password, user)
@@ -71,15 +95,23 @@ export const resolveNewPasswords = async (
   return passwords
 }
 
-const byUser = <Form>(flag: string, values: readonly UserSecretForm<Form>[], users: readonly HsmUserRef[]) => {
+const byUser = <Form>(
+  flag: string,
+  values: readonly UserSecretForm<Form>[],
+  users: readonly HsmUserRef[],
+) => {
   const forms = new Map<UserKey | null, Form>()
   for (const { user: named, form } of values) {
     const user = named && users.find((candidate) => sameUser(candidate, named))
     if (named !== null && !user) {
-      throw usageError('PASSWORD_FOR_OTHER_USER', `${flag} names ${userKey(named)}, but --user doesn't`)
+      throw usageError(
+        'PASSWORD_FOR_OTHER_USER',
+        `${flag} names ${userKey(named)}, but --user doesn't`,
+      )
     }
     const key = user ? userKey(user) : null
-    if (forms.has(key)) throw usageError('FLAG_TWICE', `${flag} is given twice for ${key ?? 'all users'}`)
+    if (forms.has(key))
+      throw usageError('FLAG_TWICE', `${flag} is given twice for ${key ?? 'all users'}`)
     forms.set(key, form)
   }
   return new Map(
@@ -91,6 +123,9 @@ const byUser = <Form>(flag: string, values: readonly UserSecretForm<Form>[], use
 }
 
 const usersByForm = <Form>(forms: PasswordForms<Form>) =>
-  [...groupBy([...forms], ([, form]) => form)].map(([form, entries]) => [form, entries.map(([user]) => user)] as const)
+  [...groupBy([...forms], ([, form]) => form)].map(
+    ([form, entries]) => [form, entries.map(([user]) => user)] as const,
+  )
 
-const namesOf = (users: readonly UserKey[]): string => (users.length > 3 ? `${users.length} users` : users.join(', '))
+const namesOf = (users: readonly UserKey[]): string =>
+  users.length > 3 ? `${users.length} users` : users.join(', ')

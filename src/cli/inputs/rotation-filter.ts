@@ -13,7 +13,8 @@ type Values = Readonly<Record<string, unknown>>
 export const clusterTextsOf = ({ source, destination }: Values): readonly string[] =>
   [source, destination].flat().filter((text) => typeof text === 'string')
 
-export const clusterRefsOf = (values: Values): readonly ClusterRef[] => clusterTextsOf(values).map(parseClusterRef)
+export const clusterRefsOf = (values: Values): readonly ClusterRef[] =>
+  clusterTextsOf(values).map(parseClusterRef)
 
 export const clustersOf = (values: Values): readonly ClusterId[] =>
   clusterRefsOf(values).map(({ clusterId }) => clusterId)
@@ -31,10 +32,14 @@ export const scheduleOf = (values: Values, everyMs: number | null): Schedule => 
 }
 
 /**
- * What may change. Flags replace the settings of a family for a new rotation, but may also pick one of the family's.
+ * What may change. Flags replace the settings of a family for a new rotation, but may also pick one
+ * of the family's.
  * @param family its name and its own settings
  */
-export const scopeOf = (flags: Values, family: { readonly name: string; readonly settings: Values } | null): Scope => {
+export const scopeOf = (
+  flags: Values,
+  family: { readonly name: string; readonly settings: Values } | null,
+): Scope => {
   const both = [flags, family?.settings ?? {}]
   return {
     family: family?.name ?? null,

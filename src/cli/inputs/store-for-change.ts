@@ -24,5 +24,9 @@ export const storeForChange = async (
   const scope = scopeForClusters(await discoveryScope(flags), named)
   const profiles = new Set([...identitiesIn(scope), ...recorded].map(({ profile }) => profile))
   const identities = [...profiles].map((profile) => ({ profile, endpointUrl: scope.endpointUrl }))
-  return keepApart(store, { identities, users, secret: form.kind === 'secretsmanager' ? form.id : null })
+  return keepApart(store, {
+    identities,
+    users,
+    secret: form.kind === 'secretsmanager' ? form.id : null,
+  })
 }

@@ -40,7 +40,9 @@ export const openSyncPorts = async (
 ): Promise<SyncPorts> => {
   const { note, line } = output
   const clusters = namedClusters(flags)
-  const used = clusters.filter(({ clusterId }) => targets.some((target) => target.clusterId === clusterId))
+  const used = clusters.filter(({ clusterId }) =>
+    targets.some((target) => target.clusterId === clusterId),
+  )
   const admins = readAdmins(flags, used, clusters)
   const openApprovals = await readApprovals(flags, { clusters, admins, users: [] })
   await checkStateFolder()
@@ -72,7 +74,8 @@ export const openSyncPorts = async (
         if (notice !== null) note(notice)
       },
     }),
-    refuseOpenRotation: (clusterIds) => refuseOpenRotation(clusterIds, { store, journals, users, warn: note }),
+    refuseOpenRotation: (clusterIds) =>
+      refuseOpenRotation(clusterIds, { store, journals, users, warn: note }),
     async confirm(plan) {
       if (flags.yes) return true
       note(renderSyncPlan(plan, await findAccounts(flags, listed), output.verbose).join('\n'))

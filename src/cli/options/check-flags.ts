@@ -1,4 +1,5 @@
-// Checks a command line before oclif parses it, because oclif's errors repeat words that may be passwords.
+// Checks a command line before oclif parses it, because oclif's errors repeat words that may be
+// passwords.
 import type { Command } from '@oclif/core'
 import { type Advice, usageError } from '../../common/errors.js'
 import { formatList, nearest } from '../../common/text.js'
@@ -21,7 +22,10 @@ interface Mistake {
   readonly hint?: string | undefined
 }
 
-/** A flag as it was typed. If it's unknown, `option` is the one with a similar name, if there is one. */
+/**
+ * A flag as it was typed. If it's unknown, `option` is the one with a similar name, if there is
+ * one.
+ */
 interface Token {
   readonly word: string
   readonly option: NamedOption | undefined
@@ -30,7 +34,8 @@ interface Token {
 }
 
 const tokenize = (argv: readonly string[], options: readonly NamedOption[]) => {
-  const find = (word: string) => options.find(({ name, char }) => word === `--${name}` || (char && word === `-${char}`))
+  const find = (word: string) =>
+    options.find(({ name, char }) => word === `--${name}` || (char && word === `-${char}`))
   const tokens: Token[] = []
   const args: string[] = []
   const rest = [...argv]
@@ -41,8 +46,15 @@ const tokenize = (argv: readonly string[], options: readonly NamedOption[]) => {
       const [, word = next, inline] = /^([^=]*)=(.*)$/s.exec(next) ?? []
       const option = find(word) ?? similarOption(word, options)
       const takesNext =
-        inline === undefined && (option?.value ?? option?.choices) && !find(rest[0]?.split('=')[0] ?? '')
-      tokens.push({ word, option, isKnown: find(word) !== undefined, value: takesNext ? rest.shift() : inline })
+        inline === undefined &&
+        (option?.value ?? option?.choices) &&
+        !find(rest[0]?.split('=')[0] ?? '')
+      tokens.push({
+        word,
+        option,
+        isKnown: find(word) !== undefined,
+        value: takesNext ? rest.shift() : inline,
+      })
     }
   }
   return { tokens, args }
@@ -55,7 +67,10 @@ const similarOption = (word: string, options: readonly NamedOption[]): NamedOpti
   return typed.length > 2 ? options.find(({ name }) => name === meant) : undefined
 }
 
-export const seeHelp = (command: string) => ({ text: 'See the flags', command: `lockstep ${command} --help` })
+export const seeHelp = (command: string) => ({
+  text: 'See the flags',
+  command: `lockstep ${command} --help`,
+})
 
 /**
  * Returns the typed flags, and the whole command if it's safe to print.
@@ -69,14 +84,18 @@ export const checkFlags = async (
   const { tokens, args } = tokenize(argv, optionsOf(command))
   const mistakes: (Mistake | null)[] = []
   for (const token of tokens) mistakes.push(await mistakeIn(token, tokens, command))
-  const flags = tokens.map(({ option, value }) => ({ name: option?.name ?? '', ...(value !== undefined && { value }) }))
+  const flags = tokens.map(({ option, value }) => ({
+    name: option?.name ?? '',
+    ...(value !== undefined && { value }),
+  }))
   const help = seeHelp(command)
   const argumentError = checkArguments(command, args, definition, help)
   // An argument after a flag may be the rest of a password with a space in it.
   const isRepeatable = argumentError === null && args.every((arg) => arg === argv[0])
   const retype = (typed: readonly TypedFlag[]) =>
     formatCommand({ command, family: args[0] ?? null, flags: wordsOf(typed) }, command)
-  const mistake = mistakes.find((found) => found?.code === 'LITERAL_SECRET') ?? mistakes.find(Boolean)
+  const mistake =
+    mistakes.find((found) => found?.code === 'LITERAL_SECRET') ?? mistakes.find(Boolean)
   if (!mistake && argumentError !== null) throw argumentError
   if (!mistake) return { flags, retyped: isRepeatable ? retype(flags) : null }
 
@@ -85,7 +104,9 @@ export const checkFlags = async (
   const isFixable = isRepeatable && mistakes.every((other) => other === null || other.fixes?.length)
   if (!isFixable) throw usageError(code, message, [...hints, help])
   const next = fixes.map((fix) => {
-    const fixed = mistakes.map((found, index) => (found === mistake ? fix : found ? found.fixes?.[0] : flags[index]))
+    const fixed = mistakes.map((found, index) =>
+      found === mistake ? fix : found ? found.fixes?.[0] : flags[index],
+    )
     return { text, command: retype(fixed.flatMap((flag) => flag ?? [])) }
   })
   throw usageError(code, message, code === 'LITERAL_SECRET' ? [...next, ...hints] : next)
@@ -101,7 +122,10 @@ const checkArguments = (
   const arg = name?.toUpperCase()
   if (strict && typed.length > (arg === undefined ? 0 : 1)) {
     const message = `${command} takes ${arg === undefined ? 'no argument' : `only one argument, ${arg}`}`
-    return usageError('USAGE', message, ['Give each value its own flag, and put quotes around one with spaces.', help])
+    return usageError('USAGE', message, [
+      'Give each value its own flag, and put quotes around one with spaces.',
+      help,
+    ])
   }
   const [first] = typed
   if (first === undefined ? !required : options.length === 0 || options.includes(first)) return null
@@ -113,24 +137,37 @@ const checkArguments = (
 const HARMLESS =
   /^(prompt|generate|(env|file|secretsmanager|CU):.+|\d{1,3}[smhd]|[a-z]{2}(-[a-z]+)+-\d|(\S+\/)?(cluster|hsm)-\w{11,})$/
 
-const mistakeIn = async (token: Token, tokens: readonly Token[], command: string): Promise<Mistake | null> => {
+const mistakeIn = async (
+  token: Token,
+  tokens: readonly Token[],
+  command: string,
+): Promise<Mistake | null> => {
   const { word, option, value } = token
   if (option === undefined) {
-    return { message: `${command} has no ${/^(--[a-z-]+|-[a-zA-Z])$/.test(word) ? `flag ${word}` : 'such flag'}` }
+    return {
+      message: `${command} has no ${/^(--[a-z-]+|-[a-zA-Z])$/.test(word) ? `flag ${word}` : 'such flag'}`,
+    }
   }
   const { name, choices, multiple } = option
   const takesValue = (option.value ?? choices) !== undefined
   if (!token.isKnown) {
     const isHarmless =
-      value === undefined ? !takesValue : takesValue && (HARMLESS.test(value) || choices?.includes(value))
+      value === undefined
+        ? !takesValue
+        : takesValue && (HARMLESS.test(value) || choices?.includes(value))
     const fixes = isHarmless ? [{ name, ...(value !== undefined && { value }) }] : []
     return { message: `${command} has no flag ${word}`, fixes, hint: `Did you mean --${name}?` }
   }
   if (!takesValue) {
-    return value === undefined ? null : { message: `${word} takes no value`, fixes: value === 'true' ? [{ name }] : [] }
+    return value === undefined
+      ? null
+      : { message: `${word} takes no value`, fixes: value === 'true' ? [{ name }] : [] }
   }
   if (value === undefined) {
-    return { message: `${word} needs a value`, hint: `Add ${formatList(choices ?? formsOf(option), 'or')} after it.` }
+    return {
+      message: `${word} needs a value`,
+      hint: `Add ${formatList(choices ?? formsOf(option), 'or')} after it.`,
+    }
   }
   const mistake = await mistakeInValue(option, value)
   if (mistake !== null) return mistake
@@ -145,17 +182,24 @@ const mistakeIn = async (token: Token, tokens: readonly Token[], command: string
   }
 }
 
-const formsOf = ({ value = '' }: NamedOption) => value.split('|').flatMap((form) => VALUE_FORMS[form] ?? form)
+const formsOf = ({ value = '' }: NamedOption) =>
+  value.split('|').flatMap((form) => VALUE_FORMS[form] ?? form)
 
 const mistakeInValue = async (option: NamedOption, value: string): Promise<Mistake | null> => {
   const { name, choices, range } = option
   const fixesWith = (values: readonly string[]) => values.map((value) => ({ name, value }))
   if (choices !== undefined && !choices.includes(value)) {
-    const similar = [...choices.filter((choice) => choice.startsWith(value)), ...nearest(value, choices, 1)].slice(0, 1)
+    const similar = [
+      ...choices.filter((choice) => choice.startsWith(value)),
+      ...nearest(value, choices, 1),
+    ].slice(0, 1)
     const hint = `Use ${formatList(choices, 'or')}.`
     return { message: `--${name} doesn't accept "${value}"`, fixes: fixesWith(similar), hint }
   }
-  if (range !== undefined && !(/^\d+$/.test(value) && Number(value) >= range[0] && Number(value) <= range[1])) {
+  if (
+    range !== undefined &&
+    !(/^\d+$/.test(value) && Number(value) >= range[0] && Number(value) <= range[1])
+  ) {
     return { message: `--${name} "${value}" isn't a whole number from ${range[0]} to ${range[1]}` }
   }
   const isSecret = option.value?.startsWith('SECRET')

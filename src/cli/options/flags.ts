@@ -30,14 +30,22 @@ type Variant<O, C> = O extends { variants: infer Variants }
     : O
   : O
 
-type Item<O> = O extends { choices: readonly (infer Word)[] } ? Word : O extends { range: unknown } ? number : string
+type Item<O> = O extends { choices: readonly (infer Word)[] }
+  ? Word
+  : O extends { range: unknown }
+    ? number
+    : string
 
 type Value<O> = O extends { value: unknown } | { choices: unknown }
-  ? (O extends { multiple: true } ? readonly Item<O>[] : Item<O>) | (O extends { default: unknown } ? never : undefined)
+  ?
+      | (O extends { multiple: true } ? readonly Item<O>[] : Item<O>)
+      | (O extends { default: unknown } ? never : undefined)
   : boolean
 
 /** The parsed values of the chosen flags. */
-export type FlagValues<C extends Choice> = { readonly [N in NamesIn<C> & Name]: Value<Variant<Definition<N>, C>> }
+export type FlagValues<C extends Choice> = {
+  readonly [N in NamesIn<C> & Name]: Value<Variant<Definition<N>, C>>
+}
 
 /** The same for code that several commands share, which need not have all of them. */
 export type SomeFlagValues<C extends Choice> = Partial<FlagValues<C>>
@@ -74,7 +82,9 @@ export function requireFlags<Flags extends object, Name extends keyof Flags & st
   const missing: readonly string[] = names.filter((name) => flags[name] === undefined)
   if (missing.length === 0) return
   const isOne = missing.length === 1
-  const examples = Object.fromEntries(missing.map((name) => [name, optionNamed(name)?.example ?? 'prompt']))
+  const examples = Object.fromEntries(
+    missing.map((name) => [name, optionNamed(name)?.example ?? 'prompt']),
+  )
   const message = `${formatList(missing.map((name) => `--${name}`))} ${isOne ? 'is' : 'are'} missing`
   const add = `${isOne ? 'it' : 'them'}, for example`
   const next = missing.includes('source')

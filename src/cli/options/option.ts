@@ -36,7 +36,9 @@ export interface Option {
   /** For the error that says the flag is missing. Without one, it's `prompt`. */
   readonly example?: string
   readonly multiple?: boolean
-  /** A value with `CLUSTER=` or `USER=` before it overrides the family's value for that one only. */
+  /**
+   * A value with `CLUSTER=` or `USER=` before it overrides the family's value for that one only.
+   */
   readonly per?: 'CLUSTER' | 'USER'
   readonly char?: 'y'
   readonly env?: string
@@ -55,16 +57,28 @@ export type NamedOption = Option & { readonly name: string }
 type Flag = Partial<Option> & Pick<Option, 'help'>
 
 /** Flags that share their commands and group, unless a flag has its own. */
-export const section = <const Commands extends readonly string[], const Flags extends Record<string, Flag>>(
+export const section = <
+  const Commands extends readonly string[],
+  const Flags extends Record<string, Flag>,
+>(
   commands: Commands,
   group: HelpGroup,
   flags: Flags,
 ) =>
-  Object.fromEntries(Object.entries(flags).map(([name, flag]) => [name, { commands, group, ...flag }])) as unknown as {
-    readonly [Name in keyof Flags]: Omit<{ commands: Commands; group: HelpGroup }, keyof Flags[Name]> & Flags[Name]
+  Object.fromEntries(
+    Object.entries(flags).map(([name, flag]) => [name, { commands, group, ...flag }]),
+  ) as unknown as {
+    readonly [Name in keyof Flags]: Omit<
+      { commands: Commands; group: HelpGroup },
+      keyof Flags[Name]
+    > &
+      Flags[Name]
   }
 
-/** Names parsers without loading their module, so that a command loads only the code of its own flags. */
+/**
+ * Names parsers without loading their module, so that a command loads only the code of its own
+ * flags.
+ */
 export const parsersIn =
   <Module>(load: () => Promise<Module>) =>
   (name: keyof Module) =>

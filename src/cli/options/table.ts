@@ -18,11 +18,32 @@ const EXISTING = ['rotate resume', 'rotate rollback', 'rotate status', 'report']
 const USERS = ['users list', 'users drift', 'users verify', 'users sync'] as const
 const ON_HSMS = [...RUNS, 'rotate plan', ...USERS] as const
 const ON_CLUSTERS = [...ON_HSMS, ...EXISTING, 'config generate', 'doctor'] as const
-const ON_FAMILIES = [...ON_CLUSTERS, 'clusters verify', 'clusters backups', 'families init', 'store get'] as const
+const ON_FAMILIES = [
+  ...ON_CLUSTERS,
+  'clusters verify',
+  'clusters backups',
+  'families init',
+  'store get',
+] as const
 const ON_AWS = [...ON_FAMILIES, 'clusters list'] as const
 const ON_STORE = [...WRITES, ...EXISTING, 'doctor', 'store get'] as const
-const ON_USERS = [...PLANS, ...EXISTING, 'users verify', 'users sync', 'doctor', 'families init', 'store get'] as const
-const ALL = [...ON_AWS, 'rotate list', 'rotate force-unlock', 'families list', 'approve', 'completion'] as const
+const ON_USERS = [
+  ...PLANS,
+  ...EXISTING,
+  'users verify',
+  'users sync',
+  'doctor',
+  'families init',
+  'store get',
+] as const
+const ALL = [
+  ...ON_AWS,
+  'rotate list',
+  'rotate force-unlock',
+  'families list',
+  'approve',
+  'completion',
+] as const
 
 /** In the order of their topic's help. */
 export const COMMANDS = [...new Set(ALL)]
@@ -78,7 +99,10 @@ export const OPTIONS = {
       help: 'The two users take turns, and share one secret',
       key: true,
       variants: {
-        'rotate start': { group: 'pace', help: 'Switch between two users, so that applications keep running' },
+        'rotate start': {
+          group: 'pace',
+          help: 'Switch between two users, so that applications keep running',
+        },
       },
     },
   }),
@@ -153,7 +177,11 @@ export const OPTIONS = {
       example: 'file:app-password',
       value: 'file:PATH|command:CMD',
       variants: {
-        'users sync': { help: 'Where to replicate it, instead of everywhere', value: 'HSM|CLUSTER', multiple: true },
+        'users sync': {
+          help: 'Where to replicate it, instead of everywhere',
+          value: 'HSM|CLUSTER',
+          multiple: true,
+        },
       },
     },
     label: {
@@ -191,7 +219,11 @@ export const OPTIONS = {
     watch: { commands: ['rotate status'], help: 'Show progress while the rotation runs' },
     'print-policy': { commands: ['doctor'], help: 'Print the least IAM policy needed, and stop' },
     'dry-run': { commands: WRITES, help: 'Show the plan and stop' },
-    yes: { commands: [...WRITES, 'rotate force-unlock', 'approve'], help: "Don't ask for confirmation", char: 'y' },
+    yes: {
+      commands: [...WRITES, 'rotate force-unlock', 'approve'],
+      help: "Don't ask for confirmation",
+      char: 'y',
+    },
   }),
   SIGNER: section(['approve'], 'main', {
     as: { help: 'Your name, as the operator knows it', example: 'alice', value: 'NAME' },
@@ -222,11 +254,23 @@ export const OPTIONS = {
       key: true,
     },
     'bake-time': { ...TIME, help: 'How long to wait between Regions' },
-    'pause-before': { help: 'Pause before this step', choices: ['source', 'canary', 'rollout', 'finalize'] },
-    'wait-for-drain': { ...TIME, commands: RUNS, help: 'How long to wait for the user to log out', default: '0s' },
+    'pause-before': {
+      help: 'Pause before this step',
+      choices: ['source', 'canary', 'rollout', 'finalize'],
+    },
+    'wait-for-drain': {
+      ...TIME,
+      commands: RUNS,
+      help: 'How long to wait for the user to log out',
+      default: '0s',
+    },
   }),
   FAILURES: section([...RUNS, 'rotate plan'], 'failures', {
-    skip: { help: 'Continue without this HSM, cluster or Region', value: 'HSM|CLUSTER|REGION', multiple: true },
+    skip: {
+      help: 'Continue without this HSM, cluster or Region',
+      value: 'HSM|CLUSTER|REGION',
+      multiple: true,
+    },
     reason: { help: 'Why you rotate, or why you skip', value: 'TEXT' },
     'create-missing': {
       commands: [...FORWARD, 'rotate plan', 'doctor'],
@@ -235,7 +279,10 @@ export const OPTIONS = {
     },
     'no-rollback': { commands: START, help: "Continue even if you won't be able to roll back" },
     retry: { commands: WRITES, help: 'Try a password again that a cluster has refused' },
-    'discard-pending': { commands: START, help: "Replace a rotation that can't be resumed or rolled back" },
+    'discard-pending': {
+      commands: START,
+      help: "Replace a rotation that can't be resumed or rolled back",
+    },
     'lockout-limit': {
       commands: [...WRITES, 'rotate plan', 'users drift', 'users verify', 'doctor'],
       help: 'Failed logins that lock a user',
@@ -277,8 +324,16 @@ export const OPTIONS = {
     'allow-self-approval': { help: 'Let the admin who makes the change approve it too', key: true },
   }),
   HOOKS: section(RUNS, 'hooks', {
-    'before-change': { help: "Run before each run's first change; a failure pauses", value: 'CMD', key: true },
-    'after-change': { help: 'Run when the rotation is complete or rolled back', value: 'CMD', key: true },
+    'before-change': {
+      help: "Run before each run's first change; a failure pauses",
+      value: 'CMD',
+      key: true,
+    },
+    'after-change': {
+      help: 'Run when the rotation is complete or rolled back',
+      value: 'CMD',
+      key: true,
+    },
   }),
   NOTIFICATIONS: section([...RUNS, 'doctor'], 'hooks', {
     notify: {
@@ -290,7 +345,12 @@ export const OPTIONS = {
     'notify-secret': { ...SECRET, help: 'Key that signs webhook requests', key: true },
   }),
   AWS: section([...ON_AWS, 'rotate force-unlock'], 'client', {
-    region: { commands: ON_AWS, ...KEY_LIST, help: 'Region to search, instead of all', value: 'REGION' },
+    region: {
+      commands: ON_AWS,
+      ...KEY_LIST,
+      help: 'Region to search, instead of all',
+      value: 'REGION',
+    },
     profile: { ...KEY_LIST, help: 'AWS profile, also for secrets, lock and SNS', value: 'NAME' },
     'role-arn': { help: 'Role to assume', value: 'ARN', key: true },
     accounts: { help: 'YAML file with several accounts and roles', value: 'FILE', key: true },
@@ -304,7 +364,14 @@ export const OPTIONS = {
       parser: values('parseResponseTimeout'),
     },
     lock: {
-      commands: [...WRITES, ...EXISTING, 'rotate plan', 'users verify', 'doctor', 'rotate force-unlock'],
+      commands: [
+        ...WRITES,
+        ...EXISTING,
+        'rotate plan',
+        'users verify',
+        'doctor',
+        'rotate force-unlock',
+      ],
       help: 'Table that shares locks and failed logins with other hosts',
       value: 'dynamodb:REGION/TABLE',
       env: 'LOCKSTEP_LOCK',
@@ -322,7 +389,10 @@ export const OPTIONS = {
   OUTPUT: section(RUNS, 'output', {
     ticket: { help: 'Change or incident number, e.g. CHG0042', value: 'TEXT' },
     events: { help: 'Write progress as JSON Lines; - is stdout', value: 'FILE|-' },
-    verbose: { commands: [...ON_HSMS, 'rotate status', 'doctor', 'clusters list'], help: 'Show all details' },
+    verbose: {
+      commands: [...ON_HSMS, 'rotate status', 'doctor', 'clusters list'],
+      help: 'Show all details',
+    },
     json: { commands: ALL, help: 'Print JSON' },
   }),
 } satisfies Record<string, Record<string, Option & { readonly commands: readonly CommandName[] }>>
@@ -331,7 +401,8 @@ export const ALL_OPTIONS: readonly NamedOption[] = Object.values(OPTIONS).flatMa
   Object.entries<Option>(options).map(([name, option]) => ({ ...option, name })),
 )
 
-export const optionNamed = (name: string): Option | undefined => ALL_OPTIONS.find((option) => option.name === name)
+export const optionNamed = (name: string): Option | undefined =>
+  ALL_OPTIONS.find((option) => option.name === name)
 
 /** @param command for example `rotate start` */
 export const optionsOf = (command: string): readonly NamedOption[] =>

@@ -16,7 +16,10 @@ export const isLiteralWebhook = (value: string): boolean => /^webhook:https?:/i.
 const MAY_BE_COMMAND = ['store', 'approver', 'admin-mfa', 'user-mfa', 'notify', 'to']
 const KNOWN_FORM = /^([^=]*=){0,2}(command|dir|file|secretsmanager|sns|webhook):/
 
-/** Flags as the words of a command line, for printed commands. They have no webhook's URL and no mistyped command. */
+/**
+ * Flags as the words of a command line, for printed commands. They have no webhook's URL and no
+ * mistyped command.
+ */
 export const wordsOf = (flags: readonly TypedFlag[]): string[] =>
   flags.flatMap(({ name, value }) => {
     if (value === undefined) return [`--${name}`]
@@ -36,11 +39,16 @@ export const flagsIn = (words: readonly string[]): TypedFlag[] => {
   return flags
 }
 
-/** A SECRET, STORE or SIGNER that names a path, after `webhook:` or up to two names: `CLUSTER=NAME=dir:DIR`. */
-const WITH_PATH = /^((?:webhook:|(?:(?!command:|env:|secretsmanager:)[^=]*=){0,2})(?:file|dir):)(.+)$/
+/**
+ * A SECRET, STORE or SIGNER that names a path, after `webhook:` or up to two names:
+ * `CLUSTER=NAME=dir:DIR`.
+ */
+const WITH_PATH =
+  /^((?:webhook:|(?:(?!command:|env:|secretsmanager:)[^=]*=){0,2})(?:file|dir):)(.+)$/
 
 /**
- * The value of a flag, with its path made absolute. Commands stay as they are: they run where lockstep does.
+ * The value of a flag, with its path made absolute. Commands stay as they are: they run where
+ * lockstep does.
  * @param folder what the path is relative to
  */
 const absoluteValue = (name: string, text: string, folder: string): string => {
@@ -56,7 +64,10 @@ const absoluteValue = (name: string, text: string, folder: string): string => {
 export const withAbsolutePaths = (settings: Settings, folder: string): Settings => {
   const each = ([name, value]: readonly [string, Setting]): readonly [string, Setting] => {
     if (typeof value === 'string') return [name, absoluteValue(name, value, folder)]
-    return [name, Array.isArray(value) ? value.map((text: string) => absoluteValue(name, text, folder)) : value]
+    return [
+      name,
+      Array.isArray(value) ? value.map((text: string) => absoluteValue(name, text, folder)) : value,
+    ]
   }
   return Object.fromEntries(Object.entries(settings).map(each))
 }

@@ -21,11 +21,15 @@ const explainClusterId = (text: string): string | null => {
   if (id === undefined) return null
   const invalid = [...new Set(id.replace(/[2-7a-zA-Z]/g, ''))].map((character) => `"${character}"`)
   if (invalid.length > 0) return `A cluster ID never contains ${formatList(invalid, 'or')}.`
-  return id.length < 11 || id.length > 16 ? `An ID has 11 to 16 characters after "cluster-", not ${id.length}.` : null
+  return id.length < 11 || id.length > 16
+    ? `An ID has 11 to 16 characters after "cluster-", not ${id.length}.`
+    : null
 }
 
 /** Parses `[CLUSTER=]NAME`. */
-export const parseClusterAdmin = (text: string): { cluster: ClusterRef | null; value: HsmUserRef } => {
+export const parseClusterAdmin = (
+  text: string,
+): { cluster: ClusterRef | null; value: HsmUserRef } => {
   const at = text.indexOf('=')
   if (at < 0) return { cluster: null, value: parseAdmin(text) }
   return { cluster: parseClusterRef(text.slice(0, at)), value: parseAdmin(text.slice(at + 1)) }
@@ -35,10 +39,15 @@ export const parseClusterAdmin = (text: string): { cluster: ClusterRef | null; v
 export const parseClusterSecret = (text: string, flag: string) => {
   const [, name = '', rest = ''] = /^([^=]*)=(.*)$/s.exec(text) ?? []
   const [cluster, value] = [readClusterRef(name), readSecretForm(rest)]
-  return cluster && value ? { cluster, value } : { cluster: null, value: parseSecretForm(text, flag) }
+  return cluster && value
+    ? { cluster, value }
+    : { cluster: null, value: parseSecretForm(text, flag) }
 }
 
-export const FIND_ROTATION = { text: 'See the rotations of this host', command: 'lockstep rotate list' }
+export const FIND_ROTATION = {
+  text: 'See the rotations of this host',
+  command: 'lockstep rotate list',
+}
 
 /** @throws {OperatorError} `ROTATION_MALFORMED` (exit 2) */
 export const parseRotationId = (text: string): RotationId => {
@@ -46,7 +55,12 @@ export const parseRotationId = (text: string): RotationId => {
   throw usageError('ROTATION_MALFORMED', `"${text}" isn't a rotation ID`, [FIND_ROTATION])
 }
 
-const UNIT_MS: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000, d: 86_400_000 }
+const UNIT_MS: Readonly<Record<string, number>> = {
+  s: 1_000,
+  m: 60_000,
+  h: 3_600_000,
+  d: 86_400_000,
+}
 
 /**
  * A time such as `90s`, `10m`, `1h` or `90d`, in milliseconds. A bare number is seconds.
@@ -55,7 +69,9 @@ const UNIT_MS: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_60
 export const parseTime = (text: string, flag: string): number => {
   const [, count, unit = 's'] = /^(\d{1,6})([smhd])?$/.exec(text) ?? []
   if (count !== undefined) return Number(count) * (UNIT_MS[unit] ?? 0)
-  throw usageError('BAD_TIME', `${flag} "${text}" isn't a time`, ['Use a whole number and s, m, h or d, e.g. 90s.'])
+  throw usageError('BAD_TIME', `${flag} "${text}" isn't a time`, [
+    'Use a whole number and s, m, h or d, e.g. 90s.',
+  ])
 }
 
 /**

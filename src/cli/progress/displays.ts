@@ -46,7 +46,10 @@ export const plainDisplay = (write: (text: string) => void, now = () => new Date
         if (!isRepeated) print(entry.at, line.step, line.text)
       }
     },
-    note: (text) => (progress.current === null ? write(text) : print(now().toISOString(), progress.current.step, text)),
+    note: (text) =>
+      progress.current === null
+        ? write(text)
+        : print(now().toISOString(), progress.current.step, text),
     pause: async () => {},
     release: () => {},
   }
@@ -57,7 +60,10 @@ export const terminalDisplay = (write: (text: string) => void): Display => {
   const progress = new Progress()
   let startedAt = Date.now()
   let isPaused = true
-  const list = new LiveList(() => (isPaused ? null : frameOf(progress, Date.now() - startedAt)), write)
+  const list = new LiveList(
+    () => (isPaused ? null : frameOf(progress, Date.now() - startedAt)),
+    write,
+  )
   return {
     onEvent: (entry, state) => {
       if (entry.event.type === 'run') startedAt = Date.parse(entry.at)
@@ -79,12 +85,20 @@ export const terminalDisplay = (write: (text: string) => void): Display => {
   }
 }
 
-const titled = (step: RotationStep, text: string): string => `${TITLES[step].padEnd(10)}${text}`.trimEnd()
+const titled = (step: RotationStep, text: string): string =>
+  `${TITLES[step].padEnd(10)}${text}`.trimEnd()
 
 const frameOf = ({ current, state, count }: Progress, elapsedMs: number): Frame | null => {
   if (current === null || state === null) return null
   const keys = switchesUser(state.record) ? (['keys'] as const) : []
-  const steps = [...new Set<RotationStep>(['store', ...state.groups.map(({ stage }) => stage), ...keys, 'finalize'])]
+  const steps = [
+    ...new Set<RotationStep>([
+      'store',
+      ...state.groups.map(({ stage }) => stage),
+      ...keys,
+      'finalize',
+    ]),
+  ]
   const later = steps.includes(current.step) ? steps.slice(steps.indexOf(current.step) + 1) : []
   const seconds = Math.max(0, Math.floor(elapsedMs / 1000))
   const elapsed = `${Math.floor(seconds / 60)}:${String(seconds % 60).padStart(2, '0')}`

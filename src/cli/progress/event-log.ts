@@ -21,7 +21,8 @@ export interface EventLog {
  */
 export const openEventLog = (path: string, onLost: (reason: string) => void): EventLog => {
   const lineOf = (value: object) => `${JSON.stringify(value)}\n`
-  if (path === '-') return { write: (value) => void process.stdout.write(lineOf(value)), close: async () => {} }
+  if (path === '-')
+    return { write: (value) => void process.stdout.write(lineOf(value)), close: async () => {} }
 
   const fd = open(path)
   let isLost = false
@@ -40,7 +41,9 @@ export const openEventLog = (path: string, onLost: (reason: string) => void): Ev
     return { write, close: async () => closeSync(fd) }
   }
 
-  const pipe = new Socket({ fd, readable: false }).on('error', () => giveUp('its reader has closed it'))
+  const pipe = new Socket({ fd, readable: false }).on('error', () =>
+    giveUp('its reader has closed it'),
+  )
   const closed = new Promise((resolve) => pipe.once('close', resolve))
   return {
     write: (value) => void pipe.write(lineOf(value)),

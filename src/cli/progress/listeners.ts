@@ -23,9 +23,14 @@ export interface Listeners {
   note(text: string): void
   /** Frees the terminal until the next entry. Call it before you print or ask anything. */
   beforeQuestion(): Promise<void>
-  /** For a repeated run that leaves a pause as it is. It announces no progress, only how it ends. */
+  /**
+   * For a repeated run that leaves a pause as it is. It announces no progress, only how it ends.
+   */
   notifyOnlyAtEnd(): void
-  /** Frees the terminal, sends the last event and notification, and waits briefly for them. Later calls send nothing. */
+  /**
+   * Frees the terminal, sends the last event and notification, and waits briefly for them. Later
+   * calls send nothing.
+   */
   end(document: FinalDocument | NotDue, exitCode: number): Promise<void>
   /** For a program that is about to exit. It sends no notification. */
   endNow(document: FinalDocument, exitCode: number): void
@@ -39,10 +44,14 @@ interface Options {
   readonly note: (text: string) => void
 }
 
-/** @throws {OperatorError} `EVENTS_AND_JSON`, `EVENTS_UNWRITABLE`, and those of `readNotifying` (exit 2) */
+/**
+ * @throws {OperatorError} `EVENTS_AND_JSON`, `EVENTS_UNWRITABLE`, and those of `readNotifying`
+ *   (exit 2)
+ */
 export const openListeners = async ({ flags, line, json, note }: Options): Promise<Listeners> => {
   const isTerminal = process.stdout.isTTY && process.stderr.isTTY && process.env['TERM'] !== 'dumb'
-  const display = isTerminal && !json && flags.events !== '-' ? terminalDisplay(note) : plainDisplay(note)
+  const display =
+    isTerminal && !json && flags.events !== '-' ? terminalDisplay(note) : plainDisplay(note)
   const outboxes = await openOutboxes(flags, display.note)
   let events: EventLog | null = null
   const send = (notification: Notification) => {
@@ -66,7 +75,10 @@ export const openListeners = async ({ flags, line, json, note }: Options): Promi
   const endEvents = (document: FinalDocument | NotDue, exitCode: number) => {
     const log = events
     events = null
-    log?.write({ at: new Date().toISOString(), event: { type: 'ended', exitCode, document: forOthers(document) } })
+    log?.write({
+      at: new Date().toISOString(),
+      event: { type: 'ended', exitCode, document: forOthers(document) },
+    })
     return log?.close()
   }
   const listeners: Listeners = {
@@ -88,9 +100,14 @@ export const openListeners = async ({ flags, line, json, note }: Options): Promi
       if (news) safely('--notify', () => notifier?.end(news, exitCode))
       notifier = null
       // The document goes to stdout, which a job may not keep.
-      const lastLine = error && `Exit code ${exitCode}, ${error.code}: ${error.message.split('\n')[0]}`
+      const lastLine =
+        error && `Exit code ${exitCode}, ${error.code}: ${error.message.split('\n')[0]}`
       if (json && lastLine) safely('the progress display', () => display.note(lastLine))
-      await Promise.all([display.pause(), endEvents(document, exitCode), ...outboxes.map((outbox) => outbox.end())])
+      await Promise.all([
+        display.pause(),
+        endEvents(document, exitCode),
+        ...outboxes.map((outbox) => outbox.end()),
+      ])
       await display.pause()
     },
     endNow: (document, exitCode) => {
@@ -126,14 +143,21 @@ const openEvents = async (
     ])
   }
   const { openEventLog } = await import('./event-log.js')
-  return openEventLog(path, (reason) => note(`Can't write --events ${path} any more: ${reason}. The run continues.`))
+  return openEventLog(path, (reason) =>
+    note(`Can't write --events ${path} any more: ${reason}. The run continues.`),
+  )
 }
 
-const openOutboxes = async (flags: Options['flags'], note: (text: string) => void): Promise<readonly Outbox[]> => {
+const openOutboxes = async (
+  flags: Options['flags'],
+  note: (text: string) => void,
+): Promise<readonly Outbox[]> => {
   const notifying = readNotifying(flags)
   if (notifying.forms.length === 0 || flags['dry-run']) return []
   const { openReceivers } = await import('../../notifications/open-receivers.js')
   const { Outbox } = await import('../../notifications/outbox.js')
-  const targets = await openReceivers(notifying, (name, { message }) => note(`Can't notify ${name}: ${message}`))
+  const targets = await openReceivers(notifying, (name, { message }) =>
+    note(`Can't notify ${name}: ${message}`),
+  )
   return targets.map((target) => new Outbox(target, note))
 }

@@ -46,7 +46,9 @@ const OPERATIONS = {
   replicate: 'replicating',
 }
 
-export const describeRequest = (request: Extract<RotationEvent, { type: 'signing-requested' }>): string => {
+export const describeRequest = (
+  request: Extract<RotationEvent, { type: 'signing-requested' }>,
+): string => {
   const { needed, signers, operation, user, where, expiresAt } = request
   const signerList = `${needed < signers.length ? `${needed} of ` : ''}${signers.join(', ')}`
   return `${signerList} must approve ${OPERATIONS[operation]} ${user} on ${formatWhere(where)} by ${formatTime(expiresAt)}`

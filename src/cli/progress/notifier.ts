@@ -49,7 +49,9 @@ export class Notifier {
     const document = () => forOthers(documentOf(summarize(state, true), this.line))
     // The flags don't show the profiles that a rotation began with.
     if (event.type === 'run')
-      this.#isSimulator ||= event.invocation.locations.clusters.some(({ isSimulator }) => isSimulator)
+      this.#isSimulator ||= event.invocation.locations.clusters.some(
+        ({ isSimulator }) => isSimulator,
+      )
     if (event.type === 'record' && !this.#ownsRecord) {
       this.#ownsRecord = true
       const [beginning, what] = BEGINNINGS[state.runs.at(-1)?.command ?? 'start']
@@ -66,11 +68,15 @@ export class Notifier {
   end(original: FinalDocument, exitCode: number): void {
     const document = forOthers(original)
     const { error } = document
-    const outcome = 'outcome' in document ? document.outcome : exitCode === EXIT.unexpected ? 'failed' : 'refused'
-    // A secret that can't be fetched exits with 2 as well, but it can happen to a job that used to work.
+    const outcome =
+      'outcome' in document ? document.outcome : exitCode === EXIT.unexpected ? 'failed' : 'refused'
+    // A secret that can't be fetched exits with 2 as well, but it can happen to a job that used to
+    // work.
     const isMistyped = exitCode === EXIT.usage && !error?.code.startsWith('SECRET_')
-    const isKnownToOperator = isMistyped || exitCode === EXIT.interrupted || error?.code === 'DECLINED'
-    const hadEndedBefore = (outcome === 'completed' || outcome === 'rolled-back') && !this.#ownsRecord
+    const isKnownToOperator =
+      isMistyped || exitCode === EXIT.interrupted || error?.code === 'DECLINED'
+    const hadEndedBefore =
+      (outcome === 'completed' || outcome === 'rolled-back') && !this.#ownsRecord
     if ((isKnownToOperator && !this.sender.isDue) || hadEndedBefore) return
 
     const problem = error?.message.split('\n')[0]
@@ -83,9 +89,14 @@ export class Notifier {
     const command = error?.next.find((next) => next.command !== null)
     const next = command === undefined ? '' : `. ${command.text}: ${command.command}`
     const event = isBehind ? 'behind' : outcome
-    this.#notify(hasIssues ? `${event}-with-issues` : event, `${headline}${issue}${down}${next}`, document, {
-      exitCode,
-    })
+    this.#notify(
+      hasIssues ? `${event}-with-issues` : event,
+      `${headline}${issue}${down}${next}`,
+      document,
+      {
+        exitCode,
+      },
+    )
   }
 
   #notify(event: string, text: string, document: FinalDocument, more: object = {}): void {
@@ -93,7 +104,13 @@ export class Notifier {
     const { hsmUsers: _hsmUsers, ...facts } = { ...WITHOUT_ROTATION, ...document }
     const family = this.line.family ?? facts.family
     const host = hostname()
-    const heading = { id: randomUUID(), event, at: new Date().toISOString(), host, simulator: this.#isSimulator }
+    const heading = {
+      id: randomUUID(),
+      event,
+      at: new Date().toISOString(),
+      host,
+      simulator: this.#isSimulator,
+    }
     const program = this.#isSimulator ? 'SIMULATOR lockstep' : 'lockstep'
     const sender = `${program}${family === null ? '' : ` ${family}`} on ${host}`
     this.send({ ...heading, text: `${sender}: ${text}`, ...facts, family, ...more })

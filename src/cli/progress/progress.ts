@@ -31,16 +31,24 @@ export class Progress {
         this.current = new StepProgress('preflight')
         return []
       case 'step':
-        return event.step === this.current?.step ? [] : this.#endStep(state, true, new StepProgress(event.step))
+        return event.step === this.current?.step
+          ? []
+          : this.#endStep(state, true, new StepProgress(event.step))
       case 'plan':
         return this.current?.step === 'preflight' ? this.#endStep(state, true) : []
       case 'hook':
         if (event.hook === 'before-change') break
         // The hook ran after the passwords were promoted, so its line comes after that step's.
-        return [...this.#endStep(state, true), { kind: 'notice', step: 'finalize', text: noticeOf(at, event) ?? '' }]
+        return [
+          ...this.#endStep(state, true),
+          { kind: 'notice', step: 'finalize', text: noticeOf(at, event) ?? '' },
+        ]
       case 'stopped': {
         const [problem] = event.problems
-        return this.#endStep(state, !problem || problem.code === 'PAUSE_REQUESTED' || state.finished !== null)
+        return this.#endStep(
+          state,
+          !problem || problem.code === 'PAUSE_REQUESTED' || state.finished !== null,
+        )
       }
     }
     const lines: ProgressLine[] = []
@@ -55,20 +63,32 @@ export class Progress {
     return lines
   }
 
-  /** For example "3 of 11 HSMs have the new password". Computed on demand, because it looks at every user. */
+  /**
+   * For example "3 of 11 HSMs have the new password". Computed on demand, because it looks at every
+   * user.
+   */
   get count(): string {
     this.#count ??= this.state === null ? '' : countOf(this.state)
     return this.#count
   }
 
-  #endStep(state: RotationState, reachedEnd: boolean, next: StepProgress | null = null): readonly ProgressLine[] {
+  #endStep(
+    state: RotationState,
+    reachedEnd: boolean,
+    next: StepProgress | null = null,
+  ): readonly ProgressLine[] {
     const ended = this.current
     this.current = next
     if (ended === null) return []
     const { step } = ended
-    const succeeded = step === 'preflight' ? reachedEnd && !ended.hasProblems : reachedEnd || ended.isComplete(state)
+    const succeeded =
+      step === 'preflight'
+        ? reachedEnd && !ended.hasProblems
+        : reachedEnd || ended.isComplete(state)
     const text = ended.result(state, succeeded)
-    const targets = (succeeded ? [] : ended.unverified()).map((text): ProgressLine => ({ kind: 'target', step, text }))
+    const targets = (succeeded ? [] : ended.unverified()).map(
+      (text): ProgressLine => ({ kind: 'target', step, text }),
+    )
     return text === null ? targets : [...targets, { kind: 'step', step, succeeded, text }]
   }
 }
@@ -78,7 +98,9 @@ const countOf = (state: RotationState): string => {
   const wanted = isRollback ? ['old', 'unchanged'] : ['new']
   const hsms = state.clusters.flatMap(({ clusterId, hsmIds }) =>
     hsmIds.map((hsmId) =>
-      changingUsers(state.record).every((user) => wanted.includes(hsmUserOf(state, user, clusterId, hsmId).state)),
+      changingUsers(state.record).every((user) =>
+        wanted.includes(hsmUserOf(state, user, clusterId, hsmId).state),
+      ),
     ),
   )
   const password = isRollback ? 'old' : state.record.repeat ? "store's" : 'new'
@@ -124,18 +146,26 @@ class StepProgress {
       target.unclear.add(event.user)
     } else if (event.type === 'answer') {
       target.changed ||= event.answer.kind === 'done'
-      if (event.answer.kind === 'done' || event.answer.kind === 'refused') target.unclear.delete(event.user)
+      if (event.answer.kind === 'done' || event.answer.kind === 'refused')
+        target.unclear.delete(event.user)
     } else if (event.result === 'accepted' && !target.isDone) {
       target.isDone = target.verified.add(event.user).size === users.length
-      if (target.isDone) return `${target.name}  ${target.changed ? 'changed, ' : ''}login succeeded`
+      if (target.isDone)
+        return `${target.name}  ${target.changed ? 'changed, ' : ''}login succeeded`
     }
     return null
   }
 
-  /** Whether all targets of this step's groups are verified, although the run may have stopped for another one. */
+  /**
+   * Whether all targets of this step's groups are verified, although the run may have stopped for
+   * another one.
+   */
   isComplete({ groups }: RotationState): boolean {
     const planned = groups.flatMap(({ stage, targets }) => (stage === this.step ? targets : []))
-    return planned.length > 0 && planned.every((target) => this.#targets.get(whereOf(target).hsmIds.join())?.isDone)
+    return (
+      planned.length > 0 &&
+      planned.every((target) => this.#targets.get(whereOf(target).hsmIds.join())?.isDone)
+    )
   }
 
   /** A line for each target that was written to, but isn't verified. */
@@ -143,12 +173,15 @@ class StepProgress {
     return [...this.#targets.values()]
       .filter(({ isDone, changed, unclear }) => !isDone && (changed || unclear.size > 0))
       .map(({ name, unclear }) =>
-        unclear.size > 0 ? `${name}  may have changed: no clear answer` : `${name}  changed, not verified`,
+        unclear.size > 0
+          ? `${name}  may have changed: no clear answer`
+          : `${name}  changed, not verified`,
       )
   }
 
   activity(state: RotationState): string {
-    if (this.step === 'preflight') return `connecting, ${counted(reachable(state), 'HSM')} reachable so far`
+    if (this.step === 'preflight')
+      return `connecting, ${counted(reachable(state), 'HSM')} reachable so far`
     const [first, ...others] = [...this.#targets.values()].filter(({ isDone }) => !isDone)
     if (first === undefined) return ''
     const { length } = changingUsers(state.record)
@@ -162,17 +195,20 @@ class StepProgress {
       if (reachable(state) === 0) return null
       if (!succeeded && state.stopped !== null) return 'stopped'
       const isResume = state.runs.at(-1)?.command !== 'start'
-      const continues = isResume && this.hasProblems && state.stopped === null ? ', continuing with those' : ''
+      const continues =
+        isResume && this.hasProblems && state.stopped === null ? ', continuing with those' : ''
       return `${counted(reachable(state), 'HSM')} reachable${this.#adminLoggedIn ? ', admin logged in' : continues}`
     }
     const done = [...this.#targets.values()].filter(({ isDone }) => isDone)
     const hsms = counted(new Set(done.flatMap(({ where }) => where.hsmIds)).size, 'HSM')
     if (!succeeded) return done.length === 0 ? 'stopped' : `${hsms} verified, then stopped`
-    if (this.step === 'store') return state.record.repeat ? "using the store's current password" : 'new password stored'
+    if (this.step === 'store')
+      return state.record.repeat ? "using the store's current password" : 'new password stored'
     if (this.step === 'keys') return 'both users can use the same keys'
     const { alternate } = state.record
     if (this.step === 'finalize' && !state.promoted) return 'done'
-    if (this.step === 'finalize') return alternate ? `switched to ${alternate.to}` : 'new password is current'
+    if (this.step === 'finalize')
+      return alternate ? `switched to ${alternate.to}` : 'new password is current'
     const [first, second] = done
     if (first === undefined) return 'done'
     return `${second === undefined ? first.name : hsms}  login succeeded`
@@ -182,10 +218,18 @@ class StepProgress {
     const key = where.hsmIds.join()
     const known = this.#targets.get(key)
     const name = `${where.region}  ${record.utility === 'cmu' ? key : where.clusterId}`
-    const target = known ?? { where, name, verified: new Set(), changed: false, unclear: new Set(), isDone: false }
+    const target = known ?? {
+      where,
+      name,
+      verified: new Set(),
+      changed: false,
+      unclear: new Set(),
+      isDone: false,
+    }
     this.#targets.set(key, target)
     return target
   }
 }
 
-const reachable = ({ answers }: RotationState): number => [...answers.values()].filter(Boolean).length
+const reachable = ({ answers }: RotationState): number =>
+  [...answers.values()].filter(Boolean).length

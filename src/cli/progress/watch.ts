@@ -14,14 +14,17 @@ import { openListeners } from './listeners.js'
 const POLL_MS = 250
 
 /**
- * A start has its locks from the preflight on, but a journal only once its question is answered. The first journal
- * ends the wait.
+ * A start has its locks from the preflight on, but a journal only once its question is answered.
+ * The first journal ends the wait.
  */
 export const awaitJournal = async (criteria: RotationFilter, { note }: Output) => {
   const { rotationId, clusterIds } = criteria
   const locks = await rotationLocks()
   for (let polls = 0; ; polls += 1) {
-    const [found, journals] = [await locks.find(rotationId ?? undefined), await journalDirectory().list()]
+    const [found, journals] = [
+      await locks.find(rotationId ?? undefined),
+      await journalDirectory().list(),
+    ]
     const running = found
       .filter(({ clusterId }) => clusterIds.length === 0 || clusterIds.includes(clusterId))
       .flatMap(({ holder }) => holder?.rotationId ?? [])
@@ -31,7 +34,9 @@ export const awaitJournal = async (criteria: RotationFilter, { note }: Output) =
   }
 }
 
-/** Shows the journal while another process writes it. Ctrl-C ends this program, not the rotation. */
+/**
+ * Shows the journal while another process writes it. Ctrl-C ends this program, not the rotation.
+ */
 export const watch = async (
   rotationId: RotationId,
   isRunning: (rotationId: RotationId) => Promise<boolean>,
@@ -41,7 +46,11 @@ export const watch = async (
   const listeners = await openListeners({ flags: {}, line, json, note })
   note(`Watching ${rotationId}. Ctrl-C doesn't stop the rotation.`)
   leaveOnInterrupt(() => {
-    const error = { code: 'INTERRUPTED', message: 'stopped watching; the rotation continues', next: [] }
+    const error = {
+      code: 'INTERRUPTED',
+      message: 'stopped watching; the rotation continues',
+      next: [],
+    }
     listeners.endNow({ error }, EXIT.interrupted)
     logError(error)
     process.exit(EXIT.interrupted)

@@ -31,7 +31,8 @@ export interface Run {
 /** Runs `work` with progress, `--events`, `--notify` and signals, and shows how it ended. */
 export const withProgress = async (
   output: Output,
-  flags: SomeFlagValues<'NOTIFICATIONS' | 'events' | 'dry-run' | 'due' | 'source' | 'AWS'> & StoreSettings,
+  flags: SomeFlagValues<'NOTIFICATIONS' | 'events' | 'dry-run' | 'due' | 'source' | 'AWS'> &
+    StoreSettings,
   work: (run: Run) => Promise<Summary | NotDue>,
 ) => {
   const { line, json, note } = output
@@ -70,13 +71,20 @@ export const withProgress = async (
   if (state !== null && process.stderr.isTTY) note('')
   const document = showRotation(screen, summary, flags)
   if (flags['dry-run'] && document.error === null && document.outcome === 'paused') {
-    note(`Dry run: ${line.command.replace('rotate ', '')} would continue. Logins and HSMs weren't checked.`)
+    note(
+      `Dry run: ${line.command.replace('rotate ', '')} would continue. Logins and HSMs weren't checked.`,
+    )
     process.exitCode = EXIT.done
   }
   return document
 }
 
-const exitNow = (output: Output, settings: StoreSettings, listeners: Listeners, state: RotationState | null): never => {
+const exitNow = (
+  output: Output,
+  settings: StoreSettings,
+  listeners: Listeners,
+  state: RotationState | null,
+): never => {
   if (state === null) {
     const error = { code: 'INTERRUPTED', message: NOTHING_CHANGED, next: [] }
     listeners.endNow({ error }, EXIT.interrupted)

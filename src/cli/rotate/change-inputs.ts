@@ -20,7 +20,8 @@ import type { Run } from '../progress/with-progress.js'
 import type { RunFlags } from './engine-inputs.js'
 import { hookCommands } from './hooks.js'
 
-// What `start`, `resume` and `rollback` need in order to change passwords. `rotate plan` doesn't load it.
+// What `start`, `resume` and `rollback` need in order to change passwords. `rotate plan` doesn't
+// load it.
 
 /** Reads who makes the change and who approves it, and fetches the admins' passwords. */
 export const readAdminsAndApprovers = async (
@@ -39,7 +40,12 @@ export const readAdminsAndApprovers = async (
  * Journals, locks, failed logins and hooks.
  * @param scope for a record that comes from the store
  */
-export const writingPorts = async (flags: RunFlags, utility: UtilityName, { listeners }: Run, scope?: Scope) => {
+export const writingPorts = async (
+  flags: RunFlags,
+  utility: UtilityName,
+  { listeners }: Run,
+  scope?: Scope,
+) => {
   await checkStateFolder()
   return {
     ...(await rotationState(flags, utility, (text) => listeners.note(text))),
@@ -63,8 +69,14 @@ export const askToTakeOver = async (flags: RunFlags, owner: Owner, { listeners }
   return ask(flags, 'Take over, and stop it from changing anything more?')
 }
 
-/** Null without a terminal. `--yes` doesn't count, because it was typed by a person who hadn't seen this. */
-export const askAboutScope = async (record: PendingRecord, { listeners }: Run): Promise<boolean | null> => {
+/**
+ * Null without a terminal. `--yes` doesn't count, because it was typed by a person who hadn't seen
+ * this.
+ */
+export const askAboutScope = async (
+  record: PendingRecord,
+  { listeners }: Run,
+): Promise<boolean | null> => {
   if (!canAsk()) return null
   listeners.note(
     [

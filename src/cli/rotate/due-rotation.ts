@@ -21,7 +21,10 @@ import type { Run } from '../progress/with-progress.js'
 
 type Flags = FlagValues<'rotate start'>
 
-/** The JSON of a run that had nothing to do. It has the keys of a rotation, so that a script needs no second case. */
+/**
+ * The JSON of a run that had nothing to do. It has the keys of a rotation, so that a script needs
+ * no second case.
+ */
 export type NotDue = ReturnType<typeof notDue>
 
 const notDue = ({ line }: Run, schedule: Schedule, { changedAt, dueAt, behind }: Due) => ({
@@ -48,14 +51,20 @@ const notDue = ({ line }: Run, schedule: Schedule, { changedAt, dueAt, behind }:
 
 type Due = Awaited<ReturnType<typeof readDue>>
 
-const errorIfBehind = (behind: readonly Behind[], schedule: Schedule, line: CommandLine): ErrorReport | null => {
+const errorIfBehind = (
+  behind: readonly Behind[],
+  schedule: Schedule,
+  line: CommandLine,
+): ErrorReport | null => {
   const problem = behindProblem(behind, schedule)
   if (problem === null) return null
   const { code, message, next } = errorOf(problem, line)
   return { code, message, next }
 }
 
-/** `rotate start --due`: resumes an open rotation, starts one that is due, or only reads the store. */
+/**
+ * `rotate start --due`: resumes an open rotation, starts one that is due, or only reads the store.
+ */
 export const runDue = async (
   flags: Flags,
   run: Run,
@@ -79,7 +88,9 @@ export const runDue = async (
     const held = await heldBack(store, due.open, new Date())
     if (held !== null) {
       const until = held.until && `${formatTime(held.until)}, because it has tried so often`
-      run.listeners.note(`--due leaves this rotation as it is until ${until ?? 'an operator continues it'}.`)
+      run.listeners.note(
+        `--due leaves this rotation as it is until ${until ?? 'an operator continues it'}.`,
+      )
       run.listeners.notifyOnlyAtEnd()
     }
     const { runResume } = await import('./resume-rotation.js')
@@ -100,7 +111,10 @@ export const runDue = async (
 const withoutEvery = ({ line }: Run) =>
   line.family === null
     ? usageError('FLAG_MISSING', '--due needs a family', [
-        { text: 'Name one that has "every". To see them', command: formatCommand(line, 'families list') },
+        {
+          text: 'Name one that has "every". To see them',
+          command: formatCommand(line, 'families list'),
+        },
       ])
     : usageError('FLAG_MISSING', `--due needs "every", and family ${line.family} has none`, [
         'Add how old its passwords may get to lockstep.yaml, for example "every: 90d".',

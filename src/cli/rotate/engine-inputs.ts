@@ -27,7 +27,9 @@ export type RunFlags = SomeFlagValues<'rotate start'> & FlagValues<'lockout-limi
 export const readRunOptions = (flags: RunFlags): Omit<RunOptions, 'invocation'> => {
   for (const name of ['reason', 'ticket'] as const) {
     if (!/^(?:TEXT|REASON|TICKET|<.*>|\W*)$/.test(flags[name] ?? 'none')) continue
-    throw usageError('PLACEHOLDER', `--${name} "${flags[name]}" is a placeholder`, ['Replace it, or omit the flag.'])
+    throw usageError('PLACEHOLDER', `--${name} "${flags[name]}" is a placeholder`, [
+      'Replace it, or omit the flag.',
+    ])
   }
   return {
     skip: flags.skip ?? [],
@@ -54,7 +56,10 @@ export const readingPorts = async (flags: RunFlags, utility: UtilityName, { list
 })
 
 /** The ARNs of the identities that list these clusters. */
-export const identitiesFor = async (aws: Aws, clusters: readonly Omit<KnownCluster, 'clusterId' | 'hsmIds'>[]) => {
+export const identitiesFor = async (
+  aws: Aws,
+  clusters: readonly Omit<KnownCluster, 'clusterId' | 'hsmIds'>[],
+) => {
   const places = clusters.flatMap((cluster) => placesFor(aws.scope, cluster).slice(0, 1))
   const callers = await Promise.all(places.map(aws.callerAt))
   return [...new Set(callers.flatMap((arn) => arn ?? []))]
@@ -82,8 +87,14 @@ export const invocationOf = async (
 }
 
 /** AWS as the flags describe it. Prints a notice if the Region of one of these clusters is slow. */
-export const awsFor = async (flags: RunFlags, clusters: readonly ClusterRef[], { listeners }: Run): Promise<Aws> =>
+export const awsFor = async (
+  flags: RunFlags,
+  clusters: readonly ClusterRef[],
+  { listeners }: Run,
+): Promise<Aws> =>
   openAws(await discoveryScope(flags), clusters, (region, giveUpAt) => {
     if (!clusters.some((cluster) => cluster.region === region)) return
-    listeners.note(`No answer yet from AWS in ${region}. Giving up at ${formatTime(giveUpAt.toISOString())}`)
+    listeners.note(
+      `No answer yet from AWS in ${region}. Giving up at ${formatTime(giveUpAt.toISOString())}`,
+    )
   })

@@ -4,9 +4,19 @@ import { sameName, type UserKey } from '../../common/hsm-user.js'
 import type { RotationId } from '../../common/ids.js'
 import { ProblemError } from '../../common/problems/problem.js'
 import { readJournalLines } from '../../rotation/history/evidence.js'
-import { isOpen, lastRotation, matchesFilter, type RotationFilter } from '../../rotation/history/history.js'
+import {
+  isOpen,
+  lastRotation,
+  matchesFilter,
+  type RotationFilter,
+} from '../../rotation/history/history.js'
 import type { RotationState } from '../../rotation/history/state.js'
-import { journalDoesNotFit, readStatus, type Status, stateAfter } from '../../rotation/history/status.js'
+import {
+  journalDoesNotFit,
+  readStatus,
+  type Status,
+  stateAfter,
+} from '../../rotation/history/status.js'
 import type { Journals } from '../../rotation/journal/journal.js'
 import { journalDirectory } from '../../rotation/journal/journal-directory.js'
 import type { PendingRecord } from '../../rotation/record/pending-record.js'
@@ -25,19 +35,29 @@ type Flags = FlagValues<
   'STORE' | 'AWS' | 'source' | 'destination' | 'user' | 'alternate' | 'file' | 'lock' | 'rotation'
 >
 
-/** A command that takes FAMILY or `--rotation ID`, or neither if this host's journals have only one candidate. */
+/**
+ * A command that takes FAMILY or `--rotation ID`, or neither if this host's journals have only one
+ * candidate.
+ */
 export abstract class ExistingRotationCommand extends BaseCommand {
   /** This host's journal of the rotation, as it was when the flags were parsed. */
   protected journal: RotationState | null = null
-  /** The rotation of a journal that would be that one, but has other users or clusters than the family. */
+  /**
+   * The rotation of a journal that would be that one, but has other users or clusters than the
+   * family.
+   */
   #misfit: RotationId | undefined
   #journalErrors: readonly OperatorError[] = []
 
-  /** Without FAMILY, the journal picks one of the operator's families. With a family, nothing in it becomes a setting. */
+  /**
+   * Without FAMILY, the journal picks one of the operator's families. With a family, nothing in it
+   * becomes a setting.
+   */
   protected override async familyFor(given: Given): Promise<Settings | null> {
     const named = await super.familyFor(given)
     const criteria = rotationFilterOf({ ...named, ...given.flags })
-    if (given.flags['watch']) await (await import('../progress/watch.js')).awaitJournal(criteria, this.output)
+    if (given.flags['watch'])
+      await (await import('../progress/watch.js')).awaitJournal(criteria, this.output)
     const { state, errors, strays } = await findJournal(journalDirectory(), criteria, this.line)
     this.#journalErrors = errors
     for (const stray of strays) this.note(renderWarning(reportOf(stray)))
@@ -52,7 +72,10 @@ export abstract class ExistingRotationCommand extends BaseCommand {
     return family
   }
 
-  async #familyNamedIn({ record: { family: name } }: RotationState, { flags }: Given): Promise<Settings | null> {
+  async #familyNamedIn(
+    { record: { family: name } }: RotationState,
+    { flags }: Given,
+  ): Promise<Settings | null> {
     if (name === null) return null
     return super.familyFor({ args: { family: name }, flags }).catch((error) => {
       if (!(error instanceof OperatorError)) throw error
@@ -93,7 +116,9 @@ export abstract class ExistingRotationCommand extends BaseCommand {
     // A record in the secret of a named user is in the way, whatever clusters it names.
     const filter = criteria.users.length > 0 ? { ...criteria, clusterIds: [] } : criteria
     const records =
-      store === null ? [] : (await findRecords(store, users)).filter((found) => matchesFilter(filter, found))
+      store === null
+        ? []
+        : (await findRecords(store, users)).filter((found) => matchesFilter(filter, found))
     const own = records.find(({ rotationId }) => rotationId === this.journal?.record.rotationId)
     if (own === undefined && records.length > 1) throw severalRotations(records, this.line)
     const record = own ?? records[0]
@@ -103,15 +128,24 @@ export abstract class ExistingRotationCommand extends BaseCommand {
       const { onlyOwnProfiles } = await import('../inputs/clusters.js')
       this.recorded = record.clusters.map(await onlyOwnProfiles(flags, scope))
     }
-    const rotationId = record?.rotationId ?? criteria.rotationId ?? (await this.#lastRotation(store, users))
-    if (rotationId === undefined) throw this.#journalErrors[0] ?? new ProblemError({ code: 'NO_ROTATION' })
-    // Without the store, an older rotation must not be mistaken for the one whose journal is damaged.
+    const rotationId =
+      record?.rotationId ?? criteria.rotationId ?? (await this.#lastRotation(store, users))
+    if (rotationId === undefined)
+      throw this.#journalErrors[0] ?? new ProblemError({ code: 'NO_ROTATION' })
+    // Without the store, an older rotation must not be mistaken for the one whose journal is
+    // damaged.
     if (store === null && this.#journalErrors[0] !== undefined) throw this.#journalErrors[0]
     for (const error of this.#journalErrors) this.note(renderWarning(reportOf(error)))
     if (this.#misfit !== undefined && this.#misfit !== rotationId) {
       this.note(renderWarning(reportOf(journalDoesNotFit(this.#misfit, this.line.family))))
     }
-    return { record, rotationId, users: record?.users ?? users, clusterIds: criteria.clusterIds, scope }
+    return {
+      record,
+      rotationId,
+      users: record?.users ?? users,
+      clusterIds: criteria.clusterIds,
+      scope,
+    }
   }
 
   /** Reads the journal and the locks, and the store if it can be opened. */
@@ -127,7 +161,12 @@ export abstract class ExistingRotationCommand extends BaseCommand {
     try {
       return await read(await this.openStore(flags, mayPrompt || this.journal === null))
     } catch (error) {
-      if (!(error instanceof OperatorError) || error.code === 'INTERRUPTED' || this.journal === null) throw error
+      if (
+        !(error instanceof OperatorError) ||
+        error.code === 'INTERRUPTED' ||
+        this.journal === null
+      )
+        throw error
       if (error.code === 'STORE_KEYS') return read(null)
       // An ended rotation says nothing about whether another host has begun a newer one.
       if (!isOpen(this.journal) && flags.rotation === undefined) throw error
@@ -136,8 +175,13 @@ export abstract class ExistingRotationCommand extends BaseCommand {
     }
   }
 
-  /** Checks whether a process has a rotation's locks. If the lock table fails, only this host's locks count. */
-  protected async runningCheck(flags: Flags): Promise<(rotationId: RotationId) => Promise<boolean>> {
+  /**
+   * Checks whether a process has a rotation's locks. If the lock table fails, only this host's
+   * locks count.
+   */
+  protected async runningCheck(
+    flags: Flags,
+  ): Promise<(rotationId: RotationId) => Promise<boolean>> {
     const [all, local] = await Promise.all([rotationLocks(flags), rotationLocks()])
     return async (rotationId) => {
       const clusterIds = [...clustersOf(flags), ...this.recorded.map(({ clusterId }) => clusterId)]
@@ -146,7 +190,10 @@ export abstract class ExistingRotationCommand extends BaseCommand {
     }
   }
 
-  /** The users whose secrets are read. Only without a family can they, and whether they alternate, be the journal's. */
+  /**
+   * The users whose secrets are read. Only without a family can they, and whether they alternate,
+   * be the journal's.
+   */
   #usersOf(flags: Flags): { readonly users: readonly UserKey[]; readonly alternate: boolean } {
     const { users, rotationId } = rotationFilterOf(flags)
     const record = this.family === null ? this.journal?.record : undefined
@@ -158,8 +205,14 @@ export abstract class ExistingRotationCommand extends BaseCommand {
     return { users: isOfPair || isOfJournal ? known : users, alternate }
   }
 
-  async #lastRotation(store: Store | null, users: readonly UserKey[]): Promise<RotationId | undefined> {
-    const last = store === null ? this.journal?.record.rotationId : await lastRotation(store, users, this.journal)
+  async #lastRotation(
+    store: Store | null,
+    users: readonly UserKey[],
+  ): Promise<RotationId | undefined> {
+    const last =
+      store === null
+        ? this.journal?.record.rotationId
+        : await lastRotation(store, users, this.journal)
     return last ?? this.#misfit
   }
 
@@ -167,16 +220,21 @@ export abstract class ExistingRotationCommand extends BaseCommand {
   protected warnIfUnverified({ summary, evidence }: Status): void {
     if (evidence.finding !== 'no-checkpoint' || summary.outcome === 'running') return
     if (summary.journalOnly)
-      this.note("Warning: the store doesn't have this rotation. Only this host's journal says this.")
-    else this.note("Warning: the last run left no checkpoint in the store. Only this host's journal says what it did.")
+      this.note(
+        "Warning: the store doesn't have this rotation. Only this host's journal says this.",
+      )
+    else
+      this.note(
+        "Warning: the last run left no checkpoint in the store. Only this host's journal says what it did.",
+      )
   }
 }
 
 /**
- * The journal that a command refers to: the named one, the family's newest, the only open one, or else the newest.
- * A start that stored nothing counts only if there is nothing else.
- * @returns also the `errors` of newer journals that can't be read and might be the one, and those of `strays`, which
- * don't even begin like a journal
+ * The journal that a command refers to: the named one, the family's newest, the only open one, or
+ * else the newest. A start that stored nothing counts only if there is nothing else.
+ * @returns also the `errors` of newer journals that can't be read and might be the one, and those
+ *   of `strays`, which don't even begin like a journal
  * @throws {OperatorError} `SEVERAL_ROTATIONS` (exit 2)
  */
 const findJournal = async (journals: Journals, criteria: RotationFilter, line: CommandLine) => {
@@ -184,7 +242,8 @@ const findJournal = async (journals: Journals, criteria: RotationFilter, line: C
   const states: RotationState[] = []
   const errors: OperatorError[] = []
   const strays: OperatorError[] = []
-  const ids = criteria.rotationId === null ? (await journals.list()).toReversed() : [criteria.rotationId]
+  const ids =
+    criteria.rotationId === null ? (await journals.list()).toReversed() : [criteria.rotationId]
   for (const rotationId of ids) {
     const isNewer = !states.some(({ begun }) => begun)
     try {

@@ -30,7 +30,11 @@ export const hookCommands = (
   return { ...hook('before-change'), ...hook('after-change') }
 }
 
-const variablesOf = (record: PendingRecord, outcome?: HookOutcome, scope?: Scope): NodeJS.ProcessEnv => {
+const variablesOf = (
+  record: PendingRecord,
+  outcome?: HookOutcome,
+  scope?: Scope,
+): NodeJS.ProcessEnv => {
   const { rotationId, users, alternate, clusters } = record
   const inUse = outcome?.startsWith('completed') ? alternate?.to : alternate?.from
   const [source, ...destinations] = clusters.map((cluster) =>

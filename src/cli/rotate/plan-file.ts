@@ -37,13 +37,17 @@ type Typed = SomeFlagValues<'plan' | 'skip'>
 export const readPlan = async (typed: Typed, line: CommandLine) => {
   const { plan: path = '' } = typed
   const writePlan = (flags: FlagChanges = {}) => [
-    { text: 'Write a new plan', command: formatCommand(line, 'rotate plan', { ...flags, out: path }) },
+    {
+      text: 'Write a new plan',
+      command: formatCommand(line, 'rotate plan', { ...flags, out: path }),
+    },
   ]
   const text = await readText(path).catch((error) => {
     throw usageError('PLAN_UNREADABLE', `the plan "${path}" ${formatFileError(error)}`, writePlan())
   })
   const parsed = parseDocument(text, PlanFile)
-  if ('fault' in parsed) throw usageError('PLAN_MALFORMED', `the plan "${path}" ${parsed.fault}`, writePlan())
+  if ('fault' in parsed)
+    throw usageError('PLAN_MALFORMED', `the plan "${path}" ${parsed.fault}`, writePlan())
   const plan = parsed.value.plan as unknown as Plan
   const flags = flagsOfPlan(plan, typed)
   /** @throws {OperatorError} `PLAN_OUTDATED` (exit 3) */
@@ -67,14 +71,19 @@ const flagsOfPlan = (plan: Plan, typed: Typed) => {
     alternate: Boolean(plan.alternate),
     utility: plan.utility,
     rollout: plan.rollout,
-    skip: [...plan.skipped.map(({ clusterId, hsmId }) => hsmId ?? clusterId), ...(typed.skip ?? [])],
+    skip: [
+      ...plan.skipped.map(({ clusterId, hsmId }) => hsmId ?? clusterId),
+      ...(typed.skip ?? []),
+    ],
     'create-missing': plan.missing.length > 0,
   }
 }
 
 /** Skipped clusters don't count. */
 const changedHsms = (planned: Plan, now: Plan): readonly string[] => {
-  const skipped = now.skipped.filter(({ hsmId }) => hsmId === null).map(({ clusterId }) => clusterId)
+  const skipped = now.skipped
+    .filter(({ hsmId }) => hsmId === null)
+    .map(({ clusterId }) => clusterId)
   const hsmsOf = ({ clusters }: Plan) =>
     clusters.filter(({ clusterId }) => !skipped.includes(clusterId)).flatMap(({ hsmIds }) => hsmIds)
   const [before, after] = [hsmsOf(planned), hsmsOf(now)]

@@ -16,7 +16,10 @@ import { runResume } from './resume-rotation.js'
 
 type Flags = FlagValues<'rotate rollback'> & RunFlags
 
-/** `rotate resume` and `rotate rollback`. They decide from the store, so they work the same on every host. */
+/**
+ * `rotate resume` and `rotate rollback`. They decide from the store, so they work the same on every
+ * host.
+ */
 export abstract class ResumeCommand extends ExistingRotationCommand {
   protected async continueRotation(command: 'resume' | 'rollback', flags: Flags) {
     return withProgress(this.output, flags, async (run) => {
@@ -39,8 +42,11 @@ export abstract class ResumeCommand extends ExistingRotationCommand {
 
       const isRunning = await this.runningCheck(flags)
       const ports = { journals: journalDirectory(), store, clock: systemClock, isRunning }
-      if (switched !== null) this.note(`Dry run: rollback would switch back to ${switched.record.alternate?.from}.`)
-      const status = await (switched ? readStatus(located, ports) : concludeRotation({ ...located, command }, ports))
+      if (switched !== null)
+        this.note(`Dry run: rollback would switch back to ${switched.record.alternate?.from}.`)
+      const status = await (switched
+        ? readStatus(located, ports)
+        : concludeRotation({ ...located, command }, ports))
       this.warnIfUnverified(status)
       return status.summary
     })
@@ -49,12 +55,15 @@ export abstract class ResumeCommand extends ExistingRotationCommand {
   #warnAboutMissingHooks(flags: Flags): void {
     for (const hook of HOOKS) {
       const hadIt = this.journal?.runs.some(({ invocation }) => invocation.hooks.includes(hook))
-      if (hadIt && flags[hook] === undefined) this.note(`Warning: an earlier run had --${hook}, and this one doesn't.`)
+      if (hadIt && flags[hook] === undefined)
+        this.note(`Warning: an earlier run had --${hook}, and this one doesn't.`)
     }
   }
 
   #requireStore(flags: Flags): void {
     if (flags.store !== undefined) return
-    throw usageError('FLAG_MISSING', '--store is missing', ['Name the family, or repeat the flags of the start.'])
+    throw usageError('FLAG_MISSING', '--store is missing', [
+      'Name the family, or repeat the flags of the start.',
+    ])
   }
 }

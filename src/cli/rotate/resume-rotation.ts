@@ -17,8 +17,20 @@ import { onlyOwnProfiles } from '../inputs/clusters.js'
 import { readNewPasswords, resolveNewPasswords } from '../inputs/passwords.js'
 import type { FlagValues } from '../options/flags.js'
 import type { Run } from '../progress/with-progress.js'
-import { askAboutScope, askToTakeOver, readAdminsAndApprovers, writingPorts } from './change-inputs.js'
-import { awsFor, identitiesFor, invocationOf, type RunFlags, readingPorts, readRunOptions } from './engine-inputs.js'
+import {
+  askAboutScope,
+  askToTakeOver,
+  readAdminsAndApprovers,
+  writingPorts,
+} from './change-inputs.js'
+import {
+  awsFor,
+  identitiesFor,
+  invocationOf,
+  type RunFlags,
+  readingPorts,
+  readRunOptions,
+} from './engine-inputs.js'
 
 type Flags = FlagValues<'APPROVALS'> & RunFlags
 
@@ -38,10 +50,15 @@ interface OpenRotation {
 export const runResume = async (flags: Flags, run: Run, rotation: OpenRotation) => {
   const { command, record, store } = rotation
   const options = readRunOptions(flags)
-  const scope = await settleScope(record, rotation.scope, new Date(), () => askAboutScope(record, run))
+  const scope = await settleScope(record, rotation.scope, new Date(), () =>
+    askAboutScope(record, run),
+  )
   // A mistyped value must not leave a switch open.
   if (rotation.reopen) resolveSkips(options.skip, record.clusters)
-  const skip = [...options.skip, ...record.skipped.flatMap(({ clusterId, hsmId }) => (hsmId ? [] : clusterId))]
+  const skip = [
+    ...options.skip,
+    ...record.skipped.flatMap(({ clusterId, hsmId }) => (hsmId ? [] : clusterId)),
+  ]
   const withOwnProfile = await onlyOwnProfiles(flags, scope)
   const clusters = record.clusters.map(withOwnProfile)
   const subjects = { clusters: clusters.map(refOf), skip, users: record.users.map(parseUserRef) }
@@ -76,12 +93,18 @@ export const runResume = async (flags: Flags, run: Run, rotation: OpenRotation) 
   )
 }
 
-/** A typed `--new-password` replaces pending passwords. The family's only serves a user that has none. */
+/**
+ * A typed `--new-password` replaces pending passwords. The family's only serves a user that has
+ * none.
+ */
 const readPasswords = async (flags: Flags, { record, replacing }: OpenRotation) => {
   const [users, secrets] = [record.users.map(parseUserRef), secretSource()]
   const changing = changingUsers(record).map(parseUserRef)
   const replacements = new Map<UserKey, Secret>()
-  for (const [user, password] of await resolveNewPasswords(readNewPasswords(replacing, changing), secrets)) {
+  for (const [user, password] of await resolveNewPasswords(
+    readNewPasswords(replacing, changing),
+    secrets,
+  )) {
     if (!(password instanceof Secret)) throw new ProblemError({ code: 'CANNOT_REPLACE_PASSWORD' })
     replacements.set(user, password)
   }

@@ -13,7 +13,10 @@ const CACHE_MS = 3_600_000
 
 type Request = Pick<PendingRecord, 'users' | 'clusters'> & { readonly alternate: boolean }
 
-/** What the store warns about. Empty if it can't be read: a start reports that, and a plan doesn't depend on it. */
+/**
+ * What the store warns about. Empty if it can't be read: a start reports that, and a plan doesn't
+ * depend on it.
+ */
 export const storeWarnings = async (
   open: () => Promise<Store> | Store,
   request: Request,
@@ -21,21 +24,35 @@ export const storeWarnings = async (
   try {
     const regions = request.clusters.map(({ region }) => region)
     const store = await open()
-    const all = [...((await store.warnings?.(secretsOf(request), regions)) ?? []), ...(await ofStandby(store, request))]
-    const texts = all.map(({ message, next }) => [`Warning: ${message}`, ...renderNext(nextSteps(next))].join('\n'))
+    const all = [
+      ...((await store.warnings?.(secretsOf(request), regions)) ?? []),
+      ...(await ofStandby(store, request)),
+    ]
+    const texts = all.map(({ message, next }) =>
+      [`Warning: ${message}`, ...renderNext(nextSteps(next))].join('\n'),
+    )
     if (all.length <= MAX_SHOWN) return texts
-    return [...texts.slice(0, MAX_SHOWN), `Warning: ${all.length - MAX_SHOWN} more warnings about secrets aren't shown`]
+    return [
+      ...texts.slice(0, MAX_SHOWN),
+      `Warning: ${all.length - MAX_SHOWN} more warnings about secrets aren't shown`,
+    ]
   } catch (error) {
     if (error instanceof OperatorError) return []
     throw error
   }
 }
 
-const ofStandby = async (store: Store, { users, alternate }: Request): Promise<readonly StoreWarning[]> => {
+const ofStandby = async (
+  store: Store,
+  { users, alternate }: Request,
+): Promise<readonly StoreWarning[]> => {
   const { current } = await store.read(users[0] as UserKey)
   if (current?.standby === undefined) return []
   const { user, standby, rotationId, createdAt } = current
-  if (!alternate) return [{ message: `${user} alternates with ${standby}, and this changes the one in use`, next: [] }]
+  if (!alternate)
+    return [
+      { message: `${user} alternates with ${standby}, and this changes the one in use`, next: [] },
+    ]
   if (rotationId === null || Date.now() - Date.parse(createdAt) > CACHE_MS) return []
   const message = `the last switch was less than an hour ago\nAn application that still has ${standby}'s password would lock that user.`
   return [{ message, next: [] }]

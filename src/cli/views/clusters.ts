@@ -1,7 +1,19 @@
 import { migrationWarnings } from '../../clusters/choose-utility.js'
-import { activeHsms, addressOf, type Cluster, isDeleted, originalFirst, showCluster } from '../../clusters/cluster.js'
+import {
+  activeHsms,
+  addressOf,
+  type Cluster,
+  isDeleted,
+  originalFirst,
+  showCluster,
+} from '../../clusters/cluster.js'
 import type { Discovery } from '../../clusters/discovery/discovery.js'
-import { formatProblems, isGap, problemAdvice, unansweredIn } from '../../clusters/discovery/region-problems.js'
+import {
+  formatProblems,
+  isGap,
+  problemAdvice,
+  unansweredIn,
+} from '../../clusters/discovery/region-problems.js'
 import { type CloneEvidence, formatConflict } from '../../clusters/lineage/group.js'
 import type { CloneVerdict } from '../../clusters/lineage/verdict.js'
 import type { ListedBackup } from '../../clusters/old-backups.js'
@@ -16,10 +28,16 @@ export const renderClusters = (discovery: Discovery, verbose: boolean): string[]
   const limit = unansweredIn(discovery).length > 0 ? ' in the Regions that answered' : ''
   if (discovery.clusters.length === 0) return [`No clusters found${limit}`]
   const groups = discovery.families.map(({ clusterIds, evidence }) => ({
-    members: discovery.clusters.filter(({ clusterId }) => clusterIds.includes(clusterId)).sort(originalFirst),
+    members: discovery.clusters
+      .filter(({ clusterId }) => clusterIds.includes(clusterId))
+      .sort(originalFirst),
     evidence,
   }))
-  const section = (heading: string, members: readonly Cluster[], evidence: readonly CloneEvidence[] = []) => [
+  const section = (
+    heading: string,
+    members: readonly Cluster[],
+    evidence: readonly CloneEvidence[] = [],
+  ) => [
     paint('heading', heading),
     ...clusterRows(members, verbose),
     ...(verbose ? formatEvidence(evidence, members.length).map((text) => `  Why: ${text}`) : []),
@@ -28,7 +46,9 @@ export const renderClusters = (discovery: Discovery, verbose: boolean): string[]
   return [
     ...groups
       .filter(({ members }) => members.length > 1)
-      .flatMap(({ members, evidence }) => section(`${members.length} clones of each other`, members, evidence)),
+      .flatMap(({ members, evidence }) =>
+        section(`${members.length} clones of each other`, members, evidence),
+      ),
     ...(single.length === 0 ? [] : section(`No clone found${limit}`, single)),
     ...migrationWarnings(discovery.clusters, new Date()),
   ]
@@ -39,18 +59,35 @@ export const clusterRows = (clusters: readonly Cluster[], verbose = false): read
   const rows = columns(
     clusters.map((cluster) => {
       const { region, clusterId, hsms, hsmType } = cluster
-      return [region, clusterId, counted(hsms.length, 'HSM'), hsmType, remarksOn(cluster, verbose).join(', ')]
+      return [
+        region,
+        clusterId,
+        counted(hsms.length, 'HSM'),
+        hsmType,
+        remarksOn(cluster, verbose).join(', '),
+      ]
     }),
   )
   const hsmRows = (cluster: Cluster) =>
-    columns(cluster.hsms.map((hsm) => [`  ${hsm.hsmId}`, addressOf(hsm) ?? '', hsm.availabilityZone ?? '', hsm.state]))
-  return verbose ? clusters.flatMap((cluster, index) => [rows[index] ?? '', ...hsmRows(cluster)]) : rows
+    columns(
+      cluster.hsms.map((hsm) => [
+        `  ${hsm.hsmId}`,
+        addressOf(hsm) ?? '',
+        hsm.availabilityZone ?? '',
+        hsm.state,
+      ]),
+    )
+  return verbose
+    ? clusters.flatMap((cluster, index) => [rows[index] ?? '', ...hsmRows(cluster)])
+    : rows
 }
 
 const remarksOn = (cluster: Cluster, verbose: boolean): string[] => {
   const { state, hsms, hsmType, mode, profile, roleArn } = cluster
   const inactive = hsms.length - activeHsms(cluster).length
-  const otherTypes = new Set(hsms.flatMap((hsm) => (hsm.hsmType && hsm.hsmType !== hsmType ? [hsm.hsmType] : [])))
+  const otherTypes = new Set(
+    hsms.flatMap((hsm) => (hsm.hsmType && hsm.hsmType !== hsmType ? [hsm.hsmType] : [])),
+  )
   return [
     state !== 'ACTIVE' && paint(isDeleted(cluster) ? 'detail' : 'warning', state),
     inactive > 0 && paint('warning', `${inactive} not ACTIVE`),
@@ -65,14 +102,19 @@ const remarksOn = (cluster: Cluster, verbose: boolean): string[] => {
 const formatEvidence = (evidence: readonly CloneEvidence[], clusterCount: number): string[] =>
   [...groupBy(evidence, ({ detail }) => detail)].map(([detail, pairs]) => {
     const ids = [...new Set(pairs.flatMap(({ clusterIds }) => clusterIds))]
-    const isClear = ids.length === clusterCount || ids.every((clusterId) => detail.includes(clusterId))
+    const isClear =
+      ids.length === clusterCount || ids.every((clusterId) => detail.includes(clusterId))
     return isClear ? detail : `${ids.join(', ')}: ${detail}`
   })
 
 /** Which Regions were searched, so that the others aren't taken for empty. */
 export const renderSearched = ({ asked, searchedOnly, problems }: Discovery): string => {
-  const regionsOf = (places: readonly { region: string }[]) => [...new Set(places.map(({ region }) => region))]
-  const searched = searchedOnly ? `only ${searchedOnly.join(', ')}` : counted(regionsOf(asked).length, 'Region')
+  const regionsOf = (places: readonly { region: string }[]) => [
+    ...new Set(places.map(({ region }) => region)),
+  ]
+  const searched = searchedOnly
+    ? `only ${searchedOnly.join(', ')}`
+    : counted(regionsOf(asked).length, 'Region')
   const optIn = regionsOf(problems.filter((problem) => !isGap(problem)))
   return `Searched ${searched}.${optIn.length > 0 ? ` Not enabled for these credentials: ${cutShort(optIn)}.` : ''}`
 }
@@ -88,7 +130,11 @@ export const renderProblems = ({ problems, conflicts }: Discovery): string[] => 
 }
 
 /** `clusters verify`. */
-export const renderVerdict = (clusters: readonly Cluster[], answer: CloneVerdict, others: readonly Cluster[]) => {
+export const renderVerdict = (
+  clusters: readonly Cluster[],
+  answer: CloneVerdict,
+  others: readonly Cluster[],
+) => {
   const { verdict, evidence, doubts } = answer
   const { ok, failed } = marks()
   const subject = `${clusters.length} clusters`
@@ -104,7 +150,10 @@ export const renderVerdict = (clusters: readonly Cluster[], answer: CloneVerdict
       ? [...groupBy(against, ({ detail }) => detail).values()].flatMap(([fact]) =>
           formatEvidence([fact], clusters.length),
         )
-      : formatEvidence(verdict === 'not-a-clone' || verdict === 'unknown' ? [] : evidence, clusters.length)
+      : formatEvidence(
+          verdict === 'not-a-clone' || verdict === 'unknown' ? [] : evidence,
+          clusters.length,
+        )
   return [
     headings[verdict],
     ...clusterRows(clusters),
@@ -118,7 +167,11 @@ export const renderVerdict = (clusters: readonly Cluster[], answer: CloneVerdict
 const MAX_DELETE_COMMANDS = 10
 
 /** `clusters backups`: the backups that may have the old password, and what to do about them. */
-export const renderBackups = (rotationId: string, backups: readonly ListedBackup[], discovery: Discovery): string[] => {
+export const renderBackups = (
+  rotationId: string,
+  backups: readonly ListedBackup[],
+  discovery: Discovery,
+): string[] => {
   const outdated = backups.filter(({ password }) => password !== 'new')
   const all = counted(backups.length, 'backup')
   if (outdated.length === 0) {

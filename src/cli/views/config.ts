@@ -15,7 +15,11 @@ interface ConfigResult extends Pick<GeneratedConfig, 'servers'> {
  * `config generate`. An existing file's difference is printed before it.
  * @param writeCommand the typed command without `--check`
  */
-export const renderConfigResult = (result: ConfigResult, isNew: boolean, writeCommand: string): string => {
+export const renderConfigResult = (
+  result: ConfigResult,
+  isNew: boolean,
+  writeCommand: string,
+): string => {
   const { path, utility, servers, diff, changed } = result
   const { ok, failed } = marks()
   const hsms = counted(servers.length, 'HSM')
@@ -27,12 +31,18 @@ export const renderConfigResult = (result: ConfigResult, isNew: boolean, writeCo
   // Only CMU addresses HSMs by server ID.
   const rows =
     utility === 'cmu'
-      ? servers.map(({ serverId, region, hsmId, eniIp }) => [`server ${serverId}`, region, hsmId, eniIp])
+      ? servers.map(({ serverId, region, hsmId, eniIp }) => [
+          `server ${serverId}`,
+          region,
+          hsmId,
+          eniIp,
+        ])
       : [...groupBy(servers, ({ clusterId }) => clusterId)].map(([clusterId, members]) => {
           return [members[0].region, clusterId, members.map(({ eniIp }) => eniIp).join(', ')]
         })
   const file = shellWord(path)
-  const args = utility === 'cmu' ? file : `interactive --config ${file} --cluster-id ${servers[0]?.clusterId}`
+  const args =
+    utility === 'cmu' ? file : `interactive --config ${file} --cluster-id ${servers[0]?.clusterId}`
   return [
     `${ok} ${isNew ? 'Wrote' : 'Updated'} ${path} with ${hsms}`,
     ...columns(rows),

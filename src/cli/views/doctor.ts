@@ -21,9 +21,12 @@ interface DoctorContext {
 const STATUSES = ['failure', 'warning', 'not-checked', 'ok'] as const
 
 const markOf = (status: Checked['status']): string =>
-  ({ ok: marks().ok, failure: marks().failed, warning: paint('warning', '!'), 'not-checked': paint('unknown', '?') })[
-    status
-  ]
+  ({
+    ok: marks().ok,
+    failure: marks().failed,
+    warning: paint('warning', '!'),
+    'not-checked': paint('unknown', '?'),
+  })[status]
 
 /** One mark for each group, the AWS accounts, what needs attention, and the next command. */
 export const renderDoctor = (diagnosis: Diagnosis, context: DoctorContext): string => {
@@ -44,9 +47,11 @@ const groupLines = ({ checks, utility }: Diagnosis): readonly string[] => {
   const names: Partial<Record<CheckGroup, string>> = { host: 'this host', aws: 'AWS', utility }
   const lines: string[] = []
   for (const [group, members] of groupBy(checks, (check) => check.group)) {
-    const worst = STATUSES.find((status) => members.some((check) => check.status === status)) ?? 'ok'
+    const worst =
+      STATUSES.find((status) => members.some((check) => check.status === status)) ?? 'ok'
     const item = `${markOf(worst)} ${names[group] ?? group}`
-    const fits = lines.length > 0 && stringWidth(`${lines.at(-1)}  ${item}`) <= widthOf(process.stdout)
+    const fits =
+      lines.length > 0 && stringWidth(`${lines.at(-1)}  ${item}`) <= widthOf(process.stdout)
     lines.push(fits ? `${lines.pop()}  ${item}` : item)
   }
   return lines
@@ -55,7 +60,9 @@ const groupLines = ({ checks, utility }: Diagnosis): readonly string[] => {
 /** Advice to change a flag repeats doctor if doctor has that flag. */
 export const stepsOf = ({ next }: Checked, line: CommandLine): readonly NextStep[] =>
   nextSteps(next, (flags) => {
-    const isOwn = Object.keys(flags).every((flag) => optionsOf('doctor').some(({ name }) => name === flag))
+    const isOwn = Object.keys(flags).every((flag) =>
+      optionsOf('doctor').some(({ name }) => name === flag),
+    )
     return formatCommand(line, isOwn ? 'doctor' : 'rotate start', flags)
   })
 
@@ -67,17 +74,25 @@ const checkLines = (check: Checked, line: CommandLine): readonly string[] => {
   ]
 }
 
-const verdictOf = (checks: readonly Checked[], { line, missing, verbose }: DoctorContext): readonly string[] => {
+const verdictOf = (
+  checks: readonly Checked[],
+  { line, missing, verbose }: DoctorContext,
+): readonly string[] => {
   const problems = checks.filter(({ status }) => status === 'failure').length
   if (problems > 0) {
     const all = ` All ${checks.length} checks: ${formatCommand(line, 'doctor', { verbose: true })}`
     return [`Not ready: ${counted(problems, 'problem')}.${verbose ? '' : all}`]
   }
   if (missing.includes('source')) {
-    return ['No problems found. To check clusters too, name a family. To list yours:', '  lockstep families list']
+    return [
+      'No problems found. To check clusters too, name a family. To list yours:',
+      '  lockstep families list',
+    ]
   }
   if (missing.length > 0)
-    return [`No problems found. A rotation also needs ${formatList(missing.map((flag) => `--${flag}`))}.`]
+    return [
+      `No problems found. A rotation also needs ${formatList(missing.map((flag) => `--${flag}`))}.`,
+    ]
   const isFirst = checks.some(({ code }) => code === 'OLD_PASSWORD_UNKNOWN')
   return [
     "doctor doesn't log in. A rotation checks the passwords before it changes any.",

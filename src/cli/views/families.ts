@@ -15,7 +15,10 @@ export const renderNewFile = (
 ): string =>
   [
     `${marks().ok} Wrote ${path}`,
-    ...families.flatMap(({ name, clusters }) => [paint('heading', `Family ${name}`), ...clusterRows(clusters)]),
+    ...families.flatMap(({ name, clusters }) => [
+      paint('heading', `Family ${name}`),
+      ...clusterRows(clusters),
+    ]),
     ...notes,
     '',
     ...renderNext(next),
@@ -33,5 +36,7 @@ export const renderFamilies = (families: readonly ListedFamily[]): string => {
     due === null ? 'not known' : (dueAt?.slice(0, 10) ?? (due ? 'now' : '-')),
     cutShort(users) || '-',
   ])
-  return [renderTable(['FAMILY', 'CLUSTERS', 'CHANGED', 'DUE', 'USERS'], rows), '', ...ending].join('\n')
+  return [renderTable(['FAMILY', 'CLUSTERS', 'CHANGED', 'DUE', 'USERS'], rows), '', ...ending].join(
+    '\n',
+  )
 }

@@ -33,8 +33,13 @@ export const renderPlan = (plan: Plan, context: PlanContext): string => {
   const order = plan.groups.flatMap(({ targets }, index) =>
     [...groupBy(targets, ({ clusterId }) => clusterId)].flatMap(([clusterId, some]) => {
       const endpoints = some.flatMap((target) => target.hsms)
-      const details = context.verbose ? endpoints.map(({ hsmId, eniIp }) => `     ${hsmId}  ${eniIp}`) : []
-      return [[String(index + 1), some[0].region, clusterId, counted(endpoints.length, 'HSM')], ...details]
+      const details = context.verbose
+        ? endpoints.map(({ hsmId, eniIp }) => `     ${hsmId}  ${eniIp}`)
+        : []
+      return [
+        [String(index + 1), some[0].region, clusterId, counted(endpoints.length, 'HSM')],
+        ...details,
+      ]
     }),
   )
   return [
@@ -49,13 +54,17 @@ export const renderPlan = (plan: Plan, context: PlanContext): string => {
 
 const hookWarning = ({ locations, hooks = [] }: PlanContext): readonly string[] => {
   if (hooks.length === 0 || !locations.clusters.some(({ isSimulator }) => isSimulator)) return []
-  return [`Warning: the HSMs are simulated, but ${formatList(hooks.map((hook) => `--${hook}`))} will really run.`]
+  return [
+    `Warning: the HSMs are simulated, but ${formatList(hooks.map((hook) => `--${hook}`))} will really run.`,
+  ]
 }
 
 const whoGets = ({ alternate, users }: Plan): string => {
   const names = users.map(({ user }) => user)
   if (alternate === true) return "The user that isn't in use gets"
-  return alternate ? `${alternate.to} gets` : `${formatUsers(names)} ${names.length === 1 ? 'gets' : 'get'}`
+  return alternate
+    ? `${alternate.to} gets`
+    : `${formatUsers(names)} ${names.length === 1 ? 'gets' : 'get'}`
 }
 
 const downtimeOf = ({ alternate, repeat }: Plan): Facts => {
@@ -64,7 +73,8 @@ const downtimeOf = ({ alternate, repeat }: Plan): Facts => {
     return { Keys: keys, Downtime: ['only where applications still use another password'] }
   }
   if (!alternate) return { Downtime: ['applications must log out first, or the rotation pauses'] }
-  const [from, to] = alternate === true ? ['the user in use', 'the other'] : [alternate.from, alternate.to]
+  const [from, to] =
+    alternate === true ? ['the user in use', 'the other'] : [alternate.from, alternate.to]
   return {
     Switch: [`from ${from} to ${to}, if both can use the same keys`],
     Downtime: ['none: applications stay logged in'],
@@ -80,10 +90,12 @@ const factLines = (facts: Facts): readonly string[] =>
   )
 
 /** Where the clusters, the store and the lock table are. */
-export const renderLocations = (context: PlanContext): readonly string[] => factLines(placesOf(context))
+export const renderLocations = (context: PlanContext): readonly string[] =>
+  factLines(placesOf(context))
 
 const exceptionsOf = (plan: Plan, { bakeMs = 0, verbose }: PlanContext): Facts => {
-  const list = (some: readonly { where: Where }[]) => cutShort(some.map(({ where }) => formatWhere(where)))
+  const list = (some: readonly { where: Where }[]) =>
+    cutShort(some.map(({ where }) => formatWhere(where)))
   const users = plan.users.map(({ user }) => user)
   const signatures = [
     ...[...groupBy(plan.quorums, ({ needed }) => needed)].map(
@@ -93,10 +105,16 @@ const exceptionsOf = (plan: Plan, { bakeMs = 0, verbose }: PlanContext): Facts =
   ]
   const rollback = ROLLBACK[plan.rollback.reason]
   return {
-    Users: users.length > 2 || plan.alternate === true ? [cutShort(users, ', ', verbose ? users.length : 20)] : [],
-    Creates: [...groupBy(plan.missing, ({ user }) => user)].map(([user, some]) => `${user} on ${list(some)}`),
+    Users:
+      users.length > 2 || plan.alternate === true
+        ? [cutShort(users, ', ', verbose ? users.length : 20)]
+        : [],
+    Creates: [...groupBy(plan.missing, ({ user }) => user)].map(
+      ([user, some]) => `${user} on ${list(some)}`,
+    ),
     Skipped: plan.skipped.map(({ clusterId, hsmId }) => `${hsmId ?? clusterId} keeps its password`),
-    Approvals: signatures.length > 0 ? [...signatures, 'A rollback needs the same signatures again.'] : [],
+    Approvals:
+      signatures.length > 0 ? [...signatures, 'A rollback needs the same signatures again.'] : [],
     'Bake time': bakeMs > 0 ? [`${formatDuration(bakeMs)} between the numbered steps`] : [],
     Utility: verbose ? [`${plan.utility} ${plan.utilityVersion ?? ''}`.trim()] : [],
     ...downtimeOf(plan),
@@ -111,11 +129,15 @@ const placesOf = ({ locations, store }: PlanContext): Facts => {
   const name = store.replace(/^secretsmanager:(?=arn:)/, '')
   return {
     Account: accounts.map(([account, clusters]) =>
-      accounts.length === 1 ? account : `${account}: ${cutShort(clusters.map(({ clusterId }) => clusterId))}`,
+      accounts.length === 1
+        ? account
+        : `${account}: ${cutShort(clusters.map(({ clusterId }) => clusterId))}`,
     ),
     Passwords:
       file === undefined
-        ? [name, secret && `in ${secret.region}, account ${formatAccount(secret)}`].flatMap((line) => line || [])
+        ? [name, secret && `in ${secret.region}, account ${formatAccount(secret)}`].flatMap(
+            (line) => line || [],
+          )
         : [`only on this host, back it up: ${file}`],
     Lock: [
       lock === null

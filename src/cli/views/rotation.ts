@@ -31,16 +31,24 @@ export const renderRotation = (summary: Summary, context: RotationContext): stri
   // If you want the old password back, advice to copy the new one would mislead.
   const wantsOld = advice?.code === 'ROLLBACK_TOO_LATE' && summary.outcome === 'completed'
   const needs = wantsOld ? [] : adviseApplications(summary, line, context)
-  const applications = renderNext(next.length === 0 ? new Situation(summary, line).complete(needs) : needs)
-  const mayBeStopped = summary.outcome === 'paused' && applications.length > 0 && context['before-change']
+  const applications = renderNext(
+    next.length === 0 ? new Situation(summary, line).complete(needs) : needs,
+  )
+  const mayBeStopped =
+    summary.outcome === 'paused' && applications.length > 0 && context['before-change']
   return [
     ...headingOf(summary, advice),
     ...clusterPasswords(summary, verbose, widthOf(process.stdout)),
     ...(next.length > 0 ? ['', ...next] : []),
     ...(next.length > 0 && applications.length > 0 ? [''] : []),
     ...applications,
-    ...(mayBeStopped ? ['If --before-change stopped them, they stay stopped until the rotation ends.'] : []),
-    paint('detail', `Rotation ${summary.rotationId}${advice === null ? '' : `, code ${advice.code}`}`),
+    ...(mayBeStopped
+      ? ['If --before-change stopped them, they stay stopped until the rotation ends.']
+      : []),
+    paint(
+      'detail',
+      `Rotation ${summary.rotationId}${advice === null ? '' : `, code ${advice.code}`}`,
+    ),
     ...(verbose ? detailsOf(summary, context) : []),
   ].join('\n')
 }
@@ -50,7 +58,8 @@ export const headlineOfRotation = (rotation: RotationDocument): string => {
   const { outcome, clusters, alternate, startedAt, endedAt, error } = rotation
   const users = changingUsers(rotation)
   const problem = error?.message.split('\n')[0]
-  const took = endedAt === null ? '' : ` (${formatDuration(Date.parse(endedAt) - Date.parse(startedAt))})`
+  const took =
+    endedAt === null ? '' : ` (${formatDuration(Date.parse(endedAt) - Date.parse(startedAt))})`
   const all = clusters.reduce((sum, { hsms }) => sum + hsms, 0)
   const changed = clusters.reduce((sum, cluster) => sum + cluster.new, 0)
   const password = rotation.repeat ? "store's current password" : 'new password'
@@ -102,19 +111,25 @@ const headingOf = (summary: Summary, advice: ErrorReport | null): readonly strin
   const { outcome } = summary
   const headline = headlineOfRotation({ ...summary, error: advice })
   const [problem, ...sentences] = advice?.message.split('\n') ?? []
-  if (outcome !== 'completed' && outcome !== 'rolled-back') return [withColoredLabel(headline), ...sentences]
+  if (outcome !== 'completed' && outcome !== 'rolled-back')
+    return [withColoredLabel(headline), ...sentences]
   if (problem === undefined) return [`${marks().ok} ${headline}`]
-  if (advice?.code === 'ROLLBACK_TOO_LATE') return [withColoredLabel(`Too late: ${problem}`), ...sentences, headline]
+  if (advice?.code === 'ROLLBACK_TOO_LATE')
+    return [withColoredLabel(`Too late: ${problem}`), ...sentences, headline]
   const label = outcome === 'completed' ? 'Completed' : 'Rolled back'
   return [withColoredLabel(`${label} with issues: ${problem}`), ...sentences, headline]
 }
 
-const withColoredLabel = (headline: string): string => headline.replace(/^[^:]+:/, (label) => paint('warning', label))
+const withColoredLabel = (headline: string): string =>
+  headline.replace(/^[^:]+:/, (label) => paint('warning', label))
 
 const nextWithoutProblem = (summary: Summary, line: CommandLine): readonly NextStep[] => {
   const situation = new Situation(summary, line)
-  if (summary.outcome === 'running') return [step('Follow it', situation.onRotation('rotate status', { watch: true }))]
-  return summary.outcome === 'paused' ? situation.complete([step('Continue', situation.retry())]) : []
+  if (summary.outcome === 'running')
+    return [step('Follow it', situation.onRotation('rotate status', { watch: true }))]
+  return summary.outcome === 'paused'
+    ? situation.complete([step('Continue', situation.retry())])
+    : []
 }
 
 const detailsOf = (summary: Summary, { journal }: RotationContext): readonly string[] => {
@@ -125,15 +140,27 @@ const detailsOf = (summary: Summary, { journal }: RotationContext): readonly str
     Ended: endedAt && formatTime(endedAt),
     Journal: journal ?? 'none on this host',
   }
-  return Object.entries(details).flatMap(([label, value]) => (value === null ? [] : `${label.padEnd(9)}${value}`))
+  return Object.entries(details).flatMap(([label, value]) =>
+    value === null ? [] : `${label.padEnd(9)}${value}`,
+  )
 }
 
 type Cluster = Summary['clusters'][number]
 
-const STYLES = { new: 'new', old: 'old', unchanged: 'old', missing: 'failed', unknown: 'unknown' } as const
+const STYLES = {
+  new: 'new',
+  old: 'old',
+  unchanged: 'old',
+  missing: 'failed',
+  unknown: 'unknown',
+} as const
 
 /** One line for each cluster. Its HSMs follow if their passwords differ, or with `--verbose`. */
-export const clusterPasswords = (summary: Summary, verbose: boolean, width: number): readonly string[] => {
+export const clusterPasswords = (
+  summary: Summary,
+  verbose: boolean,
+  width: number,
+): readonly string[] => {
   const rows = summary.clusters.flatMap((cluster) => rowsOfCluster(summary, cluster, verbose))
   const fits = (line: string) => stringWidth(line) <= width
   if (columns(rows).every(fits)) return columns(rows)
@@ -142,47 +169,81 @@ export const clusterPasswords = (summary: Summary, verbose: boolean, width: numb
   return narrow.map((line) => (fits(line) ? line : line.replace(/^(.*\S) {2,}/, '$1\n      ')))
 }
 
-const rowsOfCluster = (summary: Summary, { region, clusterId, hsms }: Cluster, verbose: boolean) => {
+const rowsOfCluster = (
+  summary: Summary,
+  { region, clusterId, hsms }: Cluster,
+  verbose: boolean,
+) => {
   const rows = summary.hsmUsers.filter((row) => row.clusterId === clusterId)
-  const skipped = summary.skipped.filter((skip) => skip.clusterId === clusterId).map(({ hsmId }) => hsmId)
+  const skipped = summary.skipped
+    .filter((skip) => skip.clusterId === clusterId)
+    .map(({ hsmId }) => hsmId)
   const rowsOf = (hsmId: HsmId) => rows.filter(({ hsmIds }) => hsmIds.includes(hsmId))
   const passwordOf = (hsmId: HsmId) =>
     formatPassword(summary, rowsOf(hsmId), skipped.includes(null) || skipped.includes(hsmId))
   const describe = (hsmIds: readonly HsmId[]) => {
     const silent = hsmIds.filter((hsmId) => rowsOf(hsmId).some(({ answers }) => answers === false))
-    return [passwordOf(hsmIds[0] as HsmId), ...formatSilent(silent.length, hsmIds.length)].join(', ')
+    return [passwordOf(hsmIds[0] as HsmId), ...formatSilent(silent.length, hsmIds.length)].join(
+      ', ',
+    )
   }
 
   const all = [...new Set(rows.flatMap(({ hsmIds }) => hsmIds))]
   if (all.length === 0) {
     return [
-      [region, clusterId, '', `${paint('unknown', 'HSMs not known')}${skipped.includes(null) ? ', skipped' : ''}`],
+      [
+        region,
+        clusterId,
+        '',
+        `${paint('unknown', 'HSMs not known')}${skipped.includes(null) ? ', skipped' : ''}`,
+      ],
     ]
   }
   const cluster = [region, clusterId, counted(hsms, 'HSM')]
-  if (verbose) return [cluster, ...columns(all.map((hsmId) => [hsmId, describe([hsmId]), lastLogin(rowsOf(hsmId))]))]
+  if (verbose)
+    return [
+      cluster,
+      ...columns(all.map((hsmId) => [hsmId, describe([hsmId]), lastLogin(rowsOf(hsmId))])),
+    ]
   const groups = [...groupBy(all, passwordOf).values()]
   if (groups.length === 1) return [[...cluster, describe(all)]]
-  return [cluster, ...columns(groups.map((hsmIds) => [cutShort(hsmIds, ', ', 1), describe(hsmIds)]))]
+  return [
+    cluster,
+    ...columns(groups.map((hsmIds) => [cutShort(hsmIds, ', ', 1), describe(hsmIds)])),
+  ]
 }
 
 /** @param rows one for each user of an HSM */
-const formatPassword = (summary: Summary, rows: readonly HsmUserRow[], isSkipped: boolean): string => {
+const formatPassword = (
+  summary: Summary,
+  rows: readonly HsmUserRow[],
+  isSkipped: boolean,
+): string => {
   const byState = groupBy(rows, (row) => formatState(summary, row, isSkipped))
   const usersOf = (some: readonly HsmUserRow[]) => formatUsers(some.map(({ user }) => user))
   const locked = rows.filter((row) => row.locked === true)
   return [
-    ...[...byState].map(([state, some]) => (byState.size > 1 ? `${state} (${usersOf(some)})` : state)),
-    ...(locked.length > 0 ? [paint('failed', rows.length > 1 ? `${usersOf(locked)} locked` : 'locked')] : []),
+    ...[...byState].map(([state, some]) =>
+      byState.size > 1 ? `${state} (${usersOf(some)})` : state,
+    ),
+    ...(locked.length > 0
+      ? [paint('failed', rows.length > 1 ? `${usersOf(locked)} locked` : 'locked')]
+      : []),
     ...(isSkipped ? ['skipped'] : []),
   ].join(', ')
 }
 
-const formatState = (summary: Summary, { state, clusterOnly }: HsmUserRow, isSkipped: boolean): string => {
+const formatState = (
+  summary: Summary,
+  { state, clusterOnly }: HsmUserRow,
+  isSkipped: boolean,
+): string => {
   const { outcome, repeat, clusters, alternate, direction } = summary
   if (clusterOnly) {
     const password =
-      alternate !== null && direction === 'back' ? `password of ${alternate.from}` : formatPasswordState(state, repeat)
+      alternate !== null && direction === 'back'
+        ? `password of ${alternate.from}`
+        : formatPasswordState(state, repeat)
     return paint(STYLES[state], `the cluster accepted the ${password}`)
   }
   // These rows are those of the former user, which the rotation didn't change.
@@ -199,7 +260,10 @@ const formatState = (summary: Summary, { state, clusterOnly }: HsmUserRow, isSki
   if (outcome === 'completed' && clusters.every((cluster) => cluster.new === cluster.hsms)) {
     return paint('new', 'login succeeded')
   }
-  return paint(repeat && state === 'old' ? 'new' : STYLES[state], formatPasswordState(state, repeat))
+  return paint(
+    repeat && state === 'old' ? 'new' : STYLES[state],
+    formatPasswordState(state, repeat),
+  )
 }
 
 const formatSilent = (silent: number, hsms: number): readonly string[] => {

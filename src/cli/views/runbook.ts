@@ -9,7 +9,8 @@ import { code, codeBlock, table, text } from '../../report/markdown-text.js'
 import type { Plan } from '../../rotation/record/plan.js'
 import type { PlannedTarget } from '../../rotation/record/targets.js'
 
-// The commands are those of the AWS CloudHSM User Guide, in its references for CloudHSM CLI and for CMU.
+// The commands are those of the AWS CloudHSM User Guide, in its references for CloudHSM CLI and for
+// CMU.
 
 type Admins = ReadonlyMap<ClusterId, string>
 type PlannedUser = Plan['users'][number]
@@ -45,11 +46,15 @@ export const renderRunbook = (
     ].join('\n'),
     'Write the client config:',
     codeBlock([configCommand(plan, locations)], 'sh'),
-    ...(plan.quorums.length > 0 ? approvalSteps(isCmu, Math.max(...plan.quorums.map(({ needed }) => needed))) : []),
+    ...(plan.quorums.length > 0
+      ? approvalSteps(isCmu, Math.max(...plan.quorums.map(({ needed }) => needed)))
+      : []),
     ...(isCmu ? cmuStart(plan) : []),
     ...plan.groups.flatMap(({ stage, targets }, index) => [
       `## Step ${index + 1}: ${stage} (${[...new Set(targets.map(({ region }) => region))].join(', ')})`,
-      ...(isCmu ? cmuSteps(plan, targets, admins) : targets.flatMap((target) => cliSteps(plan, target, admins))),
+      ...(isCmu
+        ? cmuSteps(plan, targets, admins)
+        : targets.flatMap((target) => cliSteps(plan, target, admins))),
     ]),
     '## Finish',
     ...(isCmu ? [codeBlock(['quit'], 'text')] : []),
@@ -80,7 +85,8 @@ const ofStandby = (plan: Plan): Plan => {
   return { ...plan, users, missing: plan.missing.map(({ where }) => ({ user, where })) }
 }
 
-const targetsIn = ({ groups }: Plan): readonly PlannedTarget[] => groups.flatMap(({ targets }) => targets)
+const targetsIn = ({ groups }: Plan): readonly PlannedTarget[] =>
+  groups.flatMap(({ targets }) => targets)
 
 const configCommand = (plan: Plan, locations: AwsLocations): string => {
   const used = new Set(targetsIn(plan).map(({ clusterId }) => clusterId))
@@ -124,7 +130,8 @@ const isMissing = ({ missing }: Plan, target: Target, { user }: PlannedUser): bo
 
 const adminOf = (admins: Admins, { clusterId }: Target): string => admins.get(clusterId) ?? 'ADMIN'
 
-const approvalsNote = (needed: number): string => (needed > 0 ? ` Each change needs ${needed} approvals.` : '')
+const approvalsNote = (needed: number): string =>
+  needed > 0 ? ` Each change needs ${needed} approvals.` : ''
 
 const cliSteps = (plan: Plan, target: Target, admins: Admins): readonly string[] => {
   const needed = quorumOf(plan, target)
@@ -136,13 +143,23 @@ const cliSteps = (plan: Plan, target: Target, admins: Admins): readonly string[]
     const verb = user.mfa ? 'change-mfa token-sign --token mfa.json' : 'change-password'
     const command = `user ${isMissing(plan, target, user) ? 'create' : verb} ${flagsOf(user)}`
     if (needed === 0) return [command]
-    return ['quorum token-sign generate --service user --token token.json', `${command} --approval token.json`]
+    return [
+      'quorum token-sign generate --service user --token token.json',
+      `${command} --approval token.json`,
+    ]
   }
   const login = `login --username ${adminOf(admins, target)} --role admin`
-  const verify = plan.users.flatMap((user) => [`login ${flagsOf(user)}`, 'cluster hsm-info', 'logout'])
+  const verify = plan.users.flatMap((user) => [
+    `login ${flagsOf(user)}`,
+    'cluster hsm-info',
+    'logout',
+  ])
   return [
     `Connect to ${target.clusterId} (${target.region}):`,
-    codeBlock([`cloudhsm-cli interactive --config ${CONFIG} --cluster-id ${target.clusterId}`], 'sh'),
+    codeBlock(
+      [`cloudhsm-cli interactive --config ${CONFIG} --cluster-id ${target.clusterId}`],
+      'sh',
+    ),
     `Log in as the admin, and set the new password.${approvalsNote(needed)}`,
     codeBlock([login, ...plan.users.flatMap(change), 'logout'], 'text'),
     `Log in with the new password. ${code('cluster hsm-info')} must list ${counted(target.hsms.length, 'HSM')}, or the change may have missed one.`,
@@ -174,7 +191,11 @@ const cmuStart = (plan: Plan): readonly string[] => [
   table(['Server ID', 'Address', 'HSM', 'Cluster', 'Region'], serversOf(plan).map(serverRow)),
 ]
 
-const cmuSteps = (plan: Plan, targets: readonly PlannedTarget[], admins: Admins): readonly string[] => {
+const cmuSteps = (
+  plan: Plan,
+  targets: readonly PlannedTarget[],
+  admins: Admins,
+): readonly string[] => {
   const serverIds = serversOf(plan).map(({ id }) => id)
   const serverOf = ({ id }: Target) => serverIds.indexOf(id)
   const on = (target: Target, commands: readonly string[]) =>
@@ -185,8 +206,13 @@ const cmuSteps = (plan: Plan, targets: readonly PlannedTarget[], admins: Admins)
     const { origin } = target
     const needsApproval = quorumOf(plan, target) > 0
     // AWS doesn't say whether syncUser takes an approval, or replicates MFA.
-    const synced = origin && !needsApproval ? plan.users.filter(({ userId, mfa }) => userId !== null && !mfa) : []
-    const approve = needsApproval ? [`getToken 3 ${adminOf(admins, target)} token`, 'approveToken approval.txt'] : []
+    const synced =
+      origin && !needsApproval
+        ? plan.users.filter(({ userId, mfa }) => userId !== null && !mfa)
+        : []
+    const approve = needsApproval
+      ? [`getToken 3 ${adminOf(admins, target)} token`, 'approveToken approval.txt']
+      : []
     const set = (user: PlannedUser) => [
       ...approve,
       `${isMissing(plan, target, user) ? 'createUser' : 'changePswd'} ${wordsOf(user)} -hpswd${user.mfa ? ' -2fa mfa.json' : ''}`,
@@ -199,7 +225,9 @@ const cmuSteps = (plan: Plan, targets: readonly PlannedTarget[], admins: Admins)
   }
 
   const involved = new Map(
-    targets.flatMap((target) => [target.origin ?? target, target]).map((target) => [target.id, target]),
+    targets
+      .flatMap((target) => [target.origin ?? target, target])
+      .map((target) => [target.id, target]),
   )
   const logins = [...involved.values()].flatMap((target) =>
     on(target, [`loginHSM CO ${adminOf(admins, target)} -hpswd`]),

@@ -34,7 +34,10 @@ const clusterRows = (lines: readonly TargetLine[], verbose: boolean) =>
     const details = verbose
       ? hsms.map(({ hsmId, eniIp, text }) => [hsmId, eniIp, isAlike ? '' : text])
       : groups.map(([text, alike]) => [formatIds(alike.map(({ hsmId }) => hsmId)), text])
-    return [isAlike ? [...head, cluster[0].text] : head, ...(isAlike && !verbose ? [] : columns(details))]
+    return [
+      isAlike ? [...head, cluster[0].text] : head,
+      ...(isAlike && !verbose ? [] : columns(details)),
+    ]
   })
 
 /** The clusters' lines, including those that have no result. */
@@ -43,18 +46,29 @@ export const renderClusters = <T extends { readonly target: Target }>(
   format: (result: T) => string,
   verbose: boolean,
 ): readonly string[] => {
-  const texts = new Map<TargetId, string>(results.map((result) => [result.target.id, format(result)]))
-  const lines = targets.map((target) => ({ target, text: texts.get(target.id) ?? formatUnchecked(target, problems) }))
-  const unlisted = problems.filter(({ where }) => !targets.some(({ clusterId }) => clusterId === where.clusterId))
-  const unlistedRows = [...groupBy(unlisted, ({ where }) => where.clusterId).values()].map(([{ where }]) => {
-    return [where.region, where.clusterId, '', paint('unknown', 'not checked')]
-  })
+  const texts = new Map<TargetId, string>(
+    results.map((result) => [result.target.id, format(result)]),
+  )
+  const lines = targets.map((target) => ({
+    target,
+    text: texts.get(target.id) ?? formatUnchecked(target, problems),
+  }))
+  const unlisted = problems.filter(
+    ({ where }) => !targets.some(({ clusterId }) => clusterId === where.clusterId),
+  )
+  const unlistedRows = [...groupBy(unlisted, ({ where }) => where.clusterId).values()].map(
+    ([{ where }]) => {
+      return [where.region, where.clusterId, '', paint('unknown', 'not checked')]
+    },
+  )
   return columns([...clusterRows(lines, verbose), ...unlistedRows])
 }
 
 const formatUnchecked = ({ hsms }: Target, problems: readonly TargetProblem[]): string => {
   const silent = problems
-    .flatMap(({ code, where }) => (code === 'HSM_UNREACHABLE' || code === 'HSM_NOT_RESPONDING' ? where.hsmIds : []))
+    .flatMap(({ code, where }) =>
+      code === 'HSM_UNREACHABLE' || code === 'HSM_NOT_RESPONDING' ? where.hsmIds : [],
+    )
     .filter((id) => hsms.some(({ hsmId }) => hsmId === id)).length
   if (silent === hsms.length) return paint('unreachable', "doesn't answer")
   const some = paint('unreachable', `${silent} ${silent === 1 ? "doesn't" : "don't"} answer`)
@@ -65,12 +79,21 @@ export const formatUserCount = ({ users }: UserList): string =>
   counted(new Set(users.map(({ name }) => name)).size, 'user')
 
 /** A row for each user and a column for each cluster, or one column for all if those don't fit. */
-export const renderUsers = (lists: readonly UserList[], width = widthOf(process.stdout)): string => {
+export const renderUsers = (
+  lists: readonly UserList[],
+  width = widthOf(process.stdout),
+): string => {
   const clusters = [...groupBy(lists, ({ target }) => target.clusterId).values()]
   const regions = clusters.map(([{ target }]) => target.region)
-  const titles = new Set(regions).size === regions.length ? regions : clusters.map(([{ target }]) => target.clusterId)
+  const titles =
+    new Set(regions).size === regions.length
+      ? regions
+      : clusters.map(([{ target }]) => target.clusterId)
   const rowsOf = (groups: readonly (readonly UserList[])[]) =>
-    distinctUsers(lists).map((user) => [userKey(user), ...groups.map((group) => formatCell(group, user))])
+    distinctUsers(lists).map((user) => [
+      userKey(user),
+      ...groups.map((group) => formatCell(group, user)),
+    ])
   const table = renderTable(['USER', ...titles], rowsOf(clusters), Number.POSITIVE_INFINITY)
   const fits = table.split('\n').every((line) => stringWidth(line) <= width)
   return fits ? table : renderTable(['USER', 'STATUS'], rowsOf([lists]), width)
@@ -82,7 +105,9 @@ const formatCell = (lists: readonly UserList[], user: HsmUser): string => {
   groups.sort(([, first], [, second]) => second.length - first.length)
   const isUsual = (alike: readonly UserList[]) => alike.length > (groups[1]?.[1].length ?? 0)
   const idsOf = (alike: readonly UserList[]) => formatIds(alike.map(({ target }) => target.id))
-  return groups.map(([text, alike]) => (isUsual(alike) ? text : `${text} (${idsOf(alike)})`)).join('; ')
+  return groups
+    .map(([text, alike]) => (isUsual(alike) ? text : `${text} (${idsOf(alike)})`))
+    .join('; ')
 }
 
 /** CloudHSM CLI merges a cluster's HSMs into one row, and doesn't show which of them differ. */
@@ -92,7 +117,8 @@ const formatUser = (row: HsmUser | undefined, user: HsmUser): string => {
   const words = [
     row.userId !== null && `ID ${row.userId}`,
     isPartial(row) && paint('failed', 'missing on some HSMs'),
-    (where('role') || adminType(row.type) !== adminType(user.type)) && paint('failed', `another role${where('role')}`),
+    (where('role') || adminType(row.type) !== adminType(user.type)) &&
+      paint('failed', `another role${where('role')}`),
     row.loginFailureCount && paint('warning', counted(row.loginFailureCount, 'failed login')),
     row.locked && paint('failed', `locked${where('locked')}`),
     row.mfa && `MFA${where('mfa')}`,
@@ -108,7 +134,11 @@ export const renderNoDrift = ({ results, problems }: Visited<UserList>): string 
     : `No differences on the ${hsms} that answered`
 }
 
-export const renderVerdicts = (user: HsmUserRef, visited: Visited<Verdict>, verbose: boolean): readonly string[] => {
+export const renderVerdicts = (
+  user: HsmUserRef,
+  visited: Visited<Verdict>,
+  verbose: boolean,
+): readonly string[] => {
   const verified = countHsms(visited.results.filter(({ result }) => result === 'accepted'))
   const all = countHsms(visited.targets.map((target) => ({ target })))
   const isVerified = verified === all && visited.problems.length === 0
@@ -131,21 +161,40 @@ const formatVerdict = ({ target, result, reason }: Verdict): string => {
 }
 
 /** @param formatTarget the text for a destination without an obstacle */
-const syncLines = (plan: SyncPlan, formatTarget: (to: SyncPlan['to'][number]) => string, verbose: boolean) => {
-  const to = plan.to.map((to) => ({ ...to, text: to.obstacle === null ? formatTarget(to) : paint('old', 'unchanged') }))
+const syncLines = (
+  plan: SyncPlan,
+  formatTarget: (to: SyncPlan['to'][number]) => string,
+  verbose: boolean,
+) => {
+  const to = plan.to.map((to) => ({
+    ...to,
+    text: to.obstacle === null ? formatTarget(to) : paint('old', 'unchanged'),
+  }))
   return columns(clusterRows([{ target: plan.from, text: 'source' }, ...to], verbose))
 }
 
-export const renderSyncPlan = (plan: SyncPlan, accounts: readonly string[], verbose: boolean): readonly string[] => {
+export const renderSyncPlan = (
+  plan: SyncPlan,
+  accounts: readonly string[],
+  verbose: boolean,
+): readonly string[] => {
   const hsms = counted(countHsms(plan.to.filter(({ obstacle }) => obstacle === null)), 'HSM')
   return [
     `${userKey(plan.user)} will be replicated, with its password, to ${hsms}`,
-    ...syncLines(plan, ({ exists }) => (exists ? paint('warning', 'will be overwritten') : 'will be created'), verbose),
+    ...syncLines(
+      plan,
+      ({ exists }) => (exists ? paint('warning', 'will be overwritten') : 'will be created'),
+      verbose,
+    ),
     `Account  ${accounts.join(', ')}`,
   ]
 }
 
-export const renderSyncOutcome = ({ plan, written }: SyncOutcome, isDone: boolean, verbose: boolean) => {
+export const renderSyncOutcome = (
+  { plan, written }: SyncOutcome,
+  isDone: boolean,
+  verbose: boolean,
+) => {
   const hsms = countHsms(plan.to.filter(({ target }) => written.get(target.id) === 'replicated'))
   const words = {
     replicated: paint('new', 'replicated'),

@@ -1,5 +1,9 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { CloudHSMV2Client, DescribeBackupsCommand, DescribeClustersCommand } from '@aws-sdk/client-cloudhsm-v2'
+import {
+  CloudHSMV2Client,
+  DescribeBackupsCommand,
+  DescribeClustersCommand,
+} from '@aws-sdk/client-cloudhsm-v2'
 import { clientOptions } from '../../aws/client-options.js'
 import { listEnabledRegions } from '../../aws/enabled-regions.js'
 import { ApiFailure, isThrottled, isTransient, toFailure } from '../../aws/failure.js'
@@ -42,8 +46,15 @@ export class AwsCloudHsmApi implements CloudHsmApi {
     await signIn(place, endpointUrl).catch((error: unknown) => {
       throw error instanceof OperatorError ? error : signInFailure(place, error)
     })
-    const client = new CloudHSMV2Client(await clientOptions('cloudhsm_v2', access, { maxAttempts: 1 }))
-    return new RegionApi(client, place, { ...DEFAULT_LIMITS, ...this.options.limits }, this.options.onWaiting)
+    const client = new CloudHSMV2Client(
+      await clientOptions('cloudhsm_v2', access, { maxAttempts: 1 }),
+    )
+    return new RegionApi(
+      client,
+      place,
+      { ...DEFAULT_LIMITS, ...this.options.limits },
+      this.options.onWaiting,
+    )
   }
 
   enabledRegions(place: Place, endpointUrl?: string): Promise<readonly RegionName[]> {
@@ -77,7 +88,12 @@ class RegionApi implements PlaceApi {
     onWaiting: OnWaiting = () => {},
   ) {
     this.#deadlineAt = awakeNow() + limits.placeMs
-    this.#notice = setTimeout(onWaiting, SLOW_MS, place.region, new Date(Date.now() + limits.placeMs)).unref()
+    this.#notice = setTimeout(
+      onWaiting,
+      SLOW_MS,
+      place.region,
+      new Date(Date.now() + limits.placeMs),
+    ).unref()
     useRawResponses(client)
   }
 
@@ -125,9 +141,16 @@ class RegionApi implements PlaceApi {
   }
 
   #listBackups(shared: boolean, backupIds?: readonly string[]): Promise<RawRecord[]> {
-    const filters = { Filters: backupIds && { backupIds: [...backupIds] }, Shared: shared || undefined }
+    const filters = {
+      Filters: backupIds && { backupIds: [...backupIds] },
+      Shared: shared || undefined,
+    }
     return readPages('Backups', (NextToken) => {
-      const command = new DescribeBackupsCommand({ ...filters, MaxResults: BACKUPS_PER_PAGE, NextToken })
+      const command = new DescribeBackupsCommand({
+        ...filters,
+        MaxResults: BACKUPS_PER_PAGE,
+        NextToken,
+      })
       return this.#call((abortSignal) => this.client.send(command, { abortSignal }))
     })
   }
@@ -140,8 +163,11 @@ class RegionApi implements PlaceApi {
       const { name, code } = error as NodeJS.ErrnoException
       const failure = toFailure(error)
       // A proxy reports an unknown host with an HTTP status.
-      const hasNoEndpoint = !hasCloudHsm(region) && (code === 'ENOTFOUND' || name === 'ProxyRefusal')
-      throw hasNoEndpoint && !named ? new ApiFailure('not-enabled', failure.message, error) : failure
+      const hasNoEndpoint =
+        !hasCloudHsm(region) && (code === 'ENOTFOUND' || name === 'ProxyRefusal')
+      throw hasNoEndpoint && !named
+        ? new ApiFailure('not-enabled', failure.message, error)
+        : failure
     }
   }
 }
@@ -175,8 +201,13 @@ export const callWithRetry = async <T>(
     try {
       return await within(Math.min(limits.callMs, leftMs), send)
     } catch (error) {
-      const pauseMs = limits.pauseMs * 2 ** (attempt - 1) * (isThrottled(error) ? 3 : 1) * (0.75 + Math.random() / 2)
-      if (attempt >= limits.attempts || !isTransient(error) || awakeNow() + pauseMs >= deadlineAt) throw error
+      const pauseMs =
+        limits.pauseMs *
+        2 ** (attempt - 1) *
+        (isThrottled(error) ? 3 : 1) *
+        (0.75 + Math.random() / 2)
+      if (attempt >= limits.attempts || !isTransient(error) || awakeNow() + pauseMs >= deadlineAt)
+        throw error
       await sleep(pauseMs)
     }
   }

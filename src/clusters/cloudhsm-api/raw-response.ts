@@ -14,8 +14,8 @@ export type RawRecord = Readonly<Record<string, unknown>>
 export const badResponse = (message: string): ApiFailure => new ApiFailure('failed', message)
 
 /**
- * Makes the client return each response's JSON as it was sent. The SDK's parser has no size limit, and rejects the
- * time formats that emulators of AWS send.
+ * Makes the client return each response's JSON as it was sent. The SDK's parser has no size limit,
+ * and rejects the time formats that emulators of AWS send.
  */
 export const useRawResponses = (client: CloudHSMV2Client): void => {
   const bodies = new WeakMap<object, RawRecord>()
@@ -27,7 +27,8 @@ export const useRawResponses = (client: CloudHSMV2Client): void => {
       if (response.statusCode >= 300) response.body = normalizedError(body, response.statusCode)
       else {
         const parsed = parseBody(body)
-        if (parsed === null) throw badResponse(`the response isn't JSON (HTTP ${response.statusCode})`)
+        if (parsed === null)
+          throw badResponse(`the response isn't JSON (HTTP ${response.statusCode})`)
         bodies.set(response, parsed)
         response.body = Buffer.from('{}')
       }
@@ -63,19 +64,25 @@ export const readPages = async (
   throw badResponse(`the list has more than ${MAX_PAGES} pages`)
 }
 
-/** Throws `ApiFailure` for an invalid entry: if it were skipped, a cluster or HSM would seem not to exist. */
+/**
+ * Throws `ApiFailure` for an invalid entry: if it were skipped, a cluster or HSM would seem not to
+ * exist.
+ */
 export const recordsIn = (value: unknown, what: string): readonly RawRecord[] => {
   if (!Array.isArray(value)) throw badResponse(`the response has no list of ${what}`)
   const invalid = value.find((entry) => !isRecord(entry))
-  if (invalid !== undefined) throw badResponse(`invalid entry ${quoted(invalid)} in the list of ${what}`)
+  if (invalid !== undefined)
+    throw badResponse(`invalid entry ${quoted(invalid)} in the list of ${what}`)
   return value
 }
 
-export const isMissing = (value: unknown): boolean => value === undefined || value === null || value === ''
+export const isMissing = (value: unknown): boolean =>
+  value === undefined || value === null || value === ''
 
 export const quoted = (value: unknown): string => truncate(JSON.stringify(value), 80)
 
-export const textIn = (value: unknown): string | null => (typeof value === 'string' && value !== '' ? value : null)
+export const textIn = (value: unknown): string | null =>
+  typeof value === 'string' && value !== '' ? value : null
 
 const isRecord = (value: unknown): value is RawRecord =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
@@ -85,7 +92,8 @@ const readBody = async (body: AsyncIterable<Uint8Array>): Promise<Buffer> => {
   let size = 0
   for await (const chunk of body) {
     size += chunk.length
-    if (size > MAX_BODY_BYTES) throw badResponse(`the response is larger than ${MAX_BODY_BYTES} bytes`)
+    if (size > MAX_BODY_BYTES)
+      throw badResponse(`the response is larger than ${MAX_BODY_BYTES} bytes`)
     chunks.push(chunk)
   }
   return Buffer.concat(chunks)
@@ -98,7 +106,10 @@ const parseBody = (body: Buffer): RawRecord | null =>
     return isRecord(value) ? value : {}
   })
 
-/** The SDK crashes on an error whose name or message isn't a string. It reports a body that isn't JSON by itself. */
+/**
+ * The SDK crashes on an error whose name or message isn't a string. It reports a body that isn't
+ * JSON by itself.
+ */
 const normalizedError = (body: Buffer, status: number): Buffer => {
   const error = parseBody(body)
   if (error === null) return body

@@ -1,11 +1,25 @@
 import { X509Certificate } from 'node:crypto'
 import { isIPv4, isIPv6 } from 'node:net'
 import { tryOrNull } from '../../common/errors.js'
-import { type ClusterId, type EniIp, isClusterId, isHsmId, type RegionName, type Sha256 } from '../../common/ids.js'
+import {
+  type ClusterId,
+  type EniIp,
+  isClusterId,
+  isHsmId,
+  type RegionName,
+  type Sha256,
+} from '../../common/ids.js'
 import { type Cluster, type Hsm, shortAddress } from '../cluster.js'
 import type { Place } from '../discovery/ports.js'
 import type { BackupRecord, ClusterBackup } from '../lineage/backup.js'
-import { badResponse, isMissing, quoted, type RawRecord, recordsIn, textIn } from './raw-response.js'
+import {
+  badResponse,
+  isMissing,
+  quoted,
+  type RawRecord,
+  recordsIn,
+  textIn,
+} from './raw-response.js'
 
 /**
  * Accepts any state, mode and HSM type, since AWS adds new ones.
@@ -43,14 +57,22 @@ const toHsm = (raw: RawRecord, clusterId: ClusterId): Hsm => {
 }
 
 /** IDs are validated because they become file names, arguments and lock keys. */
-const idIn = <Id extends string>(value: unknown, isId: (text: string) => text is Id, what: string): Id => {
+const idIn = <Id extends string>(
+  value: unknown,
+  isId: (text: string) => text is Id,
+  what: string,
+): Id => {
   if (typeof value === 'string' && isId(value)) return value
   if (isMissing(value)) throw badResponse(`${what} has no ID`)
   throw badResponse(`${what} has the invalid ID ${quoted(value)}`)
 }
 
 /** Addresses are normalized, because they are compared as text. */
-const addressIn = (value: unknown, isAddress: (text: string) => boolean, hsmId: string): EniIp | null => {
+const addressIn = (
+  value: unknown,
+  isAddress: (text: string) => boolean,
+  hsmId: string,
+): EniIp | null => {
   if (isMissing(value)) return null
   if (typeof value !== 'string' || !isAddress(value)) {
     throw badResponse(`${hsmId} has the invalid address ${quoted(value)}`)
@@ -59,14 +81,20 @@ const addressIn = (value: unknown, isAddress: (text: string) => boolean, hsmId: 
 }
 
 /** The API accepts a backup's ARN, and might return one. */
-const bareBackupId = (value: unknown): string | null => textIn(textIn(value)?.split('backup/').at(-1))
+const bareBackupId = (value: unknown): string | null =>
+  textIn(textIn(value)?.split('backup/').at(-1))
 
 /** Hashes the parsed certificate, so that whitespace doesn't matter. */
-const certificateIn = (certificates: unknown): Pick<Cluster, 'certificate' | 'certificateFingerprint'> => {
+const certificateIn = (
+  certificates: unknown,
+): Pick<Cluster, 'certificate' | 'certificateFingerprint'> => {
   const pem = textIn((certificates as RawRecord | null | undefined)?.['ClusterCertificate'])
   const parsed = pem === null ? null : tryOrNull(() => new X509Certificate(pem))
   if (pem === null || parsed === null) return { certificateFingerprint: null }
-  return { certificateFingerprint: parsed.fingerprint256.replaceAll(':', '').toLowerCase() as Sha256, certificate: pem }
+  return {
+    certificateFingerprint: parsed.fingerprint256.replaceAll(':', '').toLowerCase() as Sha256,
+    certificate: pem,
+  }
 }
 
 export const toBackupRecord = (raw: RawRecord, region: RegionName): BackupRecord => {
@@ -85,7 +113,10 @@ export const toBackupRecord = (raw: RawRecord, region: RegionName): BackupRecord
   }
 }
 
-export const toClusterBackup = (raw: RawRecord, { region, profile, roleArn }: Place): ClusterBackup => ({
+export const toClusterBackup = (
+  raw: RawRecord,
+  { region, profile, roleArn }: Place,
+): ClusterBackup => ({
   ...toBackupRecord(raw, region),
   profile,
   roleArn: roleArn ?? null,

@@ -5,7 +5,12 @@ import { type OperatorError, refusal } from '../../common/errors.js'
 import { groupBy } from '../../common/group-by.js'
 import { isRegionName, type RegionName } from '../../common/ids.js'
 import { type Cluster, showCluster } from '../cluster.js'
-import { type BackupRecord, backupKey, backupLookup, type ClusterBackup } from '../lineage/backup.js'
+import {
+  type BackupRecord,
+  backupKey,
+  backupLookup,
+  type ClusterBackup,
+} from '../lineage/backup.js'
 import { type Discovery, groupDiscovery } from './discovery.js'
 import type { BackupRecordCache, CloudHsmApi, DiscoveryScope, Place, PlaceApi } from './ports.js'
 import { type DiscoveryProblem, formatProblems, problemAdvice } from './region-problems.js'
@@ -38,7 +43,10 @@ const MAX_COPIES = 4
  * Asks all Regions of the scope at once, and groups their clusters into clones.
  * @throws {OperatorError} `NO_CREDENTIALS`; `DISCOVERY_FAILED` if no Region answered
  */
-export const discoverClusters = async ({ api, cache }: DiscoveryPorts, scope: DiscoveryScope): Promise<Discovery> => {
+export const discoverClusters = async (
+  { api, cache }: DiscoveryPorts,
+  scope: DiscoveryScope,
+): Promise<Discovery> => {
   const inScope = placesOf(scope, api.regions)
   const places = inScope.filter(({ region }) => !scope.without?.includes(region))
   const open: Open = (place) => api.open(place, scope.endpointUrl)
@@ -60,21 +68,37 @@ export const discoverClusters = async ({ api, cache }: DiscoveryPorts, scope: Di
   const discovery = groupDiscovery({ clusters, backups, asked, problems, ...narrowed })
   if (!scope.withEveryBackup) return discovery
   const listed = answers.flatMap(({ everyBackup }) => everyBackup)
-  return { ...discovery, everyBackup: [...groupBy(listed, backupKey).values()].map(([first]) => first) }
+  return {
+    ...discovery,
+    everyBackup: [...groupBy(listed, backupKey).values()].map(([first]) => first),
+  }
 }
 
-/** Regions that are newer than lockstep: those that AWS lists as enabled, and those that a backup was copied from. */
-const newPlaces = (answers: readonly Answer[], enabled: readonly RegionName[], scope: DiscoveryScope): Place[] => {
+/**
+ * Regions that are newer than lockstep: those that AWS lists as enabled, and those that a backup
+ * was copied from.
+ */
+const newPlaces = (
+  answers: readonly Answer[],
+  enabled: readonly RegionName[],
+  scope: DiscoveryScope,
+): Place[] => {
   const known = [...REGIONS, ...(scope.without ?? []), ...answers.map(({ place }) => place.region)]
-  const origins = answers.flatMap(({ backups }) => backups.flatMap(({ sourceRegion }) => sourceRegion ?? []))
-  const newer = [...enabled, ...origins.filter(isRegionName)].filter((region) => !known.includes(region))
+  const origins = answers.flatMap(({ backups }) =>
+    backups.flatMap(({ sourceRegion }) => sourceRegion ?? []),
+  )
+  const newer = [...enabled, ...origins.filter(isRegionName)].filter(
+    (region) => !known.includes(region),
+  )
   return placesOf(scope, newer).filter(({ region }) => newer.includes(region))
 }
 
 const narrowing = (places: readonly Place[]): Pick<Discovery, 'searchedOnly'> => {
   const regions = [...new Set(places.map(({ region }) => region))].sort()
   const partitions = regions.map(partitionOf)
-  const possible = REGIONS.filter((region) => hasCloudHsm(region) && partitions.includes(partitionOf(region)))
+  const possible = REGIONS.filter(
+    (region) => hasCloudHsm(region) && partitions.includes(partitionOf(region)),
+  )
   return possible.every((region) => regions.includes(region)) ? {} : { searchedOnly: regions }
 }
 
@@ -86,21 +110,34 @@ const askAll = (places: readonly Place[], open: Open, scope: DiscoveryScope): Pr
   }))
   const { needed } = scope
   if (needed === undefined) return Promise.all(requests.map(({ answer }) => answer))
-  const awaited = requests.filter(({ place }) => needed.regions.includes(place.region)).map(({ answer }) => answer)
+  const awaited = requests
+    .filter(({ place }) => needed.regions.includes(place.region))
+    .map(({ answer }) => answer)
   const deadline = Promise.allSettled(awaited).then(
     () => new Promise((resolve) => setTimeout(resolve, needed.graceMs).unref()),
   )
-  const late = new ApiFailure('unreachable', `gave up ${needed.graceMs / 1000} s after the other Regions`)
+  const late = new ApiFailure(
+    'unreachable',
+    `gave up ${needed.graceMs / 1000} s after the other Regions`,
+  )
   return Promise.all(
-    requests.map(({ place, answer }) => Promise.race([answer, deadline.then(() => failed(place, late))])),
+    requests.map(({ place, answer }) =>
+      Promise.race([answer, deadline.then(() => failed(place, late))]),
+    ),
   )
 }
 
-const askRegion = async (place: Place, open: Open, { withEveryBackup }: DiscoveryScope): Promise<Answer> => {
+const askRegion = async (
+  place: Place,
+  open: Open,
+  { withEveryBackup }: DiscoveryScope,
+): Promise<Answer> => {
   const region = await open(place)
   try {
     const clusters = await region.describeClusters()
-    const sourceIds = [...new Set(clusters.flatMap(({ sourceBackupId }) => sourceBackupId ?? []))].sort()
+    const sourceIds = [
+      ...new Set(clusters.flatMap(({ sourceBackupId }) => sourceBackupId ?? [])),
+    ].sort()
     let problem: DiscoveryProblem | undefined
     // The clusters count even if their backups can't be listed.
     const noteFailure = (error: unknown) => {
@@ -118,20 +155,35 @@ const askRegion = async (place: Place, open: Open, { withEveryBackup }: Discover
 }
 
 const failed = (place: Place, error: unknown): Answer => {
-  return { place, clusters: null, backups: [], everyBackup: [], problem: problemOf(place, 'DescribeClusters', error) }
+  return {
+    place,
+    clusters: null,
+    backups: [],
+    everyBackup: [],
+    problem: problemOf(place, 'DescribeClusters', error),
+  }
 }
 
-const problemOf = (place: Place, operation: DiscoveryProblem['operation'], error: unknown): DiscoveryProblem => {
+const problemOf = (
+  place: Place,
+  operation: DiscoveryProblem['operation'],
+  error: unknown,
+): DiscoveryProblem => {
   if (!(error instanceof ApiFailure)) throw error
   const { region, profile, named, roleArn } = place
   const { message, kind, advice } = error
-  const details = { ...(roleArn !== undefined && { roleArn }), ...(advice.length > 0 && { advice }) }
+  const details = {
+    ...(roleArn !== undefined && { roleArn }),
+    ...(advice.length > 0 && { advice }),
+  }
   return { region, profile, error: message, kind, operation, named, ...details }
 }
 
 /** Rejected credentials mean "Region not enabled" only if another Region accepted them. */
 const problemsOf = (answers: readonly Answer[]): readonly DiscoveryProblem[] => {
-  const accepted = new Set(answers.filter(({ clusters }) => clusters !== null).map(({ place }) => identityKey(place)))
+  const accepted = new Set(
+    answers.filter(({ clusters }) => clusters !== null).map(({ place }) => identityKey(place)),
+  )
   return answers.flatMap(({ place, problem }) => {
     const isDenied = problem?.kind === 'not-enabled' && !accepted.has(identityKey(place))
     return isDenied ? { ...problem, kind: 'denied' } : (problem ?? [])
@@ -146,10 +198,14 @@ const uniqueClusters = (clusters: readonly Cluster[]): Cluster[] =>
   })
 
 /**
- * Adds the originals of copied backups that don't lead to a listed cluster, since a copy may be a copy of a copy.
- * It asks only Regions that have answered, and ignores failures.
+ * Adds the originals of copied backups that don't lead to a listed cluster, since a copy may be a
+ * copy of a copy. It asks only Regions that have answered, and ignores failures.
  */
-const followCopies = async (answers: readonly Answer[], clusters: readonly Cluster[], open: Open) => {
+const followCopies = async (
+  answers: readonly Answer[],
+  clusters: readonly Cluster[],
+  open: Open,
+) => {
   const records = answers.flatMap(({ backups }) => backups)
   const follow = async (record: BackupRecord, from: Place, depth: number): Promise<void> => {
     const { sourceRegion, sourceBackup, sourceCluster } = record
@@ -168,11 +224,16 @@ const followCopies = async (answers: readonly Answer[], clusters: readonly Clust
       if (!(error instanceof ApiFailure)) throw error
     }
   }
-  await Promise.all(answers.flatMap(({ place, backups }) => backups.map((record) => follow(record, place, 0))))
+  await Promise.all(
+    answers.flatMap(({ place, backups }) => backups.map((record) => follow(record, place, 0))),
+  )
   return records
 }
 
-const withCached = async (cache: BackupRecordCache, live: readonly BackupRecord[]): Promise<BackupRecord[]> => {
+const withCached = async (
+  cache: BackupRecordCache,
+  live: readonly BackupRecord[],
+): Promise<BackupRecord[]> => {
   await cache.add(live)
   const liveKeys = new Set(live.map(backupKey))
   return [...live, ...(await cache.load()).filter((record) => !liveKeys.has(backupKey(record)))]
@@ -189,6 +250,8 @@ const noRegionAnswered = (problems: readonly DiscoveryProblem[]): OperatorError 
   }
   return refusal('DISCOVERY_FAILED', "can't list the clusters of any Region", [
     ...formatProblems(problems, 3).slice(0, 3),
-    ...(advice.length > 0 ? advice : ['Check that this host can reach AWS, and your proxy and endpoint settings.']),
+    ...(advice.length > 0
+      ? advice
+      : ['Check that this host can reach AWS, and your proxy and endpoint settings.']),
   ])
 }

@@ -1,10 +1,22 @@
 import { type OperatorError, refusal } from '../../common/errors.js'
 import type { RegionName } from '../../common/ids.js'
 import { cutShort, nearest } from '../../common/text.js'
-import { type Cluster, type ClusterRef, matchesRef, refOf, showCluster, showClusterRef } from '../cluster.js'
+import {
+  type Cluster,
+  type ClusterRef,
+  matchesRef,
+  refOf,
+  showCluster,
+  showClusterRef,
+} from '../cluster.js'
 import type { BackupRecord, ClusterBackup } from '../lineage/backup.js'
 import { type CloneGroups, groupClones } from '../lineage/group.js'
-import { type DiscoveryProblem, formatProblems, problemAdvice, unansweredIn } from './region-problems.js'
+import {
+  type DiscoveryProblem,
+  formatProblems,
+  problemAdvice,
+  unansweredIn,
+} from './region-problems.js'
 
 /** The clusters that AWS listed, grouped into clones. */
 export interface Discovery extends CloneGroups {

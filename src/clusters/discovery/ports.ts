@@ -35,7 +35,10 @@ export interface Place extends Identity {
   readonly named: boolean
 }
 
-/** The CloudHSM API of one place. Its methods throw only `ApiFailure`. Backups include those shared with the account. */
+/**
+ * The CloudHSM API of one place. Its methods throw only `ApiFailure`. Backups include those shared
+ * with the account.
+ */
 export interface PlaceApi {
   describeClusters(): Promise<readonly Cluster[]>
   /** Omits backups that AWS doesn't know. */
@@ -52,7 +55,10 @@ export interface CloudHsmApi {
    * @throws {ApiFailure}
    */
   open(place: Place, endpointUrl?: string): Promise<PlaceApi>
-  /** The Regions that the place's account has enabled. Empty if AWS doesn't say: the permission is optional. */
+  /**
+   * The Regions that the place's account has enabled. Empty if AWS doesn't say: the permission is
+   * optional.
+   */
   enabledRegions(place: Place, endpointUrl?: string): Promise<readonly RegionName[]>
 }
 

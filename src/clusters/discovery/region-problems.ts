@@ -22,12 +22,18 @@ export interface DiscoveryProblem {
 
 type WithProblems = Pick<Discovery, 'problems'>
 
-/** Whether part of the answer is missing. An opt-in Region that isn't enabled counts only if it was named. */
+/**
+ * Whether part of the answer is missing. An opt-in Region that isn't enabled counts only if it was
+ * named.
+ */
 export const isGap = ({ kind, named, region }: DiscoveryProblem): boolean =>
   kind !== 'not-enabled' || named || ALWAYS_ENABLED.test(region)
 
 /** The problems of the Regions whose clusters aren't known, or of `only` that Region. */
-export const unansweredIn = ({ problems }: WithProblems, only?: string): readonly DiscoveryProblem[] =>
+export const unansweredIn = (
+  { problems }: WithProblems,
+  only?: string,
+): readonly DiscoveryProblem[] =>
   problems
     .filter((problem) => isGap(problem) && problem.operation === 'DescribeClusters')
     .filter(({ region }) => only === undefined || region === only)
@@ -37,7 +43,8 @@ export const gapsIn = (discovery: WithProblems, only?: string): string[] =>
   formatProblems(unansweredIn(discovery, only))
 
 /**
- * One line for each cause, such as `eu-west-1 (profile prod) denied cloudhsm:DescribeClusters: AccessDenied…`.
+ * One line for each cause, such as `eu-west-1 (profile prod) denied cloudhsm:DescribeClusters:
+ * AccessDenied…`.
  * @param shown how many Regions a line names. Those that the operator named come first.
  */
 export const formatProblems = (problems: readonly DiscoveryProblem[], shown = 8): string[] => {
@@ -47,7 +54,9 @@ export const formatProblems = (problems: readonly DiscoveryProblem[], shown = 8)
   return [...groupBy(problems, causeOf).values()].map((alike) => {
     const [problem] = alike
     const { profile, roleArn, operation, kind, error } = problem
-    const regions = alike.toSorted((a, b) => Number(b.named) - Number(a.named)).map(({ region }) => region)
+    const regions = alike
+      .toSorted((a, b) => Number(b.named) - Number(a.named))
+      .map(({ region }) => region)
     const identity = [profile && `profile ${profile}`, roleArn].filter(Boolean).join(', ')
     const failure = operation === 'DescribeBackups' ? "didn't list backups" : FAILURES[kind]
     const outcome = lacksPermission(problem) ? `denied cloudhsm:${operation}` : failure
@@ -77,19 +86,27 @@ const lacksPermission = ({ kind, error }: DiscoveryProblem): boolean =>
 /** What to do about these problems, each step once. */
 export const problemAdvice = (problems: readonly DiscoveryProblem[]): readonly Advice[] => {
   const steps = problems.flatMap((problem) => problem.advice ?? adviceFor(problem))
-  return [...groupBy(steps, (step) => (typeof step === 'string' ? step : step.text)).values()].map(([step]) => step)
+  return [...groupBy(steps, (step) => (typeof step === 'string' ? step : step.text)).values()].map(
+    ([step]) => step,
+  )
 }
 
 const adviceFor = (problem: DiscoveryProblem): readonly Advice[] => {
   const { region, profile, operation, kind, error } = problem
-  if (lacksPermission(problem)) return [`Allow cloudhsm:${operation} in your IAM and service control policies.`]
+  if (lacksPermission(problem))
+    return [`Allow cloudhsm:${operation} in your IAM and service control policies.`]
   if (EXPIRED_KEYS.test(error)) {
-    return [`Renew ${profile === null ? 'your AWS credentials' : `the credentials of profile ${profile}`}.`]
+    return [
+      `Renew ${profile === null ? 'your AWS credentials' : `the credentials of profile ${profile}`}.`,
+    ]
   }
   if (kind !== 'not-enabled' && !UNKNOWN_KEYS.test(error)) return []
   const aws = (text: string, command: string) => awsCliAdvice(text, command, { profile })
   const checkKeys = aws('Check that AWS knows your credentials', 'sts get-caller-identity')
   if (ALWAYS_ENABLED.test(region)) return [checkKeys]
-  const checkRegion = aws('Check that the Region is enabled', `account get-region-opt-status --region-name ${region}`)
+  const checkRegion = aws(
+    'Check that the Region is enabled',
+    `account get-region-opt-status --region-name ${region}`,
+  )
   return kind === 'not-enabled' ? [checkRegion] : [checkRegion, checkKeys]
 }

@@ -23,7 +23,9 @@ export const placesOf = (scope: DiscoveryScope, allRegions: readonly RegionName[
 
 /** The profiles and roles of the scope, each once. */
 export const identitiesIn = (scope: DiscoveryScope): Identity[] => {
-  const identities = targetsOf(scope).map(({ regions: _, ...identity }) => [identityKey(identity), identity] as const)
+  const identities = targetsOf(scope).map(
+    ({ regions: _, ...identity }) => [identityKey(identity), identity] as const,
+  )
   return [...new Map(identities).values()]
 }
 
@@ -32,12 +34,16 @@ export const allRegionsFor = (scope: DiscoveryScope): Promise<RegionName[]> =>
   regionsToSearch(scope.clusterRegions ?? [], identitiesIn(scope))
 
 /** Adds the Regions and profiles that these clusters name. */
-export const scopeForClusters = (scope: DiscoveryScope, refs: readonly ClusterRef[]): DiscoveryScope => {
+export const scopeForClusters = (
+  scope: DiscoveryScope,
+  refs: readonly ClusterRef[],
+): DiscoveryScope => {
   const clusterRegions = unique(refs.flatMap(({ region }) => region ?? []))
   const regions = scope.regions.length === 0 ? [] : unique([...scope.regions, ...clusterRegions])
   const profiles = unique([...scope.profiles, ...refs.flatMap(({ profile }) => profile ?? [])])
   // Only an empty list of profiles implies the default credentials.
-  const losesDefault = scope.profiles.length === 0 && scope.targets.length === 0 && profiles.length > 0
+  const losesDefault =
+    scope.profiles.length === 0 && scope.targets.length === 0 && profiles.length > 0
   const needsDefault = losesDefault && refs.some(({ profile }) => profile === undefined)
   const targets = needsDefault ? [targetOf(scope, null)] : scope.targets
   return { ...scope, regions, clusterRegions, profiles, targets }
@@ -47,7 +53,10 @@ export const scopeForClusters = (scope: DiscoveryScope, refs: readonly ClusterRe
 const targetsOf = (scope: DiscoveryScope): readonly DiscoveryTarget[] => {
   const { profiles, roleArn, targets } = scope
   const usesDefault = profiles.length === 0 && (roleArn !== undefined || targets.length === 0)
-  return [...(usesDefault ? [null] : profiles).map((profile) => targetOf(scope, profile)), ...targets]
+  return [
+    ...(usesDefault ? [null] : profiles).map((profile) => targetOf(scope, profile)),
+    ...targets,
+  ]
 }
 
 const targetOf = ({ roleArn }: DiscoveryScope, profile: string | null): DiscoveryTarget => ({

@@ -20,8 +20,8 @@ const Stored = z.object({
 })
 
 /**
- * Keeps backup records after AWS has deleted the backups. If two runs write at once, a record may be lost until the
- * next run reads it from AWS again.
+ * Keeps backup records after AWS has deleted the backups. If two runs write at once, a record may
+ * be lost until the next run reads it from AWS again.
  */
 export class BackupRecordFile implements BackupRecordCache {
   readonly #path: string
@@ -37,7 +37,9 @@ export class BackupRecordFile implements BackupRecordCache {
 
   async add(records: readonly BackupRecord[]): Promise<void> {
     if (records.length === 0) return
-    const before = new Map((await this.load()).map((record) => [backupKey(record), formatLine(record)]))
+    const before = new Map(
+      (await this.load()).map((record) => [backupKey(record), formatLine(record)]),
+    )
     const after = new Map(before)
     for (const record of records) after.set(backupKey(record), formatLine(record))
     if ([...after].every(([key, text]) => before.get(key) === text)) return

@@ -12,7 +12,10 @@ export interface BackupRecord {
   readonly sourceRegion: string | null
   readonly sourceBackup: string | null
   readonly sourceCluster: string | null
-  /** `cached`: only an earlier run saw it. Backups expire, but the clusters created from them remain. */
+  /**
+   * `cached`: only an earlier run saw it. Backups expire, but the clusters created from them
+   * remain.
+   */
   readonly seen: 'live' | 'cached'
 }
 
@@ -28,9 +31,11 @@ export interface ClusterBackup extends BackupRecord {
 }
 
 /** The cluster that was backed up. A copy may name it in either field. */
-export const backedUpIn = ({ sourceCluster, clusterId }: BackupRecord): string | null => sourceCluster ?? clusterId
+export const backedUpIn = ({ sourceCluster, clusterId }: BackupRecord): string | null =>
+  sourceCluster ?? clusterId
 
-export const backupKey = ({ region, backupId }: { region: string; backupId: string }): string => `${region}/${backupId}`
+export const backupKey = ({ region, backupId }: { region: string; backupId: string }): string =>
+  `${region}/${backupId}`
 
 type BackupLookup = (region: string, backupId: string) => BackupRecord | undefined
 
@@ -53,12 +58,16 @@ export interface Origin {
 const MAX_CHAIN_LENGTH = 8
 
 /** Null if the cluster wasn't created from a backup, or if that backup isn't known. */
-export const originOf = ({ sourceBackupId, region }: Cluster, lookup: BackupLookup): Origin | null => {
+export const originOf = (
+  { sourceBackupId, region }: Cluster,
+  lookup: BackupLookup,
+): Origin | null => {
   let record = sourceBackupId === null ? undefined : lookup(region, sourceBackupId)
   let origin = null as Origin | null
   for (let length = 0; record !== undefined && length < MAX_CHAIN_LENGTH; length++) {
     const { sourceRegion, sourceBackup, seen } = record
-    const source = sourceRegion && sourceBackup ? { region: sourceRegion, backupId: sourceBackup } : undefined
+    const source =
+      sourceRegion && sourceBackup ? { region: sourceRegion, backupId: sourceBackup } : undefined
     const cached = seen === 'cached' || origin?.cached === true
     origin = { original: backupKey(source ?? record), parentId: backedUpIn(record), cached }
     record = source && lookup(source.region, source.backupId)

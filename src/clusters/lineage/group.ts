@@ -2,7 +2,10 @@ import type { ClusterId } from '../../common/ids.js'
 import type { Cluster } from '../cluster.js'
 import { type BackupRecord, backupLookup, type Origin, originOf } from './backup.js'
 
-/** 4: AWS shows it now. 3: it depends on a deleted cluster or an expired backup. 2: inferred. 0: unknown. */
+/**
+ * 4: AWS shows it now. 3: it depends on a deleted cluster or an expired backup. 2: inferred. 0:
+ * unknown.
+ */
 export type Certainty = 0 | 2 | 3 | 4
 
 /** Why two clusters are clones, or, if the kind starts with `different`, why they can't be. */
@@ -25,18 +28,25 @@ export const pairsOf = <Item>(items: readonly Item[]): [Item, Item][] =>
   items.flatMap((a, index) => items.slice(index + 1).map((b): [Item, Item] => [a, b]))
 
 /**
- * Everything that links two of the clusters directly, strongest first. Equal cluster certificates mean a shared backup
- * history. Sources: AWS CloudHSM User Guide on cloned clusters; KMS API, `CloudHsmClusterNotRelatedException`.
+ * Everything that links two of the clusters directly, strongest first. Equal cluster certificates
+ * mean a shared backup history. Sources: AWS CloudHSM User Guide on cloned clusters; KMS API,
+ * `CloudHsmClusterNotRelatedException`.
  */
-const cloneEvidence = (clusters: readonly Cluster[], records: readonly BackupRecord[]): CloneEvidence[] => {
+const cloneEvidence = (
+  clusters: readonly Cluster[],
+  records: readonly BackupRecord[],
+): CloneEvidence[] => {
   const lookup = backupLookup(records)
   const traced = clusters.map((cluster) => ({ ...cluster, origin: originOf(cluster, lookup) }))
   const isListed = (id: string | null) => clusters.some(({ clusterId }) => clusterId === id)
   return pairsOf(traced)
     .flatMap(([a, b]) =>
-      [sameCertificate(a, b), sameBackup(a, b, isListed), parentAndChild(a, b), parentAndChild(b, a)].flatMap((fact) =>
-        fact === null ? [] : [about(a, b, fact)],
-      ),
+      [
+        sameCertificate(a, b),
+        sameBackup(a, b, isListed),
+        parentAndChild(a, b),
+        parentAndChild(b, a),
+      ].flatMap((fact) => (fact === null ? [] : [about(a, b, fact)])),
     )
     .sort((a, b) => b.certainty - a.certainty)
 }
@@ -50,10 +60,18 @@ export const contradiction = (a: Cluster, b: Cluster): CloneEvidence | null => {
   }
   if (a.mode === null || b.mode === null || a.mode === b.mode) return null
   // A backup can only be restored in its own mode.
-  return about(a, b, { certainty: 4, kind: 'different-modes', detail: `different modes (${a.mode} and ${b.mode})` })
+  return about(a, b, {
+    certainty: 4,
+    kind: 'different-modes',
+    detail: `different modes (${a.mode} and ${b.mode})`,
+  })
 }
 
-const about = ({ clusterId: a }: Cluster, { clusterId: b }: Cluster, fact: Fact): CloneEvidence => ({
+const about = (
+  { clusterId: a }: Cluster,
+  { clusterId: b }: Cluster,
+  fact: Fact,
+): CloneEvidence => ({
   clusterIds: a < b ? [a, b] : [b, a],
   ...fact,
 })
@@ -63,15 +81,26 @@ const shorten = (sha256: string): string => sha256.slice(0, 12)
 
 type Traced = Cluster & { readonly origin: Origin | null }
 
-const sameCertificate = ({ certificateFingerprint: fingerprint }: Cluster, other: Cluster): Fact | null => {
+const sameCertificate = (
+  { certificateFingerprint: fingerprint }: Cluster,
+  other: Cluster,
+): Fact | null => {
   if (fingerprint === null || fingerprint !== other.certificateFingerprint) return null
   const detail = `same cluster certificate (SHA-256 ${shorten(fingerprint)})`
   return { certainty: 4, kind: 'equal-cluster-certificate', detail }
 }
 
-const sameBackup = (a: Traced, b: Traced, isListed: (clusterId: string | null) => boolean): Fact | null => {
+const sameBackup = (
+  a: Traced,
+  b: Traced,
+  isListed: (clusterId: string | null) => boolean,
+): Fact | null => {
   if (a.sourceBackupId !== null && a.sourceBackupId === b.sourceBackupId && a.region === b.region) {
-    return { certainty: 4, kind: 'same-source-backup', detail: `both were created from ${a.sourceBackupId}` }
+    return {
+      certainty: 4,
+      kind: 'same-source-backup',
+      detail: `both were created from ${a.sourceBackupId}`,
+    }
   }
   if (a.origin === null || b.origin === null) return null
   const { original, parentId } = a.origin
@@ -95,7 +124,10 @@ const lineage = (detail: string, certainty: Certainty, isCached: boolean): Fact 
 
 /** Clusters that are clones of each other, or one cluster without clones. */
 interface CloneFamily {
-  /** A key for scripts. It's made from the cluster certificate, so it stays the same if a clone is added. */
+  /**
+   * A key for scripts. It's made from the cluster certificate, so it stays the same if a clone is
+   * added.
+   */
   readonly family: string
   readonly clusterIds: readonly ClusterId[]
   readonly evidence: readonly CloneEvidence[]
@@ -113,17 +145,26 @@ export interface CloneGroups {
   readonly conflicts: readonly CloneConflict[]
 }
 
-export const familyOf = ({ families }: CloneGroups, clusterId: ClusterId): CloneFamily | undefined =>
-  families.find(({ clusterIds }) => clusterIds.includes(clusterId))
+export const familyOf = (
+  { families }: CloneGroups,
+  clusterId: ClusterId,
+): CloneFamily | undefined => families.find(({ clusterIds }) => clusterIds.includes(clusterId))
 
-/** Joins clusters by the strongest evidence first. A link that would join two contradicting clusters is a conflict. */
-export const groupClones = (clusters: readonly Cluster[], backups: readonly BackupRecord[]): CloneGroups => {
+/**
+ * Joins clusters by the strongest evidence first. A link that would join two contradicting clusters
+ * is a conflict.
+ */
+export const groupClones = (
+  clusters: readonly Cluster[],
+  backups: readonly BackupRecord[],
+): CloneGroups => {
   const groups = new Map(clusters.map((cluster) => [cluster.clusterId, [cluster]]))
   const links: CloneEvidence[] = []
   const conflicts: CloneConflict[] = []
   for (const link of cloneEvidence(clusters, backups)) {
     const [left = [], right = []] = link.clusterIds.map((clusterId) => groups.get(clusterId))
-    const [against] = left === right ? [] : left.flatMap((a) => right.flatMap((b) => contradiction(a, b) ?? []))
+    const [against] =
+      left === right ? [] : left.flatMap((a) => right.flatMap((b) => contradiction(a, b) ?? []))
     if (against !== undefined) {
       conflicts.push({ clusterIds: link.clusterIds, link, against })
       continue
@@ -140,10 +181,17 @@ export const groupClones = (clusters: readonly Cluster[], backups: readonly Back
   return { families: families.sort((a, b) => a.family.localeCompare(b.family, 'en')), conflicts }
 }
 
-/** Falls back to a cluster ID if the members have no certificate, or share it with a cluster in another mode. */
+/**
+ * Falls back to a cluster ID if the members have no certificate, or share it with a cluster in
+ * another mode.
+ */
 const keyOf = (members: readonly Cluster[], all: readonly Cluster[]): string | undefined => {
-  const [fingerprint] = members.flatMap(({ certificateFingerprint }) => certificateFingerprint ?? [])
-  const isShared = all.some((cluster) => cluster.certificateFingerprint === fingerprint && !members.includes(cluster))
+  const [fingerprint] = members.flatMap(
+    ({ certificateFingerprint }) => certificateFingerprint ?? [],
+  )
+  const isShared = all.some(
+    (cluster) => cluster.certificateFingerprint === fingerprint && !members.includes(cluster),
+  )
   if (fingerprint !== undefined && !isShared) return fingerprint.slice(0, 12)
   return members.map(({ clusterId }) => clusterId.replace('cluster-', '')).sort()[0]
 }

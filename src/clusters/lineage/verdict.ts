@@ -4,7 +4,14 @@ import { type Cluster, isDeleted, refOf, showCluster, showClusterRef } from '../
 import type { Discovery } from '../discovery/discovery.js'
 import { formatProblems, isGap } from '../discovery/region-problems.js'
 import { backupLookup, originOf } from './backup.js'
-import { type Certainty, type CloneEvidence, contradiction, familyOf, formatConflict, pairsOf } from './group.js'
+import {
+  type Certainty,
+  type CloneEvidence,
+  contradiction,
+  familyOf,
+  formatConflict,
+  pairsOf,
+} from './group.js'
 
 /** From the worst to the best. */
 const VERDICTS = ['not-a-clone', 'unknown', 'probably-clone', 'clone'] as const
@@ -25,13 +32,17 @@ export const judgeClones = (discovery: Discovery, clusters: readonly Cluster[]):
   return { ...worst, evidence: [...new Set(verdicts.flatMap(({ evidence }) => evidence))] }
 }
 
-/** `not-a-clone` needs different certificates or modes, or two clusters that weren't created from a backup. */
+/**
+ * `not-a-clone` needs different certificates or modes, or two clusters that weren't created from a
+ * backup.
+ */
 export const judgePair = (discovery: Discovery, a: Cluster, b: Cluster): CloneVerdict => {
   const isPair = ({ clusterIds }: Pick<CloneEvidence, 'clusterIds'>) =>
     clusterIds.includes(a.clusterId) && clusterIds.includes(b.clusterId)
   const conflicts = discovery.conflicts.filter(isPair).map(formatConflict)
   const against = contradiction(a, b)
-  if (against !== null) return { verdict: 'not-a-clone', certainty: 4, evidence: [against], doubts: conflicts }
+  if (against !== null)
+    return { verdict: 'not-a-clone', certainty: 4, evidence: [against], doubts: conflicts }
 
   const noCertificate = [a, b]
     .filter(({ certificateFingerprint }) => certificateFingerprint === null)
@@ -47,7 +58,11 @@ export const judgePair = (discovery: Discovery, a: Cluster, b: Cluster): CloneVe
   }
 
   const gaps = formatProblems(discovery.problems.filter(isGap))
-  const doubts = [...conflicts, ...noCertificate, ...[a, b].flatMap((cluster) => originDoubts(discovery, cluster))]
+  const doubts = [
+    ...conflicts,
+    ...noCertificate,
+    ...[a, b].flatMap((cluster) => originDoubts(discovery, cluster)),
+  ]
   if (a.sourceBackupId === null && b.sourceBackupId === null && gaps.length === 0) {
     const reason = 'neither cluster was created from a backup'
     return { verdict: 'not-a-clone', certainty: 3, evidence: [], doubts: [reason, ...doubts] }
@@ -58,8 +73,11 @@ export const judgePair = (discovery: Discovery, a: Cluster, b: Cluster): CloneVe
 const originDoubts = ({ clusters, backups }: Discovery, cluster: Cluster): string[] => {
   const { clusterId, sourceBackupId } = cluster
   const origin = originOf(cluster, backupLookup(backups))
-  if (sourceBackupId === null || clusters.some((listed) => listed.clusterId === origin?.parentId)) return []
-  const source = origin?.parentId ? `a backup of ${origin.parentId}` : (origin?.original ?? sourceBackupId)
+  if (sourceBackupId === null || clusters.some((listed) => listed.clusterId === origin?.parentId))
+    return []
+  const source = origin?.parentId
+    ? `a backup of ${origin.parentId}`
+    : (origin?.original ?? sourceBackupId)
   return [`${clusterId} was created from ${source}, which AWS didn't list`]
 }
 
@@ -82,12 +100,18 @@ export const checkClones = (
     const refs = [source, other].map(refOf).map(showClusterRef)
     const next = [{ text: 'See why', command: `lockstep clusters verify ${refs.join(' ')}` }]
     if (certainty === 4) throw refusal('NOT_A_CLONE', `${pair} aren't clones`, next)
-    if (unverified === 'refuse') throw refusal('CLONE_NOT_VERIFIED', `can't verify that ${pair} are clones`, next)
-    return [`Can't verify that ${showCluster(source)} and ${showCluster(other)} are clones: ${doubts.join('; ')}`]
+    if (unverified === 'refuse')
+      throw refusal('CLONE_NOT_VERIFIED', `can't verify that ${pair} are clones`, next)
+    return [
+      `Can't verify that ${showCluster(source)} and ${showCluster(other)} are clones: ${doubts.join('; ')}`,
+    ]
   })
 
 /** The clones of these clusters that aren't among them. */
-export const otherClones = (discovery: Discovery, named: readonly { clusterId: ClusterId }[]): readonly Cluster[] => {
+export const otherClones = (
+  discovery: Discovery,
+  named: readonly { clusterId: ClusterId }[],
+): readonly Cluster[] => {
   const namedIds = named.map(({ clusterId }) => clusterId)
   const cloneIds = namedIds.flatMap((clusterId) => familyOf(discovery, clusterId)?.clusterIds ?? [])
   return discovery.clusters

@@ -13,14 +13,19 @@ export default class ClustersList extends BaseCommand {
   static override summary = 'Find your clusters and their clones.'
   static override description = "Searches all Regions, and names those that don't answer."
   static exitCodes = { 0: 'complete', 3: 'no Region answered', 6: 'incomplete or conflicting' }
-  static override examples = ['lockstep clusters list', 'lockstep clusters list --profile prod --profile standby']
+  static override examples = [
+    'lockstep clusters list',
+    'lockstep clusters list --profile prod --profile standby',
+  ]
   static override flags = flagsOf('clusters list')
 
   async run() {
     const { flags } = await this.parse(ClustersList)
     const discovery = await discover(flags)
     const { clusters, families, backups, problems, conflicts, asked } = discovery
-    this.log([...renderClusters(discovery, this.output.verbose), renderSearched(discovery)].join('\n'))
+    this.log(
+      [...renderClusters(discovery, this.output.verbose), renderSearched(discovery)].join('\n'),
+    )
     for (const text of renderProblems(discovery)) this.note(text)
     this.log(this.#nextStep(clusters.length))
     if (problems.some(isGap) || conflicts.length > 0) process.exitCode = EXIT.issues

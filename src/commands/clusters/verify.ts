@@ -19,7 +19,8 @@ const EXIT_CODES = {
 
 export default class ClustersVerify extends BaseCommand {
   static override summary = 'Check that clusters are clones, and show why.'
-  static override description = 'Compares their cluster certificates and the backups they were created from.'
+  static override description =
+    'Compares their cluster certificates and the backups they were created from.'
   static exitCodes = { 0: 'clones', 3: "can't verify", 6: 'not clones' }
   static override examples = [
     'lockstep clusters verify payments',
@@ -28,7 +29,11 @@ export default class ClustersVerify extends BaseCommand {
   // oclif has no repeatable argument, so further clusters arrive in `argv`.
   static override strict = false
   static override args = {
-    cluster: Args.string({ description: 'Two or more clusters, or a family', required: true, ignoreStdin: true }),
+    cluster: Args.string({
+      description: 'Two or more clusters, or a family',
+      required: true,
+      ignoreStdin: true,
+    }),
   }
   static override flags = flagsOf('clusters verify')
 
@@ -40,7 +45,9 @@ export default class ClustersVerify extends BaseCommand {
   async run() {
     const { argv, flags } = await this.parse(ClustersVerify)
     const words = argv.map(String)
-    const refs = parseClusterRefs(this.family === null ? words : [...clusterTextsOf(this.family), ...words.slice(1)])
+    const refs = parseClusterRefs(
+      this.family === null ? words : [...clusterTextsOf(this.family), ...words.slice(1)],
+    )
     const list = formatCommand({ ...this.line, family: null }, 'clusters list')
     if (refs.length < 2) {
       const next = [{ text: 'Name a second cluster. To find its clones', command: list }]
@@ -51,10 +58,17 @@ export default class ClustersVerify extends BaseCommand {
     const answer = judgeClones(discovery, clusters)
     process.exitCode = EXIT_CODES[answer.verdict]
     const areClones = process.exitCode === EXIT.done
-    this.log(renderVerdict(clusters, answer, areClones ? otherClones(discovery, clusters) : []).join('\n'))
+    this.log(
+      renderVerdict(clusters, answer, areClones ? otherClones(discovery, clusters) : []).join('\n'),
+    )
     for (const text of renderProblems(discovery)) this.note(text)
     if (!areClones) this.log(`See which clusters are clones:\n  ${list}`)
-    else if (this.family !== null) this.log(`Check this host and every HSM:\n  ${formatCommand(this.line, 'doctor')}`)
-    return { ...answer, clusterIds: clusters.map(({ clusterId }) => clusterId), problems: discovery.problems }
+    else if (this.family !== null)
+      this.log(`Check this host and every HSM:\n  ${formatCommand(this.line, 'doctor')}`)
+    return {
+      ...answer,
+      clusterIds: clusters.map(({ clusterId }) => clusterId),
+      problems: discovery.problems,
+    }
   }
 }

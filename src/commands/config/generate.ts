@@ -13,7 +13,11 @@ import { noteWorkDone } from '../../host/terminal/output.js'
 export default class ConfigGenerate extends BaseCommand {
   static override summary = 'Write the merged client config of cloned clusters.'
   static override description = 'An existing file keeps its settings; its HSMs are updated.'
-  static exitCodes = { 0: 'written or up to date', 3: 'nothing written', 6: '--check found differences' }
+  static exitCodes = {
+    0: 'written or up to date',
+    3: 'nothing written',
+    6: '--check found differences',
+  }
   static override examples = [
     'lockstep config generate payments --out merged.cfg',
     'lockstep config generate payments --out /opt/cloudhsm/etc/cloudhsm-cli.cfg --check',
@@ -29,7 +33,12 @@ export default class ConfigGenerate extends BaseCommand {
     const toFile = [{ text: 'Name the file', flags: { out: 'merged.cfg' } }]
     if (path === '-' && check) throw usageError('USAGE', '--check needs a file', toFile)
     const file = path === '-' ? null : await openConfigFile(path)
-    const request = { named, existing: file?.config ?? null, utility, skipInactive: flags['skip-inactive'] }
+    const request = {
+      named,
+      existing: file?.config ?? null,
+      utility,
+      skipInactive: flags['skip-inactive'],
+    }
     const discovery = await discover(flags, named)
     const { config, ...found } = generateConfig(discovery, request)
     for (const warning of found.warnings) this.note(`Warning: ${warning}`)

@@ -13,9 +13,13 @@ import { noteWorkDone } from '../../host/terminal/output.js'
 
 export default class FamiliesInit extends BaseCommand {
   static override summary = 'Write lockstep.yaml from the clusters that AWS lists.'
-  static override description = 'Each group of clones becomes a family. An existing file is never replaced.'
+  static override description =
+    'Each group of clones becomes a family. An existing file is never replaced.'
   static exitCodes = { 0: 'written', 2: "can't write it", 3: 'no clusters found' }
-  static override examples = ['lockstep families init', 'lockstep families init payments --user CU:app_crypto']
+  static override examples = [
+    'lockstep families init',
+    'lockstep families init payments --user CU:app_crypto',
+  ]
   static override args = {
     name: Args.string({ description: 'Name for the family, instead of main', ignoreStdin: true }),
   }
@@ -23,7 +27,11 @@ export default class FamiliesInit extends BaseCommand {
 
   async run() {
     const { args, flags } = await this.parse(FamiliesInit)
-    const [path, name, settings] = [flags.file ?? FAMILIES_FILE, args.name ?? 'main', this.typed as Settings]
+    const [path, name, settings] = [
+      flags.file ?? FAMILIES_FILE,
+      args.name ?? 'main',
+      this.typed as Settings,
+    ]
     const { checkNewFile, familiesIn, firstSteps, hasHsms, writeNewFile } = await import(
       '../../cli/families/new-file.js'
     )
@@ -34,16 +42,25 @@ export default class FamiliesInit extends BaseCommand {
     const searched = renderSearched(discovery)
     for (const text of renderProblems(discovery)) this.note(text)
     if (first === undefined) {
-      const list = { text: 'See what AWS lists', command: formatCommand(this.line, 'clusters list') }
+      const list = {
+        text: 'See what AWS lists',
+        command: formatCommand(this.line, 'clusters list'),
+      }
       throw refusal('NO_CLUSTERS', 'found no cluster that has an HSM', [searched, list])
     }
     const schema = await writeNewFile(path, families, settings)
     noteWorkDone()
     const empty = discovery.clusters.filter((cluster) => !hasHsms(cluster) && !isDeleted(cluster))
-    const notes = [...empty.map((cluster) => `${showCluster(cluster)} has no HSMs, and isn't included.`), searched]
+    const notes = [
+      ...empty.map((cluster) => `${showCluster(cluster)} has no HSMs, and isn't included.`),
+      searched,
+    ]
     const next = firstSteps(path, first.name, flags.user !== undefined)
     this.log(renderNewFile(path, families, notes, next))
-    const written = families.map(({ name, clusters }) => ({ name, clusters: clusters.map(showCluster) }))
+    const written = families.map(({ name, clusters }) => ({
+      name,
+      clusters: clusters.map(showCluster),
+    }))
     return { path, schema, families: written, problems: discovery.problems, next }
   }
 }

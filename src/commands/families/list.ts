@@ -6,8 +6,14 @@ import { EXIT } from '../../common/errors.js'
 
 export default class FamiliesList extends BaseCommand {
   static override summary = 'List the families in lockstep.yaml, and what is due.'
-  static override description = `Checks the file, and compares "every" with the age of the passwords in each store.`
-  static exitCodes = { 0: 'nothing due', 2: 'file missing or wrong', 3: 'not known', 6: 'something due' }
+  static override description =
+    `Checks the file, and compares "every" with the age of the passwords in each store.`
+  static exitCodes = {
+    0: 'nothing due',
+    2: 'file missing or wrong',
+    3: 'not known',
+    6: 'something due',
+  }
   static override examples = ['lockstep families list', 'lockstep families list --due --json']
   static override flags = flagsOf('families list')
 

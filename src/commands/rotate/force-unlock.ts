@@ -12,7 +12,8 @@ import { journalDirectory } from '../../rotation/journal/journal-directory.js'
 
 export default class RotateForceUnlock extends BaseCommand {
   static override summary = 'Remove the locks that a killed rotation left in the lock table.'
-  static override description = "Use it if you can't wait the few minutes until they expire, or if an item is damaged."
+  static override description =
+    "Use it if you can't wait the few minutes until they expire, or if an item is damaged."
   static exitCodes = { 0: 'unlocked', 3: 'declined', 5: 'still running' }
   static override examples = [
     'lockstep rotate force-unlock payments',
@@ -34,8 +35,13 @@ export default class RotateForceUnlock extends BaseCommand {
       clusterIds,
       confirm: async (question) => flags.yes || confirm(question),
     })
-    const where = table === undefined ? 'on this host. To check a lock table, add --lock.' : `in ${table}`
-    this.log(removed.length === 0 ? `Found no lock to remove ${where}` : `Unlocked ${removed.join(', ')} ${where}`)
+    const where =
+      table === undefined ? 'on this host. To check a lock table, add --lock.' : `in ${table}`
+    this.log(
+      removed.length === 0
+        ? `Found no lock to remove ${where}`
+        : `Unlocked ${removed.join(', ')} ${where}`,
+    )
     return { rotationId, removed }
   }
 }

@@ -10,7 +10,8 @@ import { journalDirectory } from '../../rotation/journal/journal-directory.js'
 
 export default class RotateList extends BaseCommand {
   static override summary = 'List the rotations that ran on this host.'
-  static override description = "Reads this host's journals, so it doesn't show what other hosts did."
+  static override description =
+    "Reads this host's journals, so it doesn't show what other hosts did."
   static exitCodes = { 0: 'listed', 6: 'a journal is unreadable' }
   static override examples = ['lockstep rotate list']
   static override flags = flagsOf('rotate list')
@@ -20,7 +21,9 @@ export default class RotateList extends BaseCommand {
     const journals = journalDirectory()
     // The locks first: a run writes its last entry before it releases them.
     const locks = await (await rotationLocks()).find()
-    const running = locks.filter(({ process }) => process === 'runs').map(({ holder }) => holder?.rotationId)
+    const running = locks
+      .filter(({ process }) => process === 'runs')
+      .map(({ holder }) => holder?.rotationId)
     const rotations = []
     const unreadable = []
     for (const rotationId of await journals.list()) {
@@ -40,7 +43,9 @@ export default class RotateList extends BaseCommand {
     const paused = rotations.findLast(({ outcome }) => outcome === 'paused')
     if (paused !== undefined) {
       const command = `lockstep rotate status --rotation ${paused.rotationId}`
-      this.log(`This is what this host knows. Another host may have finished since. To check:\n  ${command}`)
+      this.log(
+        `This is what this host knows. Another host may have finished since. To check:\n  ${command}`,
+      )
     }
     for (const { error } of unreadable) this.note(renderWarning(error))
     if (unreadable.length > 0) process.exitCode = EXIT.issues
@@ -53,7 +58,13 @@ const briefOf = ({ hsmUsers: _hsmUsers, problems, ...brief }: Summary) => ({
   code: problems[0]?.code ?? null,
 })
 
-const rowOf = ({ rotationId, family, users, outcome, code }: ReturnType<typeof briefOf>): string[] => [
+const rowOf = ({
+  rotationId,
+  family,
+  users,
+  outcome,
+  code,
+}: ReturnType<typeof briefOf>): string[] => [
   rotationId,
   family ?? '-',
   users.length === 1 ? `${users[0]}` : `${users.length} users`,

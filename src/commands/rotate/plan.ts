@@ -12,7 +12,8 @@ import type { Plan } from '../../rotation/record/plan.js'
 
 export default class RotatePlan extends BaseCommand {
   static override summary = 'Show what a rotation would do, or save it for review.'
-  static override description = 'Needs no password. rotate start --plan FILE carries out a saved plan.'
+  static override description =
+    'Needs no password. rotate start --plan FILE carries out a saved plan.'
   static exitCodes = { 0: 'planned', 3: "couldn't start" }
   static override examples = [
     'lockstep rotate plan payments --out plan.json',
@@ -38,7 +39,10 @@ export default class RotatePlan extends BaseCommand {
     const result = { ...document, plan }
     const text =
       format === 'markdown'
-        ? renderRunbook(plan, { admins: adminNames(flags.admin, plan), locations: invocation.locations })
+        ? renderRunbook(plan, {
+            admins: adminNames(flags.admin, plan),
+            locations: invocation.locations,
+          })
         : JSON.stringify(result, null, 2)
     if (path !== undefined) await writeOut(path, `${text.trimEnd()}\n`, { mode: 0o644 })
     if (format && path === undefined) this.logRaw(text)
@@ -54,7 +58,8 @@ const adminNames = (texts: readonly string[] = [], { clusters }: Plan) => {
   return new Map(
     clusters.flatMap(({ clusterId }) => {
       const admin =
-        admins.find(({ cluster }) => cluster?.clusterId === clusterId) ?? admins.find(({ cluster }) => !cluster)
+        admins.find(({ cluster }) => cluster?.clusterId === clusterId) ??
+        admins.find(({ cluster }) => !cluster)
       return admin === undefined ? [] : [[clusterId, admin.value.name] as const]
     }),
   )

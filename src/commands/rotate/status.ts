@@ -31,13 +31,21 @@ export default class RotateStatus extends ExistingRotationCommand {
       this.note(`Warning: ${journal.journalWarning}`)
     if (!storeCompared && summary.outcome !== 'running') {
       const text = "The store wasn't read, so only this host's journal says this. To check"
-      const command = flags.store && formatCommand(line, 'rotate status', line.family ? {} : { store: flags.store })
+      const command =
+        flags.store &&
+        formatCommand(line, 'rotate status', line.family ? {} : { store: flags.store })
       this.note(command ? `${text}:\n  ${command}` : `${text}, add --store.`)
     }
     const document = showRotation(this.output, summary, flags)
     const { owner } = state.record
-    if (!hasRun(state, owner) && summary.endedAt === null && summary.hsmUsers.some((row) => row.state === 'unknown')) {
-      this.note(`The journal on ${owner.host} has the logins. If that host is up, run status there.`)
+    if (
+      !hasRun(state, owner) &&
+      summary.endedAt === null &&
+      summary.hsmUsers.some((row) => row.state === 'unknown')
+    ) {
+      this.note(
+        `The journal on ${owner.host} has the logins. If that host is up, run status there.`,
+      )
     }
     return { ...document, ...journal }
   }

@@ -19,7 +19,8 @@ const SHOWN = 10
 
 export default class UsersDrift extends BaseCommand {
   static override summary = 'Find users that differ between HSMs, and show how to fix them.'
-  static override description = `Finds users that are missing or locked, or differ in role, MFA or quorum key.
+  static override description =
+    `Finds users that are missing or locked, or differ in role, MFA or quorum key.
 Needs no login, so it doesn't compare passwords.`
   static exitCodes = { 0: 'no differences', 3: "some didn't answer", 6: 'differences' }
   static override examples = ['lockstep users drift payments']
@@ -44,12 +45,16 @@ Needs no login, so it doesn't compare passwords.`
 
     if (lists.length > 0) {
       const shown = verbose ? differences : differences.slice(0, SHOWN)
-      for (const { message, next } of shown) this.log([paint('warning', message), ...renderNext(next)].join('\n'))
+      for (const { message, next } of shown)
+        this.log([paint('warning', message), ...renderNext(next)].join('\n'))
       if (shown.length < found.length) {
-        this.log(`See ${found.length - SHOWN} more:\n  ${formatCommand(this.line, 'users drift', { verbose: true })}`)
+        this.log(
+          `See ${found.length - SHOWN} more:\n  ${formatCommand(this.line, 'users drift', { verbose: true })}`,
+        )
       }
       if (found.length === 0) this.log(renderNoDrift(visited))
-      if (verbose || problems.length > 0) this.log(renderClusters(visited, formatUserCount, verbose).join('\n'))
+      if (verbose || problems.length > 0)
+        this.log(renderClusters(visited, formatUserCount, verbose).join('\n'))
       const count = found.length === 0 ? '' : `${counted(found.length, 'difference')}. `
       this.log(renderNext([passwordStep(count, { differences: found, lists }, context)]).join('\n'))
     }

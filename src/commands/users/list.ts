@@ -22,8 +22,16 @@ export default class UsersList extends BaseCommand {
     const visited = await listUsers(await listedHsms(flags, this.output.note))
     const lists = visited.results
     if (lists.length > 0 && !this.jsonEnabled()) {
-      this.log(`${counted(distinctUsers(lists).length, 'user')} on ${counted(countHsms(lists), 'HSM')}`)
-      this.log([...renderClusters(visited, formatUserCount, this.output.verbose), '', renderUsers(lists)].join('\n'))
+      this.log(
+        `${counted(distinctUsers(lists).length, 'user')} on ${counted(countHsms(lists), 'HSM')}`,
+      )
+      this.log(
+        [
+          ...renderClusters(visited, formatUserCount, this.output.verbose),
+          '',
+          renderUsers(lists),
+        ].join('\n'),
+      )
       if (findDrift(lists, Number.POSITIVE_INFINITY).length > 0) {
         this.log(`\nSee how to fix the differences:\n  ${formatCommand(this.line, 'users drift')}`)
       }

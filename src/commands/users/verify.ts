@@ -21,7 +21,9 @@ export default class UsersVerify extends BaseCommand {
   static override description = `A wrong password counts as one failed login on each HSM.
 Skips a user that has MFA or is close to being locked.`
   static exitCodes = { 0: 'all accept it', 3: "some didn't answer", 6: 'not verified everywhere' }
-  static override examples = ['lockstep users verify payments --user CU:app_crypto --password prompt']
+  static override examples = [
+    'lockstep users verify payments --user CU:app_crypto --password prompt',
+  ]
   static override args = familyArg
   static override flags = flagsOf('users verify')
 
@@ -38,14 +40,27 @@ Skips a user that has MFA or is close to being locked.`
     const password = await secretSource().resolve(form, use)
     requireTypable(password, userKey(user))
 
-    const gate = new LoginGate(failedLogins, { lockoutLimit: flags['lockout-limit'], now: clock.now })
+    const gate = new LoginGate(failedLogins, {
+      lockoutLimit: flags['lockout-limit'],
+      now: clock.now,
+    })
     const verdicts = await verifyPassword(hsms, { user, password }, gate)
     const { results } = verdicts
-    const next = adviseOnVerdicts(user, results, { line: this.line, family: this.family, utility: hsms.client.utility })
+    const next = adviseOnVerdicts(user, results, {
+      line: this.line,
+      family: this.family,
+      utility: hsms.client.utility,
+    })
     if (results.some(({ result }) => result !== 'accepted')) process.exitCode = EXIT.issues
 
-    if (results.length > 0) this.log([...renderVerdicts(user, verdicts, verbose), ...renderNext(next)].join('\n'))
+    if (results.length > 0)
+      this.log([...renderVerdicts(user, verdicts, verbose), ...renderNext(next)].join('\n'))
     const logins = results.map(({ target, ...verdict }) => ({ ...whereOf(target), ...verdict }))
-    return { user: userKey(user), logins, next, error: reportProblems(verdicts.problems, this.output) }
+    return {
+      user: userKey(user),
+      logins,
+      next,
+      error: reportProblems(verdicts.problems, this.output),
+    }
   }
 }

@@ -19,12 +19,21 @@ interface ExternalProblem {
 }
 
 /**
- * What stops a rotation, as plain facts. `problem-schema.ts` lists them. The sentences and next commands are in
- * `cli/advice`.
+ * What stops a rotation, as plain facts. `problem-schema.ts` lists them. The sentences and next
+ * commands are in `cli/advice`.
  */
-export type Problem = TargetProblem | AdminProblem | UserProblem | AlternateProblem | StoreProblem | RunProblem
+export type Problem =
+  | TargetProblem
+  | AdminProblem
+  | UserProblem
+  | AlternateProblem
+  | StoreProblem
+  | RunProblem
 
-/** A problem without the facts that would become a command of their own. Others can write what this is kept in. */
+/**
+ * A problem without the facts that would become a command of their own. Others can write what this
+ * is kept in.
+ */
 export const withoutCommands = (problem: Problem): Problem => {
   if (problem.code === 'EXTERNAL') return { ...problem, cause: { ...problem.cause, next: [] } }
   if (problem.code === 'KEYS_NOT_SHARED') return { ...problem, keys: [] }
@@ -32,7 +41,15 @@ export const withoutCommands = (problem: Problem): Problem => {
   return problem
 }
 
-const NO_TEXT = { detail: '', transcript: '', state: '', field: '', version: '', approvers: [], attributes: [] }
+const NO_TEXT = {
+  detail: '',
+  transcript: '',
+  state: '',
+  field: '',
+  version: '',
+  approvers: [],
+  attributes: [],
+}
 
 /** A problem as a record keeps it: codes and IDs. Its advice must work without the rest. */
 export const withoutText = (original: Problem): Problem => {
@@ -60,6 +77,8 @@ export class ProblemError extends Error {
 
 /** Throws if there is any problem. */
 export const stopAt = (problems: readonly Problem[]): void => {
-  const [first, ...others] = new Map(problems.map((problem) => [JSON.stringify(problem), problem])).values()
+  const [first, ...others] = new Map(
+    problems.map((problem) => [JSON.stringify(problem), problem]),
+  ).values()
   if (first !== undefined) throw new ProblemError(first, others)
 }

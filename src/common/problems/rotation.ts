@@ -12,8 +12,8 @@ import {
 } from '../schemas.js'
 import { STAGES } from '../stages.js'
 
-// Every reason to stop, as a code with facts. The types of `problem.ts` come from here, and so do the checks of the
-// problems in a record or a journal.
+// Every reason to stop, as a code with facts. The types of `problem.ts` come from here, and so do
+// the checks of the problems in a record or a journal.
 
 /** The hooks, by the names of their flags. */
 export const HOOKS = ['before-change', 'after-change'] as const
@@ -24,22 +24,35 @@ export const whereSchema = z.strictObject({
   hsmIds: listOf(hsmIdSchema),
 })
 
-const of = <const Code extends string, Facts extends z.ZodRawShape>(codes: readonly Code[], facts: Facts) =>
-  z.strictObject({ code: z.enum(codes), ...facts })
+const of = <const Code extends string, Facts extends z.ZodRawShape>(
+  codes: readonly Code[],
+  facts: Facts,
+) => z.strictObject({ code: z.enum(codes), ...facts })
 
-const at = <const Code extends string, Facts extends z.ZodRawShape>(codes: readonly Code[], facts: Facts) =>
-  of(codes, { where: whereSchema, ...facts })
+const at = <const Code extends string, Facts extends z.ZodRawShape>(
+  codes: readonly Code[],
+  facts: Facts,
+) => of(codes, { where: whereSchema, ...facts })
 
-/** Words of AWS, a utility or a signer. They are shown, but are never part of a command. A record has none. */
+/**
+ * Words of AWS, a utility or a signer. They are shown, but are never part of a command. A record
+ * has none.
+ */
 const text = z.string()
 const name = z.string().regex(/^\w{1,31}$/)
 const count = z.int().min(0)
 /** In the preflight of a start: whether the store has a current password of the user. */
 const stored = z.boolean().optional()
 
-/** A target can't be used. `--skip` continues without it. `where.hsmIds` is empty if only the cluster can be named. */
+/**
+ * A target can't be used. `--skip` continues without it. `where.hsmIds` is empty if only the
+ * cluster can be named.
+ */
 export const TARGET_PROBLEMS = [
-  at(['REGION_NOT_RESPONDING', 'HSM_UNREACHABLE', 'HSM_NOT_RESPONDING', 'HSM_BUSY', 'HSMS_CHANGED'], { detail: text }),
+  at(
+    ['REGION_NOT_RESPONDING', 'HSM_UNREACHABLE', 'HSM_NOT_RESPONDING', 'HSM_BUSY', 'HSMS_CHANGED'],
+    { detail: text },
+  ),
   at(['CLUSTER_NOT_FOUND'], {}),
   /** `state` is AWS's word, or `without HSMs`. */
   at(['CLUSTER_NOT_ACTIVE', 'HSM_NOT_ACTIVE'], { state: text }),
@@ -50,14 +63,22 @@ export const ADMIN_PROBLEMS = [
   at(['ADMIN_NOT_FOUND', 'ADMIN_NEEDS_MFA'], { admin: name }),
   /** `at` is the time of an earlier run's failed login, or null if this run made it. */
   at(['ADMIN_LOGIN_FAILED'], { admin: name, at: timeSchema.nullable() }),
-  /** `failures` includes `unanswered` logins, which may have failed. A limit of `failures + 3` allows one more. */
+  /**
+   * `failures` includes `unanswered` logins, which may have failed. A limit of `failures + 3`
+   * allows one more.
+   */
   at(['LOCKOUT_RISK'], { user, isAdmin: z.boolean(), failures: count, unanswered: count, stored }),
   at(['QUORUM_REQUIRED'], { needed: count, approvers: listOf(text) }),
   at(['NOT_APPROVED'], { detail: text }),
 ] as const
 
 /** `owner` and `shareWith` are names of crypto users. */
-export const unsharedKeySchema = z.strictObject({ reference: text, label: text, owner: text, shareWith: text })
+export const unsharedKeySchema = z.strictObject({
+  reference: text,
+  label: text,
+  owner: text,
+  shareWith: text,
+})
 
 /** Only with `--alternate`, or with a secret that was used that way. */
 export const ALTERNATE_PROBLEMS = [
@@ -94,7 +115,10 @@ export const STORE_PROBLEMS = [
   /** A start needs `--current-password`, or `--no-rollback` unless two users alternate. */
   of(['OLD_PASSWORD_UNKNOWN'], { user, alternate: z.boolean().optional() }),
   of(['NEW_PASSWORD_MISSING'], { user }),
-  /** `version` is `current` or the ID that `--new-password` names, or `old` or `new` during a rotation. */
+  /**
+   * `version` is `current` or the ID that `--new-password` names, or `old` or `new` during a
+   * rotation.
+   */
   of(['PASSWORD_NOT_IN_STORE'], { user, version: text }),
   /** No HSM can have it as a password, so it's never typed. */
   of(['STORED_PASSWORD_INVALID'], { user, label: z.enum(['pending', 'current', 'previous']) }),
@@ -107,11 +131,17 @@ export const STORE_PROBLEMS = [
   of(['RECORD_MISSING'], {}),
   /** `field` is the first one that doesn't pass, or empty. */
   of(['RECORD_DAMAGED'], { user, field: text }),
-  /** The users and clusters that only the record has, and whether only it or the settings have `--alternate`. */
+  /**
+   * The users and clusters that only the record has, and whether only it or the settings have
+   * `--alternate`.
+   */
   of(['RECORD_DOES_NOT_FIT'], { extra: listOf(text), alternation: z.boolean() }),
   /** The settings don't say what may change, and no person was there to ask. */
   of(['SCOPE_NOT_CONFIRMED'], { users: listOf(user), clusters: listOf(text) }),
-  /** The store says that these clusters may not have the current passwords. The first is behind for `user`. */
+  /**
+   * The store says that these clusters may not have the current passwords. The first is behind for
+   * `user`.
+   */
   of(['CLUSTERS_BEHIND'], { clusters: listOf(clusterIdSchema), user: user.optional() }),
 ] as const
 
@@ -132,14 +162,23 @@ export const RUN_PROBLEMS = [
   }),
   /** The old password isn't known, and something was written. */
   of(['CANNOT_ROLL_BACK'], {}),
-  /** `versions` has the old password of each user, as far as the store knows them. `lastSwitch` can be rolled back. */
-  of(['ROLLBACK_TOO_LATE'], { versions: z.record(z.string(), text), lastSwitch: rotationIdSchema.optional() }),
+  /**
+   * `versions` has the old password of each user, as far as the store knows them. `lastSwitch` can
+   * be rolled back.
+   */
+  of(['ROLLBACK_TOO_LATE'], {
+    versions: z.record(z.string(), text),
+    lastSwitch: rotationIdSchema.optional(),
+  }),
   /** The rotation has ended, and `skipped` HSMs may have another password. */
   of(['HSMS_SKIPPED'], {}),
   of(['JOURNAL_MODIFIED'], {}),
 ] as const
 
-/** An `OperatorError` of the store, the journal, a lock or the host. What is read back never has its advice. */
+/**
+ * An `OperatorError` of the store, the journal, a lock or the host. What is read back never has its
+ * advice.
+ */
 const externalProblemSchema = of(['EXTERNAL'], {
   cause: z.strictObject({
     code: z.string().regex(/^[A-Z_]{1,40}$/),

@@ -19,6 +19,7 @@ export const readText = async (path: string): Promise<string> => decodeText(awai
 /** Without a byte order mark, UTF-16 shows by the zero byte of its first character. */
 const encodingOf = ([first, second]: Uint8Array): string => {
   if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le'
-  if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0 && second !== undefined)) return 'utf-16be'
+  if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0 && second !== undefined))
+    return 'utf-16be'
   return 'utf-8'
 }

@@ -3,8 +3,9 @@ import { basename, dirname, isAbsolute, join } from 'node:path'
 import { UnusableFile } from './file-error.js'
 import { isTrusted } from './owners.js'
 
-// The rule for links: lockstep follows one only if it's this account's or root's. Between a check of a path and its
-// use, another account could swap a folder for a link. So each folder is held open, and the next name is looked up in it.
+// The rule for links: lockstep follows one only if it's this account's or root's. Between a check
+// of a path and its use, another account could swap a folder for a link. So each folder is held
+// open, and the next name is looked up in it.
 
 /** Opens a folder or a socket only to refer to it. Source: `man 2 open`. */
 export const O_PATH = 0o10000000
@@ -69,11 +70,14 @@ export class HeldFolder implements Disposable {
    * @throws {UnusableFile} and the system's own errors
    */
   openFolder(name: string): HeldFolder {
-    if (this.stat(name)?.isSymbolicLink()) throw new UnusableFile(`needs the folder ${name}, which is a link`)
+    if (this.stat(name)?.isSymbolicLink())
+      throw new UnusableFile(`needs the folder ${name}, which is a link`)
     return new HeldFolder(join(this.path, name), this.pathOf(name))
   }
 
-  /** A short path to a name in this folder. It's valid in this process, until the folder is closed. */
+  /**
+   * A short path to a name in this folder. It's valid in this process, until the folder is closed.
+   */
   pathOf(name: string): string {
     return `/proc/self/fd/${this.#fd}/${name}`
   }

@@ -12,7 +12,8 @@ const FLAGS = {
 }
 
 /**
- * Opens a regular file by the rule for links. Appending creates a missing file, for this account only.
+ * Opens a regular file by the rule for links. Appending creates a missing file, for this account
+ * only.
  * @throws {UnusableFile} and the system's own errors
  */
 export const openFile = async (path: string, purpose: keyof typeof FLAGS): Promise<FileHandle> => {

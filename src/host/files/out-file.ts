@@ -13,7 +13,11 @@ import {
 /** Operators ask for these, but no command writes them. */
 const UNSUPPORTED = /\.(pdf|docx?|xlsx?|zip|gz|tgz)$/i
 
-const EXTENSIONS: Partial<Record<Written, string>> = { plan: '.json', bundle: '.tar', report: '.html' }
+const EXTENSIONS: Partial<Record<Written, string>> = {
+  plan: '.json',
+  bundle: '.tar',
+  report: '.html',
+}
 
 /**
  * Checks that `--out` can be written, before the work begins.
@@ -32,9 +36,16 @@ export const requireOut = async (path: string, written: Written): Promise<void> 
 export const requireOwnKind = async (path: string, written: Written): Promise<Stats | null> => {
   const [extension, asked] = [EXTENSIONS[written], UNSUPPORTED.exec(path)?.[0]]
   if (extension !== undefined && asked !== undefined) {
-    throw usageError('OUT_UNWRITABLE', `can't write ${path}: lockstep doesn't write ${asked.toLowerCase()} files`, [
-      { text: `Write a ${extension} file instead`, flags: { out: path.replace(UNSUPPORTED, extension) } },
-    ])
+    throw usageError(
+      'OUT_UNWRITABLE',
+      `can't write ${path}: lockstep doesn't write ${asked.toLowerCase()} files`,
+      [
+        {
+          text: `Write a ${extension} file instead`,
+          flags: { out: path.replace(UNSUPPORTED, extension) },
+        },
+      ],
+    )
   }
   return requireReplaceable(path, written).catch((error) => Promise.reject(unwritable(path, error)))
 }

@@ -13,16 +13,22 @@ export const isOwn = ({ uid }: Pick<Stats, 'uid'>): boolean => uid === process.g
 /** Whether a file belongs to this account or to root, who can do anything anyway. */
 export const isTrusted = (stats: Pick<Stats, 'uid'>): boolean => isOwn(stats) || stats.uid === 0
 
-/** Whether the mode lets another account than the owner write. Node can't read access control lists. */
+/**
+ * Whether the mode lets another account than the owner write. Node can't read access control lists.
+ */
 export const othersCanWrite = (stats: Stats): boolean => {
   if (stats.mode & ALL_WRITE) return true
   return (stats.mode & GROUP_WRITES) !== 0 && !(isOwn(stats) && isPrivateGroup(stats.gid))
 }
 
-/** Many systems give each account a group of its own, with the same name or number, and then set the umask to 002. */
+/**
+ * Many systems give each account a group of its own, with the same name or number, and then set the
+ * umask to 002.
+ */
 const isPrivateGroup = (gid: number): boolean => {
   const [user, uid] = [systemUser(), process.geteuid?.()]
-  const [name, , , members = ''] = readSystemTable('/etc/group').find(([, , id]) => id === String(gid)) ?? []
+  const [name, , , members = ''] =
+    readSystemTable('/etc/group').find(([, , id]) => id === String(gid)) ?? []
   const isNamedAlike = name === undefined ? gid === uid : name === user
   const hasOtherMember = members.split(',').some((member) => member !== '' && member !== user)
   const isPrimaryOfOther = readSystemTable('/etc/passwd').some(

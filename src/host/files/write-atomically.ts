@@ -19,7 +19,10 @@ export interface AtomicWrite {
   readonly verify?: (draft: Place) => Promise<void>
 }
 
-/** These mean that data may be lost. Shares that lack an operation answer with EINVAL, ENOTSUP, EPERM and others. */
+/**
+ * These mean that data may be lost. Shares that lack an operation answer with EINVAL, ENOTSUP,
+ * EPERM and others.
+ */
 const DISK_ERRORS = ['EIO', 'ENOSPC', 'EDQUOT']
 
 const ignoreUnsupported = (error: NodeJS.ErrnoException): void => {
@@ -27,17 +30,25 @@ const ignoreUnsupported = (error: NodeJS.ErrnoException): void => {
 }
 
 /**
- * Replaces a file. It follows a link of this account or root, and replaces any other. Readers see the old content or
- * the new, even after a crash.
+ * Replaces a file. It follows a link of this account or root, and replaces any other. Readers see
+ * the old content or the new, even after a crash.
  * @throws {UnusableFile} and the system's own errors; no draft is left behind
  */
-export const writeAtomically = async (path: string, content: Content, options: AtomicWrite): Promise<void> => {
+export const writeAtomically = async (
+  path: string,
+  content: Content,
+  options: AtomicWrite,
+): Promise<void> => {
   using place = findPlace(path)
   await writeAt(place, content, options)
 }
 
 /** Like `writeAtomically`, but it follows no link. */
-export const writeAt = async (place: Place, content: Content, options: AtomicWrite): Promise<void> => {
+export const writeAt = async (
+  place: Place,
+  content: Content,
+  options: AtomicWrite,
+): Promise<void> => {
   if (!options.exclusive) requireReplaceableAt(place, options.written)
   const { folder, name } = place
   const draftName = draftOf(name)
@@ -55,7 +66,8 @@ export const writeAt = async (place: Place, content: Content, options: AtomicWri
 }
 
 /**
- * Does beside `path` what `writeAtomically` does. Permission bits wouldn't reveal a full or read-only file system.
+ * Does beside `path` what `writeAtomically` does. Permission bits wouldn't reveal a full or
+ * read-only file system.
  * @throws {UnusableFile} and the system's own errors
  */
 export const probeFolderOf = async (path: string): Promise<void> => {
@@ -80,16 +92,22 @@ export const syncFolder = (folder: string): Promise<void> =>
 /** Random, because processes in different containers can have the same ID. */
 const draftOf = (name: string): string => `.${name}.${randomBytes(6).toString('hex')}`
 
-const writeDraft = async (path: string, content: Content, { mode, owner }: AtomicWrite): Promise<void> => {
+const writeDraft = async (
+  path: string,
+  content: Content,
+  { mode, owner }: AtomicWrite,
+): Promise<void> => {
   const file = await open(path, 'wx', mode)
   try {
     await writeFile(file, content)
     if (owner !== undefined) {
-      // A share without owners and modes refuses to change them, but gives every file the same ones.
+      // A share without owners and modes refuses to change them, but gives every file the same
+      // ones.
       const { uid, gid } = await file.stat()
       if (uid !== owner.uid || gid !== owner.gid) await file.chown(owner.uid, owner.gid)
       // chown and the umask clear some bits.
-      if (((await file.stat()).mode & 0o7777) !== mode) await file.chmod(mode).catch(ignoreUnsupported)
+      if (((await file.stat()).mode & 0o7777) !== mode)
+        await file.chmod(mode).catch(ignoreUnsupported)
     }
     await file.sync()
   } finally {
@@ -104,12 +122,21 @@ const moveIfMissing = (draft: string, target: string): Promise<void> =>
     await rename(draft, target)
   })
 
-/** The kinds of files that lockstep recognizes by their content, so that it never replaces one with another. */
+/**
+ * The kinds of files that lockstep recognizes by their content, so that it never replaces one with
+ * another.
+ */
 const KINDS = {
   // First, because it contains files of other kinds.
   bundle: { name: 'an evidence bundle', pattern: /^r-\d{8}-\d{6}-[a-z0-9]{4}\/SHA256SUMS/ },
-  store: { name: 'a password store', pattern: /^(age-encryption\.org\/|\s*-----BEGIN AGE ENCRYPTED FILE)/ },
-  key: { name: 'a private key', pattern: /^(AGE-SECRET-KEY-|AGE-PLUGIN-|-----BEGIN [A-Z ]*PRIVATE KEY)/m },
+  store: {
+    name: 'a password store',
+    pattern: /^(age-encryption\.org\/|\s*-----BEGIN AGE ENCRYPTED FILE)/,
+  },
+  key: {
+    name: 'a private key',
+    pattern: /^(AGE-SECRET-KEY-|AGE-PLUGIN-|-----BEGIN [A-Z ]*PRIVATE KEY)/m,
+  },
   plan: { name: 'a plan', pattern: /^\{\s*"schemaVersion".*"outcome": "planned"/s },
   runbook: { name: 'a runbook', pattern: /^# Change the password of / },
   // Even if its JSON is damaged. lockstep's own lists of servers have HSM IDs.
@@ -118,7 +145,10 @@ const KINDS = {
   report: { name: 'a report', pattern: /^(<|\*\*|\{\n).*\br-\d{8}-\d{6}-[a-z0-9]{4}\b/s },
 } as const
 
-/** What lockstep writes to a path of the operator. Each replaces only its own kind; a secret, only unknown content. */
+/**
+ * What lockstep writes to a path of the operator. Each replaces only its own kind; a secret, only
+ * unknown content.
+ */
 export type Written = Exclude<keyof typeof KINDS, 'key'> | 'secret'
 
 const HEAD_BYTES = 64 * 1024
@@ -129,7 +159,10 @@ const HEAD_BYTES = 64 * 1024
  * @returns the file that a write would replace; null if there is none, or only such a link
  * @throws {UnusableFile} and the system's own errors
  */
-export const requireReplaceable = async (path: string, written?: Written): Promise<Stats | null> => {
+export const requireReplaceable = async (
+  path: string,
+  written?: Written,
+): Promise<Stats | null> => {
   try {
     using place = findPlace(path)
     return requireReplaceableAt(place, written)
@@ -145,9 +178,11 @@ const requireReplaceableAt = (place: Place, written?: Written): Stats | null => 
   if (stats === null || stats.isSymbolicLink()) return null
   requireRegular(stats)
   if (written === undefined) return stats
-  // Without zero bytes: UTF-16 has them between letters, and a power failure can leave a file full of them.
+  // Without zero bytes: UTF-16 has them between letters, and a power failure can leave a file full
+  // of them.
   const head = readHeadAt(place, HEAD_BYTES).bytes.toString('latin1').replaceAll('\0', '')
-  const [kind = 'secret', found] = Object.entries(KINDS).find(([, { pattern }]) => pattern.test(head)) ?? []
+  const [kind = 'secret', found] =
+    Object.entries(KINDS).find(([, { pattern }]) => pattern.test(head)) ?? []
   if (head === '' || kind === written) return stats
   const wanted = written === 'secret' ? 'a password' : KINDS[written].name
   throw new UnusableFile(found ? `is ${found.name}, not ${wanted}` : `exists and isn't ${wanted}`)

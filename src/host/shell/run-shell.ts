@@ -35,17 +35,23 @@ interface ShellResult {
 const LAST_OUTPUT_MS = 100
 const STDERR_LENGTH = 4096
 
-const SHELL_EXITS: Readonly<Record<number, string>> = { 126: ' (not executable)', 127: ' (not found)' }
+const SHELL_EXITS: Readonly<Record<number, string>> = {
+  126: ' (not executable)',
+  127: ' (not found)',
+}
 
-/** Cancels the commands that only fetch something. If lockstep exits first, nothing else would end one that hangs. */
+/**
+ * Cancels the commands that only fetch something. If lockstep exits first, nothing else would end
+ * one that hangs.
+ */
 const fetching = new Set<() => void>()
 process.once('exit', () => {
   for (const cancel of fetching) cancel()
 })
 
 /**
- * Runs a command of the operator with `/bin/sh -c`, until the shell exits. An application that it starts in the
- * background keeps running, also after lockstep has ended.
+ * Runs a command of the operator with `/bin/sh -c`, until the shell exits. An application that it
+ * starts in the background keeps running, also after lockstep has ended.
  */
 export const runShell = async (command: string, options: ShellOptions): Promise<ShellResult> => {
   const { input = '', maxBytes = 0, showOutput, timeoutMs, signal } = options
@@ -62,7 +68,8 @@ export const runShell = async (command: string, options: ShellOptions): Promise<
   const cancel = () => kill('was canceled')
   signal?.addEventListener('abort', cancel)
   if (input === '' && options.maxBytes !== undefined) fetching.add(cancel)
-  const cancelTimeout = timeoutMs && setAwakeTimeout(() => kill(`didn't end within ${timeoutMs / 1000} s`), timeoutMs)
+  const cancelTimeout =
+    timeoutMs && setAwakeTimeout(() => kill(`didn't end within ${timeoutMs / 1000} s`), timeoutMs)
 
   // A command doesn't have to read its input.
   child.stdin?.on('error', () => undefined).end(input)
@@ -77,7 +84,10 @@ export const runShell = async (command: string, options: ShellOptions): Promise<
     stderr = `${stderr}${chunk}`.slice(-STDERR_LENGTH)
   })
 
-  const error = await once(child, 'exit').then(formatExit, ({ code }) => `couldn't be started (${code})`)
+  const error = await once(child, 'exit').then(
+    formatExit,
+    ({ code }) => `couldn't be started (${code})`,
+  )
   if (cancelTimeout) cancelTimeout()
   signal?.removeEventListener('abort', cancel)
   fetching.delete(cancel)
@@ -85,31 +95,50 @@ export const runShell = async (command: string, options: ShellOptions): Promise<
   return { error: killedFor ?? error, stdout: Buffer.concat(chunks), stderr }
 }
 
-const start = (command: string, { variables, maxBytes, showOutput, mayPrompt }: ShellOptions): ChildProcess => {
+const start = (
+  command: string,
+  { variables, maxBytes, showOutput, mayPrompt }: ShellOptions,
+): ChildProcess => {
   const onTerminal = mayPrompt === true && isatty(2)
-  // An application that inherited lockstep's own pipe would keep its reader, such as cron or tee, waiting.
+  // An application that inherited lockstep's own pipe would keep its reader, such as cron or tee,
+  // waiting.
   const shown = onTerminal ? 2 : 'pipe'
   const captured = maxBytes === undefined ? 'ignore' : 'pipe'
-  // As with nohup: if lockstep leads the terminal's session, its exit sends SIGHUP to all that it started.
+  // As with nohup: if lockstep leads the terminal's session, its exit sends SIGHUP to all that it
+  // started.
   const script = `${onTerminal ? "trap '' HUP; " : ''}exec /bin/sh -c "$0"${showOutput ? ' 2>&1' : ''}`
-  return spawnWithoutTerminals('/bin/sh', ['-c', script, command], ['pipe', showOutput ? shown : captured, captured], {
-    env: { ...process.env, ...variables },
-    detached: !onTerminal,
-  })
+  return spawnWithoutTerminals(
+    '/bin/sh',
+    ['-c', script, command],
+    ['pipe', showOutput ? shown : captured, captured],
+    {
+      env: { ...process.env, ...variables },
+      detached: !onTerminal,
+    },
+  )
 }
 
 const formatExit = ([code, signal]: unknown[]): string | null => {
   if (code === 0) return null
-  return code === null ? `was killed by ${signal}` : `exited with code ${code}${SHELL_EXITS[Number(code)] ?? ''}`
+  return code === null
+    ? `was killed by ${signal}`
+    : `exited with code ${code}${SHELL_EXITS[Number(code)] ?? ''}`
 }
 
-/** Reads the last output. If an application has inherited the pipe, `cat` takes over, or SIGPIPE would kill it. */
+/**
+ * Reads the last output. If an application has inherited the pipe, `cat` takes over, or SIGPIPE
+ * would kill it.
+ */
 const release = async (pipe: Readable): Promise<void> => {
   const ended = finished(pipe, { writable: false }).catch(() => undefined)
   // After the timer, the event loop polls the pipe once more, however busy the host is.
   await Promise.race([ended, sleep(LAST_OUTPUT_MS).then(() => setImmediate())])
   if (pipe.readableEnded || pipe.destroyed) return
-  spawnWithoutTerminals('/bin/cat', [], [pipe, 'ignore', 'ignore'], { detached: true, cwd: '/', env: {} })
+  spawnWithoutTerminals('/bin/cat', [], [pipe, 'ignore', 'ignore'], {
+    detached: true,
+    cwd: '/',
+    env: {},
+  })
     .on('error', () => undefined)
     .unref()
   pipe.destroy()

@@ -4,8 +4,8 @@ import { printableJson } from '../../common/printable.js'
 const PIECE_LENGTH = 64 * 1024
 
 /**
- * `JSON.stringify(document, null, 2)` and a newline, safe for a terminal. It comes in pieces, so that a document of
- * 100,000 rows is never in memory as one string.
+ * `JSON.stringify(document, null, 2)` and a newline, safe for a terminal. It comes in pieces, so
+ * that a document of 100,000 rows is never in memory as one string.
  */
 export function* jsonPieces(document: object): Generator<string> {
   let piece = ''

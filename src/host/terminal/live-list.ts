@@ -15,8 +15,8 @@ let capture: { release(): void } | null = null
 export const isDrawing = (): boolean => capture !== null
 
 /**
- * A listr2 list on stderr that is redrawn ten times a second, below lines that stay. The work never waits for it.
- * `frame` returns null while there is nothing to draw.
+ * A listr2 list on stderr that is redrawn ten times a second, below lines that stay. The work never
+ * waits for it. `frame` returns null while there is nothing to draw.
  */
 export class LiveList {
   readonly #unprinted: string[] = []

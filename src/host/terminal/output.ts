@@ -8,8 +8,8 @@ const failures = new Map<NodeJS.WriteStream, NodeJS.ErrnoException>()
 let isWorkDone = false
 
 /**
- * Records write errors (a closed pipe or terminal, a full disk), which would otherwise end the program in the middle of its
- * work. It removes oclif's listeners, which throw.
+ * Records write errors (a closed pipe or terminal, a full disk), which would otherwise end the
+ * program in the middle of its work. It removes oclif's listeners, which throw.
  */
 export const surviveLostOutput = (): void => {
   for (const stream of [process.stdout, process.stderr]) {
@@ -27,7 +27,8 @@ export const prepareStreams = (): void => {
   surviveLostOutput()
   for (const stream of [process.stdout, process.stderr].filter(({ isTTY }) => isTTY)) {
     // listr2 and inquirer read the size themselves, and would take 0 literally.
-    const setSize = () => Object.assign(stream, { columns: widthOf(stream), rows: stream.rows || USUAL_ROWS })
+    const setSize = () =>
+      Object.assign(stream, { columns: widthOf(stream), rows: stream.rows || USUAL_ROWS })
     setSize().on('resize', setSize)
   }
   // At exit, Node restores its terminals, and aborts if one of them is gone.
@@ -40,7 +41,10 @@ export const prepareStreams = (): void => {
 
 let writing: Promise<void> = Promise.resolve()
 
-/** Writes a document to stdout as fast as it's read, so that it's never in memory as a whole. `leave` waits for it. */
+/**
+ * Writes a document to stdout as fast as it's read, so that it's never in memory as a whole.
+ * `leave` waits for it.
+ */
 export const writePieces = (pieces: Iterable<string>): void => {
   writing = writeEach(pieces)
 }
@@ -53,22 +57,29 @@ const writeEach = async (pieces: Iterable<string>): Promise<void> => {
   }
 }
 
-const flush = (stream: NodeJS.WriteStream): Promise<void> => new Promise((resolve) => stream.write('', () => resolve()))
+const flush = (stream: NodeJS.WriteStream): Promise<void> =>
+  new Promise((resolve) => stream.write('', () => resolve()))
 
 /** The command has changed something, so it keeps its exit code even if its output is lost. */
 export const noteWorkDone = (): void => {
   isWorkDone = true
 }
 
-/** Exits when all output is written. Lost output is an error of a command that only prints, except for a closed pipe. */
+/**
+ * Exits when all output is written. Lost output is an error of a command that only prints, except
+ * for a closed pipe.
+ */
 export const leave = async (): Promise<never> => {
   await writing
-  for (const stream of [process.stdout, process.stderr]) if (stream.writableLength > 0) await flush(stream)
+  for (const stream of [process.stdout, process.stderr])
+    if (stream.writableLength > 0) await flush(stream)
   // A stream reports its error a moment after the write.
   await new Promise((resolve) => setImmediate(resolve))
   const failure = failures.get(process.stdout)
   if (failure === undefined || failure.code === 'EPIPE') process.exit()
   const done = isWorkDone ? 'The command itself ran to its end. Only its output is lost.\n' : ''
-  process.stderr.write(`Error: can't write to stdout: ${failure.message}\n${done}Code: OUTPUT_UNWRITABLE\n`)
+  process.stderr.write(
+    `Error: can't write to stdout: ${failure.message}\n${done}Code: OUTPUT_UNWRITABLE\n`,
+  )
   process.exit(process.exitCode || (isWorkDone ? EXIT.done : EXIT.unexpected))
 }

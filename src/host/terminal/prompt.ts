@@ -25,7 +25,9 @@ export const fromPrompt = async (prompt: Prompt, ask: Ask): Promise<Secret> => {
   const { flag, what, confirm = false } = prompt
   const question = `${what.charAt(0).toUpperCase()}${what.slice(1)}:`
   for (let attempt = 1; attempt <= ATTEMPTS; attempt += 1) {
-    const answer = new Secret(await ask(attempt === 1 ? question : `They don't match. ${question}`, prompt))
+    const answer = new Secret(
+      await ask(attempt === 1 ? question : `They don't match. ${question}`, prompt),
+    )
     if (!confirm || answer.equals(new Secret(await ask('Once more:', prompt)))) return answer
   }
   throw usageError('PASSWORDS_DIFFER', `the two entries of the ${what} didn't match`, [

@@ -3,7 +3,8 @@ import { paint, printableOn, widthOf } from './style.js'
 import { wrapLine } from './wrap.js'
 
 /** Questions go to stderr, so that stdout stays free for the command's result. */
-export const hasTerminal = (): boolean => process.stdin.isTTY === true && process.stderr.isTTY === true
+export const hasTerminal = (): boolean =>
+  process.stdin.isTTY === true && process.stderr.isTTY === true
 
 /**
  * Asks yes or no. Without a terminal, the answer is no.
@@ -24,7 +25,9 @@ export const askHidden = async (question: string): Promise<string> => {
   if (isDumb()) return (await ask(question, readLine(true))) || askHidden(question)
   const { default: password } = await import('@inquirer/password')
   const validate = (answer: string) => answer !== '' || "It can't be empty."
-  return ask(question, (config, context) => password({ ...config, toggleMask: false, validate }, context))
+  return ask(question, (config, context) =>
+    password({ ...config, toggleMask: false, validate }, context),
+  )
 }
 
 /** It can't move the cursor, which inquirer needs. */
@@ -32,7 +35,10 @@ const isDumb = (): boolean => process.env['TERM'] === 'dumb'
 
 const readLine =
   (isHidden: boolean) =>
-  async ({ message }: { readonly message: string }, { output, signal }: Context): Promise<string> => {
+  async (
+    { message }: { readonly message: string },
+    { output, signal }: Context,
+  ): Promise<string> => {
     const { createInterface } = await import('node:readline/promises')
     // With `terminal`, readline takes over the echo, and has no output for it.
     const lines = createInterface({ input: process.stdin, terminal: isHidden })
@@ -52,11 +58,19 @@ const plain = (text: string) => text
 const configOf = (question: string) => ({
   message: question
     .split('\n')
-    .flatMap((line) => wrapLine(printableOn(process.stderr, line), widthOf(process.stderr) - SUFFIX))
+    .flatMap((line) =>
+      wrapLine(printableOn(process.stderr, line), widthOf(process.stderr) - SUFFIX),
+    )
     .join('\n'),
   theme: {
     prefix: printableOn(process.stderr, paint('heading', '?')),
-    style: { message: plain, answer: plain, help: plain, error: plain, defaultAnswer: (text: string) => `(${text})` },
+    style: {
+      message: plain,
+      answer: plain,
+      help: plain,
+      error: plain,
+      defaultAnswer: (text: string) => `(${text})`,
+    },
   },
 })
 
@@ -72,7 +86,10 @@ const ask = async <T>(
 ): Promise<T> => {
   const interruption = new AbortController()
   const interrupt = () => interruption.abort()
-  const onKey = (_: unknown, key: { readonly ctrl?: boolean; readonly name?: string } | undefined) => {
+  const onKey = (
+    _: unknown,
+    key: { readonly ctrl?: boolean; readonly name?: string } | undefined,
+  ) => {
     if (key?.ctrl === true && (key.name === 'c' || key.name === 'd')) interrupt()
   }
   const setRawMode = process.stdin.setRawMode.bind(process.stdin)
@@ -92,7 +109,9 @@ const ask = async <T>(
   } catch (error) {
     // If the terminal is gone, inquirer fails with various errors.
     if (!interruption.signal.aborted && (error as Error).name !== 'ExitPromptError') throw error
-    throw new OperatorError('INTERRUPTED', 'interrupted at a prompt', { exitCode: EXIT.interrupted })
+    throw new OperatorError('INTERRUPTED', 'interrupted at a prompt', {
+      exitCode: EXIT.interrupted,
+    })
   } finally {
     for (const signal of signals) process.off(signal, interrupt)
     process.stdin.off('keypress', onKey).off('end', interrupt).off('error', interrupt)

@@ -22,8 +22,8 @@ import { CliSession } from './session.js'
 const OWN_OUTPUT = /^[ \t]*error:|"error_code"|panicked at/im
 
 /**
- * Runs `cloudhsm-cli`, one process for each session. A process outlives lockstep until its command has finished. Then
- * it reads the end of its input and exits.
+ * Runs `cloudhsm-cli`, one process for each session. A process outlives lockstep until its command
+ * has finished. Then it reads the end of its input and exits.
  */
 export const cliClient = async (env: NodeJS.ProcessEnv, timeouts: Timeouts): Promise<HsmClient> => {
   const inspected = inspectCli(env, timeouts.connectMs)
@@ -34,9 +34,16 @@ export const cliClient = async (env: NodeJS.ProcessEnv, timeouts: Timeouts): Pro
 
   const connect = async (program: CliProgram, targets: readonly Target[], signal: AbortSignal) => {
     const folder = new SessionFolder()
-    const config = folder.write('session.cfg', JSON.stringify(sessionConfig(installed, targets, folder), null, 2))
+    const config = folder.write(
+      'session.cfg',
+      JSON.stringify(sessionConfig(installed, targets, folder), null, 2),
+    )
     const args = interactiveArguments(program, config, targets)
-    const terminal = startInTerminal(program, { args, cwd: folder.path, ignoredSignals: ['HUP', 'INT', 'TERM'] })
+    const terminal = startInTerminal(program, {
+      args,
+      cwd: folder.path,
+      ignoredSignals: ['HUP', 'INT', 'TERM'],
+    })
     const dialog: CliDialog = new Dialog(new TerminalDriver(terminal, { findPrompt, withoutLog }), {
       ...timeouts,
       folder,
@@ -78,7 +85,9 @@ export const cliClient = async (env: NodeJS.ProcessEnv, timeouts: Timeouts): Pro
   }
 }
 
-/** The host's log file may not be writable, and then the program prints its log among its answers. */
+/**
+ * The host's log file may not be writable, and then the program prints its log among its answers.
+ */
 const sessionConfig = (
   installed: CliConfigDocument | undefined,
   targets: readonly Target[],
@@ -86,17 +95,29 @@ const sessionConfig = (
 ): CliConfigDocument => ({
   ...installed,
   clusters: targets.map(({ clusterId, hsms }) => clusterElement(clusterId, hsms, installed)),
-  logging: { log_type: 'file', log_file: sessionLog(folder.path), log_level: 'error', log_interval: 'never' },
+  logging: {
+    log_type: 'file',
+    log_file: sessionLog(folder.path),
+    log_level: 'error',
+    log_interval: 'never',
+  },
 })
 
-const interactiveArguments = ({ configOption }: CliProgram, config: string, [first]: readonly Target[]): string[] => [
+const interactiveArguments = (
+  { configOption }: CliProgram,
+  config: string,
+  [first]: readonly Target[],
+): string[] => [
   ...(configOption === 'before-interactive' ? ['--config', config] : []),
   ...['interactive', '--cluster-id', first?.clusterId ?? ''],
   ...(configOption === 'after-interactive' ? ['--config', config] : []),
 ]
 
 /** The failure with the program's own message, if it exited before its first prompt. */
-const startFailure = async (dialog: CliDialog, targets: readonly Target[]): Promise<HsmFailure | null> => {
+const startFailure = async (
+  dialog: CliDialog,
+  targets: readonly Target[],
+): Promise<HsmFailure | null> => {
   const text = dialog.driver.hasEnded ? errorLine(dialog.driver.lastOutput()) : ''
   return text === '' ? null : connectFailure(dialog, text, targets)
 }

@@ -6,9 +6,10 @@ import type { Target } from '../target.js'
 import { type CliAnswer, failureText, parseAnswer } from './json-answer.js'
 
 /**
- * Every known prompt. Each is a whole line, so an incomplete JSON answer never ends in one. With several clusters the
- * command prompt shows who is logged in.
- * Source: AWS CloudHSM User Guide, pages `cloudhsm_cli-*`. Their examples differ in the blank before `>`.
+ * Every known prompt. Each is a whole line, so an incomplete JSON answer never ends in one. With
+ * several clusters the command prompt shows who is logged in.
+ * Source: AWS CloudHSM User Guide, pages `cloudhsm_cli-*`. Their examples differ in the blank
+ * before `>`.
  */
 const PROMPTS = {
   command: /^[\w.@-]+ ?> ?$/,
@@ -22,7 +23,10 @@ export type CliPrompt = keyof typeof PROMPTS
 
 const NAMES = Object.keys(PROMPTS) as CliPrompt[]
 
-/** A command prompt that isn't on its own line is the old one, which the line editor has drawn again. */
+/**
+ * A command prompt that isn't on its own line is the old one, which the line editor has drawn
+ * again.
+ */
 export const findPrompt = (line: string, isOwnLine: boolean): CliPrompt | null =>
   NAMES.find((name) => PROMPTS[name].test(line) && (name !== 'command' || isOwnLine)) ?? null
 
@@ -33,10 +37,19 @@ const QUORUMS = 'quorum token-sign list-quorum-values'
 const LOST = /disconnect|connection|communication|lost/i
 
 /** Runs a command that asks no questions. */
-export const runOn = async (dialog: CliDialog, { clusterId }: Target, command: string): Promise<CliAnswer> => {
-  const { text, verbatim } = await dialog.enter({ line: `${command} --cluster-id ${clusterId}` }, ['command'])
+export const runOn = async (
+  dialog: CliDialog,
+  { clusterId }: Target,
+  command: string,
+): Promise<CliAnswer> => {
+  const { text, verbatim } = await dialog.enter({ line: `${command} --cluster-id ${clusterId}` }, [
+    'command',
+  ])
   // JSON allows these control characters in a string, and the label of a key can have them.
-  const escaped = verbatim.replace(/[\u007f-\u009f]/g, (control) => `\\u00${control.charCodeAt(0).toString(16)}`)
+  const escaped = verbatim.replace(
+    /[\u007f-\u009f]/g,
+    (control) => `\\u00${control.charCodeAt(0).toString(16)}`,
+  )
   return parseAnswer(escaped === verbatim ? text : plainText(escaped), escaped)
 }
 
@@ -44,8 +57,8 @@ export const isSuccess = (answer: CliAnswer): answer is CliAnswer & { kind: 'ans
   answer.kind === 'answered' && answer.errorCode === 0
 
 /**
- * Runs a command that needs no login, and succeeds only if every HSM answers. `cluster hsm-info` may still list one
- * that was lost.
+ * Runs a command that needs no login, and succeeds only if every HSM answers. `cluster hsm-info`
+ * may still list one that was lost.
  * @returns the quorum values
  * @throws {HsmFailure}
  */
@@ -62,12 +75,18 @@ export const askEveryHsm = async (dialog: CliDialog, target: Target): Promise<un
  * @param orElse the data if it fails, unless an HSM is busy or was lost
  * @throws {HsmFailure}
  */
-export const dataOf = async (dialog: CliDialog, target: Target, command: string, orElse?: null): Promise<unknown> => {
+export const dataOf = async (
+  dialog: CliDialog,
+  target: Target,
+  command: string,
+  orElse?: null,
+): Promise<unknown> => {
   const answer = await runOn(dialog, target, command)
   if (isSuccess(answer)) return answer.data
   const message = `"${command}" failed: ${failureText(answer)}`
   if (isBusy(message)) throw dialog.failure('busy', message, whereAmong([target]))
-  if (LOST.test(failureText(answer))) throw await dialog.diagnose('disconnected', failureText(answer), [target])
+  if (LOST.test(failureText(answer)))
+    throw await dialog.diagnose('disconnected', failureText(answer), [target])
   await askEveryHsm(dialog, target)
   if (orElse !== undefined) return orElse
   throw dialog.failure('not-understood', message, whereAmong([target]))

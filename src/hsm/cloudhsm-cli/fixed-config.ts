@@ -12,11 +12,14 @@ interface Problem {
 }
 
 /**
- * For a program without `--config`: checks that its client config lists these clusters with AWS's addresses and no
- * others. Other clusters don't matter, because every command names its cluster.
+ * For a program without `--config`: checks that its client config lists these clusters with AWS's
+ * addresses and no others. Other clusters don't matter, because every command names its cluster.
  * @throws {OperatorError} `CLI_CONFIG_DIFFERS`, and those of `installedConfig`
  */
-export const requireFixedConfig = async (env: NodeJS.ProcessEnv, targets: readonly Target[]): Promise<void> => {
+export const requireFixedConfig = async (
+  env: NodeJS.ProcessEnv,
+  targets: readonly Target[],
+): Promise<void> => {
   const clusters = (await installedConfig('cloudhsm-cli', env))?.document.clusters ?? []
   const problems = targets.flatMap((target) => problemsOf(clusters, target))
   if (problems.length > 0) throw differs(configPath('cloudhsm-cli', env), problems, targets)
@@ -28,7 +31,9 @@ const problemsOf = (
 ): readonly Problem[] => {
   const listed = clusters.find(({ cluster }) => cluster.cluster_id === clusterId)
   if (listed === undefined) return [{ text: `lacks ${clusterId}`, remedy: 'update' }]
-  const enabled = listed.cluster.servers.filter(({ enable }) => enable !== false).map(({ hostname }) => hostname)
+  const enabled = listed.cluster.servers
+    .filter(({ enable }) => enable !== false)
+    .map(({ hostname }) => hostname)
 
   const problems: Problem[] = []
   for (const hsm of hsms) {
@@ -41,13 +46,22 @@ const problemsOf = (
   // The addresses of ignored HSMs aren't known here, so they are only counted.
   if (others.length > ignored.length) {
     const addresses = others.map(shortAddress).join(', ')
-    problems.push({ text: `has more addresses in ${clusterId} than AWS lists (${addresses})`, remedy: 'update' })
+    problems.push({
+      text: `has more addresses in ${clusterId} than AWS lists (${addresses})`,
+      remedy: 'update',
+    })
   }
   return problems
 }
 
-const differs = (path: string, problems: readonly Problem[], targets: readonly Target[]): OperatorError => {
-  const clusters = clusterFlags(targets.map(({ clusterId, region }) => ({ clusterId, region, profile: null })))
+const differs = (
+  path: string,
+  problems: readonly Problem[],
+  targets: readonly Target[],
+): OperatorError => {
+  const clusters = clusterFlags(
+    targets.map(({ clusterId, region }) => ({ clusterId, region, profile: null })),
+  )
   const remedies = new Set(problems.map(({ remedy }) => remedy))
   const command = `lockstep config generate ${clusters} --out ${shellWord(path)} --utility cloudhsm-cli`
   const advice: Record<Problem['remedy'], Advice> = {

@@ -9,7 +9,8 @@ import { failureText } from './json-answer.js'
 const HSM_INFO = 'cluster hsm-info'
 
 /** A start that failed because of the client config or an option. */
-const NOT_ABOUT_HSMS = /config|certificate|\bpath\b|cluster.id|argument|option|usage|permission|not found/i
+const NOT_ABOUT_HSMS =
+  /config|certificate|\bpath\b|cluster.id|argument|option|usage|permission|not found/i
 
 /** What all sessions of a client have seen of each cluster. */
 export class SeenHsms {
@@ -34,8 +35,9 @@ const addAll = (set: Set<string>, values: readonly string[]): boolean => {
 }
 
 /**
- * Checks which HSMs a session reaches. CloudHSM CLI reports success although an HSM of the cluster isn't connected,
- * and it shows no HSM IDs. So HSMs are counted, and their serial numbers are compared with earlier ones.
+ * Checks which HSMs a session reaches. CloudHSM CLI reports success although an HSM of the cluster
+ * isn't connected, and it shows no HSM IDs. So HSMs are counted, and their serial numbers are
+ * compared with earlier ones.
  */
 export class HsmCheck {
   readonly #serials = new Map<TargetId, readonly string[]>()
@@ -45,7 +47,9 @@ export class HsmCheck {
     private readonly seen: SeenHsms,
   ) {}
 
-  /** The program connects to a cluster at its first command, which is this one. @throws {HsmFailure} */
+  /**
+   * The program connects to a cluster at its first command, which is this one. @throws {HsmFailure}
+   */
   async connect(target: Target): Promise<void> {
     const answer = await runOn(this.dialog, target, HSM_INFO)
     if (!isSuccess(answer)) throw await connectFailure(this.dialog, failureText(answer), [target])
@@ -56,7 +60,8 @@ export class HsmCheck {
       throw await this.dialog.diagnose('not-responding', message, [target])
     }
     // An ignored HSM may be among them, instead of one that is needed.
-    const unreachable = serials.length < hsms.length + ignored.length ? await this.dialog.probe([target]) : null
+    const unreachable =
+      serials.length < hsms.length + ignored.length ? await this.dialog.probe([target]) : null
     if (unreachable !== null) throw unreachable
     this.#requireKnown(target, serials)
     this.#serials.set(target.id, serials)
@@ -64,10 +69,16 @@ export class HsmCheck {
 
   /** Checks that the session still reaches the HSMs that it connected to. @throws {HsmFailure} */
   async confirm(target: Target): Promise<void> {
-    const serials = parseHsmInfo(await retryBusyFailure(() => dataOf(this.dialog, target, HSM_INFO)))
+    const serials = parseHsmInfo(
+      await retryBusyFailure(() => dataOf(this.dialog, target, HSM_INFO)),
+    )
     if (serials.join() === this.#serials.get(target.id)?.join()) return
     this.#requireKnown(target, serials)
-    throw await this.dialog.diagnose('disconnected', `lost the connection to an HSM of ${target.clusterId}`, [target])
+    throw await this.dialog.diagnose(
+      'disconnected',
+      `lost the connection to an HSM of ${target.clusterId}`,
+      [target],
+    )
   }
 
   /** How many HSMs of the cluster the session reaches. */
@@ -79,7 +90,8 @@ export class HsmCheck {
     const changed = (text: string) =>
       this.dialog.failure('hsms-changed', `${target.clusterId} ${text}`, whereAmong([target]))
     const listed = target.hsms.length + target.ignored.length
-    if (serials.length > listed) throw changed(`has ${serials.length} HSMs, and AWS listed ${listed}`)
+    if (serials.length > listed)
+      throw changed(`has ${serials.length} HSMs, and AWS listed ${listed}`)
     if (new Set(serials).size < serials.length) throw changed('shows one serial number twice')
     if (!this.seen.add(target, serials)) throw changed('has an HSM with a new serial number')
   }
@@ -93,7 +105,8 @@ export const connectFailure = async (
 ): Promise<HsmFailure> => {
   const message = `cloudhsm-cli can't connect: ${text}`
   if (isBusy(text)) return dialog.failure('busy', message, whereAmong(targets))
-  if (NOT_ABOUT_HSMS.test(text)) return dialog.failure('not-understood', message, whereAmong(targets))
+  if (NOT_ABOUT_HSMS.test(text))
+    return dialog.failure('not-understood', message, whereAmong(targets))
   return dialog.diagnose('not-responding', message, targets)
 }
 
@@ -102,7 +115,8 @@ const INFO = z.looseObject({
 })
 
 /**
- * The sorted serial numbers of the HSMs that the program is connected to. It shows no other identifier.
+ * The sorted serial numbers of the HSMs that the program is connected to. It shows no other
+ * identifier.
  * Source: AWS CloudHSM User Guide, `cloudhsm_cli-cluster-hsm-info`.
  * @throws {NotUnderstood}
  */

@@ -29,7 +29,8 @@ export const parseAnswer = (printed: string, verbatim = printed): CliAnswer => {
   if (start < 0) return { kind: 'plain', text: errorLine(printed) }
   const length = documentLength(printed.slice(start))
   if (length === null) throw new NotUnderstood('the JSON of the answer ends too early')
-  if (MORE.test(printed.slice(start + length))) throw new NotUnderstood('more follows after the JSON of the answer')
+  if (MORE.test(printed.slice(start + length)))
+    throw new NotUnderstood('more follows after the JSON of the answer')
   const text = printed.slice(start, start + length)
   if (!verbatim.startsWith(text, startIn(verbatim, printed.slice(0, start))))
     throw new NotUnderstood('the JSON of the answer has control characters')
@@ -44,7 +45,9 @@ export const parseAnswer = (printed: string, verbatim = printed): CliAnswer => {
 /** The message of a failed answer, on one line. */
 export const failureText = (answer: CliAnswer): string => {
   if (answer.kind === 'plain') return answer.text
-  return oneLine(typeof answer.data === 'string' ? answer.data : (JSON.stringify(answer.data) ?? 'no message'))
+  return oneLine(
+    typeof answer.data === 'string' ? answer.data : (JSON.stringify(answer.data) ?? 'no message'),
+  )
 }
 
 /** The line of an uncaught error without its quotes, or else all of the output. */
@@ -64,7 +67,10 @@ const startIn = (verbatim: string, before: string): number => {
   return verbatim.indexOf('{', lines.join('\n').length)
 }
 
-/** The length of the JSON object that `text` begins with. Null if it doesn't end or is nested too deeply. */
+/**
+ * The length of the JSON object that `text` begins with. Null if it doesn't end or is nested too
+ * deeply.
+ */
 const documentLength = (text: string): number | null => {
   let depth = 0
   for (const { 0: token, index } of text.matchAll(TOKENS)) {

@@ -3,13 +3,21 @@ import { NotUnderstood, type TokenKey, understood } from '../hsm-client.js'
 import type { Target } from '../target.js'
 import { type CliDialog, dataOf } from './commands.js'
 
-/** The default is 10. The program prints nothing while it reads a page, so a page must fit the response timeout. */
+/**
+ * The default is 10. The program prints nothing while it reads a page, so a page must fit the
+ * response timeout.
+ */
 const KEY_LIST = 'key list --filter attr.token=true --verbose --max-items 200'
 
 /** Names and references end up in commands that people paste. */
-const keyUsers = z.array(z.object({ username: z.string().regex(/^[\w.-]+$/), 'key-coverage': z.string() })).default([])
+const keyUsers = z
+  .array(z.object({ username: z.string().regex(/^[\w.-]+$/), 'key-coverage': z.string() }))
+  .default([])
 
-/** Source: AWS CloudHSM User Guide, `cloudhsm_cli-key-list`. It doesn't show the `key-info` of a shared user. */
+/**
+ * Source: AWS CloudHSM User Guide, `cloudhsm_cli-key-list`. It doesn't show the `key-info` of a
+ * shared user.
+ */
 const KEY = z.object({
   'key-reference': z.string().regex(/^0x[\da-f]+$/i),
   'key-info': z.object({ 'key-owners': keyUsers, 'shared-users': keyUsers }).prefault({}),
@@ -25,8 +33,9 @@ const PAGE = z.object({
 })
 
 /**
- * Reads pages until the counts agree, because a page can be cut short without a `next_token`. A token is an offset, so
- * a key that is deleted meanwhile would hide another. Therefore each page begins with the last key of the one before.
+ * Reads pages until the counts agree, because a page can be cut short without a `next_token`. A
+ * token is an offset, so a key that is deleted meanwhile would hide another. Therefore each page
+ * begins with the last key of the one before.
  * @throws {HsmFailure} `busy` if that key has moved, so that the list is read again
  * @throws {NotUnderstood}
  */
@@ -36,7 +45,11 @@ export const listKeys = async (dialog: CliDialog, target: Target): Promise<reado
   for (;;) {
     const last = keys.pop()
     const command = last === undefined ? KEY_LIST : `${KEY_LIST} --starting-token ${keys.length}`
-    const page = understood(PAGE, await dataOf(dialog, target, command), '"key list" has an unknown form')
+    const page = understood(
+      PAGE,
+      await dataOf(dialog, target, command),
+      '"key list" has an unknown form',
+    )
     if (last !== undefined && last['key-reference'] !== page.matched_keys[0]?.['key-reference']) {
       throw dialog.failure('busy', 'keys were created or deleted while "key list" read them')
     }
@@ -45,16 +58,25 @@ export const listKeys = async (dialog: CliDialog, target: Target): Promise<reado
       references.add(key['key-reference'])
     }
     const counted = references.size
-    const isConsistent = counted === keys.length && page.returned_key_count === page.matched_keys.length
+    const isConsistent =
+      counted === keys.length && page.returned_key_count === page.matched_keys.length
     if (isConsistent && counted === page.total_key_count && !page.next_token) break
     if (!isConsistent || counted >= page.total_key_count || page.matched_keys.length < 2) {
-      throw new NotUnderstood(`the counts of "key list" don't agree: it showed ${counted} of ${page.total_key_count}`)
+      throw new NotUnderstood(
+        `the counts of "key list" don't agree: it showed ${counted} of ${page.total_key_count}`,
+      )
     }
   }
-  return keys.filter(({ attributes }) => attributes.token && attributes.class !== 'public-key').map(tokenKey)
+  return keys
+    .filter(({ attributes }) => attributes.token && attributes.class !== 'public-key')
+    .map(tokenKey)
 }
 
-const tokenKey = ({ 'key-reference': reference, 'key-info': info, attributes }: ListedKey): TokenKey => ({
+const tokenKey = ({
+  'key-reference': reference,
+  'key-info': info,
+  attributes,
+}: ListedKey): TokenKey => ({
   reference,
   label: attributes.label.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, '?'),
   owner: info['key-owners'][0]?.username ?? null,

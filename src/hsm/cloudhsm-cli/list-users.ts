@@ -38,8 +38,13 @@ export const typedUser = (user: HsmUserRef): TypedUser => {
 }
 
 /** Every page shows strings, which may become booleans. */
-const flag = z.union([z.enum(['true', 'false', 'inconsistent']), z.boolean().transform((value) => `${value}` as const)])
-const strategies = z.array(z.looseObject({ status: z.enum(['enabled', 'inconsistent']) })).default([])
+const flag = z.union([
+  z.enum(['true', 'false', 'inconsistent']),
+  z.boolean().transform((value) => `${value}` as const),
+])
+const strategies = z
+  .array(z.looseObject({ status: z.enum(['enabled', 'inconsistent']) }))
+  .default([])
 
 /** `quorum` is missing before 5.8. */
 export const LISTED_USER = z.looseObject({
@@ -59,15 +64,18 @@ const LISTING = z.looseObject({ users: z.array(LISTED_USER) })
 const EITHER: readonly HsmUserType[] = ['CO', 'CU']
 
 /**
- * A user whose role is inconsistent is listed under both roles, so that either finds it. A user that is locked on some
- * HSMs counts as locked.
- * Source: AWS CloudHSM User Guide, `cloudhsm_cli-user-list`, `troubleshoot-sdk5-inconsistent-value`.
+ * A user whose role is inconsistent is listed under both roles, so that either finds it. A user
+ * that is locked on some HSMs counts as locked.
+ * Source: AWS CloudHSM User Guide, `cloudhsm_cli-user-list`,
+ * `troubleshoot-sdk5-inconsistent-value`.
  * @throws {NotUnderstood}
  */
 export const parseUserList = (data: unknown): readonly HsmUser[] =>
   understood(LISTING, data, '"user list" has an unknown form').users.flatMap(usersOf)
 
-/** The keys of a row whose value differs between the HSMs of the cluster, as the program names them. */
+/**
+ * The keys of a row whose value differs between the HSMs of the cluster, as the program names them.
+ */
 export const inconsistentKeys = (user: ListedUser): readonly string[] =>
   [
     { key: 'role', values: [user.role] },
@@ -92,6 +100,7 @@ const usersOf = (row: ListedUser): readonly HsmUser[] =>
 const typesOf = ({ role, username }: ListedUser): readonly HsmUserType[] => {
   if (role === 'inconsistent') return EITHER
   const type = typeOf(role)
-  if (type === null) throw new NotUnderstood(`"user list" shows "${username}" in the unknown role "${role}"`)
+  if (type === null)
+    throw new NotUnderstood(`"user list" shows "${username}" in the unknown role "${role}"`)
   return [type]
 }

@@ -6,14 +6,20 @@ const COLOR = String.raw`\u001b\[[\d;]*m`
 const TIME = String.raw`\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?Z`
 const LEVEL = '(?:ERROR|WARN|INFO|DEBUG|TRACE)'
 const RECORD = `(?:${COLOR}){0,4}${TIME}(?:${COLOR}| )+${LEVEL}(?:${COLOR}| )`
-/** A panic of the main thread ends the program, so it stays. Newer versions print the message on its own line. */
+/**
+ * A panic of the main thread ends the program, so it stays. Newer versions print the message on its
+ * own line.
+ */
 const PANIC = String.raw`thread '(?!main')[^'\n]*'(?: \(\d+\))? panicked at `
 const OTHERS = [
   'note: run with `RUST_BACKTRACE=',
   String.raw`Error writing to log file\. Falling back to standard error\.`,
 ]
 
-const LOG = new RegExp(String.raw`(?:${[RECORD, ...OTHERS].join('|')})[^\n]*\n|${PANIC}(?:[^\n]*:\r*\n)?[^\n]*\n`, 'g')
+const LOG = new RegExp(
+  String.raw`(?:${[RECORD, ...OTHERS].join('|')})[^\n]*\n|${PANIC}(?:[^\n]*:\r*\n)?[^\n]*\n`,
+  'g',
+)
 const HAS_PANIC = new RegExp(PANIC)
 
 const endsInPanic = (text: string): boolean => {
@@ -22,13 +28,16 @@ const endsInPanic = (text: string): boolean => {
 }
 
 /**
- * Removes the program's log from its output. If it can't write its log file, or `log_type` is `term`, log lines come at
- * any moment: after a prompt, or in the middle of a line, which continues after the log line's end.
- * Source: a public transcript of version 5.8 (issue 16 of AWS's CloudFormation template for CloudHSM).
+ * Removes the program's log from its output. If it can't write its log file, or `log_type` is
+ * `term`, log lines come at any moment: after a prompt, or in the middle of a line, which continues
+ * after the log line's end.
+ * Source: a public transcript of version 5.8 (issue 16 of AWS's CloudFormation template for
+ * CloudHSM).
  * @param text whole lines
  * @returns null if it ends between the two lines of a panic
  */
-export const withoutLog = (text: string): string | null => (endsInPanic(text) ? null : text.replace(LOG, ''))
+export const withoutLog = (text: string): string | null =>
+  endsInPanic(text) ? null : text.replace(LOG, '')
 
 const NAME = 'session.log'
 /** A program that keeps retrying may log without end, so only this many bytes are read. */
@@ -37,7 +46,10 @@ const LINES = 2
 
 export const sessionLog = (folder: string): string => join(folder, NAME)
 
-/** The last errors in the program's log. They may name a certificate or a route that its answer doesn't. */
+/**
+ * The last errors in the program's log. They may name a certificate or a route that its answer
+ * doesn't.
+ */
 export const loggedErrors = (folder: string): readonly string[] => {
   try {
     // The program may add a date to the name.

@@ -6,7 +6,10 @@ import { withoutLog } from './log.js'
 export interface CliProgram extends Program {
   /** For example `5.17.1`. Null if the program doesn't print one; then every feature is tried. */
   readonly version: string | null
-  /** Where it takes `--config FILE`. Null if its help doesn't list that, so that it reads a fixed file. */
+  /**
+   * Where it takes `--config FILE`. Null if its help doesn't list that, so that it reads a fixed
+   * file.
+   */
   readonly configOption: 'after-interactive' | 'before-interactive' | null
 }
 
@@ -18,16 +21,23 @@ const SINCE = {
   'quorum token-sign list': '5.16.2',
 } as const
 
-/** A wrapper's banner may have other versions. CloudHSM CLI is part of Client SDK 5, so it has no lower one. */
+/**
+ * A wrapper's banner may have other versions. CloudHSM CLI is part of Client SDK 5, so it has no
+ * lower one.
+ */
 const VERSION = /(?:^|cloudhsm[^\d\n]{0,80})([5-9]\.\d{1,4}\.\d{1,4})(?![\d.])/gim
 
 type Probe = (...args: string[]) => Promise<ProgramRun>
 
 /**
  * Reads the program's version and options. It connects to no HSM for that.
- * @throws {OperatorError} those of `findProgram` and `probe`; `UTILITY_CANNOT_RUN`, `UTILITY_NO_ANSWER`, `CLI_TOO_OLD`
+ * @throws {OperatorError} those of `findProgram` and `probe`; `UTILITY_CANNOT_RUN`,
+ *   `UTILITY_NO_ANSWER`, `CLI_TOO_OLD`
  */
-export const inspectCli = async (env: NodeJS.ProcessEnv, timeoutMs: number): Promise<CliProgram> => {
+export const inspectCli = async (
+  env: NodeJS.ProcessEnv,
+  timeoutMs: number,
+): Promise<CliProgram> => {
   const program = await findProgram('cloudhsm-cli', env)
   const run: Probe = (...args) => probe(program, args, { timeoutMs, withoutLog })
   const [versionRun, modeHelp] = await Promise.all([run('--version'), run('interactive', '--help')])
@@ -44,7 +54,10 @@ const versionOf = (run: ProgramRun): string | null => {
 }
 
 /** The option counts as missing only if both help texts were seen without it. */
-const configOptionOf = async (modeHelp: ProgramRun, run: Probe): Promise<CliProgram['configOption']> => {
+const configOptionOf = async (
+  modeHelp: ProgramRun,
+  run: Probe,
+): Promise<CliProgram['configOption']> => {
   if (listsConfig(modeHelp)) return 'after-interactive'
   if (modeHelp.exitCode === null) throw noAnswer(modeHelp)
   const mainHelp = await run('--help')
@@ -67,7 +80,9 @@ export const tooOldFor = (
 ): OperatorError | null => {
   const since = SINCE[feature]
   if (version === null || version.localeCompare(since, 'en', { numeric: true }) >= 0) return null
-  return refusal('CLI_TOO_OLD', `CloudHSM CLI is version ${version}, but "${feature}" needs ${since}`, [
-    `Upgrade ${path} with AWS's package, or set LOCKSTEP_CLOUDHSM_CLI to a newer program.`,
-  ])
+  return refusal(
+    'CLI_TOO_OLD',
+    `CloudHSM CLI is version ${version}, but "${feature}" needs ${since}`,
+    [`Upgrade ${path} with AWS's package, or set LOCKSTEP_CLOUDHSM_CLI to a newer program.`],
+  )
 }

@@ -8,16 +8,23 @@ import { inconsistentKeys, LISTED_USER, sameRole, type TypedUser } from './list-
 
 const PARTIAL = /failed on (\d+) of (\d+) connections?\b/i
 /**
- * Known reasons why an HSM refuses a write. The one about a logged-in user is CMU's; this program's isn't known.
- * Source: AWS CloudHSM User Guide, `quorum-auth-chsm-cli-admin`, `troubleshoot-sdk5-user-replicate-failures`;
- * public measurements.
+ * Known reasons why an HSM refuses a write. The one about a logged-in user is CMU's; this program's
+ * isn't known.
+ * Source: AWS CloudHSM User Guide, `quorum-auth-chsm-cli-admin`,
+ * `troubleshoot-sdk5-user-replicate-failures`; public measurements.
  */
 const REFUSALS: readonly (readonly [RegExp, RefusalReason])[] = [
-  [/quorum approval|quorum failed|quorum authorization|invalid ?quorum ?signature|no token signatures/i, 'quorum'],
+  [
+    /quorum approval|quorum failed|quorum authorization|invalid ?quorum ?signature|no token signatures/i,
+    'quorum',
+  ],
   [/inconsistent across/i, 'inconsistent'],
   [/user does not exist/i, 'no-such-user'],
   [/user already exists/i, 'user-exists'],
-  [/logged.?in user is denied|user is (?:(?:still|already|currently) )?logged.?in\b/i, 'user-logged-in'],
+  [
+    /logged.?in user is denied|user is (?:(?:still|already|currently) )?logged.?in\b/i,
+    'user-logged-in',
+  ],
 ]
 /**
  * A wrong password or a locked user. This program's message isn't known.
@@ -32,7 +39,8 @@ const ECHO = z.looseObject({ username: z.string(), role: z.string() })
 const REPLICATED = z.looseObject({ user: LISTED_USER })
 
 /**
- * The caller must see every HSM answer afterward, because a lost HSM may cause the same message as a wrong password.
+ * The caller must see every HSM answer afterward, because a lost HSM may cause the same message as
+ * a wrong password.
  * @param asked whether the password was typed
  * @throws {NotUnderstood} if it succeeded for another user
  */
@@ -40,7 +48,8 @@ export const loginResult = (answer: CliAnswer, user: TypedUser, asked: boolean):
   if (isSuccess(answer)) return echoed('login', answer.data, user)
   const text = failureText(answer)
   // If an HSM also rejected the password, it counted the login, and a retry would count again.
-  if (isBusy(text) && !PARTIAL.test(text) && !LOGIN_REFUSAL.test(text)) return { kind: 'refused', reason: 'busy', text }
+  if (isBusy(text) && !PARTIAL.test(text) && !LOGIN_REFUSAL.test(text))
+    return { kind: 'refused', reason: 'busy', text }
   return asked ? { kind: 'refused', reason: 'login-refused', text } : { kind: 'failed', text }
 }
 
@@ -52,21 +61,35 @@ export const changeResult = (answer: CliAnswer, user: TypedUser): Answer =>
   isSuccess(answer) ? echoed('the change', answer.data, user) : writeFailure(answer)
 
 /**
- * @param connections how many HSMs the destination has. If as many connections failed, all of them refused.
+ * @param connections how many HSMs the destination has. If as many connections failed, all of them
+ *   refused.
  * @throws {NotUnderstood} if it succeeded for another user
  */
-export const replicateResult = (answer: CliAnswer, user: TypedUser, connections: number): Answer => {
+export const replicateResult = (
+  answer: CliAnswer,
+  user: TypedUser,
+  connections: number,
+): Answer => {
   if (!isSuccess(answer)) {
     const text = failureText(answer)
     const [, failed, all] = (answer.kind === 'answered' ? PARTIAL.exec(text) : null) ?? []
     const everywhere = failed === all && Number(all) === connections
-    return everywhere ? { kind: 'refused', reason: 'replication-refused', text } : writeFailure(answer)
+    return everywhere
+      ? { kind: 'refused', reason: 'replication-refused', text }
+      : writeFailure(answer)
   }
-  const { user: row } = understood(REPLICATED, answer.data, '"user replicate" succeeded without showing the user')
+  const { user: row } = understood(
+    REPLICATED,
+    answer.data,
+    '"user replicate" succeeded without showing the user',
+  )
   const answered = echoed('user replicate', row, user)
   const differing = inconsistentKeys(row)
   if (differing.length === 0) return answered
-  return { kind: 'failed', text: `${user.name} was replicated, and its ${differing.join(', ')} is inconsistent there` }
+  return {
+    kind: 'failed',
+    text: `${user.name} was replicated, and its ${differing.join(', ')} is inconsistent there`,
+  }
 }
 
 const writeFailure = (answer: CliAnswer): Answer => {

@@ -34,7 +34,10 @@ import {
 /** A quorum token's default lifetime. Source: AWS CloudHSM User Guide, `quorum-auth-chsm-cli`. */
 const TOKEN_SECONDS = 600
 
-/** CloudHSM CLI in interactive mode. Every command names its cluster, and passwords are typed at prompts. */
+/**
+ * CloudHSM CLI in interactive mode. Every command names its cluster, and passwords are typed at
+ * prompts.
+ */
 export class CliSession implements HsmSession {
   readonly #loggedIn = new Map<TargetId, Target>()
   readonly #folder: SessionFolder
@@ -74,7 +77,12 @@ export class CliSession implements HsmSession {
     return { change: parseQuorumValues(data), replicate: 0 }
   }
 
-  async login(target: Target, user: HsmUserRef, password: Secret, options: CommandOptions): Promise<Answer> {
+  async login(
+    target: Target,
+    user: HsmUserRef,
+    password: Secret,
+    options: CommandOptions,
+  ): Promise<Answer> {
     const { mfa, beforeSend } = options
     const typed = typedUser(user)
     const token = this.#folder.newTokenName()
@@ -82,10 +90,13 @@ export class CliSession implements HsmSession {
     const line = `login ${userFlags(user)}${withMfa} --cluster-id ${target.clusterId}`
     const questions: Question<CliPrompt>[] = [{ prompts: ['password'], answer: password }]
     if (mfa) questions.push(this.#signing(token, mfa))
-    // One busy HSM can hide that the others rejected the password, and each repetition would count there.
+    // One busy HSM can hide that the others rejected the password, and each repetition would count
+    // there.
     const mayRepeat = !hasSeveralHsms(target)
-    const answer = await this.#send([target], { line, questions, beforeSend, mayRepeat }, (printed, answered) =>
-      loginResult(printed, typed, answered > 0),
+    const answer = await this.#send(
+      [target],
+      { line, questions, beforeSend, mayRepeat },
+      (printed, answered) => loginResult(printed, typed, answered > 0),
     )
     if (answer.kind === 'done') this.#loggedIn.set(target.id, target)
     return answer
@@ -93,12 +104,19 @@ export class CliSession implements HsmSession {
 
   async logout(): Promise<void> {
     for (const target of this.#loggedIn.values()) {
-      await this.dialog.run([target], () => retryBusyFailure(() => dataOf(this.dialog, target, 'logout')))
+      await this.dialog.run([target], () =>
+        retryBusyFailure(() => dataOf(this.dialog, target, 'logout')),
+      )
       this.#loggedIn.delete(target.id)
     }
   }
 
-  setPassword(target: Target, user: HsmUserRef, password: Secret, options: CommandOptions): Promise<Answer> {
+  setPassword(
+    target: Target,
+    user: HsmUserRef,
+    password: Secret,
+    options: CommandOptions,
+  ): Promise<Answer> {
     const { mfa } = options
     if (!mfa) return this.#change('user change-password', [], { target, user, password }, options)
     const token = this.#folder.newTokenName()
@@ -107,34 +125,58 @@ export class CliSession implements HsmSession {
       this.#folder.write(`${token}.pem`, mfa.publicKey)
       return `${token}.pem`
     }
-    const questions: Question<CliPrompt>[] = [this.#signing(token, mfa), { prompts: ['publicKey'], answer: writeKey }]
+    const questions: Question<CliPrompt>[] = [
+      this.#signing(token, mfa),
+      { prompts: ['publicKey'], answer: writeKey },
+    ]
     return this.#change(command, questions, { target, user, password }, options)
   }
 
-  createUser(target: Target, user: HsmUserRef, password: Secret, options: CommandOptions): Promise<Answer> {
+  createUser(
+    target: Target,
+    user: HsmUserRef,
+    password: Secret,
+    options: CommandOptions,
+  ): Promise<Answer> {
     return this.#change('user create', [], { target, user, password }, options)
   }
 
-  async replicate(from: Target, to: Target, user: HsmUser, { beforeSend }: CommandOptions): Promise<Answer> {
+  async replicate(
+    from: Target,
+    to: Target,
+    user: HsmUser,
+    { beforeSend }: CommandOptions,
+  ): Promise<Answer> {
     const tooOld = tooOldFor(this.program, 'user replicate')
     if (tooOld !== null) throw tooOld
     const clusters = `--source-cluster-id ${from.clusterId} --destination-cluster-id ${to.clusterId}`
     const line = `user replicate ${userFlags(user)} ${clusters}`
-    return this.#send([to, from], { line, questions: [], beforeSend, mustFinish: true }, (printed) =>
-      replicateResult(printed, typedUser(user), this.check.count(to)),
+    return this.#send(
+      [to, from],
+      { line, questions: [], beforeSend, mustFinish: true },
+      (printed) => replicateResult(printed, typedUser(user), this.check.count(to)),
     )
   }
 
-  async requestApproval(target: Target, operation: keyof Quorum, admin: HsmUserRef): Promise<ApprovalToken | null> {
+  async requestApproval(
+    target: Target,
+    operation: keyof Quorum,
+    admin: HsmUserRef,
+  ): Promise<ApprovalToken | null> {
     if (operation === 'replicate') return null
     const canList = tooOldFor(this.program, 'quorum token-sign list') === null
     const ownTokens = async () => {
-      const tokens = canList ? parseTokenList(await dataOf(this.dialog, target, 'quorum token-sign list')) : []
-      return tokens.filter(({ username, service }) => sameName(username, admin.name) && service === 'user')
+      const tokens = canList
+        ? parseTokenList(await dataOf(this.dialog, target, 'quorum token-sign list'))
+        : []
+      return tokens.filter(
+        ({ username, service }) => sameName(username, admin.name) && service === 'user',
+      )
     }
     return this.dialog.read([target], async () => {
       const mayHaveToken = !canList || (await ownTokens()).length > 0
-      if (mayHaveToken) await dataOf(this.dialog, target, 'quorum token-sign delete --scope user', null)
+      if (mayHaveToken)
+        await dataOf(this.dialog, target, 'quorum token-sign delete --scope user', null)
       const id = this.#folder.newTokenName()
       await dataOf(this.dialog, target, `quorum token-sign generate --service user --token ${id}`)
       const token = readQuorumToken(this.#folder.read(id))
@@ -144,7 +186,11 @@ export class CliSession implements HsmSession {
   }
 
   /** The HSMs check the signatures with the command that they approve. */
-  async approve(_: Target, { id, file }: ApprovalToken, signatures: readonly ApproverSignature[]): Promise<Answer> {
+  async approve(
+    _: Target,
+    { id, file }: ApprovalToken,
+    signatures: readonly ApproverSignature[],
+  ): Promise<Answer> {
     this.#folder.write(id, signedQuorumToken(file, signatures))
     return { kind: 'done' }
   }
@@ -174,7 +220,10 @@ export class CliSession implements HsmSession {
   /** Sends a login or a write, and checks that every HSM was still there afterward. */
   #send(
     targets: readonly Target[],
-    { mayRepeat = true, ...command }: Omit<Command<CliPrompt>, 'ends'> & { readonly mayRepeat?: boolean },
+    {
+      mayRepeat = true,
+      ...command
+    }: Omit<Command<CliPrompt>, 'ends'> & { readonly mayRepeat?: boolean },
     interpret: (printed: CliAnswer, answered: number) => Answer,
   ): Promise<Answer> {
     const work = async () => {
@@ -186,7 +235,10 @@ export class CliSession implements HsmSession {
       for (const target of targets) await this.check.confirm(target)
       return answer
     }
-    return this.dialog.attempt(targets, work, { mayRepeat, confirm: (target) => askEveryHsm(this.dialog, target) })
+    return this.dialog.attempt(targets, work, {
+      mayRepeat,
+      confirm: (target) => askEveryHsm(this.dialog, target),
+    })
   }
 
   #signing(token: string, { sign }: Mfa): Question<CliPrompt> {

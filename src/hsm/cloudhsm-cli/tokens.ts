@@ -4,13 +4,24 @@ import { type ApproverSignature, type UnsignedToken, understood } from '../hsm-c
 
 const digest = z.string().regex(/^[A-Za-z0-9+/]{43}=$/, 'expected a SHA-256 digest in base64')
 
-/** A quorum token: one digest for all HSMs. Source: AWS CloudHSM User Guide, `quorum-auth-chsm-cli-admin`. */
-const QUORUM = z.looseObject({ approval_data: z.string(), token: digest, signatures: z.array(z.unknown()) })
+/**
+ * A quorum token: one digest for all HSMs. Source: AWS CloudHSM User Guide,
+ * `quorum-auth-chsm-cli-admin`.
+ */
+const QUORUM = z.looseObject({
+  approval_data: z.string(),
+  token: digest,
+  signatures: z.array(z.unknown()),
+})
 /** MFA tokens: one for each HSM. Source: the same guide, `reference-mfa-cloudhsm-cli`. */
 const MFA = z.looseObject({ tokens: z.array(z.looseObject({ unsigned: digest })).min(1) })
 
 const documentOf = <T>(file: Uint8Array, form: z.ZodType<T>): T =>
-  understood(form, parseJson(Buffer.from(file).toString('utf8')), 'the token file has an unknown form')
+  understood(
+    form,
+    parseJson(Buffer.from(file).toString('utf8')),
+    'the token file has an unknown form',
+  )
 
 const bytesOf = (text: string): Buffer => Buffer.from(text, 'base64')
 const textOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64')
@@ -21,7 +32,10 @@ export const readQuorumToken = (file: Uint8Array): UnsignedToken => {
   return { file, digests: [{ hsmId: null, digest: bytesOf(document.token) }] }
 }
 
-export const signedQuorumToken = (file: Uint8Array, signatures: readonly ApproverSignature[]): string => {
+export const signedQuorumToken = (
+  file: Uint8Array,
+  signatures: readonly ApproverSignature[],
+): string => {
   const signed = signatures.map(({ name, signature }) => ({
     username: name,
     role: 'admin',
@@ -33,21 +47,36 @@ export const signedQuorumToken = (file: Uint8Array, signatures: readonly Approve
 /** @throws {NotUnderstood} */
 export const readMfaToken = (file: Uint8Array): UnsignedToken => {
   const document = documentOf(file, MFA)
-  return { file, digests: document.tokens.map(({ unsigned }) => ({ hsmId: null, digest: bytesOf(unsigned) })) }
+  return {
+    file,
+    digests: document.tokens.map(({ unsigned }) => ({ hsmId: null, digest: bytesOf(unsigned) })),
+  }
 }
 
 export const signedMfaToken = (file: Uint8Array, signatures: readonly Uint8Array[]): string => {
   const document = documentOf(file, MFA)
-  const tokens = document.tokens.map((token, at) => ({ ...token, signed: textOf(signatures[at] ?? new Uint8Array()) }))
+  const tokens = document.tokens.map((token, at) => ({
+    ...token,
+    signed: textOf(signatures[at] ?? new Uint8Array()),
+  }))
   return JSON.stringify({ ...document, tokens }, null, 2)
 }
 
 const count = z.union([z.number(), z.string().regex(/^\d+$/).transform(Number)])
 
 /** One page of the guide prints numbers, another objects around them. */
-const wrappedNumber = z.union([count, z.looseObject({ value: count }).transform(({ value }) => value)])
+const wrappedNumber = z.union([
+  count,
+  z.looseObject({ value: count }).transform(({ value }) => value),
+])
 const LIST = z.looseObject({
-  tokens: z.array(z.looseObject({ username: z.string(), service: z.string(), 'token-timeout-seconds': wrappedNumber })),
+  tokens: z.array(
+    z.looseObject({
+      username: z.string(),
+      service: z.string(),
+      'token-timeout-seconds': wrappedNumber,
+    }),
+  ),
 })
 
 /**

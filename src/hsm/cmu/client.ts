@@ -24,9 +24,17 @@ export const cmuClient = async (env: NodeJS.ProcessEnv, timeouts: Timeouts): Pro
       const program = await findProgram('cmu', env)
       const folder = new SessionFolder()
       const hsms = targets.flatMap((target) => target.hsms)
-      const config = folder.write('session.cfg', JSON.stringify(cmuSessionConfig(installed, hsms), null, 2))
-      // SIGHUP has to end it when lockstep is killed, because it isn't known to exit at the end of its input.
-      const terminal = startInTerminal(program, { args: [config], cwd: folder.path, ignoredSignals: ['INT', 'TERM'] })
+      const config = folder.write(
+        'session.cfg',
+        JSON.stringify(cmuSessionConfig(installed, hsms), null, 2),
+      )
+      // SIGHUP has to end it when lockstep is killed, because it isn't known to exit at the end of
+      // its input.
+      const terminal = startInTerminal(program, {
+        args: [config],
+        cwd: folder.path,
+        ignoredSignals: ['INT', 'TERM'],
+      })
       const driver = new TerminalDriver(terminal, { findPrompt })
       const options = { ...timeouts, folder, signal, port: CMU_PORT, mainPrompt: 'global' as const }
       const dialog: CmuDialog = new Dialog(driver, options)

@@ -13,14 +13,19 @@ const COUNT = /^Number of users found ?: ?(\d+)$/
 /** Not `\s`: it takes a no-break space for the end of a name. */
 const BLANK = '[ \t]'
 const COLUMNS = ['[0-9]+', 'CO|CU|AU|PCO|PRECO', '[^ \t]+', 'YES|NO', '[0-9]+', 'YES|NO']
-const ROW = new RegExp(`^${BLANK}*${COLUMNS.map((column) => `(${column})`).join(`${BLANK}+`)}${BLANK}*$`)
-/** Real rows have about 120 characters. A Map hashes very long keys only by their length, which makes it quadratic. */
+const ROW = new RegExp(
+  `^${BLANK}*${COLUMNS.map((column) => `(${column})`).join(`${BLANK}+`)}${BLANK}*$`,
+)
+/**
+ * Real rows have about 120 characters. A Map hashes very long keys only by their length, which
+ * makes it quadratic.
+ */
 const MAX_ROW = 1_000
 
 /**
- * Reads the reply of `listUsers` as it arrives, because 28 HSMs with 1,024 users each are megabytes. Column offsets
- * differ between versions, and names have no blanks. Names keep control characters, so two that look alike are two
- * users.
+ * Reads the reply of `listUsers` as it arrives, because 28 HSMs with 1,024 users each are
+ * megabytes. Column offsets differ between versions, and names have no blanks. Names keep control
+ * characters, so two that look alike are two users.
  * Source: AWS CloudHSM User Guide, `listUsers`; public transcripts.
  */
 export class UserListings {
@@ -49,7 +54,10 @@ export class UserListings {
     return this.#otherLines
   }
 
-  /** The server that an unfinished listing waits for. They are asked in the order of the client config. */
+  /**
+   * The server that an unfinished listing waits for. They are asked in the order of the client
+   * config.
+   */
   get waitingFor(): number {
     const last = this.#listings.at(-1)
     return last === undefined ? 0 : last.serverId + (last.isComplete ? 1 : 0)
@@ -57,13 +65,14 @@ export class UserListings {
 
   /**
    * What each server listed.
-   * @throws {NotUnderstood} if a row is malformed, fewer or more rows are listed than announced, or a server, a user ID
-   * or a user is listed twice
+   * @throws {NotUnderstood} if a row is malformed, fewer or more rows are listed than announced, or
+   *   a server, a user ID or a user is listed twice
    */
   close(): ServerListing[] {
     if (this.#error !== null) throw this.#error
     const serverIds = new Set(this.#listings.map(({ serverId }) => serverId))
-    if (serverIds.size !== this.#listings.length) throw new NotUnderstood('listUsers shows one server twice')
+    if (serverIds.size !== this.#listings.length)
+      throw new NotUnderstood('listUsers shows one server twice')
     return this.#listings.map((listing) => listing.close())
   }
 
@@ -110,13 +119,16 @@ class OpenListing {
   }
 
   announce(count: number): void {
-    if (this.#announced !== null) throw new NotUnderstood(`server ${this.serverId} announced its users twice`)
+    if (this.#announced !== null)
+      throw new NotUnderstood(`server ${this.serverId} announced its users twice`)
     this.#announced = count
   }
 
   add({ user, key }: ListedRow): void {
-    if (this.#ids.has(user.userId)) throw new NotUnderstood(`server ${this.serverId} lists ID ${user.userId} twice`)
-    if (this.#keys.has(key)) throw new NotUnderstood(`server ${this.serverId} lists ${userKey(user)} twice`)
+    if (this.#ids.has(user.userId))
+      throw new NotUnderstood(`server ${this.serverId} lists ID ${user.userId} twice`)
+    if (this.#keys.has(key))
+      throw new NotUnderstood(`server ${this.serverId} lists ${userKey(user)} twice`)
     this.#ids.add(user.userId)
     this.#keys.add(key)
     this.#users.push(user)
@@ -126,7 +138,9 @@ class OpenListing {
     const { serverId, label } = this
     if (!this.isComplete) {
       const announced = this.#announced ?? 'no number of'
-      throw new NotUnderstood(`server ${serverId} announced ${announced} users and listed ${this.#users.length}`)
+      throw new NotUnderstood(
+        `server ${serverId} announced ${announced} users and listed ${this.#users.length}`,
+      )
     }
     return { serverId, label, users: this.#users }
   }
@@ -135,7 +149,9 @@ class OpenListing {
 const parseRow = (line: string): HsmUser => {
   const [, id, type, name, mofnPubKey, failures, mfa] = ROW.exec(line) ?? []
   if (name === undefined || line.length > MAX_ROW) {
-    throw new NotUnderstood(`a row of listUsers doesn't have the six known columns: "${line.trim().slice(0, 200)}"`)
+    throw new NotUnderstood(
+      `a row of listUsers doesn't have the six known columns: "${line.trim().slice(0, 200)}"`,
+    )
   }
   return {
     userId: Number(id),

@@ -12,7 +12,10 @@ export interface ServerName {
 const REASONS: readonly (readonly [RegExp, RefusalReason])[] = [
   [/logged in User is denied/i, 'user-logged-in'],
   [/RET_MXN_AUTH_FAILED/, 'quorum'],
-  [/user isn't initialized or user with this name doesn't exist|user doesn't exist/i, 'no-such-user'],
+  [
+    /user isn't initialized or user with this name doesn't exist|user doesn't exist/i,
+    'no-such-user',
+  ],
   [/RET_USER_LOGIN_FAILURE/, 'login-refused'],
   [/already (?:created|exists)/i, 'user-exists'],
 ]
@@ -26,7 +29,8 @@ const LISTED_USER = /^\d+\s+[A-Z]+\s/
 const ANNOUNCEMENT = /^(?:Changing password for|Creating User) \S+ ?\(\w+\) on \d+ nodes$/
 const MASKED_OBJECT = /^(Extract|Insert)MaskedObject: (0x[0-9a-f]+) !$/i
 
-const withoutAnnouncement = (text: string): string[] => linesOf(text).filter((line) => !ANNOUNCEMENT.test(line))
+const withoutAnnouncement = (text: string): string[] =>
+  linesOf(text).filter((line) => !ANNOUNCEMENT.test(line))
 
 /** The refusal in `text`, if its message is known. */
 export const refusalIn = (text: string): (Answer & { kind: 'refused' }) | null => {
@@ -44,14 +48,20 @@ export const lostIn = (text: string): string | undefined =>
   FAILURE.test(text) ? withoutAnnouncement(text).find((line) => LOST.test(line)) : undefined
 
 /**
- * The result of a command that went to one server. Global mode prints `<command> success on server N(<label>)`, or
- * `<command> on server N(<label>) success` in one public transcript. Server mode prints `<command> success`.
- * Sources: AWS CloudHSM User Guide, `syncUser`, `syncKey`; a sibling product's guide for `loginHSM`.
- * @param needsSuccessLine false for `changePswd` and `createUser`, whose samples in the guide end without one. Then
- *   nothing else may be printed in its place.
+ * The result of a command that went to one server. Global mode prints `<command> success on server
+ * N(<label>)`, or `<command> on server N(<label>) success` in one public transcript. Server mode
+ * prints `<command> success`. Sources: AWS CloudHSM User Guide, `syncUser`, `syncKey`; a sibling
+ * product's guide for `loginHSM`.
+ * @param needsSuccessLine false for `changePswd` and `createUser`, whose samples in the guide end
+ *   without one. Then nothing else may be printed in its place.
  * @throws {NotUnderstood} if it names another server
  */
-export const parseResult = (reply: string, command: string, server: ServerName, needsSuccessLine = true): Answer => {
+export const parseResult = (
+  reply: string,
+  command: string,
+  server: ServerName,
+  needsSuccessLine = true,
+): Answer => {
   const text = withoutAnnouncement(reply).join('\n')
   for (const [, serverId, label] of text.matchAll(/\bon (?:server|node) (\d+)\(([^()]*)\)/g)) {
     if (Number(serverId) === server.serverId && label === server.label) continue
@@ -63,8 +73,8 @@ export const parseResult = (reply: string, command: string, server: ServerName, 
 }
 
 /**
- * The result of `loginHSM`. The caller must see the HSM answer afterward, because a lost connection may cause the same
- * message as a wrong password.
+ * The result of `loginHSM`. The caller must see the HSM answer afterward, because a lost connection
+ * may cause the same message as a wrong password.
  * @param asked whether the password was typed
  * @throws {NotUnderstood} as `parseResult`
  */
@@ -79,7 +89,9 @@ export const parseLogin = (reply: string, server: ServerName, asked: boolean): A
  * Source: AWS CloudHSM User Guide, `syncUser`; a sibling product's guide for the other wording.
  */
 export const parseSyncUser = (text: string): Answer => {
-  const codes = new Map(matchLines(text, MASKED_OBJECT).map(([, step, code]) => [step?.toLowerCase(), Number(code)]))
+  const codes = new Map(
+    matchLines(text, MASKED_OBJECT).map(([, step, code]) => [step?.toLowerCase(), Number(code)]),
+  )
   const hasSuccessLine = matchLines(text, /^(?:syncUser success|User sync Success)$/i).length > 0
   return resultOf(text, hasSuccessLine && codes.get('extract') === 0 && codes.get('insert') === 0)
 }

@@ -3,8 +3,10 @@ import { NotUnderstood } from '../hsm-client.js'
 import { matchLines } from '../process/output.js'
 
 /**
- * Every known prompt. Each is a whole line, because its words may also be in an echo, a reply or a user's name.
- * Source: AWS CloudHSM User Guide (global and server prompts, caution block, menus) and public transcripts.
+ * Every known prompt. Each is a whole line, because its words may also be in an echo, a reply or a
+ * user's name.
+ * Source: AWS CloudHSM User Guide (global and server prompts, caution block, menus) and public
+ * transcripts.
  */
 const PROMPTS = {
   global: /^aws-cloudhsm ?> ?$/,
@@ -22,7 +24,8 @@ export type CmuPrompt = keyof typeof PROMPTS
 
 const NAMES = Object.keys(PROMPTS) as CmuPrompt[]
 
-export const findPrompt = (line: string): CmuPrompt | null => NAMES.find((name) => PROMPTS[name].test(line)) ?? null
+export const findPrompt = (line: string): CmuPrompt | null =>
+  NAMES.find((name) => PROMPTS[name].test(line)) ?? null
 
 /** The server that a prompt is for. Null in global mode. */
 export const serverOfPrompt = (line: string): number | null => {
@@ -46,10 +49,12 @@ const FAILED = /^Connection to server ([^\s(]+)\s*(?:\(([^)]*)\))? on port \d+ f
 const LIMITED = /limited commands mode|E2E Session failed|Enabling E2E failed/
 
 /**
- * Source: AWS CloudHSM User Guide, getting started; an older page for the failure; public transcripts for limited mode.
+ * Source: AWS CloudHSM User Guide, getting started; an older page for the failure; public
+ * transcripts for limited mode.
  */
 export const parseBanner = (text: string): Banner => {
-  const addresses = (pattern: RegExp) => matchLines(text, pattern).map((match) => match[2] ?? match[1] ?? '')
+  const addresses = (pattern: RegExp) =>
+    matchLines(text, pattern).map((match) => match[2] ?? match[1] ?? '')
   const connected = addresses(CONNECTED)
   const failed = addresses(FAILED)
   const finished = new Set([...connected, ...failed])
@@ -69,7 +74,8 @@ interface ServerInfo {
 const ROW = /^\d+\s+(\S+)\s+(\S+)\s+\d+\s+(\S+)\s+(hsm-[0-9a-zA-Z]+)\b/
 
 /**
- * Reads the reply of `info server N`. Its first column isn't used, because a documented sample shows 0 for server 1.
+ * Reads the reply of `info server N`. Its first column isn't used, because a documented sample
+ * shows 0 for server 1.
  * Source: AWS CloudHSM User Guide, `info`.
  * @throws {NotUnderstood} if no row has an HSM ID
  */

@@ -13,7 +13,9 @@ export type CmuDialog = Dialog<CmuPrompt>
 /** A target of CMU is one HSM. */
 export const addressOf = ({ hsms }: Target): string => hsms[0]?.eniIp ?? ''
 
-/** The HSMs of a session, and which of them the next command reaches. The n-th target is server n. */
+/**
+ * The HSMs of a session, and which of them the next command reaches. The n-th target is server n.
+ */
 export class Servers {
   /** Null in global mode. */
   #current: number | null = null
@@ -33,7 +35,8 @@ export class Servers {
     const banner = parseBanner((await dialog.read(targets, () => dialog.begin(waitingFor))).text)
     await dialog.run(targets, async () => {
       const missing = targets.find((target) => !banner.connected.includes(addressOf(target)))
-      if (banner.limited) throw new NotUnderstood('CMU runs in limited commands mode: its secure channel failed')
+      if (banner.limited)
+        throw new NotUnderstood('CMU runs in limited commands mode: its secure channel failed')
       if (missing !== undefined) throw dialog.unreachable(missing)
     })
     for (const target of targets) await dialog.read([target], () => this.#identify(target))
@@ -52,8 +55,15 @@ export class Servers {
     if (this.#current === serverId) return 'server'
     await this.selectAll()
     const reply = await this.dialog.enter({ line: `server ${serverId}` }, ['server', 'global'])
-    if (serverOfPrompt(reply.promptLine) !== serverId || !/Server is in '[^']*' mode/.test(reply.text)) {
-      throw await this.dialog.diagnose('disconnected', `"server ${serverId}" didn't select that server`, [target])
+    if (
+      serverOfPrompt(reply.promptLine) !== serverId ||
+      !/Server is in '[^']*' mode/.test(reply.text)
+    ) {
+      throw await this.dialog.diagnose(
+        'disconnected',
+        `"server ${serverId}" didn't select that server`,
+        [target],
+      )
     }
     this.#current = serverId
     return 'server'
@@ -67,7 +77,8 @@ export class Servers {
 
   /** The text of a reply that left the selection as it was. */
   textOf({ promptLine, text }: Reply<CmuPrompt>): string {
-    if (serverOfPrompt(promptLine) !== this.#current) throw new NotUnderstood('the prompt is for another server')
+    if (serverOfPrompt(promptLine) !== this.#current)
+      throw new NotUnderstood('the prompt is for another server')
     return text
   }
 
@@ -83,24 +94,37 @@ export class Servers {
   }
 
   /**
-   * Lists the users of one target or of all. It needs no login, so it also shows that an HSM still answers.
+   * Lists the users of one target or of all. It needs no login, so it also shows that an HSM still
+   * answers.
    * @throws {HsmFailure} unless each of them answers
    */
   async listUsers(only?: Target): Promise<ReadonlyMap<TargetId, readonly HsmUser[]>> {
     const targets = only === undefined ? this.targets : [only]
     const prompt = await this.#reach(only)
     const printed = new UserListings()
-    const waitingFor = () => (only ? [only] : targets.slice(printed.waitingFor, printed.waitingFor + 1))
-    await this.dialog.enter({ line: 'listUsers', take: (lines) => printed.read(lines) }, [prompt], waitingFor)
+    const waitingFor = () =>
+      only ? [only] : targets.slice(printed.waitingFor, printed.waitingFor + 1)
+    await this.dialog.enter(
+      { line: 'listUsers', take: (lines) => printed.read(lines) },
+      [prompt],
+      waitingFor,
+    )
     await this.#requireAnswers(printed.otherLines)
     const listings = printed.close()
-    if (listings.length > targets.length) throw new NotUnderstood('listUsers shows more servers than it should reach')
+    if (listings.length > targets.length)
+      throw new NotUnderstood('listUsers shows more servers than it should reach')
     const users = new Map<TargetId, readonly HsmUser[]>()
     for (const target of targets) {
       const name = this.nameOf(target)
-      const listing = listings.find(({ serverId, label }) => serverId === name.serverId && label === name.label)
+      const listing = listings.find(
+        ({ serverId, label }) => serverId === name.serverId && label === name.label,
+      )
       if (listing === undefined) {
-        throw await this.dialog.diagnose('disconnected', `listUsers shows nothing for ${target.id}`, [target])
+        throw await this.dialog.diagnose(
+          'disconnected',
+          `listUsers shows nothing for ${target.id}`,
+          [target],
+        )
       }
       users.set(target.id, listing.users)
     }
@@ -117,7 +141,8 @@ export class Servers {
   /** @throws {HsmFailure} if `text` says that an HSM is busy or was lost */
   async #requireAnswers(text: string): Promise<void> {
     const refusal = refusalIn(text)
-    if (refusal?.reason === 'busy') throw this.dialog.failure('busy', `an HSM is busy: ${refusal.text}`)
+    if (refusal?.reason === 'busy')
+      throw this.dialog.failure('busy', `an HSM is busy: ${refusal.text}`)
     const line = lostIn(text)
     if (line === undefined) return
     const named = this.targets.filter((target) => line.includes(`(${addressOf(target)})`))

@@ -33,7 +33,10 @@ const TOKEN_SECONDS = 600
 /** The flag of `delToken` that deletes all tokens of a user. */
 const DELETE_ALL = 4
 
-/** `cloudhsm_mgmt_util`. Logins and writes go to one HSM at a time, and passwords are typed at prompts. */
+/**
+ * `cloudhsm_mgmt_util`. Logins and writes go to one HSM at a time, and passwords are typed at
+ * prompts.
+ */
 export class CmuSession implements HsmSession {
   readonly #folder: SessionFolder
 
@@ -51,7 +54,9 @@ export class CmuSession implements HsmSession {
   quorum(target: Target): Promise<Quorum> {
     const { serverId } = this.servers.nameOf(target)
     const approvals = async (service: number) => {
-      const value = parseMValue(await this.servers.query(`getMValue ${service}`), service).get(serverId)
+      const value = parseMValue(await this.servers.query(`getMValue ${service}`), service).get(
+        serverId,
+      )
       // No value means no quorum, but only if the HSM is still there.
       if (value === undefined) await this.servers.listUsers(target)
       return value ?? 0
@@ -78,29 +83,52 @@ export class CmuSession implements HsmSession {
   }
 
   async logout(): Promise<void> {
-    await this.dialog.run(this.servers.targets, () => retryBusyFailure(() => this.servers.query('logoutHSM')))
+    await this.dialog.run(this.servers.targets, () =>
+      retryBusyFailure(() => this.servers.query('logoutHSM')),
+    )
   }
 
-  setPassword(target: Target, user: HsmUserRef, password: Secret, options: CommandOptions): Promise<Answer> {
+  setPassword(
+    target: Target,
+    user: HsmUserRef,
+    password: Secret,
+    options: CommandOptions,
+  ): Promise<Answer> {
     return this.#change('changePswd', target, user, password, options)
   }
 
-  createUser(target: Target, user: HsmUserRef, password: Secret, { beforeSend }: CommandOptions): Promise<Answer> {
+  createUser(
+    target: Target,
+    user: HsmUserRef,
+    password: Secret,
+    { beforeSend }: CommandOptions,
+  ): Promise<Answer> {
     return this.#change('createUser', target, user, password, { beforeSend })
   }
 
-  async replicate(from: Target, to: Target, { userId }: HsmUser, { beforeSend }: CommandOptions): Promise<Answer> {
+  async replicate(
+    from: Target,
+    to: Target,
+    { userId }: HsmUser,
+    { beforeSend }: CommandOptions,
+  ): Promise<Answer> {
     if (userId === null) throw new Error("syncUser needs the user's ID")
     const line = `syncUser ${userId} ${this.servers.nameOf(to).serverId}`
     return this.#send([to, from], { line, questions: [], beforeSend }, parseSyncUser, from)
   }
 
-  async requestApproval(target: Target, operation: keyof Quorum, admin: HsmUserRef): Promise<ApprovalToken> {
+  async requestApproval(
+    target: Target,
+    operation: keyof Quorum,
+    admin: HsmUserRef,
+  ): Promise<ApprovalToken> {
     const name = oneWord(admin.name)
     const service = SERVICE[operation]
-    const validity = async () => validityOf(await this.servers.query('listTokens', target), name, service)
+    const validity = async () =>
+      validityOf(await this.servers.query('listTokens', target), name, service)
     return this.dialog.read([target], async () => {
-      if ((await validity()) !== null) await this.servers.query(`delToken ${service} ${name} ${DELETE_ALL}`, target)
+      if ((await validity()) !== null)
+        await this.servers.query(`delToken ${service} ${name} ${DELETE_ALL}`, target)
       const id = this.#folder.newTokenName()
       const text = await this.servers.query(`getToken ${service} ${name} ${id}`, target)
       const answer = this.#result(text, 'getToken', target)
@@ -109,25 +137,39 @@ export class CmuSession implements HsmSession {
         throw new NotUnderstood(`getToken failed: ${answer.text}`)
       }
       const token = readQuorumToken(this.#folder.read(id))
-      return { ...token, id, leftMs: Math.min(TOKEN_SECONDS, (await validity()) ?? TOKEN_SECONDS) * 1000 }
+      return {
+        ...token,
+        id,
+        leftMs: Math.min(TOKEN_SECONDS, (await validity()) ?? TOKEN_SECONDS) * 1000,
+      }
     })
   }
 
-  async approve(target: Target, { id }: ApprovalToken, signatures: readonly ApproverSignature[]): Promise<Answer> {
+  async approve(
+    target: Target,
+    { id }: ApprovalToken,
+    signatures: readonly ApproverSignature[],
+  ): Promise<Answer> {
     const approvals = signatures.map(({ name, signature }, index) => {
       const file = `${id}.sig${index + 1}`
       this.#folder.write(file, signature)
       return { name, file }
     })
     this.#folder.write(`${id}.txt`, approvalFile(id, approvals))
-    const command = { line: `approveToken ${id}.txt`, questions: [], beforeSend: async () => undefined }
+    const command = {
+      line: `approveToken ${id}.txt`,
+      questions: [],
+      beforeSend: async () => undefined,
+    }
     return this.#send([target], command, (text) => this.#result(text, 'approveToken', target))
   }
 
   async close(): Promise<void> {
     // Only global mode understands `quit`.
     if (this.dialog.driver.prompt() === 'server') {
-      await this.dialog.run(this.servers.targets, () => this.servers.selectAll()).catch(() => undefined)
+      await this.dialog
+        .run(this.servers.targets, () => this.servers.selectAll())
+        .catch(() => undefined)
     }
     await this.dialog.close()
   }
@@ -161,15 +203,21 @@ export class CmuSession implements HsmSession {
   ): Promise<Answer> {
     const work = async () => {
       const mode = await this.servers.select(on)
-      const { reply, answered } = await this.dialog.send({ ...command, ends: [mode, 'retryIgnoreAbort'] })
+      const { reply, answered } = await this.dialog.send({
+        ...command,
+        ends: [mode, 'retryIgnoreAbort'],
+      })
       // The menu follows a failure. With one server, aborting changes nothing more.
       const aborted = reply.prompt === mode ? null : await this.dialog.enter({ line: 'A' }, [mode])
       const text = `${aborted ? `${reply.text}\n` : ''}${this.servers.textOf(aborted ?? reply)}`
       const answer = interpret(text, answered)
-      if (answer.kind !== 'done' || (answered === command.questions.length && !aborted)) return answer
+      if (answer.kind !== 'done' || (answered === command.questions.length && !aborted))
+        return answer
       throw new NotUnderstood('the command ended early without an error')
     }
-    return this.dialog.attempt(targets, work, { confirm: (target) => this.servers.listUsers(target) })
+    return this.dialog.attempt(targets, work, {
+      confirm: (target) => this.servers.listUsers(target),
+    })
   }
 
   #result(text: string, command: string, target: Target): Answer {
@@ -178,7 +226,8 @@ export class CmuSession implements HsmSession {
 
   /** @param publicKey to register it */
   #signing(token: string, { sign }: Mfa, publicKey: string | null): Question<CmuPrompt> {
-    const signed = async (file: Uint8Array) => signedMfaToken(file, await sign(readMfaToken(file)), publicKey)
+    const signed = async (file: Uint8Array) =>
+      signedMfaToken(file, await sign(readMfaToken(file)), publicKey)
     return { prompts: ['filename'], answer: () => this.#folder.sign(token, signed) }
   }
 }

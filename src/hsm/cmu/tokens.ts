@@ -35,7 +35,9 @@ export const approvalFile = (
 
 /** Source: AWS CloudHSM User Guide, `reference-2fa`. */
 const MFA = z.looseObject({
-  Data: z.array(z.looseObject({ HsmId: z.string(), Digest: z.string().regex(/^[A-Za-z0-9+/]{43}=$/) })).min(1),
+  Data: z
+    .array(z.looseObject({ HsmId: z.string(), Digest: z.string().regex(/^[A-Za-z0-9+/]{43}=$/) }))
+    .min(1),
 })
 
 const documentOf = (file: Uint8Array): z.infer<typeof MFA> =>
@@ -61,11 +63,16 @@ export const signedMfaToken = (
     ...entry,
     Signature: Buffer.from(signatures[at] ?? []).toString('base64'),
   }))
-  return JSON.stringify({ ...document, ...(publicKey === null ? {} : { PublicKey: publicKey }), Data }, null, 2)
+  return JSON.stringify(
+    { ...document, ...(publicKey === null ? {} : { PublicKey: publicKey }), Data },
+    null,
+    2,
+  )
 }
 
 /**
- * How many seconds the admin's token is still valid; of several, the shortest. Null if there is none.
+ * How many seconds the admin's token is still valid; of several, the shortest. Null if there is
+ * none.
  * Source: AWS CloudHSM User Guide, `listTokens`.
  */
 export const validityOf = (text: string, admin: string, service: number): number | null => {
@@ -82,16 +89,16 @@ export const validityOf = (text: string, admin: string, service: number): number
 }
 
 /**
- * Service 3 covers creating, deleting and changing users. AWS doesn't document service 2, but the vendor's published
- * source calls it cloning, so it may apply to `syncUser`.
+ * Service 3 covers creating, deleting and changing users. AWS doesn't document service 2, but the
+ * vendor's published source calls it cloning, so it may apply to `syncUser`.
  */
 export const SERVICE = { change: 3, replicate: 2 } as const
 
 const LINE = /^MValue of service (\d+)\[\w*\] on server (\d+) : \[(\d+)\]$/
 
 /**
- * Reads the reply of `getMValue <service>`: approvals needed, by server ID. A server without a readable line is left
- * out.
+ * Reads the reply of `getMValue <service>`: approvals needed, by server ID. A server without a
+ * readable line is left out.
  * Source: AWS CloudHSM User Guide, quorum authentication, `getMValue`.
  */
 export const parseMValue = (text: string, service: number): ReadonlyMap<number, number> =>

@@ -5,7 +5,9 @@ export interface Syntax<Name extends string> {
    * @param isOwnLine false if no line has ended since the last input
    */
   readonly findPrompt: (line: string, isOwnLine: boolean) => Name | null
-  /** Removes the program's log from whole lines. Returns null if the text ends inside a log entry. */
+  /**
+   * Removes the program's log from whole lines. Returns null if the text ends inside a log entry.
+   */
   readonly withoutLog?: (text: string) => string | null
 }
 
@@ -13,7 +15,10 @@ export interface Syntax<Name extends string> {
 export interface Input {
   readonly line: string
   readonly hidden?: boolean
-  /** Receives the output in whole lines as it arrives. The reply then has only its end, which saves megabytes. */
+  /**
+   * Receives the output in whole lines as it arrives. The reply then has only its end, which saves
+   * megabytes.
+   */
   readonly take?: (lines: string) => void
 }
 
@@ -27,7 +32,10 @@ export interface Reply<Name extends string> {
   readonly verbatim: string
 }
 
-/** Limits in characters. 1,024 users of one HSM are about 100 KB, and the longest known line has about 120. */
+/**
+ * Limits in characters. 1,024 users of one HSM are about 100 KB, and the longest known line has
+ * about 120.
+ */
 const MAX_REPLY = 32 * 1024 * 1024
 const MAX_LINE = 64 * 1024
 /** Includes all that a line editor draws around a prompt. */
@@ -43,7 +51,10 @@ export class Output<Name extends string> {
   #piecesLength = 0
   /** `#piecesLength` when the last piece was checked for a prompt. */
   #checkedAt = 0
-  /** The unfinished line: its part before a log entry, and what came since, which may begin another entry. */
+  /**
+   * The unfinished line: its part before a log entry, and what came since, which may begin another
+   * entry.
+   */
   #line = ''
   #rest = ''
   #longestLine = 0
@@ -71,7 +82,11 @@ export class Output<Name extends string> {
   add(piece: string): void {
     const end = piece.lastIndexOf('\n') + 1
     const first = end > 0 ? piece.indexOf('\n') : piece.length
-    this.#longestLine = Math.max(this.#longestLine, this.#line.length + this.#rest.length + first, piece.length - end)
+    this.#longestLine = Math.max(
+      this.#longestLine,
+      this.#line.length + this.#rest.length + first,
+      piece.length - end,
+    )
     if (this.isTooLong) return
     const lines = this.#rest + piece.slice(0, end)
     const text = end > 0 ? this.#withoutLog(lines) : null
@@ -81,7 +96,8 @@ export class Output<Name extends string> {
     }
     this.#rest = piece.slice(end)
     this.#append(text)
-    if (text.length < lines.length && this.#line === '' && this.#piecesLength > this.#checkedAt) this.#reopenPrompt()
+    if (text.length < lines.length && this.#line === '' && this.#piecesLength > this.#checkedAt)
+      this.#reopenPrompt()
   }
 
   /** Null until the output ends in a prompt. */
@@ -152,8 +168,8 @@ const withoutEcho = (text: string, typed: string | undefined): string => {
 
 const ESCAPE = String.raw`\u001b`
 /**
- * Control sequences, commands such as a window's title, and short sequences. None spans lines. Node's own pattern takes
- * quadratic time.
+ * Control sequences, commands such as a window's title, and short sequences. None spans lines.
+ * Node's own pattern takes quadratic time.
  * Source: ECMA-48, sections 5.3 to 5.6.
  */
 const SEQUENCE = new RegExp(
@@ -170,12 +186,15 @@ export const plainText = (text: string): string =>
   // biome-ignore lint/suspicious/noControlCharactersInRegex: removing them is the point
   text.replace(SEQUENCE, '').replace(/[\u0000-\u0008\u000b-\u001f\u007f-\u009f]+/g, '')
 
-/** Removes only the carriage returns before line feeds. The look-behind keeps a long run of them linear. */
+/**
+ * Removes only the carriage returns before line feeds. The look-behind keeps a long run of them
+ * linear.
+ */
 const withPlainLineEnds = (text: string): string => text.replace(/(?<!\r)\r+\n/g, '\n')
 
 /**
- * The lines that aren't blank, trimmed. Match these one by one: a pattern that begins with `^\s*` scans all following
- * blank lines again from each of them.
+ * The lines that aren't blank, trimmed. Match these one by one: a pattern that begins with `^\s*`
+ * scans all following blank lines again from each of them.
  */
 export const linesOf = (text: string): string[] =>
   text

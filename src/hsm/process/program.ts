@@ -22,7 +22,18 @@ export interface ProgramRun {
 }
 
 /** Enough to run, and nothing that could hold a password. */
-const PASSED_ON = ['PATH', 'HOME', 'USER', 'LOGNAME', 'LANG', 'LC_ALL', 'LC_CTYPE', 'TZ', 'LD_LIBRARY_PATH', 'TMPDIR']
+const PASSED_ON = [
+  'PATH',
+  'HOME',
+  'USER',
+  'LOGNAME',
+  'LANG',
+  'LC_ALL',
+  'LC_CTYPE',
+  'TZ',
+  'LD_LIBRARY_PATH',
+  'TMPDIR',
+]
 
 /** Printing a version or a help text needs no HSM. */
 const PROBE_SILENCE_MS = 15_000
@@ -37,21 +48,30 @@ const SYSTEM_ERRORS =
   /error while loading shared libraries|version `[^'`]*' not found|exec format error|\d: syntax error/i
 
 /** @throws {OperatorError} `UTILITY_NOT_FOUND`, `UTILITY_NOT_EXECUTABLE` */
-export const findProgram = async (utility: UtilityName, ownEnv: NodeJS.ProcessEnv): Promise<Program> => {
+export const findProgram = async (
+  utility: UtilityName,
+  ownEnv: NodeJS.ProcessEnv,
+): Promise<Program> => {
   const { program, programVariable } = LOCATIONS[utility]
   // Sessions run in another folder.
   const path = resolve(programPath(utility, ownEnv))
   const setVariable = `Set ${programVariable} to the path of ${basename(program)}.`
   const stats = await stat(path).catch(({ code }: NodeJS.ErrnoException) => {
-    if (code === 'EACCES') throw refusal('UTILITY_NOT_EXECUTABLE', `no permission to open ${path}`, [setVariable])
-    throw refusal('UTILITY_NOT_FOUND', `can't find ${path}`, [`Install it from AWS's package. ${setVariable}`])
+    if (code === 'EACCES')
+      throw refusal('UTILITY_NOT_EXECUTABLE', `no permission to open ${path}`, [setVariable])
+    throw refusal('UTILITY_NOT_FOUND', `can't find ${path}`, [
+      `Install it from AWS's package. ${setVariable}`,
+    ])
   })
-  if (!stats.isFile()) throw refusal('UTILITY_NOT_EXECUTABLE', `${path} isn't a file`, [setVariable])
+  if (!stats.isFile())
+    throw refusal('UTILITY_NOT_EXECUTABLE', `${path} isn't a file`, [setVariable])
   await access(path, modes.X_OK).catch(() => {
     const chmod = { text: 'Make it executable', command: `chmod +x ${shellWord(path)}` }
     const hasMode = stats.mode & 0o111
     throw refusal('UTILITY_NOT_EXECUTABLE', `${path} isn't executable`, [
-      hasMode ? 'Check that your account may run it, and that its file system has no noexec option.' : chmod,
+      hasMode
+        ? 'Check that your account may run it, and that its file system has no noexec option.'
+        : chmod,
     ])
   })
   const env: Record<string, string> = { TERM: 'dumb' }
@@ -63,11 +83,18 @@ export const runOf = <Name extends string>(
   { path }: Program,
   args: readonly string[],
   driver: TerminalDriver<Name>,
-): ProgramRun => ({ path, args, exitCode: driver.exitCode, output: driver.lastOutput(), isAsking: driver.isAsking })
+): ProgramRun => ({
+  path,
+  args,
+  exitCode: driver.exitCode,
+  output: driver.lastOutput(),
+  isAsking: driver.isAsking,
+})
 
 /**
- * Runs a program for its version or its help, and kills it if it doesn't end. It gets a terminal and a folder as in a
- * session, because wrappers such as `docker run -it` and `sudo` behave differently without them.
+ * Runs a program for its version or its help, and kills it if it doesn't end. It gets a terminal
+ * and a folder as in a session, because wrappers such as `docker run -it` and `sudo` behave
+ * differently without them.
  * @throws {OperatorError} `TEMP_UNWRITABLE`
  */
 export const probe = async (
@@ -87,7 +114,10 @@ export const probe = async (
   return run
 }
 
-/** The error for a program that this host can't run, so that no HSM is blamed. Null if it ended for another reason. */
+/**
+ * The error for a program that this host can't run, so that no HSM is blamed. Null if it ended for
+ * another reason.
+ */
 export const cannotRun = (run: ProgramRun): OperatorError | null => {
   const { path, exitCode, output } = run
   if (exitCode === null || exitCode === 0) return null
@@ -97,29 +127,48 @@ export const cannotRun = (run: ProgramRun): OperatorError | null => {
     const [, binary = path] = /^(\/.+?): error while loading/m.exec(output) ?? []
     next.push({ text: 'See which libraries are missing', command: `ldd ${shellWord(binary)}` })
   }
-  return refusal('UTILITY_CANNOT_RUN', `${basename(path)} can't run on this host\n${formatRun(run)}`, next)
+  return refusal(
+    'UTILITY_CANNOT_RUN',
+    `${basename(path)} can't run on this host\n${formatRun(run)}`,
+    next,
+  )
 }
 
-/** The error for a program that didn't print its version or its help. That says nothing about what it supports. */
+/**
+ * The error for a program that didn't print its version or its help. That says nothing about what
+ * it supports.
+ */
 export const noAnswer = (run: ProgramRun): OperatorError =>
   cannotRun(run) ??
-  refusal('UTILITY_NO_ANSWER', `${basename(run.path)} didn't answer "${run.args.join(' ')}"\n${formatRun(run)}`, [
-    WRAPPER_ADVICE,
-    { text: 'Try it yourself', command: [run.path, ...run.args].map(shellWord).join(' ') },
-  ])
+  refusal(
+    'UTILITY_NO_ANSWER',
+    `${basename(run.path)} didn't answer "${run.args.join(' ')}"\n${formatRun(run)}`,
+    [
+      WRAPPER_ADVICE,
+      { text: 'Try it yourself', command: [run.path, ...run.args].map(shellWord).join(' ') },
+    ],
+  )
 
 /**
- * The error for a session that never reached AWS's utility, so that no HSM is blamed. Null if it may have.
+ * The error for a session that never reached AWS's utility, so that no HSM is blamed. Null if it
+ * may have.
  * @param ownOutput what only the utility itself prints
  * @param isOverdue the utility would have printed something by now
  */
-export const noSession = (run: ProgramRun, ownOutput: RegExp, isOverdue = false): OperatorError | null => {
+export const noSession = (
+  run: ProgramRun,
+  ownOutput: RegExp,
+  isOverdue = false,
+): OperatorError | null => {
   const { path, exitCode, output, isAsking } = run
   const wasKilled = exitCode !== null && exitCode > 128 && exitCode <= 128 + SIGSYS
-  if (ownOutput.test(output) || wasKilled || (exitCode === null && !isAsking && !isOverdue)) return null
+  if (ownOutput.test(output) || wasKilled || (exitCode === null && !isAsking && !isOverdue))
+    return null
   return (
     cannotRun(run) ??
-    refusal('UTILITY_NO_ANSWER', `${basename(path)} didn't start a session\n${formatRun(run)}`, [WRAPPER_ADVICE])
+    refusal('UTILITY_NO_ANSWER', `${basename(path)} didn't start a session\n${formatRun(run)}`, [
+      WRAPPER_ADVICE,
+    ])
   )
 }
 
@@ -134,5 +183,7 @@ const formatRun = ({ path, exitCode, output, isAsking }: ProgramRun): string => 
   const what = `${path} ${exitCode === null ? unfinished : ended}`
   const lines = linesOf(output).map((line) => line.slice(0, 200))
   if (lines.length === 0) return `${what}, and printed nothing.`
-  return [`${what}. It printed:`, ...lines.slice(-SHOWN_LINES).map((line) => `  | ${line}`)].join('\n')
+  return [`${what}. It printed:`, ...lines.slice(-SHOWN_LINES).map((line) => `  | ${line}`)].join(
+    '\n',
+  )
 }

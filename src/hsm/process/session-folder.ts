@@ -10,8 +10,13 @@ import { isRunning } from '../../host/process-identity.js'
 import { NotUnderstood } from '../hsm-client.js'
 
 const PREFIX = 'lockstep-session-'
-/** Hosts and containers can share a temporary folder, and a process ID means something only in its own namespace. */
-const NAMESPACE = sha256Of(`${hostname()} ${statSync('/proc/self/ns/pid', { throwIfNoEntry: false })?.ino}`).slice(0, 8)
+/**
+ * Hosts and containers can share a temporary folder, and a process ID means something only in its
+ * own namespace.
+ */
+const NAMESPACE = sha256Of(
+  `${hostname()} ${statSync('/proc/self/ns/pid', { throwIfNoEntry: false })?.ino}`,
+).slice(0, 8)
 /** When a folder of another namespace counts as abandoned. */
 const ABANDONED_AFTER_MS = 24 * 3_600_000
 
@@ -19,8 +24,9 @@ const openFolders = new Set<SessionFolder>()
 let isFirst = true
 
 /**
- * The folder that a utility runs in, with its client config, log and tokens. It's removed at exit at the latest, or
- * after `kill -9` by the next run. The constructor and `write` throw `TEMP_UNWRITABLE`.
+ * The folder that a utility runs in, with its client config, log and tokens. It's removed at exit
+ * at the latest, or after `kill -9` by the next run. The constructor and `write` throw
+ * `TEMP_UNWRITABLE`.
  */
 export class SessionFolder {
   readonly path = makeTempFolder(`${PREFIX}${process.pid}-${NAMESPACE}-`)
@@ -59,7 +65,10 @@ export class SessionFolder {
     return path
   }
 
-  /** Replaces a token that the utility wrote with its signed form. @returns the name, for the utility's prompt */
+  /**
+   * Replaces a token that the utility wrote with its signed form. @returns the name, for the
+   * utility's prompt
+   */
   async sign(name: string, signed: (file: Uint8Array) => Promise<string>): Promise<string> {
     this.write(name, await signed(this.read(name)))
     return name
@@ -78,8 +87,9 @@ export class SessionFolder {
 const SHARED = 0o077
 
 /**
- * Removes the folders of this account's processes that were killed. A recursive removal can be led elsewhere by an
- * account that can change the folder meanwhile, so it leaves all such folders alone.
+ * Removes the folders of this account's processes that were killed. A recursive removal can be led
+ * elsewhere by an account that can change the folder meanwhile, so it leaves all such folders
+ * alone.
  */
 export const removeAbandoned = async (parent: string): Promise<void> => {
   if (!isProtected(parent)) return

@@ -28,14 +28,19 @@ export interface Limits {
 const TRANSCRIPT_LINES = 40
 const TRANSCRIPT_COLUMNS = 200
 const TICK_MS = 250
-/** If a tick takes this long, this process was frozen (SIGSTOP, `docker pause`), and that time isn't the HSM's. */
+/**
+ * If a tick takes this long, this process was frozen (SIGSTOP, `docker pause`), and that time isn't
+ * the HSM's.
+ */
 const FROZEN_MS = 1_000
-/** What `sudo`, `su` and `ssh` ask before they start a program. lockstep has no answer to any of it. */
+/**
+ * What `sudo`, `su` and `ssh` ask before they start a program. lockstep has no answer to any of it.
+ */
 const WRAPPER_QUESTION = /(?:\bpass(?:word|phrase)(?: for .{0,200})?:|\(yes\/no.{0,40}\)\?) ?$/i
 
 /**
- * Waits for a prompt, types one line and waits for the next prompt. There is no type-ahead, because a utility reads
- * leftover input as the answer to its next question.
+ * Waits for a prompt, types one line and waits for the next prompt. There is no type-ahead, because
+ * a utility reads leftover input as the answer to its next question.
  */
 export class TerminalDriver<Name extends string> {
   /** The exit code, once the program has ended. */
@@ -113,15 +118,20 @@ export class TerminalDriver<Name extends string> {
   }
 
   /** @throws {NoPrompt} or the error of `interrupt` */
-  async expect(prompts: readonly Name[], { silenceMs, replyMs, notice }: Limits): Promise<Reply<Name>> {
+  async expect(
+    prompts: readonly Name[],
+    { silenceMs, replyMs, notice }: Limits,
+  ): Promise<Reply<Name>> {
     let pendingNotice = notice
     let waitedMs = 0
     let silentMs = 0
     for (;;) {
       const reply = this.#replyAt(prompts)
       if (reply !== null) return reply
-      if (silentMs >= silenceMs) throw new NoPrompt('silent', `no response within ${silenceMs / 1000} s`)
-      if (waitedMs >= replyMs) throw new NoPrompt('endless', `the utility didn't finish within ${replyMs / 1000} s`)
+      if (silentMs >= silenceMs)
+        throw new NoPrompt('silent', `no response within ${silenceMs / 1000} s`)
+      if (waitedMs >= replyMs)
+        throw new NoPrompt('endless', `the utility didn't finish within ${replyMs / 1000} s`)
       if (pendingNotice !== undefined && silentMs >= pendingNotice.afterMs) {
         pendingNotice.call(silenceMs - silentMs)
         pendingNotice = undefined
@@ -139,7 +149,10 @@ export class TerminalDriver<Name extends string> {
     this.#wake?.()
   }
 
-  /** Types `quit` and waits for the program to end. Kills it after `timeoutMs`, or at once if `quit` is null. */
+  /**
+   * Types `quit` and waits for the program to end. Kills it after `timeoutMs`, or at once if `quit`
+   * is null.
+   */
   async close(quit: string | null, timeoutMs: number): Promise<void> {
     if (this.hasEnded) return
     if (quit === null) this.terminal.kill()
@@ -163,10 +176,15 @@ export class TerminalDriver<Name extends string> {
     if (this.#interruption !== null) throw this.#interruption
     if (this.#output.isTooLong) throw new NoPrompt('endless', 'the utility printed too much output')
     const reply = this.#output.reply()
-    if (reply === null && this.hasEnded) throw new NoPrompt('ended', `the utility ended (exit ${this.#exitCode})`)
-    if (this.isAsking) throw new NoPrompt('unexpected-prompt', 'the utility asked a question before it started')
+    if (reply === null && this.hasEnded)
+      throw new NoPrompt('ended', `the utility ended (exit ${this.#exitCode})`)
+    if (this.isAsking)
+      throw new NoPrompt('unexpected-prompt', 'the utility asked a question before it started')
     if (reply === null || prompts.includes(reply.prompt)) return reply
-    throw new NoPrompt('unexpected-prompt', `the utility asked for something unexpected (${reply.prompt})`)
+    throw new NoPrompt(
+      'unexpected-prompt',
+      `the utility asked for something unexpected (${reply.prompt})`,
+    )
   }
 
   /** Waits for output, but at most `ms`. @returns the time that counts as waited */
@@ -183,7 +201,9 @@ export class TerminalDriver<Name extends string> {
   }
 }
 
-/** Parts of a secret of this length are removed too, because echoes get cut and lines get wrapped. */
+/**
+ * Parts of a secret of this length are removed too, because echoes get cut and lines get wrapped.
+ */
 const PIECE = 8
 
 /** Removes typed secrets from what is shown later. */
@@ -193,7 +213,8 @@ class Redactor {
   add(secret: string): void {
     const length = Math.min(PIECE, secret.length)
     if (length === 0) return
-    for (let at = 0; at + length <= secret.length; at += 1) this.#pieces.add(secret.slice(at, at + length))
+    for (let at = 0; at + length <= secret.length; at += 1)
+      this.#pieces.add(secret.slice(at, at + length))
   }
 
   redact(text: string): string {

@@ -22,7 +22,10 @@ export interface Terminal {
 export interface TerminalOptions {
   readonly args: readonly string[]
   readonly cwd: string
-  /** The program inherits that these are ignored. With `HUP` it outlives this process, until it reads its input. */
+  /**
+   * The program inherits that these are ignored. With `HUP` it outlives this process, until it
+   * reads its input.
+   */
   readonly ignoredSignals: readonly ('HUP' | 'INT' | 'TERM')[]
 }
 
@@ -30,9 +33,13 @@ export interface TerminalOptions {
 const COLUMNS = 500
 
 /** @throws {OperatorError} `UTILITY_CANNOT_RUN` */
-export const startInTerminal = ({ path, env }: Program, { args, cwd, ignoredSignals }: TerminalOptions): Terminal => {
+export const startInTerminal = (
+  { path, env }: Program,
+  { args, cwd, ignoredSignals }: TerminalOptions,
+): Terminal => {
   const mark = new EndMark(randomBytes(8).toString('hex'))
-  // The shell outlives the program, because a terminal whose last process ends loses its last output.
+  // The shell outlives the program, because a terminal whose last process ends loses its last
+  // output.
   const script = [
     ...ignoredSignals.map((signal) => `trap "" ${signal}`),
     '"$0" "$@"',
@@ -57,7 +64,9 @@ export const startInTerminal = ({ path, env }: Program, { args, cwd, ignoredSign
     },
     onExit: (listener) => {
       // There is no mark if the shell was killed with the program.
-      pty.onExit(({ exitCode, signal }) => listener(markedCode ?? (signal ? 128 + signal : exitCode)))
+      pty.onExit(({ exitCode, signal }) =>
+        listener(markedCode ?? (signal ? 128 + signal : exitCode)),
+      )
     },
   }
 }
@@ -66,16 +75,21 @@ const spawnShell = (args: string[], cwd: string, env: Program['env']) => {
   try {
     return spawn('/bin/sh', args, { name: 'dumb', cols: COLUMNS, rows: 50, cwd, env })
   } catch (error) {
-    throw refusal('UTILITY_CANNOT_RUN', `can't open a terminal for AWS's utility: ${(error as Error).message}`, [
-      'Check that /dev/pts is mounted, and the limits on processes and open files.',
-    ])
+    throw refusal(
+      'UTILITY_CANNOT_RUN',
+      `can't open a terminal for AWS's utility: ${(error as Error).message}`,
+      ['Check that /dev/pts is mounted, and the limits on processes and open files.'],
+    )
   }
 }
 
 /** Begins and ends a mark. No utility prints it. */
 const EDGE = '\x1e'
 
-/** Carries a program's exit code in its terminal's output. A random number keeps the program from printing one. */
+/**
+ * Carries a program's exit code in its terminal's output. A random number keeps the program from
+ * printing one.
+ */
 export class EndMark {
   /** The shell command that prints the mark. */
   readonly command: string
@@ -89,7 +103,10 @@ export class EndMark {
     this.#begin = `${EDGE}${number} `
   }
 
-  /** Takes the mark out of the next piece, wherever pieces are cut. The exit code is null while the program runs. */
+  /**
+   * Takes the mark out of the next piece, wherever pieces are cut. The exit code is null while the
+   * program runs.
+   */
   take(piece: string): { readonly text: string; readonly exitCode: number | null } {
     const output = this.#held + piece
     const from = this.#beginIn(output)

@@ -46,7 +46,10 @@ export class Lease implements HeldLock {
   ) {
     this.#until = { wall: since.wall + times.leaseMs, steady: since.steady + times.leaseMs }
     // A failed heartbeat isn't an error yet: `assertHeld` decides before the next write.
-    this.#heartbeat = setInterval(() => void this.#renew().catch(() => undefined), times.heartbeatMs)
+    this.#heartbeat = setInterval(
+      () => void this.#renew().catch(() => undefined),
+      times.heartbeatMs,
+    )
     this.#heartbeat.unref()
   }
 
@@ -66,7 +69,9 @@ export class Lease implements HeldLock {
   async release(): Promise<void> {
     clearInterval(this.#heartbeat)
     await this.#renewing?.catch(() => undefined)
-    await Promise.allSettled([...this.fences].map(([clusterId, fence]) => this.table.free(clusterId, fence)))
+    await Promise.allSettled(
+      [...this.fences].map(([clusterId, fence]) => this.table.free(clusterId, fence)),
+    )
   }
 
   #remainingMs(): number {
@@ -74,7 +79,8 @@ export class Lease implements HeldLock {
   }
 
   #throwIfLost(): void {
-    if (this.#lost !== null) throw lockLost(`another process has taken over the lock on ${this.#lost}`)
+    if (this.#lost !== null)
+      throw lockLost(`another process has taken over the lock on ${this.#lost}`)
   }
 
   #renew(): Promise<void> {

@@ -18,7 +18,10 @@ export interface SharedHolder extends LockHolder, ProcessIdentity {
   readonly heartbeatMs: number
 }
 
-/** One cluster's item. It stays when the lock is released, so that the fencing token never decreases. */
+/**
+ * One cluster's item. It stays when the lock is released, so that the fencing token never
+ * decreases.
+ */
 export interface LockItem {
   readonly clusterId: ClusterId
   /** Null if the lock is free. */
@@ -30,7 +33,10 @@ export interface LockItem {
   /** Milliseconds since 1970, by the holder's clock. */
   readonly leaseUntil: number
   /** The counts by `failureKey`, and the JSON that has them. Null if no login was ever counted. */
-  readonly failedLogins: { readonly text: string; readonly counts: Readonly<Record<string, Failures>> } | null
+  readonly failedLogins: {
+    readonly text: string
+    readonly counts: Readonly<Record<string, Failures>>
+  } | null
 }
 
 /** An item that lockstep can't have written. */
@@ -71,7 +77,9 @@ const ATTRIBUTES = {
   fence: wholeNumber,
   renewals: wholeNumber,
   leaseUntil: wholeNumber.refine((time) => time < Date.now() + LONGEST_LEASE_MS),
-  failedLogins: json.pipe(z.object({ text: z.string(), value: z.record(z.string().max(200), failuresSchema) })),
+  failedLogins: json.pipe(
+    z.object({ text: z.string(), value: z.record(z.string().max(200), failuresSchema) }),
+  ),
 }
 
 const freeSchema = z.object(ATTRIBUTES).partial()
@@ -81,10 +89,13 @@ const heldSchema = z.object(ATTRIBUTES).partial({ failedLogins: true })
 export const parseItem = (clusterId: ClusterId, raw: RawItem): LockItem | DamagedItem => {
   const { data, error } = ('holder' in raw ? heldSchema : freeSchema).safeParse(raw)
   if (error !== undefined) {
-    const damaged = Object.keys(ATTRIBUTES).filter((name) => error.issues.some(({ path }) => path[0] === name))
+    const damaged = Object.keys(ATTRIBUTES).filter((name) =>
+      error.issues.some(({ path }) => path[0] === name),
+    )
     return { clusterId, damaged, raw }
   }
   const { holder = null, fence = 0, renewals = 0, leaseUntil = 0, failedLogins } = data
-  const counted = failedLogins === undefined ? null : { text: failedLogins.text, counts: failedLogins.value }
+  const counted =
+    failedLogins === undefined ? null : { text: failedLogins.text, counts: failedLogins.value }
   return { clusterId, holder, fence, renewals, leaseUntil, failedLogins: counted }
 }

@@ -1,4 +1,9 @@
-import { type AttributeValue, DynamoDBClient, GetItemCommand, UpdateItemCommand } from '@aws-sdk/client-dynamodb'
+import {
+  type AttributeValue,
+  DynamoDBClient,
+  GetItemCommand,
+  UpdateItemCommand,
+} from '@aws-sdk/client-dynamodb'
 import { type AwsAccess, accessTo, awsCliAdvice, formatFlags } from '../../aws/access.js'
 import { clientOptions } from '../../aws/client-options.js'
 import { toFailure } from '../../aws/failure.js'
@@ -6,7 +11,13 @@ import { type Advice, EXIT, OperatorError, refusal } from '../../common/errors.j
 import type { ClusterId, RotationId } from '../../common/ids.js'
 import { formatList } from '../../common/text.js'
 import type { LockForm } from '../lock-form.js'
-import { type DamagedItem, type LockItem, parseItem, type RawItem, type SharedHolder } from './lock-item.js'
+import {
+  type DamagedItem,
+  type LockItem,
+  parseItem,
+  type RawItem,
+  type SharedHolder,
+} from './lock-item.js'
 
 interface Update {
   readonly set: string
@@ -41,12 +52,19 @@ export class LockTable {
 
   /** Like `get`, but it returns a damaged item too. */
   async inspect(clusterId: ClusterId): Promise<LockItem | DamagedItem | null> {
-    const command = new GetItemCommand({ TableName: this.form.id, Key: keyOf(clusterId), ConsistentRead: true })
+    const command = new GetItemCommand({
+      TableName: this.form.id,
+      Key: keyOf(clusterId),
+      ConsistentRead: true,
+    })
     const { Item } = await this.#call((client) => client.send(command))
     return Item === undefined ? null : parseItem(clusterId, Item)
   }
 
-  /** Frees the lock, and removes what is damaged. Returns false if the lock has another holder by now. */
+  /**
+   * Frees the lock, and removes what is damaged. Returns false if the lock has another holder by
+   * now.
+   */
   async repair({ clusterId, damaged, raw: { holder } }: DamagedItem): Promise<boolean> {
     const item = await this.#update(clusterId, {
       set: `REMOVE ${[...new Set(['holder', 'leaseUntil', ...damaged])].join(', ')}`,
@@ -60,10 +78,16 @@ export class LockTable {
    * Takes the lock if it's free, or still as `seen`.
    * @returns the fencing token, or null if another process was first
    */
-  async take(clusterId: ClusterId, holder: SharedHolder, leaseUntil: number, seen: LockItem | null) {
+  async take(
+    clusterId: ClusterId,
+    holder: SharedHolder,
+    leaseUntil: number,
+    seen: LockItem | null,
+  ) {
     const item = await this.#update(clusterId, {
       set: 'SET holder = :holder, leaseUntil = :until, renewals = :zero, fence = if_not_exists(fence, :zero) + :one',
-      condition: seen === null ? 'attribute_not_exists(holder)' : 'fence = :fence AND renewals = :renewals',
+      condition:
+        seen === null ? 'attribute_not_exists(holder)' : 'fence = :fence AND renewals = :renewals',
       values: {
         ':holder': { S: JSON.stringify(holder) },
         ':until': number(leaseUntil),
@@ -85,7 +109,13 @@ export class LockTable {
   /** Returns false if the lock has another fencing token by now. */
   async free(clusterId: ClusterId, fence: number): Promise<boolean> {
     const values = { ':fence': number(fence) }
-    return (await this.#update(clusterId, { set: 'REMOVE holder, leaseUntil', condition: STILL_HELD, values })) !== null
+    return (
+      (await this.#update(clusterId, {
+        set: 'REMOVE holder, leaseUntil',
+        condition: STILL_HELD,
+        values,
+      })) !== null
+    )
   }
 
   /** Works without the cluster's lock. Returns false if the text isn't `seen` anymore. */
@@ -99,23 +129,44 @@ export class LockTable {
   }
 
   /** The command that removes these clusters' locks. It needs no family. */
-  async unlockCommand(clusterIds: readonly ClusterId[], rotationId: RotationId | null): Promise<string> {
+  async unlockCommand(
+    clusterIds: readonly ClusterId[],
+    rotationId: RotationId | null,
+  ): Promise<string> {
     const { profile, roleArn, endpointUrl } = (await this.#connect()).access
-    const clusters = clusterIds.map((clusterId, index) => `--${index === 0 ? 'source' : 'destination'} ${clusterId}`)
+    const clusters = clusterIds.map(
+      (clusterId, index) => `--${index === 0 ? 'source' : 'destination'} ${clusterId}`,
+    )
     const lock = `dynamodb:${this.form.text}`
-    const flags = formatFlags({ rotation: rotationId, lock, profile, 'role-arn': roleArn, 'endpoint-url': endpointUrl })
+    const flags = formatFlags({
+      rotation: rotationId,
+      lock,
+      profile,
+      'role-arn': roleArn,
+      'endpoint-url': endpointUrl,
+    })
     return ['lockstep rotate force-unlock', flags, ...clusters].join(' ')
   }
 
   /** The error for an item that lockstep can't have written. It repeats nothing of the item. */
-  async damagedError({ clusterId, damaged }: DamagedItem, clusterIds = [clusterId]): Promise<OperatorError> {
-    return new OperatorError('LOCK_DAMAGED', `the item of ${clusterId} in ${this.name} is damaged`, {
-      exitCode: EXIT.locked,
-      next: [
-        `lockstep can't have written its ${formatList(damaged)}. Find out who can write the lock table.`,
-        { text: 'To remove that, and the lock', command: await this.unlockCommand(clusterIds, null) },
-      ],
-    })
+  async damagedError(
+    { clusterId, damaged }: DamagedItem,
+    clusterIds = [clusterId],
+  ): Promise<OperatorError> {
+    return new OperatorError(
+      'LOCK_DAMAGED',
+      `the item of ${clusterId} in ${this.name} is damaged`,
+      {
+        exitCode: EXIT.locked,
+        next: [
+          `lockstep can't have written its ${formatList(damaged)}. Find out who can write the lock table.`,
+          {
+            text: 'To remove that, and the lock',
+            command: await this.unlockCommand(clusterIds, null),
+          },
+        ],
+      },
+    )
   }
 
   async #requireIntact(item: LockItem | DamagedItem): Promise<LockItem> {
@@ -145,7 +196,11 @@ export class LockTable {
 
   #connect() {
     this.#connection ??= accessTo(this.form).then(async (access) => {
-      const options = await clientOptions('dynamodb', access, { maxAttempts: 3, timeouts: TIMEOUTS, env: this.env })
+      const options = await clientOptions('dynamodb', access, {
+        maxAttempts: 3,
+        timeouts: TIMEOUTS,
+        env: this.env,
+      })
       return { client: new DynamoDBClient(options), access }
     })
     return this.#connection
@@ -164,15 +219,21 @@ export class LockTable {
  * @returns false if no cluster is named, and a policy allows only the items of certain clusters
  * @throws {OperatorError} `LOCK_TABLE`, `LOCK_UNREACHABLE` (exit 3); `LOCK_DAMAGED` (exit 5)
  */
-export const checkLockTable = async (form: LockForm, clusterIds: readonly ClusterId[]): Promise<boolean> => {
+export const checkLockTable = async (
+  form: LockForm,
+  clusterIds: readonly ClusterId[],
+): Promise<boolean> => {
   const table = new LockTable(form)
   const tried = clusterIds.length > 0 ? clusterIds : ['cluster-aaaaaaaaaaa' as ClusterId]
   try {
-    await Promise.all(tried.flatMap((clusterId) => [table.get(clusterId), table.free(clusterId, -1)]))
+    await Promise.all(
+      tried.flatMap((clusterId) => [table.get(clusterId), table.free(clusterId, -1)]),
+    )
     return true
   } catch (error) {
     const { cause } = error as Error
-    if (clusterIds.length === 0 && cause instanceof Error && toFailure(cause).kind === 'denied') return false
+    if (clusterIds.length === 0 && cause instanceof Error && toFailure(cause).kind === 'denied')
+      return false
     throw error
   }
 }
@@ -185,9 +246,11 @@ const tableError = (error: Error, table: string, access: AwsAccess): OperatorErr
     ])
   }
   if (error.name === 'ValidationException' && /key/i.test(error.message)) {
-    return refusal('LOCK_TABLE', `the key of the lock table ${table} isn't the string "clusterId"`, [
-      createTable('Create another table', 'lockstep-locks', access),
-    ])
+    return refusal(
+      'LOCK_TABLE',
+      `the key of the lock table ${table} isn't the string "clusterId"`,
+      [createTable('Create another table', 'lockstep-locks', access)],
+    )
   }
   const { kind, message, advice } = toFailure(error)
   const fix: Advice =
@@ -197,7 +260,12 @@ const tableError = (error: Error, table: string, access: AwsAccess): OperatorErr
           text: "If its Region is down, make sure that no other host is rotating, and don't use it",
           flags: { lock: '' },
         }
-  return refusal('LOCK_UNREACHABLE', `can't use the lock table ${table}\n${message}`, [...advice, fix], error)
+  return refusal(
+    'LOCK_UNREACHABLE',
+    `can't use the lock table ${table}\n${message}`,
+    [...advice, fix],
+    error,
+  )
 }
 
 const SCHEMA = [

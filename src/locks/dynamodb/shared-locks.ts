@@ -5,7 +5,13 @@ import type { ClusterId } from '../../common/ids.js'
 import { plainName } from '../../common/text.js'
 import { isGone, ownIdentity } from '../../host/process-identity.js'
 import { systemUser } from '../../host/system-user.js'
-import { type ClusterLocks, type FoundLock, keepsChanging, type LockFinder, lockedBy } from '../cluster-lock.js'
+import {
+  type ClusterLocks,
+  type FoundLock,
+  keepsChanging,
+  type LockFinder,
+  lockedBy,
+} from '../cluster-lock.js'
 import { Lease, type LeaseClock, type LeaseTimes, systemClock } from './lease.js'
 import type { DamagedItem, LockItem, SharedHolder } from './lock-item.js'
 import type { LockTable } from './lock-table.js'
@@ -33,8 +39,9 @@ export const leaseTimes = (commandMs: number): LeaseTimes => ({
 })
 
 /**
- * Locks that other hosts see: one item for each cluster in a DynamoDB table, taken by conditional writes. An expired
- * lease is taken over only if it isn't renewed for two more heartbeats, because the hosts' clocks may differ.
+ * Locks that other hosts see: one item for each cluster in a DynamoDB table, taken by conditional
+ * writes. An expired lease is taken over only if it isn't renewed for two more heartbeats, because
+ * the hosts' clocks may differ.
  */
 export const sharedLocks = (parts: SharedLocksParts): ClusterLocks & LockFinder => {
   const { table, times, notice = () => {}, clock = systemClock, self = thisProcess() } = parts
@@ -43,7 +50,11 @@ export const sharedLocks = (parts: SharedLocksParts): ClusterLocks & LockFinder 
   const silentClaims = new Set<string>()
 
   /** @param all the run's clusters, since what holds one of them probably holds the others too */
-  const take = async (clusterId: ClusterId, holder: SharedHolder, all: ClusterId[]): Promise<number> => {
+  const take = async (
+    clusterId: ClusterId,
+    holder: SharedHolder,
+    all: ClusterId[],
+  ): Promise<number> => {
     for (let attempt = 1; attempt <= MAX_ATTEMPTS; attempt += 1) {
       const item = await table.inspect(clusterId)
       if (item !== null && 'damaged' in item) throw await table.damagedError(item, all)
@@ -52,10 +63,18 @@ export const sharedLocks = (parts: SharedLocksParts): ClusterLocks & LockFinder 
       if (item?.holder && !(await isDead(item, item.holder))) {
         throw lockedBy(clusterId, item.holder, [
           `If that process has stopped, its lease expires at ${new Date(item.leaseUntil).toISOString()}.`,
-          { text: 'To remove its lock now', command: await table.unlockCommand(all, item.holder.rotationId) },
+          {
+            text: 'To remove its lock now',
+            command: await table.unlockCommand(all, item.holder.rotationId),
+          },
         ])
       }
-      const fence = await table.take(clusterId, holder, clock.wall() + times.leaseMs, item?.holder ? item : null)
+      const fence = await table.take(
+        clusterId,
+        holder,
+        clock.wall() + times.leaseMs,
+        item?.holder ? item : null,
+      )
       if (fence !== null) return fence
     }
     throw keepsChanging(clusterId, table.name)
@@ -64,12 +83,19 @@ export const sharedLocks = (parts: SharedLocksParts): ClusterLocks & LockFinder 
   const lockOf = (item: LockItem | DamagedItem): FoundLock | null => {
     const { clusterId } = item
     const found = { place: 'table', clusterId } as const
-    if ('damaged' in item) return { ...found, holder: null, process: 'unknown', remove: () => table.repair(item) }
+    if ('damaged' in item)
+      return { ...found, holder: null, process: 'unknown', remove: () => table.repair(item) }
     const { holder, fence } = item
     if (holder === null) return null
     const remove = () => table.free(clusterId, fence)
-    if (isOnThisHost(holder, self)) return { ...found, holder, process: isGone(holder) ? 'gone' : 'runs', remove }
-    return { ...found, holder, process: clock.wall() <= item.leaseUntil ? 'runs' : 'unknown', remove }
+    if (isOnThisHost(holder, self))
+      return { ...found, holder, process: isGone(holder) ? 'gone' : 'runs', remove }
+    return {
+      ...found,
+      holder,
+      process: clock.wall() <= item.leaseUntil ? 'runs' : 'unknown',
+      remove,
+    }
   }
 
   const isDead = async (item: LockItem, holder: SharedHolder): Promise<boolean> => {
@@ -82,7 +108,8 @@ export const sharedLocks = (parts: SharedLocksParts): ClusterLocks & LockFinder 
     )
     await clock.sleep(waitMs)
     const now = await table.get(item.clusterId)
-    if (now === null || (now.fence === item.fence && now.renewals === item.renewals)) silentClaims.add(holder.claim)
+    if (now === null || (now.fence === item.fence && now.renewals === item.renewals))
+      silentClaims.add(holder.claim)
     return silentClaims.has(holder.claim)
   }
 
@@ -101,18 +128,25 @@ export const sharedLocks = (parts: SharedLocksParts): ClusterLocks & LockFinder 
         const all = [...new Set(clusterIds)].sort()
         for (const clusterId of all) fences.set(clusterId, await take(clusterId, holder, all))
       } catch (error) {
-        await Promise.allSettled([...fences].map(([clusterId, fence]) => table.free(clusterId, fence)))
+        await Promise.allSettled(
+          [...fences].map(([clusterId, fence]) => table.free(clusterId, fence)),
+        )
         throw error
       }
       return new Lease(table, times, clock, fences, since)
     },
 
     async find(rotationId, clusterIds = []) {
-      const items = await Promise.all([...new Set(clusterIds)].sort().map((clusterId) => table.inspect(clusterId)))
+      const items = await Promise.all(
+        [...new Set(clusterIds)].sort().map((clusterId) => table.inspect(clusterId)),
+      )
       return items
         .map((item) => item && lockOf(item))
         .filter((lock) => lock !== null)
-        .filter(({ holder }) => rotationId === undefined || holder === null || holder.rotationId === rotationId)
+        .filter(
+          ({ holder }) =>
+            rotationId === undefined || holder === null || holder.rotationId === rotationId,
+        )
     },
   }
 }
@@ -124,6 +158,10 @@ const isOnThisHost = (holder: SharedHolder, self: Self): boolean =>
   holder.bootId === self.bootId &&
   holder.pidNamespace === self.pidNamespace
 
-const thisProcess = (): Self => ({ ...ownIdentity(), user: plainName(systemUser()), pidNamespace: pidNamespace() })
+const thisProcess = (): Self => ({
+  ...ownIdentity(),
+  user: plainName(systemUser()),
+  pidNamespace: pidNamespace(),
+})
 
 const pidNamespace = (): string | null => tryOrNull(() => readlinkSync('/proc/self/ns/pid'))

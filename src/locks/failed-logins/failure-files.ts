@@ -31,8 +31,8 @@ export const sameFailures = (a: Failures, b: Failures): boolean =>
   a.refused === b.refused && a.unanswered === b.unanswered && a.refusedAt === b.refusedAt
 
 /**
- * One small file for each user and target that has failures, so that processes don't overwrite each other's counts.
- * Throws `FAILED_LOGINS_UNREADABLE` and `STATE_UNWRITABLE`.
+ * One small file for each user and target that has failures, so that processes don't overwrite each
+ * other's counts. Throws `FAILED_LOGINS_UNREADABLE` and `STATE_UNWRITABLE`.
  */
 export class FailureFiles implements FailedLogins {
   constructor(private readonly folder: string) {}
@@ -73,9 +73,11 @@ export class FailureFiles implements FailedLogins {
       if (isClear(failures)) return await rm(place.folder.pathOf(place.name), { force: true })
       await writeAt(place, `${JSON.stringify({ ...failures, sharedIn })}\n`, { mode: 0o600 })
     } catch (error) {
-      throw refusal('STATE_UNWRITABLE', `can't count failed logins: ${this.folder} ${formatFileError(error)}`, [
-        'Free some space, or make the folder writable for this user.',
-      ])
+      throw refusal(
+        'STATE_UNWRITABLE',
+        `can't count failed logins: ${this.folder} ${formatFileError(error)}`,
+        ['Free some space, or make the folder writable for this user.'],
+      )
     }
   }
 
@@ -87,16 +89,26 @@ export class FailureFiles implements FailedLogins {
 /** Synchronous, because it runs several times for each login and the file is tiny. */
 const readFailures = (path: string): { failures: Failures; sharedIn: string | null } => {
   try {
-    const { sharedIn, ...failures } = fileSchema.parse(JSON.parse(readWholeFile(path, MAX_BYTES).bytes.toString()))
+    const { sharedIn, ...failures } = fileSchema.parse(
+      JSON.parse(readWholeFile(path, MAX_BYTES).bytes.toString()),
+    )
     return { failures, sharedIn }
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException
     if (code === 'ENOENT') return { failures: NO_FAILURES, sharedIn: null }
-    const reason = code === undefined && !(error instanceof UnusableFile) ? 'is damaged' : formatFileError(error)
-    throw refusal('FAILED_LOGINS_UNREADABLE', `can't read the count of failed logins: ${path} ${reason}`, [
-      'Restore the file.',
-      { text: "If you know that the user isn't close to being locked, delete it", command: `rm -r ${shellWord(path)}` },
-    ])
+    const reason =
+      code === undefined && !(error instanceof UnusableFile) ? 'is damaged' : formatFileError(error)
+    throw refusal(
+      'FAILED_LOGINS_UNREADABLE',
+      `can't read the count of failed logins: ${path} ${reason}`,
+      [
+        'Restore the file.',
+        {
+          text: "If you know that the user isn't close to being locked, delete it",
+          command: `rm -r ${shellWord(path)}`,
+        },
+      ],
+    )
   }
 }
 
@@ -104,7 +116,10 @@ const readFailures = (path: string): { failures: Failures; sharedIn: string | nu
 const lockFile = async (path: string): Promise<SocketLock | null> => {
   try {
     makeFolder(dirname(path))
-    return await waitForLock({ folder: dirname(path), name: sha256Of(basename(path)) }, LOCK_WAIT_MS)
+    return await waitForLock(
+      { folder: dirname(path), name: sha256Of(basename(path)) },
+      LOCK_WAIT_MS,
+    )
   } catch {
     return null
   }

@@ -16,8 +16,8 @@ export interface Failures {
 }
 
 /**
- * lockstep counts no further, so that the highest `--lockout-limit` allows one more login whatever a count says.
- * HSMs lock a user far earlier.
+ * lockstep counts no further, so that the highest `--lockout-limit` allows one more login whatever
+ * a count says. HSMs lock a user far earlier.
  */
 export const MOST_FAILURES = 47
 
@@ -33,7 +33,8 @@ export const failuresSchema = z.strictObject({
   refused: count,
   unanswered: count,
   refusedAt: timeSchema.nullable(),
-  // A label may be a version ID that a writer of the store chose. An odd one is forgotten, so that the counts stay.
+  // A label may be a version ID that a writer of the store chose. An odd one is forgotten, so that
+  // the counts stay.
   label: z
     .string()
     .regex(/^[\w :-]{1,128}$/)
@@ -45,11 +46,15 @@ export const NO_FAILURES: Failures = { refused: 0, unanswered: 0, refusedAt: nul
 
 /**
  * Remembers failures for all who share the state folder or the lock table. User names ignore case.
- * Both methods throw `OperatorError` if they can't do their work: a forgotten failure may be the one that locks.
+ * Both methods throw `OperatorError` if they can't do their work: a forgotten failure may be the
+ * one that locks.
  */
 export interface FailedLogins {
   read(user: HsmUserRef, target: Pick<Target, 'id' | 'clusterId'>): Promise<Failures>
-  /** Returns when the result is on disk. Writes nothing if `change` changes nothing; may call it more than once. */
+  /**
+   * Returns when the result is on disk. Writes nothing if `change` changes nothing; may call it
+   * more than once.
+   */
   update(
     user: HsmUserRef,
     target: Pick<Target, 'id' | 'clusterId'>,
@@ -57,7 +62,10 @@ export interface FailedLogins {
   ): Promise<void>
 }
 
-/** The counts of a rehearsal. It may use real cluster IDs, and must neither raise nor clear their counts. */
+/**
+ * The counts of a rehearsal. It may use real cluster IDs, and must neither raise nor clear their
+ * counts.
+ */
 export const simulatorFailures = (all: FailedLogins): FailedLogins => {
   const apart = ({ id, clusterId }: Pick<Target, 'id' | 'clusterId'>) => ({
     id: `${id}.simulator` as ClusterId,

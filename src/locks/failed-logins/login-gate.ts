@@ -20,11 +20,13 @@ export interface Login {
 
 /** Whether the user is locked. CloudHSM CLI says so; CMU shows the number of failed logins. */
 export const isLocked = (user: HsmUser, limit: number): boolean =>
-  user.locked === true || user.inconsistent.includes('locked') || (user.loginFailureCount ?? 0) >= limit
+  user.locked === true ||
+  user.inconsistent.includes('locked') ||
+  (user.loginFailureCount ?? 0) >= limit
 
 /**
- * Names an old password for the memory of failed logins: by its version in the store, or else as the user's typed one.
- * A hash would let others who read that memory guess the password.
+ * Names an old password for the memory of failed logins: by its version in the store, or else as
+ * the user's typed one. A hash would let others who read that memory guess the password.
  */
 export const labelOf = (version: { readonly versionId: string } | null): string =>
   version?.versionId.replace(/[^\w-]/g, '_') ?? 'typed'
@@ -36,16 +38,23 @@ export class LoginGate {
 
   constructor(
     private readonly memory: FailedLogins,
-    private readonly options: { readonly lockoutLimit: number; readonly retry?: boolean; now(): Date },
+    private readonly options: {
+      readonly lockoutLimit: number
+      readonly retry?: boolean
+      now(): Date
+    },
   ) {}
 
   /**
-   * Logs in with a password that may be wrong. It's tried on one target at a time until one accepts it. If the first
-   * clear answer is a refusal, no other target is tried.
+   * Logs in with a password that may be wrong. It's tried on one target at a time until one accepts
+   * it. If the first clear answer is a refusal, no other target is tried.
    * @returns the answer, or the target that refused the password earlier
    * @throws {ProblemError} as `login`
    */
-  async loginOneFirst(session: HsmSession, login: Login): Promise<Answer | { kind: 'refused-by'; target: Target }> {
+  async loginOneFirst(
+    session: HsmSession,
+    login: Login,
+  ): Promise<Answer | { kind: 'refused-by'; target: Target }> {
     const key = `${login.user.name.toLowerCase()} ${login.password.reveal()}`
     const earlier = this.#trials.get(key) ?? Promise.resolve('open' as const)
     const result = earlier.then(async (trial) => {
@@ -64,8 +73,10 @@ export class LoginGate {
 
   /**
    * Logs in once, unless a failure would be the one before the one that locks.
-   * @param acceptedElsewhere a clone accepted the password, so an admin's unanswered logins with it most likely succeeded
-   * @throws {ProblemError} `USER_LOCKED`, `LOCKOUT_RISK`, `ADMIN_LOGIN_FAILED`; then no login was made
+   * @param acceptedElsewhere a clone accepted the password, so an admin's unanswered logins with it
+   *   most likely succeeded
+   * @throws {ProblemError} `USER_LOCKED`, `LOCKOUT_RISK`, `ADMIN_LOGIN_FAILED`; then no login was
+   *   made
    */
   async login(session: HsmSession, login: Login, acceptedElsewhere = false): Promise<Answer> {
     const { target, user, password, mfa } = login
@@ -76,7 +87,8 @@ export class LoginGate {
       unanswered: Math.max(0, failures.unanswered + unanswered),
     })
     let noted = false
-    // Noted first, because this process may be killed before the answer. An HSM that counts failures doesn't need it.
+    // Noted first, because this process may be killed before the answer. An HSM that counts
+    // failures doesn't need it.
     const beforeSend = async () => {
       await login.onSend?.(acceptedElsewhere)
       if (noted || user.loginFailureCount !== null) return
@@ -99,19 +111,25 @@ export class LoginGate {
   }
 
   /**
-   * Refuses to repeat an admin login that failed: a scheduler would do so until the admin is locked.
+   * Refuses to repeat an admin login that failed: a scheduler would do so until the admin is
+   * locked.
    * @throws {ProblemError} `ADMIN_LOGIN_FAILED`
    */
   async checkAdmin(admin: HsmUserRef, target: Target): Promise<Failures> {
     const failures = await this.memory.read(admin, target)
     if (failures.refused === 0 || this.options.retry) return failures
     const where = whereOf(target)
-    throw new ProblemError({ code: 'ADMIN_LOGIN_FAILED', where, admin: admin.name, at: failures.refusedAt })
+    throw new ProblemError({
+      code: 'ADMIN_LOGIN_FAILED',
+      where,
+      admin: admin.name,
+      at: failures.refusedAt,
+    })
   }
 
   /**
-   * When the target refused the password with this label: UTC, ISO 8601. Null if it hasn't, if lockstep has set one there
-   * since, and with `--retry`.
+   * When the target refused the password with this label: UTC, ISO 8601. Null if it hasn't, if
+   * lockstep has set one there since, and with `--retry`.
    */
   async refusedAt(user: HsmUserRef, target: Target, label: string): Promise<string | null> {
     if (this.options.retry) return null
@@ -125,15 +143,25 @@ export class LoginGate {
   }
 
   /** Throws what `login` would, without logging in. */
-  async check({ target, user, isAdmin = false }: Omit<Login, 'password'>, acceptedElsewhere: boolean): Promise<void> {
+  async check(
+    { target, user, isAdmin = false }: Omit<Login, 'password'>,
+    acceptedElsewhere: boolean,
+  ): Promise<void> {
     const { lockoutLimit } = this.options
     const facts = { where: whereOf(target), user: userKey(user), isAdmin }
     if (isLocked(user, lockoutLimit)) throw new ProblemError({ code: 'USER_LOCKED', ...facts })
 
-    const remembered = isAdmin ? await this.checkAdmin(user, target) : await this.memory.read(user, target)
-    // Only a login clears an admin's count, so it must stay possible. Users' passwords often differ between clones.
-    const unanswered = (isAdmin && acceptedElsewhere) || user.loginFailureCount !== null ? 0 : remembered.unanswered
-    const failures = Math.min(user.loginFailureCount ?? remembered.refused + unanswered, MOST_FAILURES)
+    const remembered = isAdmin
+      ? await this.checkAdmin(user, target)
+      : await this.memory.read(user, target)
+    // Only a login clears an admin's count, so it must stay possible. Users' passwords often differ
+    // between clones.
+    const unanswered =
+      (isAdmin && acceptedElsewhere) || user.loginFailureCount !== null ? 0 : remembered.unanswered
+    const failures = Math.min(
+      user.loginFailureCount ?? remembered.refused + unanswered,
+      MOST_FAILURES,
+    )
     if (failures + 1 >= lockoutLimit - 1)
       throw new ProblemError({ code: 'LOCKOUT_RISK', ...facts, failures, unanswered })
   }

@@ -11,11 +11,15 @@ type TargetRef = Pick<Target, 'id' | 'clusterId'>
 
 type Counted = LockItem['failedLogins']
 
-/** Each attempt fails only if another update succeeded, and a cluster has at most a few dozen at once. */
+/**
+ * Each attempt fails only if another update succeeded, and a cluster has at most a few dozen at
+ * once.
+ */
 const MAX_ATTEMPTS = 100
 
 /**
- * Failed logins in the lock table, in the item of their cluster. The files get a copy for commands without `--lock`.
+ * Failed logins in the lock table, in the item of their cluster. The files get a copy for commands
+ * without `--lock`.
  */
 export const sharedFailures = (
   table: Pick<LockTable, 'name' | 'get' | 'setFailedLogins'>,
@@ -30,14 +34,28 @@ export const sharedFailures = (
     return counted
   }
 
-  /** If the table once had the file's count and has less now, a login from another host has succeeded since. */
-  const merge = async (user: HsmUserRef, target: TargetRef, shared = NO_FAILURES): Promise<Failures> => {
+  /**
+   * If the table once had the file's count and has less now, a login from another host has
+   * succeeded since.
+   */
+  const merge = async (
+    user: HsmUserRef,
+    target: TargetRef,
+    shared = NO_FAILURES,
+  ): Promise<Failures> => {
     if (files.sharedIn(user, target) === table.name) return shared
     const own = await files.read(user, target)
-    return { ...(own.refused > shared.refused ? own : shared), unanswered: Math.max(own.unanswered, shared.unanswered) }
+    return {
+      ...(own.refused > shared.refused ? own : shared),
+      unanswered: Math.max(own.unanswered, shared.unanswered),
+    }
   }
 
-  const updateTable = async (user: HsmUserRef, target: TargetRef, change: (failures: Failures) => Failures) => {
+  const updateTable = async (
+    user: HsmUserRef,
+    target: TargetRef,
+    change: (failures: Failures) => Failures,
+  ) => {
     const { clusterId } = target
     const key = failureKey(user, target)
     for (let attempt = 1; attempt <= MAX_ATTEMPTS; attempt += 1) {

@@ -43,7 +43,16 @@ ${journalSection(report)}
 </html>
 `.text
 
-const header = ({ summary, status, isSimulator, warning, headline, remarks, facts, locations }: Report): Markup =>
+const header = ({
+  summary,
+  status,
+  isSimulator,
+  warning,
+  headline,
+  remarks,
+  facts,
+  locations,
+}: Report): Markup =>
   markup`<header class="${status}">
 ${isSimulator && markup`<p class="simulator">${SIMULATOR_NOTICE}</p>`}
 ${warning !== null && markup`<p class="warning">${warning}</p>`}
@@ -54,12 +63,19 @@ ${factList(facts)}
 ${factList(locations)}
 </header>`
 
-const nextSection = ({ next }: Report): Markup => section('next', 'What to do next', next.map(nextStep))
+const nextSection = ({ next }: Report): Markup =>
+  section('next', 'What to do next', next.map(nextStep))
 
 const nextStep = ({ text, command }: Report['next'][number]): Markup =>
-  command === null ? markup`<p>${text}</p>` : markup`<p>${text}:</p><pre><code>${command}</code></pre>`
+  command === null
+    ? markup`<p>${text}</p>`
+    : markup`<p>${text}:</p><pre><code>${command}</code></pre>`
 
-const RUN_VERBS = { start: 'started the rotation', resume: 'resumed it', rollback: 'started the rollback' } as const
+const RUN_VERBS = {
+  start: 'started the rotation',
+  resume: 'resumed it',
+  rollback: 'started the rollback',
+} as const
 
 const runsSection = ({ runs, summary }: Report): Markup =>
   section('runs', 'Who did what, and when', [
@@ -97,7 +113,8 @@ const signatures = (run: Run, startedAt: string): Markup =>
   })
 
 const incidentsSection = ({ incidents, summary }: Report): Markup => {
-  const time = (at: string) => markup`<time datetime="${at}">${formatClock(at, summary.startedAt)}</time>`
+  const time = (at: string) =>
+    markup`<time datetime="${at}">${formatClock(at, summary.startedAt)}</time>`
   const item = ({ at, text, resolution }: Incident) =>
     markup`<li>${time(at)}<div><p>${text}</p>
 ${resolution !== undefined && markup`<p class="resolution">${time(resolution.at)} ${resolution.text}</p>`}</div></li>\n`
@@ -106,7 +123,11 @@ ${resolution !== undefined && markup`<p class="resolution">${time(resolution.at)
     'Pauses and errors',
     incidents.length === 0
       ? markup`<p>The journal shows no pause, no failed login and no failed password change.</p>`
-      : limited(incidents, 'the journal', (shown) => markup`<ol class="incidents">${shown.map(item)}</ol>`),
+      : limited(
+          incidents,
+          'the journal',
+          (shown) => markup`<ol class="incidents">${shown.map(item)}</ol>`,
+        ),
   )
 }
 
@@ -136,15 +157,23 @@ const MEANINGS: Readonly<Record<PasswordState, string>> = {
 
 const passwordsSection = ({ userGroups, summary }: Report): Markup => {
   const legend = new Map(
-    summary.hsmUsers.map(({ state }) => [formatPasswordState(state, summary.repeat), MEANINGS[state]]),
+    summary.hsmUsers.map(({ state }) => [
+      formatPasswordState(state, summary.repeat),
+      MEANINGS[state],
+    ]),
   )
   return section('passwords', 'Which HSM has which password', [
-    limited(userGroups, 'the JSON report', (shown) => shown.map((group) => groupTable(group, summary))),
+    limited(userGroups, 'the JSON report', (shown) =>
+      shown.map((group) => groupTable(group, summary)),
+    ),
     factList([...legend], 'legend'),
   ])
 }
 
-const groupTable = ({ users, rows }: UserGroup, { repeat, startedAt }: Report['summary']): Markup => {
+const groupTable = (
+  { users, rows }: UserGroup,
+  { repeat, startedAt }: Report['summary'],
+): Markup => {
   const cells = rows.map((row) => [
     markup`<b>${row.region}</b> <code>${row.clusterId}</code>`,
     row.hsmIds.map((hsmId) => markup`<code>${hsmId}</code> `),
@@ -152,7 +181,8 @@ const groupTable = ({ users, rows }: UserGroup, { repeat, startedAt }: Report['s
       markup`<b class="${row.state}"><svg class="shape" viewBox="0 0 16 16" aria-hidden="true">${SHAPES[row.state]}</svg>${formatPasswordState(row.state, repeat)}</b>`,
       conditionsOf(row).map((condition) => markup`<b class="condition">${condition}</b>`),
     ],
-    row.verifiedAt !== null && markup`<small>verified</small> ${formatClock(row.verifiedAt, startedAt)}`,
+    row.verifiedAt !== null &&
+      markup`<small>verified</small> ${formatClock(row.verifiedAt, startedAt)}`,
   ])
   return markup`<div class="passwords"><h3>${formatUsers(users)}</h3>
 ${table(['Cluster', 'HSMs', 'State', 'Last login (UTC)'], cells)}

@@ -1,4 +1,7 @@
-/** The page's security policy has its hash, and allows no other style. States have the colors of the terminal. */
+/**
+ * The page's security policy has its hash, and allows no other style. States have the colors of the
+ * terminal.
+ */
 export const STYLE = `
 :root {
   color-scheme: light dark;

@@ -22,7 +22,10 @@ const STEPS: Readonly<Record<RotationStep, string>> = {
   rollback: 'Rollback',
 }
 
-/** One run, with a lane for each step and each cluster. Each run has its own scale, because runs can be days apart. */
+/**
+ * One run, with a lane for each step and each cluster. Each run has its own scale, because runs can
+ * be days apart.
+ */
 export const timeline = (run: Run, startedAt: string): Markup => {
   const steps = eventsOf(run.entries, 'step').map(({ step, at }, index, all) => ({
     step,
@@ -32,12 +35,22 @@ export const timeline = (run: Run, startedAt: string): Markup => {
   }))
   const stepLanes = [...groupBy(steps, ({ step }) => step)].map(([step, spans]) => {
     const ms = spans.reduce((sum, { from, until }) => sum + millisecondsBetween(from, until), 0)
-    return lane(STEPS[step], spans, run, ms < 10_000 ? `${(ms / 1000).toFixed(1)} s` : formatDuration(ms))
+    return lane(
+      STEPS[step],
+      spans,
+      run,
+      ms < 10_000 ? `${(ms / 1000).toFixed(1)} s` : formatDuration(ms),
+    )
   })
 
-  const byCluster = groupBy(eventsOf(run.entries, 'write', 'answer', 'login'), ({ where }) => where.clusterId)
+  const byCluster = groupBy(
+    eventsOf(run.entries, 'write', 'answer', 'login'),
+    ({ where }) => where.clusterId,
+  )
   const order = run.record.clusters.map(({ clusterId }) => clusterId)
-  const sorted = [...byCluster].sort(([first], [second]) => order.indexOf(first) - order.indexOf(second))
+  const sorted = [...byCluster].sort(
+    ([first], [second]) => order.indexOf(first) - order.indexOf(second),
+  )
   const clusterLanes = sorted.map(([clusterId, events]) => {
     const bySteps = groupBy(events, ({ at }) => steps.findLastIndex(({ from }) => from <= at))
     const spans = [...bySteps.values()].map(
@@ -52,7 +65,9 @@ export const timeline = (run: Run, startedAt: string): Markup => {
     return lane(markup`<code>${clusterId}</code>`, spans, run, work)
   })
 
-  const axis = [run.from, run.until].map((at) => markup`<small>${formatClock(at, startedAt)}</small>`)
+  const axis = [run.from, run.until].map(
+    (at) => markup`<small>${formatClock(at, startedAt)}</small>`,
+  )
   return markup`<div class="timeline"><div class="lane"><span></span><div class="axis">${axis}</div></div>
 ${stepLanes}${clusterLanes}</div>`
 }

@@ -10,9 +10,11 @@ import type { TargetState, UserProgress } from './target-states.js'
 export const MAX_RETRIES = 2
 
 /**
- * Does something on one target. What goes wrong there becomes the error of the target or of the user, so that the other
- * targets continue. Problems of the store, the journal or the locks are thrown.
- * @param counter counts the retries; a user's progress also takes the problems that concern only that user
+ * Does something on one target. What goes wrong there becomes the error of the target or of the
+ * user, so that the other targets continue. Problems of the store, the journal or the locks are
+ * thrown.
+ * @param counter counts the retries; a user's progress also takes the problems that concern only
+ *   that user
  * @returns true if the connection was lost, and it's worth trying again
  */
 export const attempt = async (
@@ -28,7 +30,11 @@ export const attempt = async (
     const problem = problemOn(state, error)
     // An interrupt ends sessions and signing requests. That says nothing about the target.
     if (run.sessions.isClosing) return false
-    if (error instanceof HsmFailure && error.kind === 'disconnected' && counter.retries++ < MAX_RETRIES) {
+    if (
+      error instanceof HsmFailure &&
+      error.kind === 'disconnected' &&
+      counter.retries++ < MAX_RETRIES
+    ) {
       state.inspection = null
       return true
     }
@@ -44,7 +50,11 @@ export const attempt = async (
 }
 
 /** Like `attempt`, for work that `nextSteps` doesn't repeat. */
-export const attemptWithRetries = async (run: ReadingRun, state: TargetState, work: () => Promise<void>) => {
+export const attemptWithRetries = async (
+  run: ReadingRun,
+  state: TargetState,
+  work: () => Promise<void>,
+) => {
   const counter = { retries: 0 }
   let again = true
   while (again) again = await attempt(run, state, counter, work)
@@ -52,7 +62,8 @@ export const attemptWithRetries = async (run: ReadingRun, state: TargetState, wo
 
 const problemOn = ({ target }: TargetState, error: unknown): Problem => {
   if (error instanceof HsmFailure) return problemOfFailure(error)
-  if (error instanceof NotApproved) return { code: 'NOT_APPROVED', where: whereOf(target), detail: error.message }
+  if (error instanceof NotApproved)
+    return { code: 'NOT_APPROVED', where: whereOf(target), detail: error.message }
   if (error instanceof ProblemError && 'where' in error.problem) return error.problem
   throw error
 }

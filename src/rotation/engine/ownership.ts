@@ -10,14 +10,23 @@ import { findEnding, readOwned, recordIn } from '../record/record-store.js'
 import type { RotationPorts } from './ports.js'
 import type { Recorder } from './recorder.js'
 
-/** A command is sent at most this long after the record was read. A new owner waits that much longer. */
+/**
+ * A command is sent at most this long after the record was read. A new owner waits that much
+ * longer.
+ */
 export const SEND_WITHIN_MS = 5_000
 
-/** When no command of an owner that loses its record now can arrive any more, in milliseconds since 1970. */
+/**
+ * When no command of an owner that loses its record now can arrive any more, in milliseconds since
+ * 1970.
+ */
 export const quietAfter = ({ responseTimeoutMs }: Owner, now: Date): number =>
   now.getTime() + responseTimeoutMs + SEND_WITHIN_MS
 
-/** One slow attempt may be a frozen process, or the first write to a cluster. After that many, the store is too slow. */
+/**
+ * One slow attempt may be a frozen process, or the first write to a cluster. After that many, the
+ * store is too slow.
+ */
 const MAX_ATTEMPTS = 3
 
 type Change = Partial<PendingRecord>
@@ -25,14 +34,22 @@ type Change = Partial<PendingRecord>
 type Context = { readonly ports: RotationPorts; readonly recorder: Recorder }
 
 /**
- * A process can sleep between any two requests. So before each write to the store, `check` runs again unless its last
- * answer is so recent that the write arrives before a new owner stops waiting.
+ * A process can sleep between any two requests. So before each write to the store, `check` runs
+ * again unless its last answer is so recent that the write arrives before a new owner stops
+ * waiting.
  * @returns the guard
  */
-export const guardStore = ({ store, clock }: Pick<RotationPorts, 'store' | 'clock'>, check: () => Promise<unknown>) => {
+export const guardStore = (
+  { store, clock }: Pick<RotationPorts, 'store' | 'clock'>,
+  check: () => Promise<unknown>,
+) => {
   let checkedAt = Number.NEGATIVE_INFINITY
   const guard = async () => {
-    for (let reads = 0; reads < MAX_ATTEMPTS && clock.now().getTime() - checkedAt >= SEND_WITHIN_MS; reads++) {
+    for (
+      let reads = 0;
+      reads < MAX_ATTEMPTS && clock.now().getTime() - checkedAt >= SEND_WITHIN_MS;
+      reads++
+    ) {
       const startedAt = clock.now().getTime()
       await check()
       checkedAt = startedAt
@@ -60,7 +77,12 @@ export class Ownership {
    * Writes the record into the first user's pending version, by compare-and-set.
    * @param replaces the pending version that the run has read
    */
-  static async take(run: Context, record: PendingRecord, pending: Version, replaces: Version | null) {
+  static async take(
+    run: Context,
+    record: PendingRecord,
+    pending: Version,
+    replaces: Version | null,
+  ) {
     const ownership = new Ownership(run, record)
     await ownership.#put(record, pending, replaces)
     ownership.guard = guardStore(run.ports, () => ownership.check())
@@ -75,19 +97,22 @@ export class Ownership {
     return this.record.users[0] as UserKey
   }
 
-  /** Reads the record, again if the answer is already old, and returns the version that holds it. */
+  /**
+   * Reads the record, again if the answer is already old, and returns the version that holds it.
+   */
   async check(): Promise<Version> {
     const { store, clock } = this.run.ports
     for (let reads = 1; ; reads++) {
       const startedAt = clock.now().getTime()
       const { pending } = await readOwned(store, this.record)
-      if (clock.now().getTime() - startedAt < SEND_WITHIN_MS || reads === MAX_ATTEMPTS) return pending
+      if (clock.now().getTime() - startedAt < SEND_WITHIN_MS || reads === MAX_ATTEMPTS)
+        return pending
     }
   }
 
   /**
-   * The last thing before a command is sent to a cluster. The next owner relies on it being sent within
-   * `SEND_WITHIN_MS` of both `writeIntent` and the check.
+   * The last thing before a command is sent to a cluster. The next owner relies on it being sent
+   * within `SEND_WITHIN_MS` of both `writeIntent` and the check.
    * @throws {OperatorError} `STORE_TOO_SLOW`
    */
   async beforeWrite(clusterId: ClusterId, writeIntent: () => Promise<void>): Promise<void> {
@@ -102,9 +127,13 @@ export class Ownership {
       await this.check()
       if (clock.now().getTime() - startedAt < SEND_WITHIN_MS) return
     }
-    throw refusal('STORE_TOO_SLOW', `${store.description} takes more than ${SEND_WITHIN_MS / 1000} s to read`, [
-      'lockstep reads it just before each change, so that two machines never change the same HSM.',
-    ])
+    throw refusal(
+      'STORE_TOO_SLOW',
+      `${store.description} takes more than ${SEND_WITHIN_MS / 1000} s to read`,
+      [
+        'lockstep reads it just before each change, so that two machines never change the same HSM.',
+      ],
+    )
   }
 
   /** The next write of the record includes AWS's latest list. */
@@ -115,7 +144,10 @@ export class Ownership {
   /** The next write of the record says which password a cluster has accepted last. */
   noteLogin(clusterId: ClusterId, password: WhichPassword): void {
     const others = this.#record.accepted.filter((other) => other !== clusterId)
-    this.#record = { ...this.#record, accepted: password === 'new' ? [...others, clusterId] : others }
+    this.#record = {
+      ...this.#record,
+      accepted: password === 'new' ? [...others, clusterId] : others,
+    }
   }
 
   /**
@@ -123,7 +155,9 @@ export class Ownership {
    * @param pending another pending password for the first user
    */
   update(change: Change | ((record: PendingRecord) => Change), pending?: Version): Promise<void> {
-    return this.#inTurn(() => this.#change(typeof change === 'function' ? change(this.record) : change, pending))
+    return this.#inTurn(() =>
+      this.#change(typeof change === 'function' ? change(this.record) : change, pending),
+    )
   }
 
   #inTurn(update: () => Promise<void>): Promise<void> {
@@ -141,13 +175,18 @@ export class Ownership {
     const { store, uuid, clock } = this.run.ports
     // If it kept the date of the start, `--due` would rotate again right after a long pause.
     const version = { ...pending, versionId: uuid(), createdAt: clock.now().toISOString(), record }
-    const won = await store.put(this.firstUser, 'pending', version, replaces?.versionId ?? null).catch((error) => error)
+    const won = await store
+      .put(this.firstUser, 'pending', version, replaces?.versionId ?? null)
+      .catch((error) => error)
     if (won !== true) await this.#requireStored(version, won)
     this.#record = record
     await this.run.recorder.emit({ type: 'record', record })
   }
 
-  /** A write can take effect although it seems to fail. Then a start must not say that it hasn't begun. */
+  /**
+   * A write can take effect although it seems to fail. Then a start must not say that it hasn't
+   * begun.
+   */
   async #requireStored({ versionId }: Version, failure: false | Error): Promise<void> {
     const { store } = this.run.ports
     const { rotationId } = this.record
@@ -158,7 +197,8 @@ export class Ownership {
     // While this process slept, another may have continued its rotation, or even ended it.
     const isStart = !this.run.recorder.state.begun
     if (isStart) winner = (await findEnding(store, rotationId, [this.firstUser]))?.record ?? winner
-    if (isStart && winner?.rotationId === rotationId) await this.run.recorder.emit({ type: 'record', record: winner })
+    if (isStart && winner?.rotationId === rotationId)
+      await this.run.recorder.emit({ type: 'record', record: winner })
     else if (failure) throw failure
     throw new ProblemError({ code: 'TAKEN_OVER', owner: winner?.owner ?? null })
   }

@@ -28,7 +28,10 @@ export interface RotationPorts {
   readonly clock: Clock
   /** This process. */
   readonly process: Pick<Owner, 'user' | 'host' | 'pid'>
-  /** Aborts at Ctrl-C, SIGTERM or SIGHUP. The run finishes the commands that it has sent, and pauses. */
+  /**
+   * Aborts at Ctrl-C, SIGTERM or SIGHUP. The run finishes the commands that it has sent, and
+   * pauses.
+   */
   readonly signal: AbortSignal
   uuid(): string
   /** Is asked only about clusters that aren't skipped. */
@@ -36,9 +39,15 @@ export interface RotationPorts {
   /** The operator's commands. Each returns why it failed, or null. */
   readonly hooks: {
     readonly 'before-change'?: (record: PendingRecord) => Promise<string | null>
-    readonly 'after-change'?: (record: PendingRecord, outcome: HookOutcome) => Promise<string | null>
+    readonly 'after-change'?: (
+      record: PendingRecord,
+      outcome: HookOutcome,
+    ) => Promise<string | null>
   }
-  /** Shows what the question is about, and asks. Returns true with `--yes`, and null if there is no terminal. */
+  /**
+   * Shows what the question is about, and asks. Returns true with `--yes`, and null if there is no
+   * terminal.
+   */
   confirm(question: Question): Promise<boolean | null>
   /** Called for each event, after `state` includes it. Must not throw. */
   onEvent(entry: Entry, state: RotationState): void
@@ -48,7 +57,8 @@ export type HookOutcome = 'completed' | 'completed-with-issues' | 'rolled-back'
 
 export type Question =
   /** If the plan says that a rollback isn't possible, a yes also accepts that. */
-  { readonly about: 'start'; readonly plan: Plan } | { readonly about: 'takeover'; readonly owner: Owner }
+  | { readonly about: 'start'; readonly plan: Plan }
+  | { readonly about: 'takeover'; readonly owner: Owner }
 
 /** What `start`, `resume` and `rollback` all take. */
 export interface RunOptions {

@@ -30,7 +30,9 @@ export class Recorder {
   async openJournal(journals: Journals): Promise<void> {
     const journal = await journals.open(this.state.record.rotationId)
     this.#journal = journal
-    const checkpoints = await Promise.all(this.#unwritten.splice(0).map((entry) => journal.append(entry)))
+    const checkpoints = await Promise.all(
+      this.#unwritten.splice(0).map((entry) => journal.append(entry)),
+    )
     this.checkpoint = checkpoints.at(-1) ?? null
   }
 

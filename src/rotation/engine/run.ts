@@ -48,7 +48,9 @@ export const newOwner = ({ uuid, process, clock, client }: PlanPorts): Owner => 
   responseTimeoutMs: client.responseTimeoutMs,
 })
 
-/** Runs `work` and records how it ended. Only a bug is thrown; the state has every other problem. */
+/**
+ * Runs `work` and records how it ended. Only a bug is thrown; the state has every other problem.
+ */
 export const withReadingRun = async (
   state: RotationState,
   options: ReadingRun['options'],
@@ -59,13 +61,21 @@ export const withReadingRun = async (
   const sessions = new SessionPool(ports.client, ports.signal)
   const targets = new TargetStates(ports.inventory, recorder)
   try {
-    const found = await work({ ports, options, recorder, sessions, targets }).then(() => [], problemsOf)
+    const found = await work({ ports, options, recorder, sessions, targets }).then(
+      () => [],
+      problemsOf,
+    )
     await sessions.close()
-    // `systemctl stop` also signals the programs that a check runs, so their failure says nothing about them.
+    // `systemctl stop` also signals the programs that a check runs, so their failure says nothing
+    // about them.
     const wasCutOff =
-      ports.signal.aborted && !state.begun && state.step === 'preflight' && found[0]?.code === 'EXTERNAL'
+      ports.signal.aborted &&
+      !state.begun &&
+      state.step === 'preflight' &&
+      found[0]?.code === 'EXTERNAL'
     const problems: readonly Problem[] = wasCutOff ? [{ code: 'INTERRUPTED' }] : found
-    // If the journal can't take this line, it reads like that of a killed run, which claims nothing.
+    // If the journal can't take this line, it reads like that of a killed run, which claims
+    // nothing.
     await recorder.emit({ type: 'stopped', problems }).catch(problemsOf)
     return state
   } finally {
@@ -89,7 +99,11 @@ export const withRun = async (
       locks.push(lock)
       const { signal, failedLogins, clock } = ports
       const gate = new LoginGate(failedLogins, { ...options, now: () => clock.now() })
-      const approvals = ports.openApprovals({ rotationId, signal, onEvent: (event) => reading.recorder.emit(event) })
+      const approvals = ports.openApprovals({
+        rotationId,
+        signal,
+        onEvent: (event) => reading.recorder.emit(event),
+      })
       await work({ ...reading, ports, options, gate, approvals, lock })
     })
   } finally {
@@ -98,15 +112,22 @@ export const withRun = async (
   }
 }
 
-export const clusterIdsOf = ({ clusters }: { readonly clusters: readonly { readonly clusterId: ClusterId }[] }) =>
-  clusters.map(({ clusterId }) => clusterId)
+export const clusterIdsOf = ({
+  clusters,
+}: {
+  readonly clusters: readonly { readonly clusterId: ClusterId }[]
+}) => clusters.map(({ clusterId }) => clusterId)
 
 /** @throws the error itself if it's a bug */
 export const problemsOf = (error: unknown): readonly Problem[] => {
   if (error instanceof ProblemError) return [error.problem, ...error.others]
   if (!(error instanceof OperatorError)) throw error
   const { code, message, next, exitCode } = error
-  return [code === 'INTERRUPTED' ? { code } : { code: 'EXTERNAL', cause: { code, message, next, exitCode } }]
+  return [
+    code === 'INTERRUPTED'
+      ? { code }
+      : { code: 'EXTERNAL', cause: { code, message, next, exitCode } },
+  ]
 }
 
 /** @throws {ProblemError} `INTERRUPTED` */
@@ -114,9 +135,12 @@ export const stopIfInterrupted = ({ ports }: ReadingRun): void => {
   if (ports.signal.aborted) throw new ProblemError({ code: 'INTERRUPTED' })
 }
 
-/** Like `Promise.all`, but waits for all before it throws, so that nothing is still running then. */
+/**
+ * Like `Promise.all`, but waits for all before it throws, so that nothing is still running then.
+ */
 export const allSettled = async (work: readonly Promise<unknown>[]): Promise<void> => {
-  for (const result of await Promise.allSettled(work)) if (result.status === 'rejected') throw result.reason
+  for (const result of await Promise.allSettled(work))
+    if (result.status === 'rejected') throw result.reason
 }
 
 /** A run that owns the pending record, and so may change HSMs and move labels. */
@@ -125,7 +149,9 @@ export interface OwningRun extends Run {
   readonly ownership: Ownership
   /** Returns the version to store for a user that needs a pending password. */
   readonly newPending: (user: UserKey) => Promise<Version>
-  /** The store, by secret, as it was read once the previous owner's commands could no longer arrive. */
+  /**
+   * The store, by secret, as it was read once the previous owner's commands could no longer arrive.
+   */
   labels: Labels[]
   /** No command that was sent can arrive after this time, in milliseconds since 1970. */
   quietAt: number

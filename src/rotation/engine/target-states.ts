@@ -6,7 +6,13 @@ import type { Quorum } from '../../hsm/hsm-client.js'
 import type { Target, TargetId } from '../../hsm/target.js'
 import type { PendingRecord } from '../record/pending-record.js'
 import { isClusterSkipped } from '../record/skips.js'
-import { existingHsms, type Group, groupsOf, type PlannedTarget, readListing } from '../record/targets.js'
+import {
+  existingHsms,
+  type Group,
+  groupsOf,
+  type PlannedTarget,
+  readListing,
+} from '../record/targets.js'
 import type { Progress } from './next-steps.js'
 import type { RotationPorts } from './ports.js'
 import type { Recorder } from './recorder.js'
@@ -22,7 +28,9 @@ export interface UserProgress extends Progress {
   readonly user: UserKey
   /** The user as listed, or as the last write left it. Null if it's missing. */
   row: HsmUser | null
-  /** `replicated`: the last write was `syncUser`. `failed`: it didn't work, so `changePswd` is used. */
+  /**
+   * `replicated`: the last write was `syncUser`. `failed`: it didn't work, so `changePswd` is used.
+   */
   sync: 'untried' | 'replicated' | 'failed'
   /** The user was found locked after a write. */
   wasLocked: boolean
@@ -49,7 +57,10 @@ export interface TargetState {
   readonly users: readonly UserProgress[]
 }
 
-/** A new serial number needs a new session once. If an address keeps leading to another HSM, the run pauses. */
+/**
+ * A new serial number needs a new session once. If an address keeps leading to another HSM, the run
+ * pauses.
+ */
 const MAX_CHANGES = 2
 
 const newProgress = (user: UserKey): UserProgress => ({
@@ -76,7 +87,10 @@ export class TargetStates {
   all: readonly TargetState[] = []
   /** Clusters and HSMs that are needed, but can't be targets. */
   unusable: readonly TargetProblem[] = []
-  /** Clusters that a repeated run sets again all at once, so that a short run gets further than the last. */
+  /**
+   * Clusters that a repeated run sets again all at once, so that a short run gets further than the
+   * last.
+   */
   begun: readonly ClusterId[] = []
   readonly #listings = new Map<ClusterId, Listing>()
   #announced = ''
@@ -97,8 +111,11 @@ export class TargetStates {
 
   /** Reads AWS's list. A Region that didn't answer isn't asked again. */
   async read(record: PendingRecord): Promise<void> {
-    const asked = neededClusters(record).filter(({ clusterId }) => this.#listings.get(clusterId)?.kind !== 'no-answer')
-    for (const [clusterId, listing] of await this.inventory.list(asked)) this.#listings.set(clusterId, listing)
+    const asked = neededClusters(record).filter(
+      ({ clusterId }) => this.#listings.get(clusterId)?.kind !== 'no-answer',
+    )
+    for (const [clusterId, listing] of await this.inventory.list(asked))
+      this.#listings.set(clusterId, listing)
 
     this.clusters = (this.clusters.length > 0 ? this.clusters : record.clusters).map((cluster) => {
       const listing = this.#listings.get(cluster.clusterId)
@@ -112,18 +129,31 @@ export class TargetStates {
     const unusable: TargetProblem[] = []
     const targets = neededClusters(record).flatMap((cluster) => {
       const { clusterId, region } = cluster
-      const known = this.all.map(({ target }) => target).filter((target) => target.clusterId === clusterId)
-      const found = readListing(record.utility, cluster, this.#listings.get(clusterId) ?? { kind: 'not-found' }, {
-        skipped: record.skipped.map(({ hsmId }) => hsmId),
-        inUse: known.flatMap(({ hsms }) => hsms.map(({ hsmId }) => hsmId)),
-      })
+      const known = this.all
+        .map(({ target }) => target)
+        .filter((target) => target.clusterId === clusterId)
+      const found = readListing(
+        record.utility,
+        cluster,
+        this.#listings.get(clusterId) ?? { kind: 'not-found' },
+        {
+          skipped: record.skipped.map(({ hsmId }) => hsmId),
+          inUse: known.flatMap(({ hsms }) => hsms.map(({ hsmId }) => hsmId)),
+        },
+      )
       for (const { hsmIds, ...facts } of found.unusable)
         unusable.push({ ...facts, where: { region, clusterId, hsmIds } })
       return found.targets ?? known.map(({ origin: _origin, ...target }) => target)
     })
 
     this.unusable = unusable
-    this.groups = groupsOf(record.utility, targets, record.rollout, ({ id }) => this.get(id)?.late ?? false, this.begun)
+    this.groups = groupsOf(
+      record.utility,
+      targets,
+      record.rollout,
+      ({ id }) => this.get(id)?.late ?? false,
+      this.begun,
+    )
     this.all = this.groups.flatMap((group, index) =>
       group.targets.map((target) => {
         const known = this.get(target.id)
@@ -139,7 +169,10 @@ export class TargetStates {
   }
 }
 
-/** A rollback needs only the clusters that were changed. A switch back to the former user concerns all. */
+/**
+ * A rollback needs only the clusters that were changed. A switch back to the former user concerns
+ * all.
+ */
 const neededClusters = ({ clusters, skipped, direction, written, alternate }: PendingRecord) =>
   clusters.filter(
     ({ clusterId }) =>
@@ -159,9 +192,13 @@ const newTarget = (target: PlannedTarget, record: PendingRecord): TargetState =>
   users: record.users.map(newProgress),
 })
 
-/** Gives a target another chance if HSMs were added, deleted or moved, unless the ones at fault are still there. */
+/**
+ * Gives a target another chance if HSMs were added, deleted or moved, unless the ones at fault are
+ * still there.
+ */
 const reconcile = (state: TargetState, now: Target): void => {
-  const addressOf = (target: Target, id: string) => target.hsms.find(({ hsmId }) => hsmId === id)?.eniIp
+  const addressOf = (target: Target, id: string) =>
+    target.hsms.find(({ hsmId }) => hsmId === id)?.eniIp
   const isSame = (id: string) => addressOf(state.target, id) === addressOf(now, id)
   const { error } = state
 

@@ -10,7 +10,8 @@ import { MAX_QUIET_MS } from '../record/scope.js'
 import { readJournalLines } from './evidence.js'
 import { applyEntry, applyRecord, forgetPromotion, hasRun, type RotationState } from './state.js'
 
-// A run reads earlier runs from its journal only to skip the confirmation and the wait of a takeover.
+// A run reads earlier runs from its journal only to skip the confirmation and the wait of a
+// takeover.
 
 const TAKEOVER_EVENTS = ['store', 'record', 'stopped']
 
@@ -19,8 +20,14 @@ interface History {
   readonly entries: readonly Entry[]
 }
 
-/** Adds the journal to a state that has only the record. One that is damaged, or of other subjects, counts as none. */
-export const readHistory = async ({ journals }: RotationPorts, state: RotationState): Promise<History> => {
+/**
+ * Adds the journal to a state that has only the record. One that is damaged, or of other subjects,
+ * counts as none.
+ */
+export const readHistory = async (
+  { journals }: RotationPorts,
+  state: RotationState,
+): Promise<History> => {
   const { record } = state
   const entries = await readEntries(journals, record)
   for (const entry of entries) applyEntry(state, entry)
@@ -30,7 +37,10 @@ export const readHistory = async ({ journals }: RotationPorts, state: RotationSt
   return { state, entries }
 }
 
-const readEntries = async (journals: Journals, record: PendingRecord): Promise<readonly Entry[]> => {
+const readEntries = async (
+  journals: Journals,
+  record: PendingRecord,
+): Promise<readonly Entry[]> => {
   try {
     const journal = await readJournalLines(journals, record.rotationId)
     if (journal.damage !== null || journal.record === null) return []
@@ -47,7 +57,8 @@ export const ranHere = (owner: Owner, { state }: History, host: string): boolean
 
 /**
  * When the previous owner's commands can't arrive any more, in milliseconds since 1970.
- * @returns null if neither the record nor the journal says, or if the journal asks for more than any run can cause
+ * @returns null if neither the record nor the journal says, or if the journal asks for more than
+ *   any run can cause
  */
 export const knownQuietAt = (
   { owner, held }: PendingRecord,
@@ -60,21 +71,24 @@ export const knownQuietAt = (
   const unanswered = new Map<string, number>()
   let quietAt = 0
   let timeoutMs = 0
-  // A run announces its wait for another host right after its takeover. If it's killed before that, no trace is left.
+  // A run announces its wait for another host right after its takeover. If it's killed before that,
+  // no trace is left.
   let isTakingOver = false
   for (const { at, event } of history.entries) {
     if (event.type === 'run') {
       timeoutMs = event.owner.responseTimeoutMs + SEND_WITHIN_MS
       const found = event.record
       if (found.held !== null) quietAt = Math.max(quietAt, Date.parse(found.held.quietAt))
-      isTakingOver = found.held === null && (isTakingOver || !ranHere(found.owner, history, event.owner.host))
+      isTakingOver =
+        found.held === null && (isTakingOver || !ranHere(found.owner, history, event.owner.host))
     } else if (!TAKEOVER_EVENTS.includes(event.type)) isTakingOver = false
 
     if (event.type === 'wait' && event.reason === 'unanswered-command') {
       quietAt = Math.max(quietAt, Date.parse(event.until))
     } else if (event.type === 'write') unanswered.set(keyOf(event), Date.parse(at) + timeoutMs)
     else if (event.type === 'answer') {
-      if (event.answer.kind === 'unknown') quietAt = Math.max(quietAt, unanswered.get(keyOf(event)) ?? 0)
+      if (event.answer.kind === 'unknown')
+        quietAt = Math.max(quietAt, unanswered.get(keyOf(event)) ?? 0)
       unanswered.delete(keyOf(event))
     }
   }
@@ -82,4 +96,5 @@ export const knownQuietAt = (
   return isTakingOver || quietAt > clock.now().getTime() + MAX_QUIET_MS ? null : quietAt
 }
 
-const keyOf = ({ user, where }: Extract<Entry['event'], { type: 'write' | 'answer' }>) => `${user} ${where.hsmIds}`
+const keyOf = ({ user, where }: Extract<Entry['event'], { type: 'write' | 'answer' }>) =>
+  `${user} ${where.hsmIds}`

@@ -12,7 +12,8 @@ import {
   type RunCheckpoint,
 } from '../record/pending-record.js'
 
-// The chain of hashes needs no key, so it verifies nothing by itself. Only the checkpoint in the store does.
+// The chain of hashes needs no key, so it verifies nothing by itself. Only the checkpoint in the
+// store does.
 
 /** A journal as it is on disk. */
 export interface JournalLines {
@@ -26,7 +27,10 @@ export interface JournalLines {
 }
 
 /** @throws {OperatorError} `JOURNAL_UNREADABLE` */
-export const readJournalLines = async (journals: Journals, rotationId: RotationId): Promise<JournalLines> => {
+export const readJournalLines = async (
+  journals: Journals,
+  rotationId: RotationId,
+): Promise<JournalLines> => {
   const entries: Entry[] = []
   const hashes: string[] = []
   let damage: OperatorError | null = null
@@ -53,7 +57,10 @@ export interface Stored {
 
 /** What comparing a journal with the store has shown. */
 export type Finding =
-  /** The checkpoint covers every line, except for those that close a run. Nothing is taken from them. */
+  /**
+   * The checkpoint covers every line, except for those that close a run. Nothing is taken from
+   * them.
+   */
   | 'intact'
   /** The checkpoint covers the first lines, and others follow. */
   | 'partly-covered'
@@ -70,7 +77,10 @@ export type Finding =
 /** How far a journal can be believed. */
 export interface Evidence {
   readonly finding: Finding
-  /** The lines to take facts from: the covered ones, all if nothing verifies them, none if the store contradicts them. */
+  /**
+   * The lines to take facts from: the covered ones, all if nothing verifies them, none if the store
+   * contradicts them.
+   */
   readonly entries: readonly Entry[]
   /** Of the last of those; null if there is none. */
   readonly sha256: string | null
@@ -81,7 +91,10 @@ export interface Evidence {
 /** The findings that are the same for scripts have one name there. */
 export const journalCheckOf = ({ finding }: Evidence) => {
   const isCompared =
-    finding === 'intact' || finding === 'partly-covered' || finding === 'modified' || finding === 'run-missing'
+    finding === 'intact' ||
+    finding === 'partly-covered' ||
+    finding === 'modified' ||
+    finding === 'run-missing'
   return isCompared ? finding : 'not-checked'
 }
 
@@ -94,15 +107,22 @@ export const unverified = ({ entries, hashes }: JournalLines, finding: Finding):
 })
 
 /** @param host the name of this host; null if it doesn't matter why a journal isn't covered */
-export const compareWithStore = (journal: JournalLines, stored: Stored, host: string | null): Evidence => {
+export const compareWithStore = (
+  journal: JournalLines,
+  stored: Stored,
+  host: string | null,
+): Evidence => {
   const { entries, hashes, record, damage } = journal
   const { checkpoint } = stored
   const lines = damage === null ? entries.length : 0
   const rejected = (finding: Finding): Evidence => ({ finding, entries: [], sha256: null, lines })
-  if (damage !== null || (record !== null && !haveSameSubjects(record, stored.record))) return rejected('modified')
+  if (damage !== null || (record !== null && !haveSameSubjects(record, stored.record)))
+    return rejected('modified')
   if (checkpoint === null || record === null) return unverified(journal, 'no-checkpoint')
 
-  if (!entries.some(({ event }) => event.type === 'run' && event.owner.runId === checkpoint.runId)) {
+  if (
+    !entries.some(({ event }) => event.type === 'run' && event.owner.runId === checkpoint.runId)
+  ) {
     const ranHere = host !== null && checkpoint.host === plainName(host)
     return ranHere ? rejected('run-missing') : unverified(journal, 'other-host')
   }
@@ -118,7 +138,10 @@ export const compareWithStore = (journal: JournalLines, stored: Stored, host: st
   }
 }
 
-/** A run can't know the hash of the lines that say that it has written its checkpoint. Their text may be forged. */
+/**
+ * A run can't know the hash of the lines that say that it has written its checkpoint. Their text
+ * may be forged.
+ */
 const closesRun = (event: RotationEvent, { record, ending }: Stored): boolean => {
   switch (event.type) {
     case 'record':

@@ -11,7 +11,10 @@ import { readJournalState } from './status.js'
 import { summarize } from './summary.js'
 
 /** This host's rotations, oldest first, without those whose journal can't be read. */
-export const readRotations = async (journals: Journals, warn: (text: string) => void): Promise<RotationState[]> => {
+export const readRotations = async (
+  journals: Journals,
+  warn: (text: string) => void,
+): Promise<RotationState[]> => {
   const rotations: RotationState[] = []
   for (const rotationId of await journals.list()) {
     try {
@@ -32,20 +35,26 @@ export interface RotationFilter {
   readonly users: readonly UserKey[]
 }
 
-export const matchesFilter = ({ rotationId, clusterIds, users }: RotationFilter, record: PendingRecord): boolean =>
+export const matchesFilter = (
+  { rotationId, clusterIds, users }: RotationFilter,
+  record: PendingRecord,
+): boolean =>
   rotationId !== null
     ? rotationId === record.rotationId
-    : (clusterIds.length === 0 || record.clusters.some(({ clusterId }) => clusterIds.includes(clusterId))) &&
-      (users.length === 0 || record.users.some((user) => users.some((name) => sameName(name, user))))
+    : (clusterIds.length === 0 ||
+        record.clusters.some(({ clusterId }) => clusterIds.includes(clusterId))) &&
+      (users.length === 0 ||
+        record.users.some((user) => users.some((name) => sameName(name, user))))
 
 /** Whether the journal shows work that is left. Another host may have done it. */
 export const isOpen = ({ begun, finished, stopped }: RotationState): boolean =>
   stopped === null ||
-  (begun && (finished === null || stopped.problems.some(({ code }) => code !== 'ROLLBACK_TOO_LATE')))
+  (begun &&
+    (finished === null || stopped.problems.some(({ code }) => code !== 'ROLLBACK_TOO_LATE')))
 
 /**
- * The rotation that a command means if the store has no open one. The store decides which of the ended ones is the
- * last. A journal can only add one that never got to its end.
+ * The rotation that a command means if the store has no open one. The store decides which of the
+ * ended ones is the last. A journal can only add one that never got to its end.
  * @param journal what this host's journals have as the last one
  */
 export const lastRotation = async (
@@ -67,38 +76,63 @@ export const lastRotation = async (
 }
 
 /** The rotations that wrote a pending record for any of these users on any of these clusters. */
-export const rotationsOf = (rotations: readonly RotationState[], filter: Omit<RotationFilter, 'rotationId'>) =>
-  rotations.filter(({ begun, record }) => begun && matchesFilter({ rotationId: null, ...filter }, record))
+export const rotationsOf = (
+  rotations: readonly RotationState[],
+  filter: Omit<RotationFilter, 'rotationId'>,
+) =>
+  rotations.filter(
+    ({ begun, record }) => begun && matchesFilter({ rotationId: null, ...filter }, record),
+  )
 
-export const isCompleted = ({ finished }: RotationState): boolean => finished?.outcome === 'completed'
+export const isCompleted = ({ finished }: RotationState): boolean =>
+  finished?.outcome === 'completed'
 
 /** A rotation to the store's current password makes none. */
-export const madeNewPassword = (state: RotationState): boolean => isCompleted(state) && !state.record.repeat
+export const madeNewPassword = (state: RotationState): boolean =>
+  isCompleted(state) && !state.record.repeat
 
 export const hasSkipped = ({ record }: RotationState, clusterId: ClusterId): boolean =>
   hasSkips(record.skipped, clusterId)
 
 /**
- * When a completed rotation started, and when each of its clusters had the new password, in milliseconds since 1970.
+ * When a completed rotation started, and when each of its clusters had the new password, in
+ * milliseconds since 1970.
  * @param later the rotations after it, oldest first
  */
 export const passwordChangeOf = (rotation: RotationState, later: readonly RotationState[]) => ({
   // Not this journal's first write: another host may have written earlier.
   startedAt: Date.parse(rotation.record.startedAt),
-  periods: new Map(rotation.record.clusters.map(({ clusterId }) => [clusterId, newPeriod(clusterId, rotation, later)])),
+  periods: new Map(
+    rotation.record.clusters.map(({ clusterId }) => [
+      clusterId,
+      newPeriod(clusterId, rotation, later),
+    ]),
+  ),
 })
 
-const newPeriod = (clusterId: ClusterId, rotation: RotationState, later: readonly RotationState[]) => {
+const newPeriod = (
+  clusterId: ClusterId,
+  rotation: RotationState,
+  later: readonly RotationState[],
+) => {
   const { users } = rotation.record
   const following = rotationsOf(later, { clusterIds: [clusterId], users })
   // The next rotation may restore the old password.
-  const next = following.find(({ record, finished }) => !record.repeat && finished?.outcome !== 'rolled-back')
-  const catchUps = following.filter(({ record }) => record.repeat && users.every((user) => record.users.includes(user)))
-  const verifier = [rotation, ...catchUps].find((state) => isCompleted(state) && !hasSkipped(state, clusterId))
+  const next = following.find(
+    ({ record, finished }) => !record.repeat && finished?.outcome !== 'rolled-back',
+  )
+  const catchUps = following.filter(
+    ({ record }) => record.repeat && users.every((user) => record.users.includes(user)),
+  )
+  const verifier = [rotation, ...catchUps].find(
+    (state) => isCompleted(state) && !hasSkipped(state, clusterId),
+  )
   if (!verifier?.finished) return null
   const rows = summarize(verifier).hsmUsers.filter((row) => row.clusterId === clusterId)
   const { at: finishedAt } = verifier.finished
-  const times = rows.map(({ state, verifiedAt }) => (state === 'new' && verifiedAt) || finishedAt).sort()
+  const times = rows
+    .map(({ state, verifiedAt }) => (state === 'new' && verifiedAt) || finishedAt)
+    .sort()
   return {
     from: Date.parse(times.at(-1) ?? finishedAt),
     until: next === undefined ? Number.POSITIVE_INFINITY : Date.parse(next.record.startedAt),

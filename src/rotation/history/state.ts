@@ -38,7 +38,10 @@ export interface RotationState {
   readonly answers: Map<HsmId, boolean>
   /** Whether the pending record was ever seen in the store. */
   begun: boolean
-  /** Null if a run was about to move the label of the current password, and the journal doesn't say whether it did. */
+  /**
+   * Null if a run was about to move the label of the current password, and the journal doesn't say
+   * whether it did.
+   */
   promoted: boolean | null
   /** What the store had as behind at the end. */
   behind: readonly Behind[]
@@ -53,8 +56,14 @@ const UNKNOWN: HsmUserState = { state: 'unknown', verifiedAt: null, locked: null
 const UNCHANGED: HsmUserState = { ...UNKNOWN, state: 'unchanged' }
 
 /** An HSM that no event names may have been added from another HSM of its cluster. */
-export const hsmUserOf = (state: RotationState, user: UserKey, clusterId: ClusterId, hsmId: HsmId): HsmUserState =>
-  state.hsmUsers.get(hsmUserKey(user, hsmId)) ?? (state.record.written.includes(clusterId) ? UNKNOWN : UNCHANGED)
+export const hsmUserOf = (
+  state: RotationState,
+  user: UserKey,
+  clusterId: ClusterId,
+  hsmId: HsmId,
+): HsmUserState =>
+  state.hsmUsers.get(hsmUserKey(user, hsmId)) ??
+  (state.record.written.includes(clusterId) ? UNKNOWN : UNCHANGED)
 
 /** What a pending record says by itself, without a journal. */
 export const stateOf = (record: PendingRecord): RotationState => ({
@@ -77,13 +86,17 @@ export const stateOf = (record: PendingRecord): RotationState => ({
 export const hasRun = ({ runs }: RotationState, { runId }: { readonly runId: string }): boolean =>
   runs.some(({ owner }) => owner.runId === runId)
 
-/** Applies a record from the store. If another host has worked since, this host's observations are outdated. */
+/**
+ * Applies a record from the store. If another host has worked since, this host's observations are
+ * outdated.
+ */
 export const applyRecord = (state: RotationState, record: PendingRecord): void => {
   if (!hasRun(state, record.owner)) {
     state.hsmUsers.clear()
     state.answers.clear()
     state.clusters = record.clusters
-    state.step = record.direction === 'back' ? 'rollback' : record.written.length > 0 ? 'rollout' : 'store'
+    state.step =
+      record.direction === 'back' ? 'rollback' : record.written.length > 0 ? 'rollout' : 'store'
   }
   state.record = record
   state.begun = true
@@ -97,7 +110,10 @@ export const applyEntry = (before: RotationState | null, { at, event }: Entry): 
   const state = before ?? stateOf((event as RunEvent).record)
   const update = (user: UserKey, where: Where, change: (known: HsmUserState) => HsmUserState) => {
     for (const hsmId of where.hsmIds) {
-      state.hsmUsers.set(hsmUserKey(user, hsmId), change(hsmUserOf(state, user, where.clusterId, hsmId)))
+      state.hsmUsers.set(
+        hsmUserKey(user, hsmId),
+        change(hsmUserOf(state, user, where.clusterId, hsmId)),
+      )
     }
   }
 
@@ -146,13 +162,15 @@ export const applyEntry = (before: RotationState | null, { at, event }: Entry): 
       markWritten(state, event.where)
       break
     case 'login':
-      if (event.password !== 'admin') update(event.user, event.where, (known) => afterLogin(known, event, at))
+      if (event.password !== 'admin')
+        update(event.user, event.where, (known) => afterLogin(known, event, at))
       break
     case 'store':
       if (event.action === 'promoted') state.promoted = true
       if (event.action === 'reverting') state.promoted = null
       if (event.action === 'reverted') state.promoted = false
-      if (event.action === 'replaced') forget(state, 'new', UNKNOWN, `${state.record.alternate?.to ?? event.user} `)
+      if (event.action === 'replaced')
+        forget(state, 'new', UNKNOWN, `${state.record.alternate?.to ?? event.user} `)
       break
     case 'behind':
       state.behind = event.behind
@@ -176,14 +194,19 @@ const afterLogin = (
 ): HsmUserState => {
   const password = event.password as 'new' | 'old'
   const isClusterOnly = event.insteadOfWrite === true && event.where.hsmIds.length > 1
-  if (event.result === 'accepted') return { state: password, verifiedAt: at, locked: false, isClusterOnly }
+  if (event.result === 'accepted')
+    return { state: password, verifiedAt: at, locked: false, isClusterOnly }
   return event.result === 'refused' && known.state === password ? UNKNOWN : known
 }
 
-/** The record follows a moment later. With CloudHSM CLI, a write also reaches skipped HSMs that happen to answer. */
+/**
+ * The record follows a moment later. With CloudHSM CLI, a write also reaches skipped HSMs that
+ * happen to answer.
+ */
 const markWritten = (state: RotationState, { clusterId, hsmIds }: Where): void => {
   const { record } = state
-  if (!record.written.includes(clusterId)) state.record = { ...record, written: [...record.written, clusterId] }
+  if (!record.written.includes(clusterId))
+    state.record = { ...record, written: [...record.written, clusterId] }
   if (record.utility === 'cmu') return
   const others = state.clusters.find((cluster) => cluster.clusterId === clusterId)?.hsmIds ?? []
   for (const hsmId of others.filter((id) => !hsmIds.includes(id))) {
@@ -204,7 +227,8 @@ const markSilent = (state: RotationState, problem: Problem): void => {
 const isOvertaken = ({ begun, step }: RotationState, problem: Problem | undefined): boolean => {
   const code = problem?.code === 'EXTERNAL' ? problem.cause.code : problem?.code
   return (
-    code === 'TAKEN_OVER' || (!begun && step === 'store' && (code === 'ROTATION_IN_PROGRESS' || code === 'LOCK_LOST'))
+    code === 'TAKEN_OVER' ||
+    (!begun && step === 'store' && (code === 'ROTATION_IN_PROGRESS' || code === 'LOCK_LOST'))
   )
 }
 
@@ -221,7 +245,12 @@ const forgetAll = (state: RotationState): void => {
   state.finished = null
 }
 
-const forget = (state: RotationState, password: PasswordState, replacement: HsmUserState, keyPrefix = ''): void => {
+const forget = (
+  state: RotationState,
+  password: PasswordState,
+  replacement: HsmUserState,
+  keyPrefix = '',
+): void => {
   for (const [key, known] of state.hsmUsers) {
     if (key.startsWith(keyPrefix) && known.state === password) state.hsmUsers.set(key, replacement)
   }

@@ -25,7 +25,9 @@ import { endingOf, type Summary, summarize } from './summary.js'
 
 export interface RotationRef {
   readonly rotationId: RotationId
-  /** Where to look in the store if there is no journal. If empty, all users that the store lists. */
+  /**
+   * Where to look in the store if there is no journal. If empty, all users that the store lists.
+   */
   readonly users: readonly UserKey[]
   /** The clusters of the settings. If there are none, those of the rotation count as behind. */
   readonly clusterIds?: readonly ClusterId[]
@@ -43,7 +45,10 @@ export interface Status {
 export interface StatusPorts {
   readonly journals: Journals
   readonly store: Store | null
-  /** The name of this host. Without it, a checkpoint whose run the journal lacks counts as another host's. */
+  /**
+   * The name of this host. Without it, a checkpoint whose run the journal lacks counts as another
+   * host's.
+   */
   readonly host?: string
   isRunning(rotationId: RotationId): Promise<boolean>
 }
@@ -56,7 +61,10 @@ export const stateAfter = (entries: readonly Entry[]): RotationState | null =>
  * What this host's journal says; null if it has none.
  * @throws {OperatorError} `JOURNAL_BROKEN`, `JOURNAL_UNREADABLE`
  */
-export const readJournalState = async (journals: Journals, rotationId: RotationId): Promise<RotationState | null> => {
+export const readJournalState = async (
+  journals: Journals,
+  rotationId: RotationId,
+): Promise<RotationState | null> => {
   let state: RotationState | null = null
   await journals.read(rotationId, (entry) => {
     state = applyEntry(state, entry)
@@ -65,17 +73,19 @@ export const readJournalState = async (journals: Journals, rotationId: RotationI
 }
 
 /**
- * What the journal and the store say together. Only the store shows what other hosts did. If it has a checkpoint of
- * this journal, later lines don't count.
+ * What the journal and the store say together. Only the store shows what other hosts did. If it has
+ * a checkpoint of this journal, later lines don't count.
  * @throws {ProblemError} `NO_ROTATION`
- * @throws {OperatorError} `JOURNAL_BROKEN`, `JOURNAL_DOES_NOT_FIT`, unless the store has the rotation
+ * @throws {OperatorError} `JOURNAL_BROKEN`, `JOURNAL_DOES_NOT_FIT`, unless the store has the
+ *   rotation
  */
 export const readStatus = async (ref: RotationRef, ports: StatusPorts): Promise<Status> => {
   const { journals, store } = ports
   // The lock first: a run writes its last line before it releases its lock.
   const isRunning = await ports.isRunning(ref.rotationId)
   const journal = await readJournalLines(journals, ref.rotationId)
-  const isAtWork = isRunning && isUsable(journal, ref) && stateAfter(journal.entries)?.stopped === null
+  const isAtWork =
+    isRunning && isUsable(journal, ref) && stateAfter(journal.entries)?.stopped === null
   const stored = store && (await findStored(store, ref, journal))
   if (store === null || stored === null) return statusFromJournal(ref, store, { journal, isAtWork })
 
@@ -109,10 +119,15 @@ const statusFromJournal = async (
 const statusWithStore = async (
   ref: RotationRef,
   store: Store,
-  { stored, evidence, isAtWork }: { readonly stored: Stored; readonly evidence: Evidence; readonly isAtWork: boolean },
+  {
+    stored,
+    evidence,
+    isAtWork,
+  }: { readonly stored: Stored; readonly evidence: Evidence; readonly isAtWork: boolean },
 ): Promise<Status> => {
   const state = stateAfter(evidence.entries) ?? stateOf(stored.record)
-  // While a run on this host works, its journal is the best source. A frozen run may have been taken over.
+  // While a run on this host works, its journal is the best source. A frozen run may have been
+  // taken over.
   if (isAtWork && stored.ending === null && hasRun(state, stored.record.owner)) {
     // The store gets each record before the journal does.
     applyRecord(state, stored.record)
@@ -128,15 +143,28 @@ const statusWithStore = async (
 
 const summaryOf = (state: RotationState, running: boolean): Summary => {
   const summary = summarize(state, running)
-  return summary.problems[0]?.code === 'OWNER_MAY_BE_RUNNING' ? { ...summary, outcome: 'running' } : summary
+  return summary.problems[0]?.code === 'OWNER_MAY_BE_RUNNING'
+    ? { ...summary, outcome: 'running' }
+    : summary
 }
 
-/** The store says what is behind, unless it has a later rotation. That says nothing about an earlier one. */
-const behindOf = async (state: RotationState, { users, clusterIds = [], scope }: RotationRef, store: Store | null) => {
+/**
+ * The store says what is behind, unless it has a later rotation. That says nothing about an earlier
+ * one.
+ */
+const behindOf = async (
+  state: RotationState,
+  { users, clusterIds = [], scope }: RotationRef,
+  store: Store | null,
+) => {
   if (store !== null && state.finished !== null && !(await hasLater(store, state.record))) {
     // Flags may have named only a part of the family for this rotation.
     const ofFamily = scope?.family && users.length > 0 ? { users, alternate: scope.alternate } : {}
-    return readBehind(store, { ...subjectsOf(state.record), ...ofFamily, ...(clusterIds.length > 0 && { clusterIds }) })
+    return readBehind(store, {
+      ...subjectsOf(state.record),
+      ...ofFamily,
+      ...(clusterIds.length > 0 && { clusterIds }),
+    })
   }
   // A command names these clusters. They may be of the settings without being the record's.
   const own = clusterIds.length > 0 ? clusterIds : clusterIdsOf(state.record)
@@ -153,21 +181,36 @@ export const journalDoesNotFit = (rotationId: RotationId, family: string | null)
 const isCurrent = async (store: Store, { users, rotationId }: PendingRecord): Promise<boolean> =>
   (await store.read(users[0] as UserKey)).current?.rotationId === rotationId
 
-/** A rotation that the store has is followed by any other last one. For one that it lacks, the IDs tell the order. */
+/**
+ * A rotation that the store has is followed by any other last one. For one that it lacks, the IDs
+ * tell the order.
+ */
 const hasLater = async (store: Store, { users, rotationId }: PendingRecord): Promise<boolean> => {
   const last = (await readLastEnding(store, users[0] as UserKey))?.record.rotationId
   if (last === undefined || last === rotationId) return false
   return last > rotationId || (await findEnding(store, rotationId, users.slice(0, 1))) !== null
 }
 
-/** The journal's first user saves reading the other secrets, but must not hide the one that has the rotation. */
-const findStored = async (store: Store, ref: RotationRef, journal: JournalLines): Promise<Stored | null> => {
+/**
+ * The journal's first user saves reading the other secrets, but must not hide the one that has the
+ * rotation.
+ */
+const findStored = async (
+  store: Store,
+  ref: RotationRef,
+  journal: JournalLines,
+): Promise<Stored | null> => {
   const firstUser = isUsable(journal, ref) ? journal.record?.users[0] : undefined
-  const stored = firstUser === undefined ? null : await readStored(store, ref.rotationId, [firstUser])
+  const stored =
+    firstUser === undefined ? null : await readStored(store, ref.rotationId, [firstUser])
   return stored ?? readStored(store, ref.rotationId, ref.users)
 }
 
-const readStored = async (store: Store, rotationId: RotationId, users: readonly UserKey[]): Promise<Stored | null> => {
+const readStored = async (
+  store: Store,
+  rotationId: RotationId,
+  users: readonly UserKey[],
+): Promise<Stored | null> => {
   const record = (await findRecords(store, users)).find((open) => open.rotationId === rotationId)
   if (record !== undefined) {
     const promoted = await isCurrent(store, record)
@@ -181,11 +224,16 @@ const readStored = async (store: Store, rotationId: RotationId, users: readonly 
   return { record: ending.record, promoted, ending, checkpoint: ending.checkpoint }
 }
 
-const applyStored = (state: RotationState, { record, promoted, ending }: Stored, entries: readonly Entry[]): void => {
+const applyStored = (
+  state: RotationState,
+  { record, promoted, ending }: Stored,
+  entries: readonly Entry[],
+): void => {
   const isLocal = hasRun(state, record.owner)
   applyRecord(state, record)
   state.promoted = promoted
-  if (promoted && (record.alternate === null || record.direction === 'forward')) state.step = 'finalize'
+  if (promoted && (record.alternate === null || record.direction === 'forward'))
+    state.step = 'finalize'
 
   if (ending !== null) {
     state.finished = { outcome: ending.outcome, at: ending.endedAt }
@@ -194,21 +242,32 @@ const applyStored = (state: RotationState, { record, promoted, ending }: Stored,
     const at = state.stopped?.at ?? state.finished?.at ?? record.owner.since
     state.finished = record.finishing ? { outcome: endingOf(record, promoted), at } : null
     if (!isLocal) state.stopped = { problems: record.held.problems, at }
-    else state.stopped ??= { problems: record.held.problems.map((held) => withText(held, entries)), at }
+    else
+      state.stopped ??= {
+        problems: record.held.problems.map((held) => withText(held, entries)),
+        at,
+      }
   } else if (!isLocal) {
     state.finished = null
-    state.stopped = { problems: [{ code: 'OWNER_MAY_BE_RUNNING', owner: record.owner }], at: record.owner.since }
+    state.stopped = {
+      problems: [{ code: 'OWNER_MAY_BE_RUNNING', owner: record.owner }],
+      at: record.owner.since,
+    }
   } else if (state.stopped?.problems.length === 0) {
     // A run that ends well has removed its record.
     state.finished = state.stopped = null
   }
 }
 
-/** A record keeps a problem without its text. The last run may have written that before its checkpoint. */
+/**
+ * A record keeps a problem without its text. The last run may have written that before its
+ * checkpoint.
+ */
 const withText = (held: Problem, entries: readonly Entry[]): Problem => {
   for (const { event } of entries.toReversed()) {
     if (event.type === 'run') break
-    if (event.type === 'problem' && isDeepStrictEqual(withoutText(event.problem), held)) return event.problem
+    if (event.type === 'problem' && isDeepStrictEqual(withoutText(event.problem), held))
+      return event.problem
     if (event.type === 'hook' && held.code === 'HOOK_FAILED' && held.hook === event.hook) {
       return { ...held, detail: event.error ?? '' }
     }
@@ -219,7 +278,8 @@ const withText = (held: Problem, entries: readonly Entry[]): Problem => {
 /** A store may drop old endings, so an ending in the journal counts. */
 const applyNotStored = (state: RotationState): void => {
   const at = state.stopped?.at ?? state.record.startedAt
-  if (!state.begun) state.stopped ??= { problems: [{ code: 'KILLED', owner: state.record.owner }], at }
+  if (!state.begun)
+    state.stopped ??= { problems: [{ code: 'KILLED', owner: state.record.owner }], at }
   else if (state.finished === null) {
     state.hsmUsers.clear()
     state.promoted = null

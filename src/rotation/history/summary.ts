@@ -27,13 +27,19 @@ export interface HsmUserRow {
   readonly clusterOnly: boolean
 }
 
-/** The JSON of every rotation command, except that `cli/advice` turns `problems` into `error`. Counts are HSMs. */
+/**
+ * The JSON of every rotation command, except that `cli/advice` turns `problems` into `error`.
+ * Counts are HSMs.
+ */
 export interface Summary {
   readonly schemaVersion: 1
   readonly rotationId: RotationId
   readonly family: string | null
   readonly users: readonly UserKey[]
-  /** `inUse` is the user that the store's current version names, or named at the end; null if that isn't known. */
+  /**
+   * `inUse` is the user that the store's current version names, or named at the end; null if that
+   * isn't known.
+   */
   readonly alternate: (Alternation & { readonly inUse: UserKey | null }) | null
   readonly direction: 'forward' | 'back'
   /** It sets the store's current password again, so `new` and `old` both mean that one. */
@@ -50,32 +56,47 @@ export interface Summary {
     /** HSMs on which every user is `new`. */
     readonly new: number
   }[]
-  /** Of two alternating users, only the one that applications are to use: `to`, or in a rollback `from`. */
+  /**
+   * Of two alternating users, only the one that applications are to use: `to`, or in a rollback
+   * `from`.
+   */
   readonly hsmUsers: readonly HsmUserRow[]
   readonly skipped: readonly Skipped[]
-  /** After the end: the clusters that may not have the current password, also from earlier rotations. */
+  /**
+   * After the end: the clusters that may not have the current password, also from earlier
+   * rotations.
+   */
   readonly behind: readonly Behind[]
   readonly rollback: RollbackVerdict
   /** The first one is the one to show. Empty if nothing is wrong. */
   readonly problems: readonly Problem[]
-  /** Only a journal says so, and the store doesn't. Then its users and clusters aren't part of any command. */
+  /**
+   * Only a journal says so, and the store doesn't. Then its users and clusters aren't part of any
+   * command.
+   */
   readonly journalOnly?: true
 }
 
 /** How a rotation ends once every target is verified. */
-export const endingOf = ({ direction }: PendingRecord, promoted: boolean): 'completed' | 'rolled-back' =>
-  direction === 'back' && !promoted ? 'rolled-back' : 'completed'
+export const endingOf = (
+  { direction }: PendingRecord,
+  promoted: boolean,
+): 'completed' | 'rolled-back' => (direction === 'back' && !promoted ? 'rolled-back' : 'completed')
 
 /** Whether a rollback is possible. The plan, `status` and `rollback` itself all use it. */
 export const rollbackVerdict = (record: PendingRecord, promoted: boolean): RollbackVerdict => {
   if (switchesUser(record)) return { possible: true, reason: 'alternate' }
-  if (promoted || (record.finishing && record.direction === 'forward')) return { possible: false, reason: 'too-late' }
+  if (promoted || (record.finishing && record.direction === 'forward'))
+    return { possible: false, reason: 'too-late' }
   if (record.knowsOld) return { possible: true, reason: 'old-password-known' }
   if (record.written.length === 0) return { possible: true, reason: 'nothing-written' }
   return { possible: false, reason: 'old-password-unknown' }
 }
 
-/** @param running whether the process of the last run is still working; otherwise a run without an end was killed */
+/**
+ * @param running whether the process of the last run is still working; otherwise a run without an
+ *   end was killed
+ */
 export const summarize = (state: RotationState, running = false): Summary => {
   const { record, clusters } = state
   const outcome = outcomeOf(state, running)
@@ -88,7 +109,10 @@ export const summarize = (state: RotationState, running = false): Summary => {
     rotationId: record.rotationId,
     family: record.family,
     users: record.users,
-    alternate: record.alternate && { ...record.alternate, inUse: inUseOf(state, record.alternate, outcome) },
+    alternate: record.alternate && {
+      ...record.alternate,
+      inUse: inUseOf(state, record.alternate, outcome),
+    },
     direction: state.promoted && record.alternate === null ? 'forward' : record.direction,
     repeat: record.repeat,
     outcome,
@@ -110,14 +134,21 @@ export const summarize = (state: RotationState, running = false): Summary => {
   }
 }
 
-const outcomeOf = ({ stopped, finished, begun, plan }: RotationState, running: boolean): Outcome => {
+const outcomeOf = (
+  { stopped, finished, begun, plan }: RotationState,
+  running: boolean,
+): Outcome => {
   if (stopped === null) return running ? 'running' : 'paused'
   if (finished !== null) return finished.outcome
   if (begun) return 'paused'
   return plan !== null && stopped.problems.length === 0 ? 'planned' : 'refused'
 }
 
-const inUseOf = ({ promoted }: RotationState, { from, to }: Alternation, outcome: Outcome): UserKey | null => {
+const inUseOf = (
+  { promoted }: RotationState,
+  { from, to }: Alternation,
+  outcome: Outcome,
+): UserKey | null => {
   if (from === to || promoted) return to
   // A later rotation has replaced this one's version.
   return promoted === null || outcome === 'completed' ? null : from
@@ -125,32 +156,50 @@ const inUseOf = ({ promoted }: RotationState, { from, to }: Alternation, outcome
 
 const problemsOf = (state: RotationState, running: boolean): readonly Problem[] => {
   const { stopped, finished, record, runs } = state
-  if (stopped === null) return running ? [] : [{ code: 'KILLED', owner: runs.at(-1)?.owner ?? record.owner }]
+  if (stopped === null)
+    return running ? [] : [{ code: 'KILLED', owner: runs.at(-1)?.owner ?? record.owner }]
   if (finished === null) return stopped.problems
-  const issue = record.skipped.length > 0 ? ({ code: 'HSMS_SKIPPED' } as const) : behindProblem(state.behind, record)
+  const issue =
+    record.skipped.length > 0
+      ? ({ code: 'HSMS_SKIPPED' } as const)
+      : behindProblem(state.behind, record)
   return issue === null ? stopped.problems : [...stopped.problems, issue]
 }
 
 const rollbackOf = (state: RotationState, outcome: Outcome): RollbackVerdict => {
   if (outcome === 'planned' && state.plan !== null) return state.plan.rollback
-  if (outcome === 'refused' || outcome === 'rolled-back') return { possible: false, reason: 'ended' }
+  if (outcome === 'refused' || outcome === 'rolled-back')
+    return { possible: false, reason: 'ended' }
   if (outcome === 'completed' && !state.promoted) return { possible: false, reason: 'too-late' }
-  if (state.promoted === null && !switchesUser(state.record)) return { possible: null, reason: 'not-checked' }
+  if (state.promoted === null && !switchesUser(state.record))
+    return { possible: null, reason: 'not-checked' }
   return rollbackVerdict(state.record, state.promoted === true)
 }
 
-const rowsOf = (state: RotationState, user: UserKey, { clusterId, region, hsmIds }: KnownCluster): HsmUserRow[] => {
+const rowsOf = (
+  state: RotationState,
+  user: UserKey,
+  { clusterId, region, hsmIds }: KnownCluster,
+): HsmUserRow[] => {
   const factsOf = (hsmId: HsmId) => {
     const known = hsmUserOf(state, user, clusterId, hsmId)
     const answers = state.answers.get(hsmId) ?? null
     const clusterOnly = known.isClusterOnly ?? false
-    return { state: known.state, answers, locked: known.locked, verifiedAt: known.verifiedAt, clusterOnly }
+    return {
+      state: known.state,
+      answers,
+      locked: known.locked,
+      verifiedAt: known.verifiedAt,
+      clusterOnly,
+    }
   }
-  return [...groupBy(hsmIds, (hsmId) => Object.values(factsOf(hsmId)).join()).values()].map((same) => ({
-    user,
-    clusterId,
-    region,
-    hsmIds: same,
-    ...factsOf(same[0]),
-  }))
+  return [...groupBy(hsmIds, (hsmId) => Object.values(factsOf(hsmId)).join()).values()].map(
+    (same) => ({
+      user,
+      clusterId,
+      region,
+      hsmIds: same,
+      ...factsOf(same[0]),
+    }),
+  )
 }

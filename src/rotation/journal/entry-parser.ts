@@ -1,6 +1,11 @@
 import type { RotationId } from '../../common/ids.js'
 import type { Problem } from '../../common/problems/problem.js'
-import { haveSameClusters, haveSameSubjects, isProblemOf, type PendingRecord } from '../record/pending-record.js'
+import {
+  haveSameClusters,
+  haveSameSubjects,
+  isProblemOf,
+  type PendingRecord,
+} from '../record/pending-record.js'
 import { type Entry, entrySchema, type RotationEvent } from './events.js'
 import { withQuotedText } from './quote-text.js'
 
@@ -8,9 +13,9 @@ import { withQuotedText } from './quote-text.js'
 export type ParseEntry = (json: unknown) => Entry | null
 
 /**
- * Parses the entries of one journal, the first one first. That one is a run of the rotation, and settles the users and
- * clusters. So one record of a journal has all the users and clusters that its advice can name. Free text comes
- * back in quotes.
+ * Parses the entries of one journal, the first one first. That one is a run of the rotation, and
+ * settles the users and clusters. So one record of a journal has all the users and clusters that
+ * its advice can name. Free text comes back in quotes.
  */
 export const entryParser = (rotationId: RotationId): ParseEntry => {
   let first: PendingRecord | null = null
@@ -27,7 +32,8 @@ export const entryParser = (rotationId: RotationId): ParseEntry => {
 const NEVER_IN_A_JOURNAL: readonly Problem['code'][] = ['CLONE_NOT_LISTED', 'CLUSTERS_BEHIND']
 
 const belongsTo = (first: PendingRecord, event: RotationEvent): boolean => {
-  const isOwn = (problem: Problem) => !NEVER_IN_A_JOURNAL.includes(problem.code) && isProblemOf(first, problem)
+  const isOwn = (problem: Problem) =>
+    !NEVER_IN_A_JOURNAL.includes(problem.code) && isProblemOf(first, problem)
   switch (event.type) {
     case 'run':
     case 'record':

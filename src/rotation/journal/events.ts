@@ -7,7 +7,8 @@ import { STAGES } from '../../common/stages.js'
 import { knownClusterSchema, OUTCOMES, recordSchema } from '../record/pending-record.js'
 import { groupSchema, planSchema } from '../record/plan.js'
 
-// What can write the state folder can write these, so the lines of a journal come in only through `entrySchema`.
+// What can write the state folder can write these, so the lines of a journal come in only through
+// `entrySchema`.
 
 const stepSchema = z.enum(['preflight', 'store', ...STAGES, 'keys', 'rollback'])
 export type RotationStep = z.infer<typeof stepSchema>
@@ -17,7 +18,10 @@ const passwordSchema = z.enum(['new', 'old'])
 /** In a rotation to the store's current password, that password is `new`. */
 export type WhichPassword = z.infer<typeof passwordSchema>
 
-/** Words of the operator, AWS, a utility or a signer. They are shown, but are never a setting or part of a command. */
+/**
+ * Words of the operator, AWS, a utility or a signer. They are shown, but are never a setting or
+ * part of a command.
+ */
 const text = z.string()
 const count = z.int().min(0)
 
@@ -67,7 +71,10 @@ const event = <const Type extends string, Facts extends z.ZodRawShape>(type: Typ
   z.strictObject({ type: z.literal(type), ...facts })
 
 const eventSchema = z.discriminatedUnion('type', [
-  /** The first event of each run. `record` is the one that it found in the store, or is about to write. */
+  /**
+   * The first event of each run. `record` is the one that it found in the store, or is about to
+   * write.
+   */
   event('run', {
     command: z.enum(['start', 'resume', 'rollback']),
     owner: ownerSchema,
@@ -85,26 +92,41 @@ const eventSchema = z.discriminatedUnion('type', [
   /** One target has a problem. The others continue. */
   event('problem', { problem }),
   /** On disk before the command is sent. */
-  event('write', { user, where, password: passwordSchema, operation: z.enum(writeOperations), from: where.optional() }),
+  event('write', {
+    user,
+    where,
+    password: passwordSchema,
+    operation: z.enum(writeOperations),
+    from: where.optional(),
+  }),
   event('answer', { user, where, answer: answerSchema }),
   event('login', {
     user,
     where,
     password: z.enum([...passwordSchema.options, 'admin']),
     result: z.enum(['accepted', 'refused', 'unknown']),
-    /** No write of this run has reached every HSM of the target. So the login speaks only for the cluster. */
+    /**
+     * No write of this run has reached every HSM of the target. So the login speaks only for the
+     * cluster.
+     */
     insteadOfWrite: z.literal(true).optional(),
   }),
   /** Both alternating users see the same private and secret token keys. */
   event('keys', { where, count }),
   /**
-   * `user` names the secret. `replaced`: a new pending password replaced an earlier one. `reverting` and `reverted`:
-   * before and after the previous version becomes current again.
+   * `user` names the secret. `replaced`: a new pending password replaced an earlier one.
+   * `reverting` and `reverted`: before and after the previous version becomes current again.
    */
-  event('store', { user, action: z.enum(['stored', 'replaced', 'promoted', 'reverting', 'reverted']) }),
+  event('store', {
+    user,
+    action: z.enum(['stored', 'replaced', 'promoted', 'reverting', 'reverted']),
+  }),
   event('hook', { hook: z.enum(HOOKS), error: text.nullable() }),
   /** The run waits. */
-  event('wait', { reason: z.enum(['unanswered-command', 'bake-time', 'drain']), until: timeSchema }),
+  event('wait', {
+    reason: z.enum(['unanswered-command', 'bake-time', 'drain']),
+    until: timeSchema,
+  }),
   /** This and the next two are the `ApprovalEvent`s. */
   event('signing-requested', {
     request: count,
@@ -120,11 +142,17 @@ const eventSchema = z.discriminatedUnion('type', [
   }),
   event('signed', { request: count, by: text }),
   event('signature-rejected', { request: count, by: text, detail: text }),
-  /** What is behind at the end, also from earlier rotations. There is no such event if nothing is. */
+  /**
+   * What is behind at the end, also from earlier rotations. There is no such event if nothing is.
+   */
   event('behind', {
-    behind: listOf(z.strictObject({ clusterId: clusterIdSchema, user, since: timeSchema.nullable() })),
+    behind: listOf(
+      z.strictObject({ clusterId: clusterIdSchema, user, since: timeSchema.nullable() }),
+    ),
   }),
-  /** Nothing is left to do but to remove the pending record. `elsewhere`: another host did the work. */
+  /**
+   * Nothing is left to do but to remove the pending record. `elsewhere`: another host did the work.
+   */
   event('finished', { outcome: z.enum(OUTCOMES), elsewhere: z.boolean() }),
   /** The last event of a run that wasn't killed. The first problem is the one to show. */
   event('stopped', { problems: listOf(problem) }),
@@ -133,10 +161,16 @@ const eventSchema = z.discriminatedUnion('type', [
 /** What a run does and sees. Each event is one line of the journal. */
 export type RotationEvent = Readonly<z.infer<typeof eventSchema>>
 
-/** The time of an entry becomes that of a file in an evidence bundle, and `tar` has no room for others. */
+/**
+ * The time of an entry becomes that of a file in an evidence bundle, and `tar` has no room for
+ * others.
+ */
 const isPlausible = (at: string): boolean => at >= '1970' && at < '2200'
 
-export const entrySchema = z.strictObject({ at: timeSchema.refine(isPlausible), event: eventSchema })
+export const entrySchema = z.strictObject({
+  at: timeSchema.refine(isPlausible),
+  event: eventSchema,
+})
 
 /** An event and its time in UTC, ISO 8601. */
 export interface Entry {
@@ -144,9 +178,14 @@ export interface Entry {
   readonly event: RotationEvent
 }
 
-/** An event as journals and listeners get it: its problems have no advice, and nothing that would become a command. */
+/**
+ * An event as journals and listeners get it: its problems have no advice, and nothing that would
+ * become a command.
+ */
 export const asRecorded = (original: RotationEvent): RotationEvent => {
-  if (original.type === 'problem') return { ...original, problem: withoutCommands(original.problem) }
-  if (original.type === 'stopped') return { ...original, problems: original.problems.map(withoutCommands) }
+  if (original.type === 'problem')
+    return { ...original, problem: withoutCommands(original.problem) }
+  if (original.type === 'stopped')
+    return { ...original, problems: original.problems.map(withoutCommands) }
   return original
 }

@@ -11,7 +11,14 @@ import { makeFolder, stateDirectory } from '../../host/folders.js'
 import type { Checkpoint } from '../record/pending-record.js'
 import { entryParser } from './entry-parser.js'
 import type { Journals, OnEntry } from './journal.js'
-import { EMPTY, type JournalEnd, JournalFile, parseLine, readLines, unwritable } from './journal-file.js'
+import {
+  EMPTY,
+  type JournalEnd,
+  JournalFile,
+  parseLine,
+  readLines,
+  unwritable,
+} from './journal-file.js'
 
 const SUFFIX = '.jsonl'
 const NO_JOURNAL = { checkpoint: EMPTY, bytes: 0, tornBytes: 0 }
@@ -72,7 +79,9 @@ const readJournal = async (path: string, onEntry: OnEntry, after: Checkpoint) =>
     checkpoint = parsed.checkpoint
     onEntry(parsed.entry, checkpoint)
   }
-  const length = await readLines(path, onLine).catch((error: unknown) => ifMissing(path, error, NO_JOURNAL))
+  const length = await readLines(path, onLine).catch((error: unknown) =>
+    ifMissing(path, error, NO_JOURNAL),
+  )
   return { ...length, checkpoint }
 }
 
@@ -99,6 +108,13 @@ const ifMissing = <T>(path: string, error: unknown, fallback: T): T => {
   const { code, syscall } = error as NodeJS.ErrnoException
   if (syscall === undefined && !(error instanceof UnusableFile)) throw error
   if (code === 'ENOENT') return fallback
-  const next = ['Make it readable for this user, or set LOCKSTEP_STATE_DIR to the folder that has your journals.']
-  throw refusal('JOURNAL_UNREADABLE', `can't read a journal: ${path} ${formatFileError(error)}`, next, error)
+  const next = [
+    'Make it readable for this user, or set LOCKSTEP_STATE_DIR to the folder that has your journals.',
+  ]
+  throw refusal(
+    'JOURNAL_UNREADABLE',
+    `can't read a journal: ${path} ${formatFileError(error)}`,
+    next,
+    error,
+  )
 }

@@ -59,9 +59,11 @@ export class JournalFile implements Journal {
     // Hosts can share a state folder without seeing each other's locks.
     const { size } = await this.file.stat().catch(fail)
     if (size !== this.#bytes) {
-      throw refusal('JOURNAL_UNWRITABLE', `another process has written to the journal ${this.path}`, [
-        { text: 'See whether it is running this rotation', command: 'lockstep rotate list' },
-      ])
+      throw refusal(
+        'JOURNAL_UNWRITABLE',
+        `another process has written to the journal ${this.path}`,
+        [{ text: 'See whether it is running this rotation', command: 'lockstep rotate list' }],
+      )
     }
     await this.file.appendFile(data).catch(fail)
     await this.file.datasync().catch(fail)
@@ -83,21 +85,30 @@ const advance = ({ entries }: Checkpoint, line: string | Buffer): Checkpoint => 
 })
 
 /** The line, without a line end, that adds an entry after `last`. */
-export const formatLine = ({ at, event }: Entry, last: Checkpoint): { line: string; checkpoint: Checkpoint } => {
+export const formatLine = (
+  { at, event }: Entry,
+  last: Checkpoint,
+): { line: string; checkpoint: Checkpoint } => {
   const line = JSON.stringify({ seq: last.entries + 1, at, event, previous: last.sha256 })
   return { line, checkpoint: advance(last, line) }
 }
 
-/** Returns a line's entry, or else why the line can't come after `last`, as the rest of a sentence about it. */
+/**
+ * Returns a line's entry, or else why the line can't come after `last`, as the rest of a sentence
+ * about it.
+ */
 export const parseLine = (
   line: Buffer,
   last: Checkpoint,
   parseEntry: ParseEntry,
 ): { entry: Entry; checkpoint: Checkpoint } | { fault: string } => {
   const { seq, previous, ...json } = Object(parseJson(line.toString()))
-  if (seq !== last.entries + 1 || previous !== last.sha256) return { fault: "doesn't follow from the line before it" }
+  if (seq !== last.entries + 1 || previous !== last.sha256)
+    return { fault: "doesn't follow from the line before it" }
   const entry = parseEntry(json)
-  return entry === null ? { fault: "isn't an entry of this rotation" } : { entry, checkpoint: advance(last, line) }
+  return entry === null
+    ? { fault: "isn't an entry of this rotation" }
+    : { entry, checkpoint: advance(last, line) }
 }
 
 const LINE_FEED = 0x0a
@@ -105,7 +116,8 @@ const CHUNK_BYTES = 256 * 1024
 const MAX_LINE_BYTES = 128 * 1024 * 1024
 
 /**
- * Calls `onLine` for each complete line of a file, without its line end. The bytes are valid only during the call.
+ * Calls `onLine` for each complete line of a file, without its line end. The bytes are valid only
+ * during the call.
  * @returns the length of the complete lines, and of what follows the last line end
  */
 export const readLines = async (
@@ -124,7 +136,11 @@ export const readLines = async (
       if (bytesRead === 0) return { bytes, tornBytes }
       const chunk = buffer.subarray(0, tornBytes + bytesRead)
       let start = 0
-      for (let end = chunk.indexOf(LINE_FEED, tornBytes); end >= 0; end = chunk.indexOf(LINE_FEED, start)) {
+      for (
+        let end = chunk.indexOf(LINE_FEED, tornBytes);
+        end >= 0;
+        end = chunk.indexOf(LINE_FEED, start)
+      ) {
         onLine(chunk.subarray(start, end))
         start = end + 1
       }

@@ -20,15 +20,16 @@ export interface Journals {
   /** Oldest first. */
   list(): Promise<readonly RotationId[]>
   /**
-   * Reads a journal, except for a torn last line. Calls `onEntry` for no entry if there is no journal.
+   * Reads a journal, except for a torn last line. Calls `onEntry` for no entry if there is no
+   * journal.
    * @param after skips the entries up to this checkpoint, to follow a journal that is being written
-   * @throws {OperatorError} `JOURNAL_BROKEN` at a line that doesn't follow from the one before, or doesn't pass
-   * `entryParser`; `JOURNAL_UNREADABLE`
+   * @throws {OperatorError} `JOURNAL_BROKEN` at a line that doesn't follow from the one before, or
+   *   doesn't pass `entryParser`; `JOURNAL_UNREADABLE`
    */
   read(rotationId: RotationId, onEntry: OnEntry, after?: Checkpoint): Promise<void>
   /**
-   * Opens a journal for appending, or creates it. Removes a torn last line. A broken journal is renamed, so that it's
-   * kept, and a new one begins.
+   * Opens a journal for appending, or creates it. Removes a torn last line. A broken journal is
+   * renamed, so that it's kept, and a new one begins.
    * @throws {OperatorError} `JOURNAL_UNWRITABLE`
    */
   open(rotationId: RotationId): Promise<Journal>

@@ -1,6 +1,9 @@
 import type { RotationEvent } from './events.js'
 
-/** The events with words that get into messages. Those of a `run` are shown only as labeled facts of a report. */
+/**
+ * The events with words that get into messages. Those of a `run` are shown only as labeled facts of
+ * a report.
+ */
 const WITH_TEXT: readonly RotationEvent['type'][] = [
   'problem',
   'stopped',
@@ -17,7 +20,10 @@ const UNQUOTED = ['transcript', 'owner']
 /** Every ID, code, user and time is such a word. */
 const ONE_WORD = /^[\w:.@-]*$/
 
-/** An event whose free text is on one line and in quotes, so that it can't pass for lockstep's own advice. */
+/**
+ * An event whose free text is on one line and in quotes, so that it can't pass for lockstep's own
+ * advice.
+ */
 export const withQuotedText = (event: RotationEvent): RotationEvent =>
   WITH_TEXT.includes(event.type) ? (quoteAll(event) as RotationEvent) : event
 
@@ -25,7 +31,10 @@ const quoteAll = (value: unknown): unknown => {
   if (typeof value === 'string') return quote(value)
   if (Array.isArray(value)) return value.map(quoteAll)
   if (typeof value !== 'object' || value === null) return value
-  const facts = Object.entries(value).map(([name, fact]) => [name, UNQUOTED.includes(name) ? fact : quoteAll(fact)])
+  const facts = Object.entries(value).map(([name, fact]) => [
+    name,
+    UNQUOTED.includes(name) ? fact : quoteAll(fact),
+  ])
   return Object.fromEntries(facts)
 }
 

@@ -24,10 +24,16 @@ interface ClusterRequest {
  * @throws {OperatorError} `NOT_IN_STORE`
  * @throws {ProblemError} `RECORD_DAMAGED`
  */
-export const findClusterPassword = async (store: Store, { secret, wanted, clusterId, candidate }: ClusterRequest) => {
+export const findClusterPassword = async (
+  store: Store,
+  { secret, wanted, clusterId, candidate }: ClusterRequest,
+) => {
   const labels = await store.read(secret)
   const { current, pending } = labels
-  const [state, record] = await Promise.all([store.readState(secret), recordFor(store, secret, pending)])
+  const [state, record] = await Promise.all([
+    store.readState(secret),
+    recordFor(store, secret, pending),
+  ])
   const rows = new KeptRows(state?.kept ?? [], '')
   if (record !== null && current?.rotationId !== record.rotationId)
     keepPending(rows, record, secret, labels, [clusterId])
@@ -41,8 +47,12 @@ export const findClusterPassword = async (store: Store, { secret, wanted, cluste
   // The user that applications have left keeps its password on a cluster that missed the switch.
   const hasRow = rows.passwordsOf(clusterId, inUse) !== undefined
   // A former standby has only its rows.
-  const known = new Set([...sharing, ...(wanted && rows.passwordsOf(clusterId, wanted) ? [wanted] : [])])
-  const isWanted = (user: UserKey) => (wanted === undefined ? hasRow || user === inUse : sameName(user, wanted))
+  const known = new Set([
+    ...sharing,
+    ...(wanted && rows.passwordsOf(clusterId, wanted) ? [wanted] : []),
+  ])
+  const isWanted = (user: UserKey) =>
+    wanted === undefined ? hasRow || user === inUse : sameName(user, wanted)
   const users = [...known].filter(isWanted)
   // A version without a user's name is the first user's.
   const firstUserFirst = [secret, ...sharing.filter((user) => !sameName(user, secret))]
@@ -52,17 +62,28 @@ export const findClusterPassword = async (store: Store, { secret, wanted, cluste
       .map((password) => ({ user, password })),
   )
 
-  const isListed = hasRow || current === null || current.clusters.length === 0 || current.clusters.includes(clusterId)
+  const isListed =
+    hasRow ||
+    current === null ||
+    current.clusters.length === 0 ||
+    current.clusters.includes(clusterId)
   const unknown = (...advice: string[]) =>
-    refusal('NOT_IN_STORE', `the store doesn't know the password of ${wanted ?? inUse} on ${clusterId}`, advice)
+    refusal(
+      'NOT_IN_STORE',
+      `the store doesn't know the password of ${wanted ?? inUse} on ${clusterId}`,
+      advice,
+    )
   if (state?.kept === null) throw unknown("Its list of the clusters that are behind can't be read.")
   if (!isListed) throw unknown('No rotation has had that cluster. Check --cluster.')
-  if (candidates.length === 0) throw unknown('The cluster was skipped, and its old password was never stored.')
+  if (candidates.length === 0)
+    throw unknown('The cluster was skipped, and its old password was never stored.')
   const found = candidates[candidate - 1]
   if (found === undefined) {
-    throw refusal('NOT_IN_STORE', `the store has only ${counted(candidates.length, 'password')} for ${clusterId}`, [
-      { text: 'To copy the likeliest', flags: { candidate: false } },
-    ])
+    throw refusal(
+      'NOT_IN_STORE',
+      `the store has only ${counted(candidates.length, 'password')} for ${clusterId}`,
+      [{ text: 'To copy the likeliest', flags: { candidate: false } }],
+    )
   }
   const isCurrent = found.user === inUse && current?.password?.equals(found.password) === true
   return { ...found, candidates: candidates.length, isCurrent }

@@ -4,7 +4,13 @@ import type { Secret } from '../../common/secret.js'
 import type { Labels } from '../../store/store.js'
 import { allSettled, clusterIdsOf, type OwningRun, type Run } from '../engine/run.js'
 import { changingUsers, secretsOf, userOf } from '../record/alternate.js'
-import { changeState, type KeptRows, labeledPasswords, type Subjects, usersIn } from '../record/behind.js'
+import {
+  changeState,
+  type KeptRows,
+  labeledPasswords,
+  type Subjects,
+  usersIn,
+} from '../record/behind.js'
 import type { PendingRecord } from '../record/pending-record.js'
 import { hasSkips, isClusterSkipped } from '../record/skips.js'
 import type { UserPasswords } from './passwords.js'
@@ -12,20 +18,30 @@ import type { UserPasswords } from './passwords.js'
 // The four moments at which a password loses its label while an HSM may have it. See `behind.ts`.
 
 /** The users and clusters of a record. @param leftOut clusters of the settings that it lacks */
-export const subjectsOf = (record: PendingRecord, leftOut: readonly ClusterId[] = []): Subjects => ({
+export const subjectsOf = (
+  record: PendingRecord,
+  leftOut: readonly ClusterId[] = [],
+): Subjects => ({
   users: record.users,
   alternate: record.alternate,
   clusterIds: [...clusterIdsOf(record), ...leftOut],
 })
 
 /** Changes the rows of one secret, in a run that owns the record. */
-const changeRows = (run: OwningRun, secret: UserKey, change: (rows: KeptRows) => void): Promise<void> =>
+const changeRows = (
+  run: OwningRun,
+  secret: UserKey,
+  change: (rows: KeptRows) => void,
+): Promise<void> =>
   changeState(run.ports, subjectsOf(run.ownership.record, run.leftOut), secret, {
     change,
     guard: () => run.ownership.check(),
   })
 
-/** Gives each of these clusters a row. It has the pending password if the rotation has written there. */
+/**
+ * Gives each of these clusters a row. It has the pending password if the rotation has written
+ * there.
+ */
 export const keepPending = (
   rows: KeptRows,
   record: PendingRecord,
@@ -39,20 +55,38 @@ export const keepPending = (
   for (const clusterId of on) {
     // A cluster that was written to may also have been rolled back.
     const last = record.written.includes(clusterId) ? [...known, ...pending] : []
-    rows.keep(clusterId, user, known, { first: record.accepted.includes(clusterId) ? pending : [], last })
+    rows.keep(clusterId, user, known, {
+      first: record.accepted.includes(clusterId) ? pending : [],
+      last,
+    })
   }
 }
 
-/** Others can write the list of a version's clusters, and the rows of a long one would fill the state. */
+/**
+ * Others can write the list of a version's clusters, and the rows of a long one would fill the
+ * state.
+ */
 const MAX_FORMER_CLUSTERS = 50
 
-/** All clusters that depend on the labels of a secret. Flags may name fewer than the family or its passwords have. */
-const clustersAtStake = (record: PendingRecord, leftOut: readonly ClusterId[], { current, pending }: Labels) => {
-  const former = [current, pending].flatMap((version) => version?.clusters.slice(0, MAX_FORMER_CLUSTERS) ?? [])
+/**
+ * All clusters that depend on the labels of a secret. Flags may name fewer than the family or its
+ * passwords have.
+ */
+const clustersAtStake = (
+  record: PendingRecord,
+  leftOut: readonly ClusterId[],
+  { current, pending }: Labels,
+) => {
+  const former = [current, pending].flatMap(
+    (version) => version?.clusters.slice(0, MAX_FORMER_CLUSTERS) ?? [],
+  )
   return [...new Set([...clusterIdsOf(record), ...leftOut, ...former])]
 }
 
-/** Which clusters a rotation that ends has verified for the user that it changes, and which it leaves in doubt. */
+/**
+ * Which clusters a rotation that ends has verified for the user that it changes, and which it
+ * leaves in doubt.
+ */
 const outcomeOf = ({ ownership, leftOut }: OwningRun, labels: Labels, isPromoted: boolean) => {
   const { record } = ownership
   const { direction, alternate, written, skipped } = record
@@ -61,12 +95,16 @@ const outcomeOf = ({ ownership, leftOut }: OwningRun, labels: Labels, isPromoted
   const others = clustersAtStake(record, leftOut, labels).filter((id) => !unskipped.includes(id))
 
   if (direction === 'forward') return { verified: unskipped, inDoubt: others }
-  if (alternate === null) return { verified: unskipped.filter(isWritten), inDoubt: others.filter(isWritten) }
+  if (alternate === null)
+    return { verified: unskipped.filter(isWritten), inDoubt: others.filter(isWritten) }
   // A switch back only swaps two labels. A switch that is canceled leaves the standby as it is.
   return isPromoted ? { verified: unskipped, inDoubt: [] } : { verified: [], inDoubt: written }
 }
 
-/** Before a rotation moves or removes a label at its end: what it hasn't verified is kept, and the rest forgotten. */
+/**
+ * Before a rotation moves or removes a label at its end: what it hasn't verified is kept, and the
+ * rest forgotten.
+ */
 export const keepUnverified = async (run: OwningRun, isPromoted: boolean): Promise<void> => {
   const { record } = run.ownership
   const ofSecret = (secret: UserKey, index: number) => {
@@ -85,21 +123,35 @@ export const keepUnverified = async (run: OwningRun, isPromoted: boolean): Promi
 /** Before `resume --new-password` replaces the pending password of a secret. */
 export const keepReplaced = (run: OwningRun, secret: UserKey, labels: Labels): Promise<void> => {
   const { record } = run.ownership
-  return changeRows(run, secret, (rows) => keepPending(rows, record, secret, labels, record.written))
+  return changeRows(run, secret, (rows) =>
+    keepPending(rows, record, secret, labels, record.written),
+  )
 }
 
 /** A start that has no record yet. */
 export type Starting = Pick<Run, 'ports' | 'lock'> & Pick<OwningRun, 'leftOut'>
 
-const changeRowsAtStart = (run: Starting, record: PendingRecord, secret: UserKey, change: (rows: KeptRows) => void) =>
-  changeState(run.ports, subjectsOf(record, run.leftOut), secret, { change, guard: () => run.lock.assertHeld() })
+const changeRowsAtStart = (
+  run: Starting,
+  record: PendingRecord,
+  secret: UserKey,
+  change: (rows: KeptRows) => void,
+) =>
+  changeState(run.ports, subjectsOf(record, run.leftOut), secret, {
+    change,
+    guard: () => run.lock.assertHeld(),
+  })
 
 /**
- * Before a start changes any label. It keeps what preflight has found out, and what only the present labels say: the
- * password that `--current-password` replaces, lockstep's own if another tool has replaced that, a pending one
- * whose record is gone, and the standby's.
+ * Before a start changes any label. It keeps what preflight has found out, and what only the
+ * present labels say: the password that `--current-password` replaces, lockstep's own if another
+ * tool has replaced that, a pending one whose record is gone, and the standby's.
  */
-export const keepAtStart = (run: Starting, record: PendingRecord, passwords: UserPasswords): Promise<void> => {
+export const keepAtStart = (
+  run: Starting,
+  record: PendingRecord,
+  passwords: UserPasswords,
+): Promise<void> => {
   const { user: secret, inUse, labels, old, typed } = passwords
   const { current, previous } = labels
   const sharing = usersIn(record, secret)
@@ -107,33 +159,42 @@ export const keepAtStart = (run: Starting, record: PendingRecord, passwords: Use
   const storesTyped = isTested && typed
   const labeled = labeledPasswords(labels, sharing, inUse)
   const last = record.alternate === null ? orphanIn(labels) : []
-  const losesLabel = current?.overwrites !== undefined || (storesTyped && Boolean(current?.password)) || last.length > 0
+  const losesLabel =
+    current?.overwrites !== undefined ||
+    (storesTyped && Boolean(current?.password)) ||
+    last.length > 0
   const standby = userOf(sharing, previous)
-  // A switch replaces the password of its own standby on the HSMs. Flags may name another one, or none.
-  const keepsStandby = previous !== null && standby !== inUse && (storesTyped || !sharing.includes(standby))
+  // A switch replaces the password of its own standby on the HSMs. Flags may name another one, or
+  // none.
+  const keepsStandby =
+    previous !== null && standby !== inUse && (storesTyped || !sharing.includes(standby))
 
   return changeRowsAtStart(run, record, secret, (rows) => {
     for (const clusterId of clustersAtStake(record, run.leftOut, labels)) {
       const isNamed = clusterIdsOf(record).includes(clusterId)
       const wasAsked = isTested && isNamed && !isClusterSkipped(record.skipped, clusterId)
       const isInDoubt = !wasAsked || hasSkips(record.skipped, clusterId)
-      if (isInDoubt && losesLabel) rows.keep(clusterId, inUse, labeled, { first: storesTyped ? [old] : [], last })
-      if (wasAsked && rows.passwordsOf(clusterId, inUse)) rows.keep(clusterId, inUse, labeled, { first: [old] })
+      if (isInDoubt && losesLabel)
+        rows.keep(clusterId, inUse, labeled, { first: storesTyped ? [old] : [], last })
+      if (wasAsked && rows.passwordsOf(clusterId, inUse))
+        rows.keep(clusterId, inUse, labeled, { first: [old] })
       if (keepsStandby) rows.keep(clusterId, standby, [previous.password])
     }
   })
 }
 
 /**
- * The pending password of a secret that has no open rotation, if it has one. HSMs may have it: `--discard-pending`
- * removes the record, but leaves the secrets of users that it doesn't name.
+ * The pending password of a secret that has no open rotation, if it has one. HSMs may have it:
+ * `--discard-pending` removes the record, but leaves the secrets of users that it doesn't name.
  */
 export const orphanIn = ({ pending, current }: Labels): readonly Secret[] =>
   pending?.password && !current?.password?.equals(pending.password) ? [pending.password] : []
 
 /**
- * Before `--discard-pending` removes a pending version. Its record isn't believed, so any cluster may have it.
- * @param accepted the clusters that have accepted it, as that record says. It's the likelier password there.
+ * Before `--discard-pending` removes a pending version. Its record isn't believed, so any cluster
+ * may have it.
+ * @param accepted the clusters that have accepted it, as that record says. It's the likelier
+ *   password there.
  */
 export const keepDiscarded = (
   run: Starting,
@@ -147,7 +208,12 @@ export const keepDiscarded = (
   const discarded = [labels.pending?.password ?? null]
   return changeRowsAtStart(run, record, secret, (rows) => {
     for (const clusterId of clustersAtStake(record, run.leftOut, labels)) {
-      rows.keep(clusterId, user, known, accepted.includes(clusterId) ? { first: discarded } : { last: discarded })
+      rows.keep(
+        clusterId,
+        user,
+        known,
+        accepted.includes(clusterId) ? { first: discarded } : { last: discarded },
+      )
     }
   })
 }

@@ -30,14 +30,18 @@ export interface UserPasswords {
   readonly restores: string | null
 }
 
-type Request = Pick<PendingRecord, 'users'> & Parameters<typeof clusterIdsOf>[0] & { readonly alternate: boolean }
+type Request = Pick<PendingRecord, 'users'> &
+  Parameters<typeof clusterIdsOf>[0] & { readonly alternate: boolean }
 
 /** What the operator says about the passwords of a start. */
 export interface Given {
   readonly newPasswords: ReadonlyMap<UserKey, NewPassword>
   /** From `--current-password`. They take precedence over the store's. */
   readonly typedPasswords: ReadonlyMap<UserKey, Secret>
-  /** Whether it may start without a known old password: by `--no-rollback`, if a person agrees, or not. */
+  /**
+   * Whether it may start without a known old password: by `--no-rollback`, if a person agrees, or
+   * not.
+   */
   readonly noRollback: 'accepted' | 'ask' | 'refused'
   /** The pending versions of its users are no obstacle, whatever they say. */
   readonly discardPending: boolean
@@ -48,7 +52,11 @@ export interface Given {
  * @throws {ProblemError} `ROTATION_IN_PROGRESS`, `STORE_OF_OTHER_CLUSTERS`, `OTHER_USER_IN_USE`,
  * `PASSWORD_NOT_IN_STORE`, `STORED_PASSWORD_INVALID`, `NEW_PASSWORD_MISSING`, `RECORD_DAMAGED`
  */
-export const readPasswords = async (store: Store, record: Request, given: Given): Promise<readonly UserPasswords[]> => {
+export const readPasswords = async (
+  store: Store,
+  record: Request,
+  given: Given,
+): Promise<readonly UserPasswords[]> => {
   await store.checkWritable(secretsOf(record))
   await requireFreeClusters(store, record)
   const shared = await findSharedSecret(store, secretsOf(record), record.users)
@@ -74,7 +82,8 @@ export const readPasswords = async (store: Store, record: Request, given: Given)
     const stored = labels.current?.password ?? null
     const isInvalid = stored !== null && !isPossiblePassword(stored)
     const old = given.typedPasswords.get(inUse) ?? (isInvalid ? null : stored)
-    if (isInvalid && old === null && given.noRollback !== 'accepted') throw invalidPassword(inUse, 'current')
+    if (isInvalid && old === null && given.noRollback !== 'accepted')
+      throw invalidPassword(inUse, 'current')
     return { user, inUse, labels, old, typed: old !== null && !stored?.equals(old), next, restores }
   }
   return Promise.all(secretsOf(record).map(read))
@@ -87,40 +96,62 @@ const inProgress = (other: PendingRecord | null, user: UserKey) =>
   new ProblemError({ code: 'ROTATION_IN_PROGRESS', rotationId: other?.rotationId ?? null, user })
 
 /**
- * Rotations of other users count too, as far as the store can list them. One whose record is damaged can't continue, so
- * it's no obstacle.
+ * Rotations of other users count too, as far as the store can list them. One whose record is
+ * damaged can't continue, so it's no obstacle.
  */
-const requireFreeClusters = async (store: Store, record: Pick<Request, 'users' | 'clusters'>): Promise<void> => {
+const requireFreeClusters = async (
+  store: Store,
+  record: Pick<Request, 'users' | 'clusters'>,
+): Promise<void> => {
   const rotatedClusters = clusterIdsOf(record)
-  const others = (await store.users()).filter((other) => !record.users.some((user) => sameName(user, other)))
+  const others = (await store.users()).filter(
+    (other) => !record.users.some((user) => sameName(user, other)),
+  )
   const read = (user: UserKey) =>
     findRecords(store, [user]).catch((error) => {
       if (error instanceof ProblemError) return []
       throw error
     })
-  const isOfOthers = ({ users }: PendingRecord) => others.some((other) => sameName(other, users[0] ?? ''))
+  const isOfOthers = ({ users }: PendingRecord) =>
+    others.some((other) => sameName(other, users[0] ?? ''))
   const records = (await Promise.all(others.map(read))).flat().filter(isOfOthers)
-  const open = records.find((other) => clusterIdsOf(other).some((id) => rotatedClusters.includes(id)))
+  const open = records.find((other) =>
+    clusterIdsOf(other).some((id) => rotatedClusters.includes(id)),
+  )
   if (open !== undefined) throw inProgress(open, open.users[0] as UserKey)
 }
 
-/** A pending version of a rotation that has ended is no obstacle. One that another tool added is. */
-const requireNoPending = async (store: Store, user: UserKey, { pending, current }: Labels): Promise<void> => {
+/**
+ * A pending version of a rotation that has ended is no obstacle. One that another tool added is.
+ */
+const requireNoPending = async (
+  store: Store,
+  user: UserKey,
+  { pending, current }: Labels,
+): Promise<void> => {
   const other = await recordFor(store, user, pending)
-  const isForeign = pending !== null && pending.rotationId === null && pending.versionId !== current?.versionId
+  const isForeign =
+    pending !== null && pending.rotationId === null && pending.versionId !== current?.versionId
   if (other !== null || (isForeign && pending.password !== null)) throw inProgress(other, user)
 }
 
-const resolveNew = async (store: Store, user: UserKey, { current }: Labels, wanted: NewPassword | undefined) => {
+const resolveNew = async (
+  store: Store,
+  user: UserKey,
+  { current }: Labels,
+  wanted: NewPassword | undefined,
+) => {
   if (wanted === undefined) throw new ProblemError({ code: 'NEW_PASSWORD_MISSING', user })
   if (wanted !== 'current' && !('versionId' in wanted)) return { next: wanted, restores: null }
 
   const restores = wanted === 'current' ? null : wanted.versionId
   // If the version was restored already, the store may have dropped it since.
-  const version = restores === null || current?.restores === restores ? current : await store.find(user, restores)
+  const version =
+    restores === null || current?.restores === restores ? current : await store.find(user, restores)
   if (!version?.password)
     throw new ProblemError({ code: 'PASSWORD_NOT_IN_STORE', user, version: restores ?? 'current' })
-  if (!isPossiblePassword(version.password)) throw invalidPassword(user, version === current ? 'current' : 'previous')
+  if (!isPossiblePassword(version.password))
+    throw invalidPassword(user, version === current ? 'current' : 'previous')
   return { next: version.password, restores }
 }
 
@@ -140,10 +171,14 @@ export const newVersion = (
 })
 
 /**
- * Returns the current version: the one that preflight tested, or the typed password, which any start may have stored.
+ * Returns the current version: the one that preflight tested, or the typed password, which any
+ * start may have stored.
  * @throws {ProblemError} `ROTATION_IN_PROGRESS`, `TAKEN_OVER` if another host has rotated meanwhile
  */
-export const readAsTested = async (store: Store, { user, labels: tested, old, typed }: UserPasswords) => {
+export const readAsTested = async (
+  store: Store,
+  { user, labels: tested, old, typed }: UserPasswords,
+) => {
   const labels = await store.read(user)
   await requireNoPending(store, user, labels)
   const { current } = labels
@@ -153,7 +188,8 @@ export const readAsTested = async (store: Store, { user, labels: tested, old, ty
 }
 
 /**
- * Makes sure that the store's current passwords are the ones that preflight tested, because a rollback sets those.
+ * Makes sure that the store's current passwords are the ones that preflight tested, because a
+ * rollback sets those.
  * @throws {ProblemError} `ROTATION_IN_PROGRESS`, `TAKEN_OVER` if another host has rotated meanwhile
  */
 export const storeTypedPasswords = async (
@@ -171,7 +207,8 @@ export const storeTypedPasswords = async (
 
     const typed = { ...newVersion(ports, record, old, record.alternate?.from), rotationId: null }
     if (await store.put(user, 'current', typed, current?.versionId ?? null)) return
-    // Two starts could each store one user's password, and both give up. Only the record decides between them.
+    // Two starts could each store one user's password, and both give up. Only the record decides
+    // between them.
     if ((await readAsTested(store, known))?.password?.equals(old)) return
     throw new ProblemError({ code: 'TAKEN_OVER', owner: null })
   }

@@ -8,13 +8,18 @@ import { recordFor } from '../record/record-store.js'
 import { waitsTooLong } from '../record/scope.js'
 
 /**
- * `--discard-pending`, the way out of a record that can't be continued: it removes the pending versions that preflight
- * has read. Their passwords stay in the store, and every cluster is behind until a rotation has verified it.
+ * `--discard-pending`, the way out of a record that can't be continued: it removes the pending
+ * versions that preflight has read. Their passwords stay in the store, and every cluster is behind
+ * until a rotation has verified it.
  * @param record of the start that does this
  * @returns when the discarded rotation's commands can't arrive any more, in milliseconds since 1970
  * @throws {ProblemError} `TAKEN_OVER` if a pending version has changed since
  */
-export const discardPending = async (run: Starting, record: PendingRecord, passwords: readonly UserPasswords[]) => {
+export const discardPending = async (
+  run: Starting,
+  record: PendingRecord,
+  passwords: readonly UserPasswords[],
+) => {
   const { store, clock } = run.ports
   let quietAt = 0
   // The first user's last, because the others point to its record.
@@ -32,7 +37,10 @@ export const discardPending = async (run: Starting, record: PendingRecord, passw
     }
     if (discarded === null || waitsTooLong(discarded, clock.now())) continue
     const { held, owner } = discarded
-    quietAt = Math.max(quietAt, held === null ? quietAfter(owner, clock.now()) : Date.parse(held.quietAt))
+    quietAt = Math.max(
+      quietAt,
+      held === null ? quietAfter(owner, clock.now()) : Date.parse(held.quietAt),
+    )
   }
   return quietAt
 }

@@ -13,7 +13,12 @@ import type { PendingRecord } from '../record/pending-record.js'
 import type { Plan } from '../record/plan.js'
 import { namesCluster, resolveSkips } from '../record/skips.js'
 import { adminTargetsOf, logInAdmins } from '../steps/admin-login.js'
-import { type AdminAndSigners, adminAndSignerProblems, hasMfa, userProblems } from '../steps/eligibility.js'
+import {
+  type AdminAndSigners,
+  adminAndSignerProblems,
+  hasMfa,
+  userProblems,
+} from '../steps/eligibility.js'
 import { inspect, isMissing } from '../steps/inspect.js'
 import { logIn } from '../steps/verify.js'
 
@@ -26,7 +31,9 @@ export const readInventory = async (
   record: PendingRecord,
   { skip }: Pick<RunOptions, 'skip'>,
 ): Promise<PendingRecord> => {
-  const wholeClusters = skip.filter((value) => record.clusters.some((cluster) => namesCluster(value, cluster)))
+  const wholeClusters = skip.filter((value) =>
+    record.clusters.some((cluster) => namesCluster(value, cluster)),
+  )
   const early = resolveSkips(wholeClusters, record.clusters, record.skipped)
   await targets.read({ ...record, skipped: early })
   // An HSM may have been added or deleted since the record was written.
@@ -35,13 +42,18 @@ export const readInventory = async (
 }
 
 /** Checks without a login that every target answers, and has the users. */
-export const checkTargets = async (run: ReadingRun, record: PendingRecord, prepareAdmins = false): Promise<void> => {
+export const checkTargets = async (
+  run: ReadingRun,
+  record: PendingRecord,
+  prepareAdmins = false,
+): Promise<void> => {
   const { targets, sessions } = run
   await targets.arrange(record)
   stopAt(targets.unusable)
   if (targets.all.length === 0) throw new ProblemError({ code: 'EVERYTHING_SKIPPED' })
 
-  if (prepareAdmins) for (const state of targets.all) sessions.prepareAdmin(state.target, adminTargetsOf(run, state))
+  if (prepareAdmins)
+    for (const state of targets.all) sessions.prepareAdmin(state.target, adminTargetsOf(run, state))
   await allSettled(targets.all.map((state) => inspect(run, state)))
   stopIfFailed(run)
   stopAt(userProblems(record, targets.all))
@@ -50,7 +62,9 @@ export const checkTargets = async (run: ReadingRun, record: PendingRecord, prepa
 /** Checks without a login that no signer is missing. */
 export const checkSigners = (run: AdminAndSigners, targets: readonly TargetState[]): void =>
   stopAt(
-    targets.flatMap((state) => state.users.flatMap(({ user, row }) => adminAndSignerProblems(run, user, row, state))),
+    targets.flatMap((state) =>
+      state.users.flatMap(({ user, row }) => adminAndSignerProblems(run, user, row, state)),
+    ),
   )
 
 /** Checks that the admin and the signers can do the work. The admin stays logged in. */
@@ -61,11 +75,14 @@ export const checkAdminAndSigners = async (run: Run): Promise<void> => {
 }
 
 /**
- * Logs in with each old password on every target, so that a rollback never sets a password that a target didn't have.
- * A password that a target has refused in an earlier run isn't tried anywhere.
+ * Logs in with each old password on every target, so that a rollback never sets a password that a
+ * target didn't have. A password that a target has refused in an earlier run isn't tried anywhere.
  * @returns why a rollback isn't safe; empty if it is
  */
-export const checkOldPasswords = async (run: Run, passwords: readonly UserPasswords[]): Promise<readonly Problem[]> => {
+export const checkOldPasswords = async (
+  run: Run,
+  passwords: readonly UserPasswords[],
+): Promise<readonly Problem[]> => {
   const problems: Problem[] = []
   const indexes = new Map(run.recorder.state.record.users.map((user, index) => [user, index]))
   const labelFor = ({ typed, labels }: UserPasswords) => labelOf(typed ? null : labels.current)
@@ -74,7 +91,15 @@ export const checkOldPasswords = async (run: Run, passwords: readonly UserPasswo
     const { inUse: user, typed, labels } = ofUser
     const overwritten = labels.current?.overwrites !== undefined
     const where = whereOf(target)
-    problems.push({ code: 'OLD_PASSWORD_REFUSED', where, user, typed, stored: isStored(ofUser), overwritten, at })
+    problems.push({
+      code: 'OLD_PASSWORD_REFUSED',
+      where,
+      user,
+      typed,
+      stored: isStored(ofUser),
+      overwritten,
+      at,
+    })
   }
 
   const recall = async ({ target }: TargetState) => {
@@ -95,8 +120,13 @@ export const checkOldPasswords = async (run: Run, passwords: readonly UserPasswo
         sent = true
       }
       const job = { state, progress, user, password, which: 'old' } as const
-      const result = await logIn(run, job, progress.row, { oneFirst: true, onSend, label: labelFor(ofUser) })
-      if (result !== 'accepted') noteRefusal(result === 'refused' ? state.target : result, ofUser, null)
+      const result = await logIn(run, job, progress.row, {
+        oneFirst: true,
+        onSend,
+        label: labelFor(ofUser),
+      })
+      if (result !== 'accepted')
+        noteRefusal(result === 'refused' ? state.target : result, ofUser, null)
     } catch (error) {
       if (error instanceof ProblemError) {
         const { problem } = error
@@ -128,7 +158,11 @@ const stopIfFailed = (run: ReadingRun): void => {
 type OfStore = Pick<Plan, 'alternate' | 'rollback'>
 
 /** Describes what `checkTargets` has found, and records it. */
-export const makePlan = async (run: ReadingRun, record: PendingRecord, ofStore: OfStore): Promise<Plan> => {
+export const makePlan = async (
+  run: ReadingRun,
+  record: PendingRecord,
+  ofStore: OfStore,
+): Promise<Plan> => {
   const { all: targets, groups } = run.targets
   const { utility, clusters, skipped, rollout, repeat } = record
   const rowOn = (state: TargetState, index: number) => state.users[index]?.row ?? null
@@ -138,10 +172,15 @@ export const makePlan = async (run: ReadingRun, record: PendingRecord, ofStore: 
     return { user, userId: otherIds.length === 0 ? userId : null, mfa: rows.some(hasMfa) }
   })
   const missing = record.users.flatMap((user, index) =>
-    targets.filter((state) => isMissing(rowOn(state, index))).map(({ target }) => ({ user, where: whereOf(target) })),
+    targets
+      .filter((state) => isMissing(rowOn(state, index)))
+      .map(({ target }) => ({ user, where: whereOf(target) })),
   )
   const quorums = targets
-    .map(({ target, inspection }) => ({ where: whereOf(target), needed: inspection?.quorum.change ?? 0 }))
+    .map(({ target, inspection }) => ({
+      where: whereOf(target),
+      needed: inspection?.quorum.change ?? 0,
+    }))
     .filter(({ needed }) => needed > 1)
 
   const utilityVersion = await run.ports.client.version()

@@ -5,16 +5,20 @@ import { allSettled } from '../engine/run.js'
 import { secretsOf } from '../record/alternate.js'
 import type { PendingRecord } from '../record/pending-record.js'
 
-// Each write of the record is a version, and a secret has room for only so many in a day. In a full secret, a rotation
-// could neither continue nor roll back.
+// Each write of the record is a version, and a secret has room for only so many in a day. In a full
+// secret, a rotation could neither continue nor roll back.
 
 /**
- * One more run that pauses, and one that ends the rotation: a takeover each, each cluster once as written, the pause,
- * the kept passwords, a copy for other tools' keys, the last record and the ending.
+ * One more run that pauses, and one that ends the rotation: a takeover each, each cluster once as
+ * written, the pause, the kept passwords, a copy for other tools' keys, the last record and the
+ * ending.
  */
 const versionsToEnd = ({ clusters }: PendingRecord): number => clusters.length + 10
 
-/** What comes before: a filler, kept and typed passwords, the record, its pause, and the end of a switch. */
+/**
+ * What comes before: a filler, kept and typed passwords, the record, its pause, and the end of a
+ * switch.
+ */
 const VERSIONS_TO_BEGIN = 10
 
 /** With less room than this, a job retries at most hourly, so that the rest lasts for the day. */
@@ -34,12 +38,21 @@ export const requireRoom = (store: Store, record: PendingRecord): Promise<void> 
     }),
   )
 
-/** When a job may resume a rotation and still leave a person room to end it: UTC, ISO 8601. Null if it may now. */
-export const nextRetryAt = async (store: Store, record: PendingRecord, now: Date): Promise<string | null> => {
-  const fullUntil = async (versions: number) => (await store.fullUntil?.(record.users[0] as UserKey, versions)) ?? null
+/**
+ * When a job may resume a rotation and still leave a person room to end it: UTC, ISO 8601. Null if
+ * it may now.
+ */
+export const nextRetryAt = async (
+  store: Store,
+  record: PendingRecord,
+  now: Date,
+): Promise<string | null> => {
+  const fullUntil = async (versions: number) =>
+    (await store.fullUntil?.(record.users[0] as UserKey, versions)) ?? null
   if ((await fullUntil(VERSIONS_TO_HURRY)) === null) return null
   // Another host's clock may be ahead.
   const sinceMs = now.getTime() - Date.parse(record.owner.since)
-  if (Math.abs(sinceMs) < SLOW_RETRY_MS) return new Date(now.getTime() - sinceMs + SLOW_RETRY_MS).toISOString()
+  if (Math.abs(sinceMs) < SLOW_RETRY_MS)
+    return new Date(now.getTime() - sinceMs + SLOW_RETRY_MS).toISOString()
   return fullUntil(versionsToEnd(record))
 }

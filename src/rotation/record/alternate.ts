@@ -2,15 +2,19 @@ import { formatUsers, sameName, type UserKey } from '../../common/hsm-user.js'
 import type { Version } from '../../store/store.js'
 import type { Alternation, PendingRecord } from './pending-record.js'
 
-// With `--alternate`, two users share one secret, which names the one in use. A rotation changes the other one, the
-// standby, and then switches to it. See docs/no-downtime.md.
+// With `--alternate`, two users share one secret, which names the one in use. A rotation changes
+// the other one, the standby, and then switches to it. See docs/no-downtime.md.
 
 type Users = Pick<PendingRecord, 'users'> & { readonly alternate?: Alternation | boolean | null }
 
 /** The users that have a secret in the store. */
-export const secretsOf = ({ users, alternate }: Users): readonly UserKey[] => (alternate ? users.slice(0, 1) : users)
+export const secretsOf = ({ users, alternate }: Users): readonly UserKey[] =>
+  alternate ? users.slice(0, 1) : users
 
-/** Whose password a version of the first user's secret has. That's the first user if there is no version. */
+/**
+ * Whose password a version of the first user's secret has. That's the first user if there is no
+ * version.
+ */
 export const userOf = (users: readonly UserKey[], version: Version | null): UserKey => {
   const user = version?.user ?? (users[0] as UserKey)
   return users.find((known) => sameName(known, user)) ?? user
@@ -33,7 +37,10 @@ export const switchesUser = ({ alternate }: Pick<PendingRecord, 'alternate'>): b
   alternate !== null && alternate.from !== alternate.to
 
 /** For example "rotation of CU:app" or "switch from CU:app_a to CU:app_b". */
-export const formatRotation = ({ users, alternate }: Pick<PendingRecord, 'users' | 'alternate'>): string =>
+export const formatRotation = ({
+  users,
+  alternate,
+}: Pick<PendingRecord, 'users' | 'alternate'>): string =>
   alternate !== null && switchesUser({ alternate })
     ? `switch from ${alternate.from} to ${alternate.to}`
     : `rotation of ${formatUsers(alternate === null ? users : [alternate.to])}`

@@ -9,10 +9,11 @@ import { secretsOf, userOf } from './alternate.js'
 import type { Alternation } from './pending-record.js'
 import { isOrphan } from './record-store.js'
 
-// The store never forgets a password that an HSM may have. Where a cluster may have another one than a label gives,
-// the state of the secret has a row with all that it may have. A row is written before a password loses its label, and
-// removed once a rotation has verified the whole cluster. Being behind isn't stored: it follows from a row and the
-// current password, so it's also right after a rollback or a kill.
+// The store never forgets a password that an HSM may have. Where a cluster may have another one
+// than a label gives, the state of the secret has a row with all that it may have. A row is written
+// before a password loses its label, and removed once a rotation has verified the whole cluster.
+// Being behind isn't stored: it follows from a row and the current password, so it's also right
+// after a rollback or a kill.
 
 /** A cluster that may not accept the current password of a user that applications log in as. */
 export interface Behind {
@@ -22,7 +23,10 @@ export interface Behind {
   readonly since: string | null
 }
 
-/** The users and clusters to ask about. Rows of a cluster that has left the family stay in the store, unseen. */
+/**
+ * The users and clusters to ask about. Rows of a cluster that has left the family stay in the
+ * store, unseen.
+ */
 export interface Subjects {
   readonly users: readonly UserKey[]
   readonly alternate?: Alternation | boolean | null
@@ -30,19 +34,29 @@ export interface Subjects {
 }
 
 /** The users whose passwords are in one secret. */
-export const usersIn = ({ users, alternate }: Pick<Subjects, 'users' | 'alternate'>, secret: UserKey) =>
-  alternate ? users : [secret]
+export const usersIn = (
+  { users, alternate }: Pick<Subjects, 'users' | 'alternate'>,
+  secret: UserKey,
+) => (alternate ? users : [secret])
 
 const isRowOf = (clusterId: ClusterId, user: UserKey) => (row: KeptPasswords) =>
   row.clusterId === clusterId && sameName(row.user, user)
 
-/** Reads which clusters are behind. All are if the state of a secret can't be read, or its rotation lost its record. */
+/**
+ * Reads which clusters are behind. All are if the state of a secret can't be read, or its rotation
+ * lost its record.
+ */
 export const readBehind = async (store: Store, subjects: Subjects): Promise<readonly Behind[]> => {
   const ofSecret = async (secret: UserKey): Promise<readonly Behind[]> => {
-    const [state, { current, pending }] = await Promise.all([store.readState(secret), store.read(secret)])
+    const [state, { current, pending }] = await Promise.all([
+      store.readState(secret),
+      store.read(secret),
+    ])
     const user = userOf(usersIn(subjects, secret), current)
-    const all = (since: string | null) => subjects.clusterIds.map((clusterId) => ({ clusterId, user, since }))
-    const isCurrent = (password: Secret | null) => password !== null && current?.password?.equals(password) === true
+    const all = (since: string | null) =>
+      subjects.clusterIds.map((clusterId) => ({ clusterId, user, since }))
+    const isCurrent = (password: Secret | null) =>
+      password !== null && current?.password?.equals(password) === true
     if (state?.kept === null) return all(null)
     if (pending && !isCurrent(pending.password) && (await isOrphan(store, secret, pending)))
       return all(pending.createdAt)
@@ -56,7 +70,10 @@ export const readBehind = async (store: Store, subjects: Subjects): Promise<read
 }
 
 /** The problem that says so, if any cluster is behind. */
-export const behindProblem = (behind: readonly Behind[], { alternate }: Pick<Subjects, 'alternate'>) => {
+export const behindProblem = (
+  behind: readonly Behind[],
+  { alternate }: Pick<Subjects, 'alternate'>,
+) => {
   const [first] = behind
   if (first === undefined) return null
   const clusters = [...new Set(behind.map(({ clusterId }) => clusterId))]
@@ -86,7 +103,11 @@ export class KeptRows {
     more: { first?: Passwords; last?: Passwords } = {},
   ): void {
     const row = this.rows.find(isRowOf(clusterId, user))
-    const passwords = distinct([...(more.first ?? []), ...(row?.passwords ?? known), ...(more.last ?? [])])
+    const passwords = distinct([
+      ...(more.first ?? []),
+      ...(row?.passwords ?? known),
+      ...(more.last ?? []),
+    ])
     if (row?.passwords.length === passwords.length) return
     this.#replace(clusterId, user, [{ clusterId, user, since: row?.since ?? this.now, passwords }])
   }
@@ -112,18 +133,25 @@ type Passwords = readonly (Secret | null)[]
 
 /** What no HSM can have as a password isn't known, and could fill the secret. */
 const distinct = (passwords: Passwords): Passwords => {
-  const possible = passwords.map((password) => (password !== null && isPossiblePassword(password) ? password : null))
+  const possible = passwords.map((password) =>
+    password !== null && isPossiblePassword(password) ? password : null,
+  )
   return [...new Map(possible.map((password) => [password?.reveal(), password])).values()]
 }
 
 /**
- * What a user has on a cluster without a row: the password under a label. If another tool has replaced that, it may
- * also still be lockstep's.
+ * What a user has on a cluster without a row: the password under a label. If another tool has
+ * replaced that, it may also still be lockstep's.
  * @param sharing the users of the secret
  */
-export const labeledPasswords = (labels: Labels, sharing: readonly UserKey[], user: UserKey): Passwords => {
+export const labeledPasswords = (
+  labels: Labels,
+  sharing: readonly UserKey[],
+  user: UserKey,
+): Passwords => {
   const { current, previous } = labels
-  const ofPrevious = previous !== null && userOf(sharing, previous) === user ? [previous.password] : []
+  const ofPrevious =
+    previous !== null && userOf(sharing, previous) === user ? [previous.password] : []
   if (userOf(sharing, current) !== user) return ofPrevious.length > 0 ? ofPrevious : [null]
   return [current?.password ?? null, ...(current?.overwrites === undefined ? [] : ofPrevious)]
 }
@@ -161,7 +189,8 @@ export const changeState = async (
     if (!rows.isChanged && ending === undefined) return
 
     // A version never changes, and an earlier attempt may have added this one with other rows.
-    const isFree = ending !== undefined && (await store.findState(secret, ending.versionId)) === null
+    const isFree =
+      ending !== undefined && (await store.findState(secret, ending.versionId)) === null
     const versionId = isFree ? ending.versionId : uuid()
     await guard()
     const changed = { versionId, kept: rows.rows, ending: ending?.json ?? state?.ending ?? null }

@@ -18,10 +18,14 @@ import {
 } from '../../common/schemas.js'
 import { ROLLOUTS } from './targets.js'
 
-// Whatever can write the store can write these. So they have codes and IDs, never sentences or commands, and they come
-// in only through their schemas. Whether a record fits the settings is decided in `scope.ts`.
+// Whatever can write the store can write these. So they have codes and IDs, never sentences or
+// commands, and they come in only through their schemas. Whether a record fits the settings is
+// decided in `scope.ts`.
 
-export const skippedSchema = z.strictObject({ clusterId: clusterIdSchema, hsmId: hsmIdSchema.nullable() })
+export const skippedSchema = z.strictObject({
+  clusterId: clusterIdSchema,
+  hsmId: hsmIdSchema.nullable(),
+})
 
 /** `hsmId` is null if the whole cluster is skipped. */
 export type Skipped = Readonly<z.infer<typeof skippedSchema>>
@@ -45,7 +49,10 @@ export type RunCheckpoint = Readonly<z.infer<typeof checkpointSchema>>
 
 export const alternationSchema = z.strictObject({ from: userKeySchema, to: userKeySchema })
 
-/** The user in use before a rotation with `--alternate`, and after it. They are the same if it sets no new password. */
+/**
+ * The user in use before a rotation with `--alternate`, and after it. They are the same if it sets
+ * no new password.
+ */
 export type Alternation = Readonly<z.infer<typeof alternationSchema>>
 
 /** A `KnownCluster`. */
@@ -66,7 +73,10 @@ export const knownClusterSchema = z.strictObject({
 /** A version in Secrets Manager has 64 KB. */
 const MAX_HELD_PROBLEMS = 5
 
-/** A run that owns a record never stops for these. Their advice would be wrong for a pause, or name other clusters. */
+/**
+ * A run that owns a record never stops for these. Their advice would be wrong for a pause, or name
+ * other clusters.
+ */
 const NEVER_HELD: readonly Problem['code'][] = [
   'BAD_SKIP',
   'CANNOT_REPLACE_PASSWORD',
@@ -122,13 +132,21 @@ const fieldsSchema = z.strictObject({
   knowsOld: z.boolean(),
   direction: z.enum(['forward', 'back']),
   skipped: listOf(skippedSchema),
-  /** The clusters that may have been changed. A cluster is added before its first write, and stays. */
+  /**
+   * The clusters that may have been changed. A cluster is added before its first write, and stays.
+   */
   written: listOf(clusterIdSchema),
-  /** The clusters whose last login was with the pending password. It only says which password is likelier. */
+  /**
+   * The clusters whose last login was with the pending password. It only says which password is
+   * likelier.
+   */
   accepted: listOf(clusterIdSchema).default([]),
   /** The users that had MFA in preflight. A target that lacks the user, or its MFA, gets it too. */
   mfa: listOf(z.strictObject({ user: userKeySchema, isQuorumKey: z.boolean() })),
-  /** The users whose pending password `resume --new-password` has yet to replace. It must not become current. */
+  /**
+   * The users whose pending password `resume --new-password` has yet to replace. It must not become
+   * current.
+   */
   replacing: listOf(userKeySchema),
   /** Every target is verified. Only `--after-change` and removing the record are left. */
   finishing: z.boolean(),
@@ -137,7 +155,10 @@ const fieldsSchema = z.strictObject({
   held: z
     .strictObject({
       problems: heldProblemsSchema,
-      /** An operator stopped the run, whatever problem that caused. A scheduler sends SIGTERM instead. */
+      /**
+       * An operator stopped the run, whatever problem that caused. A scheduler sends SIGTERM
+       * instead.
+       */
       byCtrlC: z.boolean().optional(),
       quietAt: timeSchema,
       checkpoint: checkpointSchema.nullable(),
@@ -145,7 +166,10 @@ const fieldsSchema = z.strictObject({
     .nullable(),
 })
 
-/** All that a host needs to continue a rotation. It's part of the first user's pending version in the store. */
+/**
+ * All that a host needs to continue a rotation. It's part of the first user's pending version in
+ * the store.
+ */
 export type PendingRecord = Readonly<z.infer<typeof fieldsSchema>>
 
 /** Whether a problem names no other user or cluster than the record's, except for an admin. */
@@ -153,11 +177,14 @@ export const isProblemOf = ({ users, clusters }: PendingRecord, problem: Problem
   const isOfAdmin = 'isAdmin' in problem && problem.isAdmin
   // An HSM may list a name in another case, and an admin as PCO.
   const user = 'user' in problem ? problem.user : undefined
-  const isOfUser = user === undefined || users.some((own) => sameName(userName(own), userName(user)))
+  const isOfUser =
+    user === undefined || users.some((own) => sameName(userName(own), userName(user)))
   if (!isOfUser && !isOfAdmin) return false
   if (!('where' in problem)) return true
   const { where } = problem
-  return clusters.some(({ clusterId, region }) => clusterId === where.clusterId && region === where.region)
+  return clusters.some(
+    ({ clusterId, region }) => clusterId === where.clusterId && region === where.region,
+  )
 }
 
 type Clusters = PendingRecord['clusters']
@@ -165,14 +192,19 @@ type Clusters = PendingRecord['clusters']
 /** Whether two lists have the same clusters in the same order. Their HSMs may differ. */
 export const haveSameClusters = (first: Clusters, second: Clusters): boolean =>
   first.length === second.length &&
-  first.every(({ clusterId, region }, at) => clusterId === second[at]?.clusterId && region === second[at].region)
+  first.every(
+    ({ clusterId, region }, at) =>
+      clusterId === second[at]?.clusterId && region === second[at].region,
+  )
 
 /** Whether two records have the same users and clusters, as all records of one rotation do. */
 export const haveSameSubjects = (first: PendingRecord, second: PendingRecord): boolean =>
   first.users.join() === second.users.join() && haveSameClusters(first.clusters, second.clusters)
 
 /** For each field that names users or clusters: whether they are the record's own. */
-const consistencyOf = (record: PendingRecord): Readonly<Partial<Record<keyof PendingRecord, boolean>>> => {
+const consistencyOf = (
+  record: PendingRecord,
+): Readonly<Partial<Record<keyof PendingRecord, boolean>>> => {
   const { users, alternate, repeat, held } = record
   const clusterIds = record.clusters.map(({ clusterId }) => clusterId)
   const isUser = (user: string) => users.some((own) => own === user)
@@ -195,13 +227,18 @@ const consistencyOf = (record: PendingRecord): Readonly<Partial<Record<keyof Pen
   }
 }
 
-export const recordSchema: z.ZodType<PendingRecord> = fieldsSchema.superRefine((record, context) => {
-  for (const [field, isConsistent] of Object.entries(consistencyOf(record))) {
-    if (!isConsistent) context.addIssue({ code: 'custom', path: [field] })
-  }
-})
+export const recordSchema: z.ZodType<PendingRecord> = fieldsSchema.superRefine(
+  (record, context) => {
+    for (const [field, isConsistent] of Object.entries(consistencyOf(record))) {
+      if (!isConsistent) context.addIssue({ code: 'custom', path: [field] })
+    }
+  },
+)
 
-/** How a rotation ends. A switch to the other user can be rolled back after it has completed: then the first counts. */
+/**
+ * How a rotation ends. A switch to the other user can be rolled back after it has completed: then
+ * the first counts.
+ */
 export const OUTCOMES = ['rolled-back', 'completed'] as const
 
 export const endingSchema = z.strictObject({
@@ -211,7 +248,10 @@ export const endingSchema = z.strictObject({
   checkpoint: checkpointSchema.nullable(),
 })
 
-/** How a rotation ended. It's part of the state of the first user's secret, so that every host can read it. */
+/**
+ * How a rotation ended. It's part of the state of the first user's secret, so that every host can
+ * read it.
+ */
 export type Ending = Readonly<z.infer<typeof endingSchema>>
 
 /** What the record of a new rotation says about its progress. */

@@ -2,20 +2,34 @@ import * as z from 'zod'
 import { UTILITIES } from '../../clusters/choose-utility.js'
 import type { EniIp } from '../../common/ids.js'
 import { whereSchema } from '../../common/problems/rotation.js'
-import { clusterIdSchema, hsmIdSchema, listOf, regionSchema, userKeySchema } from '../../common/schemas.js'
+import {
+  clusterIdSchema,
+  hsmIdSchema,
+  listOf,
+  regionSchema,
+  userKeySchema,
+} from '../../common/schemas.js'
 import { alternationSchema, knownClusterSchema, skippedSchema } from './pending-record.js'
 import { type Group, ROLLOUTS } from './targets.js'
 
 // A journal has the plan, so its types come from the schemas that read it back.
 
-const addressSchema = z.custom<EniIp>((value) => typeof value === 'string' && /^[\da-f.:]{1,45}$/i.test(value))
+const addressSchema = z.custom<EniIp>(
+  (value) => typeof value === 'string' && /^[\da-f.:]{1,45}$/i.test(value),
+)
 
 /** A `Target`. */
 const targetSchema = z.strictObject({
   id: z.union([clusterIdSchema, hsmIdSchema]),
   clusterId: clusterIdSchema,
   region: regionSchema,
-  hsms: listOf(z.strictObject({ hsmId: hsmIdSchema, eniIp: addressSchema, eniIpV6: addressSchema.exactOptional() })),
+  hsms: listOf(
+    z.strictObject({
+      hsmId: hsmIdSchema,
+      eniIp: addressSchema,
+      eniIpV6: addressSchema.exactOptional(),
+    }),
+  ),
   ignored: listOf(hsmIdSchema),
 })
 
@@ -37,14 +51,18 @@ const rollbackVerdictSchema = z.strictObject({
   ]),
 })
 
-/** Whether `rotate rollback` would restore the old password. `possible` is null if that isn't known. */
+/**
+ * Whether `rotate rollback` would restore the old password. `possible` is null if that isn't known.
+ */
 export type RollbackVerdict = Readonly<z.infer<typeof rollbackVerdictSchema>>
 
 export const planSchema = z.strictObject({
   utility: z.enum(UTILITIES),
   utilityVersion: z.string().nullable(),
   /** `userId` is set if the utility shows IDs and the user has the same one everywhere. */
-  users: listOf(z.strictObject({ user: userKeySchema, userId: z.number().nullable(), mfa: z.boolean() })),
+  users: listOf(
+    z.strictObject({ user: userKeySchema, userId: z.number().nullable(), mfa: z.boolean() }),
+  ),
   /** True if two users alternate, and the store wasn't read to find the one in use. */
   alternate: z.union([alternationSchema, z.boolean()]),
   /** The source first. Includes skipped clusters. */

@@ -6,7 +6,13 @@ import type { RotationId } from '../../common/ids.js'
 import { ProblemError } from '../../common/problems/problem.js'
 import { invalidField, userKeySchema } from '../../common/schemas.js'
 import type { SecretState, Store, Version } from '../../store/store.js'
-import { type Ending, endingSchema, OUTCOMES, type PendingRecord, recordSchema } from './pending-record.js'
+import {
+  type Ending,
+  endingSchema,
+  OUTCOMES,
+  type PendingRecord,
+  recordSchema,
+} from './pending-record.js'
 
 // Records and endings come out of the store only through this file.
 
@@ -16,7 +22,10 @@ const pointerSchema = z.strictObject({ firstUser: userKeySchema })
 export type RecordPointer = z.infer<typeof pointerSchema>
 
 const isPointer = (json: unknown): json is RecordPointer =>
-  typeof json === 'object' && json !== null && 'firstUser' in json && pointerSchema.safeParse(json).success
+  typeof json === 'object' &&
+  json !== null &&
+  'firstUser' in json &&
+  pointerSchema.safeParse(json).success
 
 /**
  * The record in a version of this user's secret. Null if it has none, or a pointer.
@@ -34,18 +43,21 @@ export const recordIn = (user: UserKey, version: Version | null): PendingRecord 
 
 /**
  * Reads the first user's labels.
- * @throws {ProblemError} `TAKEN_OVER` if the record has another owner than `known`, or none; `RECORD_DAMAGED`
+ * @throws {ProblemError} `TAKEN_OVER` if the record has another owner than `known`, or none;
+ *   `RECORD_DAMAGED`
  */
 export const readOwned = async (store: Store, known: PendingRecord) => {
   const firstUser = known.users[0] as UserKey
   const { pending, ...labels } = await store.read(firstUser)
   const found = recordIn(firstUser, pending)
-  if (pending !== null && found?.owner.runId === known.owner.runId) return { ...labels, pending, found }
+  if (pending !== null && found?.owner.runId === known.owner.runId)
+    return { ...labels, pending, found }
   throw new ProblemError({ code: 'TAKEN_OVER', owner: found?.owner ?? null })
 }
 
 /**
- * The record of the rotation that a user's pending version belongs to; null if that rotation has ended.
+ * The record of the rotation that a user's pending version belongs to; null if that rotation has
+ * ended.
  * @throws {ProblemError} `RECORD_DAMAGED`
  */
 export const recordFor = async (store: Store, user: UserKey, pending: Version | null) => {
@@ -56,37 +68,54 @@ export const recordFor = async (store: Store, user: UserKey, pending: Version | 
   const labels = await store.read(firstUser).catch((error) => {
     if (!(error instanceof OperatorError) || error.code === 'STORE_UNREADABLE') throw error
     // Its advice would be about a secret that only this version names.
-    throw new ProblemError({ code: 'RECORD_DAMAGED', user, field: own === null ? 'firstUser' : 'users' })
+    throw new ProblemError({
+      code: 'RECORD_DAMAGED',
+      user,
+      field: own === null ? 'firstUser' : 'users',
+    })
   })
   const record = recordIn(firstUser, labels.pending)
   return record?.rotationId === pending?.rotationId ? record : null
 }
 
 /**
- * Whether a pending version belongs to a rotation that has lost its record, and never ended. `--discard-pending` leaves
- * such a version in the secret of each user that it doesn't name.
+ * Whether a pending version belongs to a rotation that has lost its record, and never ended.
+ * `--discard-pending` leaves such a version in the secret of each user that it doesn't name.
  */
-export const isOrphan = async (store: Store, user: UserKey, pending: Version | null): Promise<boolean> => {
+export const isOrphan = async (
+  store: Store,
+  user: UserKey,
+  pending: Version | null,
+): Promise<boolean> => {
   if (!pending?.rotationId || !isPointer(pending.record)) return false
   const record = await recordFor(store, user, pending).catch((error) => {
     if (error instanceof ProblemError) return undefined
     throw error
   })
-  return record === null && (await findEnding(store, pending.rotationId, [pending.record.firstUser])) === null
+  return (
+    record === null &&
+    (await findEnding(store, pending.rotationId, [pending.record.firstUser])) === null
+  )
 }
 
 /**
  * The open rotations of these users, or without any, of all users that the store lists.
  * @throws {ProblemError} `RECORD_DAMAGED`
  */
-export const findRecords = async (store: Store, users: readonly UserKey[]): Promise<readonly PendingRecord[]> => {
+export const findRecords = async (
+  store: Store,
+  users: readonly UserKey[],
+): Promise<readonly PendingRecord[]> => {
   const candidates = users.length > 0 ? users : await store.users()
   const read = async (user: UserKey) => recordFor(store, user, (await store.read(user)).pending)
   const records = (await Promise.all(candidates.map(read))).filter((record) => record !== null)
   return [...new Map(records.map((record) => [record.rotationId, record])).values()]
 }
 
-/** The ID of the state that first has an ending. Every host can compute it, and so find it when it's history. */
+/**
+ * The ID of the state that first has an ending. Every host can compute it, and so find it when it's
+ * history.
+ */
 export const endingId = (rotationId: RotationId, outcome: Ending['outcome']): string =>
   hash('sha256', `${rotationId} ${outcome}`, 'hex')
 
@@ -104,7 +133,9 @@ export const readLastEnding = async (store: Store, user: UserKey): Promise<Endin
 export const findLastRotation = async (store: Store, user: UserKey): Promise<RotationId | null> => {
   const [{ current }, ending] = await Promise.all([store.read(user), readLastEnding(store, user)])
   // Only the first user's secret gets the ending. IDs sort by time.
-  const ids = [current?.rotationId, ending?.record.rotationId].filter((id) => id !== undefined && id !== null)
+  const ids = [current?.rotationId, ending?.record.rotationId].filter(
+    (id) => id !== undefined && id !== null,
+  )
   return ids.sort().at(-1) ?? null
 }
 
@@ -118,7 +149,9 @@ export const findEnding = async (
   for (const user of users.length > 0 ? users : await store.users()) {
     const last = await readLastEnding(store, user)
     if (isWanted(last)) return last
-    const states = await Promise.all(OUTCOMES.map((outcome) => store.findState(user, endingId(rotationId, outcome))))
+    const states = await Promise.all(
+      OUTCOMES.map((outcome) => store.findState(user, endingId(rotationId, outcome))),
+    )
     const earlier = states.map((state) => endingIn(user, state)).find(isWanted)
     if (earlier !== undefined) return earlier
   }

@@ -20,7 +20,10 @@ export interface Scope {
 /** The longest response timeout, and a quarter of an hour for the clock of another host. */
 export const MAX_QUIET_MS = MAX_RESPONSE_TIMEOUT_MS + 15 * 60_000
 
-export const hasCluster = ({ clusters }: Scope, { clusterId, region }: PendingRecord['clusters'][number]): boolean =>
+export const hasCluster = (
+  { clusters }: Scope,
+  { clusterId, region }: PendingRecord['clusters'][number],
+): boolean =>
   clusters.some((named) => named.clusterId === clusterId && (named.region ?? region) === region)
 
 const otherUsers = ({ users }: PendingRecord, scope: Scope) =>
@@ -35,12 +38,15 @@ const misfitOf = (record: PendingRecord, scope: Scope) => {
   const clusters = changingClusters(record).filter((cluster) => !hasCluster(scope, cluster))
   const extra = [...otherUsers(record, scope), ...clusters.map(showCluster)]
   const alternation = (record.alternate !== null) !== scope.alternate
-  return extra.length > 0 || alternation ? ({ code: 'RECORD_DOES_NOT_FIT', extra, alternation } as const) : null
+  return extra.length > 0 || alternation
+    ? ({ code: 'RECORD_DOES_NOT_FIT', extra, alternation } as const)
+    : null
 }
 
 /**
- * Whether a record that only a journal has may be shown with a family's advice. Its skipped clusters count too,
- * because commands name them. Without a family, there is nothing to compare it with.
+ * Whether a record that only a journal has may be shown with a family's advice. Its skipped
+ * clusters count too, because commands name them. Without a family, there is nothing to compare it
+ * with.
  */
 export const isWithin = (record: PendingRecord, scope: Scope): boolean =>
   scope.family === null ||
@@ -60,12 +66,18 @@ export const requireFit = (record: PendingRecord, scope: Scope, now: Date): void
   const misfit = misfitOf(record, scope)
   if (misfit !== null) throw new ProblemError(misfit)
   if (!waitsTooLong(record, now)) return
-  throw new ProblemError({ code: 'RECORD_DAMAGED', user: record.users[0] as UserKey, field: 'held.quietAt' })
+  throw new ProblemError({
+    code: 'RECORD_DAMAGED',
+    user: record.users[0] as UserKey,
+    field: 'held.quietAt',
+  })
 }
 
 /**
- * Returns the scope in which a record may be continued. Without a family, a person can agree to the record's own.
- * @param ask shows the record's users and clusters; it returns null if there is no person, whatever `--yes` says
+ * Returns the scope in which a record may be continued. Without a family, a person can agree to the
+ * record's own.
+ * @param ask shows the record's users and clusters; it returns null if there is no person, whatever
+ *   `--yes` says
  * @throws {ProblemError} as `requireFit`; `SCOPE_NOT_CONFIRMED`, `DECLINED`
  */
 export const settleScope = async (
@@ -77,7 +89,9 @@ export const settleScope = async (
   const { users, alternate } = record
   const mustAsk = named.family === null && misfitOf(record, named) !== null
   const refs = changingClusters(record).map(({ clusterId, region }) => ({ clusterId, region }))
-  const scope = mustAsk ? { family: null, users, clusters: refs, alternate: alternate !== null } : named
+  const scope = mustAsk
+    ? { family: null, users, clusters: refs, alternate: alternate !== null }
+    : named
   requireFit(record, scope, now)
   if (!mustAsk) return scope
 
@@ -87,11 +101,16 @@ export const settleScope = async (
   throw new ProblemError({ code: 'SCOPE_NOT_CONFIRMED', users, clusters: refs.map(showCluster) })
 }
 
-/** The clusters of the settings that a record lacks. Its rotation leaves them behind, as if it had skipped them. */
+/**
+ * The clusters of the settings that a record lacks. Its rotation leaves them behind, as if it had
+ * skipped them.
+ */
 export const clustersLeftOut = (
   record: Pick<PendingRecord, 'clusters'>,
   clusters: readonly ClusterRef[],
 ): readonly ClusterId[] => {
   const named = new Set(clusters.map(({ clusterId }) => clusterId))
-  return [...named].filter((clusterId) => !record.clusters.some((cluster) => cluster.clusterId === clusterId))
+  return [...named].filter(
+    (clusterId) => !record.clusters.some((cluster) => cluster.clusterId === clusterId),
+  )
 }

@@ -21,11 +21,17 @@ export const resolveSkips = (
       ...earlier.filter((e) => e.hsmId === value),
     ]
     if (named.length === 0) {
-      const known = clusters.flatMap(({ region, clusterId, hsmIds }) => [region, clusterId, ...hsmIds])
+      const known = clusters.flatMap(({ region, clusterId, hsmIds }) => [
+        region,
+        clusterId,
+        ...hsmIds,
+      ])
       throw new ProblemError({ code: 'BAD_SKIP', value, known: [...new Set(known)] })
     }
     for (const { clusterId, hsmId } of named) {
-      const isKnown = skipped.some((other) => other.clusterId === clusterId && other.hsmId === hsmId)
+      const isKnown = skipped.some(
+        (other) => other.clusterId === clusterId && other.hsmId === hsmId,
+      )
       if (!isKnown) skipped.push({ clusterId, hsmId })
     }
   }
@@ -49,12 +55,20 @@ export const isClusterSkipped = (skipped: readonly Skipped[], clusterId: Cluster
 export const hasSkips = (skipped: readonly Skipped[], clusterId: ClusterId): boolean =>
   skipped.some((skip) => skip.clusterId === clusterId)
 
-/** A password that no HSM was seen to accept becomes current only if there is no other way to end the rotation. */
+/**
+ * A password that no HSM was seen to accept becomes current only if there is no other way to end
+ * the rotation.
+ */
 export const requireSomethingLeft = (record: PendingRecord): void => {
   const { clusters, skipped } = record
   const isSkipped = ({ clusterId, hsmIds }: (typeof clusters)[number]) =>
-    isClusterSkipped(skipped, clusterId) || hsmIds.every((id) => skipped.some(({ hsmId }) => hsmId === id))
-  if (record.direction === 'forward' && clusters.every(isSkipped) && rollbackVerdict(record, false).possible) {
+    isClusterSkipped(skipped, clusterId) ||
+    hsmIds.every((id) => skipped.some(({ hsmId }) => hsmId === id))
+  if (
+    record.direction === 'forward' &&
+    clusters.every(isSkipped) &&
+    rollbackVerdict(record, false).possible
+  ) {
     throw new ProblemError({ code: 'EVERYTHING_SKIPPED' })
   }
 }

@@ -38,7 +38,8 @@ const USABLE_CLUSTER_STATES = ['ACTIVE', 'DEGRADED']
 
 /**
  * Turns what AWS says about a cluster into targets.
- * @param inUse HSMs that the run already works with. They stay targets whatever their state, and must answer.
+ * @param inUse HSMs that the run already works with. They stay targets whatever their state, and
+ *   must answer.
  * @returns `targets` is null if they aren't known
  */
 export const readListing = (
@@ -58,7 +59,10 @@ export const readListing = (
 
   // Its next HSM comes from a backup, which may have the old password.
   if (existingHsms(listing).length === 0 && !isDeleted(listing)) {
-    return { targets: [], unusable: [{ code: 'CLUSTER_NOT_ACTIVE', hsmIds: [], state: 'without HSMs' }] }
+    return {
+      targets: [],
+      unusable: [{ code: 'CLUSTER_NOT_ACTIVE', hsmIds: [], state: 'without HSMs' }],
+    }
   }
 
   const unusable: Unusable[] = []
@@ -68,10 +72,16 @@ export const readListing = (
     const eniIp = addressOf(hsm)
     if (eniIp !== null && (state === 'ACTIVE' || inUse.includes(hsmId)))
       return [{ hsmId, eniIp, ...secondAddress(hsm) }]
-    unusable.push({ code: 'HSM_NOT_ACTIVE', hsmIds: [hsmId], state: state === 'ACTIVE' ? 'without an address' : state })
+    unusable.push({
+      code: 'HSM_NOT_ACTIVE',
+      hsmIds: [hsmId],
+      state: state === 'ACTIVE' ? 'without an address' : state,
+    })
     return []
   })
-  const ignored = listing.hsms.map(({ hsmId }) => hsmId).filter((id) => !hsms.some(({ hsmId }) => hsmId === id))
+  const ignored = listing.hsms
+    .map(({ hsmId }) => hsmId)
+    .filter((id) => !hsms.some(({ hsmId }) => hsmId === id))
   return { targets: targetsOf(utility, { clusterId, region, hsms, ignored }), unusable }
 }
 
@@ -83,7 +93,8 @@ export const existingHsms = (listing: { readonly hsms: readonly Hsm[] }): readon
  * Orders the work: the first target, then a canary in another cluster, then the others.
  * @param targets the source cluster's first
  * @param isLate whether a target didn't answer when the run began. Those come last.
- * @param begun clusters that go together with the first target, because an earlier run has reached their group
+ * @param begun clusters that go together with the first target, because an earlier run has reached
+ *   their group
  */
 export const groupsOf = (
   utility: UtilityName,
@@ -94,16 +105,19 @@ export const groupsOf = (
 ): readonly Group[] => {
   const late = targets.filter(isLate)
   const [source, ...others] = targets.filter((target) => !isLate(target))
-  // With CMU, a cluster's HSMs are in several groups, and the record doesn't say which of them were reached.
+  // With CMU, a cluster's HSMs are in several groups, and the record doesn't say which of them were
+  // reached.
   const again = utility === 'cmu' ? [] : others.filter(({ clusterId }) => begun.includes(clusterId))
   const inOtherCluster = others.find(({ clusterId }) => clusterId !== source?.clusterId)
   const canary = again.length > 0 ? undefined : (inOtherCluster ?? others[0])
   const rest = others.filter((target) => target !== canary && !again.includes(target))
-  const waves = rollout === 'all-at-once' ? [rest] : [...groupBy(rest, ({ region }) => region).values()]
+  const waves =
+    rollout === 'all-at-once' ? [rest] : [...groupBy(rest, ({ region }) => region).values()]
 
   const groups: Group[] = []
   const add = (stage: Group['stage'], members: readonly Target[]) => {
-    // Each HSM does one thing at a time, so the replications of a group come from as many HSMs as possible.
+    // Each HSM does one thing at a time, so the replications of a group come from as many HSMs as
+    // possible.
     const origins = utility === 'cmu' ? groups.flatMap((group) => group.targets).reverse() : []
     const withOrigin = (target: Target, index: number): PlannedTarget => {
       const origin = targets.find(({ id }) => id === origins[index % origins.length]?.id)

@@ -25,7 +25,8 @@ export const signerProblems = (
   const where = whereOf(target)
   const approvers = approvals.approvers(target.clusterId, admin)
   const problems: Problem[] = []
-  if (needed > 1 && approvers.length < needed) problems.push({ code: 'QUORUM_REQUIRED', where, needed, approvers })
+  if (needed > 1 && approvers.length < needed)
+    problems.push({ code: 'QUORUM_REQUIRED', where, needed, approvers })
   if (findUser(users, admin)?.mfa && !approvals.hasMfaSigner(target.clusterId, admin)) {
     problems.push({ code: 'ADMIN_NEEDS_MFA', where, admin: admin.name })
   }
@@ -33,9 +34,14 @@ export const signerProblems = (
 }
 
 /** @throws {ProblemError} `ADMIN_NOT_FOUND` */
-export const listedAdmin = (admin: HsmUserRef, target: Target, users: readonly HsmUser[]): HsmUser => {
+export const listedAdmin = (
+  admin: HsmUserRef,
+  target: Target,
+  users: readonly HsmUser[],
+): HsmUser => {
   const user = findUser(users, admin)
-  if (user === undefined) throw new ProblemError({ code: 'ADMIN_NOT_FOUND', where: whereOf(target), admin: admin.name })
+  if (user === undefined)
+    throw new ProblemError({ code: 'ADMIN_NOT_FOUND', where: whereOf(target), admin: admin.name })
   return user
 }
 
@@ -48,7 +54,9 @@ export const adminLogin = (
 ): Login => {
   const user = listedAdmin(admin, target, users)
   stopAt(signerProblems(approvals, admin, target, users, 0))
-  const signer = user.mfa ? approvals.mfa({ operation: 'login', target, user, password: null, admin }) : undefined
+  const signer = user.mfa
+    ? approvals.mfa({ operation: 'login', target, user, password: null, admin })
+    : undefined
   return { target, user, password, mfa: signer && { ...signer, isQuorumKey: false }, isAdmin: true }
 }
 
@@ -59,12 +67,18 @@ export const adminLogin = (
 export const logInAdmin = async (run: Run, session: HsmSession, target: Target): Promise<void> => {
   const where = whereOf(target)
   const users = run.targets.get(target.id)?.inspection?.users
-  if (users === undefined) throw new HsmFailure('disconnected', 'its users must be listed again', where)
+  if (users === undefined)
+    throw new HsmFailure('disconnected', 'its users must be listed again', where)
   const login = adminLogin(run.approvals, run.ports.adminOf(target.clusterId), target, users)
   const { user: admin } = run.ports.adminOf(target.clusterId)
 
   const refusedOn = (refusingTarget: Target) =>
-    new ProblemError({ code: 'ADMIN_LOGIN_FAILED', where: whereOf(refusingTarget), admin: admin.name, at: null })
+    new ProblemError({
+      code: 'ADMIN_LOGIN_FAILED',
+      where: whereOf(refusingTarget),
+      admin: admin.name,
+      at: null,
+    })
   let mayHaveFailed = false
   const onSend = (acceptedElsewhere: boolean) => {
     mayHaveFailed = !acceptedElsewhere
@@ -73,12 +87,20 @@ export const logInAdmin = async (run: Run, session: HsmSession, target: Target):
     const answer = await run.gate.loginOneFirst(session, { ...login, onSend })
     if (answer.kind === 'refused-by') throw refusedOn(answer.target)
     const result = loginResult(answer, target)
-    await run.recorder.emit({ type: 'login', user: userKey(login.user), where, password: 'admin', result })
+    await run.recorder.emit({
+      type: 'login',
+      user: userKey(login.user),
+      where,
+      password: 'admin',
+      result,
+    })
     if (result === 'refused') throw refusedOn(target)
     requireClear(answer, target)
   } catch (error) {
     // A lost connection is tried again, but not with a password that no HSM has accepted yet.
-    throw mayHaveFailed && error instanceof HsmFailure ? new ProblemError(problemOfFailure(error)) : error
+    throw mayHaveFailed && error instanceof HsmFailure
+      ? new ProblemError(problemOfFailure(error))
+      : error
   }
 }
 
@@ -90,38 +112,56 @@ export const loginResult = (answer: Answer, target: Target): 'accepted' | 'refus
   return 'refused'
 }
 
-/** After a login without a clear answer the session may be logged in or not, so it's treated as lost. */
+/**
+ * After a login without a clear answer the session may be logged in or not, so it's treated as
+ * lost.
+ */
 export const requireClear = (answer: Answer, target: Target): void => {
-  if (answer.kind === 'unknown' || answer.kind === 'failed') throw lostConnection(target, answer.text)
+  if (answer.kind === 'unknown' || answer.kind === 'failed')
+    throw lostConnection(target, answer.text)
 }
 
 /** Doesn't name an HSM if the target has several: it isn't known which one is at fault. */
 export const lostConnection = (target: Target, text: string): HsmFailure => {
   const where = whereOf(target)
-  return new HsmFailure('disconnected', text, where.hsmIds.length > 1 ? { ...where, hsmIds: [] } : where)
+  return new HsmFailure(
+    'disconnected',
+    text,
+    where.hsmIds.length > 1 ? { ...where, hsmIds: [] } : where,
+  )
 }
 
 /** With CMU, the admin's session also reaches the HSM that `syncUser` reads from. */
-export const adminTargetsOf = ({ targets, recorder }: ReadingRun, { target }: TargetState): readonly Target[] => {
+export const adminTargetsOf = (
+  { targets, recorder }: ReadingRun,
+  { target }: TargetState,
+): readonly Target[] => {
   const origin = targets.get(target.origin?.id)
   const mayReplicate = origin?.error === null && recorder.state.record.direction === 'forward'
   return mayReplicate ? [origin.target, target] : [target]
 }
 
 /**
- * Logs the admin in on every target that has answered, before anything is stopped or written: first where the fewest
- * logins may have failed, then on the others.
+ * Logs the admin in on every target that has answered, before anything is stopped or written: first
+ * where the fewest logins may have failed, then on the others.
  * @throws {ProblemError} `ADMIN_LOGIN_FAILED` if an earlier run's login was refused
  */
 export const logInAdmins = async (run: Run): Promise<void> => {
-  const answering = run.targets.all.filter(({ inspection, error }) => inspection !== null && error === null)
+  const answering = run.targets.all.filter(
+    ({ inspection, error }) => inspection !== null && error === null,
+  )
   const ranked = await Promise.all(
     answering.map(async (state) => {
-      const failures = await run.gate.checkAdmin(run.ports.adminOf(state.target.clusterId).user, state.target)
+      const failures = await run.gate.checkAdmin(
+        run.ports.adminOf(state.target.clusterId).user,
+        state.target,
+      )
       return { state, unanswered: failures.unanswered }
     }),
   )
-  const [first, ...others] = ranked.sort((a, b) => a.unanswered - b.unanswered).map(({ state }) => state)
+  const [first, ...others] = ranked
+    .sort((a, b) => a.unanswered - b.unanswered)
+    .map(({ state }) => state)
 
   const logIn = (state: TargetState) =>
     attemptWithRetries(run, state, async () => {

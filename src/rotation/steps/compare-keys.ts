@@ -8,7 +8,10 @@ import type { OwningRun } from '../engine/run.js'
 import { isMissing } from './inspect.js'
 import { type Job, logIn } from './verify.js'
 
-/** A placeholder in the advice. A listing may not show the owner of a key that a third user has shared. */
+/**
+ * A placeholder in the advice. A listing may not show the owner of a key that a third user has
+ * shared.
+ */
 const UNKNOWN_OWNER = 'OWNER'
 
 interface Listing {
@@ -17,7 +20,8 @@ interface Listing {
 }
 
 /**
- * Checks that both users see the same token keys on one cluster. An admin's listing has no owners, so each logs in.
+ * Checks that both users see the same token keys on one cluster. An admin's listing has no owners,
+ * so each logs in.
  * @throws {ProblemError} `KEYS_NOT_SHARED`
  */
 export const compareKeys = async (run: OwningRun, inUse: Job, standby: Job): Promise<void> => {
@@ -25,7 +29,8 @@ export const compareKeys = async (run: OwningRun, inUse: Job, standby: Job): Pro
   const listings = [await listKeys(run, inUse), await listKeys(run, standby)]
   const where = whereOf(inUse.state.target)
   const keys = unsharedKeys(listings)
-  if (keys.length > 0) throw new ProblemError({ code: 'KEYS_NOT_SHARED', where, keys, count: keys.length })
+  if (keys.length > 0)
+    throw new ProblemError({ code: 'KEYS_NOT_SHARED', where, keys, count: keys.length })
   await run.recorder.emit({ type: 'keys', where, count: listings[0]?.keys.length ?? 0 })
   inUse.state.hasSameKeys = true
 }
@@ -33,23 +38,34 @@ export const compareKeys = async (run: OwningRun, inUse: Job, standby: Job): Pro
 const listKeys = async (run: OwningRun, job: Job): Promise<Listing> => {
   const { user, which, state, progress } = job
   const where = whereOf(state.target)
-  if (progress.row === null || isMissing(progress.row)) throw new ProblemError({ code: 'USER_MISSING', where, user })
+  if (progress.row === null || isMissing(progress.row))
+    throw new ProblemError({ code: 'USER_MISSING', where, user })
 
   // Each `resume` would add another failed login, to the user that applications depend on.
   const label = which === 'old' ? labelOf(run.labels[0]?.current ?? null) : undefined
-  const wasRefused = label !== undefined && (await run.gate.refusedAt(progress.row, state.target, label)) !== null
+  const wasRefused =
+    label !== undefined && (await run.gate.refusedAt(progress.row, state.target, label)) !== null
   let keys: readonly TokenKey[] | undefined
   const whileLoggedIn = async (session: HsmSession) => {
     keys = await session.listKeys?.(state.target)
   }
   if (!wasRefused) await logIn(run, job, progress.row, { label, whileLoggedIn })
   if (keys !== undefined) return { user, keys }
-  throw new ProblemError({ code: which === 'old' ? 'USER_IN_USE_REFUSED' : 'NOT_VERIFIED', where, user })
+  throw new ProblemError({
+    code: which === 'old' ? 'USER_IN_USE_REFUSED' : 'NOT_VERIFIED',
+    where,
+    user,
+  })
 }
 
-/** Applications may create and delete keys between the two listings, so what a key says about its users counts too. */
+/**
+ * Applications may create and delete keys between the two listings, so what a key says about its
+ * users counts too.
+ */
 export const unsharedKeys = (listings: readonly Listing[]): readonly UnsharedKey[] => {
-  const sightings = listings.flatMap(({ user, keys }) => keys.map((key) => ({ ...key, seenBy: userName(user) })))
+  const sightings = listings.flatMap(({ user, keys }) =>
+    keys.map((key) => ({ ...key, seenBy: userName(user) })),
+  )
   return [...groupBy(sightings, ({ reference }) => reference).values()].flatMap((same) => {
     const { reference, label } = same[0]
     const owner = same.find((key) => key.owner !== null)?.owner ?? UNKNOWN_OWNER

@@ -18,16 +18,23 @@ import type { PendingRecord } from '../record/pending-record.js'
 import { signerProblems } from './admin-login.js'
 import { isMissing } from './inspect.js'
 
-/** What a write fixes: it creates a missing user, unlocks it, and registers its MFA and quorum key again. */
+/**
+ * What a write fixes: it creates a missing user, unlocks it, and registers its MFA and quorum key
+ * again.
+ */
 const FIXED_BY_WRITE = ['cluster-coverage', 'locked', 'mfa', 'quorum']
 
 /** Why a user can't be rotated on these targets, as far as their listings show. */
-export const userProblems = (record: PendingRecord, targets: readonly TargetState[]): readonly Problem[] =>
+export const userProblems = (
+  record: PendingRecord,
+  targets: readonly TargetState[],
+): readonly Problem[] =>
   record.users.flatMap((user, index): Problem[] => {
     // A catch-up doesn't need the standby. The next switch creates it.
     if (record.repeat && record.alternate !== null && user !== record.alternate.to) return []
     const { type, name } = parseUserRef(user)
-    if (type === 'AU' || sameName(name, 'app_user')) return [{ code: 'USER_NOT_ROTATABLE', user, reason: 'service' }]
+    if (type === 'AU' || sameName(name, 'app_user'))
+      return [{ code: 'USER_NOT_ROTATABLE', user, reason: 'service' }]
     if (sameName(name, 'kmsuser')) return [{ code: 'USER_NOT_ROTATABLE', user, reason: 'kms' }]
 
     const rowOn = (state: TargetState) => state.users[index]?.row ?? null
@@ -39,10 +46,15 @@ export const userProblems = (record: PendingRecord, targets: readonly TargetStat
       const similar = [...new Set([...sameNamed, ...nearest(user, listed.map(userKey))])]
       return [{ code: 'USER_NOT_FOUND', user, similar }]
     }
-    return targets.flatMap((state) => rowProblem(user, rowOn(state), state.target, mayCreate(record, user)) ?? [])
+    return targets.flatMap(
+      (state) => rowProblem(user, rowOn(state), state.target, mayCreate(record, user)) ?? [],
+    )
   })
 
-/** The user that applications will use is created wherever it's missing. The one in use has keys, so it isn't. */
+/**
+ * The user that applications will use is created wherever it's missing. The one in use has keys, so
+ * it isn't.
+ */
 export const mayCreate = ({ alternate, createMissing }: PendingRecord, user: UserKey): boolean =>
   alternate === null ? createMissing : alternate.to === user
 
@@ -59,7 +71,8 @@ export const rowProblem = (
   const attributes = row.inconsistent.filter((attribute) => !FIXED_BY_WRITE.includes(attribute))
   if (attributes.length > 0) return { code: 'USER_INCONSISTENT', where, user, attributes }
   // A password change drops the key, and only together with MFA can an admin register it again.
-  if (hasQuorumKey(row) && !hasMfa(row)) return { code: 'USER_NOT_ROTATABLE', user, reason: 'quorum-key' }
+  if (hasQuorumKey(row) && !hasMfa(row))
+    return { code: 'USER_NOT_ROTATABLE', user, reason: 'quorum-key' }
   return null
 }
 
@@ -77,16 +90,26 @@ export const adminAndSignerProblems = (
 ): readonly Problem[] => {
   const { target, inspection } = state
   const admin = run.ports.adminOf(target.clusterId).user
-  if (sameUser(admin, parseUserRef(user))) return [{ code: 'USER_NOT_ROTATABLE', user, reason: 'admin' }]
-  const problems = signerProblems(run.approvals, admin, target, inspection?.users ?? [], inspection?.quorum.change ?? 0)
+  if (sameUser(admin, parseUserRef(user)))
+    return [{ code: 'USER_NOT_ROTATABLE', user, reason: 'admin' }]
+  const problems = signerProblems(
+    run.approvals,
+    admin,
+    target,
+    inspection?.users ?? [],
+    inspection?.quorum.change ?? 0,
+  )
   const lacksMfa = row !== null && hasMfa(row) && !run.approvals.hasMfaSigner(target.clusterId, row)
-  return lacksMfa ? [{ code: 'USER_NEEDS_MFA', where: whereOf(target), user }, ...problems] : problems
+  return lacksMfa
+    ? [{ code: 'USER_NEEDS_MFA', where: whereOf(target), user }, ...problems]
+    : problems
 }
 
 /** On any HSM of the target. */
 export const hasMfa = (row: HsmUser): boolean => row.mfa || row.inconsistent.includes('mfa')
 
-export const hasQuorumKey = (row: HsmUser): boolean => row.mofnPubKey || row.inconsistent.includes('quorum')
+export const hasQuorumKey = (row: HsmUser): boolean =>
+  row.mofnPubKey || row.inconsistent.includes('quorum')
 
 /** The users that have MFA on any of these targets. */
 export const usersWithMfa = (targets: readonly TargetState[]): PendingRecord['mfa'] => {

@@ -11,9 +11,13 @@ import type { PendingRecord } from '../record/pending-record.js'
 const GRACE_MS = 5_000
 
 /** Whether a user is missing on any HSM of a target. */
-export const isMissing = (row: HsmUser | null): boolean => row === null || row.inconsistent.includes('cluster-coverage')
+export const isMissing = (row: HsmUser | null): boolean =>
+  row === null || row.inconsistent.includes('cluster-coverage')
 
-/** Lists a target's users and reads its quorum. Afterward it has an inspection or an error, unless the run is ending. */
+/**
+ * Lists a target's users and reads its quorum. Afterward it has an inspection or an error, unless
+ * the run is ending.
+ */
 export const inspect = (run: ReadingRun, state: TargetState): Promise<void> => {
   state.inspecting ??= attemptWithRetries(run, state, () => readUsers(run, state)).finally(() => {
     state.inspecting = null
@@ -22,7 +26,10 @@ export const inspect = (run: ReadingRun, state: TargetState): Promise<void> => {
 }
 
 /** @throws {HsmFailure} */
-export const readUsers = async ({ sessions, recorder, options }: ReadingRun, state: TargetState): Promise<void> => {
+export const readUsers = async (
+  { sessions, recorder, options }: ReadingRun,
+  state: TargetState,
+): Promise<void> => {
   const { target } = state
   const inspection = await sessions.use(target, async ({ user }) => {
     const session = await user()
@@ -34,7 +41,8 @@ export const readUsers = async ({ sessions, recorder, options }: ReadingRun, sta
   const users = state.users.map(({ user }) => user)
   const rows = users.map((user) => findUser(inspection.users, parseUserRef(user)) ?? null)
   for (const [index, progress] of state.users.entries()) progress.row = rows[index] ?? null
-  const usersThat = (test: (row: HsmUser | null) => boolean) => users.filter((_, index) => test(rows[index] ?? null))
+  const usersThat = (test: (row: HsmUser | null) => boolean) =>
+    users.filter((_, index) => test(rows[index] ?? null))
   await recorder.emit({
     type: 'listed',
     where: whereOf(target),
@@ -43,13 +51,16 @@ export const readUsers = async ({ sessions, recorder, options }: ReadingRun, sta
   })
 }
 
-/** Inspects all targets at once, and puts those last that don't answer about as fast as the first. */
+/**
+ * Inspects all targets at once, and puts those last that don't answer about as fast as the first.
+ */
 export const putResponsiveFirst = async (run: ReadingRun, record: PendingRecord): Promise<void> => {
   const { targets, ports } = run
   const finished = sharedAbortController()
   const inspections = targets.all.map(async (state) => {
     await inspect(run, state)
-    if (state.inspection !== null) void ports.clock.wait(GRACE_MS, finished.signal).then(() => finished.abort())
+    if (state.inspection !== null)
+      void ports.clock.wait(GRACE_MS, finished.signal).then(() => finished.abort())
   })
   const graceIsOver = new Promise((resolve) => finished.signal.addEventListener('abort', resolve))
   await Promise.race([allSettled(inspections), graceIsOver]).finally(() => finished.abort())

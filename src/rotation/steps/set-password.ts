@@ -1,12 +1,23 @@
 import type { Subject } from '../../approvals/approvals.js'
 import { type HsmUser, parseUserRef } from '../../common/hsm-user.js'
 import { ProblemError, stopAt } from '../../common/problems/problem.js'
-import { type Answer, type CommandOptions, HsmFailure, type HsmSession } from '../../hsm/hsm-client.js'
+import {
+  type Answer,
+  type CommandOptions,
+  HsmFailure,
+  type HsmSession,
+} from '../../hsm/hsm-client.js'
 import { type Target, whereOf } from '../../hsm/target.js'
 import { MAX_RETRIES } from '../engine/attempt.js'
 import type { OwningRun } from '../engine/run.js'
 import { logInAdmin, lostConnection } from './admin-login.js'
-import { adminAndSignerProblems, hasMfa, hasQuorumKey, mayCreate, rowProblem } from './eligibility.js'
+import {
+  adminAndSignerProblems,
+  hasMfa,
+  hasQuorumKey,
+  mayCreate,
+  rowProblem,
+} from './eligibility.js'
 import { isMissing } from './inspect.js'
 import type { Job } from './verify.js'
 
@@ -19,7 +30,10 @@ interface Write {
   readonly send: (session: HsmSession, options: CommandOptions) => Promise<Answer>
 }
 
-/** Makes one write toward the job's password: `syncUser` if possible, or creating the user, or changing its password. */
+/**
+ * Makes one write toward the job's password: `syncUser` if possible, or creating the user, or
+ * changing its password.
+ */
 export const setPassword = async (run: OwningRun, job: Job): Promise<void> => {
   const { state, progress, user, password } = job
   const { target } = state
@@ -38,9 +52,11 @@ export const setPassword = async (run: OwningRun, job: Job): Promise<void> => {
     const answer = await write(run, job, {
       operation: 'create-user',
       needed,
-      send: (session, options) => session.createUser(target, row ?? parseUserRef(user), password, options),
+      send: (session, options) =>
+        session.createUser(target, row ?? parseUserRef(user), password, options),
     })
-    // HSMs that had the user keep their password, and a new user has no MFA. So the password is set next.
+    // HSMs that had the user keep their password, and a new user has no MFA. So the password is set
+    // next.
     progress.needsWrite = true
     if (answer.kind !== 'done') return retryOrFail(job, answer.text)
     if (progress.created) return retryOrFail(job, 'the user is still missing')
@@ -57,7 +73,13 @@ export const setPassword = async (run: OwningRun, job: Job): Promise<void> => {
   })
   if (answer.kind === 'done') {
     const loginFailureCount = row.loginFailureCount === null ? null : 0
-    progress.row = { ...row, locked: false, loginFailureCount, inconsistent: [], mfa: mfa !== undefined }
+    progress.row = {
+      ...row,
+      locked: false,
+      loginFailureCount,
+      inconsistent: [],
+      mfa: mfa !== undefined,
+    }
     if (progress.sync === 'replicated') progress.sync = 'failed'
     // Whether MFA is registered now decides whether `syncUser` may read from here.
     if (mfa !== undefined && !row.mfa) state.inspection = null
@@ -67,7 +89,8 @@ export const setPassword = async (run: OwningRun, job: Job): Promise<void> => {
   const facts = { where: whereOf(target), user }
   if (answer.kind === 'refused' && answer.reason === 'user-logged-in') {
     progress.failure = { code: 'USER_LOGGED_IN', ...facts }
-  } else if (!mayRetry(job)) progress.failure = { code: 'CHANGE_FAILED', ...facts, detail: answer.text }
+  } else if (!mayRetry(job))
+    progress.failure = { code: 'CHANGE_FAILED', ...facts, detail: answer.text }
 }
 
 /** The listing may be outdated: the user was deleted, or a quorum was set. */
@@ -78,17 +101,33 @@ const mayRetry = ({ state, progress }: Job): boolean => {
 
 const retryOrFail = (job: Job, detail: string): void => {
   if (mayRetry(job)) return
-  throw new ProblemError({ code: 'CHANGE_FAILED', where: whereOf(job.state.target), user: job.user, detail })
+  throw new ProblemError({
+    code: 'CHANGE_FAILED',
+    where: whereOf(job.state.target),
+    user: job.user,
+    detail,
+  })
 }
 
 /** A password change drops MFA, so it's registered again. */
-const mfaToKeep = (run: OwningRun, { state, user, which }: Job, row: HsmUser): CommandOptions['mfa'] => {
+const mfaToKeep = (
+  run: OwningRun,
+  { state, user, which }: Job,
+  row: HsmUser,
+): CommandOptions['mfa'] => {
   const { target } = state
   const recorded = run.ownership.record.mfa.find((known) => known.user === user)
   if (recorded === undefined && !hasMfa(row)) return undefined
   const admin = run.ports.adminOf(target.clusterId).user
-  const signer = run.approvals.mfa({ operation: 'set-password', target, user: row, password: which, admin })
-  if (signer === undefined) throw new ProblemError({ code: 'USER_NEEDS_MFA', where: whereOf(target), user })
+  const signer = run.approvals.mfa({
+    operation: 'set-password',
+    target,
+    user: row,
+    password: which,
+    admin,
+  })
+  if (signer === undefined)
+    throw new ProblemError({ code: 'USER_NEEDS_MFA', where: whereOf(target), user })
   return { ...signer, isQuorumKey: recorded?.isQuorumKey === true || hasQuorumKey(row) }
 }
 
@@ -98,22 +137,38 @@ interface ReplicationSource {
   readonly needed: number
 }
 
-/** Where `syncUser` may read the user: an HSM that this run has verified, on which its ID means the same user. */
-const replicationSource = ({ targets, ownership }: OwningRun, job: Job): ReplicationSource | null => {
+/**
+ * Where `syncUser` may read the user: an HSM that this run has verified, on which its ID means the
+ * same user.
+ */
+const replicationSource = (
+  { targets, ownership }: OwningRun,
+  job: Job,
+): ReplicationSource | null => {
   const { state, progress } = job
   const origin = targets.get(state.target.origin?.id)
   const originUser = origin?.users.find(({ user }) => user === job.user)
   if (ownership.record.direction === 'back' || progress.sync !== 'untried') return null
-  if (!origin?.inspection || !state.inspection || origin.error !== null || !originUser?.verified || !originUser.row)
+  if (
+    !origin?.inspection ||
+    !state.inspection ||
+    origin.error !== null ||
+    !originUser?.verified ||
+    !originUser.row
+  )
     return null
   if (progress.row?.mfa && !originUser.row.mfa) return null
 
   const { userId } = originUser.row
   const needed = Math.max(origin.inspection.quorum.replicate, state.inspection.quorum.replicate)
   const source = { target: origin.target, row: originUser.row, needed }
-  if (progress.row === null) return state.inspection.users.some((other) => other.userId === userId) ? null : source
-  // Unlike `changePswd`, it isn't known to clear failed logins. With a quorum of its own it would save no signature.
-  return progress.row.userId === userId && progress.row.loginFailureCount === 0 && needed < 2 ? source : null
+  if (progress.row === null)
+    return state.inspection.users.some((other) => other.userId === userId) ? null : source
+  // Unlike `changePswd`, it isn't known to clear failed logins. With a quorum of its own it would
+  // save no signature.
+  return progress.row.userId === userId && progress.row.loginFailureCount === 0 && needed < 2
+    ? source
+    : null
 }
 
 /** If `syncUser` doesn't work, the next write is `changePswd`. */
@@ -125,7 +180,8 @@ const replicate = async (run: OwningRun, job: Job, source: ReplicationSource): P
       operation: 'replicate',
       from: source.target,
       needed: source.needed,
-      send: (session, options) => session.replicate(source.target, state.target, source.row, options),
+      send: (session, options) =>
+        session.replicate(source.target, state.target, source.row, options),
     })
     if (answer.kind !== 'done') return
     progress.sync = 'replicated'
@@ -133,19 +189,30 @@ const replicate = async (run: OwningRun, job: Job, source: ReplicationSource): P
   } catch (error) {
     const named = error instanceof HsmFailure ? error.where.hsmIds.join() : null
     if (named === null || named === state.target.id) throw error
-    // The other end may be at fault. Without an inspection it's no origin, so that no other target waits for it.
-    for (const end of [state, run.targets.get(source.target.id)]) if (end !== undefined) end.inspection = null
+    // The other end may be at fault. Without an inspection it's no origin, so that no other target
+    // waits for it.
+    for (const end of [state, run.targets.get(source.target.id)])
+      if (end !== undefined) end.inspection = null
   }
 }
 
-/** Sends one command: signatures, the intent on disk, the check of ownership, the command, its answer on disk. */
-const write = (run: OwningRun, job: Job, { operation, from, needed, send }: Write): Promise<Answer> =>
+/**
+ * Sends one command: signatures, the intent on disk, the check of ownership, the command, its
+ * answer on disk.
+ */
+const write = (
+  run: OwningRun,
+  job: Job,
+  { operation, from, needed, send }: Write,
+): Promise<Answer> =>
   run.sessions.use(job.state.target, async (sessions) => {
     const { recorder, ports } = run
     const { progress, user, which } = job
     const { target } = job.state
     const where = whereOf(target)
-    const session = await sessions.admin(from ? [from, target] : [target], (...on) => logInAdmin(run, ...on))
+    const session = await sessions.admin(from ? [from, target] : [target], (...on) =>
+      logInAdmin(run, ...on),
+    )
 
     const origin = from && { from: whereOf(from) }
     const intent = { type: 'write', user, where, password: which, operation, ...origin } as const
@@ -171,20 +238,31 @@ const write = (run: OwningRun, job: Job, { operation, from, needed, send }: Writ
     }
 
     const admin = ports.adminOf(target.clusterId).user
-    const subject = { operation, target, user: progress.row ?? parseUserRef(user), password: which, admin }
+    const subject = {
+      operation,
+      target,
+      user: progress.row ?? parseUserRef(user),
+      password: which,
+      admin,
+    }
     const answer = await run.approvals.withQuorum(session, subject, needed, sendOnce)
 
     if (answer.kind === 'unknown') throw lostConnection(target, answer.text)
-    if (answer.kind === 'refused' && answer.reason === 'busy') throw new HsmFailure('busy', answer.text, where)
+    if (answer.kind === 'refused' && answer.reason === 'busy')
+      throw new HsmFailure('busy', answer.text, where)
     if (answer.kind === 'done' && operation !== 'create-user') progress.reached = where.hsmIds
     return answer
   })
 
-/** Whatever the answer says, some HSMs may have taken the write: a utility may show only one HSM's refusal. */
+/**
+ * Whatever the answer says, some HSMs may have taken the write: a utility may show only one HSM's
+ * refusal.
+ */
 const noteAnswer = (run: OwningRun, { progress }: Job, { kind }: Answer, sentAt: number): void => {
   progress.reached = []
   progress.verified = false
   // After a failure, a login that was refused before would most likely be refused again.
   if (kind === 'done' || kind === 'unknown') progress.needsWrite = false
-  if (kind === 'unknown') run.quietAt = Math.max(run.quietAt, sentAt + run.ports.client.responseTimeoutMs)
+  if (kind === 'unknown')
+    run.quietAt = Math.max(run.quietAt, sentAt + run.ports.client.responseTimeoutMs)
 }

@@ -34,7 +34,8 @@ export const storePending = async (run: OwningRun, index: number): Promise<void>
   const before = run.labels[index]?.pending ?? null
   const isOurs = before?.rotationId === rotationId
   const other = isOurs ? null : await recordFor(store, user, before)
-  if (other !== null) throw new ProblemError({ code: 'ROTATION_IN_PROGRESS', rotationId: other.rotationId, user })
+  if (other !== null)
+    throw new ProblemError({ code: 'ROTATION_IN_PROGRESS', rotationId: other.rotationId, user })
 
   const pending = await run.newPending(user)
   if (isOurs) {
@@ -50,7 +51,10 @@ export const storePending = async (run: OwningRun, index: number): Promise<void>
   else {
     const record: RecordPointer = { firstUser: run.ownership.firstUser }
     await run.ownership.check()
-    await requireWon(run, await store.put(user, 'pending', { ...pending, record }, before?.versionId ?? null))
+    await requireWon(
+      run,
+      await store.put(user, 'pending', { ...pending, record }, before?.versionId ?? null),
+    )
     if (run.ownership.record.replacing.includes(user)) await run.ownership.update(done)
   }
   await readLabels(run, index)
@@ -58,13 +62,14 @@ export const storePending = async (run: OwningRun, index: number): Promise<void>
 }
 
 /**
- * Another host can switch users between a start's last read and its record. Then the standby is the other user, and
- * no HSM has been changed yet.
+ * Another host can switch users between a start's last read and its record. Then the standby is the
+ * other user, and no HSM has been changed yet.
  */
 export const followUserInUse = async (run: OwningRun): Promise<void> => {
   const { record } = run.ownership
   const { current = null, pending } = run.labels[0] ?? {}
-  if (!pending || !switchesUser(record) || userOf(record.users, current) !== record.alternate?.to) return
+  if (!pending || !switchesUser(record) || userOf(record.users, current) !== record.alternate?.to)
+    return
   const { from: to, to: from } = record.alternate
   await run.ownership.update({ alternate: { from, to } }, { ...pending, user: to, standby: from })
   await readLabels(run, 0)
@@ -80,7 +85,10 @@ export const promote = async (run: OwningRun, index: number): Promise<void> => {
     if (current?.rotationId === run.ownership.record.rotationId) return
     throw new ProblemError({ code: 'RECORD_DAMAGED', user, field: '' })
   }
-  await requireWon(run, await run.ports.store.promote(user, pending.versionId, current?.versionId ?? null))
+  await requireWon(
+    run,
+    await run.ports.store.promote(user, pending.versionId, current?.versionId ?? null),
+  )
   await readLabels(run, index)
   await run.recorder.emit({ type: 'store', user, action: 'promoted' })
 }
@@ -91,7 +99,8 @@ export const revert = async (run: OwningRun): Promise<void> => {
   const user = ownership.firstUser
   // Not read again: this is the version whose password the run has verified.
   const { current, previous } = run.labels[0] ?? {}
-  if (!current || !previous) throw new ProblemError({ code: 'PASSWORD_NOT_IN_STORE', user, version: 'old' })
+  if (!current || !previous)
+    throw new ProblemError({ code: 'PASSWORD_NOT_IN_STORE', user, version: 'old' })
   await recorder.emit({ type: 'store', user, action: 'reverting' })
   await ownership.check()
   await requireWon(run, await ports.store.revert(user, previous.versionId, current.versionId))
@@ -108,7 +117,9 @@ export const runAfterHook = async (run: OwningRun): Promise<void> => {
   const hook = run.ports.hooks['after-change']
   run.did.ranAfterHook = true
   // First, because the hook may restart applications.
-  await allSettled(run.labels.map(async (_, index) => run.ports.store.restoreCurrent?.(userAt(run, index))))
+  await allSettled(
+    run.labels.map(async (_, index) => run.ports.store.restoreCurrent?.(userAt(run, index))),
+  )
   if (hook === undefined) return
 
   await ownership.check()
@@ -129,18 +140,21 @@ export const discard = async (run: OwningRun, index: number): Promise<void> => {
   const { pending } = labels
   await run.ownership.check()
   if (pending?.rotationId !== run.ownership.record.rotationId) return
-  const won = await run.ports.store.discard(userAt(run, index), pending.versionId).catch(async (error) => {
-    // Only the answer may be lost.
-    if ((await readLabels(run, index)).pending === null) return true
-    throw error
-  })
+  const won = await run.ports.store
+    .discard(userAt(run, index), pending.versionId)
+    .catch(async (error) => {
+      // Only the answer may be lost.
+      if ((await readLabels(run, index)).pending === null) return true
+      throw error
+    })
   await requireWon(run, won)
   run.labels[index] = { ...labels, pending: null }
 }
 
 const noteEnding = async (run: OwningRun): Promise<void> => {
   const { ownership, ports } = run
-  // Without the record, nothing would keep the next rotation from being overwritten by a late command of this one.
+  // Without the record, nothing would keep the next rotation from being overwritten by a late
+  // command of this one.
   await announceAndWait(run, 'unanswered-command', run.quietAt)
   // A run that takes over from here must not reach another outcome than the ending says.
   if (isPromoted(run)) await ownership.check()

@@ -31,11 +31,13 @@ export const verify = async (run: OwningRun, job: Job): Promise<void> => {
   // This login may fail, so the gate needs the failure count as it is now.
   if (!wasSet) await readUsers(run, state)
   if (progress.row === null || isMissing(progress.row)) return void setAgain()
-  // A write that seemed to fail may have restored the old password since it was refused, so a person's rollback looks.
+  // A write that seemed to fail may have restored the old password since it was refused, so a
+  // person's rollback looks.
   const looksAgain = run.command === 'rollback' && progress.failure !== null
   // Each `resume` would add another failed login.
   const label = `${run.ownership.record.rotationId} ${job.which}`
-  if (!wasSet && !looksAgain && (await run.gate.refusedAt(progress.row, state.target, label))) return void setAgain()
+  if (!wasSet && !looksAgain && (await run.gate.refusedAt(progress.row, state.target, label)))
+    return void setAgain()
 
   let sent = false
   const onSend = async () => {
@@ -44,16 +46,22 @@ export const verify = async (run: OwningRun, job: Job): Promise<void> => {
     sent = true
   }
   try {
-    if ((await logIn(run, job, progress.row, { onSend, label, insteadOfWrite: !wasSet })) === 'accepted') {
+    if (
+      (await logIn(run, job, progress.row, { onSend, label, insteadOfWrite: !wasSet })) ===
+      'accepted'
+    ) {
       run.ownership.noteLogin(state.target.clusterId, job.which)
       return void Object.assign(progress, { reached: hsmIds, verified: true })
     }
   } catch (error) {
     // A write unlocks the user and clears its failed logins, also one that got no answer.
-    const isDenied = error instanceof ProblemError && ['USER_LOCKED', 'LOCKOUT_RISK'].includes(error.problem.code)
+    const isDenied =
+      error instanceof ProblemError && ['USER_LOCKED', 'LOCKOUT_RISK'].includes(error.problem.code)
     if (sent) setAgain()
-    // The driver doesn't repeat this login, because the other HSMs may have counted it. After another write it's safe.
-    const isBusy = error instanceof HsmFailure && error.kind === 'busy' && hasSeveralHsms(state.target)
+    // The driver doesn't repeat this login, because the other HSMs may have counted it. After
+    // another write it's safe.
+    const isBusy =
+      error instanceof HsmFailure && error.kind === 'busy' && hasSeveralHsms(state.target)
     if (isBusy && wasSet && progress.retries++ < MAX_RETRIES) return
     if (!isDenied) throw error
   }
@@ -97,7 +105,9 @@ export const logIn = (
     const session = await sessions.user()
     const mfa = signer && { ...signer, isQuorumKey: false }
     const login = { target, user: row, password: job.password, mfa, ...options }
-    const answer = await (oneFirst ? run.gate.loginOneFirst(session, login) : run.gate.login(session, login))
+    const answer = await (oneFirst
+      ? run.gate.loginOneFirst(session, login)
+      : run.gate.login(session, login))
     if (answer.kind === 'refused-by') return answer.target
 
     const result = loginResult(answer, target)
@@ -105,7 +115,8 @@ export const logIn = (
     const journaled = run.recorder.emit(insteadOfWrite ? { ...event, insteadOfWrite } : event)
     const useAndLogOut = async () => {
       await whileLoggedIn?.(session)
-      // An HSM refuses to change a user that is logged in. If this fails, closing the session ends the login.
+      // An HSM refuses to change a user that is logged in. If this fails, closing the session ends
+      // the login.
       await session.logout()
     }
     await allSettled([journaled, ...(result === 'accepted' ? [useAndLogOut()] : [])])

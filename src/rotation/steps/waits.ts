@@ -13,8 +13,15 @@ const DRAIN_INTERVAL_MS = 2_000
 
 type WaitReason = Extract<RotationEvent, { type: 'wait' }>['reason']
 
-/** Reports until when the run waits, unless that time has passed. Times here are milliseconds since 1970. */
-export const announceWait = async (run: ReadingRun, reason: WaitReason, until: number): Promise<void> => {
+/**
+ * Reports until when the run waits, unless that time has passed. Times here are milliseconds since
+ * 1970.
+ */
+export const announceWait = async (
+  run: ReadingRun,
+  reason: WaitReason,
+  until: number,
+): Promise<void> => {
   if (until <= run.ports.clock.now().getTime()) return
   await run.recorder.emit({ type: 'wait', reason, until: new Date(until).toISOString() })
 }
@@ -29,8 +36,11 @@ export const waitUntil = async (run: ReadingRun, until: number): Promise<void> =
 }
 
 /** @throws {ProblemError} `INTERRUPTED` */
-export const announceAndWait = (run: ReadingRun, reason: WaitReason, until: number): Promise<void> =>
-  announceWait(run, reason, until).then(() => waitUntil(run, until))
+export const announceAndWait = (
+  run: ReadingRun,
+  reason: WaitReason,
+  until: number,
+): Promise<void> => announceWait(run, reason, until).then(() => waitUntil(run, until))
 
 /** What comes between two groups: `--pause-before` and `--bake-time`. */
 export const enterGroup = async (run: OwningRun, index: number): Promise<void> => {
@@ -43,8 +53,11 @@ export const enterGroup = async (run: OwningRun, index: number): Promise<void> =
   }
 
   // An earlier run has entered this group if it changed clusters that no group before this one has.
-  const before = run.targets.all.filter((state) => state.group < index).map(({ target }) => target.clusterId)
-  const wasEntered = ({ clusterId }: Target) => run.changedEarlier.includes(clusterId) && !before.includes(clusterId)
+  const before = run.targets.all
+    .filter((state) => state.group < index)
+    .map(({ target }) => target.clusterId)
+  const wasEntered = ({ clusterId }: Target) =>
+    run.changedEarlier.includes(clusterId) && !before.includes(clusterId)
   const hasBaked = group === undefined || group.targets.some(wasEntered)
   if (bakeMs > 0 && index > 0 && !hasBaked) await bake(run, index)
   const continuesStage = run.did.entered >= 0 && run.recorder.state.step === stage
@@ -57,7 +70,9 @@ export const enterGroup = async (run: OwningRun, index: number): Promise<void> =
 const bake = async (run: OwningRun, nextGroup: number): Promise<void> => {
   await announceAndWait(run, 'bake-time', run.ports.clock.now().getTime() + run.options.bakeMs)
   // A target without an inspection has stopped answering since it was verified.
-  const done = run.targets.all.filter(({ group, inspection }) => group < nextGroup && inspection !== null)
+  const done = run.targets.all.filter(
+    ({ group, inspection }) => group < nextGroup && inspection !== null,
+  )
   await allSettled(done.map((state) => inspect(run, state)))
   for (const { target, users } of done) {
     for (const [index, user] of run.ownership.record.users.entries()) {

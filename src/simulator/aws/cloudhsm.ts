@@ -47,7 +47,11 @@ const describeBackups = (state: CloudHsmState, call: AwsCall): object => {
   const shared = call.input['Shared'] === true
   const order = call.input['SortAscending'] === true ? 1 : -1
   const visible = shared
-    ? state.backups().filter(({ region, sharedWith }) => region === call.region && sharedWith.includes(call.account))
+    ? state
+        .backups()
+        .filter(
+          ({ region, sharedWith }) => region === call.region && sharedWith.includes(call.account),
+        )
     : ownedBy(call, state.backups())
   const backups = applyFilters(visible, call, {
     backupIds: [BACKUP_ID, ({ backupId }) => backupId],
@@ -65,22 +69,38 @@ const listTags = (state: CloudHsmState, call: AwsCall): object => {
   if (!CLUSTER_ID.test(id) && !BACKUP_ID.test(id)) throw invalidRequest(`Invalid ResourceId: ${id}`)
   const cluster = ownedBy(call, state.clusters()).find(({ clusterId }) => clusterId === id)
   const backup = ownedBy(call, state.backups()).find(({ backupId }) => backupId === id)
-  if (!cluster && !backup) throw new AwsError('CloudHsmResourceNotFoundException', `Resource ${id} was not found`)
+  if (!cluster && !backup)
+    throw new AwsError('CloudHsmResourceNotFoundException', `Resource ${id} was not found`)
   const { page, NextToken } = paginate(toTagList(cluster?.tags ?? {}), call, ['tags', id], 100)
   return { TagList: page, NextToken }
 }
 
-export const CLOUDHSM = { DescribeClusters: describeClusters, DescribeBackups: describeBackups, ListTags: listTags }
+export const CLOUDHSM = {
+  DescribeClusters: describeClusters,
+  DescribeBackups: describeBackups,
+  ListTags: listTags,
+}
 
-/** `ListRegions` of AWS Account Management. Only the Regions with a cluster of the caller count as enabled. */
+/**
+ * `ListRegions` of AWS Account Management. Only the Regions with a cluster of the caller count as
+ * enabled.
+ */
 export const listRegions = (state: CloudHsmState, caller: Owner): object => {
-  const regions = state.clusters().flatMap(({ account, region }) => (account === caller.account ? region : []))
-  return { Regions: [...new Set(regions)].map((RegionName) => ({ RegionName, RegionOptStatus: 'ENABLED' })) }
+  const regions = state
+    .clusters()
+    .flatMap(({ account, region }) => (account === caller.account ? region : []))
+  return {
+    Regions: [...new Set(regions)].map((RegionName) => ({
+      RegionName,
+      RegionOptStatus: 'ENABLED',
+    })),
+  }
 }
 
 const vpcOf = ({ account, region }: Owner): string => deriveHexId('vpc', account, region)
 
-const toTagList = (tags: FleetCluster['tags']) => Object.entries(tags).map(([Key, Value]) => ({ Key, Value }))
+const toTagList = (tags: FleetCluster['tags']) =>
+  Object.entries(tags).map(([Key, Value]) => ({ Key, Value }))
 
 const toClusterRecord = (cluster: ReportedCluster): object => {
   const { account, clusterId, region } = cluster

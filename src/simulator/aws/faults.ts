@@ -24,21 +24,31 @@ export class AwsFaults {
 
   /** Null for `region` means any. */
   remove(kind: AwsFault['kind'], region: string | null): void {
-    this.#active = this.#active.filter((fault) => fault.kind !== kind || (region !== null && fault.region !== region))
+    this.#active = this.#active.filter(
+      (fault) => fault.kind !== kind || (region !== null && fault.region !== region),
+    )
   }
 
   delayMs(region: string): number {
-    return this.#inRegion(region).reduce((sum, { kind, ms }) => sum + (kind === 'aws-delay' ? ms : 0), 0)
+    return this.#inRegion(region).reduce(
+      (sum, { kind, ms }) => sum + (kind === 'aws-delay' ? ms : 0),
+      0,
+    )
   }
 
   /** AWS's time, in milliseconds since 1970. */
   now(): number {
-    return this.#active.reduce((sum, { kind, ms }) => sum + (kind === 'aws-clock' ? ms : 0), Date.now())
+    return this.#active.reduce(
+      (sum, { kind, ms }) => sum + (kind === 'aws-clock' ? ms : 0),
+      Date.now(),
+    )
   }
 
   /** Counts a call, and returns the first fault that affects it. */
   trigger(region: string, action: string): AwsFault | undefined {
-    const fault = this.#inRegion(region).find((fault) => !isTiming(fault) && (fault.action ?? action) === action)
+    const fault = this.#inRegion(region).find(
+      (fault) => !isTiming(fault) && (fault.action ?? action) === action,
+    )
     if (fault?.times) fault.times -= 1
     this.#active = this.#active.filter(({ times }) => times !== 0)
     return fault

@@ -9,11 +9,14 @@ export const MAX_LABELS = 20
 const MAX_VERSIONS = 100
 const KEPT_SECONDS = 24 * 60 * 60
 
-export const invalidParameter = (message: string): AwsError => new AwsError('InvalidParameterException', message)
-export const invalidRequest = (message: string): AwsError => new AwsError('InvalidRequestException', message)
+export const invalidParameter = (message: string): AwsError =>
+  new AwsError('InvalidParameterException', message)
+export const invalidRequest = (message: string): AwsError =>
+  new AwsError('InvalidRequestException', message)
 export const notFound = (what: string): AwsError =>
   new AwsError('ResourceNotFoundException', `Secrets Manager can't find the specified ${what}`)
-const overLimit = (what: string): AwsError => new AwsError('LimitExceededException', `A secret has at most ${what}.`)
+const overLimit = (what: string): AwsError =>
+  new AwsError('LimitExceededException', `A secret has at most ${what}.`)
 
 /** A binary value is in base64. */
 export type Value = { readonly SecretString: string } | { readonly SecretBinary: string }
@@ -43,7 +46,8 @@ export class SecretVersions {
   /** Versions without a label are deprecated and aren't listed. */
   get labelsByVersion(): Readonly<Record<string, readonly string[]>> {
     const result: Record<string, string[]> = {}
-    for (const [label, versionId] of this.#labels) result[versionId] = [...(result[versionId] ?? []), label]
+    for (const [label, versionId] of this.#labels)
+      result[versionId] = [...(result[versionId] ?? []), label]
     return result
   }
 
@@ -75,34 +79,42 @@ export class SecretVersions {
     this.#attach(current === undefined && value !== null ? [...labels, CURRENT] : labels, versionId)
     this.#versions.set(versionId, version)
     // Source: recordings of emulator projects. AWS takes it for the end of a rotation.
-    if (labels.includes(CURRENT) && this.#labels.get(PENDING) === current) this.#labels.delete(PENDING)
+    if (labels.includes(CURRENT) && this.#labels.get(PENDING) === current)
+      this.#labels.delete(PENDING)
   }
 
   /** If both the ID and the label are given, they must name the same version. */
   get(versionId: string | null, label: string | null): Version {
     const labeled = this.#labels.get(label ?? CURRENT)
     const version = this.#versions.get(versionId ?? labeled ?? '')
-    const wanted = versionId === null ? `staging label: ${label ?? CURRENT}` : `VersionId: ${versionId}`
+    const wanted =
+      versionId === null ? `staging label: ${label ?? CURRENT}` : `VersionId: ${versionId}`
     if (!version?.value) throw notFound(`secret value for ${wanted}`)
-    if (label !== null && labeled !== version.versionId) throw invalidRequest(`${wanted} doesn't have ${label}.`)
+    if (label !== null && labeled !== version.versionId)
+      throw invalidRequest(`${wanted} doesn't have ${label}.`)
     return version
   }
 
   /**
-   * Moves or removes a label. The caller must name the version that has it. AWSCURRENT can't be removed.
+   * Moves or removes a label. The caller must name the version that has it. AWSCURRENT can't be
+   * removed.
    * Source: AWS Secrets Manager API, `UpdateSecretVersionStage`.
    */
   move(label: string, from: string | null, to: string | null): void {
     const labeled = this.#labels.get(label)
-    for (const id of [from, to]) if (id !== null && !this.#versions.has(id)) throw notFound(`version ${id}.`)
+    for (const id of [from, to])
+      if (id !== null && !this.#versions.has(id)) throw notFound(`version ${id}.`)
     if (from !== null && from !== labeled) {
       const message = `Staging label ${label} is not attached to version ${from}, which RemoveFromVersionId names.`
       throw invalidParameter(message)
     }
     if (to === null) {
-      if (from === null) throw invalidParameter('Neither RemoveFromVersionId nor MoveToVersionId is given.')
+      if (from === null)
+        throw invalidParameter('Neither RemoveFromVersionId nor MoveToVersionId is given.')
       if (label === CURRENT) {
-        throw invalidParameter(`Staging label ${CURRENT} can be moved to another version, not removed.`)
+        throw invalidParameter(
+          `Staging label ${CURRENT} can be moved to another version, not removed.`,
+        )
       }
       this.#labels.delete(label)
       return
@@ -130,8 +142,10 @@ export class SecretVersions {
     const { labelsByVersion } = this
     for (const { versionId, createdAt } of this.all) {
       if (this.#versions.size < MAX_VERSIONS) return
-      if (!labelsByVersion[versionId] && now - createdAt >= KEPT_SECONDS) this.#versions.delete(versionId)
+      if (!labelsByVersion[versionId] && now - createdAt >= KEPT_SECONDS)
+        this.#versions.delete(versionId)
     }
-    if (this.#versions.size >= MAX_VERSIONS && this.overQuota === 'refuse') throw overLimit(`${MAX_VERSIONS} versions`)
+    if (this.#versions.size >= MAX_VERSIONS && this.overQuota === 'refuse')
+      throw overLimit(`${MAX_VERSIONS} versions`)
   }
 }

@@ -7,7 +7,10 @@ import { CURRENT, invalidParameter, MAX_LABELS, type Value } from './secret-vers
 const MAX_VALUE_LENGTH = 65_536
 
 export const validationError = (member: string, constraint: string): AwsError =>
-  new AwsError('ValidationException', `1 validation error detected: Value at '${member}' must be ${constraint}`)
+  new AwsError(
+    'ValidationException',
+    `1 validation error detected: Value at '${member}' must be ${constraint}`,
+  )
 
 export const optional = ({ input }: AwsCall, key: string): string | null => {
   const value = input[key] ?? null
@@ -22,8 +25,12 @@ export const required = (call: AwsCall, key: string): string => {
 }
 
 export const valueIn = (call: AwsCall): Value | null => {
-  const [SecretString, SecretBinary] = [optional(call, 'SecretString'), optional(call, 'SecretBinary')]
-  if (SecretBinary !== null && SecretString !== null) throw invalidParameter('A version is text or binary, not both.')
+  const [SecretString, SecretBinary] = [
+    optional(call, 'SecretString'),
+    optional(call, 'SecretBinary'),
+  ]
+  if (SecretBinary !== null && SecretString !== null)
+    throw invalidParameter('A version is text or binary, not both.')
   if (SecretBinary !== null) return { SecretBinary }
   if (SecretString === null) return null
   if (SecretString.length <= MAX_VALUE_LENGTH) return { SecretString }

@@ -1,6 +1,12 @@
 import type { AwsCall } from './call.js'
 import type { AwsFaults } from './faults.js'
-import { CURRENT, invalidParameter, invalidRequest, PENDING, type Value } from './secret-versions.js'
+import {
+  CURRENT,
+  invalidParameter,
+  invalidRequest,
+  PENDING,
+  type Value,
+} from './secret-versions.js'
 import type { Secret, Secrets } from './secrets.js'
 import {
   optional,
@@ -26,10 +32,14 @@ const DAY_SECONDS = 24 * 60 * 60
 export const SECRETS_MANAGER: Readonly<Record<string, Operation>> = {
   CreateSecret: (state, call) => {
     const name = optional(call, 'Name') ?? ''
-    if (!/^[\w/+=.@-]{1,512}$/.test(name)) throw validationError('name', 'letters, digits and /_+=.@-')
+    if (!/^[\w/+=.@-]{1,512}$/.test(name))
+      throw validationError('name', 'letters, digits and /_+=.@-')
     const value = valueIn(call)
     const secret = state.secrets.create(call, name)
-    return { ...update(state, call, secret, value), ReplicationStatus: replicate(state, call, secret) }
+    return {
+      ...update(state, call, secret, value),
+      ReplicationStatus: replicate(state, call, secret),
+    }
   },
 
   UpdateSecret: (state, call) => update(state, call, writable(state, call), valueIn(call)),
@@ -70,7 +80,8 @@ export const SECRETS_MANAGER: Readonly<Record<string, Operation>> = {
   PutSecretValue: (state, call) => {
     const secret = writable(state, call)
     const value = valueIn(call)
-    if (value === null) throw invalidParameter('You must provide either SecretString or SecretBinary.')
+    if (value === null)
+      throw invalidParameter('You must provide either SecretString or SecretBinary.')
     return versionOf(secret, put(state, call, secret, value, versionStages(call)))
   },
 
@@ -83,12 +94,17 @@ export const SECRETS_MANAGER: Readonly<Record<string, Operation>> = {
 
   DeleteSecret: (state, call) => {
     const secret = primary(named(state, call))
-    if (secret.replicas.size > 0) throw invalidParameter("You can't delete a secret that still has replicas.")
+    if (secret.replicas.size > 0)
+      throw invalidParameter("You can't delete a secret that still has replicas.")
     const { ForceDeleteWithoutRecovery: atOnce, RecoveryWindowInDays: days = 30 } = call.input
-    if (Number(days) < 7 || Number(days) > 30) throw invalidParameter('RecoveryWindowInDays must be from 7 to 30.')
+    if (Number(days) < 7 || Number(days) > 30)
+      throw invalidParameter('RecoveryWindowInDays must be from 7 to 30.')
     secret.deletedAt = now(state)
     if (atOnce) state.secrets.remove(secret)
-    return { ...namesOf(secret), DeletionDate: secret.deletedAt + (atOnce ? 0 : Number(days) * DAY_SECONDS) }
+    return {
+      ...namesOf(secret),
+      DeletionDate: secret.deletedAt + (atOnce ? 0 : Number(days) * DAY_SECONDS),
+    }
   },
 
   RestoreSecret: (state, call) => {
@@ -138,12 +154,15 @@ export const SECRETS_MANAGER: Readonly<Record<string, Operation>> = {
 
 const now = ({ awsFaults }: State): number => awsFaults.now() / 1000
 
-const named = ({ secrets }: State, call: AwsCall): Secret => secrets.get(call, required(call, 'SecretId'))
+const named = ({ secrets }: State, call: AwsCall): Secret =>
+  secrets.get(call, required(call, 'SecretId'))
 
 const readable = (state: State, call: AwsCall): Secret => {
   const secret = named(state, call)
   if (secret.deletedAt === undefined) return secret
-  throw invalidRequest("You can't perform this operation on the secret because it was marked for deletion.")
+  throw invalidRequest(
+    "You can't perform this operation on the secret because it was marked for deletion.",
+  )
 }
 
 const primary = (secret: Secret): Secret => {
@@ -154,7 +173,13 @@ const primary = (secret: Secret): Secret => {
 const writable = (state: State, call: AwsCall): Secret => primary(readable(state, call))
 
 /** @returns the ID of the version */
-const put = (state: State, call: AwsCall, secret: Secret, value: Value | null, labels: readonly string[]): string => {
+const put = (
+  state: State,
+  call: AwsCall,
+  secret: Secret,
+  value: Value | null,
+  labels: readonly string[],
+): string => {
   const versionId = requestToken(call)
   secret.versions.put({ versionId, value, createdAt: now(state) }, labels)
   return versionId
@@ -162,12 +187,16 @@ const put = (state: State, call: AwsCall, secret: Secret, value: Value | null, l
 
 const update = (state: State, call: AwsCall, secret: Secret, value: Value | null) => {
   secret.kmsKeyId = optional(call, 'KmsKeyId') ?? secret.kmsKeyId
-  return { ...namesOf(secret), VersionId: value === null ? undefined : put(state, call, secret, value, [CURRENT]) }
+  return {
+    ...namesOf(secret),
+    VersionId: value === null ? undefined : put(state, call, secret, value, [CURRENT]),
+  }
 }
 
 const replicate = ({ secrets }: State, call: AwsCall, secret: Secret) => {
   const overwrites = call.input['ForceOverwriteReplicaSecret'] === true
-  for (const region of regionsIn(call, 'AddReplicaRegions')) secrets.replicate(secret, region, overwrites)
+  for (const region of regionsIn(call, 'AddReplicaRegions'))
+    secrets.replicate(secret, region, overwrites)
   return replicationOf(secret)
 }
 
@@ -188,6 +217,9 @@ const detailsOf = (secret: Secret) => ({
 })
 
 const replicationOf = ({ replicas }: Secret) => {
-  const all = [...replicas].map(([Region, replica]) => ({ Region, Status: replica ? 'InSync' : 'Failed' }))
+  const all = [...replicas].map(([Region, replica]) => ({
+    Region,
+    Status: replica ? 'InSync' : 'Failed',
+  }))
   return all.length > 0 ? all : undefined
 }

@@ -42,14 +42,27 @@ export class Secrets {
   /** A replica has the ARN of its primary, except for the Region. */
   create({ account, region }: Owner, name: string, primary: Secret | null = null): Secret {
     const existing = this.#find({ account, region }, name)
-    if (existing?.deletedAt) throw invalidRequest(`The secret ${name} is already scheduled for deletion.`)
+    if (existing?.deletedAt)
+      throw invalidRequest(`The secret ${name} is already scheduled for deletion.`)
     if (existing) {
-      throw new AwsError('ResourceExistsException', `The operation failed because the secret ${name} already exists.`)
+      throw new AwsError(
+        'ResourceExistsException',
+        `The operation failed because the secret ${name} already exists.`,
+      )
     }
     const suffix = (primary?.arn ?? deriveId('secret', account, region, name)).slice(-6)
     const arn = `arn:${partitionOf(region)}:secretsmanager:${region}:${account}:secret:${name}-${suffix}`
     const versions = primary?.versions ?? new SecretVersions(this.overQuota)
-    const secret = { account, region, name, arn, versions, primary, replicas: new Map(), rotationEnabled: false }
+    const secret = {
+      account,
+      region,
+      name,
+      arn,
+      versions,
+      primary,
+      replicas: new Map(),
+      rotationEnabled: false,
+    }
     this.#all.push(secret)
     return secret
   }
@@ -67,16 +80,22 @@ export class Secrets {
 
   /** It fails if the Region has another secret of that name, unless it may overwrite it. */
   replicate(primary: Secret, region: string, overwrites: boolean): void {
-    if (region === primary.region) throw invalidParameter("A replica can't be in the Region of its primary.")
-    if (primary.replicas.has(region)) throw invalidParameter(`The secret is already replicated to ${region}.`)
+    if (region === primary.region)
+      throw invalidParameter("A replica can't be in the Region of its primary.")
+    if (primary.replicas.has(region))
+      throw invalidParameter(`The secret is already replicated to ${region}.`)
     const owner = { account: primary.account, region }
     if (overwrites) this.remove(this.#find(owner, primary.name))
-    primary.replicas.set(region, this.#find(owner, primary.name) ? null : this.create(owner, primary.name, primary))
+    primary.replicas.set(
+      region,
+      this.#find(owner, primary.name) ? null : this.create(owner, primary.name, primary),
+    )
   }
 
   /** From now on, the two secrets drift apart. */
   promote(replica: Secret): void {
-    if (replica.primary === null) throw invalidRequest("Only a replica can be promoted, in the replica's Region.")
+    if (replica.primary === null)
+      throw invalidRequest("Only a replica can be promoted, in the replica's Region.")
     replica.primary.replicas.delete(replica.region)
     replica.primary = null
     replica.versions = replica.versions.copy()

@@ -54,11 +54,17 @@ export const callSts = (accounts: Accounts, call: QueryCall, requestId: string):
 const assumeRole = (accounts: Accounts, { input }: QueryCall): Xml => {
   const { RoleArn = '', RoleSessionName = '', DurationSeconds = '3600' } = input
   const [, partition, account, role] = ROLE_ARN.exec(RoleArn) ?? []
-  if (!partition || !account || !role) throw new AwsError('ValidationError', `${RoleArn} is invalid`)
-  if (!/^[\w+=,.@-]{2,64}$/.test(RoleSessionName)) throw new AwsError('ValidationError', 'RoleSessionName is invalid')
+  if (!partition || !account || !role)
+    throw new AwsError('ValidationError', `${RoleArn} is invalid`)
+  if (!/^[\w+=,.@-]{2,64}$/.test(RoleSessionName))
+    throw new AwsError('ValidationError', 'RoleSessionName is invalid')
   const accessKeyId = accounts.createSessionKey(account)
   if (accessKeyId === null) {
-    throw new AwsError('AccessDenied', `User is not authorized to perform: sts:AssumeRole on resource: ${RoleArn}`, 403)
+    throw new AwsError(
+      'AccessDenied',
+      `User is not authorized to perform: sts:AssumeRole on resource: ${RoleArn}`,
+      403,
+    )
   }
   return {
     Credentials: {
@@ -88,7 +94,13 @@ export interface SnsMessage {
 /** Every topic exists. Source: Amazon SNS API, `Publish` and `GetTopicAttributes`. */
 export const callSns = (messages: SnsMessage[], call: QueryCall, requestId: string): string => {
   const { region, input } = call
-  const { Action = '', TopicArn: to = '', Subject: subject = '', MessageGroupId, MessageDeduplicationId } = input
+  const {
+    Action = '',
+    TopicArn: to = '',
+    Subject: subject = '',
+    MessageGroupId,
+    MessageDeduplicationId,
+  } = input
   const respond = (result: Xml): string => formatResponse(SNS_NAMESPACE, Action, requestId, result)
   if (to.split(':')[3] !== region) throw invalidParameter('TopicArn')
   if (Action === 'GetTopicAttributes') return respond({ Attributes: {} })
@@ -97,7 +109,14 @@ export const callSns = (messages: SnsMessage[], call: QueryCall, requestId: stri
   if (to.endsWith('.fifo') && !(MessageGroupId && MessageDeduplicationId)) {
     throw invalidParameter('The MessageGroupId parameter is required for FIFO topics')
   }
-  messages.push({ service: 'sns', region, to, subject, message: defaultMessage(call), attributes: attributesOf(call) })
+  messages.push({
+    service: 'sns',
+    region,
+    to,
+    subject,
+    message: defaultMessage(call),
+    attributes: attributesOf(call),
+  })
   return respond({ MessageId: randomUUID() })
 }
 
@@ -115,21 +134,37 @@ const attributesOf = ({ input }: QueryCall): SnsMessage['attributes'] =>
       .map(([key, name]) => [name, input[key.replace(/Name$/, 'Value.StringValue')] ?? '']),
   )
 
-const invalidAction = (action: string): AwsError => new AwsError('InvalidAction', `Could not find operation ${action}`)
-const invalidParameter = (detail: string): AwsError => new AwsError('InvalidParameter', `Invalid parameter: ${detail}`)
+const invalidAction = (action: string): AwsError =>
+  new AwsError('InvalidAction', `Could not find operation ${action}`)
+const invalidParameter = (detail: string): AwsError =>
+  new AwsError('InvalidParameter', `Invalid parameter: ${detail}`)
 
-const formatResponse = (namespace: string, action: string, RequestId: string, result: Xml): string => {
+const formatResponse = (
+  namespace: string,
+  action: string,
+  RequestId: string,
+  result: Xml,
+): string => {
   const content = formatXml({ [`${action}Result`]: result, ResponseMetadata: { RequestId } })
   return `<${action}Response xmlns="${namespace}">${content}</${action}Response>`
 }
 
 export const formatQueryError = ({ code, message }: AwsError, RequestId: string): string =>
-  formatXml({ ErrorResponse: { Error: { Type: 'Sender', Code: code, Message: message }, RequestId } })
+  formatXml({
+    ErrorResponse: { Error: { Type: 'Sender', Code: code, Message: message }, RequestId },
+  })
 
 const formatXml = (xml: Xml): string =>
   Object.entries(xml)
-    .map(([name, value]) => `<${name}>${typeof value === 'string' ? escapeXml(value) : formatXml(value)}</${name}>`)
+    .map(
+      ([name, value]) =>
+        `<${name}>${typeof value === 'string' ? escapeXml(value) : formatXml(value)}</${name}>`,
+    )
     .join('')
 
 const escapeXml = (text: string): string =>
-  text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;').replaceAll('"', '&quot;')
+  text
+    .replaceAll('&', '&amp;')
+    .replaceAll('<', '&lt;')
+    .replaceAll('>', '&gt;')
+    .replaceAll('"', '&quot;')

@@ -1,6 +1,12 @@
 import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { isRunning, notRunning, readControlFile, requestCheck, requestState } from '../control-client.js'
+import {
+  isRunning,
+  notRunning,
+  readControlFile,
+  requestCheck,
+  requestState,
+} from '../control-client.js'
 import { SimulatorError, suggestNames, usageError } from '../errors.js'
 import { parseUser } from '../faults/options.js'
 import { packageRoot, shellQuote } from '../files.js'
@@ -9,11 +15,16 @@ import { BOOLEAN, formatTable, parseFlags, print, readPassword, required, TEXT }
 
 // Each command returns its exit code.
 
-/** Runs a fleet until SIGTERM, SIGINT or SIGHUP. With `--ends-with-stdin`, it can't outlive its parent. */
+/**
+ * Runs a fleet until SIGTERM, SIGINT or SIGHUP. With `--ends-with-stdin`, it can't outlive its
+ * parent.
+ */
 export const start = async (args: readonly string[]): Promise<number> => {
   const { values } = parseFlags(args, { fleet: TEXT, 'ends-with-stdin': BOOLEAN })
   const dir = resolve(required(values.dir, 'dir'))
-  const fleet = await loadFleet(values.fleet ?? join(packageRoot(), 'fixtures/fleets/two-regions.yaml'))
+  const fleet = await loadFleet(
+    values.fleet ?? join(packageRoot(), 'fixtures/fleets/two-regions.yaml'),
+  )
   const { runSimulator } = await import('../server/run-simulator.js')
   const stopped = new Promise((stop) => {
     for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP']) process.once(signal, stop)
@@ -37,7 +48,9 @@ const loadFleet = async (path: string): Promise<Fleet> => {
   try {
     return readFleet(path)
   } catch (error) {
-    throw error instanceof FleetError ? new SimulatorError('FLEET_INVALID', `${path}: ${error.message}`, [], 2) : error
+    throw error instanceof FleetError
+      ? new SimulatorError('FLEET_INVALID', `${path}: ${error.message}`, [], 2)
+      : error
   }
 }
 
@@ -63,7 +76,8 @@ export const env = async (args: readonly string[]): Promise<number> => {
   const dir = resolve(required(values.dir, 'dir'))
   const shellName = values.shell ?? 'sh'
   const shell = SHELLS.get(shellName)
-  if (!shell) throw usageError(`unknown shell "${shellName}"`, ...suggestNames(shellName, [...SHELLS.keys()]))
+  if (!shell)
+    throw usageError(`unknown shell "${shellName}"`, ...suggestNames(shellName, [...SHELLS.keys()]))
   const deadline = Date.now() + WAIT_TIMEOUT_MS
   while (!(await isRunning(dir))) {
     if (!values.wait || Date.now() >= deadline) throw notRunning(dir)
@@ -108,12 +122,18 @@ export const check = async (args: readonly string[]): Promise<number> => {
   const { values } = parseFlags(args, { user: TEXT, password: TEXT })
   const dir = required(values.dir, 'dir')
   const user = parseUser(required(values.user, 'user'))
-  const { hsms } = await requestCheck(dir, user, readPassword(required(values.password, 'password')))
+  const { hsms } = await requestCheck(
+    dir,
+    user,
+    readPassword(required(values.password, 'password')),
+  )
   const rows = hsms.map(({ clusterId, hsmId, match }) => [
     clusterId,
     hsmId,
     match === null ? 'no such user' : match ? 'yes' : 'no',
   ])
-  await print(values.json ? JSON.stringify({ hsms }) : formatTable(['CLUSTER', 'HSM', 'MATCH'], rows))
+  await print(
+    values.json ? JSON.stringify({ hsms }) : formatTable(['CLUSTER', 'HSM', 'MATCH'], rows),
+  )
   return hsms.every(({ match }) => match) ? 0 : 6
 }

@@ -41,7 +41,10 @@ const formatFaults = (target: FaultDefinition['target']): string =>
         ...required.map(formatFlag),
         ...optional.map((flag) => `[${formatFlag(flag)}]`),
       ]
-      return [`  ${name.padEnd(20)} ${summary}`, ...(flags.length > 0 ? [`      ${flags.join(' ')}`] : [])]
+      return [
+        `  ${name.padEnd(20)} ${summary}`,
+        ...(flags.length > 0 ? [`      ${flags.join(' ')}`] : []),
+      ]
     })
     .join('\n')
 

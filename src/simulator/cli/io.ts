@@ -15,10 +15,17 @@ export const parseFlags = <T extends NonNullable<ParseArgsConfig['options']>>(
   allowPositionals = false,
 ) => {
   try {
-    return parseArgs({ args: [...args], options: { dir: TEXT, json: BOOLEAN, ...flags }, allowPositionals })
+    return parseArgs({
+      args: [...args],
+      options: { dir: TEXT, json: BOOLEAN, ...flags },
+      allowPositionals,
+    })
   } catch (error) {
     const [firstSentence = ''] = (error as Error).message.split(/\.\s/)
-    throw usageError(firstSentence.replace(/^Option/, 'flag').replace('Unknown option', 'unknown flag'), SEE_HELP)
+    throw usageError(
+      firstSentence.replace(/^Option/, 'flag').replace('Unknown option', 'unknown flag'),
+      SEE_HELP,
+    )
   }
 }
 
@@ -27,25 +34,37 @@ export const required = (value: string | undefined, flag: string): string => {
   return value
 }
 
-/** Reads the SECRET of `--password`. Errors never repeat a literal value or a command: it may be the password. */
+/**
+ * Reads the SECRET of `--password`. Errors never repeat a literal value or a command: it may be the
+ * password.
+ */
 export const readPassword = (secret: string): string => {
   const [, kind, source = ''] = /^(env|file|command):(.+)$/s.exec(secret) ?? []
   if (kind === undefined) {
-    throw usageError("--password doesn't accept the password itself", 'Use env:NAME, file:PATH or command:CMD.')
+    throw usageError(
+      "--password doesn't accept the password itself",
+      'Use env:NAME, file:PATH or command:CMD.',
+    )
   }
   if (kind === 'env') {
     const value = process.env[source]
-    if (value === undefined) throw usageError(`environment variable ${source} of --password isn't set`)
+    if (value === undefined)
+      throw usageError(`environment variable ${source} of --password isn't set`)
     return value
   }
   try {
     const text =
       kind === 'file'
         ? readText(source)
-        : execFileSync('/bin/sh', ['-c', source], { encoding: 'utf8', stdio: ['ignore', 'pipe', 'inherit'] })
+        : execFileSync('/bin/sh', ['-c', source], {
+            encoding: 'utf8',
+            stdio: ['ignore', 'pipe', 'inherit'],
+          })
     return text.replace(/\r?\n$/, '')
   } catch {
-    throw usageError(kind === 'file' ? `can't read ${source} for --password` : 'the command of --password failed')
+    throw usageError(
+      kind === 'file' ? `can't read ${source} for --password` : 'the command of --password failed',
+    )
   }
 }
 
@@ -55,12 +74,22 @@ export const print = async (text: string): Promise<void> => {
     process.stdout.write(`${text}\n`, resolve),
   )
   if (!error || error.code === 'EPIPE') return
-  throw new SimulatorError('OUTPUT_UNWRITABLE', `can't write to standard output: ${error.message}`, [], 1)
+  throw new SimulatorError(
+    'OUTPUT_UNWRITABLE',
+    `can't write to standard output: ${error.message}`,
+    [],
+    1,
+  )
 }
 
-export const formatTable = (header: readonly string[], rows: readonly (readonly (string | number)[])[]): string => {
+export const formatTable = (
+  header: readonly string[],
+  rows: readonly (readonly (string | number)[])[],
+): string => {
   const lines = [header, ...rows.map((row) => row.map(String))]
-  const widths = header.map((_, column) => lines.reduce((max, line) => Math.max(max, line[column]?.length ?? 0), 0))
+  const widths = header.map((_, column) =>
+    lines.reduce((max, line) => Math.max(max, line[column]?.length ?? 0), 0),
+  )
   const pad = (cell: string, column: number): string => cell.padEnd(widths[column] ?? 0)
   return lines.map((line) => line.map(pad).join('  ').trimEnd()).join('\n')
 }

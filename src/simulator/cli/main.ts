@@ -15,12 +15,15 @@ export const main = async (argv: readonly string[]): Promise<number> => {
       return name === undefined ? 2 : 0
     }
     const command = COMMANDS.get(name)
-    if (!command) throw usageError(`unknown command "${name}"`, ...suggestNames(name, [...COMMANDS.keys()]))
+    if (!command)
+      throw usageError(`unknown command "${name}"`, ...suggestNames(name, [...COMMANDS.keys()]))
     return await command(args)
   } catch (error) {
     const { code, exitCode, message, suggestions } = toSimulatorError(error)
-    if (argv.includes('--json')) process.stdout.write(`${JSON.stringify({ error: { code, message, suggestions } })}\n`)
-    else process.stderr.write(`${[`Error: ${message}`, ...suggestions, `Code: ${code}`].join('\n')}\n`)
+    if (argv.includes('--json'))
+      process.stdout.write(`${JSON.stringify({ error: { code, message, suggestions } })}\n`)
+    else
+      process.stderr.write(`${[`Error: ${message}`, ...suggestions, `Code: ${code}`].join('\n')}\n`)
     return exitCode
   }
 }

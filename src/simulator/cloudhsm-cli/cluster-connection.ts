@@ -12,7 +12,8 @@ import { ASSUMED, TEXTS } from './texts.js'
 export const ROLE_TYPES = { admin: ['CO', 'PCO', 'PRECO'], 'crypto-user': ['CU'] } as const
 export type Role = keyof typeof ROLE_TYPES
 
-export const isRole = (text: string | undefined): text is Role => Object.hasOwn(ROLE_TYPES, text ?? '')
+export const isRole = (text: string | undefined): text is Role =>
+  Object.hasOwn(ROLE_TYPES, text ?? '')
 
 export interface Login {
   readonly role: Role
@@ -36,7 +37,11 @@ export class ClusterConnection {
   ) {}
 
   /** Connects to the configured HSMs, and then to those that they report. @throws {PlainOutput} */
-  static async open(host: Host, { servers }: ConfiguredCluster, settings: Settings): Promise<ClusterConnection> {
+  static async open(
+    host: Host,
+    { servers }: ConfiguredCluster,
+    settings: Settings,
+  ): Promise<ClusterConnection> {
     const connect = async (address: HsmAddress): Promise<HsmConnection[]> => {
       const hsm = await HsmConnection.open(host, address, settings.cliTimeoutMs)
       if (typeof hsm !== 'string') {
@@ -47,9 +52,13 @@ export class ClusterConnection {
       return []
     }
     const configured = (await Promise.all(servers.map(connect))).flat()
-    const peers = new Set(settings.cliDiscovery ? configured.flatMap(({ hello }) => hello.peers) : [])
+    const peers = new Set(
+      settings.cliDiscovery ? configured.flatMap(({ hello }) => hello.peers) : [],
+    )
     for (const { hostname } of servers) peers.delete(hostname)
-    const discovered = await Promise.all([...peers].map((hostname) => connect({ hostname, port: CLIENT_PORT })))
+    const discovered = await Promise.all(
+      [...peers].map((hostname) => connect({ hostname, port: CLIENT_PORT })),
+    )
     if (configured.length === 0) throw fatal(TEXTS.cannotConnect)
     return new ClusterConnection([...configured, ...discovered.flat()], settings)
   }
@@ -70,7 +79,10 @@ export class ClusterConnection {
   }
 
   /** Like `send`, but tries each type of the role until an HSM knows the user. */
-  sendForRole(role: Role, request: (type: UserType, hsmIndex: number) => HsmRequest): Promise<HsmReply[]> {
+  sendForRole(
+    role: Role,
+    request: (type: UserType, hsmIndex: number) => HsmRequest,
+  ): Promise<HsmReply[]> {
     return Promise.all(
       this.hsms.map(async (hsm, index) => {
         let first: HsmReply | undefined
@@ -84,7 +96,10 @@ export class ClusterConnection {
     )
   }
 
-  /** Logs in to every HSM at once. @throws {CommandFailed} after logging out of the HSMs that accepted */
+  /**
+   * Logs in to every HSM at once. @throws {CommandFailed} after logging out of the HSMs that
+   * accepted
+   */
   async logIn({ password, role, username: name, signatures }: Login): Promise<void> {
     if (this.user) throw new CommandFailed(ASSUMED.alreadyLoggedIn)
     const replies = await this.sendForRole(role, (type, index) => {
@@ -92,15 +107,21 @@ export class ClusterConnection {
     })
     const refusals = refusalsIn(replies)
     const someAccepted = refusals.length < replies.length
-    if (refusals.length === 0 || (someAccepted && this.settings.cliLoginRefusedByOne === 'success')) {
+    if (
+      refusals.length === 0 ||
+      (someAccepted && this.settings.cliLoginRefusedByOne === 'success')
+    ) {
       this.user = { username: name.toLowerCase(), role }
       return
     }
     const allHave = (code: number): boolean => refusals.every((refusal) => refusal.code === code)
     if (someAccepted) await this.send({ op: 'logout' })
     else if (allHave(LOST.code)) throw fatal(TEXTS.disconnected)
-    if (allHave(STATUS.busy.code) || this.settings.cliPartialFailure === 'one-refusal') checkNotBusy(replies)
-    throw new CommandFailed(allHave(STATUS.mfaMissing.code) ? ASSUMED.mfaMissing : ASSUMED.loginFailed)
+    if (allHave(STATUS.busy.code) || this.settings.cliPartialFailure === 'one-refusal')
+      checkNotBusy(replies)
+    throw new CommandFailed(
+      allHave(STATUS.mfaMissing.code) ? ASSUMED.mfaMissing : ASSUMED.loginFailed,
+    )
   }
 
   close(): void {

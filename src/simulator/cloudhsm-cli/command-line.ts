@@ -30,13 +30,20 @@ export type Values = Readonly<Record<string, string>>
 const SEPARATOR = '\0'
 
 /** The words of an option with `isList`. */
-export const listOf = (value: string | undefined): readonly string[] => value?.split(SEPARATOR) ?? []
+export const listOf = (value: string | undefined): readonly string[] =>
+  value?.split(SEPARATOR) ?? []
 
 const CONFIG: Option = { name: 'config', value: 'CONFIG', about: 'Path of the configuration file' }
 
 /** @throws {PlainOutput} for a usage error, the help or the version */
-export const parseCommand = <T extends Syntax>(args: readonly string[], commands: readonly T[], settings: Settings) => {
-  const available = commands.filter(({ feature }) => feature === undefined || supports(settings, feature))
+export const parseCommand = <T extends Syntax>(
+  args: readonly string[],
+  commands: readonly T[],
+  settings: Settings,
+) => {
+  const available = commands.filter(
+    ({ feature }) => feature === undefined || supports(settings, feature),
+  )
   const find = (path: readonly string[]) => available.find(({ name }) => name === path.join(' '))
   const values: Record<string, string> = {}
   const path: string[] = []
@@ -53,12 +60,16 @@ export const parseCommand = <T extends Syntax>(args: readonly string[], commands
     if (word === '--help' || word === '-h') throw new PlainOutput(groupHelp(path, available), 0)
     if (word === 'help') {
       const topic = find([...path, ...rest])
-      throw new PlainOutput(topic ? commandHelp(topic, settings) : groupHelp([...path, ...rest], available), 0)
+      throw new PlainOutput(
+        topic ? commandHelp(topic, settings) : groupHelp([...path, ...rest], available),
+        0,
+      )
     }
     if ((word === '--version' || word === '-V') && path.length === 0) {
       throw new PlainOutput(ASSUMED.version(settings.cliVersion), 0)
     }
-    if (word.startsWith('-')) readOption(path, settings.cliConfigOption ? [CONFIG] : [], word, rest, values)
+    if (word.startsWith('-'))
+      readOption(path, settings.cliConfigOption ? [CONFIG] : [], word, rest, values)
     else if (commandsBelow([...path, word], available).length > 0) path.push(word)
     else throw usageError(`unrecognized subcommand '${word}'\n\n${usage(...path, '<COMMAND>')}`)
   }
@@ -70,7 +81,11 @@ const commandsBelow = <T extends Syntax>(path: readonly string[], commands: read
   commands.filter((command) => path.every((word, index) => wordsOf(command)[index] === word))
 
 /** A subcommand can follow its parent's options: `login --username … mfa-token-sign --token …`. */
-const takeSubcommand = <T extends Syntax>(candidates: readonly T[], parent: T, rest: string[]): T | undefined => {
+const takeSubcommand = <T extends Syntax>(
+  candidates: readonly T[],
+  parent: T,
+  rest: string[],
+): T | undefined => {
   for (const command of candidates) {
     const index = rest.indexOf(wordsOf(command).at(-1) ?? '')
     const isOptionValue = /^--[^=]*$/.test(rest[index - 1] ?? '')
@@ -86,7 +101,12 @@ const optionsOf = ({ options }: Syntax, settings: Settings): readonly Option[] =
   ...(settings.cliConfigOption ? [CONFIG] : []),
 ]
 
-const readOptions = (command: Syntax, rest: string[], values: Record<string, string>, settings: Settings): void => {
+const readOptions = (
+  command: Syntax,
+  rest: string[],
+  values: Record<string, string>,
+  settings: Settings,
+): void => {
   const options = optionsOf(command, settings)
   for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
     if (word === '--help' || word === '-h') throw new PlainOutput(commandHelp(command, settings), 0)
@@ -95,7 +115,9 @@ const readOptions = (command: Syntax, rest: string[], values: Record<string, str
   const missing = options.filter(({ name, required }) => required && !(name in values))
   if (missing.length === 0) return
   const list = missing.map((option) => `  ${formatOption(option)}\n`).join('')
-  throw usageError(`the following required arguments were not provided:\n${list}\n${usage(command.name, '[OPTIONS]')}`)
+  throw usageError(
+    `the following required arguments were not provided:\n${list}\n${usage(command.name, '[OPTIONS]')}`,
+  )
 }
 
 /** Reads `--name`, `--name value` or `--name=value`. */
@@ -106,27 +128,35 @@ const readOption = (
   rest: string[],
   values: Record<string, string>,
 ): void => {
-  const [, name, inlineValue] = /^--([a-z-]+)(?:=(.*))?$/s.exec(word === '-v' ? '--verbose' : word) ?? []
+  const [, name, inlineValue] =
+    /^--([a-z-]+)(?:=(.*))?$/s.exec(word === '-v' ? '--verbose' : word) ?? []
   const option = options.find((option) => option.name === name)
-  if (!option) throw usageError(`unexpected argument '${word}' found\n\n${usage(...path, '[OPTIONS]')}`)
+  if (!option)
+    throw usageError(`unexpected argument '${word}' found\n\n${usage(...path, '[OPTIONS]')}`)
   const label = formatOption(option)
-  if (option.name in values) throw usageError(`the argument '${label}' cannot be used multiple times`)
+  if (option.name in values)
+    throw usageError(`the argument '${label}' cannot be used multiple times`)
   const value = option.value === undefined ? '' : (inlineValue ?? rest.shift())
-  if (value === undefined) throw usageError(`a value is required for '${label}' but none was supplied`)
+  if (value === undefined)
+    throw usageError(`a value is required for '${label}' but none was supplied`)
   if (option.choices && !option.choices.includes(value)) {
-    throw usageError(`invalid value '${value}' for '${label}'\n  [possible values: ${option.choices.join(', ')}]`)
+    throw usageError(
+      `invalid value '${value}' for '${label}'\n  [possible values: ${option.choices.join(', ')}]`,
+    )
   }
   const words = [value]
   while (option.isList && rest[0]?.startsWith('-') === false) words.push(...rest.splice(0, 1))
   values[option.name] = words.join(SEPARATOR)
 }
 
-const usage = (...words: readonly string[]): string => `Usage: ${['cloudhsm-cli', ...words].join(' ')}`
+const usage = (...words: readonly string[]): string =>
+  `Usage: ${['cloudhsm-cli', ...words].join(' ')}`
 
 const usageError = (text: string): Error =>
   new PlainOutput(`error: ${text}\n\nFor more information, try '--help'.\n`, 2)
 
-const formatOption = ({ name, value }: Option): string => (value === undefined ? `--${name}` : `--${name} <${value}>`)
+const formatOption = ({ name, value }: Option): string =>
+  value === undefined ? `--${name}` : `--${name} <${value}>`
 
 const commandHelp = (command: Syntax, settings: Settings): string => {
   const options = optionsOf(command, settings)
@@ -137,13 +167,18 @@ const commandHelp = (command: Syntax, settings: Settings): string => {
 }
 
 const groupHelp = (path: readonly string[], commands: readonly Syntax[]): string => {
-  const words = new Set(commandsBelow(path, commands).map((command) => wordsOf(command)[path.length] ?? ''))
-  const about = (word: string): string => commands.find(({ name }) => name === [...path, word].join(' '))?.about ?? ''
+  const words = new Set(
+    commandsBelow(path, commands).map((command) => wordsOf(command)[path.length] ?? ''),
+  )
+  const about = (word: string): string =>
+    commands.find(({ name }) => name === [...path, word].join(' '))?.about ?? ''
   const lines = [...words, 'help'].map((word) => `  ${word.padEnd(20)} ${about(word)}`.trimEnd())
   return `${usage(...path, '<COMMAND>')}\n\nCommands:\n${lines.join('\n')}\n\nOptions:\n  -h, --help\n`
 }
 
-/** Splits a line like a shell, with `'`, `"` and `\`. @throws {PlainOutput} if a quote isn't closed */
+/**
+ * Splits a line like a shell, with `'`, `"` and `\`. @throws {PlainOutput} if a quote isn't closed
+ */
 export const splitWords = (line: string): readonly string[] => {
   const words: string[] = []
   let word: string | null = null

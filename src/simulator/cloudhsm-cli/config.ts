@@ -29,7 +29,9 @@ export type Feature = keyof typeof SINCE
 
 export const supports = ({ cliVersion }: Settings, feature: Feature): boolean => {
   const required = SINCE[feature].split('.').map(Number)
-  const differences = cliVersion.split('.').map((part, index) => Number(part) - (required[index] ?? 0))
+  const differences = cliVersion
+    .split('.')
+    .map((part, index) => Number(part) - (required[index] ?? 0))
   return (differences.find((difference) => difference !== 0) ?? 0) >= 0
 }
 
@@ -41,14 +43,15 @@ export interface ConfiguredCluster {
 }
 
 /**
- * The clusters of `--config`, or of the default config. Until that has an address, `--cluster-id` finds any cluster of
- * the fleet, so that a printed command works as on a host that is set up.
+ * The clusters of `--config`, or of the default config. Until that has an address, `--cluster-id`
+ * finds any cluster of the fleet, so that a printed command works as on a host that is set up.
  */
 export const clustersFor = (values: Values, settings: Settings): readonly ConfiguredCluster[] => {
   const { config, 'cluster-id': clusterId } = values
   const path = config ?? settings.cliConfigPath
   const mayUseFleet = config === undefined && clusterId !== undefined && existsSync(path)
-  if (mayUseFleet && readFileSync(path, 'utf8').includes(UNCONFIGURED_HOSTNAME)) return settings.fleetClusters
+  if (mayUseFleet && readFileSync(path, 'utf8').includes(UNCONFIGURED_HOSTNAME))
+    return settings.fleetClusters
   return readConfig(path, settings)
 }
 
@@ -61,10 +64,13 @@ const readConfig = (path: string, settings: Settings): readonly ConfiguredCluste
   try {
     clusters = JSON.parse(readFileSync(path, 'utf8'))?.clusters
   } catch (error) {
-    throw error instanceof SyntaxError ? malformed(error.message) : fatal(ASSUMED.configMissing(path))
+    throw error instanceof SyntaxError
+      ? malformed(error.message)
+      : fatal(ASSUMED.configMissing(path))
   }
   if (!Array.isArray(clusters) || clusters.length === 0) throw malformed('no clusters')
-  if (clusters.length > 1 && !supports(settings, 'multiCluster')) throw fatal(ASSUMED.multiClusterTooOld)
+  if (clusters.length > 1 && !supports(settings, 'multiCluster'))
+    throw fatal(ASSUMED.multiClusterTooOld)
   return clusters.map((entry: unknown, index) => readCluster(entry, `clusters[${index}]`, settings))
 }
 

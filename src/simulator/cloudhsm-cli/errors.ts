@@ -3,7 +3,10 @@ export class CommandFailed extends Error {
   override readonly name = 'CommandFailed'
 }
 
-/** The program prints plain text instead of JSON: on standard output if `exitCode` is 0, else on standard error. */
+/**
+ * The program prints plain text instead of JSON: on standard output if `exitCode` is 0, else on
+ * standard error.
+ */
 export class PlainOutput extends Error {
   override readonly name = 'PlainOutput'
 

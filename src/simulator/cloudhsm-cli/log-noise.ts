@@ -25,7 +25,8 @@ export class LogNoise {
   insertInto(text: string): string {
     const nth = this.#printed
     this.#printed += 1
-    if (this.lineCount === 0 || text === '' || (text.length < 3 && nth % SHORT_TEXT_INTERVAL > 0)) return text
+    if (this.lineCount === 0 || text === '' || (text.length < 3 && nth % SHORT_TEXT_INTERVAL > 0))
+      return text
     const offset = (nth * 7919) % (text.length + 1)
     const log = Array.from({ length: this.lineCount }, (_, index) => logLine(nth + index))
     return `${text.slice(0, offset)}${nth === 0 ? PANIC : ''}${log.join('')}${text.slice(offset)}`

@@ -27,13 +27,17 @@ export class Program {
     readonly prompts: Prompts,
   ) {}
 
-  /** Connects at the first use. Without an ID, uses the default or the only cluster. @throws {PlainOutput} */
+  /**
+   * Connects at the first use. Without an ID, uses the default or the only cluster. @throws
+   * {PlainOutput}
+   */
   async connect(id = this.defaultClusterId): Promise<ClusterConnection> {
     if (id === undefined && this.clusters.length > 1) throw fatal(TEXTS.severalClusters)
     const cluster = this.clusters.find(({ clusterId }) => id === undefined || clusterId === id)
     if (!cluster) throw fatal(ASSUMED.unknownCluster(id ?? ''))
     const connection =
-      this.#connections.get(cluster) ?? (await ClusterConnection.open(this.host, cluster, this.settings))
+      this.#connections.get(cluster) ??
+      (await ClusterConnection.open(this.host, cluster, this.settings))
     this.#connections.set(cluster, connection)
     return connection
   }
@@ -41,12 +45,16 @@ export class Program {
   /** For a command that needs no login. */
   async connectToRead(id: string | undefined): Promise<ClusterConnection> {
     const cluster = await this.connect(id)
-    if (this.logins.source && this.settings.cliReadingLogsIn) await cluster.logIn(this.logins.source)
+    if (this.logins.source && this.settings.cliReadingLogsIn)
+      await cluster.logIn(this.logins.source)
     return cluster
   }
 
   /** @throws {CommandFailed} if no user is logged in */
-  async connectLoggedIn(id: string | undefined, side: keyof Program['logins'] = 'source'): Promise<ClusterConnection> {
+  async connectLoggedIn(
+    id: string | undefined,
+    side: keyof Program['logins'] = 'source',
+  ): Promise<ClusterConnection> {
     const cluster = await this.connect(id)
     const login = this.logins[side]
     if (login) await cluster.logIn(login)

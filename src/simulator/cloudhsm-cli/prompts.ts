@@ -32,7 +32,8 @@ export class Prompts {
 
   async newPassword(): Promise<string> {
     const password = await this.password()
-    if ((await this.password(TEXTS.confirmPassword)) !== password) throw new CommandFailed(ASSUMED.passwordsDiffer)
+    if ((await this.password(TEXTS.confirmPassword)) !== password)
+      throw new CommandFailed(ASSUMED.passwordsDiffer)
     return password
   }
 
@@ -42,7 +43,11 @@ export class Prompts {
 
   #input(): Terminal {
     const tty = this.stream === 'terminal' ? this.#openTty() : undefined
-    this.#terminal ??= new Terminal(this.host, undefined, this.host.stdin.isTTY ? undefined : tty?.input)
+    this.#terminal ??= new Terminal(
+      this.host,
+      undefined,
+      this.host.stdin.isTTY ? undefined : tty?.input,
+    )
     return this.#terminal
   }
 

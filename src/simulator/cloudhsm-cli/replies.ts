@@ -24,7 +24,8 @@ const MESSAGES = new Map<number, string>([
   [STATUS.passwordLength.code, ASSUMED.passwordLength],
 ])
 
-export const failureFor = ({ code, text }: HsmStatus): CommandFailed => new CommandFailed(MESSAGES.get(code) ?? text)
+export const failureFor = ({ code, text }: HsmStatus): CommandFailed =>
+  new CommandFailed(MESSAGES.get(code) ?? text)
 
 export const refusalsIn = (replies: readonly HsmReply[]): HsmStatus[] =>
   replies.flatMap((reply) => (reply.ok ? [] : [reply.status]))
@@ -35,12 +36,15 @@ export const successesIn = <T>(replies: readonly HsmReply<T>[]): T[] =>
 /** The status, if every HSM refused with the same one. */
 export const commonRefusal = (replies: readonly HsmReply[]): HsmStatus | undefined => {
   const [first] = refusalsIn(replies)
-  return replies.every((reply) => !reply.ok && reply.status.code === first?.code) ? first : undefined
+  return replies.every((reply) => !reply.ok && reply.status.code === first?.code)
+    ? first
+    : undefined
 }
 
 /** A read fails if any HSM is busy, because the others alone don't describe the cluster. */
 export const checkNotBusy = (replies: readonly HsmReply[]): void => {
-  if (refusalsIn(replies).some(({ code }) => code === STATUS.busy.code)) throw new CommandFailed(TEXTS.busy)
+  if (refusalsIn(replies).some(({ code }) => code === STATUS.busy.code))
+    throw new CommandFailed(TEXTS.busy)
 }
 
 /**

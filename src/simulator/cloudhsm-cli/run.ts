@@ -12,10 +12,13 @@ import { Prompts } from './prompts.js'
 import { ASSUMED } from './texts.js'
 
 /**
- * The program `cloudhsm-cli`. Its wrapper passes the settings file before the real program's arguments.
- * It imports only Node's own modules, so that it starts quickly.
+ * The program `cloudhsm-cli`. Its wrapper passes the settings file before the real program's
+ * arguments. It imports only Node's own modules, so that it starts quickly.
  */
-export const run = async (host: Host, [settingsPath = '', ...args]: readonly string[]): Promise<void> => {
+export const run = async (
+  host: Host,
+  [settingsPath = '', ...args]: readonly string[],
+): Promise<void> => {
   const settings = readSettings(settingsPath, host)
   try {
     const { command, values } = parseCommand(args, SHELL_COMMANDS, settings)
@@ -45,7 +48,12 @@ const runInteractive = async (host: Host, settings: Settings, values: Values): P
   const noise = new LogNoise(settings.cliLogNoise)
   const addNoise = (text: string): string => noise.insertInto(text)
   const terminal = new Terminal(host, addNoise)
-  const program = new Program(host, settings, clusters, new Prompts(host, settings.cliPromptStream, terminal, addNoise))
+  const program = new Program(
+    host,
+    settings,
+    clusters,
+    new Prompts(host, settings.cliPromptStream, terminal, addNoise),
+  )
   program.defaultClusterId = values['cluster-id']
   await program.connect()
   while (!program.hasQuit) {
@@ -81,10 +89,16 @@ const runLine = async (program: Program, terminal: Terminal, line: string): Prom
   }
 }
 
-const runSingleCommand = async (host: Host, settings: Settings, values: Values, command: Command): Promise<number> => {
+const runSingleCommand = async (
+  host: Host,
+  settings: Settings,
+  values: Values,
+  command: Command,
+): Promise<number> => {
   const clusters = clustersFor(values, settings)
   const program = new Program(host, settings, clusters, new Prompts(host, settings.cliPromptStream))
-  if (settings.cliLogNoise > 0) host.stderr.write(new LogNoise(settings.cliLogNoise).insertInto('\n'))
+  if (settings.cliLogNoise > 0)
+    host.stderr.write(new LogNoise(settings.cliLogNoise).insertInto('\n'))
   const { errorCode, json } = await toResponse(settings, () => {
     if (!command.name.startsWith('login')) {
       program.logins = { source: readLogin(host, ''), destination: readLogin(host, 'DESTINATION_') }
@@ -102,7 +116,8 @@ const readLogin = ({ env }: Host, prefix: string): Login | undefined => {
   if (role === undefined && pin === undefined) return undefined
   if (!isRole(role)) throw new CommandFailed(ASSUMED.wrongRoleVariable(roleName))
   const [, username, password] = /^([^:]+):([^:]*)$/.exec(pin ?? '') ?? []
-  if (username === undefined || password === undefined) throw new CommandFailed(ASSUMED.wrongPinVariable(pinName))
+  if (username === undefined || password === undefined)
+    throw new CommandFailed(ASSUMED.wrongPinVariable(pinName))
   return { role, username, password }
 }
 

@@ -1,6 +1,6 @@
 /**
- * Texts of CloudHSM CLI that have a source: the AWS CloudHSM User Guide (`cloudhsm_cli-*`, `troubleshoot-sdk5-*`) or
- * published output of hsm2m.medium.
+ * Texts of CloudHSM CLI that have a source: the AWS CloudHSM User Guide (`cloudhsm_cli-*`,
+ * `troubleshoot-sdk5-*`) or published output of hsm2m.medium.
  */
 export const TEXTS = {
   prompt: 'aws-cloudhsm > ',
@@ -70,7 +70,8 @@ export const ASSUMED = {
   notANumber: (text: string): string => `'${text}' is not a number`,
   noSuchKey: 'No key matches the filter',
   /** Its last three words have a source. */
-  severalKeys: (count: number): string => `${count} keys match the filter. Refine selection criteria`,
+  severalKeys: (count: number): string =>
+    `${count} keys match the filter. Refine selection criteria`,
   dataNeeded: 'Provide --data, or a readable file in --data-path',
   notSimulated: 'This command is not available in the simulator',
 } as const

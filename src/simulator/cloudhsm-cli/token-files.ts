@@ -11,7 +11,11 @@ import { ASSUMED, TEXTS } from './texts.js'
 
 interface QuorumFile {
   readonly approval_data?: string
-  readonly signatures?: readonly { readonly username: string; readonly role: string; readonly signature: string }[]
+  readonly signatures?: readonly {
+    readonly username: string
+    readonly role: string
+    readonly signature: string
+  }[]
 }
 
 interface MfaFile {
@@ -36,16 +40,37 @@ const writeTokenFile = ({ host }: Program, path: string, content: object): void 
 }
 
 /** @param records one from each HSM, in base64 */
-export const writeQuorumFile = (program: Program, path: string, service: string, records: readonly string[]): void => {
+export const writeQuorumFile = (
+  program: Program,
+  path: string,
+  service: string,
+  records: readonly string[],
+): void => {
   const data = Buffer.concat(records.map((record) => Buffer.from(record, 'base64')))
   const token = hash('sha256', data, 'base64')
-  writeTokenFile(program, path, { service, approval_data: data.toString('base64'), token, signatures: [] })
+  writeTokenFile(program, path, {
+    service,
+    approval_data: data.toString('base64'),
+    token,
+    signatures: [],
+  })
 }
 
-/** Sends the signatures in the file of `--approval`, if there is one. @throws {CommandFailed} if all HSMs refuse */
-export const submitApproval = async (program: Program, cluster: ClusterConnection, path?: string): Promise<void> => {
+/**
+ * Sends the signatures in the file of `--approval`, if there is one. @throws {CommandFailed} if all
+ * HSMs refuse
+ */
+export const submitApproval = async (
+  program: Program,
+  cluster: ClusterConnection,
+  path?: string,
+): Promise<void> => {
   if (path === undefined) return
-  const { approval_data: data = '', signatures = [] } = readFile<QuorumFile>(program, path, JSON.parse)
+  const { approval_data: data = '', signatures = [] } = readFile<QuorumFile>(
+    program,
+    path,
+    JSON.parse,
+  )
   const approvals = signatures.map(({ username, role, signature }) => {
     if (!isRole(role)) throw new CommandFailed(ASSUMED.tokenUnreadable(path))
     return { type: ROLE_TYPES[role][0], name: username, signature }
@@ -57,7 +82,11 @@ export const submitApproval = async (program: Program, cluster: ClusterConnectio
 }
 
 /** Writes a digest for each HSM, asks for the signed file, and returns a signature for each HSM. */
-export const askMfaSignatures = async (program: Program, cluster: ClusterConnection, path: string) => {
+export const askMfaSignatures = async (
+  program: Program,
+  cluster: ClusterConnection,
+  path: string,
+) => {
   const replies = await cluster.send<{ digest: string }>({ op: 'challenge' })
   checkNotBusy(replies)
   if (refusalsIn(replies).length > 0) throw new CommandFailed(TEXTS.disconnected)

@@ -51,7 +51,9 @@ export class Program {
   }
 
   printSuccess(command: string, server: Server): void {
-    this.print(this.selected ? `${command} success\n` : `${command} success on server ${server.name}\n`)
+    this.print(
+      this.selected ? `${command} success\n` : `${command} success on server ${server.name}\n`,
+    )
   }
 
   printFailure(command: string, server: Server, { status }: Refusal, namesServer = true): void {

@@ -17,7 +17,11 @@ export const confirm = async (program: Program): Promise<boolean> => {
 }
 
 /** Shows a menu until one of its letters is typed. @returns null if the input ends */
-export const choose = async ({ terminal }: Program, menu: string, letters: string): Promise<string | null> => {
+export const choose = async (
+  { terminal }: Program,
+  menu: string,
+  letters: string,
+): Promise<string | null> => {
   for (;;) {
     const answer = (await terminal.ask(menu))?.trim().toUpperCase() ?? null
     if (answer === null || [...letters].includes(answer)) return answer
@@ -25,7 +29,10 @@ export const choose = async ({ terminal }: Program, menu: string, letters: strin
 }
 
 /** @returns null if the two entries differ or the input ends */
-export const readNewPassword = async (program: Program, argument: string): Promise<string | null> => {
+export const readNewPassword = async (
+  program: Program,
+  argument: string,
+): Promise<string | null> => {
   if (argument !== HIDDEN_PASSWORD) return argument
   const first = await program.terminal.askHidden(TEXTS.enterNewPassword)
   const second = await program.terminal.askHidden(TEXTS.reenterNewPassword)
@@ -51,7 +58,10 @@ interface MfaSignatures {
  * Handles `-2fa PATH`: writes a digest for each server, asks for the signed file, and reads it.
  * @returns undefined without `-2fa`, and null if it fails
  */
-export const askMfa = async (program: Program, args: readonly string[]): Promise<MfaSignatures | null | undefined> => {
+export const askMfa = async (
+  program: Program,
+  args: readonly string[],
+): Promise<MfaSignatures | null | undefined> => {
   if (!args.includes('-2fa')) return undefined
   const path = args[args.indexOf('-2fa') + 1] ?? ''
   const digests: [Server, string][] = []
@@ -59,15 +69,26 @@ export const askMfa = async (program: Program, args: readonly string[]): Promise
     const reply = await server.send<{ digest: string }>({ op: 'challenge' })
     if (reply.ok) digests.push([server, reply.digest])
   }
-  const unsigned = digests.map(([{ hsmId }, digest]) => ({ HsmId: hsmId, Digest: digest, Signature: '' }))
-  writeHostFile(program.host, path, JSON.stringify({ Version: '1.0', PublicKey: '', Data: unsigned }, null, 2))
+  const unsigned = digests.map(([{ hsmId }, digest]) => ({
+    HsmId: hsmId,
+    Digest: digest,
+    Signature: '',
+  }))
+  writeHostFile(
+    program.host,
+    path,
+    JSON.stringify({ Version: '1.0', PublicKey: '', Data: unsigned }, null, 2),
+  )
   program.print(TEXTS.authenticationData(path))
   const answer = await program.terminal.ask(TEXTS.enterFilename)
   if (answer === null) return null
   const signedPath = answer.trim() || path
   try {
-    const { PublicKey = '', Data = [] }: MfaFile = JSON.parse(readHostFile(program.host, signedPath).toString())
-    const signatureOf = (digest: string): string => Data.find(({ Digest }) => Digest === digest)?.Signature ?? ''
+    const { PublicKey = '', Data = [] }: MfaFile = JSON.parse(
+      readHostFile(program.host, signedPath).toString(),
+    )
+    const signatureOf = (digest: string): string =>
+      Data.find(({ Digest }) => Digest === digest)?.Signature ?? ''
     return {
       publicKey: PublicKey,
       signatures: new Map(digests.map(([server, digest]) => [server, signatureOf(digest)])),

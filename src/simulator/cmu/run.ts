@@ -9,10 +9,14 @@ import { connectServers, readServers } from './servers.js'
 import { ASSUMED, prompt } from './texts.js'
 
 /**
- * The program `cloudhsm_mgmt_util`. Its wrapper passes the settings file before the real program's argument.
- * It imports only Node's own modules, so that it starts quickly. Its exit codes are assumed.
+ * The program `cloudhsm_mgmt_util`. Its wrapper passes the settings file before the real program's
+ * argument. It imports only Node's own modules, so that it starts quickly. Its exit codes are
+ * assumed.
  */
-export const run = async (host: Host, [settingsPath = '', configPath, ...extra]: readonly string[]): Promise<void> => {
+export const run = async (
+  host: Host,
+  [settingsPath = '', configPath, ...extra]: readonly string[],
+): Promise<void> => {
   const terminal = new Terminal(host)
   const settings = JSON.parse(readFileSync(settingsPath, 'utf8')) as Switches
   const servers =
@@ -34,7 +38,11 @@ export const run = async (host: Host, [settingsPath = '', configPath, ...extra]:
   flushAndExit(host, 0)
 }
 
-const runCommand = async (program: Program, word: string, args: readonly string[]): Promise<void> => {
+const runCommand = async (
+  program: Program,
+  word: string,
+  args: readonly string[],
+): Promise<void> => {
   const matches = findCommands(word)
   const names = matches.map(({ name }) => name)
   const [command] = matches
@@ -44,6 +52,7 @@ const runCommand = async (program: Program, word: string, args: readonly string[
   if (!command.run) return program.printError(ASSUMED.notSimulated(name))
   if (mode && mode !== (program.selected ? 'server' : 'global'))
     return program.printError(ASSUMED.wrongMode(name, mode))
-  if (args.length < min || args.length > max) return program.printError(ASSUMED.usage(syntaxOf(command)))
+  if (args.length < min || args.length > max)
+    return program.printError(ASSUMED.usage(syntaxOf(command)))
   await command.run(program, args)
 }

@@ -42,7 +42,8 @@ export class Server {
 
   /** A lost connection becomes a refusal. */
   async send<T = object>(request: HsmRequest): Promise<HsmReply<T>> {
-    if (this.connection && this.isLimited && !['list', 'e2e'].includes(request.op)) return refused(STATUS.limited)
+    if (this.connection && this.isLimited && !['list', 'e2e'].includes(request.op))
+      return refused(STATUS.limited)
     const reply = await this.connection?.request<T>(request)
     return reply ?? refused({ code: LOST_CODE, text: ASSUMED.connectionLost(this.name) })
   }
@@ -58,22 +59,31 @@ export const readServers = (path: string): readonly Server[] | string => {
     if (!Array.isArray(servers) || servers.length === 0) throw new SyntaxError('no servers')
     return servers.flatMap(parseEntry).map((config, id) => new Server(id, config))
   } catch (error) {
-    return error instanceof SyntaxError ? ASSUMED.configMalformed(path, error.message) : ASSUMED.configMissing(path)
+    return error instanceof SyntaxError
+      ? ASSUMED.configMalformed(path, error.message)
+      : ASSUMED.configMissing(path)
   }
 }
 
 const parseEntry = (entry: Record<string, unknown> | null, index: number): ServerConfig[] => {
   const { e2e_encryption: e2e, enable, hostname, name, port } = entry ?? {}
   if (enable === 'no') return []
-  if (typeof hostname !== 'string' || hostname === '') throw new SyntaxError(`servers[${index}]: no hostname`)
+  if (typeof hostname !== 'string' || hostname === '')
+    throw new SyntaxError(`servers[${index}]: no hostname`)
   if (typeof port !== 'number') throw new SyntaxError(`servers[${index}]: no port`)
   const ownerPath = (e2e as { owner_cert_path?: unknown } | undefined)?.owner_cert_path
   const label = typeof name === 'string' && name !== '' ? name : hostname
-  return [{ hostname, label, port, ownerCertificate: typeof ownerPath === 'string' ? ownerPath : '' }]
+  return [
+    { hostname, label, port, ownerCertificate: typeof ownerPath === 'string' ? ownerPath : '' },
+  ]
 }
 
 /** Connects in the order of the config. @returns false if a failure ends the utility */
-export const connectServers = async (host: Host, settings: Switches, servers: readonly Server[]): Promise<boolean> => {
+export const connectServers = async (
+  host: Host,
+  settings: Switches,
+  servers: readonly Server[],
+): Promise<boolean> => {
   const print = (text: string) => host.stdout.write(text)
   const printError = (text: string) => print(errorText(settings, text))
   print(`${settings.ignoringE2eLine ? TEXTS.ignoringE2e : ''}${TEXTS.banner}`)
@@ -82,7 +92,9 @@ export const connectServers = async (host: Host, settings: Switches, servers: re
     print(`Connecting to server '${label}': hostname '${hostname}', port ${port}...\n`)
     const connection = await connect(host, server.config, settings.connectTimeoutMs)
     if (typeof connection === 'string') {
-      printError(`Connection to server ${hostname}(${hostname}) on port ${port} failed:${connection}\n`)
+      printError(
+        `Connection to server ${hostname}(${hostname}) on port ${port} failed:${connection}\n`,
+      )
       if (!settings.unreachableEndsUtility) continue
       printError(TEXTS.oneServerFailed)
       return false
@@ -100,9 +112,14 @@ export const connectServers = async (host: Host, settings: Switches, servers: re
 }
 
 /** CMU can't connect to an hsm2m.medium on any port. */
-const connect = async (host: Host, address: HsmAddress, timeoutMs: number): Promise<HsmConnection | string> => {
+const connect = async (
+  host: Host,
+  address: HsmAddress,
+  timeoutMs: number,
+): Promise<HsmConnection | string> => {
   const connection = await HsmConnection.open(host, address, timeoutMs)
-  if (typeof connection === 'string' || connection.hello.hsmType !== 'hsm2m.medium') return connection
+  if (typeof connection === 'string' || connection.hello.hsmType !== 'hsm2m.medium')
+    return connection
   connection.close()
   return ASSUMED.unsupportedHsmType
 }

@@ -1,10 +1,15 @@
 import type { Switches } from '../switches.js'
 
-// `server` is an ID with a label, for example `0(10.0.2.9)`. The reasons that an HSM gives are in `hsm/status.ts`.
+// `server` is an ID with a label, for example `0(10.0.2.9)`. The reasons that an HSM gives are in
+// `hsm/status.ts`.
 
-/** Texts of CMU that have a source: the AWS CloudHSM User Guide (`cloudhsm_mgmt_util-*`) or public transcripts. */
+/**
+ * Texts of CMU that have a source: the AWS CloudHSM User Guide (`cloudhsm_mgmt_util-*`) or public
+ * transcripts.
+ */
 export const TEXTS = {
-  banner: 'Connecting to the server(s), it may take time\ndepending on the server(s) load, please wait...\n\n',
+  banner:
+    'Connecting to the server(s), it may take time\ndepending on the server(s) load, please wait...\n\n',
   ignoringE2e: 'Ignoring E2E enable flag in the configuration file\n',
   e2eEnabled: (server: string): string => `E2E enabled on server ${server}\n`,
   oneServerFailed: 'Connection to one of servers failed, exiting...\n',
@@ -52,7 +57,10 @@ export const caution = ({ cautionBlankLine, cautionWording }: Switches): string 
 
 /** @param serverId undefined in global mode */
 export const prompt = ({ promptStyle }: Switches, serverId: number | undefined): string => {
-  const name = serverId === undefined ? 'aws-cloudhsm' : `server${promptStyle === 'compact' ? '' : ' '}${serverId}`
+  const name =
+    serverId === undefined
+      ? 'aws-cloudhsm'
+      : `server${promptStyle === 'compact' ? '' : ' '}${serverId}`
   return name + { compact: '>', spaced: '> ', wide: ' >' }[promptStyle]
 }
 
@@ -63,20 +71,26 @@ export const ASSUMED = {
   configMalformed: (path: string, reason: string): string =>
     `Failed to parse the configuration file ${path}: ${reason}\n`,
   unsupportedHsmType: 'Connection reset by peer',
-  unknownCommand: (word: string): string => `${word}: command not found, type 'help' for the list of commands\n`,
+  unknownCommand: (word: string): string =>
+    `${word}: command not found, type 'help' for the list of commands\n`,
   ambiguousCommand: (word: string, names: readonly string[]): string =>
     `${word}: ambiguous command, could be ${names.join(', ')}\n`,
-  notSimulated: (name: string): string => `${name}: this command is not available in the simulator\n`,
-  wrongMode: (name: string, mode: string): string => `${name}: command is available only in ${mode} mode\n`,
+  notSimulated: (name: string): string =>
+    `${name}: this command is not available in the simulator\n`,
+  wrongMode: (name: string, mode: string): string =>
+    `${name}: command is available only in ${mode} mode\n`,
   unknownServer: (id: string): string => `Invalid server number ${id}\n`,
-  failedOnServer: (command: string, server: string): string => `${command} failed on server ${server}\n`,
+  failedOnServer: (command: string, server: string): string =>
+    `${command} failed on server ${server}\n`,
   unreadable: (path: string, reason: string): string => `Failed to read ${path}: ${reason}\n`,
   passwordsDiffer: 'Passwords do not match\n',
   connectionLost: (server: string): string => `Connection to server ${server} is lost`,
-  infoFailed: (server: string, reason: string): string => `getHSMInfo failed on server ${server}: ${reason}\n`,
+  infoFailed: (server: string, reason: string): string =>
+    `getHSMInfo failed on server ${server}: ${reason}\n`,
   syncFailed: 'syncUser failed\n',
   invalidUserId: 'Invalid user ID\n',
   notLoggedIn: 'Not logged in',
   rolledBack: (server: string): string => `rolled back on server ${server}\n`,
-  rollBackFailed: (server: string, reason: string): string => `roll back failed on server ${server}: ${reason}\n`,
+  rollBackFailed: (server: string, reason: string): string =>
+    `roll back failed on server ${server}: ${reason}\n`,
 } as const

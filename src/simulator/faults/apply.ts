@@ -11,7 +11,10 @@ import { numberOption, parseUser } from './options.js'
  * Turns a fault on or off, and resolves once that is in effect.
  * @throws {SimulatorError} for an invalid option, or an unknown HSM, cluster, Region or user
  */
-export const applyFault = async (simulator: Simulator, request: FaultRequest): Promise<FaultReport> => {
+export const applyFault = async (
+  simulator: Simulator,
+  request: FaultRequest,
+): Promise<FaultReport> => {
   const { kind, off } = request
   const apply = { hsm: applyToHsms, cluster: applyToClusters, aws: applyToAws }[FAULTS[kind].target]
   const affected = await apply(simulator, request)
@@ -29,7 +32,9 @@ const applyToHsms: Apply = async (simulator, request) => {
       throw new SimulatorError('USER_NOT_FOUND', `none of the HSMs has the user ${options.user}`)
     }
   }
-  await Promise.all(servers.map((server) => HSM_FAULTS[kind as FaultOf<'hsm'>](server, options, !off)))
+  await Promise.all(
+    servers.map((server) => HSM_FAULTS[kind as FaultOf<'hsm'>](server, options, !off)),
+  )
   return servers
 }
 
@@ -37,7 +42,9 @@ const applyToClusters: Apply = async (simulator, request) => {
   const toggle = CLUSTER_FAULTS[request.kind as FaultOf<'cluster'>]
   const clusters = selectClusters(simulator, request)
   return (
-    await Promise.all(clusters.map((cluster) => toggle(simulator, cluster, request.options, !request.off)))
+    await Promise.all(
+      clusters.map((cluster) => toggle(simulator, cluster, request.options, !request.off)),
+    )
   ).flat()
 }
 
@@ -61,7 +68,8 @@ const selectHsms = (simulator: Simulator, request: FaultRequest): readonly HsmSe
   checkNames('HSM', request.hsms, simulator.servers.flatMap(idsOf))
   const clusters = selectClusters(simulator, request)
   return simulator.servers.filter(
-    (server) => clusters.includes(server.cluster) || idsOf(server).some((id) => request.hsms.includes(id)),
+    (server) =>
+      clusters.includes(server.cluster) || idsOf(server).some((id) => request.hsms.includes(id)),
   )
 }
 
@@ -71,14 +79,25 @@ const selectClusters = ({ fleet }: Simulator, request: FaultRequest): readonly F
   checkNames('cluster', clusters, clusterIds)
   checkNames('Region', regions, regionsOf(fleet.clusters))
   if (isEverywhere(request)) return fleet.clusters
-  return fleet.clusters.filter(({ clusterId, region }) => clusters.includes(clusterId) || regions.includes(region))
+  return fleet.clusters.filter(
+    ({ clusterId, region }) => clusters.includes(clusterId) || regions.includes(region),
+  )
 }
 
-const regionsOf = (clusters: readonly FleetCluster[]): string[] => clusters.map(({ region }) => region)
+const regionsOf = (clusters: readonly FleetCluster[]): string[] =>
+  clusters.map(({ region }) => region)
 
-const checkNames = (noun: 'HSM' | 'cluster' | 'Region', names: readonly string[], known: readonly string[]): void => {
+const checkNames = (
+  noun: 'HSM' | 'cluster' | 'Region',
+  names: readonly string[],
+  known: readonly string[],
+): void => {
   const name = names.find((name) => !known.includes(name))
   if (name === undefined) return
   const suggestions = suggestNames(name, [...new Set(known)])
-  throw new SimulatorError(`${noun.toUpperCase()}_NOT_FOUND`, `no ${noun} ${name} in this fleet`, suggestions)
+  throw new SimulatorError(
+    `${noun.toUpperCase()}_NOT_FOUND`,
+    `no ${noun} ${name} in this fleet`,
+    suggestions,
+  )
 }

@@ -2,7 +2,10 @@ import type { FaultFlag, FaultOptions } from './options.js'
 
 export interface FaultDefinition {
   readonly target: 'hsm' | 'cluster' | 'aws'
-  /** Whether `--hsm`, `--cluster` or `--region` is required or not accepted. By default, they are optional. */
+  /**
+   * Whether `--hsm`, `--cluster` or `--region` is required or not accepted. By default, they are
+   * optional.
+   */
   readonly scope?: 'required' | 'global'
   readonly required?: readonly FaultFlag[]
   readonly optional?: readonly FaultFlag[]
@@ -21,29 +24,85 @@ export const FAULTS = {
   slow: { ...hsm, summary: 'Delay every operation', required: ['ms'] },
   busy: { ...hsm, summary: 'Throttle requests', optional: ['times'] },
   limited: { ...hsm, summary: 'Enter limited commands mode (no end-to-end encryption)' },
-  'refuse-login': { ...hsm, summary: 'Reject correct passwords', optional: ['user', 'nth', 'from', 'counted'] },
-  refuse: { ...hsm, summary: 'Fail an operation', required: ['operation'], optional: ['nth', 'user'] },
-  drop: { ...hsm, summary: 'Drop the connection during an operation', optional: [...CALL_FLAGS, 'executes'] },
+  'refuse-login': {
+    ...hsm,
+    summary: 'Reject correct passwords',
+    optional: ['user', 'nth', 'from', 'counted'],
+  },
+  refuse: {
+    ...hsm,
+    summary: 'Fail an operation',
+    required: ['operation'],
+    optional: ['nth', 'user'],
+  },
+  drop: {
+    ...hsm,
+    summary: 'Drop the connection during an operation',
+    optional: [...CALL_FLAGS, 'executes'],
+  },
   'die-after': { ...hsm, summary: 'Complete an operation but never respond', optional: CALL_FLAGS },
-  late: { ...hsm, summary: 'Complete an operation after the client disconnects', optional: [...CALL_FLAGS, 'ms'] },
+  late: {
+    ...hsm,
+    summary: 'Complete an operation after the client disconnects',
+    optional: [...CALL_FLAGS, 'ms'],
+  },
   'logged-in': { ...hsm, summary: "Open an application's session for a user", required: ['user'] },
-  'stale-clients': { ...hsm, summary: 'Let applications lock a user with its old password', required: ['user'] },
+  'stale-clients': {
+    ...hsm,
+    summary: 'Let applications lock a user with its old password',
+    required: ['user'],
+  },
   'missing-user': { ...hsm, summary: 'Remove a user; --off restores it', required: ['user'] },
-  failures: { ...hsm, summary: "Set a user's failed logins; the lockout limit locks it", required: ['user', 'count'] },
-  'set-password': { ...hsm, summary: 'Change a password; --off restores it', required: ['user', 'password'] },
+  failures: {
+    ...hsm,
+    summary: "Set a user's failed logins; the lockout limit locks it",
+    required: ['user', 'count'],
+  },
+  'set-password': {
+    ...hsm,
+    summary: 'Change a password; --off restores it',
+    required: ['user', 'password'],
+  },
   'sync-refuse': { ...hsm, summary: 'Refuse to replicate a user that exists' },
-  'wrong-masking-key': { ...hsm, summary: 'Reject users from clones, as an unrelated cluster does' },
+  'wrong-masking-key': {
+    ...hsm,
+    summary: 'Reject users from clones, as an unrelated cluster does',
+  },
   full: { ...hsm, summary: 'Have no room for another user' },
-  quorum: { ...hsm, summary: 'Require approvals for user management (default: 2)', optional: ['count'] },
-  'tokens-expire': { ...hsm, summary: 'Expire quorum tokens now, and new ones after --ms', optional: ['ms'] },
-  'left-token': { ...hsm, summary: "Add a quorum token from an admin's earlier login", required: ['user'] },
+  quorum: {
+    ...hsm,
+    summary: 'Require approvals for user management (default: 2)',
+    optional: ['count'],
+  },
+  'tokens-expire': {
+    ...hsm,
+    summary: 'Expire quorum tokens now, and new ones after --ms',
+    optional: ['ms'],
+  },
+  'left-token': {
+    ...hsm,
+    summary: "Add a quorum token from an admin's earlier login",
+    required: ['user'],
+  },
   'other-key': { ...hsm, summary: "Reject a user's signatures", required: ['user'] },
-  degraded: { ...hsm, summary: 'Make AWS report the HSM as DEGRADED, or as --state', optional: ['state'] },
-  replaced: { ...hsm, summary: 'Put another HSM at the same address', optional: ['aws-too', 'users'] },
+  degraded: {
+    ...hsm,
+    summary: 'Make AWS report the HSM as DEGRADED, or as --state',
+    optional: ['state'],
+  },
+  replaced: {
+    ...hsm,
+    summary: 'Put another HSM at the same address',
+    optional: ['aws-too', 'users'],
+  },
 
   added: { ...cluster, summary: 'Add an HSM', optional: ['users'] },
   joining: { ...cluster, summary: 'Start to add an HSM with the current users; --off ends it' },
-  'cluster-state': { ...cluster, summary: 'Make AWS report another cluster state', required: ['state'] },
+  'cluster-state': {
+    ...cluster,
+    summary: 'Make AWS report another cluster state',
+    required: ['state'],
+  },
   'limited-write': { ...cluster, summary: 'Refuse changes to users, as during a migration' },
   partial: {
     ...cluster,
@@ -51,7 +110,11 @@ export const FAULTS = {
     required: ['operation', 'count'],
     optional: ['nth'],
   },
-  'backed-up': { ...cluster, summary: 'Create a backup dated --ms from now', optional: ['copy-to', 'ms'] },
+  'backed-up': {
+    ...cluster,
+    summary: 'Create a backup dated --ms from now',
+    optional: ['copy-to', 'ms'],
+  },
 
   throttle: { ...aws, summary: 'Throttle calls', optional: ['times'] },
   'aws-error': { ...aws, summary: 'Fail calls with an internal error', optional: ['times'] },
@@ -59,11 +122,28 @@ export const FAULTS = {
   'aws-truncated': { ...aws, summary: 'Cut responses in half', optional: ['times'] },
   'aws-reset': { ...aws, summary: 'Reset connections', optional: ['times'] },
   'aws-delay': { ...aws, summary: 'Delay every call', required: ['ms'] },
-  'expired-credentials': { ...aws, summary: 'Reject the credentials as expired', optional: ['times'] },
+  'expired-credentials': {
+    ...aws,
+    summary: 'Reject the credentials as expired',
+    optional: ['times'],
+  },
   'region-denied': { ...aws, scope: 'required', summary: 'Deny a Region by policy' },
-  'region-not-enabled': { ...aws, scope: 'required', summary: 'Reject the credentials, as a disabled Region does' },
-  'action-denied': { ...aws, summary: 'Deny one action by policy, e.g. DescribeBackups', required: ['action'] },
-  'aws-clock': { ...aws, scope: 'global', summary: "Set AWS's clock ahead, in all Regions", required: ['ms'] },
+  'region-not-enabled': {
+    ...aws,
+    scope: 'required',
+    summary: 'Reject the credentials, as a disabled Region does',
+  },
+  'action-denied': {
+    ...aws,
+    summary: 'Deny one action by policy, e.g. DescribeBackups',
+    required: ['action'],
+  },
+  'aws-clock': {
+    ...aws,
+    scope: 'global',
+    summary: "Set AWS's clock ahead, in all Regions",
+    required: ['ms'],
+  },
 } as const satisfies Record<string, FaultDefinition>
 
 export type FaultName = keyof typeof FAULTS

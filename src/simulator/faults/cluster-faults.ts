@@ -35,13 +35,17 @@ export const CLUSTER_FAULTS: Record<FaultOf<'cluster'>, Toggle> = {
     return servers
   },
   'backed-up': async (simulator, cluster, options, on) => {
-    if (on) simulator.createBackup(cluster, (numberOption(options, 'ms') ?? 0) / 1000, options['copy-to'])
+    if (on)
+      simulator.createBackup(cluster, (numberOption(options, 'ms') ?? 0) / 1000, options['copy-to'])
     else simulator.deleteCreatedBackups(cluster)
     return []
   },
   added: async (simulator, cluster, options, on) => {
     if (on) {
-      const server = await simulator.addHsm(cluster, usersOption(options) ?? simulator.fleet.switches.addedHsmUsers)
+      const server = await simulator.addHsm(
+        cluster,
+        usersOption(options) ?? simulator.fleet.switches.addedHsmUsers,
+      )
       added.add(server)
       return [server]
     }

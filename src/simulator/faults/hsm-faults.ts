@@ -5,7 +5,13 @@ import { hashPassword, keyOf, type User } from '../hsm/user.js'
 import type { ConnectionFault } from '../server/connection-faults.js'
 import type { HsmServer } from '../server/hsm-server.js'
 import type { FaultOf } from './catalog.js'
-import { type FaultOptions, numberOption, operationOption, parseUser, usersOption } from './options.js'
+import {
+  type FaultOptions,
+  numberOption,
+  operationOption,
+  parseUser,
+  usersOption,
+} from './options.js'
 
 /** Turns a fault on or off for one HSM. */
 type Toggle = (server: HsmServer, options: FaultOptions, on: boolean) => unknown
@@ -38,7 +44,10 @@ const userFault =
     if (user) toggle(server, user, options, on)
   }
 
-/** Users as they were before a fault changed them, for `--off`. The key is the fault's name and the user. */
+/**
+ * Users as they were before a fault changed them, for `--off`. The key is the fault's name and the
+ * user.
+ */
 const savedUsers = new WeakMap<HsmServer, Map<string, User>>()
 
 const savedAt = (server: HsmServer): Map<string, User> => {
@@ -58,7 +67,9 @@ export const HSM_FAULTS: Record<FaultOf<'hsm'>, Toggle> = {
   'die-after': connectionFault('die-after'),
   late: connectionFault('late'),
   busy: ({ hsm }, options, on) => {
-    hsm.conditions.busyRequests = on ? (numberOption(options, 'times') ?? Number.POSITIVE_INFINITY) : 0
+    hsm.conditions.busyRequests = on
+      ? (numberOption(options, 'times') ?? Number.POSITIVE_INFINITY)
+      : 0
   },
   full: ({ hsm }, _options, on) => {
     hsm.conditions.full = on
@@ -94,7 +105,9 @@ export const HSM_FAULTS: Record<FaultOf<'hsm'>, Toggle> = {
   'set-password': userFault((server, user, { password = '' }, on) => {
     const key = `set-password ${keyOf(user)}`
     if (on) savedAt(server).set(key, { ...user })
-    user.password = on ? hashPassword(password) : (savedAt(server).get(key)?.password ?? user.password)
+    user.password = on
+      ? hashPassword(password)
+      : (savedAt(server).get(key)?.password ?? user.password)
   }),
   'missing-user': (server, options, on) => {
     const name = parseUser(options.user)

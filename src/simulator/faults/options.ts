@@ -24,10 +24,13 @@ export const FAULT_FLAGS = {
 export type FaultFlag = keyof typeof FAULT_FLAGS
 
 export type FaultOptions = {
-  readonly [Flag in FaultFlag]?: (typeof FAULT_FLAGS)[Flag]['type'] extends 'string' ? string : boolean
+  readonly [Flag in FaultFlag]?: (typeof FAULT_FLAGS)[Flag]['type'] extends 'string'
+    ? string
+    : boolean
 }
 
-// These functions throw a usage error for an invalid value, and return null for a flag that isn't set.
+// These functions throw a usage error for an invalid value, and return null for a flag that isn't
+// set.
 
 export const numberOption = (
   options: FaultOptions,
@@ -44,7 +47,8 @@ export const numberOption = (
 export const operationOption = ({ operation }: FaultOptions): Operation | null => {
   if (operation === undefined) return null
   const known = OPERATIONS.find((name) => name === operation)
-  if (!known) throw usageError(`unknown operation "${operation}"`, ...suggestNames(operation, OPERATIONS))
+  if (!known)
+    throw usageError(`unknown operation "${operation}"`, ...suggestNames(operation, OPERATIONS))
   return known
 }
 
@@ -55,6 +59,7 @@ export const usersOption = ({ users }: FaultOptions): 'sibling' | 'original' | n
 
 export const parseUser = (text = ''): UserName => {
   const [, type, name] = /^(CO|CU|AU|PCO|PRECO):(\w{1,31})$/.exec(text) ?? []
-  if (!type || !name) throw usageError(`invalid user "${text}"`, 'Write TYPE:NAME, for example CU:app_crypto.')
+  if (!type || !name)
+    throw usageError(`invalid user "${text}"`, 'Write TYPE:NAME, for example CU:app_crypto.')
   return { type, name }
 }

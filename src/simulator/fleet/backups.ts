@@ -4,11 +4,17 @@ import { deriveId } from './ids.js'
 const HOUR_SECONDS = 3600
 
 /** All clones of a cluster come from one backup, or from its copy in their Region. */
-export const backupIdIn = (region: string, source: Pick<FleetCluster, 'clusterId' | 'region'>): string =>
-  region === source.region ? deriveId('backup', source.clusterId) : deriveId('backup', source.clusterId, region)
+export const backupIdIn = (
+  region: string,
+  source: Pick<FleetCluster, 'clusterId' | 'region'>,
+): string =>
+  region === source.region
+    ? deriveId('backup', source.clusterId)
+    : deriveId('backup', source.clusterId, region)
 
 /**
- * A cluster's backup, and a copy in each other Region that has a clone. Each is shared with its clones' accounts.
+ * A cluster's backup, and a copy in each other Region that has a clone. Each is shared with its
+ * clones' accounts.
  * @param clones `backupGone` means that the clone's backup was purged
  */
 export const backupsOf = (
@@ -18,11 +24,17 @@ export const backupsOf = (
   if (cluster.hsms.length === 0 && clones.length === 0) return []
   const { account, clusterId, hsmType, mode, region: home } = cluster
   const createdAt = cluster.createdAt + 24 * HOUR_SECONDS
-  const source = { region: home, backupId: backupIdIn(home, cluster), copiedAt: createdAt + HOUR_SECONDS }
+  const source = {
+    region: home,
+    backupId: backupIdIn(home, cluster),
+    copiedAt: createdAt + HOUR_SECONDS,
+  }
   return [...new Set([home, ...clones.map(({ region }) => region)])].flatMap((region) => {
     const local = clones.filter((clone) => clone.region === region)
     if (local.some(({ backupGone }) => backupGone)) return []
-    const sharedWith = [...new Set(local.map((clone) => clone.account))].filter((id) => id !== account)
+    const sharedWith = [...new Set(local.map((clone) => clone.account))].filter(
+      (id) => id !== account,
+    )
     const backupId = backupIdIn(region, cluster)
     const copy = region === home ? null : source
     return [{ backupId, region, account, sharedWith, clusterId, hsmType, mode, createdAt, copy }]

@@ -1,7 +1,13 @@
 import { OPERATIONS } from '../hsm/protocol.js'
 import { backupIdIn, backupsOf } from './backups.js'
 import { clusterCertificate } from './cluster-certificate.js'
-import { type Fleet, type FleetAccount, type FleetCluster, FleetError, type FleetHsm } from './fleet.js'
+import {
+  type Fleet,
+  type FleetAccount,
+  type FleetCluster,
+  FleetError,
+  type FleetHsm,
+} from './fleet.js'
 import { deriveAccessKey, deriveId } from './ids.js'
 import { mergeKeys } from './keys.js'
 import type { FileCluster, FileFamily, FileHsm, FleetFile } from './schema.js'
@@ -28,7 +34,10 @@ export const buildFleet = (file: FleetFile, folder: string): Fleet => {
   const entries = listEntries(file)
   const sources = new Map(entries.map((entry) => [entry, findSource(entry, entries)]))
   for (const entry of entries) checkNoCycle(entry, sources)
-  const built = entries.map((entry, index) => ({ entry, cluster: toCluster(file, entry, sources.get(entry), index) }))
+  const built = entries.map((entry, index) => ({
+    entry,
+    cluster: toCluster(file, entry, sources.get(entry), index),
+  }))
   const clusters = built.map(({ cluster }) => cluster)
   checkUniqueHsms(clusters)
   const clonesOf = (source: Entry) =>
@@ -68,12 +77,18 @@ const listEntries = ({ families }: FleetFile): Entry[] => {
   return entries
 }
 
-const findSource = ({ clonedFrom, family, path }: Entry, entries: readonly Entry[]): Entry | undefined => {
+const findSource = (
+  { clonedFrom, family, path }: Entry,
+  entries: readonly Entry[],
+): Entry | undefined => {
   if (clonedFrom === undefined) return undefined
   const source = entries.find(({ clusterId }) => clusterId === clonedFrom)
   if (!source) throw new FleetError(`${path}.clonedFrom`, `no cluster ${clonedFrom} in this fleet`)
   if (source.family === family) return source
-  throw new FleetError(`${path}.clonedFrom`, `${clonedFrom} is in another family, "${source.family.name}"`)
+  throw new FleetError(
+    `${path}.clonedFrom`,
+    `${clonedFrom} is in another family, "${source.family.name}"`,
+  )
 }
 
 const checkNoCycle = (start: Entry, sources: ReadonlyMap<Entry, Entry | undefined>): void => {
@@ -84,9 +99,29 @@ const checkNoCycle = (start: Entry, sources: ReadonlyMap<Entry, Entry | undefine
   }
 }
 
-const toCluster = (file: FleetFile, entry: Entry, source: Entry | undefined, index: number): FleetCluster => {
-  const { clusterId, region, family, hsmType, networkType, mode, state, quorum, cloningQuorum, tags } = entry
-  const certificates = { shown: clusterCertificate(family.name), absent: null, unreadable: 'not a certificate' }
+const toCluster = (
+  file: FleetFile,
+  entry: Entry,
+  source: Entry | undefined,
+  index: number,
+): FleetCluster => {
+  const {
+    clusterId,
+    region,
+    family,
+    hsmType,
+    networkType,
+    mode,
+    state,
+    quorum,
+    cloningQuorum,
+    tags,
+  } = entry
+  const certificates = {
+    shown: clusterCertificate(family.name),
+    absent: null,
+    unreadable: 'not a certificate',
+  }
   const hsms = listHsms(entry)
   const keyLists = [
     { path: `${entry.familyPath}.keys`, keys: family.keys },
@@ -113,7 +148,15 @@ const toCluster = (file: FleetFile, entry: Entry, source: Entry | undefined, ind
   }
 }
 
-const listHsms = ({ clusterId, family, familyPath, path, hsms, hsmType, users }: Entry): FleetHsm[] => {
+const listHsms = ({
+  clusterId,
+  family,
+  familyPath,
+  path,
+  hsms,
+  hsmType,
+  users,
+}: Entry): FleetHsm[] => {
   const lists = [
     { path: `${familyPath}.users`, users: family.users },
     { path: `${path}.users`, users },
@@ -125,12 +168,16 @@ const listHsms = ({ clusterId, family, familyPath, path, hsms, hsmType, users }:
     eniIp: hsm.eniIp ?? null,
     hsmType: hsm.hsmType ?? hsmType,
     state: hsm.state ?? 'ACTIVE',
-    users: hsm.users ? mergeUsers([...lists, { path: `${path}.hsms[${index}].users`, users: hsm.users }]) : sharedUsers,
+    users: hsm.users
+      ? mergeUsers([...lists, { path: `${path}.hsms[${index}].users`, users: hsm.users }])
+      : sharedUsers,
   }))
 }
 
 const checkUniqueHsms = (clusters: readonly FleetCluster[]): void => {
-  const values = clusters.flatMap(({ hsms }) => hsms).flatMap(({ hsmId, eniIp }) => (eniIp ? [hsmId, eniIp] : [hsmId]))
+  const values = clusters
+    .flatMap(({ hsms }) => hsms)
+    .flatMap(({ hsmId, eniIp }) => (eniIp ? [hsmId, eniIp] : [hsmId]))
   const duplicate = values.find((value, index) => values.indexOf(value) < index)
   if (duplicate) throw new FleetError('families', `${duplicate} is used by two HSMs`)
 }
@@ -138,11 +185,17 @@ const checkUniqueHsms = (clusters: readonly FleetCluster[]): void => {
 const listAccounts = ({ accounts }: FleetFile, clusters: readonly FleetCluster[]): FleetAccount[] =>
   [...new Set([...accounts, ...clusters].map(({ account }) => account))].map((account) => ({
     account,
-    accessKeyId: accounts.find((entry) => entry.account === account)?.accessKeyId ?? deriveAccessKey('AKIA', account),
+    accessKeyId:
+      accounts.find((entry) => entry.account === account)?.accessKeyId ??
+      deriveAccessKey('AKIA', account),
   }))
 
 const toLatencies = (latency: FleetFile['latencyMs']): Fleet['latencyMs'] => {
-  const byOperation: Exclude<typeof latency, number> = typeof latency === 'number' ? { default: latency } : latency
-  const entries = OPERATIONS.map((operation) => [operation, byOperation[operation] ?? byOperation['default'] ?? 0])
+  const byOperation: Exclude<typeof latency, number> =
+    typeof latency === 'number' ? { default: latency } : latency
+  const entries = OPERATIONS.map((operation) => [
+    operation,
+    byOperation[operation] ?? byOperation['default'] ?? 0,
+  ])
   return Object.fromEntries(entries)
 }

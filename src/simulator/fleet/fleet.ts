@@ -26,7 +26,9 @@ export interface FleetCluster {
   readonly hsmType: string
   /** Counted from the simulator's start. Null if the HSM type was never changed. */
   readonly hsmTypeRollbackHours: number | null
-  /** The API doesn't have the value `IPV6` yet, but its fields allow an HSM without an IPv4 address. */
+  /**
+   * The API doesn't have the value `IPV6` yet, but its fields allow an HSM without an IPv4 address.
+   */
   readonly networkType: 'IPV4' | 'DUALSTACK' | 'IPV6'
   /** Null on old clusters. */
   readonly mode: string | null
@@ -61,21 +63,27 @@ export interface FleetHsm {
   readonly users: readonly FleetUser[]
 }
 
-export interface FleetUser extends Readonly<Pick<User, 'id' | 'type' | 'name' | 'mofnPubKey' | 'mfa' | 'failures'>> {
+export interface FleetUser
+  extends Readonly<Pick<User, 'id' | 'type' | 'name' | 'mofnPubKey' | 'mfa' | 'failures'>> {
   readonly password: string | null
   /** `generate`, the path of a PEM file, or PEM text. */
   readonly quorumKey: string | null
   readonly mfaKey: string | null
 }
 
-export interface FleetBackup extends Pick<FleetCluster, 'clusterId' | 'region' | 'account' | 'hsmType' | 'mode'> {
+export interface FleetBackup
+  extends Pick<FleetCluster, 'clusterId' | 'region' | 'account' | 'hsmType' | 'mode'> {
   readonly backupId: string
   /** Account IDs. */
   readonly sharedWith: readonly string[]
   /** Seconds since 1970. A copy has the time of its source. */
   readonly createdAt: number
   /** The source, if this is a copy from another Region. */
-  readonly copy: { readonly region: string; readonly backupId: string; readonly copiedAt: number } | null
+  readonly copy: {
+    readonly region: string
+    readonly backupId: string
+    readonly copiedAt: number
+  } | null
 }
 
 /** The secret access key is never checked. */

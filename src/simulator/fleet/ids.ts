@@ -6,7 +6,8 @@ type Seed = readonly (string | number)[]
 
 const ALPHABET = '234567abcdefghijklmnopqrstuvwxyz'
 
-const digestOf = (prefix: string, seed: Seed): Buffer => hash('sha256', JSON.stringify([prefix, ...seed]), 'buffer')
+const digestOf = (prefix: string, seed: Seed): Buffer =>
+  hash('sha256', JSON.stringify([prefix, ...seed]), 'buffer')
 
 /** In CloudHSM's format: a prefix such as `hsm-`, then 11 characters without 0, 1, 8 and 9. */
 export const deriveId = (prefix: string, ...seed: Seed): string =>
@@ -18,4 +19,8 @@ export const deriveHexId = (prefix: string, ...seed: Seed): string =>
 
 /** `AKIA` marks a long-term key, and `ASIA` a temporary one. */
 export const deriveAccessKey = (prefix: 'AKIA' | 'ASIA', account: string): string =>
-  prefix + `${deriveId('', account)}${deriveId('', account, 'key')}`.replaceAll('-', '').toUpperCase().slice(0, 16)
+  prefix +
+  `${deriveId('', account)}${deriveId('', account, 'key')}`
+    .replaceAll('-', '')
+    .toUpperCase()
+    .slice(0, 16)

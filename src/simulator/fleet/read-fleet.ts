@@ -12,7 +12,8 @@ export const readFleet = (path: string): Fleet => {
   try {
     text = readText(path)
   } catch (error) {
-    const reason = error instanceof TypeError ? 'not UTF-8 or UTF-16' : (error as NodeJS.ErrnoException).code
+    const reason =
+      error instanceof TypeError ? 'not UTF-8 or UTF-16' : (error as NodeJS.ErrnoException).code
     throw new FleetError('', `can't read the fleet file (${reason})`)
   }
   return parseFleet(text, dirname(path))
@@ -35,9 +36,12 @@ export const parseFleet = (text: string, folder = '.'): Fleet => {
 
 /** For a union, the issue inside the form that almost matches is the most helpful one. */
 const innermostIssues = (issue: z.core.$ZodIssue): readonly z.core.$ZodIssue[] => {
-  const nested = issue.code === 'invalid_union' ? issue.errors.flat().filter(({ path }) => path.length > 0) : []
+  const nested =
+    issue.code === 'invalid_union' ? issue.errors.flat().filter(({ path }) => path.length > 0) : []
   if (nested.length === 0) return [issue]
-  return nested.flatMap((inner) => innermostIssues({ ...inner, path: [...issue.path, ...inner.path] }))
+  return nested.flatMap((inner) =>
+    innermostIssues({ ...inner, path: [...issue.path, ...inner.path] }),
+  )
 }
 
 const formatPath = (keys: readonly PropertyKey[]): string =>

@@ -14,7 +14,10 @@ const object = <Shape extends z.ZodRawShape>(shape: Shape) =>
   })
 
 const pattern = (regex: RegExp, expected: string) => z.string().regex(regex, `must be ${expected}`)
-const clusterId = pattern(/^cluster-[2-7a-zA-Z]{11,16}$/, '"cluster-" and 11 to 16 characters of 2-7, a-z, A-Z')
+const clusterId = pattern(
+  /^cluster-[2-7a-zA-Z]{11,16}$/,
+  '"cluster-" and 11 to 16 characters of 2-7, a-z, A-Z',
+)
 const account = pattern(/^\d{12}$/, 'an account ID of 12 digits, in quotes')
 const shortText = z.string().max(32)
 const publicKey = z.string().min(1).max(8192)
@@ -44,7 +47,10 @@ const key = object({
 })
 
 const hsm = object({
-  hsmId: pattern(/^hsm-[2-7a-zA-Z]{11,16}$/, '"hsm-" and 11 to 16 characters of 2-7, a-z, A-Z').optional(),
+  hsmId: pattern(
+    /^hsm-[2-7a-zA-Z]{11,16}$/,
+    '"hsm-" and 11 to 16 characters of 2-7, a-z, A-Z',
+  ).optional(),
   eniIp: pattern(/^127(\.(25[0-5]|2[0-4]\d|1?\d?\d)){3}$/, 'an address in 127.0.0.0/8').optional(),
   state: shortText.optional(),
   users: z.array(user).optional(),
@@ -80,14 +86,20 @@ const family = object({
   clusters: z.array(cluster).min(1),
 })
 
-const latencies = object(Object.fromEntries(['default', ...OPERATIONS].map((key) => [key, milliseconds.optional()])))
+const latencies = object(
+  Object.fromEntries(['default', ...OPERATIONS].map((key) => [key, milliseconds.optional()])),
+)
 
 export const fleetFile = object({
   version: z.literal(1, { error: 'must be 1' }),
   families: z.array(family).min(1),
-  accounts: z.array(object({ account, accessKeyId: z.string().min(16).max(128).optional() })).default([]),
+  accounts: z
+    .array(object({ account, accessKeyId: z.string().min(16).max(128).optional() }))
+    .default([]),
   latencyMs: z
-    .union([milliseconds, latencies], { error: 'must be milliseconds, or milliseconds per operation' })
+    .union([milliseconds, latencies], {
+      error: 'must be milliseconds, or milliseconds per operation',
+    })
     .default(0),
   awsDelayMs: milliseconds.default(0),
   secrets: z.array(z.string().min(1)).default([]),

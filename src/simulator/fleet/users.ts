@@ -8,12 +8,14 @@ type Entry = FileUser & { readonly path: string }
 const APPLIANCE_USER: Entry = { type: 'AU', name: 'app_user', path: '' }
 
 /**
- * The users of one HSM. Later lists override the fields of users with the same type and name. IDs follow the order
- * of first appearance, with AWS's `app_user` second, as on real HSMs.
+ * The users of one HSM. Later lists override the fields of users with the same type and name. IDs
+ * follow the order of first appearance, with AWS's `app_user` second, as on real HSMs.
  * @param lists of the family, the cluster and the HSM
  * @throws {FleetError} for a user without a password, or a duplicate name or ID
  */
-export const mergeUsers = (lists: readonly { path: string; users: readonly FileUser[] }[]): FleetUser[] => {
+export const mergeUsers = (
+  lists: readonly { path: string; users: readonly FileUser[] }[],
+): FleetUser[] => {
   const merged = new Map<string, Entry>()
   for (const list of lists) {
     const seen = new Set<string>()
@@ -40,8 +42,10 @@ const assignIds = (entries: readonly Entry[]): FleetUser[] => {
     // An absent user uses up its ID too, so that the others have the same IDs on every HSM.
     const id = user.id ?? nextId++
     if (user.absent) return []
-    if (user.password === undefined && user.type !== 'AU') throw new FleetError(path, 'needs a password')
-    if (names.has(user.name.toLowerCase())) throw new FleetError(path, `another user is already named "${user.name}"`)
+    if (user.password === undefined && user.type !== 'AU')
+      throw new FleetError(path, 'needs a password')
+    if (names.has(user.name.toLowerCase()))
+      throw new FleetError(path, `another user is already named "${user.name}"`)
     if (ids.has(id)) throw new FleetError(path, `another user already has ID ${id}`)
     names.add(user.name.toLowerCase())
     ids.add(id)

@@ -4,7 +4,15 @@ import type { LoginRequest } from './protocol.js'
 import { type HsmReply, OK, refused, STATUS } from './status.js'
 import type { TokenKey } from './token-key.js'
 import { isSignedBy, Tokens } from './tokens.js'
-import { hasPassword, isSameHash, keyOf, type PasswordHash, type Session, type User, type UserName } from './user.js'
+import {
+  hasPassword,
+  isSameHash,
+  keyOf,
+  type PasswordHash,
+  type Session,
+  type User,
+  type UserName,
+} from './user.js'
 
 export interface HsmRules extends Switches {
   /** Consecutive failed logins that lock a user. */
@@ -36,7 +44,10 @@ class Conditions {
   refusesOverwrite = false
 }
 
-/** One HSM's users, keys, sessions and logins, without a network. `requests.ts` leads to its other operations. */
+/**
+ * One HSM's users, keys, sessions and logins, without a network. `requests.ts` leads to its other
+ * operations.
+ */
 export class Hsm {
   readonly conditions = new Conditions()
   readonly tokens = new Tokens()
@@ -146,7 +157,8 @@ export class Hsm {
     if (this.rules.loginResetsFailures) user.failures = 0
     session.user = user
     const stalePassword = this.conditions.staleClients.get(keyOf(user))
-    if (stalePassword && !isSameHash(stalePassword, user.password)) this.setFailures(user, this.rules.lockoutLimit)
+    if (stalePassword && !isSameHash(stalePassword, user.password))
+      this.setFailures(user, this.rules.lockoutLimit)
     return OK
   }
 

@@ -26,7 +26,9 @@ export const handleKeyRequest = (hsm: Hsm, { user }: Session, request: KeyReques
   if (other === name) return refused(STATUS.invalidInput)
   const rest = withoutShare(key, other)
   hsm.keys.set(key.reference, rest)
-  return request.op === 'share' ? putKeys(hsm, [{ ...rest, sharedWith: [...rest.sharedWith, other] }]) : OK
+  return request.op === 'share'
+    ? putKeys(hsm, [{ ...rest, sharedWith: [...rest.sharedWith, other] }])
+    : OK
 }
 
 /** A new user with the name of a deleted one doesn't get its shares. */
@@ -48,18 +50,30 @@ const toMatcher = (condition: string): ((key: TokenKey) => boolean) => {
   return ({ reference }) => BigInt(reference) === BigInt(condition.replace('key-reference=', ''))
 }
 
-const listKeys = (hsm: Hsm, name: string, filter: readonly string[]): HsmReply<{ references: string[] }> => {
+const listKeys = (
+  hsm: Hsm,
+  name: string,
+  filter: readonly string[],
+): HsmReply<{ references: string[] }> => {
   const matchers = filter.map(toMatcher)
-  const keys = [...hsm.keys.values()].filter((key) => isVisible(key, name) && matchers.every((matches) => matches(key)))
+  const keys = [...hsm.keys.values()].filter(
+    (key) => isVisible(key, name) && matchers.every((matches) => matches(key)),
+  )
   return { ok: true, references: keys.map(({ reference }) => reference) }
 }
 
-const describeKeys = (hsm: Hsm, name: string, references: readonly string[]): HsmReply<{ keys: ListedKey[] }> => {
+const describeKeys = (
+  hsm: Hsm,
+  name: string,
+  references: readonly string[],
+): HsmReply<{ keys: ListedKey[] }> => {
   const keys = references
     .flatMap((reference) => hsm.keys.get(reference) ?? [])
     .filter((key) => isVisible(key, name))
     .map(({ privateKey: _, ...key }) =>
-      key.owner === name || hsm.rules.sharedUserSeesUsers ? key : { ...key, owner: null, sharedWith: [] },
+      key.owner === name || hsm.rules.sharedUserSeesUsers
+        ? key
+        : { ...key, owner: null, sharedWith: [] },
     )
   return { ok: true, keys }
 }
@@ -67,19 +81,26 @@ const describeKeys = (hsm: Hsm, name: string, references: readonly string[]): Hs
 const putKeys = (hsm: Hsm, keys: readonly TokenKey[]): HsmReply => {
   for (const { sharedWith } of keys) {
     if (sharedWith.length > MAX_SHARED_USERS) return refused(STATUS.tooManyShares)
-    if (sharedWith.some((name) => !hsm.find({ type: 'CU', name }))) return refused(STATUS.noSuchUser)
+    if (sharedWith.some((name) => !hsm.find({ type: 'CU', name })))
+      return refused(STATUS.noSuchUser)
   }
   for (const key of keys) hsm.keys.set(key.reference, key)
   return OK
 }
 
-/** An ECDSA signature is r and s, joined. Source: AWS CloudHSM User Guide, `cloudhsm_cli-crypto-sign-ecdsa`. */
+/**
+ * An ECDSA signature is r and s, joined. Source: AWS CloudHSM User Guide,
+ * `cloudhsm_cli-crypto-sign-ecdsa`.
+ */
 const signWith = (
   { privateKey, attributes }: TokenKey,
   { keyType, hashFunction, data }: KeyRequest & { op: 'sign' },
 ): HsmReply<{ signature: string }> => {
   if (privateKey === null || !attributes['sign'] || attributes['key-type'] !== keyType)
     return refused(STATUS.cannotSign)
-  const signature = sign(hashFunction, Buffer.from(data, 'base64'), { key: privateKey, dsaEncoding: 'ieee-p1363' })
+  const signature = sign(hashFunction, Buffer.from(data, 'base64'), {
+    key: privateKey,
+    dsaEncoding: 'ieee-p1363',
+  })
   return { ok: true, signature: signature.toString('base64') }
 }

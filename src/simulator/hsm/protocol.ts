@@ -53,7 +53,9 @@ export type KeyRequest =
   | { readonly op: 'create-keys'; readonly keys: readonly TokenKey[] }
   | { readonly op: 'delete-key'; readonly reference: string }
   | { readonly op: 'share' | 'unshare'; readonly reference: string; readonly name: string }
-  | ({ readonly op: 'sign' } & Readonly<Record<'reference' | 'keyType' | 'hashFunction' | 'data', string>>)
+  | ({ readonly op: 'sign' } & Readonly<
+      Record<'reference' | 'keyType' | 'hashFunction' | 'data', string>
+    >)
 
 export type HsmRequest =
   | KeyRequest

@@ -12,19 +12,33 @@ export const requiredApprovals = ({ conditions }: Hsm, service: number): number 
 }
 
 /** An admin can have one token per service. */
-export const createToken = (hsm: Hsm, session: Session, service: number): HsmReply<{ record: string }> => {
+export const createToken = (
+  hsm: Hsm,
+  session: Session,
+  service: number,
+): HsmReply<{ record: string }> => {
   const { user } = session
   if (!isAdmin(user)) return refused(STATUS.notPermitted)
   if (hsm.tokens.active.some((token) => token.owner === user && token.service === service)) {
     return refused(STATUS.tokenExists)
   }
   if (hsm.tokens.isFull) return refused(STATUS.tokensFull)
-  const token = hsm.tokens.create(session, user, service, hsm.conditions.tokenSeconds ?? hsm.rules.tokenSeconds)
+  const token = hsm.tokens.create(
+    session,
+    user,
+    service,
+    hsm.conditions.tokenSeconds ?? hsm.rules.tokenSeconds,
+  )
   return { ok: true, record: token.record.toString('base64') }
 }
 
 /** @param data the records of all HSMs, concatenated, in base64 */
-export const approveToken = (hsm: Hsm, session: Session, data: string, approvals: readonly Approval[]): HsmReply => {
+export const approveToken = (
+  hsm: Hsm,
+  session: Session,
+  data: string,
+  approvals: readonly Approval[],
+): HsmReply => {
   const bytes = Buffer.from(data, 'base64')
   const isInData = ({ record }: Token): boolean => {
     for (let offset = 0; offset < bytes.length; offset += RECORD_BYTES) {
@@ -37,7 +51,11 @@ export const approveToken = (hsm: Hsm, session: Session, data: string, approvals
   const digest = hash('sha256', bytes, 'buffer')
   for (const { type, name, signature } of approvals) {
     const approver = hsm.find({ type, name }) ?? hsm.find({ type: 'PCO', name })
-    if (!isAdmin(approver) || !approver.mofnPubKey || !isSignedBy(approver.quorumKey, digest, signature)) {
+    if (
+      !isAdmin(approver) ||
+      !approver.mofnPubKey ||
+      !isSignedBy(approver.quorumKey, digest, signature)
+    ) {
       return refused(STATUS.badApproval)
     }
     token.approvers.add(approver.name.toLowerCase())
@@ -62,7 +80,10 @@ export const deleteTokens = (hsm: Hsm, session: Session, scope: 'user' | 'all'):
   return OK
 }
 
-/** Runs `operation` if the session has enough approvals. Only a successful operation uses up the token. */
+/**
+ * Runs `operation` if the session has enough approvals. Only a successful operation uses up the
+ * token.
+ */
 export const withApproval = <T>(
   hsm: Hsm,
   session: Session,
@@ -71,7 +92,9 @@ export const withApproval = <T>(
 ): HsmReply<T> => {
   const required = requiredApprovals(hsm, service)
   if (required <= 1) return operation()
-  const approved = hsm.tokens.active.find((token) => token.session === session && token.service === service)
+  const approved = hsm.tokens.active.find(
+    (token) => token.session === session && token.service === service,
+  )
   if (!approved || approved.approvers.size === 0) return refused(STATUS.quorumRequired)
   if (approved.approvers.size < required) return refused(STATUS.tooFewApprovals)
   const reply = operation()

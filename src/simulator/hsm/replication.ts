@@ -19,7 +19,10 @@ export const mask = ({ maskingKey, hsmType }: Hsm, user: User): string => {
   return Buffer.concat([nonce, cipher.getAuthTag(), ciphertext]).toString('base64')
 }
 
-/** Null if the object is damaged, is from another family, or is from an hsm2m.medium while this HSM is older. */
+/**
+ * Null if the object is damaged, is from another family, or is from an hsm2m.medium while this HSM
+ * is older.
+ */
 const unmask = (hsm: Hsm, object: string): User | null => {
   const bytes = Buffer.from(object, 'base64')
   if (bytes.length < HEADER_BYTES) return null
@@ -34,7 +37,11 @@ const unmask = (hsm: Hsm, object: string): User | null => {
   }
 }
 
-export const extract = (hsm: Hsm, session: Session, userId: number): HsmReply<{ object: string }> => {
+export const extract = (
+  hsm: Hsm,
+  session: Session,
+  userId: number,
+): HsmReply<{ object: string }> => {
   if (!isAdmin(session.user)) return refused(STATUS.notPermitted)
   const user = hsm.findById(userId)
   return user ? { ok: true, object: mask(hsm, user) } : refused(STATUS.noSuchUser)
@@ -53,14 +60,16 @@ const syncUser = (hsm: Hsm, incoming: User): HsmReply => {
   const policy = hsm.conditions.refusesOverwrite ? 'refuse' : hsm.rules.syncUserExisting
   if (policy === 'ignore') return OK
   // A match by ID must not lead to two users with one name.
-  if (policy === 'refuse' || (sameNamed && sameNamed !== existing)) return refused(STATUS.alreadyCreated)
+  if (policy === 'refuse' || (sameNamed && sameNamed !== existing))
+    return refused(STATUS.alreadyCreated)
   const reply = overwrite(hsm, existing, incoming, hsm.sessionCount(existing))
   if (reply.ok) hsm.rename(existing, incoming)
   return reply
 }
 
 /**
- * The destination's half of `user replicate`. An existing user gets the password only if its other attributes match.
+ * The destination's half of `user replicate`. An existing user gets the password only if its other
+ * attributes match.
  * @param locked whether the user is locked at the source
  */
 export const replicate = (hsm: Hsm, session: Session, object: string, locked: boolean): HsmReply =>
@@ -72,7 +81,8 @@ export const replicate = (hsm: Hsm, session: Session, object: string, locked: bo
     const existing = hsm.findByName(incoming.name)
     if (!existing) return add(hsm, incoming)
     const attributes = ['type', 'locked', 'mfa', 'mofnPubKey'] as const
-    if (attributes.some((key) => existing[key] !== incoming[key])) return refused(STATUS.attributesDiffer)
+    if (attributes.some((key) => existing[key] !== incoming[key]))
+      return refused(STATUS.attributesDiffer)
     const policy = hsm.conditions.refusesOverwrite ? 'refuse' : rules.userReplicateExisting
     if (policy === 'ignore' || isSameHash(existing.password, incoming.password)) return OK
     if (policy === 'refuse') return refused(STATUS.alreadyCreated)
@@ -88,7 +98,12 @@ export const restore = (hsm: Hsm, session: Session, object: string): HsmReply =>
     return OK
   })
 
-const withUnmasked = (hsm: Hsm, session: Session, object: string, write: (user: User) => HsmReply): HsmReply => {
+const withUnmasked = (
+  hsm: Hsm,
+  session: Session,
+  object: string,
+  write: (user: User) => HsmReply,
+): HsmReply => {
   if (!isAdmin(session.user)) return refused(STATUS.notPermitted)
   const user = unmask(hsm, object)
   if (!user) return refused(STATUS.cannotUnmask)
@@ -103,7 +118,8 @@ const add = (hsm: Hsm, user: User): HsmReply => {
 }
 
 const overwrite = (hsm: Hsm, existing: User, incoming: User, otherSessions: number): HsmReply => {
-  if (hsm.rules.syncUserOntoLoggedIn === 'deny' && otherSessions > 0) return refused(STATUS.loggedInElsewhere)
+  if (hsm.rules.syncUserOntoLoggedIn === 'deny' && otherSessions > 0)
+    return refused(STATUS.loggedInElsewhere)
   const { password, mofnPubKey, mfa, quorumKey, mfaKey } = incoming
   Object.assign(existing, { password, mofnPubKey, mfa, quorumKey, mfaKey })
   if (hsm.rules.syncResetsFailures) hsm.setFailures(existing, 0)

@@ -53,6 +53,14 @@ export const handleRequest = (hsm: Hsm, session: Session, request: HsmRequest): 
   }
 }
 
-const withoutSecrets = ({ id, type, name, mofnPubKey, failures, mfa, locked }: User): ListedUser => {
+const withoutSecrets = ({
+  id,
+  type,
+  name,
+  mofnPubKey,
+  failures,
+  mfa,
+  locked,
+}: User): ListedUser => {
   return { id, type, name, mofnPubKey, failures, mfa, locked }
 }

@@ -26,9 +26,19 @@ export interface NewKey extends Pick<ListedKey, 'owner' | 'sharedWith' | 'attrib
   readonly seed: string
 }
 
-const createKey = ({ seed, attributes, ...users }: NewKey, fixed: Attributes, privateKey: string | null): TokenKey => {
+const createKey = (
+  { seed, attributes, ...users }: NewKey,
+  fixed: Attributes,
+  privateKey: string | null,
+): TokenKey => {
   const digest = hash('sha256', `${seed} ${fixed['class']}`)
-  const defaults = { id: '0x', 'check-value': `0x${digest.slice(-6)}`, token: true, private: true, sign: false }
+  const defaults = {
+    id: '0x',
+    'check-value': `0x${digest.slice(-6)}`,
+    token: true,
+    private: true,
+    sign: false,
+  }
   return {
     ...users,
     reference: `0x${digest.slice(0, 12).padStart(16, '0')}`,
@@ -37,7 +47,8 @@ const createKey = ({ seed, attributes, ...users }: NewKey, fixed: Attributes, pr
   }
 }
 
-export const aesKey = (key: NewKey): TokenKey => createKey(key, { 'key-type': 'aes', class: 'secret-key' }, null)
+export const aesKey = (key: NewKey): TokenKey =>
+  createKey(key, { 'key-type': 'aes', class: 'secret-key' }, null)
 
 export const CURVES = ['prime256v1', 'secp256r1', 'secp384r1', 'secp256k1', 'secp521r1'] as const
 
@@ -45,12 +56,23 @@ export const CURVES = ['prime256v1', 'secp256r1', 'secp384r1', 'secp256k1', 'sec
 export const generateEc = (curve: string): KeyObject =>
   generateKeyPairSync('ec', { namedCurve: curve === 'secp256r1' ? 'prime256v1' : curve }).privateKey
 
-/** @returns the public key, which needs no shares because every crypto user sees it, and the private key */
-export const keyPair = (material: KeyObject, key: NewKey, publicAttributes: Attributes): [TokenKey, TokenKey] => {
+/**
+ * @returns the public key, which needs no shares because every crypto user sees it, and the private
+ *   key
+ */
+export const keyPair = (
+  material: KeyObject,
+  key: NewKey,
+  publicAttributes: Attributes,
+): [TokenKey, TokenKey] => {
   const shared = { 'key-type': material.asymmetricKeyType ?? '', ...publicParts(material) }
   const pem = material.export({ type: 'pkcs8', format: 'pem' }).toString()
   return [
-    createKey({ ...key, sharedWith: [], attributes: publicAttributes }, { ...shared, class: 'public-key' }, null),
+    createKey(
+      { ...key, sharedWith: [], attributes: publicAttributes },
+      { ...shared, class: 'public-key' },
+      null,
+    ),
     createKey(key, { ...shared, class: 'private-key' }, pem),
   ]
 }

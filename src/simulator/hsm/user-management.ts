@@ -4,15 +4,27 @@ import { type MfaRegistration, type PasswordRequest, SERVICE } from './protocol.
 import { withApproval } from './quorum.js'
 import { mask } from './replication.js'
 import { type HsmReply, OK, refused, STATUS } from './status.js'
-import { hashPassword, isAdmin, type Session, type User, type UserName, type UserType } from './user.js'
+import {
+  hashPassword,
+  isAdmin,
+  type Session,
+  type User,
+  type UserName,
+  type UserType,
+} from './user.js'
 
 // The order of the checks decides which status a client gets if several apply.
 
-const isManagedType = (type: string): type is UserType => ['CO', 'CU', 'PCO', 'PRECO'].includes(type)
+const isManagedType = (type: string): type is UserType =>
+  ['CO', 'CU', 'PCO', 'PRECO'].includes(type)
 const hasValidLength = (password: string): boolean => password.length >= 7 && password.length <= 32
 
 /** Admins can change any password, other users only their own. */
-export const changePassword = (hsm: Hsm, session: Session, { password, mfa, ...name }: PasswordRequest): HsmReply => {
+export const changePassword = (
+  hsm: Hsm,
+  session: Session,
+  { password, mfa, ...name }: PasswordRequest,
+): HsmReply => {
   const user = hsm.find(name)
   const isOwn = session.user === user
   if (!isOwn && !isAdmin(session.user)) return refused(STATUS.notPermitted)
@@ -22,7 +34,8 @@ export const changePassword = (hsm: Hsm, session: Session, { password, mfa, ...n
   if (hsm.conditions.limitedWrite) return refused(STATUS.limitedWrite)
   const change = (): HsmReply => {
     if (!isOwn && hsm.sessionCount(user) > 0) return refused(STATUS.loggedInElsewhere)
-    if (mfa && !hsm.verifyChallenge(session, mfa.publicKey, mfa.signature)) return refused(STATUS.badApproval)
+    if (mfa && !hsm.verifyChallenge(session, mfa.publicKey, mfa.signature))
+      return refused(STATUS.badApproval)
     user.password = hashPassword(password)
     hsm.setFailures(user, 0)
     updateKeys(hsm, user, mfa)
@@ -42,7 +55,11 @@ const updateKeys = ({ rules }: Hsm, user: User, mfa: MfaRegistration | undefined
   if (mfa?.isQuorumKey) Object.assign(user, { mofnPubKey: true, quorumKey: mfa.publicKey })
 }
 
-export const createUser = (hsm: Hsm, session: Session, { type, name, password }: PasswordRequest): HsmReply => {
+export const createUser = (
+  hsm: Hsm,
+  session: Session,
+  { type, name, password }: PasswordRequest,
+): HsmReply => {
   if (!isAdmin(session.user)) return refused(STATUS.notPermitted)
   if (!isManagedType(type)) return refused(STATUS.invalidUserType)
   if (!/^\w{1,31}$/.test(name)) return refused(STATUS.invalidInput)
@@ -58,7 +75,11 @@ export const createUser = (hsm: Hsm, session: Session, { type, name, password }:
 }
 
 /** Returns the deleted user as a masked object, so that CMU can roll back. */
-export const deleteUser = (hsm: Hsm, session: Session, name: UserName): HsmReply<{ undo: string }> => {
+export const deleteUser = (
+  hsm: Hsm,
+  session: Session,
+  name: UserName,
+): HsmReply<{ undo: string }> => {
   if (!isAdmin(session.user)) return refused(STATUS.notPermitted)
   if (!isManagedType(name.type)) return refused(STATUS.invalidUserType)
   const user = hsm.find(name)

@@ -1,6 +1,8 @@
 import { hash, randomBytes } from 'node:crypto'
 
-/** CMU's codes. CO, PCO and PRECO are admins, CU is a crypto user, and AU is AWS's appliance user. */
+/**
+ * CMU's codes. CO, PCO and PRECO are admins, CU is a crypto user, and AU is AWS's appliance user.
+ */
 export const USER_TYPES = ['CO', 'CU', 'AU', 'PCO', 'PRECO'] as const
 export type UserType = (typeof USER_TYPES)[number]
 
@@ -48,7 +50,8 @@ export interface PasswordHash {
   readonly digest: string
 }
 
-const digestOf = (salt: string, password: string): string => hash('sha256', `${salt} ${password}`, 'hex')
+const digestOf = (salt: string, password: string): string =>
+  hash('sha256', `${salt} ${password}`, 'hex')
 
 export const hashPassword = (password: string): PasswordHash => {
   const salt = randomBytes(16).toString('hex')
@@ -59,4 +62,5 @@ export const hasPassword = (user: User, password: string): boolean =>
   user.password !== null && user.password.digest === digestOf(user.password.salt, password)
 
 /** True for copies of one hash. Equal passwords that were set separately have different salts. */
-export const isSameHash = (a: PasswordHash | null, b: PasswordHash | null): boolean => a?.digest === b?.digest
+export const isSameHash = (a: PasswordHash | null, b: PasswordHash | null): boolean =>
+  a?.digest === b?.digest

@@ -20,18 +20,29 @@ export interface AddressBlock {
 }
 
 /** Claims the first free /24 blocks, starting at one that is derived from `seed`. */
-export const claimBlock = async (seed: string, hsmCount: number, control: () => Server): Promise<AddressBlock> => {
+export const claimBlock = async (
+  seed: string,
+  hsmCount: number,
+  control: () => Server,
+): Promise<AddressBlock> => {
   const blocks = Math.ceil((hsmCount + SPARE_ADDRESSES) / HSMS_PER_BLOCK)
   const start = hash('sha256', seed, 'buffer').readUInt16BE(0)
   for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt += 1) {
     const base = (start + attempt * blocks) % (224 * 256 - blocks)
     // Skips 127.0 to 127.15, because resolvers and package managers use some of those addresses.
-    const prefix = (block: number): string => `127.${16 + ((base + block) >> 8)}.${(base + block) & 255}`
+    const prefix = (block: number): string =>
+      `127.${16 + ((base + block) >> 8)}.${(base + block) & 255}`
     const claims: Server[] = []
     const release = () => Promise.all(claims.map(stopListening))
     try {
       for (let block = 0; block < blocks; block += 1) {
-        claims.push(await listen(block === 0 ? control() : createServer(), `${prefix(block)}.1`, CONTROL_PORT))
+        claims.push(
+          await listen(
+            block === 0 ? control() : createServer(),
+            `${prefix(block)}.1`,
+            CONTROL_PORT,
+          ),
+        )
       }
     } catch (error) {
       await release()

@@ -2,7 +2,15 @@ import type { Operation } from '../hsm/protocol.js'
 
 /** A fault between one HSM and its clients. */
 export interface ConnectionFault {
-  readonly kind: 'silent' | 'limited' | 'slow' | 'refuse-login' | 'refuse' | 'drop' | 'die-after' | 'late'
+  readonly kind:
+    | 'silent'
+    | 'limited'
+    | 'slow'
+    | 'refuse-login'
+    | 'refuse'
+    | 'drop'
+    | 'die-after'
+    | 'late'
   /** Null means every operation that changes users. */
   readonly operation: Operation | null
   /** By `keyOf`. Null means every user. */
@@ -19,7 +27,14 @@ export interface ConnectionFault {
   readonly counted: boolean
 }
 
-const WRITES: readonly Operation[] = ['change', 'create', 'delete', 'insert', 'restore', 'replicate']
+const WRITES: readonly Operation[] = [
+  'change',
+  'create',
+  'delete',
+  'insert',
+  'restore',
+  'replicate',
+]
 
 const matches = (fault: ConnectionFault, operation: Operation, user: string | null): boolean => {
   if (['silent', 'limited', 'slow'].includes(fault.kind)) return false

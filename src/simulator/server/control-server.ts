@@ -18,7 +18,10 @@ export type ControlRequest =
 
 export type ControlReply =
   | { readonly ok: true; readonly result: unknown }
-  | { readonly ok: false; readonly error: Pick<SimulatorError, 'code' | 'message' | 'suggestions' | 'exitCode'> }
+  | {
+      readonly ok: false
+      readonly error: Pick<SimulatorError, 'code' | 'message' | 'suggestions' | 'exitCode'>
+    }
 
 /** The JSON of `lockstep-sim state`. Without counters, it changes only if the HSMs do. */
 export interface FleetState {
@@ -27,7 +30,9 @@ export interface FleetState {
     readonly clusterId: string
     readonly region: string
     readonly eniIp: string
-    readonly users: readonly (Pick<User, 'id' | 'type' | 'name' | 'failures' | 'locked'> & { sessions: number })[]
+    readonly users: readonly (Pick<User, 'id' | 'type' | 'name' | 'failures' | 'locked'> & {
+      sessions: number
+    })[]
     /** Active quorum tokens; omitted if there are none. */
     readonly openApprovals?: number
     /** By `TYPE:name`; only with counters. */
@@ -41,7 +46,11 @@ export interface FleetState {
 
 /** The JSON of `lockstep-sim check`. `match` is null if the HSM doesn't have the user. */
 export interface PasswordCheck {
-  readonly hsms: readonly { readonly hsmId: string; readonly clusterId: string; readonly match: boolean | null }[]
+  readonly hsms: readonly {
+    readonly hsmId: string
+    readonly clusterId: string
+    readonly match: boolean | null
+  }[]
 }
 
 /** @param getSimulator returns null until the simulator is ready */
@@ -96,7 +105,11 @@ const stateOf = ({ servers, messages }: Simulator, counters: boolean): FleetStat
   ...(messages.length > 0 && { messages }),
 })
 
-const checkPassword = ({ servers }: Simulator, user: UserName, password: string): PasswordCheck => ({
+const checkPassword = (
+  { servers }: Simulator,
+  user: UserName,
+  password: string,
+): PasswordCheck => ({
   hsms: servers.map(({ cluster: { clusterId }, hsm, hsmId }) => ({
     hsmId,
     clusterId,

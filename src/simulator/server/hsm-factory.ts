@@ -13,7 +13,10 @@ const cached = <Key, Value>(cache: Map<Key, Value>, key: Key, create: () => Valu
   return value
 }
 
-/** Creates HSMs as the fleet file describes them. Like real clones, they share password hashes and keys. */
+/**
+ * Creates HSMs as the fleet file describes them. Like real clones, they share password hashes and
+ * keys.
+ */
 export class HsmFactory {
   readonly #maskingKeys = new Map<string, Buffer>()
   readonly #hashes = new Map<string, PasswordHash>()
@@ -32,10 +35,14 @@ export class HsmFactory {
   create({ family, quorum, cloningQuorum, keys }: FleetCluster, { users, hsmType }: FleetHsm): Hsm {
     const { switches, lockoutLimit } = this.fleet
     const maskingKey = cached(this.#maskingKeys, family, () => randomBytes(32))
-    const hsmUsers = cached(this.#userLists, users, () => users.map((user) => this.#createUser(user)))
+    const hsmUsers = cached(this.#userLists, users, () =>
+      users.map((user) => this.#createUser(user)),
+    )
     const hsm = new Hsm(maskingKey, { ...switches, lockoutLimit }, hsmUsers, hsmType)
     Object.assign(hsm.conditions, { quorum, cloningQuorum })
-    const tokenKeys = cached(this.#keyLists, keys, () => keys.flatMap((key) => this.#createKeys(family, key)))
+    const tokenKeys = cached(this.#keyLists, keys, () =>
+      keys.flatMap((key) => this.#createKeys(family, key)),
+    )
     for (const key of tokenKeys) hsm.keys.set(key.reference, key)
     return hsm
   }
@@ -53,7 +60,9 @@ export class HsmFactory {
       quorumKey: this.#publicKey(user.name, quorumKey),
       mfaKey: this.#publicKey(user.name, mfaKey),
       password:
-        password === null ? null : cached(this.#hashes, `${user.name}:${password}`, () => hashPassword(password)),
+        password === null
+          ? null
+          : cached(this.#hashes, `${user.name}:${password}`, () => hashPassword(password)),
       locked: user.failures >= this.fleet.lockoutLimit,
     }
   }

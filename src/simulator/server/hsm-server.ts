@@ -1,7 +1,13 @@
 import { createServer, type Server, type Socket } from 'node:net'
 import type { Fleet, FleetCluster, FleetHsm } from '../fleet/fleet.js'
 import type { Hsm } from '../hsm/hsm.js'
-import { CLIENT_PORT, CMU_PORT, type Hello, type HsmRequest, type Operation } from '../hsm/protocol.js'
+import {
+  CLIENT_PORT,
+  CMU_PORT,
+  type Hello,
+  type HsmRequest,
+  type Operation,
+} from '../hsm/protocol.js'
 import { handleRequest } from '../hsm/requests.js'
 import { refused, STATUS } from '../hsm/status.js'
 import { keyOf, type Session } from '../hsm/user.js'
@@ -23,7 +29,10 @@ const toMappedIpv6 = (ipv4: string): string => {
 
 /** One HSM on the network: its address, ports, connections and their faults. */
 export class HsmServer {
-  /** The fault `replaced` changes the ID that the HSM gives, and optionally the one that AWS reports. */
+  /**
+   * The fault `replaced` changes the ID that the HSM gives, and optionally the one that AWS
+   * reports.
+   */
   readonly originalId: string
   hsmId: string
   reportedId: string
@@ -65,7 +74,9 @@ export class HsmServer {
     const ports = this.hsm.hsmType === 'hsm2m.medium' ? [CLIENT_PORT] : [CLIENT_PORT, CMU_PORT]
     const serve = (socket: Socket): void => this.#serve(socket)
     const host = this.ipv6 ?? this.address
-    this.#listeners = await Promise.all(ports.map((port) => listen(createServer(serve), host, port)))
+    this.#listeners = await Promise.all(
+      ports.map((port) => listen(createServer(serve), host, port)),
+    )
   }
 
   async stop(): Promise<void> {
@@ -123,12 +134,20 @@ export class HsmServer {
         else socket.setMaxListeners(0).once('close', executeLate)
       }
     }
-    readJsonLines<HsmRequest>(socket, (request) => this.#enqueue(request.op, () => onRequest(request)))
+    readJsonLines<HsmRequest>(socket, (request) =>
+      this.#enqueue(request.op, () => onRequest(request)),
+    )
   }
 
   #hello(): Hello {
     const { hsmId, hsm, faults, cluster, options } = this
-    return { hsmId, limited: faults.has('limited'), hsmType: hsm.hsmType, mode: cluster.mode, peers: options.peers() }
+    return {
+      hsmId,
+      limited: faults.has('limited'),
+      hsmType: hsm.hsmType,
+      mode: cluster.mode,
+      peers: options.peers(),
+    }
   }
 
   #execute(session: Session, request: HsmRequest): object {

@@ -32,7 +32,8 @@ export interface RunningSimulator {
 
 /**
  * Runs a fleet in this process. Creates `dir` if it's missing.
- * @throws {SimulatorError} if the folder is unusable or has a running simulator, or an address is in use
+ * @throws {SimulatorError} if the folder is unusable or has a running simulator, or an address is
+ *   in use
  */
 export const runSimulator = async (fleet: Fleet, dir: string): Promise<RunningSimulator> => {
   await prepareFolder(dir)
@@ -57,7 +58,13 @@ export const runSimulator = async (fleet: Fleet, dir: string): Promise<RunningSi
     ...wrappers.env,
   }
   const control = controlPath(dir)
-  const controlFile: ControlFile = { pid: process.pid, host: block.host, port: CONTROL_PORT, token, env }
+  const controlFile: ControlFile = {
+    pid: process.pid,
+    host: block.host,
+    port: CONTROL_PORT,
+    token,
+    env,
+  }
   writeFileSync(control, JSON.stringify(controlFile), { mode: 0o600 })
   return {
     simulator,
@@ -78,10 +85,16 @@ const prepareFolder = async (dir: string): Promise<void> => {
   }
   if (!(await isRunning(dir))) return
   const suggestion = 'Stop it, or choose another folder with --dir.'
-  throw new SimulatorError('ALREADY_RUNNING', `a simulator is already running in ${dir}`, [suggestion])
+  throw new SimulatorError('ALREADY_RUNNING', `a simulator is already running in ${dir}`, [
+    suggestion,
+  ])
 }
 
-const startSimulator = async (fleet: Fleet, block: AddressBlock, dir: string): Promise<Simulator> => {
+const startSimulator = async (
+  fleet: Fleet,
+  block: AddressBlock,
+  dir: string,
+): Promise<Simulator> => {
   let simulator: Simulator | undefined
   try {
     simulator = new Simulator(fleet, block, new HsmFactory(fleet, join(dir, 'keys')))
@@ -94,7 +107,11 @@ const startSimulator = async (fleet: Fleet, block: AddressBlock, dir: string): P
   }
 }
 
-const listenError = ({ code, message, address }: NodeJS.ErrnoException & { address?: string }): SimulatorError =>
+const listenError = ({
+  code,
+  message,
+  address,
+}: NodeJS.ErrnoException & { address?: string }): SimulatorError =>
   code !== 'EADDRINUSE' && address?.includes(':')
     ? new SimulatorError('NO_IPV6', `can't listen on IPv6: ${message}`, [
         'Remove networkType from the fleet file, or boot without ipv6.disable=1.',

@@ -36,21 +36,34 @@ export class Simulator implements AwsState {
     this.accounts = new Accounts(fleet.accounts)
     this.secrets = new Secrets(fleet.switches.secretVersionsOverQuota)
     if (fleet.awsDelayMs > 0) {
-      this.awsFaults.add({ kind: 'aws-delay', region: null, action: null, times: null, ms: fleet.awsDelayMs })
+      this.awsFaults.add({
+        kind: 'aws-delay',
+        region: null,
+        action: null,
+        times: null,
+        ms: fleet.awsDelayMs,
+      })
     }
-    for (const cluster of fleet.clusters) for (const hsm of cluster.hsms) this.#createServer(cluster, hsm)
+    for (const cluster of fleet.clusters)
+      for (const hsm of cluster.hsms) this.#createServer(cluster, hsm)
     const [firstCluster] = fleet.clusters
     if (firstCluster) for (const name of fleet.secrets) this.secrets.create(firstCluster, name)
   }
 
   /** @throws the system's error if an address is in use */
   async start(): Promise<void> {
-    await Promise.all([listen(this.#endpoint, this.block.host, 0), ...this.servers.map((server) => server.start())])
+    await Promise.all([
+      listen(this.#endpoint, this.block.host, 0),
+      ...this.servers.map((server) => server.start()),
+    ])
   }
 
   async stop(): Promise<void> {
     this.#endpoint.closeAllConnections()
-    await Promise.all([stopListening(this.#endpoint), ...this.servers.map((server) => server.stop())])
+    await Promise.all([
+      stopListening(this.#endpoint),
+      ...this.servers.map((server) => server.stop()),
+    ])
   }
 
   get posesAsAws(): boolean {
@@ -70,7 +83,9 @@ export class Simulator implements AwsState {
       ...cluster,
       state: this.clusterStates.get(cluster) ?? cluster.state,
       hsmTypeRollbackExpiration:
-        cluster.hsmTypeRollbackHours === null ? null : this.#startedAtSeconds + cluster.hsmTypeRollbackHours * 3600,
+        cluster.hsmTypeRollbackHours === null
+          ? null
+          : this.#startedAtSeconds + cluster.hsmTypeRollbackHours * 3600,
       hsms: this.serversOf(cluster).map(({ reportedId, ipv4, ipv6, hsm, state }) => {
         return { hsmId: reportedId, ipv4, ipv6, hsmType: hsm.hsmType, state }
       }),
@@ -81,12 +96,22 @@ export class Simulator implements AwsState {
     return [...this.fleet.backups, ...this.#createdBackups]
   }
 
-  /** The new HSM gets the keys of the cluster's first HSM, and its users (`sibling`) or those of the fleet file. */
-  async addHsm(cluster: FleetCluster, users: 'sibling' | 'original', state = 'ACTIVE'): Promise<HsmServer> {
+  /**
+   * The new HSM gets the keys of the cluster's first HSM, and its users (`sibling`) or those of the
+   * fleet file.
+   */
+  async addHsm(
+    cluster: FleetCluster,
+    users: 'sibling' | 'original',
+    state = 'ACTIVE',
+  ): Promise<HsmServer> {
     const [sibling] = this.serversOf(cluster)
     const [template] = cluster.hsms
     if (!sibling || !template) {
-      throw new SimulatorError('CLUSTER_EMPTY', `${cluster.clusterId} has no HSM to copy users from`)
+      throw new SimulatorError(
+        'CLUSTER_EMPTY',
+        `${cluster.clusterId} has no HSM to copy users from`,
+      )
     }
     const hsmId = deriveId('hsm', cluster.clusterId, 'added', this.#createdHsms)
     const server = this.#createServer(cluster, { ...template, hsmId, eniIp: null, state })
@@ -100,12 +125,25 @@ export class Simulator implements AwsState {
     const { clusterId, region, account, hsmType, mode } = cluster
     const createdAt = Date.now() / 1000 + secondsFromNow
     const backupId = deriveId('backup', clusterId, 'made', this.#createdBackups.length)
-    const backup = { backupId, region, account, sharedWith: [], clusterId, hsmType, mode, createdAt, copy: null }
+    const backup = {
+      backupId,
+      region,
+      account,
+      sharedWith: [],
+      clusterId,
+      hsmType,
+      mode,
+      createdAt,
+      copy: null,
+    }
     this.#createdBackups = [...this.#createdBackups, backup]
     if (copyToRegion === undefined) return
     const copy = { region, backupId, copiedAt: createdAt }
     const copyId = deriveId('backup', backupId, copyToRegion)
-    this.#createdBackups = [...this.#createdBackups, { ...backup, backupId: copyId, region: copyToRegion, copy }]
+    this.#createdBackups = [
+      ...this.#createdBackups,
+      { ...backup, backupId: copyId, region: copyToRegion, copy },
+    ]
   }
 
   deleteCreatedBackups({ clusterId }: FleetCluster): void {
@@ -129,10 +167,18 @@ export class Simulator implements AwsState {
 
   #createServer(cluster: FleetCluster, hsm: FleetHsm): HsmServer {
     const address = hsm.eniIp ?? this.block.address(this.#createdHsms)
-    if (address === null) throw new SimulatorError('BLOCK_FULL', 'no address is left for another HSM')
+    if (address === null)
+      throw new SimulatorError('BLOCK_FULL', 'no address is left for another HSM')
     this.#createdHsms += 1
-    const peers = () => this.serversOf(cluster).flatMap((peer) => (peer.isRunning ? [peer.address] : []))
-    const options = { hsmId: hsm.hsmId, state: hsm.state, address, latencyMs: this.fleet.latencyMs, peers }
+    const peers = () =>
+      this.serversOf(cluster).flatMap((peer) => (peer.isRunning ? [peer.address] : []))
+    const options = {
+      hsmId: hsm.hsmId,
+      state: hsm.state,
+      address,
+      latencyMs: this.fleet.latencyMs,
+      peers,
+    }
     const server = new HsmServer(cluster, this.factory.create(cluster, hsm), options)
     this.servers.push(server)
     return server

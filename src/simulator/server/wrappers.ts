@@ -10,8 +10,8 @@ import { IGNORED_SIGNALS } from '../utility/host.js'
 import type { Simulator } from './simulator.js'
 
 /**
- * Writes the shell scripts that start the simulated utilities, their settings, and CloudHSM CLI's default config.
- * The scripts need no environment variables.
+ * Writes the shell scripts that start the simulated utilities, their settings, and CloudHSM CLI's
+ * default config. The scripts need no environment variables.
  */
 export const writeWrappers = (dir: string, simulator: Simulator) => {
   const settingsPath = join(dir, 'programs.settings.json')
@@ -20,13 +20,17 @@ export const writeWrappers = (dir: string, simulator: Simulator) => {
   const cloudhsmCli = join(dir, 'cloudhsm-cli')
   const fleetClusters = simulator.fleet.clusters.map((cluster) => ({
     clusterId: cluster.clusterId,
-    servers: simulator.serversOf(cluster).map(({ address }) => ({ hostname: address, port: CLIENT_PORT })),
+    servers: simulator
+      .serversOf(cluster)
+      .map(({ address }) => ({ hostname: address, port: CLIENT_PORT })),
   }))
   const settings = { ...simulator.fleet.switches, cliConfigPath, fleetClusters }
   const writeScript = (path: string, program: string, prelude = ''): void => {
     const main = join(packageRoot(), 'dist/app/simulator', program, 'main.js')
     const command = [process.execPath, main, settingsPath].map(shellQuote).join(' ')
-    writeFileSync(path, `#!/bin/sh\n${prelude}${FIND_IGNORED_SIGNALS}exec ${command} "$@"\n`, { mode: 0o755 })
+    writeFileSync(path, `#!/bin/sh\n${prelude}${FIND_IGNORED_SIGNALS}exec ${command} "$@"\n`, {
+      mode: 0o755,
+    })
   }
   try {
     writeFileSync(settingsPath, JSON.stringify(settings))
@@ -39,15 +43,27 @@ export const writeWrappers = (dir: string, simulator: Simulator) => {
   return {
     managementUtility,
     cloudhsmCli,
-    env: { LOCKSTEP_CMU: managementUtility, LOCKSTEP_CLOUDHSM_CLI: cloudhsmCli, [CONFIG_VARIABLE]: cliConfigPath },
+    env: {
+      LOCKSTEP_CMU: managementUtility,
+      LOCKSTEP_CLOUDHSM_CLI: cloudhsmCli,
+      [CONFIG_VARIABLE]: cliConfigPath,
+    },
     files: [settingsPath, cliConfigPath, managementUtility, cloudhsmCli],
   }
 }
 
 export const unusableFolder = (dir: string, cause: unknown): SimulatorError =>
-  new SimulatorError('DIR_UNUSABLE', `can't write to ${dir}: ${(cause as NodeJS.ErrnoException).code}`, [], 2)
+  new SimulatorError(
+    'DIR_UNUSABLE',
+    `can't write to ${dir}: ${(cause as NodeJS.ErrnoException).code}`,
+    [],
+    2,
+  )
 
-/** A shell can't trap a signal that was ignored when it started, so a trap that doesn't run reveals one. */
+/**
+ * A shell can't trap a signal that was ignored when it started, so a trap that doesn't run reveals
+ * one.
+ */
 const FIND_IGNORED_SIGNALS = `for signal in HUP INT TERM; do
   caught=; trap caught=1 $signal; kill -s $signal $$; trap - $signal
   [ -n "$caught" ] || export ${IGNORED_SIGNALS}="$${IGNORED_SIGNALS} SIG$signal"
@@ -76,7 +92,8 @@ const PACKAGED_CONFIG = {
 /** The real program answers these at once, so the script does too, without starting Node. */
 const quickAnswers = (settings: Settings): string => {
   const cases = ['--version', '--help', 'interactive --help'].map(
-    (line) => `${shellQuote(line)}) printf %s ${shellQuote(helpOrVersion(line.split(' '), settings))}; exit ;;`,
+    (line) =>
+      `${shellQuote(line)}) printf %s ${shellQuote(helpOrVersion(line.split(' '), settings))}; exit ;;`,
   )
   return `case "$*" in\n${cases.join('\n')}\nesac\n`
 }

@@ -3,7 +3,10 @@ import { resolve } from 'node:path'
 import type { Writable } from 'node:stream'
 import { ReadStream } from 'node:tty'
 
-/** The process that a simulated utility runs in. Tests replace it to run utilities in their own process. */
+/**
+ * The process that a simulated utility runs in. Tests replace it to run utilities in their own
+ * process.
+ */
 export interface Host {
   readonly env: Readonly<Record<string, string | undefined>>
   readonly cwd: string
@@ -25,9 +28,12 @@ export interface Tty {
 /** The wrapper script sets this variable to the signals that were ignored when it started. */
 export const IGNORED_SIGNALS = 'LOCKSTEP_SIM_IGNORED_SIGNALS'
 
-export const runAsProcess = (run: (host: Host, args: readonly string[]) => Promise<void>): Promise<void> => {
+export const runAsProcess = (
+  run: (host: Host, args: readonly string[]) => Promise<void>,
+): Promise<void> => {
   // A native program keeps ignoring the signals that its parent ignored. Node resets them.
-  for (const signal of process.env[IGNORED_SIGNALS]?.match(/SIG\w+/g) ?? []) process.on(signal, () => undefined)
+  for (const signal of process.env[IGNORED_SIGNALS]?.match(/SIG\w+/g) ?? [])
+    process.on(signal, () => undefined)
   return run(currentProcess, process.argv.slice(2))
 }
 
@@ -63,7 +69,8 @@ export const flushAndExit = (host: Host, code: number): void => {
   host.stdout.write('', () => host.exit(code))
 }
 
-export const readHostFile = ({ cwd }: Host, path: string): Buffer => readFileSync(resolve(cwd, path))
+export const readHostFile = ({ cwd }: Host, path: string): Buffer =>
+  readFileSync(resolve(cwd, path))
 
 export const writeHostFile = ({ cwd }: Host, path: string, content: string | Uint8Array): void =>
   writeFileSync(resolve(cwd, path), content, { mode: 0o600 })

@@ -35,7 +35,11 @@ export class HsmConnection {
   }
 
   /** @returns the connection, or the text of the error */
-  static open({ killed }: Host, { hostname, port }: HsmAddress, timeoutMs: number): Promise<HsmConnection | string> {
+  static open(
+    { killed }: Host,
+    { hostname, port }: HsmAddress,
+    timeoutMs: number,
+  ): Promise<HsmConnection | string> {
     return new Promise((resolve) => {
       const socket = connect({ host: hostname, port, ...(killed && { signal: killed }) })
       const timer = setTimeout(() => fail('ETIMEDOUT'), timeoutMs)
@@ -44,7 +48,9 @@ export class HsmConnection {
         socket.destroy()
         resolve(ERROR_TEXTS[code] ?? code)
       }
-      socket.on('error', (error: NodeJS.ErrnoException) => fail(error.code)).on('close', () => fail())
+      socket
+        .on('error', (error: NodeJS.ErrnoException) => fail(error.code))
+        .on('close', () => fail())
       let connection: HsmConnection | undefined
       readJsonLines<Hello>(socket, (document) => {
         if (connection) return connection.#onReply(document)

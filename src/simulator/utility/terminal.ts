@@ -9,8 +9,8 @@ const CTRL_U = '\u0015'
 const BACKSPACE = ['\u007f', '\b']
 
 /**
- * Reads lines from a terminal or a pipe, and keeps input that is typed ahead. On a terminal, it does its own echo, so
- * that it can hide passwords.
+ * Reads lines from a terminal or a pipe, and keeps input that is typed ahead. On a terminal, it
+ * does its own echo, so that it can hide passwords.
  */
 export class Terminal {
   readonly #lines: string[] = []
@@ -30,7 +30,9 @@ export class Terminal {
   ) {
     if (input.isTTY) input.setRawMode(true)
     input.setEncoding('utf8')
-    input.on('data', (chunk: string) => (input.isTTY ? this.#onKeys(chunk) : this.#onPipedText(chunk)))
+    input.on('data', (chunk: string) =>
+      input.isTTY ? this.#onKeys(chunk) : this.#onPipedText(chunk),
+    )
     input.on('end', () => this.#end())
     // Reading from a terminal that was closed is an error.
     input.on('error', () => this.#end())
@@ -48,7 +50,10 @@ export class Terminal {
   }
 
   /** Like `ask`, but without echo. */
-  async askHidden(prompt: string, print = (text: string): void => this.print(text)): Promise<string | null> {
+  async askHidden(
+    prompt: string,
+    print = (text: string): void => this.print(text),
+  ): Promise<string | null> {
     // Set before the prompt, so that an immediate answer isn't echoed.
     this.#hidden = true
     print(prompt)

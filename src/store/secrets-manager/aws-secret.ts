@@ -18,7 +18,10 @@ const AWS_LABELS = {
   pending: 'AWSPENDING',
   current: 'AWSCURRENT',
   previous: 'AWSPREVIOUS',
-  /** Backs up AWSPENDING on the current version, from which AWS removes it when another tool adds a version. */
+  /**
+   * Backs up AWSPENDING on the current version, from which AWS removes it when another tool adds a
+   * version.
+   */
   promoted: 'LOCKSTEP_PROMOTED',
   state: 'LOCKSTEP_STATE',
 } as const
@@ -26,15 +29,16 @@ const AWS_LABELS = {
 type Label = keyof typeof AWS_LABELS
 
 /**
- * A new version needs a label, and `PutSecretValue` takes it from whichever version has it. So one label serves all
- * runs, and those that are killed can't use up the 20 labels of a secret.
+ * A new version needs a label, and `PutSecretValue` takes it from whichever version has it. So one
+ * label serves all runs, and those that are killed can't use up the 20 labels of a secret.
  */
 const TEMPORARY_LABEL = 'LOCKSTEP_NEW'
 
 export const OWN_LABELS: readonly string[] = [...Object.values(AWS_LABELS), TEMPORARY_LABEL]
 
 /**
- * A secret has 100 versions at most. To make room, AWS deletes only those that have no label and are a day old.
+ * A secret has 100 versions at most. To make room, AWS deletes only those that have no label and
+ * are a day old.
  * Source: AWS Secrets Manager User Guide, quotas.
  */
 const MAX_VERSIONS = 100
@@ -52,15 +56,25 @@ export interface Connection extends AwsAccess {
 /** The ID of the version that has each label. */
 export type Holders = Readonly<Record<Label, string | null>>
 
-/** The calls to one secret. They hide eventual consistency and lost answers, as far as a client can. */
+/**
+ * The calls to one secret. They hide eventual consistency and lost answers, as far as a client can.
+ */
 export class AwsSecret {
   /** The last answer of `DescribeSecret`. */
   details: DescribeSecretResponse = {}
-  /** The Regions of former replicas that are gone or can't be read, so that each is asked only once. */
+  /**
+   * The Regions of former replicas that are gone or can't be read, so that each is asked only once.
+   */
   readonly notPromoted = new Set<string>()
-  /** Versions never change. Null: it has a label but no value, which `RotateSecret` can leave behind. */
+  /**
+   * Versions never change. Null: it has a label but no value, which `RotateSecret` can leave
+   * behind.
+   */
   readonly #values = new Map<string, SecretValue | null>()
-  /** Where each label was before this process moved it. An answer that shows it there is probably outdated. */
+  /**
+   * Where each label was before this process moved it. An answer that shows it there is probably
+   * outdated.
+   */
   readonly #movedFrom = new Map<Label, string | null>()
 
   constructor(
@@ -87,7 +101,9 @@ export class AwsSecret {
   /** The Regions of the replicas that get its versions. */
   get replicas(): readonly string[] {
     const { ReplicationStatus: all = [] } = this.details
-    return all.flatMap(({ Region = [], Status = '' }) => (['Failed', 'Detached'].includes(Status) ? [] : Region))
+    return all.flatMap(({ Region = [], Status = '' }) =>
+      ['Failed', 'Detached'].includes(Status) ? [] : Region,
+    )
   }
 
   /** Advice to run a command of the AWS CLI on this secret. */
@@ -95,7 +111,10 @@ export class AwsSecret {
     return awsCliAdvice(text, `secretsmanager ${action} ${flag} ${this.id}`, this.aws)
   }
 
-  /** Advice to remove a label. If the label or the ID is more than a word, the command only shows them. */
+  /**
+   * Advice to remove a label. If the label or the ID is more than a word, the command only shows
+   * them.
+   */
   adviceToUnlabel(text: string, label: string, versionId: string): Advice {
     const remove = `update-secret-version-stage --version-stage ${label} --remove-from-version-id ${versionId}`
     return [label, versionId].every(isPlainId)
@@ -104,7 +123,8 @@ export class AwsSecret {
   }
 
   async holders(): Promise<Holders> {
-    const isFresh = (holders: Holders) => [...this.#movedFrom].every(([label, from]) => holders[label] !== from)
+    const isFresh = (holders: Holders) =>
+      [...this.#movedFrom].every(([label, from]) => holders[label] !== from)
     const holders = await this.#until(() => this.#describe(), isFresh)
     if (!isFresh(holders)) this.#movedFrom.clear()
     return holders
@@ -118,7 +138,9 @@ export class AwsSecret {
     if (known) return known
     const command = new GetSecretValueCommand({ SecretId: this.id, VersionId: versionId })
     try {
-      const { SecretString: text = '', CreatedDate = new Date(0) } = await this.#send((client) => client.send(command))
+      const { SecretString: text = '', CreatedDate = new Date(0) } = await this.#send((client) =>
+        client.send(command),
+      )
       const value = parseValue(versionId, text, CreatedDate.toISOString())
       this.#values.set(versionId, value)
       return value
@@ -129,8 +151,9 @@ export class AwsSecret {
   }
 
   /**
-   * Like `value`, but null only if AWS can't decrypt it: after a change of the KMS key, only the versions with AWS's own
-   * labels are encrypted again. Any other failure may pass, so it must not look like a loss.
+   * Like `value`, but null only if AWS can't decrypt it: after a change of the KMS key, only the
+   * versions with AWS's own labels are encrypted again. Any other failure may pass, so it must not
+   * look like a loss.
    */
   async valueIfDecryptable(versionId: string): Promise<SecretValue | null> {
     try {
@@ -138,12 +161,16 @@ export class AwsSecret {
       if (value === null) throw this.#notReadBack()
       return value
     } catch (error) {
-      if (((error as Error).cause as Error | undefined)?.name.startsWith('DecryptionFailure')) return null
+      if (((error as Error).cause as Error | undefined)?.name.startsWith('DecryptionFailure'))
+        return null
       throw error
     }
   }
 
-  /** Like `find`, for a version that may have no label. That is history, so it's null if it can't be read. */
+  /**
+   * Like `find`, for a version that may have no label. That is history, so it's null if it can't be
+   * read.
+   */
   findInHistory(versionId: string | undefined): Promise<SecretValue | null> {
     return this.find(versionId).catch((error: Error) => {
       const { $fault, name } = (error.cause ?? {}) as { $fault?: string; name?: string }
@@ -162,12 +189,17 @@ export class AwsSecret {
   }
 
   /**
-   * Adds a version, reads it back, and runs `then` while it has the temporary label. The first version of a secret
-   * becomes AWSCURRENT in any case.
+   * Adds a version, reads it back, and runs `then` while it has the temporary label. The first
+   * version of a secret becomes AWSCURRENT in any case.
    */
   async add<T>(versionId: string, text: string, then: () => Promise<T>): Promise<T> {
     const SecretId = this.id
-    const put = { SecretId, ClientRequestToken: versionId, SecretString: text, VersionStages: [TEMPORARY_LABEL] }
+    const put = {
+      SecretId,
+      ClientRequestToken: versionId,
+      SecretString: text,
+      VersionStages: [TEMPORARY_LABEL],
+    }
     const failure = await this.#write(new PutSecretValueCommand(put))
     if (failure !== null) throw failure
     if (!(await this.value(versionId))?.text.equals(new Secret(text))) throw this.#notReadBack()
@@ -178,7 +210,9 @@ export class AwsSecret {
     return result
   }
 
-  /** Compare-and-set: AWS refuses unless `from` has the label. Removes the label if `to` is null. */
+  /**
+   * Compare-and-set: AWS refuses unless `from` has the label. Removes the label if `to` is null.
+   */
   async move(label: Label, from: string | null, to: string | null): Promise<boolean> {
     const command = new UpdateSecretVersionStageCommand({
       SecretId: this.id,
@@ -187,14 +221,18 @@ export class AwsSecret {
       MoveToVersionId: to ?? undefined,
     })
     const failure = (await this.#write(command)) ?? this.#notReadBack()
-    // Only the labels show the outcome: if an answer is lost, the SDK repeats the call and AWS refuses the repetition.
+    // Only the labels show the outcome: if an answer is lost, the SDK repeats the call and AWS
+    // refuses the repetition.
     this.#movedFrom.set(label, from)
     const holder = (await this.holders())[label]
     if (holder === from) throw failure
     return holder === to
   }
 
-  /** When it will have room for this many more versions, in milliseconds since 1970. That may be in the past. */
+  /**
+   * When it will have room for this many more versions, in milliseconds since 1970. That may be in
+   * the past.
+   */
   async roomAt(versions: number): Promise<number> {
     const list = async (client: SecretsManagerClient) => {
       const pages = paginateListSecretVersionIds(
@@ -210,16 +248,25 @@ export class AwsSecret {
     })
     const excess = all.length + versions - MAX_VERSIONS
     const unlabeled = all.filter(({ VersionStages = [] }) => VersionStages.length === 0)
-    const dates = unlabeled.map(({ CreatedDate }) => CreatedDate?.getTime() ?? 0).sort((a, b) => a - b)
+    const dates = unlabeled
+      .map(({ CreatedDate }) => CreatedDate?.getTime() ?? 0)
+      .sort((a, b) => a - b)
     const lastToGo = dates.slice(0, Math.max(0, excess)).at(-1)
     return lastToGo === undefined ? 0 : lastToGo + KEPT_MS
   }
 
-  /** Sends writes that lack what to write. AWS checks the permission before it refuses them. Also lists versions. */
+  /**
+   * Sends writes that lack what to write. AWS checks the permission before it refuses them. Also
+   * lists versions.
+   */
   async checkPermissions(): Promise<void> {
     const { client } = this.aws
-    const put = client.send(new PutSecretValueCommand({ SecretId: this.id, VersionStages: [TEMPORARY_LABEL] }))
-    const move = client.send(new UpdateSecretVersionStageCommand({ SecretId: this.id, VersionStage: TEMPORARY_LABEL }))
+    const put = client.send(
+      new PutSecretValueCommand({ SecretId: this.id, VersionStages: [TEMPORARY_LABEL] }),
+    )
+    const move = client.send(
+      new UpdateSecretVersionStageCommand({ SecretId: this.id, VersionStage: TEMPORARY_LABEL }),
+    )
     for (const result of await Promise.allSettled([put, move])) {
       const error = result.status === 'rejected' ? result.reason : null
       if (error?.name === 'AccessDeniedException') throw this.#failure(error, 'write')
@@ -238,7 +285,8 @@ export class AwsSecret {
       ])
     }
     const versions = Object.entries(this.details.VersionIdsToStages ?? {})
-    const holder = (label: Label) => versions.find(([, stages]) => stages.includes(AWS_LABELS[label]))?.[0] ?? null
+    const holder = (label: Label) =>
+      versions.find(([, stages]) => stages.includes(AWS_LABELS[label]))?.[0] ?? null
     return {
       pending: holder('pending'),
       current: holder('current'),
@@ -248,12 +296,19 @@ export class AwsSecret {
     }
   }
 
-  /** Returns AWS's error, and throws the guard's. The guard also runs before each of the SDK's own retries. */
-  async #write(write: PutSecretValueCommand | UpdateSecretVersionStageCommand): Promise<OperatorError | null> {
+  /**
+   * Returns AWS's error, and throws the guard's. The guard also runs before each of the SDK's own
+   * retries.
+   */
+  async #write(
+    write: PutSecretValueCommand | UpdateSecretVersionStageCommand,
+  ): Promise<OperatorError | null> {
     const command = write as PutSecretValueCommand
     let guarded = Promise.resolve()
     const afterGuard = () => (guarded = this.guard())
-    command.middlewareStack.add((next) => (request) => afterGuard().then(() => next(request)), { step: 'deserialize' })
+    command.middlewareStack.add((next) => (request) => afterGuard().then(() => next(request)), {
+      step: 'deserialize',
+    })
     const failure = await this.#send((client) => client.send(command)).then(
       () => null,
       (error) => this.#failure(error, 'write'),
@@ -301,11 +356,16 @@ export class AwsSecret {
       refusal(code, `can't ${action} ${secret}\n${reason}`, advice, cause)
     if (error instanceof NoAccess) return failure(message, ...error.advice)
     if (name === 'ResourceNotFoundException' && action === 'read') {
-      if (this.id.startsWith('arn:')) return refusal('STORE_MISSING', `${secret} doesn't exist`, ['Check the ARN.'])
-      return refusal('STORE_MISSING', `${secret} isn't in the account of ${formatIdentity(this.aws)}`, [
-        'If it is in another account, name that with --profile or --role-arn.',
-        this.advice("If it doesn't exist yet, create it", 'create-secret', '--name'),
-      ])
+      if (this.id.startsWith('arn:'))
+        return refusal('STORE_MISSING', `${secret} doesn't exist`, ['Check the ARN.'])
+      return refusal(
+        'STORE_MISSING',
+        `${secret} isn't in the account of ${formatIdentity(this.aws)}`,
+        [
+          'If it is in another account, name that with --profile or --role-arn.',
+          this.advice("If it doesn't exist yet, create it", 'create-secret', '--name'),
+        ],
+      )
     }
     if (name === 'AccessDeniedException') {
       return failure(
@@ -321,8 +381,12 @@ export class AwsSecret {
       )
     }
     const reason = action === 'read' ? `${name}: ${message}` : name
-    if (/^(De|En)cryptionFailure/.test(name)) return failure(reason, 'Check that its KMS key is enabled.')
+    if (/^(De|En)cryptionFailure/.test(name))
+      return failure(reason, 'Check that its KMS key is enabled.')
     if ((error as { $fault?: string }).$fault === 'client') return failure(reason)
-    return failure(reason, `If ${this.region} is lost, use the ARN of a replica: --store secretsmanager:ARN.`)
+    return failure(
+      reason,
+      `If ${this.region} is lost, use the ARN of a replica: --store secretsmanager:ARN.`,
+    )
   }
 }

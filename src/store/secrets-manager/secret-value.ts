@@ -57,10 +57,13 @@ export const formatValue = (
 export const parseValue = (versionId: string, text: string, createdAt: string): SecretValue => {
   const { data } = valueSchema.safeParse(parseJson(text))
   const common = { versionId, text: new Secret(text), storedAt: createdAt, isOurs: false }
-  if (data === undefined) return { ...common, user: null, version: null, otherKeys: {}, isEmpty: text.trim() === '{}' }
+  if (data === undefined)
+    return { ...common, user: null, version: null, otherKeys: {}, isEmpty: text.trim() === '{}' }
   const { username, password: plain, lockstep, ...otherKeys } = data
   const password = typeof plain === 'string' && plain !== '' ? new Secret(plain) : null
-  const ownFields = ownFieldsSchema.safeParse(typeof lockstep === 'string' ? parseJson(lockstep) : null).data
+  const ownFields = ownFieldsSchema.safeParse(
+    typeof lockstep === 'string' ? parseJson(lockstep) : null,
+  ).data
   // A tool that edits a secret copies our key into its own version.
   if (ownFields?.versionId === versionId) {
     const { user, base, replicas, ...others } = ownFields
@@ -69,11 +72,21 @@ export const parseValue = (versionId: string, text: string, createdAt: string): 
     return { ...common, user, version, isOurs: true, otherKeys, base, replicas }
   }
   const version = password && { versionId, password, rotationId: null, clusters: [], createdAt }
-  return { ...common, user: `CU:${username}` as UserKey, version, otherKeys, copiedFrom: ownFields?.versionId }
+  return {
+    ...common,
+    user: `CU:${username}` as UserKey,
+    version,
+    otherKeys,
+    copiedFrom: ownFields?.versionId,
+  }
 }
 
-/** It has no `username` and no `password`, so that an application that reads it by mistake can't log in. */
-export const formatState = (state: SecretState): string => JSON.stringify({ lockstepState: revealState(state) })
+/**
+ * It has no `username` and no `password`, so that an application that reads it by mistake can't log
+ * in.
+ */
+export const formatState = (state: SecretState): string =>
+  JSON.stringify({ lockstepState: revealState(state) })
 
 /** @param value null if it can't be read */
 export const stateIn = (versionId: string, value: SecretValue | null): SecretState => {

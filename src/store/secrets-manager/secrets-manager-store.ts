@@ -18,7 +18,14 @@ import {
   type StoreName,
 } from './secret-checks.js'
 import { formatState, formatValue, stateIn } from './secret-value.js'
-import { isOtherUser, isSameLogin, type Snapshot, snapshotOf, usersOf, valuesOf } from './snapshot.js'
+import {
+  isOtherUser,
+  isSameLogin,
+  type Snapshot,
+  snapshotOf,
+  usersOf,
+  valuesOf,
+} from './snapshot.js'
 
 export interface SecretsOptions extends Omit<Connection, 'wait'> {
   readonly family: string | null
@@ -40,7 +47,8 @@ const SPARE_BYTES = 8192
 const FILLER_ID = '00000000-0000-4000-8000-000000000000'
 
 /**
- * One secret in AWS Secrets Manager for each user, or for two that alternate. The secrets must exist.
+ * One secret in AWS Secrets Manager for each user, or for two that alternate. The secrets must
+ * exist.
  * @throws {OperatorError} `STORE_MALFORMED_NAME`
  */
 export const secretsManagerStore = (id: string, options: SecretsOptions): Store => {
@@ -50,10 +58,18 @@ export const secretsManagerStore = (id: string, options: SecretsOptions): Store 
   }
   const sharing = options.alternate ? users : []
   if (users.length > 1 && sharing.length === 0 && !id.includes('{user}')) {
-    throw usageError('STORE_MALFORMED_NAME', 'each user needs its own secret, so --store needs {user}', [
-      ...(id.startsWith('arn:') ? [] : [{ text: 'For example', flags: { store: `secretsmanager:${id}/{user}` } }]),
-      ...(users.length > 2 ? [] : [{ text: 'If the two users take turns', flags: { alternate: true } }]),
-    ])
+    throw usageError(
+      'STORE_MALFORMED_NAME',
+      'each user needs its own secret, so --store needs {user}',
+      [
+        ...(id.startsWith('arn:')
+          ? []
+          : [{ text: 'For example', flags: { store: `secretsmanager:${id}/{user}` } }]),
+        ...(users.length > 2
+          ? []
+          : [{ text: 'If the two users take turns', flags: { alternate: true } }]),
+      ],
+    )
   }
   const ofFamily = id.replaceAll('{family}', family ?? '')
   const name = sharing[0] === undefined ? ofFamily : idFor(ofFamily, sharing[0])
@@ -79,7 +95,10 @@ class SecretsManagerStore implements Store {
     return `secretsmanager:${this.#nameOf(first).arn}`
   }
 
-  /** Without `checkPermissions`, a missing permission shows at the first write, before any HSM is changed. */
+  /**
+   * Without `checkPermissions`, a missing permission shows at the first write, before any HSM is
+   * changed.
+   */
   async checkWritable(users: readonly UserKey[]): Promise<void> {
     const snapshots = await this.#readAll(users)
     const secrets = snapshots.map(({ secret }) => secret)
@@ -88,17 +107,24 @@ class SecretsManagerStore implements Store {
   }
 
   async checkPermissions(users: readonly UserKey[]): Promise<void> {
-    await Promise.all(users.map((user) => this.#with(user, ({ secret }) => secret.checkPermissions())))
+    await Promise.all(
+      users.map((user) => this.#with(user, ({ secret }) => secret.checkPermissions())),
+    )
   }
 
   async checkPending(users: readonly UserKey[]): Promise<void> {
     for (const snapshot of await this.#readAll(users)) refuseForeignPending(snapshot)
   }
 
-  async warnings(users: readonly UserKey[], regions: readonly string[]): Promise<readonly StoreWarning[]> {
+  async warnings(
+    users: readonly UserKey[],
+    regions: readonly string[],
+  ): Promise<readonly StoreWarning[]> {
     const snapshots = await this.#readAll(users)
     const aboutReplicas = snapshots.map(({ secret }) => replicaWarning(secret, regions))
-    return [...snapshots.map(overwrittenWarning), ...aboutReplicas].filter((warning) => warning !== null)
+    return [...snapshots.map(overwrittenWarning), ...aboutReplicas].filter(
+      (warning) => warning !== null,
+    )
   }
 
   guardWrites(guard: () => Promise<void>): void {
@@ -108,7 +134,9 @@ class SecretsManagerStore implements Store {
   async users(): Promise<readonly UserKey[]> {
     if (this.id.includes('{user}')) return []
     const values = await valuesOf(this.#secret(''))
-    const user = [values.pending, values.current, values.previous].find((value) => value?.user)?.user
+    const user = [values.pending, values.current, values.previous].find(
+      (value) => value?.user,
+    )?.user
     return user && isUserText(user) ? [user] : []
   }
 
@@ -121,7 +149,12 @@ class SecretsManagerStore implements Store {
     return value && !isOtherUser(value, usersOf(user, this.sharing, [value])) ? value.version : null
   }
 
-  put(user: UserKey, label: 'pending' | 'current', version: Version, replaces: string | null): Promise<boolean> {
+  put(
+    user: UserKey,
+    label: 'pending' | 'current',
+    version: Version,
+    replaces: string | null,
+  ): Promise<boolean> {
     const { versionId } = version
     return this.#with(user, async (snapshot) => {
       const holder = snapshot.labels[label]?.versionId ?? null
@@ -136,7 +169,8 @@ class SecretsManagerStore implements Store {
   promote(user: UserKey, versionId: string, replaces: string | null): Promise<boolean> {
     return this.#with(user, async (snapshot) => {
       const { pending, current } = snapshot.labels
-      // AWS compares only the label that moves, so AWSPENDING can still move between this check and the call.
+      // AWS compares only the label that moves, so AWSPENDING can still move between this check and
+      // the call.
       if (pending?.versionId !== versionId) return false
       if (current?.versionId === versionId) return true
       if ((current?.versionId ?? null) !== replaces) return false
@@ -145,7 +179,8 @@ class SecretsManagerStore implements Store {
       const version = isEdited ? { ...pending, versionId: randomUUID() } : pending
       if (isEdited && !(await addPending(snapshot, version))) return false
       const { promoted } = snapshot.holders
-      if (promoted !== version.versionId) await snapshot.secret.move('promoted', promoted, version.versionId)
+      if (promoted !== version.versionId)
+        await snapshot.secret.move('promoted', promoted, version.versionId)
       return makeCurrent(snapshot, version.versionId)
     })
   }
@@ -169,7 +204,9 @@ class SecretsManagerStore implements Store {
       const wanted = labels.current?.password ? await secret.find(labels.current.versionId) : null
       if (actual === null || wanted === null || isSameLogin(actual, wanted)) return
       if (!(await makeCurrent(snapshot, wanted.versionId))) return
-      this.connection.note?.(`Warning: another tool had overwritten the secret ${secret.name}. lockstep restored it.`)
+      this.connection.note?.(
+        `Warning: another tool had overwritten the secret ${secret.name}. lockstep restored it.`,
+      )
     })
   }
 
@@ -198,7 +235,8 @@ class SecretsManagerStore implements Store {
     const { versionId } = state
     return this.#with(user, async (snapshot) => {
       const { secret, holders } = snapshot
-      if (holders.state === versionId || holders.state !== replaces) return holders.state === versionId
+      if (holders.state === versionId || holders.state !== replaces)
+        return holders.state === versionId
       const text = formatState(state)
       refuseLargeState(snapshot, text)
       await fillIfEmpty(snapshot)
@@ -229,7 +267,10 @@ class SecretsManagerStore implements Store {
     const { suffix = '' } = this.connection
     const arn = secret?.details.ARN
     if (arn === undefined || this.id.startsWith('arn:')) return { arn: this.id, suffix }
-    return { arn: this.id.includes('{user}') ? arn.replace(/(?<=:secret:).*/, this.id) : arn, suffix }
+    return {
+      arn: this.id.includes('{user}') ? arn.replace(/(?<=:secret:).*/, this.id) : arn,
+      suffix,
+    }
   }
 
   #secret(user: string): AwsSecret {
@@ -240,16 +281,27 @@ class SecretsManagerStore implements Store {
   }
 }
 
-const idFor = (id: string, user: string): string => id.replaceAll('{user}', userName(user).toLowerCase())
+const idFor = (id: string, user: string): string =>
+  id.replaceAll('{user}', userName(user).toLowerCase())
 
-/** AWS makes the first version of a secret AWSCURRENT, and applications must not get a pending password. */
+/**
+ * AWS makes the first version of a secret AWSCURRENT, and applications must not get a pending
+ * password.
+ */
 const fillIfEmpty = async ({ secret, user, holders }: Snapshot): Promise<void> => {
   if (holders.current !== null) return
-  await secret.add(FILLER_ID, JSON.stringify({ username: userName(user).toLowerCase() }), async () => {})
+  await secret.add(
+    FILLER_ID,
+    JSON.stringify({ username: userName(user).toLowerCase() }),
+    async () => {},
+  )
 }
 
 const textOf = ({ secret, user, labels, otherKeys }: Snapshot, version: Version): string =>
-  formatValue(user, version, otherKeys, { base: labels.current?.versionId, replicas: secret.replicas })
+  formatValue(user, version, otherKeys, {
+    base: labels.current?.versionId,
+    replicas: secret.replicas,
+  })
 
 /** Before the first pending version of a rotation, when no HSM has changed yet. */
 const requireFitToBegin = async (snapshot: Snapshot, version: Version): Promise<void> => {
@@ -257,7 +309,8 @@ const requireFitToBegin = async (snapshot: Snapshot, version: Version): Promise<
   refuseLargeValue(snapshot, textOf(snapshot, version), SPARE_BYTES)
   const { secret, holders } = snapshot
   const state = holders.state === null ? null : await secret.valueIfDecryptable(holders.state)
-  if (state !== null) refuseLargeState(snapshot, formatState(stateIn(state.versionId, state)), SPARE_BYTES)
+  if (state !== null)
+    refuseLargeState(snapshot, formatState(stateIn(state.versionId, state)), SPARE_BYTES)
 }
 
 const add = (snapshot: Snapshot, version: Version, then: () => Promise<boolean>) => {
@@ -267,11 +320,17 @@ const add = (snapshot: Snapshot, version: Version, then: () => Promise<boolean>)
 }
 
 const addPending = (snapshot: Snapshot, version: Version): Promise<boolean> =>
-  add(snapshot, version, () => snapshot.secret.move('pending', snapshot.holders.pending, version.versionId))
+  add(snapshot, version, () =>
+    snapshot.secret.move('pending', snapshot.holders.pending, version.versionId),
+  )
 
-const makeCurrent = async ({ secret, holders, labels }: Snapshot, versionId: string): Promise<boolean> => {
+const makeCurrent = async (
+  { secret, holders, labels }: Snapshot,
+  versionId: string,
+): Promise<boolean> => {
   if (!(await secret.move('current', holders.current, versionId))) return false
-  // AWSPREVIOUS has followed to the version that was AWSCURRENT. If another tool wrote it, the last good one gets it.
+  // AWSPREVIOUS has followed to the version that was AWSCURRENT. If another tool wrote it, the last
+  // good one gets it.
   const older = labels.current?.versionId === versionId ? labels.previous : labels.current
   const lastGood = older?.versionId ?? holders.current
   if (lastGood !== holders.current) await secret.move('previous', holders.current, lastGood)

@@ -5,8 +5,8 @@ import type { AwsSecret, Holders } from './aws-secret.js'
 import type { SecretValue } from './secret-value.js'
 
 /**
- * One reading of a user's secret. `labels` is what callers see, and `holders` what AWS has. They differ if another tool
- * has written to the secret.
+ * One reading of a user's secret. `labels` is what callers see, and `holders` what AWS has. They
+ * differ if another tool has written to the secret.
  */
 export interface Snapshot {
   readonly secret: AwsSecret
@@ -24,9 +24,19 @@ export interface Snapshot {
 const isSameUser = (a: string, b: string): boolean => sameName(userName(a), userName(b))
 
 /** The users whose passwords may be in a user's secret. Versions name the two that alternate. */
-export const usersOf = (user: UserKey, sharing: readonly UserKey[], values: readonly (SecretValue | null)[]) => {
-  const pairs = values.map((value) => [value?.version?.user ?? [], value?.version?.standby ?? []].flat())
-  return [user, ...sharing, ...pairs.filter((pair) => pair.some((other) => isSameUser(other, user))).flat()]
+export const usersOf = (
+  user: UserKey,
+  sharing: readonly UserKey[],
+  values: readonly (SecretValue | null)[],
+) => {
+  const pairs = values.map((value) =>
+    [value?.version?.user ?? [], value?.version?.standby ?? []].flat(),
+  )
+  return [
+    user,
+    ...sharing,
+    ...pairs.filter((pair) => pair.some((other) => isSameUser(other, user))).flat(),
+  ]
 }
 
 export const isOtherUser = ({ user }: SecretValue, users: readonly UserKey[]): boolean =>
@@ -37,7 +47,15 @@ const versionFor = (user: UserKey, value: SecretValue | null): Version | null =>
   if (!value?.user || isSameUser(value.user, user)) return value?.version ?? null
   // Even without a password, it says which user is in use.
   const { versionId, storedAt: createdAt } = value
-  return { versionId, password: null, rotationId: null, clusters: [], createdAt, ...value.version, user: value.user }
+  return {
+    versionId,
+    password: null,
+    rotationId: null,
+    clusters: [],
+    createdAt,
+    ...value.version,
+    user: value.user,
+  }
 }
 
 export const isSameLogin = (a: SecretValue, b: SecretValue): boolean =>
@@ -52,7 +70,12 @@ export const valuesOf = async (secret: AwsSecret) => {
     secret.value(holders.previous),
   ])
   // Another tool's version is pending only if it has AWS's label.
-  return { holders, pending: holders.pending !== null || pending?.isOurs ? pending : null, current, previous }
+  return {
+    holders,
+    pending: holders.pending !== null || pending?.isOurs ? pending : null,
+    current,
+    previous,
+  }
 }
 
 /** The current and the previous version, as far as the HSMs are concerned. */
@@ -63,7 +86,11 @@ const lastGoodOf = async (secret: AwsSecret, values: Awaited<ReturnType<typeof v
   // Without AWSPENDING, the pending version was current until another tool wrote.
   const tested = holders.pending === null ? pending : await secret.find(pending?.base)
   const replaced = tested ?? (await secret.findInHistory(current.copiedFrom)) ?? previous
-  if (replaced === null || replaced.versionId === current.versionId || replaced.storedAt > current.storedAt) {
+  if (
+    replaced === null ||
+    replaced.versionId === current.versionId ||
+    replaced.storedAt > current.storedAt
+  ) {
     return asLabeled
   }
   // During a rotation, only what preflight has tested counts, because a rollback sets it.
@@ -71,21 +98,32 @@ const lastGoodOf = async (secret: AwsSecret, values: Awaited<ReturnType<typeof v
     return [replaced, await secret.findInHistory(replaced.base)] as const
   }
   // It may be right: a person can change the HSMs too. The next preflight tests it.
-  const ours = replaced.isOurs && { clusters: replaced.version?.clusters ?? [], overwrites: replaced.versionId }
+  const ours = replaced.isOurs && {
+    clusters: replaced.version?.clusters ?? [],
+    overwrites: replaced.versionId,
+  }
   return [{ ...current, version: { ...current.version, ...ours } }, previous] as const
 }
 
 /** @throws {OperatorError} `STORE_OTHER_USER`, `STORE_MALFORMED` */
-export const snapshotOf = async (secret: AwsSecret, user: UserKey, sharing: readonly UserKey[]): Promise<Snapshot> => {
+export const snapshotOf = async (
+  secret: AwsSecret,
+  user: UserKey,
+  sharing: readonly UserKey[],
+): Promise<Snapshot> => {
   const values = await valuesOf(secret)
   const { holders, pending, current } = values
   const [lastGood, older] = await lastGoodOf(secret, values)
   const users = usersOf(user, sharing, [pending, lastGood, older])
-  const named = [pending?.isOurs ? pending : current, lastGood, pending, older].find((value) => value?.user)
+  const named = [pending?.isOurs ? pending : current, lastGood, pending, older].find(
+    (value) => value?.user,
+  )
   if (named && isOtherUser(named, users)) {
-    throw refusal('STORE_OTHER_USER', `the secret ${secret.id} belongs to another user than ${user}`, [
-      'Check --store. With {user} in it, each user has its own secret.',
-    ])
+    throw refusal(
+      'STORE_OTHER_USER',
+      `the secret ${secret.id} belongs to another user than ${user}`,
+      ['Check --store. With {user} in it, each user has its own secret.'],
+    )
   }
   // It may be an unrelated secret, which a rotation would overwrite.
   if (current !== null && !current.isEmpty && !named) {
@@ -97,12 +135,17 @@ export const snapshotOf = async (secret: AwsSecret, user: UserKey, sharing: read
       ),
     ])
   }
-  const ofUser = (value: SecretValue | null) => (value && !isOtherUser(value, users) ? versionFor(user, value) : null)
+  const ofUser = (value: SecretValue | null) =>
+    value && !isOtherUser(value, users) ? versionFor(user, value) : null
   return {
     secret,
     user,
     holders,
-    labels: { pending: pending?.isOurs ? pending.version : null, current: ofUser(lastGood), previous: ofUser(older) },
+    labels: {
+      pending: pending?.isOurs ? pending.version : null,
+      current: ofUser(lastGood),
+      previous: ofUser(older),
+    },
     pending,
     current,
     otherKeys: (current?.user ? current : lastGood)?.otherKeys ?? {},

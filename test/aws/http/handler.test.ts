@@ -40,7 +40,8 @@ beforeAll(async () => {
   await writeFile(join(home, `.aws/sso/cache/${token}.json`), JSON.stringify(session))
 })
 beforeEach(() => {
-  for (const name of Object.keys(process.env)) if (/^AWS_|_proxy$/i.test(name)) delete process.env[name]
+  for (const name of Object.keys(process.env))
+    if (/^AWS_|_proxy$/i.test(name)) delete process.env[name]
   Object.assign(process.env, {
     AWS_ACCESS_KEY_ID: 'AKIATESTTESTTESTTEST',
     AWS_SECRET_ACCESS_KEY: 'TEST-SECRET-key',
@@ -60,25 +61,38 @@ afterAll(async () => {
 
 describe('a proxy with its own CA', () => {
   test('SSO, AssumeRole and CloudHSM calls all use the proxy', async () => {
-    const env = { PATH: process.env['PATH'], HOME: home, LOCKSTEP_STATE_DIR: home, HTTPS_PROXY: proxyUrl() }
+    const env = {
+      PATH: process.env['PATH'],
+      HOME: home,
+      LOCKSTEP_STATE_DIR: home,
+      HTTPS_PROXY: proxyUrl(),
+    }
     const argv = [PROGRAM, 'clusters', 'list', '--profile', 'hsm', '--region', EU, '--json']
     const { stdout, stderr } = await promisify(execFile)(process.execPath, argv, {
       env: { ...env, AWS_CA_BUNDLE: aws.caFile },
     })
     expect([JSON.parse(stdout).problems, stderr]).toEqual([[], ''])
     expect(aws.asked).toEqual(
-      ['portal.sso', 'sts', 'cloudhsmv2'].map((name) => `CONNECT ${name}.eu-west-1.amazonaws.com:443`),
+      ['portal.sso', 'sts', 'cloudhsmv2'].map(
+        (name) => `CONNECT ${name}.eu-west-1.amazonaws.com:443`,
+      ),
     )
   })
 
   test('Secrets Manager and DynamoDB calls use the proxy', async () => {
     const use = { flag: '--password', what: 'password' }
     const secret = await secretSource().resolve(
-      { kind: 'secretsmanager', id: `arn:aws:secretsmanager:${EU}:111122223333:secret:x`, key: null },
+      {
+        kind: 'secretsmanager',
+        id: `arn:aws:secretsmanager:${EU}:111122223333:secret:x`,
+        key: null,
+      },
       use,
     )
     expect(secret.reveal()).toBe('TEST-SECRET-behind-proxy')
-    expect(await openTable(`${EU}/locks`, process.env).get('cluster-aaaaaaaaaaa' as ClusterId)).toBeNull()
+    expect(
+      await openTable(`${EU}/locks`, process.env).get('cluster-aaaaaaaaaaa' as ClusterId),
+    ).toBeNull()
     expect(aws.asked.map((line) => line.split(/[ .]/)[1])).toEqual(['secretsmanager', 'dynamodb'])
   })
 })
@@ -86,16 +100,23 @@ describe('a proxy with its own CA', () => {
 describe('connections to AWS', () => {
   const listClusters = async (endpointUrl?: string) => {
     const place = { region: EU, profile: null, named: true }
-    const region = await new AwsCloudHsmApi({ regions: [EU], limits: { attempts: 1 } }).open(place, endpointUrl)
+    const region = await new AwsCloudHsmApi({ regions: [EU], limits: { attempts: 1 } }).open(
+      place,
+      endpointUrl,
+    )
     return region.describeClusters().finally(() => region.close())
   }
-  const failure = async (endpointUrl?: string): Promise<Pick<ApiFailure, 'kind' | 'message' | 'advice'>> => {
+  const failure = async (
+    endpointUrl?: string,
+  ): Promise<Pick<ApiFailure, 'kind' | 'message' | 'advice'>> => {
     const error: unknown = await listClusters(endpointUrl).then(
       () => null,
       (thrown) => thrown,
     )
     if (!(error instanceof ApiFailure)) throw new Error(`no ApiFailure: ${error}`)
-    expect(JSON.stringify([error.message, error.advice, String(error.cause), error.stack])).not.toContain('TEST-SECRET')
+    expect(
+      JSON.stringify([error.message, error.advice, String(error.cause), error.stack]),
+    ).not.toContain('TEST-SECRET')
     const { kind, message, advice } = error
     return { kind, message, advice }
   }

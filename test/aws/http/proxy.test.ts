@@ -14,14 +14,26 @@ const chosen = (url: string, env: NodeJS.ProcessEnv): string | null => {
 
 describe('the proxy of a request', () => {
   test.each([
-    ['chosen by its scheme', { HTTPS_PROXY: 'http://s:1', HTTP_PROXY: 'http://p:1' }, 'http://s:1 (HTTPS_PROXY)'],
+    [
+      'chosen by its scheme',
+      { HTTPS_PROXY: 'http://s:1', HTTP_PROXY: 'http://p:1' },
+      'http://s:1 (HTTPS_PROXY)',
+    ],
     [
       'taken from the lowercase variable first',
       { HTTPS_PROXY: 'http://a:1', https_proxy: 'b:2' },
       'http://b:2 (https_proxy)',
     ],
-    ['none if the lowercase variable is empty', { HTTPS_PROXY: 'http://a:1', https_proxy: '' }, null],
-    ['not taken from HTTP_PROXY or ALL_PROXY for HTTPS', { HTTP_PROXY: 'http://p:1', ALL_PROXY: 'http://p:1' }, null],
+    [
+      'none if the lowercase variable is empty',
+      { HTTPS_PROXY: 'http://a:1', https_proxy: '' },
+      null,
+    ],
+    [
+      'not taken from HTTP_PROXY or ALL_PROXY for HTTPS',
+      { HTTP_PROXY: 'http://p:1', ALL_PROXY: 'http://p:1' },
+      null,
+    ],
   ])('the proxy of a request is %s', (_, env, proxy) => {
     expect(chosen(`https://${HOST}`, env)).toBe(proxy)
   })
@@ -46,7 +58,9 @@ describe('the proxy of a request', () => {
   })
 
   test("a proxy URL loses its password, and an invalid one isn't repeated", () => {
-    const proxy = proxyFor(to(`https://${HOST}`), { HTTPS_PROXY: 'http://me:TEST-SECRET%3A@p:3128' })
+    const proxy = proxyFor(to(`https://${HOST}`), {
+      HTTPS_PROXY: 'http://me:TEST-SECRET%3A@p:3128',
+    })
     expect([proxy?.url.href, proxy?.authorization]).toEqual([
       'http://p:3128/',
       `Basic ${Buffer.from('me:TEST-SECRET:').toString('base64')}`,
@@ -61,7 +75,10 @@ describe('the proxy of a request', () => {
 test('an unknown host in an unknown Region suggests the nearest Region, and otherwise a proxy', () => {
   const error = Object.assign(new Error('getaddrinfo ENOTFOUND'), { code: 'ENOTFOUND' })
   const errorIn = (region: string) =>
-    connectionError(error, to(`https://dynamodb.${region}.amazonaws.com`), { proxy: null, caBundle: null })
+    connectionError(error, to(`https://dynamodb.${region}.amazonaws.com`), {
+      proxy: null,
+      caBundle: null,
+    })
   expect(errorIn('eu-wset-1')).toMatchObject({
     message: "can't find dynamodb.eu-wset-1.amazonaws.com",
     advice: expect.arrayContaining(['Did you mean eu-west-1?']),

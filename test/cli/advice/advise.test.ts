@@ -21,29 +21,45 @@ import {
 } from '../../helpers/events.js'
 
 const commandsAfter = (events: readonly RotationEvent[], line = lineOf('rotate start')) =>
-  advise(summaryAfter(events), line)?.next.map(({ command }) => command?.replace('lockstep rotate ', ''))
+  advise(summaryAfter(events), line)?.next.map(({ command }) =>
+    command?.replace('lockstep rotate ', ''),
+  )
 
 const INTERRUPTED = stopped({ code: 'INTERRUPTED' })
 const external = (exitCode: ExitCode): Problem => ({
   code: 'EXTERNAL',
-  cause: { code: 'STORE_UNREADABLE', message: "can't read it", next: ['Check the path.'], exitCode },
+  cause: {
+    code: 'STORE_UNREADABLE',
+    message: "can't read it",
+    next: ['Check the path.'],
+    exitCode,
+  },
 })
 
 test('the advice for a refused dry run repeats the typed command, with --dry-run', () => {
-  const line = { ...lineOf('rotate start'), flags: ['--dry-run', '--reason', "Bob's request", '--json'] }
-  expect(commandsAfter([run(), INTERRUPTED], line)).toEqual(["start payments --dry-run --reason 'Bob'\\''s request'"])
+  const line = {
+    ...lineOf('rotate start'),
+    flags: ['--dry-run', '--reason', "Bob's request", '--json'],
+  }
+  expect(commandsAfter([run(), INTERRUPTED], line)).toEqual([
+    "start payments --dry-run --reason 'Bob'\\''s request'",
+  ])
 })
 
 test('without a family, resume and rollback name the rotation', () => {
   const line = lineOf('rotate start', '--user CU:app --store file:s --pause-before canary', null)
-  expect(commandsAfter([...begun(), stopped({ code: 'PAUSE_REQUESTED', before: 'canary' })], line)).toEqual([
+  expect(
+    commandsAfter([...begun(), stopped({ code: 'PAUSE_REQUESTED', before: 'canary' })], line),
+  ).toEqual([
     'resume --user CU:app --store file:s --rotation r-1',
     'rollback --user CU:app --store file:s --rotation r-1',
   ])
 })
 
 test('no rollback is offered if the old password is unknown and something was written', () => {
-  expect(commandsAfter([...begun({ knowsOld: false }), ...change(US), INTERRUPTED])).toEqual(['resume payments'])
+  expect(commandsAfter([...begun({ knowsOld: false }), ...change(US), INTERRUPTED])).toEqual([
+    'resume payments',
+  ])
 })
 
 test('the advice is rollback, not resume, if a rollback stopped before it updated the record', () => {
@@ -53,16 +69,29 @@ test('the advice is rollback, not resume, if a rollback stopped before it update
 
 test('a resume repeats --new-password only if it may not have replaced the pending one', () => {
   const line = lineOf('rotate resume', '--new-password generate')
-  expect(commandsAfter([...begun(), stopped(external(5))], line)?.[1]).toBe('resume payments --new-password generate')
+  expect(commandsAfter([...begun(), stopped(external(5))], line)?.[1]).toBe(
+    'resume payments --new-password generate',
+  )
   expect(commandsAfter([...begun(), stopped(unreachable(US))], line)?.[0]).toBe('resume payments')
 })
 
 test.each<[string, Problem[], string | undefined]>([
-  ['two HSMs', [unreachable(hsmOf(US, 0)), unreachable(hsmOf(EU, 1))], '--skip hsm-a1 --skip hsm-b2'],
-  ['all HSMs of a cluster', [unreachable(hsmOf(EU, 0)), unreachable(hsmOf(EU, 1))], '--skip cluster-b'],
+  [
+    'two HSMs',
+    [unreachable(hsmOf(US, 0)), unreachable(hsmOf(EU, 1))],
+    '--skip hsm-a1 --skip hsm-b2',
+  ],
+  [
+    'all HSMs of a cluster',
+    [unreachable(hsmOf(EU, 0)), unreachable(hsmOf(EU, 1))],
+    '--skip cluster-b',
+  ],
   [
     'a Region and its HSM',
-    [unreachable(hsmOf(EU, 0)), { code: 'REGION_NOT_RESPONDING', where: { ...EU, hsmIds: [] }, detail: '' }],
+    [
+      unreachable(hsmOf(EU, 0)),
+      { code: 'REGION_NOT_RESPONDING', where: { ...EU, hsmIds: [] }, detail: '' },
+    ],
     '--skip eu-west-1',
   ],
   ['everything', [unreachable(US), unreachable(EU)], undefined],
@@ -71,29 +100,41 @@ test.each<[string, Problem[], string | undefined]>([
 })
 
 test('a rollback may skip everything', () => {
-  expect(commandsAfter([...begun({ direction: 'back' }), stopped(unreachable(US), unreachable(EU))])).toEqual([
-    'rollback payments',
-    'rollback payments --skip cluster-a --skip cluster-b',
-  ])
+  expect(
+    commandsAfter([...begun({ direction: 'back' }), stopped(unreachable(US), unreachable(EU))]),
+  ).toEqual(['rollback payments', 'rollback payments --skip cluster-a --skip cluster-b'])
 })
 
 test('skipped HSMs catch up by a start on all clusters, also after a resume without a family', () => {
   const skipped = [{ clusterId: EU.clusterId, hsmId: null }]
   const line = lineOf('rotate resume', '--rotation r-1 --skip cluster-b --store file:s', null)
-  expect(commandsAfter([...begun({ skipped }), ...change(US), finished('completed'), stopped()], line)).toEqual([
+  expect(
+    commandsAfter([...begun({ skipped }), ...change(US), finished('completed'), stopped()], line),
+  ).toEqual([
     'start --store file:s --source us-east-1/cluster-a --destination eu-west-1/cluster-b --user CU:app --new-password current',
   ])
-  expect(commandsAfter([...begun({ skipped }), finished('rolled-back'), stopped()], line)).toEqual([])
+  expect(commandsAfter([...begun({ skipped }), finished('rolled-back'), stopped()], line)).toEqual(
+    [],
+  )
 })
 
 test('a rollback that is too late names the old password by its version', () => {
-  const events = [...begun(), finished('completed'), stopped({ code: 'ROLLBACK_TOO_LATE', versions: { [APP]: 'v1' } })]
-  expect(commandsAfter(events, lineOf('rotate rollback'))).toEqual(['start payments --new-password store:v1'])
+  const events = [
+    ...begun(),
+    finished('completed'),
+    stopped({ code: 'ROLLBACK_TOO_LATE', versions: { [APP]: 'v1' } }),
+  ]
+  expect(commandsAfter(events, lineOf('rotate rollback'))).toEqual([
+    'start payments --new-password store:v1',
+  ])
 })
 
 test('an external failure keeps its own code and next', () => {
   expect(
-    advise(summaryAfter([...begun({ direction: 'back' }), stopped(external(3))]), lineOf('rotate resume')),
+    advise(
+      summaryAfter([...begun({ direction: 'back' }), stopped(external(3))]),
+      lineOf('rotate resume'),
+    ),
   ).toEqual({
     code: 'STORE_UNREADABLE',
     exitCode: 4,
@@ -106,10 +147,17 @@ test('an external failure keeps its own code and next', () => {
 })
 
 test('outside a rotation, the same command is advised, with a limit that allows one more login', () => {
-  const problem: Problem = { code: 'LOCKOUT_RISK', where: US, user: APP, isAdmin: true, failures: 3, unanswered: 0 }
-  expect(errorOf(problem, lineOf('users sync', '--from hsm-a1 --lockout-limit 5')).next.at(-1)?.command).toBe(
-    'lockstep users sync payments --from hsm-a1 --lockout-limit 6 --retry',
-  )
+  const problem: Problem = {
+    code: 'LOCKOUT_RISK',
+    where: US,
+    user: APP,
+    isAdmin: true,
+    failures: 3,
+    unanswered: 0,
+  }
+  expect(
+    errorOf(problem, lineOf('users sync', '--from hsm-a1 --lockout-limit 5')).next.at(-1)?.command,
+  ).toBe('lockstep users sync payments --from hsm-a1 --lockout-limit 6 --retry')
 })
 
 test.each<[number, Parameters<typeof exitCodeOfRotation>[0]['outcome'], Problem[]]>([

@@ -16,7 +16,11 @@ import {
   write,
 } from '../../helpers/events.js'
 
-const adviceAfter = (events: readonly RotationEvent[], store = 'file:passwords.age', line = lineOf('rotate start')) =>
+const adviceAfter = (
+  events: readonly RotationEvent[],
+  store = 'file:passwords.age',
+  line = lineOf('rotate start'),
+) =>
   adviseApplications(summaryAfter(events), line, { store, user: [APP] }).map(({ text, command }) =>
     command === null ? text : `${text}: ${command.replace('lockstep store get ', '')}`,
   )
@@ -78,16 +82,22 @@ test.each<[string, RotationEvent[], string[]]>([
 
 test('with Secrets Manager, the advice says what AWSCURRENT has', () => {
   const store = 'secretsmanager:hsm'
-  expect(adviceAfter([...begun(), ...change(US), PAUSED], store)[1]).toContain('(AWSPENDING, not AWSCURRENT)')
+  expect(adviceAfter([...begun(), ...change(US), PAUSED], store)[1]).toContain(
+    '(AWSPENDING, not AWSCURRENT)',
+  )
   expect(adviceAfter([...skipping(), ...change(US), ...COMPLETED], store).slice(0, 2)).toEqual([
-    expect.stringContaining('applications in eu-west-1 need an earlier password, not AWSCURRENT: payments --cluster'),
+    expect.stringContaining(
+      'applications in eu-west-1 need an earlier password, not AWSCURRENT: payments --cluster',
+    ),
     'Applications in us-east-1 need the new password. AWSCURRENT has it now.',
   ])
 })
 
 test('the status of a past rotation advises no password', () => {
   const events = [...begun(), ...change(US), ...change(EU), ...COMPLETED]
-  expect(adviceAfter(events, 'secretsmanager:hsm', lineOf('rotate status', '--rotation r-1'))).toEqual([])
+  expect(
+    adviceAfter(events, 'secretsmanager:hsm', lineOf('rotate status', '--rotation r-1')),
+  ).toEqual([])
 })
 
 test("store get names the user unless it's the family's only one", () => {
@@ -96,7 +106,11 @@ test("store get names the user unless it's the family's only one", () => {
 })
 
 test("without a family, store get has the source's Region and only flags that it accepts", () => {
-  const line = lineOf('rotate start', '--source us-east-1/cluster-a --store secretsmanager:hsm --bake-time 1m', null)
+  const line = lineOf(
+    'rotate start',
+    '--source us-east-1/cluster-a --store secretsmanager:hsm --bake-time 1m',
+    null,
+  )
   expect(adviceAfter([...begun(), ...COMPLETED], 'secretsmanager:hsm', line)[1]).toContain(
     ': --store secretsmanager:hsm --region us-east-1 --user CU:app --to file:app-password',
   )
@@ -107,12 +121,16 @@ const SWITCH = { users: [APP, OTHER], alternate: { from: APP, to: OTHER } }
 
 test('applications of alternating users are never told to stop, or to use a pending password', () => {
   const changed = [...begun(SWITCH), ...change(US, OTHER)]
-  expect(adviceAfter([...changed, PAUSED])).toEqual(["Applications keep using CU:app. They don't have to stop."])
+  expect(adviceAfter([...changed, PAUSED])).toEqual([
+    "Applications keep using CU:app. They don't have to stop.",
+  ])
 })
 
 test('after a switch without a cluster, its applications must keep the former user', () => {
   const skipped = [{ clusterId: EU.clusterId, hsmId: null }]
-  expect(adviceAfter([...begun({ ...SWITCH, skipped }), ...change(US, OTHER), ...COMPLETED])).toEqual([
+  expect(
+    adviceAfter([...begun({ ...SWITCH, skipped }), ...change(US, OTHER), ...COMPLETED]),
+  ).toEqual([
     'Move your applications to CU:other. Copy its password: payments --to file:app-password',
     'CU:app keeps its password until the next rotation.',
     'Until you catch up, applications in eu-west-1 must keep using CU:app.',

@@ -6,21 +6,72 @@ import type { CommandLine } from '../../../src/cli/advice/command-line.js'
 import { ADVICE } from '../../../src/cli/advice/table.js'
 import { EXIT } from '../../../src/common/errors.js'
 import type { Problem } from '../../../src/common/problems/problem.js'
-import { APP, begun, change, EU, finished, hsmOf, OWNER, run, stopped, summaryAfter, US } from '../../helpers/events.js'
+import {
+  APP,
+  begun,
+  change,
+  EU,
+  finished,
+  hsmOf,
+  OWNER,
+  run,
+  stopped,
+  summaryAfter,
+  US,
+} from '../../helpers/events.js'
 
 /** Every fact that any problem has. */
 const FACTS = {
-  ...{ where: hsmOf(EU, 0), user: APP, admin: 'admin', owner: OWNER, detail: 'why', transcript: 'a\nb', at: null },
-  ...{ state: 'DEGRADED', failures: 3, unanswered: 1, needed: 2, approvers: [], similar: [], attributes: ['mfa'] },
-  ...{ reason: 'kms', clones: [EU], value: 'x', known: ['y'], version: 'v', clusters: ['c'], before: 'canary' },
-  ...{ hook: 'after-change', versions: { [APP]: 'v1' }, rotationId: 'r-2', inUse: 'CU:other', count: 1 },
-  ...{ label: 'current', field: 'owner', extra: ['x'], users: [APP], until: '2026-03-01T03:15:00Z', stored: true },
+  ...{
+    where: hsmOf(EU, 0),
+    user: APP,
+    admin: 'admin',
+    owner: OWNER,
+    detail: 'why',
+    transcript: 'a\nb',
+    at: null,
+  },
+  ...{
+    state: 'DEGRADED',
+    failures: 3,
+    unanswered: 1,
+    needed: 2,
+    approvers: [],
+    similar: [],
+    attributes: ['mfa'],
+  },
+  ...{
+    reason: 'kms',
+    clones: [EU],
+    value: 'x',
+    known: ['y'],
+    version: 'v',
+    clusters: ['c'],
+    before: 'canary',
+  },
+  ...{
+    hook: 'after-change',
+    versions: { [APP]: 'v1' },
+    rotationId: 'r-2',
+    inUse: 'CU:other',
+    count: 1,
+  },
+  ...{
+    label: 'current',
+    field: 'owner',
+    extra: ['x'],
+    users: [APP],
+    until: '2026-03-01T03:15:00Z',
+    stored: true,
+  },
   keys: [{ reference: '0x1', label: 'signing', owner: 'app', shareWith: 'other' }],
   cause: { code: 'STORE_UNREADABLE', message: 'why', next: [], exitCode: EXIT.refused },
 }
 const CODES = Object.keys(ADVICE)
 const problemsOf = (code: string) =>
-  [true, false].map((isAdmin) => ({ ...FACTS, code, isAdmin, typed: isAdmin }) as unknown as Problem)
+  [true, false].map(
+    (isAdmin) => ({ ...FACTS, code, isAdmin, typed: isAdmin }) as unknown as Problem,
+  )
 
 /** Codes that occur only before a rotation has begun, and only after. */
 const BEFORE_ONLY = /^(CLONE_NOT|OLD_PASSWORD|CONFIRMATION|STORE_OF|STORE_FULL|USER_NOT_FOUND)/
@@ -31,8 +82,12 @@ const summariesOf = (problem: Problem, command: string) => {
   const forward = [[...begun(), ...change(US)]]
   const back = problem.code === 'NEW_PASSWORD_MISSING' ? [] : [begun({ direction: 'back' })]
   const ended = [[...begun(), ...change(US), finished('completed')]]
-  const later = command === 'rotate rollback' ? [...back, ...ended] : [...forward, ...back, ...ended]
-  const scenes = [...(command === 'rotate start' ? refused : []), ...(BEFORE_ONLY.test(problem.code) ? [] : later)]
+  const later =
+    command === 'rotate rollback' ? [...back, ...ended] : [...forward, ...back, ...ended]
+  const scenes = [
+    ...(command === 'rotate start' ? refused : []),
+    ...(BEFORE_ONLY.test(problem.code) ? [] : later),
+  ]
   return scenes.map((events) => summaryAfter([...events, stopped(problem)]))
 }
 
@@ -75,16 +130,28 @@ test.each([
 
 test('resume repeats every typed flag that it accepts, except for those meant for one run', async () => {
   const line = await withAllFlags('rotate start', 'payments')
-  const [resume] = advise(summaryAfter([...begun(), stopped({ code: 'INTERRUPTED' })]), line)?.next ?? []
+  const [resume] =
+    advise(summaryAfter([...begun(), stopped({ code: 'INTERRUPTED' })]), line)?.next ?? []
   const accepted = Object.keys((await load('rotate resume')).flags).map((name) => `--${name}`)
-  const dropped = accepted.filter((flag) => line.flags.includes(flag) && !resume?.command?.split(' ').includes(flag))
-  expect(dropped.sort()).toEqual(['--dry-run', '--events', '--json', '--new-password', '--retry', '--verbose', '--yes'])
+  const dropped = accepted.filter(
+    (flag) => line.flags.includes(flag) && !resume?.command?.split(' ').includes(flag),
+  )
+  expect(dropped.sort()).toEqual([
+    '--dry-run',
+    '--events',
+    '--json',
+    '--new-password',
+    '--retry',
+    '--verbose',
+    '--yes',
+  ])
 })
 
 test('every message begins with a fragment of at most 80 characters', () => {
   const line = { command: 'rotate start', family: null, flags: [] }
   const headlines = CODES.flatMap(problemsOf).map(
-    (problem) => advise(summaryAfter([run(), stopped(problem)]), line)?.message.split('\n')[0] ?? '',
+    (problem) =>
+      advise(summaryAfter([run(), stopped(problem)]), line)?.message.split('\n')[0] ?? '',
   )
   expect(headlines.filter((headline) => !/^.{1,79}[^.]$/.test(headline))).toEqual([])
 })
@@ -93,6 +160,9 @@ test('docs/scripts.md lists every code as the table has it', () => {
   const page = readFileSync(new URL('../../../../docs/scripts.md', import.meta.url), 'utf8')
   const rows = Object.entries(ADVICE)
     .filter(([code]) => code !== 'EXTERNAL')
-    .map(([code, { meaning, exitCode }]) => `| \`${code}\` | ${meaning}${exitCode ? ` (exit ${exitCode})` : ''} |`)
+    .map(
+      ([code, { meaning, exitCode }]) =>
+        `| \`${code}\` | ${meaning}${exitCode ? ` (exit ${exitCode})` : ''} |`,
+    )
   expect(page.split('\n').filter((line) => /^\| `[A-Z_]+` \|/.test(line))).toEqual(rows)
 })

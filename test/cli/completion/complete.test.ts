@@ -41,7 +41,8 @@ describe('completion', () => {
     ['rotate start --reason ', [], null],
     ['rotate start --help pa', ['pace'], null],
     ['rotate nonsense ', [], null],
-  ])('Tab after "lockstep %s" offers %j', (line, words, pathFrom) => expect(completed(line)).toEqual([words, pathFrom]))
+  ])('Tab after "lockstep %s" offers %j', (line, words, pathFrom) =>
+    expect(completed(line)).toEqual([words, pathFrom]))
 
   test('completion offers a typed flag again only if it is repeatable', () => {
     const [words] = completed('rotate start --plan p.json --admin a --')
@@ -53,7 +54,13 @@ describe('completion', () => {
 test('completion offers the families of the families file', async () => {
   const path = join(await newFolder(), 'lockstep.yaml')
   const families = ['# by quarter', 'payments:', '  source: a', '"cards":', '  user:', '    - CU:a']
-  const lines = ['version: 1', 'defaults:', '  admin: admin', 'families:', ...families.map((line) => `  ${line}`)]
+  const lines = [
+    'version: 1',
+    'defaults:',
+    '  admin: admin',
+    'families:',
+    ...families.map((line) => `  ${line}`),
+  ]
   await writeFile(path, lines.join('\n'))
   const files: Readonly<Record<string, object>> = {
     'oclif.manifest.json': { commands: { 'rotate:start': { args: { family: {} }, flags: {} } } },

@@ -26,7 +26,10 @@ const TYPED = [
     'lockstep rotate resume --rotation r-\t--new-password=CU:a=gen\t',
     ['rotate', 'resume', '--rotation', 'r-20260301-031500-k7q2', '--new-password=CU:a=generate'],
   ],
-  ['lockstep rotate start --approver-key alice=a\t', ['rotate', 'start', '--approver-key', 'alice=alice key.pem']],
+  [
+    'lockstep rotate start --approver-key alice=a\t',
+    ['rotate', 'start', '--approver-key', 'alice=alice key.pem'],
+  ],
   ['lockstep approve cred\t', ['approve', 'credentials.age']],
 ] as const
 
@@ -34,8 +37,13 @@ describe('a shell completes what is typed', () => {
   for (const [shell, args, setUp] of SHELLS) {
     testWith(shell)(shell, async () => {
       const home = await newFolder()
-      for (const folder of ['bin', 'state/rotations']) mkdirSync(join(home, folder), { recursive: true })
-      for (const file of ['credentials.age', 'alice key.pem', 'state/rotations/r-20260301-031500-k7q2.jsonl']) {
+      for (const folder of ['bin', 'state/rotations'])
+        mkdirSync(join(home, folder), { recursive: true })
+      for (const file of [
+        'credentials.age',
+        'alice key.pem',
+        'state/rotations/r-20260301-031500-k7q2.jsonl',
+      ]) {
         writeFileSync(join(home, file), '')
       }
       // lockstep answers the Tabs, and otherwise only prints its arguments.
@@ -53,11 +61,17 @@ printf 'given'; printf '<%s>' "$@"; echo
         args,
         {
           cwd: home,
-          env: { HOME: home, PATH: `${home}/bin:${process.env['PATH']}`, LOCKSTEP_STATE_DIR: join(home, 'state') },
+          env: {
+            HOME: home,
+            PATH: `${home}/bin:${process.env['PATH']}`,
+            LOCKSTEP_STATE_DIR: join(home, 'state'),
+          },
         },
         [[/[$#%>] /, [setUp, ...TYPED.map(([typed]) => typed), 'exit'].join('\r')]],
       )
-      const given = [...screen.matchAll(/given((?:<[^>]*>)+)/g)].map(([, words = '']) => words.slice(1, -1).split('><'))
+      const given = [...screen.matchAll(/given((?:<[^>]*>)+)/g)].map(([, words = '']) =>
+        words.slice(1, -1).split('><'),
+      )
       expect(given).toEqual(TYPED.map(([, words]) => words))
     })
   }

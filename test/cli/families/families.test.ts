@@ -24,14 +24,17 @@ const file = async (lines: readonly string[]): Promise<string> => {
   return path
 }
 const check = async (path: string) => refuseOverlaps(path, await readFamilies(path))
-const named = (family: string, path: string) => familyNamed({ command: 'rotate start', family, flags: [] }, path)
+const named = (family: string, path: string) =>
+  familyNamed({ command: 'rotate start', family, flags: [] }, path)
 
 /** The message and its sentences, without the file's path. */
 const mistakesIn = async (lines: readonly string[]): Promise<string> => {
   const path = await file(lines)
   const { code, message, next } = await operatorErrorOf(() => check(path))
   expect(code).toBe('BAD_FAMILIES')
-  return [message, ...next.filter((step) => typeof step === 'string')].join(' ').replaceAll(`${path}:`, '')
+  return [message, ...next.filter((step) => typeof step === 'string')]
+    .join(' ')
+    .replaceAll(`${path}:`, '')
 }
 
 test('the published schema of lockstep.yaml is the one that lockstep checks', () => {
@@ -84,7 +87,9 @@ test.each([
   'skip',
   'reason',
 ])('lockstep.yaml rejects %s, which is consent for one run', async (key) => {
-  expect(await mistakesIn([...FAMILY, `    ${key}: true`])).toContain(`5: ${key} can't be set in this file`)
+  expect(await mistakesIn([...FAMILY, `    ${key}: true`])).toContain(
+    `5: ${key} can't be set in this file`,
+  )
 })
 
 test.each([
@@ -106,7 +111,10 @@ test.each([
   [`  my family:\n    source: ${CLONE}`, `5: "my family" can't name a family`],
   ['   - x', '5: invalid YAML'],
   [`    source: ${CLONE}`, '5: invalid YAML'],
-  [`    destination: ${CLONE}\n  other:\n    source: ${CLONE}`, '6: other shares cluster-bbbbbbbbbbb with payments'],
+  [
+    `    destination: ${CLONE}\n  other:\n    source: ${CLONE}`,
+    '6: other shares cluster-bbbbbbbbbbb with payments',
+  ],
 ])('lockstep.yaml with %j is refused with the line and the reason', async (line, expected) => {
   expect((await mistakesIn([...FAMILY, line])).slice(0, expected.length)).toBe(expected)
 })
@@ -129,5 +137,7 @@ test.each([
 })
 
 test('two families may have the same clusters', async () => {
-  await expect(check(await file([...FAMILY, '  batch:', `    source: ${SOURCE}`]))).resolves.toBeUndefined()
+  await expect(
+    check(await file([...FAMILY, '  batch:', `    source: ${SOURCE}`])),
+  ).resolves.toBeUndefined()
 })

@@ -39,7 +39,9 @@ test.each([
   expect(await help(`${name} --help`, 0)).toBe(await help(`${name} --help`, 80))
 })
 
-test.each(COMMANDS)('each flag of %s is in exactly one group, and in --help all', async (command) => {
+test.each(
+  COMMANDS,
+)('each flag of %s is in exactly one group, and in --help all', async (command) => {
   const names = optionsOf(command).map(({ name }) => name)
   const grouped: string[] = []
   for (const group of new Set(optionsOf(command).map(({ group }) => group))) {
@@ -47,7 +49,9 @@ test.each(COMMANDS)('each flag of %s is in exactly one group, and in --help all'
   }
   const all = await help(`${command} --help=all`)
   expect([grouped.sort(), flagsIn(all).sort()]).toEqual([names.sort(), names.sort()])
-  expect(names).toEqual(expect.arrayContaining(all.split('EXAMPLES')[1]?.match(/(?<= --)[a-z-]+/g) ?? []))
+  expect(names).toEqual(
+    expect.arrayContaining(all.split('EXAMPLES')[1]?.match(/(?<= --)[a-z-]+/g) ?? []),
+  )
 })
 
 test('an unknown group of flags is a usage error that names the groups', async () => {
@@ -60,20 +64,34 @@ test.each([
   ['user list payments', 'unknown command "user"', 'lockstep users list payments'],
   ['resume payments --yes', 'unknown command "resume"', 'lockstep rotate resume payments --yes'],
   ['doctr payments', 'unknown command "doctr"', 'lockstep doctor payments'],
-  ['rotate sart --new-password TEST-1', 'unknown command "rotate sart"', 'lockstep rotate start --help'],
+  [
+    'rotate sart --new-password TEST-1',
+    'unknown command "rotate sart"',
+    'lockstep rotate start --help',
+  ],
   ['rotate stop payments', 'unknown command "rotate stop"', 'lockstep rotate --help'],
   ['rotate TEST-1', 'unknown command', 'lockstep rotate --help'],
   ['frobnicate TEST-1', 'unknown command "frobnicate"', 'lockstep --help'],
   ['--profile prod clusters list', 'the command must come before its flags', 'lockstep --help'],
 ])('lockstep %s fails with "%s" and suggests %s', async (line, message, command) => {
-  expect(await operatorErrorOf(() => help(line))).toMatchObject({ exitCode: 2, message, next: [{ command }] })
+  expect(await operatorErrorOf(() => help(line))).toMatchObject({
+    exitCode: 2,
+    message,
+    next: [{ command }],
+  })
 })
 
 test('the program prints help on stdout, and an unknown command as text or JSON', async () => {
   const lines = ['rotate', 'rotate start -h', 'rotate sart', 'rotate sart --json']
-  const [topic, command, text, json] = await Promise.all(lines.map((line) => lockstep(line.split(' '))))
+  const [topic, command, text, json] = await Promise.all(
+    lines.map((line) => lockstep(line.split(' '))),
+  )
   expect(topic).toMatchObject({ exitCode: 0, stdout: `${await help('rotate')}\n` })
   expect(command).toMatchObject({ exitCode: 0, stdout: `${await help('rotate start --help')}\n` })
-  expect(text).toMatchObject({ exitCode: 2, stdout: '', stderr: expect.stringMatching(/start\nCode: USAGE\n$/) })
+  expect(text).toMatchObject({
+    exitCode: 2,
+    stdout: '',
+    stderr: expect.stringMatching(/start\nCode: USAGE\n$/),
+  })
   expect(json).toMatchObject({ exitCode: 2, json: { error: { code: 'USAGE' } } })
 })

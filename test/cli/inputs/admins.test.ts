@@ -5,14 +5,21 @@ import type { SecretSource } from '../../../src/secrets/secret-source.js'
 import { ref } from '../../helpers/aws-fixtures.js'
 import { operatorErrorOf } from '../../helpers/errors.js'
 
-const [A, B, C] = ['us-east-1/cluster-aaaaaaaaaaa', 'eu-west-1/cluster-bbbbbbbbbbb', 'cluster-ccccccccccc']
+const [A, B, C] = [
+  'us-east-1/cluster-aaaaaaaaaaa',
+  'eu-west-1/cluster-bbbbbbbbbbb',
+  'cluster-ccccccccccc',
+]
 const CLUSTERS = [A, B].map(ref)
 
 /** Each fetch returns another password. */
 const loginsOf = async (admin: string[], passwords: string[]) => {
   let fetches = 0
   const source: SecretSource = { resolve: async () => new Secret(`TEST-fetch-${++fetches}`) }
-  const adminOf = await resolveAdmins(readAdmins({ admin, 'admin-password': passwords }, CLUSTERS, [ref(C)]), source)
+  const adminOf = await resolveAdmins(
+    readAdmins({ admin, 'admin-password': passwords }, CLUSTERS, [ref(C)]),
+    source,
+  )
   return CLUSTERS.map(({ clusterId }) => adminOf(clusterId)).map(
     ({ user, password }) => `${user.name} ${password.reveal().at(-1)}`,
   )
@@ -23,7 +30,12 @@ test.each([
   ['two admins are asked one by one', ['admin', `${B}=eu`], ['prompt'], ['admin 1', 'eu 2']],
   ['two admins share a variable', ['admin', `${B}=eu`], ['env:ALL'], ['admin 1', 'eu 1']],
   ['a cluster has its own prompt', ['admin'], ['prompt', `${B}=prompt`], ['admin 1', 'admin 2']],
-  ["a skipped cluster's password isn't fetched", ['admin'], [`${C}=env:C`, 'env:ALL'], ['admin 1', 'admin 1']],
+  [
+    "a skipped cluster's password isn't fetched",
+    ['admin'],
+    [`${C}=env:C`, 'env:ALL'],
+    ['admin 1', 'admin 1'],
+  ],
 ])('the admin flags give each cluster its login: %s', async (_, admin, passwords, logins) => {
   expect(await loginsOf(admin, passwords)).toEqual(logins)
 })
@@ -35,5 +47,8 @@ test.each([
   [['admin', 'us-west-2/cluster-bbbbbbbbbbb=eu'], ['env:ALL'], 'ADMIN_FOR_OTHER_CLUSTER'],
   [['CU:app'], ['env:ALL'], 'ADMIN_MALFORMED'],
 ])('--admin %j with --admin-password %j is refused with %s', async (admin, passwords, code) => {
-  expect(await operatorErrorOf(() => loginsOf(admin, passwords))).toMatchObject({ code, exitCode: 2 })
+  expect(await operatorErrorOf(() => loginsOf(admin, passwords))).toMatchObject({
+    code,
+    exitCode: 2,
+  })
 })

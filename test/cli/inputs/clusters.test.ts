@@ -11,12 +11,14 @@ describe('discovery flags', () => {
   test('the AWS flags become a scope with each value once', async () => {
     const roleArn = 'arn:aws-us-gov:iam::111122223333:role/path/HsmReader'
     const region = ['eu-west-1', 'us-gov-west-1', 'eu-west-1']
-    expect(await discoveryScope({ region, profile: ['a', 'b', 'a'], 'role-arn': roleArn })).toEqual({
-      regions: ['eu-west-1', 'us-gov-west-1'],
-      profiles: ['a', 'b'],
-      targets: [],
-      roleArn,
-    })
+    expect(await discoveryScope({ region, profile: ['a', 'b', 'a'], 'role-arn': roleArn })).toEqual(
+      {
+        regions: ['eu-west-1', 'us-gov-west-1'],
+        profiles: ['a', 'b'],
+        targets: [],
+        roleArn,
+      },
+    )
   })
 
   test.each([
@@ -30,7 +32,11 @@ describe('discovery flags', () => {
       'invalid AWS endpoint "https://h.example"',
     ],
   ])('the flags %j are refused with %s', async (flags, code, message) => {
-    expect(await refusalOf(() => discoveryScope(flags))).toMatchObject({ code, message, exitCode: 2 })
+    expect(await refusalOf(() => discoveryScope(flags))).toMatchObject({
+      code,
+      message,
+      exitCode: 2,
+    })
   })
 
   test('a malformed --region suggests the nearest Region', async () => {
@@ -126,13 +132,23 @@ describe('scopeForClusters', () => {
       profiles: ['prod'],
       targets: [{ profile: null, regions: [] }],
     })
-    expect(scopeForClusters(everywhere, [prod])).toMatchObject({ regions: [], profiles: ['prod'], targets: [] })
+    expect(scopeForClusters(everywhere, [prod])).toMatchObject({
+      regions: [],
+      profiles: ['prod'],
+      targets: [],
+    })
   })
 
   test("a cluster's Region is searched with and without --region", () => {
     const regions = [ref('us-east-1/cluster-aaaaaaaaaaa').region ?? never()]
-    expect(scopeForClusters({ ...everywhere, regions }, [prod]).regions).toEqual(['us-east-1', 'eu-west-1'])
-    expect(scopeForClusters(everywhere, [prod])).toMatchObject({ regions: [], clusterRegions: ['eu-west-1'] })
+    expect(scopeForClusters({ ...everywhere, regions }, [prod]).regions).toEqual([
+      'us-east-1',
+      'eu-west-1',
+    ])
+    expect(scopeForClusters(everywhere, [prod])).toMatchObject({
+      regions: [],
+      clusterRegions: ['eu-west-1'],
+    })
   })
 })
 

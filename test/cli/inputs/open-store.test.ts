@@ -5,7 +5,13 @@ import { generateIdentity } from 'age-encryption'
 import { openStore, type StoreFlags, type StoreUse } from '../../../src/cli/inputs/open-store.js'
 import { Secret } from '../../../src/common/secret.js'
 import { operatorErrorOf, shownParts } from '../../helpers/errors.js'
-import { APP, passwordsOf, STORE_IDENTITY, STORE_RECIPIENT, versionOf } from '../../helpers/stores.js'
+import {
+  APP,
+  passwordsOf,
+  STORE_IDENTITY,
+  STORE_RECIPIENT,
+  versionOf,
+} from '../../helpers/stores.js'
 import { tempFolders } from '../../helpers/temp-folder.js'
 
 const newFolder = tempFolders()
@@ -14,7 +20,8 @@ const PROMPT = { 'store-passphrase': 'prompt' }
 const VARIABLE = { 'store-passphrase': 'env:PASSPHRASE' }
 const KEYS = { 'store-recipient': [STORE_RECIPIENT], 'store-identity': 'file:identity' }
 
-// `npm test` turns V8's optimizer off, which speeds up short tests. Without it, scrypt takes about 10 seconds.
+// `npm test` turns V8's optimizer off, which speeds up short tests. Without it, scrypt takes about
+// 10 seconds.
 beforeAll(() => setFlagsFromString('--turbofan'))
 afterAll(() => setFlagsFromString('--no-turbofan'))
 
@@ -66,7 +73,9 @@ test('a wrong passphrase is final after three prompts, or at once if it comes fr
 })
 
 test('nothing is asked if the store is missing and must exist, or if prompts are off', async () => {
-  await expect(open(PROMPT, [], { mayCreate: false })).rejects.toMatchObject({ code: 'STORE_MISSING' })
+  await expect(open(PROMPT, [], { mayCreate: false })).rejects.toMatchObject({
+    code: 'STORE_MISSING',
+  })
   await expect(open(PROMPT, [], { mayPrompt: false })).rejects.toMatchObject({ code: 'STORE_KEYS' })
   expect(screen).toEqual([])
 })
@@ -80,11 +89,19 @@ test.each<[string, StoreFlags, string[]]>([
   ['variable', VARIABLE, ['$STORE_PASSPHRASE']],
   ['U+200B', VARIABLE, [`${RIGHT}\u200b`]],
   ['another passphrase each time', { 'store-passphrase': 'command:pwgen' }, [RIGHT, WRONG]],
-  ["isn't a valid age recipient", { ...KEYS, 'store-recipient': [STORE_IDENTITY] }, [STORE_IDENTITY]],
+  [
+    "isn't a valid age recipient",
+    { ...KEYS, 'store-recipient': [STORE_IDENTITY] },
+    [STORE_IDENTITY],
+  ],
   ["isn't a valid age identity", KEYS, [RIGHT]],
   ["doesn't belong to any --store-recipient", KEYS, [await generateIdentity()]],
 ])('unusable keys are a usage error that says "%s" and shows no key', async (reason, flags, answers) => {
   const error = await operatorErrorOf(() => open(flags, answers))
-  expect(error).toMatchObject({ code: 'STORE_KEYS', exitCode: 2, message: expect.stringContaining(reason) })
+  expect(error).toMatchObject({
+    code: 'STORE_KEYS',
+    exitCode: 2,
+    message: expect.stringContaining(reason),
+  })
   expect(shownParts(error)).not.toMatch(/TEST-SECRET|AGE-SECRET-KEY-1\w/)
 })

@@ -17,8 +17,8 @@ const counting = () => {
 }
 
 const newPasswords = async (...texts: string[]) =>
-  [...(await resolveNewPasswords(readNewPasswords(texts, USERS), counting())).values()].map((password) =>
-    password instanceof Secret ? password.reveal() : password,
+  [...(await resolveNewPasswords(readNewPasswords(texts, USERS), counting())).values()].map(
+    (password) => (password instanceof Secret ? password.reveal() : password),
   )
 
 test('--current-password may name only some users, since the store may have the others', async () => {
@@ -32,5 +32,8 @@ test('a prompt for all users asks once, but generate makes a password for each',
 })
 
 test('--new-password names versions of the store, also for one user', async () => {
-  expect(await newPasswords('current', 'CU:batch=store:v-1')).toEqual(['current', { versionId: 'v-1' }])
+  expect(await newPasswords('current', 'CU:batch=store:v-1')).toEqual([
+    'current',
+    { versionId: 'v-1' },
+  ])
 })

@@ -23,8 +23,16 @@ beforeAll(async () => {
 const read = (flags: Partial<ApprovalFlags>) => {
   const keys = flags['approver-key'] ?? NAMES.map((name) => `${name}=${name}.pem`)
   return readApprovals(
-    { 'wait-for-approval': '30m', ...flags, 'approver-key': keys.map((key) => key.replace('=', `=${folder}/`)) },
-    { clusters: [east, west], admins: [east, west].map((cluster) => ({ cluster, user: ADMIN })), users: [APP] },
+    {
+      'wait-for-approval': '30m',
+      ...flags,
+      'approver-key': keys.map((key) => key.replace('=', `=${folder}/`)),
+    },
+    {
+      clusters: [east, west],
+      admins: [east, west].map((cluster) => ({ cluster, user: ADMIN })),
+      users: [APP],
+    },
   )
 }
 
@@ -34,7 +42,11 @@ test('a signer that is given for one cluster applies only there, and comes first
     'admin-mfa': [`${WEST}=command:d`],
     'user-mfa': ['CU:app=command:e'],
   })
-  const approvals = open({ rotationId: null, signal: new AbortController().signal, onEvent: async () => undefined })
+  const approvals = open({
+    rotationId: null,
+    signal: new AbortController().signal,
+    onEvent: async () => undefined,
+  })
   const found = [east, west].map(({ clusterId }) => [
     approvals.approvers(clusterId, ADMIN),
     approvals.hasMfaSigner(clusterId, ADMIN),

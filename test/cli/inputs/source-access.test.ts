@@ -17,11 +17,15 @@ const source = `eu-west-1/${clusterId}`
 const roleArn = 'arn:aws:iam::444455556666:role/Hsm'
 const ARN = 'arn:aws:secretsmanager:us-west-2:444455556666:secret:hsm'
 const recordedWith = (profile: string) =>
-  [{ clusterId, region: 'eu-west-1', profile, account: '444455556666' }] as unknown as KnownCluster[]
+  [
+    { clusterId, region: 'eu-west-1', profile, account: '444455556666' },
+  ] as unknown as KnownCluster[]
 
 const discover = jest.spyOn(clusterSource, 'discover')
 const listSourceAs = (identity: object) =>
-  discover.mockResolvedValue({ clusters: [{ clusterId, region: 'eu-west-1', ...identity }] } as unknown as Discovery)
+  discover.mockResolvedValue({
+    clusters: [{ clusterId, region: 'eu-west-1', ...identity }],
+  } as unknown as Discovery)
 
 beforeEach(async () => {
   await configure('[profile dev]\nregion = sa-east-1\n[profile prod]\nregion = sa-east-1')
@@ -30,17 +34,33 @@ beforeEach(async () => {
 })
 afterEach(() => void discover.mockReset())
 
-const access = (flags: Parameters<typeof sourceOf>[0], name = 'hsm', recorded: KnownCluster[] = []) => {
+const access = (
+  flags: Parameters<typeof sourceOf>[0],
+  name = 'hsm',
+  recorded: KnownCluster[] = [],
+) => {
   setSource(() => sourceOf(flags, () => recorded))
   return accessTo(parseResource(name))
 }
 
 test.each([
   [{ source }, 'hsm', { profile: null, region: 'eu-west-1' }],
-  [{ source, profile: ['prod'], 'role-arn': roleArn }, 'hsm', { profile: 'prod', roleArn, region: 'eu-west-1' }],
-  [{ source: `prod:${source}`, profile: ['dev', 'prod'] }, 'hsm', { profile: 'prod', region: 'eu-west-1' }],
+  [
+    { source, profile: ['prod'], 'role-arn': roleArn },
+    'hsm',
+    { profile: 'prod', roleArn, region: 'eu-west-1' },
+  ],
+  [
+    { source: `prod:${source}`, profile: ['dev', 'prod'] },
+    'hsm',
+    { profile: 'prod', region: 'eu-west-1' },
+  ],
   [{ source: `prod:${source}` }, ARN, { profile: 'prod', region: 'us-west-2' }],
-  [{ source, profile: ['prod'], 'role-arn': roleArn }, 'hsm?profile=dev', { profile: 'dev', region: 'eu-west-1' }],
+  [
+    { source, profile: ['prod'], 'role-arn': roleArn },
+    'hsm?profile=dev',
+    { profile: 'dev', region: 'eu-west-1' },
+  ],
   [{ region: ['us-east-2'] }, 'hsm', { profile: null, region: 'us-east-2' }],
 ])('with the flags %j, the secret %s is reached as %j without a call to AWS', async (flags, name, expected) => {
   expect(await access(flags, name)).toEqual(expected)
@@ -64,15 +84,28 @@ test("with several profiles, or a source without Region, AWS's list decides", as
 test("with several profiles, no profile is guessed if the source is unknown or its Region doesn't answer", async () => {
   const profile = ['dev', 'prod']
   await expect(access({ profile }, ARN)).rejects.toMatchObject({ code: 'IDENTITY_UNKNOWN' })
-  await expect(access({ profile, source })).rejects.toMatchObject({ next: [expect.stringContaining('?profile=')] })
+  await expect(access({ profile, source })).rejects.toMatchObject({
+    next: [expect.stringContaining('?profile=')],
+  })
 })
 
 test("with --accounts, the source's role is used, or the role in the ARN's account if the Region is down", async () => {
   const accounts = join(await newFolder(), 'accounts.yaml')
-  await writeFile(accounts, JSON.stringify({ accounts: [{ profile: 'dev' }, { roleArn, externalId: 'x1' }] }))
-  expect(await access({ source, accounts }, ARN)).toMatchObject({ profile: null, roleArn, externalId: 'x1' })
+  await writeFile(
+    accounts,
+    JSON.stringify({ accounts: [{ profile: 'dev' }, { roleArn, externalId: 'x1' }] }),
+  )
+  expect(await access({ source, accounts }, ARN)).toMatchObject({
+    profile: null,
+    roleArn,
+    externalId: 'x1',
+  })
   listSourceAs({ profile: null, roleArn })
-  expect(await access({ source, accounts })).toMatchObject({ profile: null, roleArn, externalId: 'x1' })
+  expect(await access({ source, accounts })).toMatchObject({
+    profile: null,
+    roleArn,
+    externalId: 'x1',
+  })
 })
 
 test.each([

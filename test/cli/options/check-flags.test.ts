@@ -8,12 +8,24 @@ const HELP = 'lockstep rotate start --help'
 
 const errorOf = async (line: string) => {
   const { stdout, stderr, exitCode } = await run([...line.split(' '), '--json'])
-  const { message, next } = JSON.parse(stdout).error as { message: string; next: { command: string | null }[] }
-  return { exitCode, message, commands: next.flatMap(({ command }) => command ?? []), printed: stdout + stderr }
+  const { message, next } = JSON.parse(stdout).error as {
+    message: string
+    next: { command: string | null }[]
+  }
+  return {
+    exitCode,
+    message,
+    commands: next.flatMap(({ command }) => command ?? []),
+    printed: stdout + stderr,
+  }
 }
 
 test.each([
-  ['--regoin eu-west-1 -y', 'rotate start has no flag --regoin', [`${START} --region eu-west-1 --yes`]],
+  [
+    '--regoin eu-west-1 -y',
+    'rotate start has no flag --regoin',
+    [`${START} --region eu-west-1 --yes`],
+  ],
   ['--dryrun', 'rotate start has no flag --dryrun', [`${START} --dry-run`]],
   ['--dryrun --rehearse', 'rotate start has no flag --dryrun', [HELP]],
   ['--store --yes', '--store needs a value', [HELP]],
@@ -22,14 +34,24 @@ test.each([
   ['--plan p.json --user CU:app', "--user can't be used with --plan", [`${START} --plan p.json`]],
   ['--rollout all', '--rollout doesn\'t accept "all"', [`${START} --rollout all-at-once`]],
   ['--lockout-limit 2', '--lockout-limit "2" isn\'t a whole number from 3 to 50', [HELP]],
-  ['--response-timeout 2min', '--response-timeout "2min" isn\'t a time', [`${START} --response-timeout 2m`]],
+  [
+    '--response-timeout 2min',
+    '--response-timeout "2min" isn\'t a time',
+    [`${START} --response-timeout 2m`],
+  ],
   [
     `--new-password CU:app=${PASSWORD} --admin-password ${PASSWORD}`,
     "--new-password doesn't accept the password itself",
-    ['prompt', 'generate'].map((form) => `${START} --new-password CU:app=${form} --admin-password prompt`),
+    ['prompt', 'generate'].map(
+      (form) => `${START} --new-password CU:app=${form} --admin-password prompt`,
+    ),
   ],
 ])('rotate start %s is a usage error: %s', async (flags, message, commands) => {
-  expect(await errorOf(`rotate start payments ${flags}`)).toMatchObject({ exitCode: 2, message, commands })
+  expect(await errorOf(`rotate start payments ${flags}`)).toMatchObject({
+    exitCode: 2,
+    message,
+    commands,
+  })
 })
 
 test.each([
@@ -53,5 +75,7 @@ test.each([
 })
 
 test('a time has a unit, or is in seconds', () => {
-  expect(['90', '90s', '2m', '1h'].map(parseResponseTimeout)).toEqual([90_000, 90_000, 120_000, 3_600_000])
+  expect(['90', '90s', '2m', '1h'].map(parseResponseTimeout)).toEqual([
+    90_000, 90_000, 120_000, 3_600_000,
+  ])
 })

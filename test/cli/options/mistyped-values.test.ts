@@ -6,7 +6,11 @@ import { parseDestination } from '../../../src/store/copy-password.js'
 import { parseStoreForm } from '../../../src/store/store-form.js'
 import { operatorErrorOf, shownParts } from '../../helpers/errors.js'
 
-const MISTYPED = ['comand:TEST-SECRET', 'alice=comand:curl -H TEST-SECRET', 'curl -H TEST-SECRET https://host']
+const MISTYPED = [
+  'comand:TEST-SECRET',
+  'alice=comand:curl -H TEST-SECRET',
+  'curl -H TEST-SECRET https://host',
+]
 
 test.each<[string, (text: string) => unknown]>([
   ['store', parseStoreForm],

@@ -20,11 +20,31 @@ test.each<[string, Record<string, string[]>, string, string[] | undefined]>([
     'admin-password',
     [`eu-west-1/${B}=prompt`, 'env:ALL'],
   ],
-  ["the family's admin keeps its password", { admin: ['Admin'] }, 'admin-password', FAMILY['admin-password']],
+  [
+    "the family's admin keeps its password",
+    { admin: ['Admin'] },
+    'admin-password',
+    FAMILY['admin-password'],
+  ],
   ["another admin doesn't get it", { admin: ['other'] }, 'admin-password', undefined],
-  ["another admin of one cluster doesn't get it", { admin: [`${B}=other`] }, 'admin-password', undefined],
-  ['passwords of users that are left out go', { user: ['crypto-user:APP'] }, 'current-password', ['env:OLD']],
-  ["another user doesn't get the common password", { user: ['CU:other'] }, 'current-password', undefined],
+  [
+    "another admin of one cluster doesn't get it",
+    { admin: [`${B}=other`] },
+    'admin-password',
+    undefined,
+  ],
+  [
+    'passwords of users that are left out go',
+    { user: ['crypto-user:APP'] },
+    'current-password',
+    ['env:OLD'],
+  ],
+  [
+    "another user doesn't get the common password",
+    { user: ['CU:other'] },
+    'current-password',
+    undefined,
+  ],
   ['another user still gets a generated one', { user: ['CU:other'] }, 'new-password', ['generate']],
 ])('with a family, %s', (_, typed, flag, values) => {
   expect(withDefaults(FLAGS, typed, FAMILY)[flag]).toEqual(values)

@@ -8,8 +8,14 @@ const { commands } = JSON.parse(readFileSync(projectPath('oclif.manifest.json'),
 }
 
 test('each command takes exactly the flags that the table gives it', () => {
-  const taken = Object.entries(commands).map(([id, { flags }]) => [id.replace(':', ' '), new Set(Object.keys(flags))])
-  const given = COMMANDS.map((command) => [command, new Set(optionsOf(command).map(({ name }) => name))])
+  const taken = Object.entries(commands).map(([id, { flags }]) => [
+    id.replace(':', ' '),
+    new Set(Object.keys(flags)),
+  ])
+  const given = COMMANDS.map((command) => [
+    command,
+    new Set(optionsOf(command).map(({ name }) => name)),
+  ])
   expect(Object.fromEntries(taken)).toEqual(Object.fromEntries(given))
 })
 

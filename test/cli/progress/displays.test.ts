@@ -53,17 +53,25 @@ test('a write without a clear answer is logged as one that may have worked', () 
     ...write(US, { kind: 'unknown', text: '' }),
     ...write(EU, { kind: 'refused', reason: 'user-logged-in', text: '' }),
   ]
-  expect(withoutTime(linesOf(...begun(), SOURCE, ...events, stopped(unreachable(US)))).slice(1)).toEqual([
+  expect(
+    withoutTime(linesOf(...begun(), SOURCE, ...events, stopped(unreachable(US)))).slice(1),
+  ).toEqual([
     'source     us-east-1 cluster-a may have changed: no clear answer',
     'source     stopped',
   ])
 })
 
 test('a wait shows its end, and a signing request its folder and code', () => {
-  const wait: RotationEvent = { type: 'wait', reason: 'bake-time', until: '2026-12-23T08:05:04.000Z' }
+  const wait: RotationEvent = {
+    type: 'wait',
+    reason: 'bake-time',
+    until: '2026-12-23T08:05:04.000Z',
+  }
   expect(withoutTime(linesOf(...begun(), SOURCE, wait, SIGNING_REQUEST)).slice(1)).toEqual([
     'source     Waiting 5 min (until 2026-12-23T08:05:04Z): bake time',
-    expect.stringContaining('2 of alice, bob, carol must approve changing CU:app on cluster-a (us-east-1)'),
+    expect.stringContaining(
+      '2 of alice, bob, carol must approve changing CU:app on cluster-a (us-east-1)',
+    ),
     'source       Folder /stick/1',
     expect.stringContaining('Code K7Q2-9XPM'),
   ])

@@ -28,7 +28,10 @@ test('a missing folder and a pipe without a reader are refused at once', async (
   expect(() => openEventLog(pipe, () => {})).toThrow('it has no reader')
 })
 
-test.each(['a full disk', 'a reader that leaves'])('%s is reported once, and nothing throws', async (fault) => {
+test.each([
+  'a full disk',
+  'a reader that leaves',
+])('%s is reported once, and nothing throws', async (fault) => {
   const pipe = await newPipe()
   const reader = openSync(pipe, constants.O_RDONLY | constants.O_NONBLOCK)
   const onLost = jest.fn()

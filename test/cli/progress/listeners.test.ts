@@ -35,15 +35,27 @@ test('a --notify command gets each message, although another one fails', async (
   const path = join(await newFolder(), 'messages.jsonl')
   const notes: string[] = []
   const flags = { notify: ['command:exit 1', `command:cat >> ${path}`] }
-  const listeners = await openListeners({ flags, line, json: true, note: (text) => notes.push(text) })
+  const listeners = await openListeners({
+    flags,
+    line,
+    json: true,
+    note: (text) => notes.push(text),
+  })
   await listeners.end(documentOf(summaryAfter(EVENTS, listeners.onEvent), line), 4)
   expect((await linesIn(path)).map(({ event }) => event)).toEqual(['started', 'paused'])
-  expect(notes.at(-1)).toContain("command:exit 1 didn't confirm these notifications: started, paused")
+  expect(notes.at(-1)).toContain(
+    "command:exit 1 didn't confirm these notifications: started, paused",
+  )
 })
 
 test('with --json, the log ends with the exit code and the error', async () => {
   const notes: string[] = []
-  const listeners = await openListeners({ flags: {}, line, json: true, note: (text) => notes.push(text) })
+  const listeners = await openListeners({
+    flags: {},
+    line,
+    json: true,
+    note: (text) => notes.push(text),
+  })
   await listeners.end(documentOf(summaryAfter(EVENTS, listeners.onEvent), line), 4)
   expect(notes.at(-1)).toBe('Exit code 4, INTERRUPTED: interrupted by Ctrl-C or a signal')
 })
@@ -58,18 +70,31 @@ test.each([
   [false, []],
 ])('with --due %s, an error with exit code 2 sends %j, also one about --events', async (due, expected) => {
   const folder = await newFolder()
-  const sentBy = async (name: string, fail: (options: Parameters<typeof openListeners>[0]) => Promise<unknown>) => {
+  const sentBy = async (
+    name: string,
+    fail: (options: Parameters<typeof openListeners>[0]) => Promise<unknown>,
+  ) => {
     const path = join(folder, name)
-    await fail({ flags: { due, notify: [`command:cat >> ${path}`] }, line, json: false, note: () => {} })
+    await fail({
+      flags: { due, notify: [`command:cat >> ${path}`] },
+      line,
+      json: false,
+      note: () => {},
+    })
     return (await linesIn(path).catch(() => [])).map(({ event }) => event)
   }
   const unmounted = await sentBy('unmounted', async (options) => {
     const listeners = await openListeners(options)
     listeners.notifyOnlyAtEnd()
-    await listeners.end({ error: { code: 'REQUEST_UNWRITABLE', message: 'not mounted', next: [] } }, 2)
+    await listeners.end(
+      { error: { code: 'REQUEST_UNWRITABLE', message: 'not mounted', next: [] } },
+      2,
+    )
   })
   const unwritable = await sentBy('unwritable', (options) =>
-    expect(openListeners({ ...options, flags: { ...options.flags, events: folder } })).rejects.toThrow('--events'),
+    expect(
+      openListeners({ ...options, flags: { ...options.flags, events: folder } }),
+    ).rejects.toThrow('--events'),
   )
   expect([unmounted, unwritable]).toEqual([expected, expected])
 })

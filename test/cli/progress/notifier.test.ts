@@ -4,22 +4,41 @@ import { exitCodeOfRotation } from '../../../src/cli/advice/exit-code.js'
 import { Notifier } from '../../../src/cli/progress/notifier.js'
 import type { Notification } from '../../../src/notifications/receiver.js'
 import type { RotationEvent } from '../../../src/rotation/journal/events.js'
-import { begun, finished, lineOf, run, SIGNING_REQUEST, stopped, summaryAfter } from '../../helpers/events.js'
+import {
+  begun,
+  finished,
+  lineOf,
+  run,
+  SIGNING_REQUEST,
+  stopped,
+  summaryAfter,
+} from '../../helpers/events.js'
 
 const notificationsOf = (...events: RotationEvent[]): Notification[] => {
   const sent: Notification[] = []
   const line = lineOf('rotate start')
-  const notifier = new Notifier(line, (notification) => sent.push(notification), { isDue: false, isSimulator: false })
+  const notifier = new Notifier(line, (notification) => sent.push(notification), {
+    isDue: false,
+    isSimulator: false,
+  })
   const summary = summaryAfter(events, (entry, state) => notifier.onEvent(entry, state))
   notifier.end(documentOf(summary, line), exitCodeOfRotation(summary))
   return sent
 }
 
 test.each<[string, RotationEvent[], string[]]>([
-  ['completes', [...begun(), ...begun().slice(2), finished('completed'), stopped()], ['started', 'completed']],
+  [
+    'completes',
+    [...begun(), ...begun().slice(2), finished('completed'), stopped()],
+    ['started', 'completed'],
+  ],
   [
     'completes, but whose hook fails,',
-    [...begun(), finished('completed'), stopped({ code: 'HOOK_FAILED', hook: 'after-change', detail: 'failed' })],
+    [
+      ...begun(),
+      finished('completed'),
+      stopped({ code: 'HOOK_FAILED', hook: 'after-change', detail: 'failed' }),
+    ],
     ['started', 'completed-with-issues'],
   ],
   ['has no terminal to ask on', [run(), stopped({ code: 'CONFIRMATION_REQUIRED' })], ['refused']],
@@ -31,14 +50,24 @@ test.each<[string, RotationEvent[], string[]]>([
 
 test('a pause is sent as the document without hsmUsers, with the next command in its text', () => {
   const [, paused] = notificationsOf(...begun(), stopped({ code: 'INTERRUPTED' }))
-  expect(paused).toMatchObject({ event: 'paused', rotationId: 'r-1', exitCode: 4, error: { code: 'INTERRUPTED' } })
+  expect(paused).toMatchObject({
+    event: 'paused',
+    rotationId: 'r-1',
+    exitCode: 4,
+    error: { code: 'INTERRUPTED' },
+  })
   expect(paused).not.toHaveProperty('hsmUsers')
-  expect(paused?.text).toMatch(/: Paused: interrupted .*\. Continue: lockstep rotate resume payments$/)
+  expect(paused?.text).toMatch(
+    /: Paused: interrupted .*\. Continue: lockstep rotate resume payments$/,
+  )
 })
 
 test('a signing request is sent with its folder, but without its code', () => {
   const [, request] = notificationsOf(...begun(), SIGNING_REQUEST)
-  expect(request).toMatchObject({ event: 'approval-needed', signingRequest: { folders: ['/stick/1'] } })
+  expect(request).toMatchObject({
+    event: 'approval-needed',
+    signingRequest: { folders: ['/stick/1'] },
+  })
   expect(JSON.stringify(request)).not.toContain('K7Q2')
 })
 

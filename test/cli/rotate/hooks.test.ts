@@ -18,7 +18,9 @@ test("a hook gets the rotation's variables and lockstep's environment", async ()
   process.env['KUBECONFIG'] = 'kube'
   const hooks = hookCommands({ 'after-change': `/usr/bin/env > ${out}` }, async () => {})
   expect(await hooks['after-change']?.(record, 'rolled-back')).toBeNull()
-  expect((await readFile(out, 'utf8')).match(/^(KUBECONFIG|LOCKSTEP_(?!STATE|TEST)).*/gm)?.sort()).toEqual([
+  expect(
+    (await readFile(out, 'utf8')).match(/^(KUBECONFIG|LOCKSTEP_(?!STATE|TEST)).*/gm)?.sort(),
+  ).toEqual([
     'KUBECONFIG=kube',
     'LOCKSTEP_DESTINATIONS=eu-west-1/cluster-b eu-west-1/cluster-c',
     'LOCKSTEP_HOOK=after-change',
@@ -35,7 +37,9 @@ test.each([
   ['exit 7', 'exited with code 7'],
   ['kill -TERM $$', 'was killed by SIGTERM'],
 ])('the hook "%s" fails with "%s"', async (command, reason) => {
-  expect(await hookCommands({ 'before-change': command }, async () => {})['before-change']?.(record)).toBe(reason)
+  expect(
+    await hookCommands({ 'before-change': command }, async () => {})['before-change']?.(record),
+  ).toBe(reason)
 })
 
 test('a hook runs only after the progress display has freed the terminal', async () => {

@@ -27,8 +27,18 @@ const PLAN: Plan = {
   rollback: { possible: true, reason: 'old-password-known' },
 }
 
-const PROD = { account: '111122223333', profile: 'prod', roleArn: null, region: 'us-east-1', isSimulator: false }
-const locations = { clusters: [US, EU].map(({ clusterId }) => ({ ...PROD, clusterId })), store: null, lock: null }
+const PROD = {
+  account: '111122223333',
+  profile: 'prod',
+  roleArn: null,
+  region: 'us-east-1',
+  isSimulator: false,
+}
+const locations = {
+  clusters: [US, EU].map(({ clusterId }) => ({ ...PROD, clusterId })),
+  store: null,
+  lock: null,
+}
 
 test('a plan shows the order, the rollback, the account, the store and the lock', () => {
   expect(renderPlan(PLAN, { locations, store: 'file:passwords.age' }).split('\n')).toEqual([
@@ -51,7 +61,11 @@ test('a plan names the account of each cluster, of the secret and of the lock ta
     store: other,
     lock: { ...PROD, isSimulator: true, table: 'us-east-1/locks' },
   }
-  expect(renderPlan(PLAN, { locations: separateAccounts, store: 'secretsmanager:hsm' }).split('\n').slice(6)).toEqual([
+  expect(
+    renderPlan(PLAN, { locations: separateAccounts, store: 'secretsmanager:hsm' })
+      .split('\n')
+      .slice(6),
+  ).toEqual([
     'Account    111122223333 (profile prod): cluster-a',
     '           444455556666: cluster-b',
     'Passwords  secretsmanager:hsm',
@@ -68,7 +82,9 @@ test('a plan shows all that is unusual before you confirm it', () => {
     quorums: [{ where: US, needed: 2 }],
     rollback: { possible: false, reason: 'old-password-unknown' },
   }
-  expect(renderPlan(plan, { locations, store: '', bakeMs: 300_000 }).split('\n').slice(4, 11)).toEqual([
+  expect(
+    renderPlan(plan, { locations, store: '', bakeMs: 300_000 }).split('\n').slice(4, 11),
+  ).toEqual([
     'Creates    CU:app on cluster-b (eu-west-1)',
     'Skipped    cluster-b keeps its password',
     'Approvals  2 admins sign each change on cluster-a (us-east-1)',

@@ -21,14 +21,17 @@ import {
 } from '../../helpers/events.js'
 
 const CONTEXT = { line: lineOf('rotate start'), user: [APP] }
-const screenOf = (...events: RotationEvent[]) => renderRotation(summaryAfter(events), CONTEXT).split('\n')
+const screenOf = (...events: RotationEvent[]) =>
+  renderRotation(summaryAfter(events), CONTEXT).split('\n')
 const pausedBy = (...problems: Problem[]): RotationEvent[] => [
   ...problems.map((problem): RotationEvent => ({ type: 'problem', problem })),
   stopped(...problems),
 ]
 
 test('a completed rotation shows each cluster, and how to get the password', () => {
-  expect(screenOf(...begun(), ...change(US), ...change(EU), finished('completed'), stopped())).toEqual([
+  expect(
+    screenOf(...begun(), ...change(US), ...change(EU), finished('completed'), stopped()),
+  ).toEqual([
     `${marks().ok} CU:app has the new password on all 4 HSMs (9 s)`,
     '  us-east-1  cluster-a  2 HSMs  login succeeded',
     '  eu-west-1  cluster-b  2 HSMs  login succeeded',
@@ -39,16 +42,22 @@ test('a completed rotation shows each cluster, and how to get the password', () 
 })
 
 test('a rotation that skipped a Region with unknown HSMs never says "all"', () => {
-  const clusters = [US, { ...EU, hsmIds: [] }].map((where) => ({ ...where, account: null, profile: null }))
+  const clusters = [US, { ...EU, hsmIds: [] }].map((where) => ({
+    ...where,
+    account: null,
+    profile: null,
+  }))
   const skipped = [{ clusterId: EU.clusterId, hsmId: null }]
-  expect(screenOf(...begun({ clusters, skipped }), ...change(US), finished('completed'), stopped())).toContain(
-    'CU:app has the new password on 2 HSMs, but not on the skipped ones (6 s)',
-  )
+  expect(
+    screenOf(...begun({ clusters, skipped }), ...change(US), finished('completed'), stopped()),
+  ).toContain('CU:app has the new password on 2 HSMs, but not on the skipped ones (6 s)')
 })
 
 test('a pause after --before-change says that applications may still be stopped', () => {
   const summary = summaryAfter([...begun(), ...change(US), ...pausedBy(unreachable(EU))])
-  expect(renderRotation(summary, { ...CONTEXT, 'before-change': 'stop-app' })).toContain('they stay stopped')
+  expect(renderRotation(summary, { ...CONTEXT, 'before-change': 'stop-app' })).toContain(
+    'they stay stopped',
+  )
 })
 
 test('a pause shows what stopped, one line for each cluster, and the next commands', () => {
@@ -72,7 +81,10 @@ test('a pause shows what stopped, one line for each cluster, and the next comman
 })
 
 test("a pause doesn't repeat the unreachable HSMs that the cluster's line shows", () => {
-  const screen = screenOf(...begun(), ...pausedBy(unreachable(hsmOf(EU, 0)), unreachable(hsmOf(EU, 1))))
+  const screen = screenOf(
+    ...begun(),
+    ...pausedBy(unreachable(hsmOf(EU, 0)), unreachable(hsmOf(EU, 1))),
+  )
   expect(screen.slice(0, 3)).toEqual([
     "Paused: can't reach hsm-b1 (eu-west-1)",
     '  us-east-1  cluster-a  2 HSMs  unchanged',
@@ -81,7 +93,11 @@ test("a pause doesn't repeat the unreachable HSMs that the cluster's line shows"
 })
 
 test("a cluster's HSMs are listed if their passwords differ", () => {
-  const screen = screenOf(...begun({ utility: 'cmu' }), ...change(hsmOf(US, 0)), stopped({ code: 'INTERRUPTED' }))
+  const screen = screenOf(
+    ...begun({ utility: 'cmu' }),
+    ...change(hsmOf(US, 0)),
+    stopped({ code: 'INTERRUPTED' }),
+  )
   expect(screen.slice(1, 4)).toEqual([
     '  us-east-1  cluster-a  2 HSMs',
     '    hsm-a1  new password',
@@ -90,9 +106,18 @@ test("a cluster's HSMs are listed if their passwords differ", () => {
 })
 
 test("only --verbose shows the utility's output, every HSM, times and the journal", () => {
-  const problem: Problem = { code: 'UTILITY_FAILED', where: EU, detail: 'no JSON', transcript: 'garbage' }
+  const problem: Problem = {
+    code: 'UTILITY_FAILED',
+    where: EU,
+    detail: 'no JSON',
+    transcript: 'garbage',
+  }
   const summary = summaryAfter([...begun(), ...change(US), stopped(problem)])
-  const details = ['  | garbage', '    hsm-a2  new password  2026-12-23T08:00:05Z', 'Journal  /state/r-1.jsonl']
+  const details = [
+    '  | garbage',
+    '    hsm-a2  new password  2026-12-23T08:00:05Z',
+    'Journal  /state/r-1.jsonl',
+  ]
   const shown = (verbose: boolean) =>
     renderRotation(summary, { ...CONTEXT, verbose, journal: '/state/r-1.jsonl' })
       .split('\n')
@@ -117,7 +142,9 @@ test('after a kill, a write without an answer is not known, and users that diffe
 
 test('a rotation that skipped a cluster begins with that, and claims only the others', () => {
   const skipped = [{ clusterId: EU.clusterId, hsmId: null }]
-  expect(screenOf(...begun({ skipped }), ...change(US), finished('completed'), stopped()).slice(0, 4)).toEqual([
+  expect(
+    screenOf(...begun({ skipped }), ...change(US), finished('completed'), stopped()).slice(0, 4),
+  ).toEqual([
     'Completed with issues: skipped cluster-b',
     'CU:app has the new password on 2 of 4 HSMs (6 s)',
     '  us-east-1  cluster-a  2 HSMs  new password',
@@ -126,7 +153,9 @@ test('a rotation that skipped a cluster begins with that, and claims only the ot
 })
 
 test('a start that a check refused says that nothing changed', () => {
-  expect(screenOf(run(), stopped({ code: 'ADMIN_LOGIN_FAILED', where: US, admin: 'admin', at: null }))).toEqual([
+  expect(
+    screenOf(run(), stopped({ code: 'ADMIN_LOGIN_FAILED', where: US, admin: 'admin', at: null })),
+  ).toEqual([
     'Error: cluster-a (us-east-1) rejected the login of admin "admin"',
     "lockstep won't retry by itself, because failed logins lock the admin.",
     'Nothing changed.',
@@ -138,11 +167,15 @@ test('a start that a check refused says that nothing changed', () => {
 
 test('a start that failed while it wrote to the store claims only that no HSM was changed', () => {
   const cause = { code: 'STORE_UNWRITABLE', message: 'no answer', next: [], exitCode: 3 } as const
-  expect(screenOf(...begun().slice(0, 2), stopped({ code: 'EXTERNAL', cause }))[1]).toBe('No HSM was changed.')
+  expect(screenOf(...begun().slice(0, 2), stopped({ code: 'EXTERNAL', cause }))[1]).toBe(
+    'No HSM was changed.',
+  )
 })
 
 test("a running rotation's status command has none of the start's flags that status lacks", () => {
   const summary = { ...summaryAfter(begun()), outcome: 'running', problems: [] } as const
   const line = lineOf('rotate status', '--bake-time 5m --profile prod')
-  expect(renderRotation(summary, { line })).toContain('\n  lockstep rotate status payments --profile prod --watch\n')
+  expect(renderRotation(summary, { line })).toContain(
+    '\n  lockstep rotate status payments --profile prod --watch\n',
+  )
 })

@@ -3,7 +3,10 @@ import type { AddressInfo } from 'node:net'
 import { afterAll, afterEach, beforeEach, describe, expect, jest, test } from '@jest/globals'
 import nock from 'nock'
 import { ApiFailure } from '../../../src/aws/failure.js'
-import { AwsCloudHsmApi, type CallLimits } from '../../../src/clusters/cloudhsm-api/aws-cloudhsm-api.js'
+import {
+  AwsCloudHsmApi,
+  type CallLimits,
+} from '../../../src/clusters/cloudhsm-api/aws-cloudhsm-api.js'
 import type { Place, PlaceApi } from '../../../src/clusters/discovery/ports.js'
 import type { RegionName } from '../../../src/common/ids.js'
 import { fixture } from '../../helpers/aws-fixtures.js'
@@ -13,7 +16,12 @@ useNock()
 
 const EU = 'eu-west-1' as RegionName
 const quick = { pauseMs: 1, callMs: 2_000, placeMs: 5_000 }
-const place = (more: Partial<Place> = {}): Place => ({ region: EU, profile: null, named: true, ...more })
+const place = (more: Partial<Place> = {}): Place => ({
+  region: EU,
+  profile: null,
+  named: true,
+  ...more,
+})
 
 const aws = (operation: string, region = 'eu-west-1'): nock.Interceptor =>
   nock(`https://cloudhsmv2.${region}.amazonaws.com`)
@@ -21,12 +29,19 @@ const aws = (operation: string, region = 'eu-west-1'): nock.Interceptor =>
     .matchHeader('authorization', new RegExp(`/${region}/cloudhsm/aws4_request`))
     .post('/')
 
-const awsWith = (operation: string, body: (sent: Record<string, unknown>) => boolean): nock.Interceptor =>
+const awsWith = (
+  operation: string,
+  body: (sent: Record<string, unknown>) => boolean,
+): nock.Interceptor =>
   nock('https://cloudhsmv2.eu-west-1.amazonaws.com')
     .matchHeader('x-amz-target', `BaldrApiService.${operation}`)
     .post('/', body)
 
-const open = (limits: Partial<CallLimits> = {}, from = place(), endpoint?: string): Promise<PlaceApi> =>
+const open = (
+  limits: Partial<CallLimits> = {},
+  from = place(),
+  endpoint?: string,
+): Promise<PlaceApi> =>
   new AwsCloudHsmApi({ regions: [EU], limits: { ...quick, ...limits } }).open(from, endpoint)
 
 const failureOf = async (asked: Promise<unknown>): Promise<{ kind: string; message: string }> => {
@@ -53,26 +68,44 @@ beforeEach(() => {
 })
 afterEach(() => {
   for (const name of Object.keys(process.env)) if (name.startsWith('AWS_')) delete process.env[name]
-  for (const [name, value] of Object.entries(saved)) if (name.startsWith('AWS_')) process.env[name] = value
+  for (const [name, value] of Object.entries(saved))
+    if (name.startsWith('AWS_')) process.env[name] = value
 })
 
 describe('DescribeClusters', () => {
   test('DescribeClusters reads every page, also after an empty one', async () => {
     const us = fixture('two-regions-one-family')['us-east-1']?.Clusters
     const eu = fixture('two-regions-one-family')['eu-west-1']?.Clusters
-    awsWith('DescribeClusters', (sent) => sent['NextToken'] === undefined).reply(200, { Clusters: us, NextToken: 't1' })
-    awsWith('DescribeClusters', (sent) => sent['NextToken'] === 't1').reply(200, { Clusters: [], NextToken: 't2' })
-    awsWith('DescribeClusters', (sent) => sent['NextToken'] === 't2').reply(200, { Clusters: eu, NextToken: '' })
+    awsWith('DescribeClusters', (sent) => sent['NextToken'] === undefined).reply(200, {
+      Clusters: us,
+      NextToken: 't1',
+    })
+    awsWith('DescribeClusters', (sent) => sent['NextToken'] === 't1').reply(200, {
+      Clusters: [],
+      NextToken: 't2',
+    })
+    awsWith('DescribeClusters', (sent) => sent['NextToken'] === 't2').reply(200, {
+      Clusters: eu,
+      NextToken: '',
+    })
     const clusters = await (await open()).describeClusters()
-    expect(clusters.map(({ clusterId }) => clusterId)).toEqual(['cluster-aaaaaaaaaaa', 'cluster-bbbbbbbbbbb'])
+    expect(clusters.map(({ clusterId }) => clusterId)).toEqual([
+      'cluster-aaaaaaaaaaa',
+      'cluster-bbbbbbbbbbb',
+    ])
     expect(nock.isDone()).toBe(true)
   })
 
   test('DescribeClusters reads mode, HSM type and IPv6 address', async () => {
     const [cluster] = fixture('two-regions-one-family')['eu-west-1']?.Clusters ?? []
-    const hsms = [{ ...cluster?.Hsms?.[1], EniIpV6: '2001:DB8:0:0::5', HsmType: 'hsm2m.medium' }, cluster?.Hsms?.[0]]
+    const hsms = [
+      { ...cluster?.Hsms?.[1], EniIpV6: '2001:DB8:0:0::5', HsmType: 'hsm2m.medium' },
+      cluster?.Hsms?.[0],
+    ]
     const HsmTypeRollbackExpiration = 1_796_000_000.5
-    aws('DescribeClusters').reply(200, { Clusters: [{ ...cluster, HsmTypeRollbackExpiration, Hsms: hsms }] })
+    aws('DescribeClusters').reply(200, {
+      Clusters: [{ ...cluster, HsmTypeRollbackExpiration, Hsms: hsms }],
+    })
     expect(await (await open()).describeClusters()).toEqual([
       {
         clusterId: 'cluster-bbbbbbbbbbb',
@@ -111,7 +144,13 @@ describe('DescribeClusters', () => {
     const bare = { ClusterId: 'cluster-bbbbbbbbbbb', State: 'HIBERNATING', HsmType: 'hsm9.large' }
     const Certificates = { ClusterCertificate: 'not a certificate' }
     aws('DescribeClusters').reply(200, {
-      Clusters: [{ ...bare, Certificates, SourceBackupId: 'arn:aws:cloudhsm:eu-west-1:1:backup/backup-bbbbbbbbbb2' }],
+      Clusters: [
+        {
+          ...bare,
+          Certificates,
+          SourceBackupId: 'arn:aws:cloudhsm:eu-west-1:1:backup/backup-bbbbbbbbbb2',
+        },
+      ],
     })
     expect((await (await open()).describeClusters())[0]).toMatchObject({
       state: 'HIBERNATING',
@@ -159,10 +198,18 @@ describe('unusual responses', () => {
   test.each([
     [
       'times in ISO 8601',
-      { ...cluster, CreateTimestamp: '2026-01-02T03:04:05Z', HsmTypeRollbackExpiration: '2026-01-02T03:04:05+01:00' },
+      {
+        ...cluster,
+        CreateTimestamp: '2026-01-02T03:04:05Z',
+        HsmTypeRollbackExpiration: '2026-01-02T03:04:05+01:00',
+      },
       { hsmTypeRollbackExpiration: '2026-01-02T02:04:05.000Z' },
     ],
-    ['an invalid time', { ...cluster, HsmTypeRollbackExpiration: 'soon' }, { hsmTypeRollbackExpiration: '"soon"' }],
+    [
+      'an invalid time',
+      { ...cluster, HsmTypeRollbackExpiration: 'soon' },
+      { hsmTypeRollbackExpiration: '"soon"' },
+    ],
     [
       'bare UUIDs for IDs',
       { ...cluster, ClusterId: uuid, Hsms: [{ ...hsm, HsmId: uuid }] },
@@ -170,12 +217,23 @@ describe('unusual responses', () => {
     ],
     [
       'longer IDs with all digits',
-      { ...cluster, ClusterId: 'cluster-0a1b2c3d4e5f60718', Hsms: [{ ...hsm, HsmId: 'hsm-0a1b2c3d4e5f60718' }] },
+      {
+        ...cluster,
+        ClusterId: 'cluster-0a1b2c3d4e5f60718',
+        Hsms: [{ ...hsm, HsmId: 'hsm-0a1b2c3d4e5f60718' }],
+      },
       { clusterId: 'cluster-0a1b2c3d4e5f60718', hsms: [{ hsmId: 'hsm-0a1b2c3d4e5f60718' }] },
     ],
     [
       'nulls in every place',
-      { ClusterId: cluster.ClusterId, State: null, HsmType: null, Mode: null, Hsms: null, Certificates: null },
+      {
+        ClusterId: cluster.ClusterId,
+        State: null,
+        HsmType: null,
+        Mode: null,
+        Hsms: null,
+        Certificates: null,
+      },
       { state: 'UNKNOWN', hsmType: 'unknown', mode: null, hsms: [], certificateFingerprint: null },
     ],
     [
@@ -224,7 +282,11 @@ describe('unusual responses', () => {
     ['null', 'null', 'HTTP 400: no reason given'],
     ['nothing', '', 'HTTP 400: no reason given'],
     ['numbers', '{"__type":5,"message":7}', 'HTTP 400: no reason given'],
-    ['an unknown kind', '{"__type":"CloudHsmNewException","Message":"wait"}', 'CloudHsmNewException: wait'],
+    [
+      'an unknown kind',
+      '{"__type":"CloudHsmNewException","Message":"wait"}',
+      'CloudHsmNewException: wait',
+    ],
   ])('an AWS error that contains %s gets a readable message', async (_, body, message) => {
     aws('DescribeClusters').reply(400, body)
     expect(await failureOf((await open()).describeClusters())).toEqual({ kind: 'failed', message })
@@ -232,7 +294,13 @@ describe('unusual responses', () => {
 
   test('a backup record with times and values of the wrong type is read without them', async () => {
     const BackupId = 'backup-bbbbbbbbbb2'
-    const record = { BackupId, BackupArn: 5, ClusterId: { a: 1 }, SourceRegion: 'us-east-1', CopyTimestamp: 'x' }
+    const record = {
+      BackupId,
+      BackupArn: 5,
+      ClusterId: { a: 1 },
+      SourceRegion: 'us-east-1',
+      CopyTimestamp: 'x',
+    }
     aws('DescribeBackups').reply(200, { Backups: [record] })
     expect(await (await open()).describeBackups([BackupId])).toMatchObject([
       { backupId: BackupId, account: null, clusterId: null, sourceRegion: 'us-east-1' },
@@ -272,7 +340,10 @@ describe('retries', () => {
         requests += 1
         return [status, body]
       })
-    expect(await failureOf((await open({ attempts: 3 })).describeClusters())).toEqual({ kind: 'failed', message })
+    expect(await failureOf((await open({ attempts: 3 })).describeClusters())).toEqual({
+      kind: 'failed',
+      message,
+    })
     expect(requests).toBe(3)
   })
 
@@ -292,12 +363,18 @@ describe('retries', () => {
         return [400, { __type, message: 'no' }]
       })
     const name = __type.split('#').at(-1)
-    expect(await failureOf((await open()).describeClusters())).toEqual({ kind, message: `${name}: no` })
+    expect(await failureOf((await open()).describeClusters())).toEqual({
+      kind,
+      message: `${name}: no`,
+    })
     expect(requests).toBe(1)
   })
 
   test('an AWS error message becomes one line', async () => {
-    aws('DescribeClusters').reply(400, { __type: 'CloudHsmInvalidRequestException', message: '\u001b[2Jgone\r\nok' })
+    aws('DescribeClusters').reply(400, {
+      __type: 'CloudHsmInvalidRequestException',
+      message: '\u001b[2Jgone\r\nok',
+    })
     const { message } = await failureOf((await open()).describeClusters())
     expect(message).toBe('CloudHsmInvalidRequestException: \u001b[2Jgone ok')
   })
@@ -330,7 +407,9 @@ describe('a custom endpoint', () => {
   })
 
   test('an endpoint that stops in mid-response is unreachable', async () => {
-    await start((_: unknown, response: { write(text: string): void }) => response.write('{"Clusters":['))
+    await start((_: unknown, response: { write(text: string): void }) =>
+      response.write('{"Clusters":['),
+    )
     const region = await open({ callMs: 60, attempts: 1 }, place(), url)
     expect((await failureOf(region.describeClusters())).kind).toBe('unreachable')
   })
@@ -357,7 +436,9 @@ test.each([
   ['ap-east-2', true, 'unreachable'],
   ['eu-west-1', false, 'unreachable'],
 ])('an unknown host in %s (named: %s) is %s', async (region, named, kind) => {
-  aws('DescribeClusters', region).replyWithError(Object.assign(new Error('ENOTFOUND'), { code: 'ENOTFOUND' }))
+  aws('DescribeClusters', region).replyWithError(
+    Object.assign(new Error('ENOTFOUND'), { code: 'ENOTFOUND' }),
+  )
   const api = await open({}, place({ region: region as RegionName, named }))
   expect((await failureOf(api.describeClusters())).kind).toBe(kind)
 })
@@ -389,22 +470,31 @@ describe('DescribeBackups', () => {
 
   test('everyBackup lists own and shared backups once each, with their times', async () => {
     const shared = { ...record, BackupId: 'backup-sssssssssss', BackupState: 'PENDING_DELETION' }
-    awsWith('DescribeBackups', (sent) => sent['Shared'] === undefined && sent['Filters'] === undefined).reply(200, {
+    awsWith(
+      'DescribeBackups',
+      (sent) => sent['Shared'] === undefined && sent['Filters'] === undefined,
+    ).reply(200, {
       Backups: [record],
     })
-    awsWith('DescribeBackups', (sent) => sent['Shared'] === true).reply(200, { Backups: [record, shared] })
+    awsWith('DescribeBackups', (sent) => sent['Shared'] === true).reply(200, {
+      Backups: [record, shared],
+    })
     const found = await (await open()).everyBackup()
     expect(found.map(({ backupId, state }) => [backupId, state])).toEqual([
       ['backup-bbbbbbbbbb2', 'READY'],
       ['backup-sssssssssss', 'PENDING_DELETION'],
     ])
-    expect(found[0]?.createdAt).toBe(new Date((record?.CreateTimestamp as unknown as number) * 1000).toISOString())
+    expect(found[0]?.createdAt).toBe(
+      new Date((record?.CreateTimestamp as unknown as number) * 1000).toISOString(),
+    )
   })
 
   test('one purged backup does not hide the others of the list', async () => {
     nock('https://cloudhsmv2.eu-west-1.amazonaws.com')
       .persist()
-      .post('/', (sent: { Filters: { backupIds: string[] } }) => sent.Filters.backupIds.includes('backup-ggggggggggg'))
+      .post('/', (sent: { Filters: { backupIds: string[] } }) =>
+        sent.Filters.backupIds.includes('backup-ggggggggggg'),
+      )
       .reply(400, { __type: 'CloudHsmResourceNotFoundException', message: 'no such backup' })
     nock('https://cloudhsmv2.eu-west-1.amazonaws.com')
       .persist()
@@ -436,7 +526,8 @@ describe('credentials', () => {
     nock(/sts\..*amazonaws\.com/)
       .post(
         '/',
-        (sent: Record<string, string>) => sent['ExternalId'] === 'x1' && sent['RoleSessionName'] === 'lockstep',
+        (sent: Record<string, string>) =>
+          sent['ExternalId'] === 'x1' && sent['RoleSessionName'] === 'lockstep',
       )
       .times(9)
       .reply(() => {
@@ -453,7 +544,9 @@ describe('credentials', () => {
     }
     const api = new AwsCloudHsmApi({ regions, limits: quick })
     await Promise.all(
-      regions.map(async (region) => (await api.open(place({ region, roleArn, externalId: 'x1' }))).describeClusters()),
+      regions.map(async (region) =>
+        (await api.open(place({ region, roleArn, externalId: 'x1' }))).describeClusters(),
+      ),
     )
     expect(assumed).toBe(1)
     expect(nock.pendingMocks().filter((mock) => !mock.includes('sts'))).toEqual([])

@@ -5,7 +5,8 @@ const limits = { attempts: 2, pauseMs: 1, callMs: 30_000, placeMs: 30_000 }
 const deadline = () => performance.now() + limits.placeMs
 
 /** As the SDK throws it. */
-const reset = () => Object.assign(new Error('socket hang up'), { name: 'TimeoutError', code: 'ECONNRESET' })
+const reset = () =>
+  Object.assign(new Error('socket hang up'), { name: 'TimeoutError', code: 'ECONNRESET' })
 
 test('a connection that is reset is retried up to the limit', async () => {
   let sent = 0
@@ -15,5 +16,7 @@ test('a connection that is reset is retried up to the limit', async () => {
     return 'answer'
   }
   expect(await callWithRetry(once, limits, deadline())).toBe('answer')
-  await expect(callWithRetry(() => Promise.reject(reset()), limits, deadline())).rejects.toThrow('socket hang up')
+  await expect(callWithRetry(() => Promise.reject(reset()), limits, deadline())).rejects.toThrow(
+    'socket hang up',
+  )
 })

@@ -10,14 +10,20 @@ test('discovery asks for backups only in Regions with a restored cluster', async
   const api = new FixtureApi(fixture('three-regions-mixed'))
   await discoverClusters({ api, cache: new MemoryCache() }, everywhere)
   expect(api.askedBackups).toEqual(['eu-west-1/backup-bbbbbbbbbb2'])
-  expect(api.opened.map(({ region }) => region).sort()).toEqual(['ap-south-1', 'eu-west-1', 'us-east-1'])
+  expect(api.opened.map(({ region }) => region).sort()).toEqual([
+    'ap-south-1',
+    'eu-west-1',
+    'us-east-1',
+  ])
 })
 
 test('two profiles of one account list a cluster once, under the first', async () => {
   const api = new FixtureApi(fixture('two-regions-one-family'))
   const scope = { ...everywhere, profiles: ['prod', 'audit'] }
   const { clusters } = await discoverClusters({ api, cache: new MemoryCache() }, scope)
-  expect(clusters.map(({ clusterId, profile, otherProfiles }) => [clusterId, profile, otherProfiles])).toEqual([
+  expect(
+    clusters.map(({ clusterId, profile, otherProfiles }) => [clusterId, profile, otherProfiles]),
+  ).toEqual([
     [B, 'prod', ['audit']],
     [A, 'prod', ['audit']],
   ])
@@ -26,13 +32,19 @@ test('two profiles of one account list a cluster once, under the first', async (
 test('an entry of --accounts is searched in its own Regions with its own role', async () => {
   const api = new FixtureApi(fixture('two-regions-one-family'))
   const roleArn = 'arn:aws:iam::111122223333:role/HsmReader'
-  const targets = [{ profile: 'prod', regions: ['eu-west-1' as RegionName], roleArn, externalId: 'x1' }]
+  const targets = [
+    { profile: 'prod', regions: ['eu-west-1' as RegionName], roleArn, externalId: 'x1' },
+  ]
   await discoverClusters({ api, cache: new MemoryCache() }, { ...everywhere, targets })
-  expect(api.opened).toEqual([{ region: 'eu-west-1', profile: 'prod', roleArn, externalId: 'x1', named: true }])
+  expect(api.opened).toEqual([
+    { region: 'eu-west-1', profile: 'prod', roleArn, externalId: 'x1', named: true },
+  ])
 })
 
 test('a Region that is newer than lockstep is searched if a backup was copied from it', async () => {
-  const answers = JSON.parse(JSON.stringify(fixture('two-regions-one-family')).replaceAll('us-east-1', 'us-north-9'))
+  const answers = JSON.parse(
+    JSON.stringify(fixture('two-regions-one-family')).replaceAll('us-east-1', 'us-north-9'),
+  )
   const api = Object.assign(new FixtureApi(answers), { regions: ['eu-west-1' as RegionName] })
   const { clusters } = await discoverClusters({ api, cache: new MemoryCache() }, everywhere)
   expect(clusters.map(({ region }) => region)).toEqual(['eu-west-1', 'us-north-9'])
@@ -45,7 +57,10 @@ const find = (failures: ConstructorParameters<typeof FixtureApi>[1], scope = eve
   )
 
 test('a Region that fails becomes a problem, and the others are still listed', async () => {
-  const { clusters, problems, asked } = await find({ 'ap-east-1': 'not-enabled', 'us-east-1': 'denied' })
+  const { clusters, problems, asked } = await find({
+    'ap-east-1': 'not-enabled',
+    'us-east-1': 'denied',
+  })
   expect(clusters.map(({ clusterId }) => clusterId)).toEqual([B])
   expect(asked.map(({ region }) => region).sort()).toEqual(['ap-east-1', 'eu-west-1', 'us-east-1'])
   expect(problems.map(({ region, kind, named }) => [region, kind, named])).toEqual([
@@ -71,7 +86,12 @@ test('rejected credentials count as denied if no other Region accepts them', asy
 
 test('a Region that denies DescribeBackups still lists its clusters', async () => {
   const api = new FixtureApi(fixture('two-regions-one-family'), {}, { 'eu-west-1': 'denied' })
-  const { clusters, problems } = await discoverClusters({ api, cache: new MemoryCache() }, everywhere)
+  const { clusters, problems } = await discoverClusters(
+    { api, cache: new MemoryCache() },
+    everywhere,
+  )
   expect(clusters).toHaveLength(2)
-  expect(problems).toMatchObject([{ region: 'eu-west-1', operation: 'DescribeBackups', kind: 'denied' }])
+  expect(problems).toMatchObject([
+    { region: 'eu-west-1', operation: 'DescribeBackups', kind: 'denied' },
+  ])
 })

@@ -6,21 +6,41 @@ import {
 } from '../../../src/clusters/discovery/region-problems.js'
 
 const problem = (region: string, change: Partial<DiscoveryProblem>): DiscoveryProblem => ({
-  ...{ region, profile: null, error: 'TEST', kind: 'failed', operation: 'DescribeClusters', named: true },
+  ...{
+    region,
+    profile: null,
+    error: 'TEST',
+    kind: 'failed',
+    operation: 'DescribeClusters',
+    named: true,
+  },
   ...change,
 })
-const UNKNOWN_KEYS = 'UnrecognizedClientException: The security token included in the request is invalid.'
+const UNKNOWN_KEYS =
+  'UnrecognizedClientException: The security token included in the request is invalid.'
 const REGION_STATUS = 'aws account get-region-opt-status --region-name ap-east-1'
 
 test.each<[string, DiscoveryProblem, string[]]>([
-  ['its own advice', problem('eu-west-1', { advice: [{ text: 'Sign in', command: 'aws login' }] }), ['aws login']],
+  [
+    'its own advice',
+    problem('eu-west-1', { advice: [{ text: 'Sign in', command: 'aws login' }] }),
+    ['aws login'],
+  ],
   [
     'a missing permission',
     problem('eu-west-1', { kind: 'denied', operation: 'DescribeBackups' }),
     ['Allow cloudhsm:DescribeBackups in your IAM and service control policies.'],
   ],
-  ['no opt-in', problem('ap-east-1', { kind: 'not-enabled', profile: 'prod' }), [`${REGION_STATUS} --profile prod`]],
-  ['unknown keys', problem('eu-west-1', { kind: 'denied', error: UNKNOWN_KEYS }), ['aws sts get-caller-identity']],
+  [
+    'no opt-in',
+    problem('ap-east-1', { kind: 'not-enabled', profile: 'prod' }),
+    [`${REGION_STATUS} --profile prod`],
+  ],
+  [
+    'unknown keys',
+    problem('eu-west-1', { kind: 'denied', error: UNKNOWN_KEYS }),
+    ['aws sts get-caller-identity'],
+  ],
   [
     'unknown keys or no opt-in',
     problem('ap-east-1', { kind: 'denied', error: UNKNOWN_KEYS }),
@@ -28,19 +48,29 @@ test.each<[string, DiscoveryProblem, string[]]>([
   ],
   [
     'expired keys',
-    problem('eu-west-1', { kind: 'no-credentials', error: 'ExpiredTokenException: no', profile: 'prod' }),
+    problem('eu-west-1', {
+      kind: 'no-credentials',
+      error: 'ExpiredTokenException: no',
+      profile: 'prod',
+    }),
     ['Renew the credentials of profile prod.'],
   ],
   ['an unknown cause', problem('eu-west-1', {}), []],
 ])('a Region with %s gets its advice once', (_, failure, expected) => {
   const advice = problemAdvice([failure, failure])
-  expect(advice.map((step) => (typeof step !== 'string' && 'command' in step ? step.command : step))).toEqual(expected)
+  expect(
+    advice.map((step) => (typeof step !== 'string' && 'command' in step ? step.command : step)),
+  ).toEqual(expected)
 })
 
 test("Regions with the same failure share a line, even if AWS's message names the Region", () => {
   const denied = (region: string) => problem(region, { kind: 'denied', error: `not in ${region}` })
   expect(
-    formatProblems([denied('eu-west-1'), problem('sa-east-1', { kind: 'unreachable' }), denied('us-east-2')]),
+    formatProblems([
+      denied('eu-west-1'),
+      problem('sa-east-1', { kind: 'unreachable' }),
+      denied('us-east-2'),
+    ]),
   ).toEqual([
     'eu-west-1, us-east-2 denied cloudhsm:DescribeClusters: not in eu-west-1',
     "sa-east-1 didn't answer: TEST",
@@ -48,7 +78,9 @@ test("Regions with the same failure share a line, even if AWS's message names th
 })
 
 test('a long list of failed Regions is cut, but keeps those that the operator named', () => {
-  const others = Array.from({ length: 20 }, (_, index) => problem(`ap-east-${index}`, { named: false }))
+  const others = Array.from({ length: 20 }, (_, index) =>
+    problem(`ap-east-${index}`, { named: false }),
+  )
   expect(formatProblems([...others, problem('us-east-1', {})])).toEqual([
     expect.stringMatching(/^us-east-1, .* and 13 more /),
   ])

@@ -25,7 +25,9 @@ const cluster = (letter: string): fc.Arbitrary<Cluster> =>
     hsmTypeRollbackExpiration: fc.constant(null),
     mode: maybe(fc.constantFrom('FIPS', 'NON_FIPS')),
     sourceBackupId: maybe(backupId),
-    certificateFingerprint: maybe(fc.constantFrom('1'.repeat(64) as Sha256, '2'.repeat(64) as Sha256)),
+    certificateFingerprint: maybe(
+      fc.constantFrom('1'.repeat(64) as Sha256, '2'.repeat(64) as Sha256),
+    ),
     hsms: fc.constant([]),
   })
 
@@ -42,11 +44,19 @@ const record: fc.Arbitrary<BackupRecord> = fc.record({
 
 const found = fc.record({
   clusters: fc.tuple(...LETTERS.map(cluster)),
-  backups: fc.uniqueArray(record, { maxLength: 8, selector: ({ region, backupId }) => `${region}/${backupId}` }),
+  backups: fc.uniqueArray(record, {
+    maxLength: 8,
+    selector: ({ region, backupId }) => `${region}/${backupId}`,
+  }),
 })
 
-const grouped = ({ clusters, backups }: { clusters: readonly Cluster[]; backups: readonly BackupRecord[] }) =>
-  groupDiscovery({ clusters, backups, problems: [], asked: [] })
+const grouped = ({
+  clusters,
+  backups,
+}: {
+  clusters: readonly Cluster[]
+  backups: readonly BackupRecord[]
+}) => groupDiscovery({ clusters, backups, problems: [], asked: [] })
 
 test('every cluster is in one family, and every family has a unique name', () => {
   fc.assert(
@@ -63,7 +73,8 @@ test('no family has two clusters that contradict each other', () => {
     fc.property(found, (answer) => {
       for (const { clusterIds } of grouped(answer).families) {
         const members = answer.clusters.filter(({ clusterId }) => clusterIds.includes(clusterId))
-        for (const a of members) for (const b of members) expect(a === b ? null : contradiction(a, b)).toBeNull()
+        for (const a of members)
+          for (const b of members) expect(a === b ? null : contradiction(a, b)).toBeNull()
       }
     }),
   )
@@ -86,11 +97,17 @@ test('two clusters get the same verdict in either order, and are clones only ins
         for (const b of answer.clusters) {
           if (a === b) continue
           const verdict = judgePair(discovery, a, b)
-          expect(judgePair(discovery, b, a)).toMatchObject({ verdict: verdict.verdict, certainty: verdict.certainty })
+          expect(judgePair(discovery, b, a)).toMatchObject({
+            verdict: verdict.verdict,
+            certainty: verdict.certainty,
+          })
           const together = discovery.families.some(
-            ({ clusterIds }) => clusterIds.includes(a.clusterId) && clusterIds.includes(b.clusterId),
+            ({ clusterIds }) =>
+              clusterIds.includes(a.clusterId) && clusterIds.includes(b.clusterId),
           )
-          expect(verdict.verdict.endsWith('clone') && verdict.verdict !== 'not-a-clone').toBe(together)
+          expect(verdict.verdict.endsWith('clone') && verdict.verdict !== 'not-a-clone').toBe(
+            together,
+          )
         }
       }
     }),

@@ -2,7 +2,14 @@ import { expect, test } from '@jest/globals'
 import { discoverClusters } from '../../../src/clusters/discovery/discover-clusters.js'
 import { type Discovery, findCluster } from '../../../src/clusters/discovery/discovery.js'
 import { judgePair } from '../../../src/clusters/lineage/verdict.js'
-import { discovered, everywhere, FixtureApi, fixture, MemoryCache, ref } from '../../helpers/aws-fixtures.js'
+import {
+  discovered,
+  everywhere,
+  FixtureApi,
+  fixture,
+  MemoryCache,
+  ref,
+} from '../../helpers/aws-fixtures.js'
 
 const A = 'cluster-aaaaaaaaaaa'
 const B = 'cluster-bbbbbbbbbbb'
@@ -35,13 +42,20 @@ test('a clone of an expired backup is unknown, never "not a clone", and the back
 
 test("clusters with different certificates aren't clones", async () => {
   const evidence = [{ kind: 'different-cluster-certificates' }]
-  expect(judge(await discovered('unrelated'))).toMatchObject({ verdict: 'not-a-clone', evidence, doubts: [] })
+  expect(judge(await discovered('unrelated'))).toMatchObject({
+    verdict: 'not-a-clone',
+    evidence,
+    doubts: [],
+  })
 })
 
 test('different certificates outweigh backup records, and the conflict is reported', async () => {
   const discovery = await discovered('lineage-against-certificates')
   expect([discovery.families.length, discovery.conflicts.length]).toEqual([2, 1])
-  expect(judge(discovery)).toMatchObject({ verdict: 'not-a-clone', doubts: [expect.stringContaining('conflict')] })
+  expect(judge(discovery)).toMatchObject({
+    verdict: 'not-a-clone',
+    doubts: [expect.stringContaining('conflict')],
+  })
 })
 
 test('a cluster that is linked to two contradicting clusters is a clone of only one', async () => {
@@ -49,7 +63,10 @@ test('a cluster that is linked to two contradicting clusters is a clone of only 
     const clusters = answers['eu-west-1']?.Clusters
     clusters?.push({ ...clusters[0], ClusterId: C, Certificates: {} })
   })
-  expect([A, B].map((other) => judge(discovery, other, C).verdict).sort()).toEqual(['clone', 'unknown'])
+  expect([A, B].map((other) => judge(discovery, other, C).verdict).sort()).toEqual([
+    'clone',
+    'unknown',
+  ])
 })
 
 test("clusters in different modes aren't clones, whatever their backups say", async () => {
@@ -69,7 +86,9 @@ test('a backup that only an earlier run saw still links two clones', async () =>
   const [answers, cache] = [fixture('copied-backup-no-certificates'), new MemoryCache()]
   await discoverClusters({ api: new FixtureApi(answers), cache }, everywhere)
   for (const region of Object.values(answers)) region.Backups = []
-  expect(judge(await discoverClusters({ api: new FixtureApi(answers), cache }, everywhere))).toMatchObject({
+  expect(
+    judge(await discoverClusters({ api: new FixtureApi(answers), cache }, everywhere)),
+  ).toMatchObject({
     verdict: 'clone',
     certainty: 3,
     evidence: [{ detail: expect.stringContaining('seen by an earlier run') }],

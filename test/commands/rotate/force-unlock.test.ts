@@ -9,7 +9,10 @@ import { run } from '../../helpers/run-command.js'
 import { tempFolders } from '../../helpers/temp-folder.js'
 import { uniqueRotationId } from '../../helpers/unique-names.js'
 
-const [clusterA, clusterB] = ['cluster-aaaaaaaaaaa', 'cluster-bbbbbbbbbbb'] as [ClusterId, ClusterId]
+const [clusterA, clusterB] = ['cluster-aaaaaaaaaaa', 'cluster-bbbbbbbbbbb'] as [
+  ClusterId,
+  ClusterId,
+]
 const tables = lockTables()
 const newFolder = tempFolders()
 beforeEach(async () => {
@@ -36,7 +39,14 @@ test("force-unlock removes another host's lease if you confirm, and no other", a
     sharedLocks({
       table,
       times: leaseTimes(0),
-      self: { host: 'elsewhere', bootId: 'b', pid: 1, startTicks: '1', pidNamespace: null, user: 'u' },
+      self: {
+        host: 'elsewhere',
+        bootId: 'b',
+        pid: 1,
+        startTicks: '1',
+        pidNamespace: null,
+        user: 'u',
+      },
       clock: { wall: () => wall, steady: () => 0, sleep: async () => {} },
     })
   const [other, killed] = [uniqueRotationId(), uniqueRotationId()]
@@ -55,6 +65,9 @@ test('force-unlock removes a lease of users sync, even if it names a process tha
   const forged = await locks.acquire([clusterA, clusterB], null)
   const { next } = await operatorErrorOf(() => locks.acquire([clusterA, clusterB], null))
   const { command } = next.at(-1) as { command: string }
-  expect(await forceUnlock(...command.split(' ').slice(3), '--yes')).toEqual([0, [clusterA, clusterB]])
+  expect(await forceUnlock(...command.split(' ').slice(3), '--yes')).toEqual([
+    0,
+    [clusterA, clusterB],
+  ])
   await forged.release()
 })

@@ -25,8 +25,13 @@ const families = Object.fromEntries(NAMES.map((name) => [name, testFamily(name)]
 const fleet = sharedFleet(families)
 
 const PAUSE = ['--pause-before=canary']
-const onOtherHost = (place: Workplace) => ({ env: { LOCKSTEP_STATE_DIR: join(place.folder, 'other') } })
-const nextCommand = ({ json }: Ended): string[] => [...json.error.next[0].command.split(' ').slice(1), '--json']
+const onOtherHost = (place: Workplace) => ({
+  env: { LOCKSTEP_STATE_DIR: join(place.folder, 'other') },
+})
+const nextCommand = ({ json }: Ended): string[] => [
+  ...json.error.next[0].command.split(' ').slice(1),
+  '--json',
+]
 const COMPLETED = { exitCode: 0, json: { outcome: 'completed' } }
 
 test('a start with flags only is resumed by the printed command, also on another host', async () => {
@@ -48,9 +53,22 @@ test('a start with flags only is resumed by the printed command, also on another
 test("without FAMILY the journal names the family, whose new-password doesn't replace the pending one", async () => {
   const place = await fleet.at('family')
   const family = {
-    ...{ source: families['family']?.source, destination: families['family']?.destination, user: 'CU:app_crypto' },
-    ...{ admin: 'admin', 'admin-password': 'env:ADMIN', 'current-password': 'env:OLD', 'new-password': 'generate' },
-    ...{ store: 'file:credentials.age', 'store-recipient': STORE_RECIPIENT, 'store-identity': 'env:STORE_KEY' },
+    ...{
+      source: families['family']?.source,
+      destination: families['family']?.destination,
+      user: 'CU:app_crypto',
+    },
+    ...{
+      admin: 'admin',
+      'admin-password': 'env:ADMIN',
+      'current-password': 'env:OLD',
+      'new-password': 'generate',
+    },
+    ...{
+      store: 'file:credentials.age',
+      'store-recipient': STORE_RECIPIENT,
+      'store-identity': 'env:STORE_KEY',
+    },
   }
   await place.write('lockstep.yaml', JSON.stringify({ version: 1, families: { payments: family } }))
   await place.run(['rotate', 'start', 'payments', '--new-password=env:NEW', '--yes', ...PAUSE])
@@ -78,7 +96,10 @@ test('without a name a command takes the only open rotation, and list shows all 
   expect(unnamed).toMatchObject({ exitCode: 2, json: { error: { code: 'SEVERAL_ROTATIONS' } } })
   expect(await newer.resume([`--rotation=${second}`], sameHost)).toMatchObject(COMPLETED)
   expect((await older.rollback()).json).toMatchObject({ rotationId: first, outcome: 'rolled-back' })
-  expect((await older.resume(older.clusterFlags)).json).toMatchObject({ rotationId: first, outcome: 'rolled-back' })
+  expect((await older.resume(older.clusterFlags)).json).toMatchObject({
+    rotationId: first,
+    outcome: 'rolled-back',
+  })
 
   await appendFile(join(older.stateDir, 'rotations', `${first}.jsonl`), '{}\n{}\n')
   expect(await older.run(['rotate', 'list', '--json'])).toMatchObject({
@@ -132,25 +153,42 @@ test("status never shows an older rotation instead of one that it can't read", a
   await appendFile(join(place.stateDir, 'rotations', `${rotationId}.jsonl`), '{}\n{}\n')
   const status = (flags: readonly string[]) => place.run(['rotate', 'status', '--json', ...flags])
 
-  expect(await status([])).toMatchObject({ exitCode: 3, json: { error: { code: 'JOURNAL_BROKEN' } } })
+  expect(await status([])).toMatchObject({
+    exitCode: 3,
+    json: { error: { code: 'JOURNAL_BROKEN' } },
+  })
   expect(await status(place.storeFlags)).toMatchObject({
     exitCode: 4,
     json: { rotationId, outcome: 'paused', journalCheck: 'modified' },
   })
 
   await place.rollback()
-  expect(await status(['--store=command:false'])).toMatchObject({ json: { error: { code: 'STORE_UNREADABLE' } } })
+  expect(await status(['--store=command:false'])).toMatchObject({
+    json: { error: { code: 'STORE_UNREADABLE' } },
+  })
 })
 
 test("status with a family prompts for the store, and so finds another host's rotation", async () => {
   const place = await fleet.at('prompted')
   const family = {
-    ...{ source: families['prompted']?.source, destination: families['prompted']?.destination, user: 'CU:app_crypto' },
-    ...{ admin: 'admin', 'admin-password': 'env:ADMIN', 'current-password': 'env:OLD', 'new-password': 'generate' },
+    ...{
+      source: families['prompted']?.source,
+      destination: families['prompted']?.destination,
+      user: 'CU:app_crypto',
+    },
+    ...{
+      admin: 'admin',
+      'admin-password': 'env:ADMIN',
+      'current-password': 'env:OLD',
+      'new-password': 'generate',
+    },
     store: 'file:credentials.age',
   }
   const writeFamily = (keys: object) =>
-    place.write('lockstep.yaml', JSON.stringify({ version: 1, families: { payments: { ...family, ...keys } } }))
+    place.write(
+      'lockstep.yaml',
+      JSON.stringify({ version: 1, families: { payments: { ...family, ...keys } } }),
+    )
   // With a passphrase, every write is slow. So the store gets one only after the rotations.
   await writeFamily({ 'store-identity': 'env:STORE_KEY' })
   const start = ['rotate', 'start', 'payments', '--yes']
@@ -162,11 +200,16 @@ test("status with a family prompts for the store, and so finds another host's ro
   decrypter.addIdentity(STORE_IDENTITY)
   encrypter.setPassphrase(passphrase)
   encrypter.setScryptWorkFactor(1)
-  await writeFile(place.storePath, await encrypter.encrypt(await decrypter.decrypt(await readFile(place.storePath))))
+  await writeFile(
+    place.storePath,
+    await encrypter.encrypt(await decrypter.decrypt(await readFile(place.storePath))),
+  )
 
-  const status = await lockstepOnTerminal(['rotate', 'status', 'payments'], { env: place.env, cwd: place.folder }, [
-    [/Passphrase of the store/, passphrase],
-  ])
+  const status = await lockstepOnTerminal(
+    ['rotate', 'status', 'payments'],
+    { env: place.env, cwd: place.folder },
+    [[/Passphrase of the store/, passphrase]],
+  )
   expect(status).toMatchObject({ exitCode: 4, screen: expect.stringContaining('PAUSE_REQUESTED') })
 })
 
@@ -176,7 +219,10 @@ test.each([
   'status',
 ])('rotate %s without a family suggests the one in lockstep.yaml', async (name) => {
   const place = await fleet.at('prompted')
-  await place.write('one.yaml', 'version: 1\nfamilies: { payments: { source: us-east-1/cluster-aaaaaaaaaaa } }')
+  await place.write(
+    'one.yaml',
+    'version: 1\nfamilies: { payments: { source: us-east-1/cluster-aaaaaaaaaaa } }',
+  )
   const env = { LOCKSTEP_FILE: 'one.yaml', LOCKSTEP_STATE_DIR: join(place.folder, 'fresh') }
   const { json } = await place.run(['rotate', name, '--json'], { env })
   expect(json.error.next).toMatchObject([{ command: `lockstep rotate ${name} payments` }])

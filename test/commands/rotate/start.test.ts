@@ -29,11 +29,18 @@ const expectUnchanged = async (place: Workplace) => {
 
 test('rotate plan prints text, JSON and a runbook, and changes nothing', async () => {
   const place = await fleet.at('still')
-  const plan = async (...flags: string[]) => place.run(['rotate', 'plan', ...subject(place), ...flags])
+  const plan = async (...flags: string[]) =>
+    place.run(['rotate', 'plan', ...subject(place), ...flags])
   expect((await plan()).stdout).toMatch(/CU:app_crypto gets a new password on 2 HSMs.*SIMULATOR/s)
-  expect((await plan('--json')).json).toMatchObject({ outcome: 'planned', plan: { rollback: { possible: null } } })
-  for (const admin of ['first_admin', 'second_admin']) await plan('--out=runbook.md', `--admin=${admin}`)
-  expect(await readFile(join(place.folder, 'runbook.md'), 'utf8')).toContain('--username second_admin')
+  expect((await plan('--json')).json).toMatchObject({
+    outcome: 'planned',
+    plan: { rollback: { possible: null } },
+  })
+  for (const admin of ['first_admin', 'second_admin'])
+    await plan('--out=runbook.md', `--admin=${admin}`)
+  expect(await readFile(join(place.folder, 'runbook.md'), 'utf8')).toContain(
+    '--username second_admin',
+  )
   await expectUnchanged(place)
 })
 
@@ -43,8 +50,14 @@ test('a dry run checks the old password if it has an admin and a store, and othe
     await place.start(['--dry-run']),
     await place.run(['rotate', 'start', ...subject(place), '--dry-run', '--json']),
   ]
-  expect(checked).toMatchObject({ exitCode: 0, json: { outcome: 'planned', rollback: { possible: true } } })
-  expect(planned).toMatchObject({ exitCode: 0, json: { outcome: 'planned', rollback: { reason: 'not-checked' } } })
+  expect(checked).toMatchObject({
+    exitCode: 0,
+    json: { outcome: 'planned', rollback: { possible: true } },
+  })
+  expect(planned).toMatchObject({
+    exitCode: 0,
+    json: { outcome: 'planned', rollback: { reason: 'not-checked' } },
+  })
   await expectUnchanged(place)
 })
 
@@ -63,7 +76,9 @@ test.each([
 test('on a terminal, the question warns of a missing rollback, and only a yes starts', async () => {
   const place = await fleet.at('asked')
   const answering = (answer: string) =>
-    lockstepOnTerminal(start(place), { env: place.env, cwd: place.folder }, [[/able to roll back. Continue\?/, answer]])
+    lockstepOnTerminal(start(place), { env: place.env, cwd: place.folder }, [
+      [/able to roll back. Continue\?/, answer],
+    ])
   const declined = await answering('n')
   expect(declined).toMatchObject({
     exitCode: 3,
@@ -76,7 +91,14 @@ test('on a terminal, the question warns of a missing rollback, and only a yes st
 
 test("--plan takes the clusters, the users and the skips from the plan's file", async () => {
   const place = await fleet.at('planned')
-  await place.run(['rotate', 'plan', ...subject(place), '--skip=eu-west-1', '--reason=outage', '--out=plan.json'])
+  await place.run([
+    'rotate',
+    'plan',
+    ...subject(place),
+    '--skip=eu-west-1',
+    '--reason=outage',
+    '--out=plan.json',
+  ])
   expect(await place.start(['--plan=plan.json'])).toMatchObject({
     exitCode: 6,
     json: { outcome: 'completed', skipped: [{ hsmId: null }] },
@@ -97,8 +119,15 @@ test('--plan is refused if an HSM was added since', async () => {
 test('neither the journal nor a printed command has the URL of a webhook', async () => {
   const place = await fleet.at('still')
   const hooks = ['--notify=webhook:http://127.0.0.1:1/plain-words', '--notify=webhook:env:HOOK']
-  const { json, stderr } = await place.start(['--pause-before=source', '--store=file:other.age', ...hooks])
-  const journal = await readFile(join(place.stateDir, 'rotations', `${json.rotationId}.jsonl`), 'utf8')
+  const { json, stderr } = await place.start([
+    '--pause-before=source',
+    '--store=file:other.age',
+    ...hooks,
+  ])
+  const journal = await readFile(
+    join(place.stateDir, 'rotations', `${json.rotationId}.jsonl`),
+    'utf8',
+  )
   expect(json.error.next[0].command).toContain('--notify webhook:env:HOOK')
   expect(journal + JSON.stringify(json) + stderr).not.toContain('plain-words')
   expect(stderr).toContain("printed commands won't repeat it")

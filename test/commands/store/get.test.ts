@@ -18,7 +18,10 @@ let out: string
 beforeEach(async () => {
   folder = await newFolder()
   out = join(folder, 'password')
-  const store = fileStore(join(folder, 'store.age'), await ageCipher({ recipients: [STORE_RECIPIENT], identity }))
+  const store = fileStore(
+    join(folder, 'store.age'),
+    await ageCipher({ recipients: [STORE_RECIPIENT], identity }),
+  )
   await store.put(APP, 'current', versionOf('old'), null)
   await store.put(APP, 'pending', versionOf('new'), null)
 })
@@ -26,7 +29,15 @@ beforeEach(async () => {
 const get = async (to: string, ...words: string[]) => {
   const store = [`--store=file:${folder}/store.age`, '--store-identity=env:KEY']
   // The runner splits unquoted words at spaces.
-  const { stdout, stderr, exitCode } = await run(['store', 'get', ...words, ...store, '--to', `"${to}"`, '--json'])
+  const { stdout, stderr, exitCode } = await run([
+    'store',
+    'get',
+    ...words,
+    ...store,
+    '--to',
+    `"${to}"`,
+    '--json',
+  ])
   expect(stdout + stderr).not.toContain('TEST-SECRET')
   const json = JSON.parse(stdout)
   return { json, stderr, ending: [exitCode, json.error?.code] }
@@ -34,21 +45,39 @@ const get = async (to: string, ...words: string[]) => {
 
 test("store get writes the only user's current password to a private file, and warns of the rotation", async () => {
   const { json, stderr } = await get(`file:${out}`)
-  expect(json).toMatchObject({ user: 'CU:app', label: 'current', versionId: idOf('old'), to: `file:${out}` })
+  expect(json).toMatchObject({
+    user: 'CU:app',
+    label: 'current',
+    versionId: idOf('old'),
+    to: `file:${out}`,
+  })
   expect(stderr).toContain('A rotation is in progress')
-  expect([await readFile(out, 'utf8'), (await stat(out)).mode & 0o777]).toEqual(['TEST-SECRET-old', 0o600])
+  expect([await readFile(out, 'utf8'), (await stat(out)).mode & 0o777]).toEqual([
+    'TEST-SECRET-old',
+    0o600,
+  ])
 })
 
 test('store get --label pending sends that password to the stdin of a command', async () => {
   const { ending, stderr } = await get(`command:cat > ${out}`, '--label=pending', '--user=CU:APP')
-  expect([ending, stderr, await readFile(out, 'utf8')]).toEqual([[0, undefined], '', 'TEST-SECRET-new'])
+  expect([ending, stderr, await readFile(out, 'utf8')]).toEqual([
+    [0, undefined],
+    '',
+    'TEST-SECRET-new',
+  ])
 })
 
 test('store get replaces a file only with --force, and makes it private', async () => {
   await writeFile(out, 'kept', { mode: 0o644 })
-  expect([(await get(`file:${out}`)).ending, await readFile(out, 'utf8')]).toEqual([[3, 'FILE_EXISTS'], 'kept'])
+  expect([(await get(`file:${out}`)).ending, await readFile(out, 'utf8')]).toEqual([
+    [3, 'FILE_EXISTS'],
+    'kept',
+  ])
   await get(`file:${out}`, '--force')
-  expect([await readFile(out, 'utf8'), (await stat(out)).mode & 0o777]).toEqual(['TEST-SECRET-old', 0o600])
+  expect([await readFile(out, 'utf8'), (await stat(out)).mode & 0o777]).toEqual([
+    'TEST-SECRET-old',
+    0o600,
+  ])
 })
 
 test('store get --force neither replaces the store nor follows a broken link', async () => {
@@ -60,9 +89,15 @@ test('store get --force neither replaces the store nor follows a broken link', a
 })
 
 test("store get FAMILY copies the password only if it's for that family's clusters", async () => {
-  const family = (id: string) => ({ source: `us-east-1/cluster-${id.repeat(11)}`, user: ['CU:app'] })
+  const family = (id: string) => ({
+    source: `us-east-1/cluster-${id.repeat(11)}`,
+    user: ['CU:app'],
+  })
   const file = join(folder, 'lockstep.yaml')
-  await writeFile(file, JSON.stringify({ version: 1, families: { ours: family('a'), theirs: family('b') } }))
+  await writeFile(
+    file,
+    JSON.stringify({ version: 1, families: { ours: family('a'), theirs: family('b') } }),
+  )
   expect((await get(`file:${out}`, 'theirs', `--file=${file}`)).ending).toEqual([3, 'NOT_IN_STORE'])
   expect((await get(`file:${out}`, 'ours', `--file=${file}`)).ending).toEqual([0, undefined])
 })
@@ -92,8 +127,16 @@ test.each([
   '--user=CU:app --user=CU:other --alternate',
   '--user=CU:other --user=CU:app --alternate',
 ])('store get %s finds the password of the second of two alternating users', async (flags) => {
-  const store = fileStore(join(folder, 'store.age'), await ageCipher({ recipients: [STORE_RECIPIENT], identity }))
-  await store.put(APP, 'current', { ...versionOf('second'), user: 'CU:other' as UserKey, standby: APP }, idOf('old'))
+  const store = fileStore(
+    join(folder, 'store.age'),
+    await ageCipher({ recipients: [STORE_RECIPIENT], identity }),
+  )
+  await store.put(
+    APP,
+    'current',
+    { ...versionOf('second'), user: 'CU:other' as UserKey, standby: APP },
+    idOf('old'),
+  )
   const { json } = await get(`file:${out}`, ...flags.split(' '))
   expect(json).toMatchObject({ user: 'CU:other', versionId: idOf('second') })
 })

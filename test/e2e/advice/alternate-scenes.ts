@@ -39,7 +39,15 @@ export const ALTERNATE_SCENES: readonly Scene[] = [
       await alternate(site, BATCH_USER, ['--pause-before=canary'])
       const password = `file:${await site.write('password', 'TEST-other-1')}`
       // Not `site.fault`, because this must last.
-      await site.fleet.fault('set-password', '--region', 'eu-west-1', '--user', USER, '--password', password)
+      await site.fleet.fault(
+        'set-password',
+        '--region',
+        'eu-west-1',
+        '--user',
+        USER,
+        '--password',
+        password,
+      )
       return site.resume()
     },
     steps: 2,

@@ -22,7 +22,8 @@ const WITH_MFA = { type: 'CU', name: 'app_crypto', password: OLD_PASSWORD, mfaKe
 const AS_ADMIN = { type: 'CO', name: 'app_crypto', password: OLD_PASSWORD }
 const ADMIN_WITH_MFA = { type: 'CO', name: 'admin', password: ADMIN_PASSWORD, mfaKey: 'generate' }
 
-const keysOf = (dir: string, names: readonly string[]) => names.map((name) => `${name}=${keyOf(dir, name, 'pem')}`)
+const keysOf = (dir: string, names: readonly string[]) =>
+  names.map((name) => `${name}=${keyOf(dir, name, 'pem')}`)
 
 /** A start after a fault that no one repairs: the printed commands have to work despite it. */
 const startDespite = (fault: string) => async (site: Stage) => {
@@ -73,7 +74,11 @@ export const HSM_SCENES: readonly Scene[] = [
     },
     results: [COMPLETED, ROLLED_BACK],
   },
-  { code: 'CLUSTER_NOT_ACTIVE', stage: resumeWith(`limited-write --cluster ${EU}`), results: THREE_WAYS },
+  {
+    code: 'CLUSTER_NOT_ACTIVE',
+    stage: resumeWith(`limited-write --cluster ${EU}`),
+    results: THREE_WAYS,
+  },
   {
     code: 'HSM_NOT_ACTIVE',
     site: { destination: 2 },
@@ -106,7 +111,12 @@ export const HSM_SCENES: readonly Scene[] = [
     results: THREE_WAYS,
   },
   { code: 'HSM_BUSY', stage: resumeWith(`busy ${IN_EU}`), results: THREE_WAYS },
-  { code: 'HSMS_CHANGED', site: { utility: 'cmu' }, stage: resumeWith(`replaced --hsm ${EU_1}`), results: THREE_WAYS },
+  {
+    code: 'HSMS_CHANGED',
+    site: { utility: 'cmu' },
+    stage: resumeWith(`replaced --hsm ${EU_1}`),
+    results: THREE_WAYS,
+  },
   { code: 'UTILITY_FAILED', stage: resumeWithBrokenUtility, results: THREE_WAYS },
 
   {
@@ -117,7 +127,10 @@ export const HSM_SCENES: readonly Scene[] = [
   {
     code: 'ADMIN_NEEDS_MFA',
     site: { users: [ADMIN_WITH_MFA] },
-    stage: startFamily({}, (dir) => ({ 'admin-mfa': openssl(dir, 'admin'), 'approver-key': keysOf(dir, ['admin']) })),
+    stage: startFamily({}, (dir) => ({
+      'admin-mfa': openssl(dir, 'admin'),
+      'approver-key': keysOf(dir, ['admin']),
+    })),
     results: [COMPLETED],
   },
   {
@@ -162,7 +175,11 @@ export const HSM_SCENES: readonly Scene[] = [
     results: [COMPLETED, ROLLED_BACK],
   },
 
-  { code: 'USER_NOT_FOUND', stage: (site) => site.start(['--user=CU:app_krypto']), results: [UNCHANGED] },
+  {
+    code: 'USER_NOT_FOUND',
+    stage: (site) => site.start(['--user=CU:app_krypto']),
+    results: [UNCHANGED],
+  },
   { code: 'USER_NOT_ROTATABLE', stage: startFamily({ user: 'CO:admin' }), results: [COMPLETED] },
   {
     code: 'USER_MISSING',
@@ -181,14 +198,22 @@ export const HSM_SCENES: readonly Scene[] = [
   },
   {
     code: 'USER_INCONSISTENT',
-    site: { destination: [{}, { users: [{ type: 'CU', name: 'app_crypto', absent: true }, AS_ADMIN] }] },
+    site: {
+      destination: [{}, { users: [{ type: 'CU', name: 'app_crypto', absent: true }, AS_ADMIN] }],
+    },
     stage: async (site) => {
-      site.beforePasting(() => site.fleet.fault('missing-user', '--user', 'CO:app_crypto', '--hsm', EU_2))
+      site.beforePasting(() =>
+        site.fleet.fault('missing-user', '--user', 'CO:app_crypto', '--hsm', EU_2),
+      )
       return site.start(['--create-missing'])
     },
     results: ['0 new new new', '6 new old missing'],
   },
-  { code: 'USER_LOGGED_IN', stage: startWith(`logged-in --user ${USER} ${IN_EU}`), results: [COMPLETED, ROLLED_BACK] },
+  {
+    code: 'USER_LOGGED_IN',
+    stage: startWith(`logged-in --user ${USER} ${IN_EU}`),
+    results: [COMPLETED, ROLLED_BACK],
+  },
   {
     code: 'NOT_VERIFIED',
     stage: resumeWith(`refuse-login --user ${USER} ${IN_EU}`),

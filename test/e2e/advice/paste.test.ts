@@ -18,9 +18,13 @@ const runScene = async (scene: Scene, index: number): Promise<void> => {
     repairs.push(repair)
     return repair
   }
-  const { error } = (await scene.stage({ ...site, fault, beforePasting: (repair) => repairs.push(repair) })).json
+  const { error } = (
+    await scene.stage({ ...site, fault, beforePasting: (repair) => repairs.push(repair) })
+  ).json
   expect(error).toMatchObject({ code: scene.shown ?? scene.code })
-  const commands: string[] = error.next.flatMap(({ command }: { command: string | null }) => command ?? [])
+  const commands: string[] = error.next.flatMap(
+    ({ command }: { command: string | null }) => command ?? [],
+  )
   if (scene.steps) commands.unshift(commands.splice(0, scene.steps).join('\n'))
   expect(commands).toHaveLength(scene.results.length)
 

@@ -7,7 +7,15 @@ import { holdBeforeChange } from '../../helpers/hold.js'
 import { endedWith } from '../../helpers/lockstep.js'
 import { BATCH_USER, EU, US, USER } from '../../helpers/site.js'
 import { lockstepOnTerminal } from '../../helpers/terminal.js'
-import { COMPLETED, GENERATED, ROLLED_BACK, type Scene, SOURCE_ONLY, type Stage, UNCHANGED } from './scene.js'
+import {
+  COMPLETED,
+  GENERATED,
+  ROLLED_BACK,
+  type Scene,
+  SOURCE_ONLY,
+  type Stage,
+  UNCHANGED,
+} from './scene.js'
 
 const PAUSE = ['--pause-before=canary']
 const CONTINUE_OR_ROLL_BACK = [COMPLETED, ROLLED_BACK]
@@ -26,15 +34,32 @@ export const RUN_SCENES: readonly Scene[] = [
     stage: (site) => site.run([...startWithoutYes({ ...site, clusterFlags: onlySource }), '--yes']),
     results: [COMPLETED, SOURCE_ONLY],
   },
-  { code: 'BAD_SKIP', stage: (site) => site.start(['--skip=hsm-unknownxxxx']), results: [COMPLETED] },
-  { code: 'EVERYTHING_SKIPPED', stage: (site) => site.start([`--skip=${US}`, `--skip=${EU}`]), results: [COMPLETED] },
-  { code: 'CONFIRMATION_REQUIRED', stage: (site) => site.run(startWithoutYes(site)), results: [COMPLETED] },
+  {
+    code: 'BAD_SKIP',
+    stage: (site) => site.start(['--skip=hsm-unknownxxxx']),
+    results: [COMPLETED],
+  },
+  {
+    code: 'EVERYTHING_SKIPPED',
+    stage: (site) => site.start([`--skip=${US}`, `--skip=${EU}`]),
+    results: [COMPLETED],
+  },
+  {
+    code: 'CONFIRMATION_REQUIRED',
+    stage: (site) => site.run(startWithoutYes(site)),
+    results: [COMPLETED],
+  },
   {
     code: 'DECLINED',
     stage: async (site) => {
       const place = { env: site.env, cwd: site.folder }
-      const { exitCode, screen } = await lockstepOnTerminal(startWithoutYes(site), place, [[/\(y\/N\)/, 'n']])
-      const stdout = screen.slice(screen.search(/\{\s+"schemaVersion"/), screen.lastIndexOf('}') + 1)
+      const { exitCode, screen } = await lockstepOnTerminal(startWithoutYes(site), place, [
+        [/\(y\/N\)/, 'n'],
+      ])
+      const stdout = screen.slice(
+        screen.search(/\{\s+"schemaVersion"/),
+        screen.lastIndexOf('}') + 1,
+      )
       return endedWith({ exitCode, stdout, stderr: '' })
     },
     results: [COMPLETED],
@@ -42,13 +67,18 @@ export const RUN_SCENES: readonly Scene[] = [
   {
     code: 'INTERRUPTED',
     stage: (site) => {
-      const interruptOnce = '--before-change=[ -e once ] || { touch once; kill -TERM $PPID; sleep 1; }'
+      const interruptOnce =
+        '--before-change=[ -e once ] || { touch once; kill -TERM $PPID; sleep 1; }'
       return site.start([interruptOnce], { ownProcess: true })
     },
     results: CONTINUE_OR_ROLL_BACK,
   },
   { code: 'NO_ROTATION', stage: (site) => site.status(), results: [UNCHANGED] },
-  { code: 'OLD_PASSWORD_UNKNOWN', stage: (site) => site.startWithoutOld(), results: [COMPLETED, COMPLETED] },
+  {
+    code: 'OLD_PASSWORD_UNKNOWN',
+    stage: (site) => site.startWithoutOld(),
+    results: [COMPLETED, COMPLETED],
+  },
   {
     code: 'NEW_PASSWORD_MISSING',
     stage: async (site) => {
@@ -81,7 +111,12 @@ export const RUN_SCENES: readonly Scene[] = [
         createdAt: '2026-01-01T00:00:00.000Z',
       }
       const store = await site.store()
-      await store.put(USER as UserKey, 'current', { ...current, clusters: ['cluster-otherxxxxxx' as ClusterId] }, null)
+      await store.put(
+        USER as UserKey,
+        'current',
+        { ...current, clusters: ['cluster-otherxxxxxx' as ClusterId] },
+        null,
+      )
       site.beforePasting(() => rm(site.storePath))
       return site.start()
     },

@@ -8,7 +8,9 @@ import { NEW_PASSWORD } from '../../helpers/workplace.js'
 
 /** A site that tracks its active faults. */
 export interface Stage extends Site {
-  /** What the operator does before pasting a command. Faults that `fault` began end by themselves. */
+  /**
+   * What the operator does before pasting a command. Faults that `fault` began end by themselves.
+   */
   beforePasting(repair: () => Promise<unknown>): void
 }
 
@@ -21,11 +23,16 @@ export interface Scene {
   readonly shown?: string
   readonly site?: SiteOptions
   stage(site: Stage): Promise<Ended>
-  /** How many of the first commands are pasted one after another into one shell. They count as one. */
+  /**
+   * How many of the first commands are pasted one after another into one shell. They count as one.
+   */
   readonly steps?: number
   /** Replaces the passwords in `results`. */
   state?(site: Site): Promise<string>
-  /** For each printed command, in order: its exit code, and the password that each HSM has afterward. */
+  /**
+   * For each printed command, in order: its exit code, and the password that each HSM has
+   * afterward.
+   */
   readonly results: readonly string[]
 }
 
@@ -58,13 +65,28 @@ export const startFamily =
   async (site: Stage) => {
     const [source, destination] = site.clusterFlags.map((flag) => flag.split('=')[1])
     const write = (settings: object) => {
-      const payments = { source, destination, user: USER, admin: 'admin', 'admin-password': 'env:ADMIN', ...settings }
+      const payments = {
+        source,
+        destination,
+        user: USER,
+        admin: 'admin',
+        'admin-password': 'env:ADMIN',
+        ...settings,
+      }
       return site.write('lockstep.yaml', JSON.stringify({ version: 1, families: { payments } }))
     }
     await write(wrong)
     site.beforePasting(() => write(right(site.fleet.dir)))
     const passwords = ['--current-password=env:OLD', '--new-password=env:NEW']
-    return site.run(['rotate', 'start', 'payments', ...site.storeFlags, ...passwords, '--yes', '--json'])
+    return site.run([
+      'rotate',
+      'start',
+      'payments',
+      ...site.storeFlags,
+      ...passwords,
+      '--yes',
+      '--json',
+    ])
   }
 
 /** Runs a printed command as a shell splits it, on a terminal if it will ask. */
@@ -72,17 +94,22 @@ export const paste = async (site: Site, command: string) => {
   const script = `lockstep() { printf '%s\\0' "$@"; }; ${command}`
   const args = execFileSync('sh', ['-c', script], { encoding: 'utf8' }).split('\0').slice(0, -1)
   const answers: [RegExp, string][] = []
-  if (/--(current-)?password prompt/.test(command)) answers.push([/password of [^\n]*:/i, OLD_PASSWORD])
+  if (/--(current-)?password prompt/.test(command))
+    answers.push([/password of [^\n]*:/i, OLD_PASSWORD])
   if (/--new-password (\S+=)?prompt/.test(command))
     answers.push([/password of [^\n]*:/i, NEW_PASSWORD], [/Once more/, NEW_PASSWORD])
   if (args[1] === 'start' && !args.includes('--yes')) answers.push([/\(y\/N\)/, 'y'])
   if (args[1] === 'sync' && !args.includes('--yes')) answers.push([/\(y\/N\)/, 'y'])
-  if (answers.length > 0) return lockstepOnTerminal(args, { env: site.env, cwd: site.folder }, answers)
+  if (answers.length > 0)
+    return lockstepOnTerminal(args, { env: site.env, cwd: site.folder }, answers)
   const { exitCode, stdout, stderr } = await site.run(args)
   return { exitCode, screen: stderr + stdout }
 }
 
-/** Runs lines in a real shell, which stops at the first that fails. CloudHSM CLI isn't on its PATH, as on AWS. */
+/**
+ * Runs lines in a real shell, which stops at the first that fails. CloudHSM CLI isn't on its PATH,
+ * as on AWS.
+ */
 export const pasteSteps = (site: Site, lines: string) => {
   const script = `lockstep() { "$NODE" "$PROGRAM" "$@"; }\n${lines}`
   const env = { ...site.env, NODE: process.execPath, PROGRAM: projectPath('bin/run.js') }

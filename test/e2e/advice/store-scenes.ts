@@ -1,4 +1,8 @@
-import { CreateSecretCommand, PutSecretValueCommand, SecretsManagerClient } from '@aws-sdk/client-secrets-manager'
+import {
+  CreateSecretCommand,
+  PutSecretValueCommand,
+  SecretsManagerClient,
+} from '@aws-sdk/client-secrets-manager'
 import type { UserKey } from '../../../src/common/hsm-user.js'
 import { Secret } from '../../../src/common/secret.js'
 import type { Version } from '../../../src/store/store.js'
@@ -11,11 +15,22 @@ const writeFamily = (site: Stage, more: object = {}) => {
   const [source, destination] = site.clusterFlags.map((flag) => flag.split('=')[1])
   const admin = { admin: 'admin', 'admin-password': 'env:ADMIN' }
   const store = { store: `file:${site.storePath}`, 'store-identity': 'env:STORE_KEY' }
-  const payments = { source, destination, user: USER, ...admin, ...store, 'new-password': 'generate', ...more }
+  const payments = {
+    source,
+    destination,
+    user: USER,
+    ...admin,
+    ...store,
+    'new-password': 'generate',
+    ...more,
+  }
   return site.write('lockstep.yaml', JSON.stringify({ version: 1, families: { payments } }))
 }
 
-/** Pauses a rotation after the source, changes one of its versions as another writer of the store, and resumes. */
+/**
+ * Pauses a rotation after the source, changes one of its versions as another writer of the store,
+ * and resumes.
+ */
 const resumeAfter = (
   label: 'pending' | 'current',
   change: (version: Version) => Partial<Version>,
@@ -31,12 +46,18 @@ const resumeAfter = (
   }
 }
 
-const withRecord = (fields: object) => (version: Version) => ({ record: { ...(version.record as object), ...fields } })
+const withRecord = (fields: object) => (version: Version) => ({
+  record: { ...(version.record as object), ...fields },
+})
 const withControlCharacter = () => ({ password: new Secret('TEST-old-1\rlogout') })
 
 /** The store has what lockstep can't use. */
 export const STORE_SCENES: readonly Scene[] = [
-  { code: 'RECORD_DAMAGED', stage: resumeAfter('pending', withRecord({ clusters: null })), results: [ROLLED_BACK] },
+  {
+    code: 'RECORD_DAMAGED',
+    stage: resumeAfter('pending', withRecord({ clusters: null })),
+    results: [ROLLED_BACK],
+  },
   {
     code: 'RECORD_DOES_NOT_FIT',
     stage: resumeAfter('pending', withRecord({ users: [USER, 'CO:backdoor'] })),
@@ -61,7 +82,13 @@ export const STORE_SCENES: readonly Scene[] = [
     when: 'current, at a start',
     stage: async (site) => {
       const createdAt = '2026-01-01T00:00:00.000Z'
-      const version = { versionId: 'forged', rotationId: null, clusters: [], createdAt, ...withControlCharacter() }
+      const version = {
+        versionId: 'forged',
+        rotationId: null,
+        clusters: [],
+        createdAt,
+        ...withControlCharacter(),
+      }
       await (await site.store()).put(USER as UserKey, 'current', version, null)
       return site.startWithoutOld()
     },
@@ -77,10 +104,16 @@ export const STORE_SCENES: readonly Scene[] = [
     code: 'STORE_FULL',
     stage: async (site) => {
       const { endpoint } = site.fleet.ready
-      const credentials = { accessKeyId: site.env['AWS_ACCESS_KEY_ID'] ?? '', secretAccessKey: 'unused' }
+      const credentials = {
+        accessKeyId: site.env['AWS_ACCESS_KEY_ID'] ?? '',
+        secretAccessKey: 'unused',
+      }
       const aws = new SecretsManagerClient({ endpoint, region: 'us-east-1', credentials })
       await aws.send(new CreateSecretCommand({ Name: 'hsm/full' }))
-      const put = new PutSecretValueCommand({ SecretId: 'hsm/full', SecretString: '{"username":"app_crypto"}' })
+      const put = new PutSecretValueCommand({
+        SecretId: 'hsm/full',
+        SecretString: '{"username":"app_crypto"}',
+      })
       for (let versions = 0; versions < 90; versions++) await aws.send(put)
       aws.destroy()
       await writeFamily(site, { store: 'secretsmanager:hsm/full', 'store-identity': undefined })

@@ -8,7 +8,9 @@ interface UsersScene {
   /** Happens after the store got the old password. */
   readonly fault: string
   readonly command: string
-  /** The exit code of each printed command, in order, and the password that each HSM has afterward. */
+  /**
+   * The exit code of each printed command, in order, and the password that each HSM has afterward.
+   */
   readonly results: readonly string[]
 }
 
@@ -17,7 +19,12 @@ const OTHER_PASSWORD = `set-password --user ${USER} --region eu-west-1 --passwor
 
 const SCENES: readonly UsersScene[] = [
   { name: 'a missing user', fault: MISSING, command: 'list', results: ['6 old missing'] },
-  { name: 'a missing user', fault: MISSING, command: 'drift', results: ['0 old old', '0 old old', '6 old missing'] },
+  {
+    name: 'a missing user',
+    fault: MISSING,
+    command: 'drift',
+    results: ['0 old old', '0 old old', '6 old missing'],
+  },
   {
     name: 'a user that one HSM lacks',
     site: { destination: 2 },
@@ -31,12 +38,42 @@ const SCENES: readonly UsersScene[] = [
     command: 'drift',
     results: ['0 old old', '6 old old'],
   },
-  { name: 'another password', fault: OTHER_PASSWORD, command: 'verify --password env:OLD', results: ['0 old old'] },
-  { name: 'another password', fault: OTHER_PASSWORD, command: `sync --from ${US} --yes`, results: ['0 old old'] },
-  { name: 'a missing user', fault: MISSING, command: `sync --from ${US} --dry-run`, results: ['0 old old'] },
-  { name: 'a missing user', fault: MISSING, command: `sync --from ${US} --yes`, results: ['0 old old'] },
-  { name: 'the wrong source', fault: MISSING, command: `sync --from ${EU} --yes`, results: ['0 old old'] },
-  { name: 'an HSM as --to', fault: MISSING, command: `sync --from ${US} --to ${EU_1}`, results: ['0 old old'] },
+  {
+    name: 'another password',
+    fault: OTHER_PASSWORD,
+    command: 'verify --password env:OLD',
+    results: ['0 old old'],
+  },
+  {
+    name: 'another password',
+    fault: OTHER_PASSWORD,
+    command: `sync --from ${US} --yes`,
+    results: ['0 old old'],
+  },
+  {
+    name: 'a missing user',
+    fault: MISSING,
+    command: `sync --from ${US} --dry-run`,
+    results: ['0 old old'],
+  },
+  {
+    name: 'a missing user',
+    fault: MISSING,
+    command: `sync --from ${US} --yes`,
+    results: ['0 old old'],
+  },
+  {
+    name: 'the wrong source',
+    fault: MISSING,
+    command: `sync --from ${EU} --yes`,
+    results: ['0 old old'],
+  },
+  {
+    name: 'an HSM as --to',
+    fault: MISSING,
+    command: `sync --from ${US} --to ${EU_1}`,
+    results: ['0 old old'],
+  },
 ]
 
 /** Writes `lockstep.yaml`, and a store with the old password. */

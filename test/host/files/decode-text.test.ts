@@ -16,11 +16,11 @@ test.each([
 })
 
 test('decodeText reads an empty text and a single character', () => {
-  expect([decodeText(Buffer.alloc(0)), decodeText(Buffer.from('x')), decodeText(utf16('\ufeff'))]).toEqual([
-    '',
-    'x',
-    '',
-  ])
+  expect([
+    decodeText(Buffer.alloc(0)),
+    decodeText(Buffer.from('x')),
+    decodeText(utf16('\ufeff')),
+  ]).toEqual(['', 'x', ''])
 })
 
 test.each([

@@ -1,5 +1,14 @@
 import { execFileSync } from 'node:child_process'
-import { lstat, mkdir, readdir, readFile, rename, symlink, truncate, writeFile } from 'node:fs/promises'
+import {
+  lstat,
+  mkdir,
+  readdir,
+  readFile,
+  rename,
+  symlink,
+  truncate,
+  writeFile,
+} from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
 import { openEventLog } from '../../../src/cli/progress/event-log.js'
@@ -15,7 +24,9 @@ import { tempFolders } from '../../helpers/temp-folder.js'
 const newFolder = tempFolders()
 const PRIVATE = { mode: 0o600 }
 
-/** The operator's folder with one file, and a folder in which another account has put links to both. */
+/**
+ * The operator's folder with one file, and a folder in which another account has put links to both.
+ */
 const scene = async () => {
   const [home, shared] = [await newFolder(), await newFolder()]
   const victim = join(home, 'victim')
@@ -27,13 +38,16 @@ const scene = async () => {
   return { shared, victim, expectUnchanged }
 }
 
-testAsRoot("a write replaces another account's link, also at the end of the operator's own link", async () => {
-  const { shared, expectUnchanged } = await scene()
-  await symlink('file', join(shared, 'own'))
-  await writeAtomically(join(shared, 'own'), 'new', PRIVATE)
-  await expectUnchanged()
-  expect((await lstat(join(shared, 'file'))).isFile()).toBe(true)
-})
+testAsRoot(
+  "a write replaces another account's link, also at the end of the operator's own link",
+  async () => {
+    const { shared, expectUnchanged } = await scene()
+    await symlink('file', join(shared, 'own'))
+    await writeAtomically(join(shared, 'own'), 'new', PRIVATE)
+    await expectUnchanged()
+    expect((await lstat(join(shared, 'file'))).isFile()).toBe(true)
+  },
+)
 
 testAsRoot.each([
   ['a write', (path: string) => writeAtomically(join(path, 'victim'), 'new', PRIVATE)],
@@ -68,7 +82,9 @@ test('a folder that is swapped for a link during a write still gets the file', a
 test.each(['loop', 'loop/file'])('the path %s with a link to itself is refused', async (name) => {
   const folder = await newFolder()
   await symlink('loop', join(folder, 'loop'))
-  await expect(writeAtomically(join(folder, name), 'new', PRIVATE)).rejects.toThrow('a link to itself')
+  await expect(writeAtomically(join(folder, name), 'new', PRIVATE)).rejects.toThrow(
+    'a link to itself',
+  )
 })
 
 test('a pipe and a huge file are refused without being read', async () => {
@@ -84,7 +100,9 @@ test('a pipe and a huge file are refused without being read', async () => {
 
 testAsRoot("--events doesn't append through another account's link", async () => {
   const { shared } = await scene()
-  expect(() => openEventLog(join(shared, 'file'), () => {})).toThrow("a link that lockstep doesn't follow")
+  expect(() => openEventLog(join(shared, 'file'), () => {})).toThrow(
+    "a link that lockstep doesn't follow",
+  )
 })
 
 testAsRoot("config generate doesn't read what another account's link leads to", async () => {
@@ -92,12 +110,17 @@ testAsRoot("config generate doesn't read what another account's link leads to", 
   expect((await openConfigFile(join(shared, 'file'))).config).toBe(null)
 })
 
-testAsRoot("another account's link in place of a journal isn't read, and a run sets it aside", async () => {
-  const { shared, victim, expectUnchanged } = await scene()
-  const rotationId = 'r-20260301-031500-k7q2' as RotationId
-  await plantLink(victim, journalPath(rotationId, shared))
-  const journals = journalDirectory(shared)
-  await expect(journals.read(rotationId, () => {})).rejects.toMatchObject({ code: 'JOURNAL_UNREADABLE' })
-  await (await journals.open(rotationId)).close()
-  await expectUnchanged()
-})
+testAsRoot(
+  "another account's link in place of a journal isn't read, and a run sets it aside",
+  async () => {
+    const { shared, victim, expectUnchanged } = await scene()
+    const rotationId = 'r-20260301-031500-k7q2' as RotationId
+    await plantLink(victim, journalPath(rotationId, shared))
+    const journals = journalDirectory(shared)
+    await expect(journals.read(rotationId, () => {})).rejects.toMatchObject({
+      code: 'JOURNAL_UNREADABLE',
+    })
+    await (await journals.open(rotationId)).close()
+    await expectUnchanged()
+  },
+)

@@ -6,7 +6,11 @@ import { expect, test } from '@jest/globals'
 import { updatedCliConfig } from '../../../src/client-config/cloudhsm-cli.js'
 import { updatedCmuConfig } from '../../../src/client-config/cmu.js'
 import { requireOut } from '../../../src/host/files/out-file.js'
-import { requireReplaceable, type Written, writeAtomically } from '../../../src/host/files/write-atomically.js'
+import {
+  requireReplaceable,
+  type Written,
+  writeAtomically,
+} from '../../../src/host/files/write-atomically.js'
 import { twoClones } from '../../helpers/clusters.js'
 import { operatorErrorOf } from '../../helpers/errors.js'
 import { tempFolders } from '../../helpers/temp-folder.js'
@@ -19,10 +23,15 @@ const store = (path: string) => writeFile(path, 'age-encryption.org/v1\n')
 const text = (content: string) => (path: string) => writeFile(path, content)
 const ofCmu = JSON.stringify(updatedCmuConfig(clones))
 const ofCli = JSON.stringify(updatedCliConfig(clones))
-const asUtf16 = (content: string) => (path: string) => writeFile(path, Buffer.from(`\ufeff${content}`, 'utf16le'))
+const asUtf16 = (content: string) => (path: string) =>
+  writeFile(path, Buffer.from(`\ufeff${content}`, 'utf16le'))
 
 /** An existing file, and what may replace it. */
-const FILES: readonly (readonly [what: string, make: (path: string) => Promise<void>, by: readonly Written[]])[] = [
+const FILES: readonly (readonly [
+  what: string,
+  make: (path: string) => Promise<void>,
+  by: readonly Written[],
+])[] = [
   ['nothing', async () => undefined, ['store', 'plan', 'configuration', 'secret']],
   ['an empty file', text(''), ['store', 'plan', 'configuration', 'secret']],
   ['a password store', store, ['store']],
@@ -34,13 +43,20 @@ const FILES: readonly (readonly [what: string, make: (path: string) => Promise<v
   ['an age identity', text('# made today\nAGE-SECRET-KEY-1TEST'), []],
   ['a plugin identity', text('AGE-PLUGIN-YUBIKEY-1TEST'), []],
   ['a password', text('TEST-files'), ['secret']],
-  ['a list of users', text('{"servers": [{"serverId": 0, "hsmId": "hsm-aaaaaaaaaa2"}]}'), ['secret']],
+  [
+    'a list of users',
+    text('{"servers": [{"serverId": 0, "hsmId": "hsm-aaaaaaaaaa2"}]}'),
+    ['secret'],
+  ],
 ]
 
 test('--out plan.ZIP is refused for a plan', async () => {
   const path = join(await folder(), 'plan.ZIP')
   const { code, message } = await operatorErrorOf(() => requireOut(path, 'plan'))
-  expect([code, message]).toEqual(['OUT_UNWRITABLE', `can't write ${path}: lockstep doesn't write .zip files`])
+  expect([code, message]).toEqual([
+    'OUT_UNWRITABLE',
+    `can't write ${path}: lockstep doesn't write .zip files`,
+  ])
 })
 
 test.each(FILES)('%s can be replaced only by its own kind', async (_, make, by) => {
@@ -58,7 +74,10 @@ test.each(FILES)('%s can be replaced only by its own kind', async (_, make, by) 
 test("--out doesn't replace a store with a plan", async () => {
   const path = join(await folder(), 'passwords.age')
   await store(path)
-  await expect(requireOut(path, 'plan')).rejects.toMatchObject({ code: 'OUT_UNWRITABLE', exitCode: 2 })
+  await expect(requireOut(path, 'plan')).rejects.toMatchObject({
+    code: 'OUT_UNWRITABLE',
+    exitCode: 2,
+  })
 })
 
 test.each([

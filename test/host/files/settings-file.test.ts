@@ -24,12 +24,17 @@ test('a lockstep.yaml that all can write is refused, unless --file or LOCKSTEP_F
   expect([exitCode, json.error.code]).toEqual([2, 'FAMILIES_UNTRUSTED'])
   const advised = json.error.next[0].command.split(' ').slice(1)
   expect((await run(cwd, advised)).json.families).toHaveLength(1)
-  expect((await run(cwd, ['families', 'list'], { LOCKSTEP_FILE: 'lockstep.yaml' })).json.families).toHaveLength(1)
+  expect(
+    (await run(cwd, ['families', 'list'], { LOCKSTEP_FILE: 'lockstep.yaml' })).json.families,
+  ).toHaveLength(1)
 })
 
 testAsRoot.each([
   ['belongs to another account', giveAway],
-  ['another group can write', (path: string) => chown(path, 0, OTHER_UID).then(() => chmod(path, 0o664))],
+  [
+    'another group can write',
+    (path: string) => chown(path, 0, OTHER_UID).then(() => chmod(path, 0o664)),
+  ],
   [
     "is another account's link",
     (path: string) => rename(path, `${path}.own`).then(() => plantLink(`${path}.own`, path)),
@@ -39,14 +44,17 @@ testAsRoot.each([
   expect(json.error.code).toBe('FAMILIES_UNTRUSTED')
 })
 
-testAsRoot("a lockstep.yaml that only the operator's private group can write is accepted", async () => {
-  const cwd = await folderAfter((path) => giveAway(path).then(() => chmod(path, 0o664)))
-  await giveAway(cwd)
-  // Root only pretends, because that account may not be able to read the program.
-  const pretend = `data:text/javascript,process.geteuid=process.getegid=()=>${OTHER_UID}`
-  const { json } = await run(cwd, ['families', 'list'], { NODE_OPTIONS: `--import=${pretend}` })
-  expect(json.families).toHaveLength(1)
-})
+testAsRoot(
+  "a lockstep.yaml that only the operator's private group can write is accepted",
+  async () => {
+    const cwd = await folderAfter((path) => giveAway(path).then(() => chmod(path, 0o664)))
+    await giveAway(cwd)
+    // Root only pretends, because that account may not be able to read the program.
+    const pretend = `data:text/javascript,process.geteuid=process.getegid=()=>${OTHER_UID}`
+    const { json } = await run(cwd, ['families', 'list'], { NODE_OPTIONS: `--import=${pretend}` })
+    expect(json.families).toHaveLength(1)
+  },
+)
 
 test.each([
   ['644', true],

@@ -55,7 +55,10 @@ const outcomeOf = async (read: () => Promise<unknown>): Promise<unknown> => {
   }
 }
 
-/** What a power failure can leave: the beginning of the file, of any length, or nothing but zeros in its blocks. */
+/**
+ * What a power failure can leave: the beginning of the file, of any length, or nothing but zeros in
+ * its blocks.
+ */
 const leftovers = (whole: Buffer): readonly Buffer[] => {
   const atAnEnd = (length: number) => length < 20 || length > whole.length - 20
   const lengths = [...whole.keys()].filter((length) => atAnEnd(length) || length % 13 === 0)
@@ -63,7 +66,9 @@ const leftovers = (whole: Buffer): readonly Buffer[] => {
 }
 
 describe('a truncated file', () => {
-  test.each(FILES)('a truncated %s is refused, or read like the whole file', async (_, make, codes) => {
+  test.each(
+    FILES,
+  )('a truncated %s is refused, or read like the whole file', async (_, make, codes) => {
     const { path, reads } = await make()
     const whole = await readFile(path)
     const wanted = await Promise.all(reads.map(outcomeOf))
@@ -71,7 +76,8 @@ describe('a truncated file', () => {
       for (const [index, read] of reads.entries()) {
         await writeFile(path, bytes)
         const outcome = await outcomeOf(read)
-        if (!codes.includes(String(outcome))) expect([bytes.length, outcome]).toEqual([bytes.length, wanted[index]])
+        if (!codes.includes(String(outcome)))
+          expect([bytes.length, outcome]).toEqual([bytes.length, wanted[index]])
       }
     }
     for (const read of reads) {

@@ -18,7 +18,9 @@ test.each([
   const script = `const { writeAtomically } = await import('${projectPath('dist/src/host/files/write-atomically.js')}')
     await writeAtomically('file', 'new', ${JSON.stringify({ mode: 0o600, ...options })})`
   const share = `--import=${projectPath('test/support/share.mjs')}`
-  const { stderr } = spawnSync(process.execPath, [share, '--input-type=module', '--eval', script], { cwd })
+  const { stderr } = spawnSync(process.execPath, [share, '--input-type=module', '--eval', script], {
+    cwd,
+  })
   expect(stderr.toString()).toMatch(after === 'new' ? /^$/ : /EEXIST/)
   expect([await readdir(cwd), await readFile(join(cwd, 'file'), 'utf8')]).toEqual([['file'], after])
 })

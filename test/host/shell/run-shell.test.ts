@@ -11,10 +11,17 @@ const newFolder = tempFolders()
 const maxBytes = 1024 * 1024
 
 test('a command gets its input, its variables, and the environment without secrets', async () => {
-  Object.assign(process.env, { DOCKER_HOST: 'docker', NEW: 'TEST-SECRET', LOCKSTEP_STORE_PASSPHRASE: 'TEST-SECRET' })
+  Object.assign(process.env, {
+    DOCKER_HOST: 'docker',
+    NEW: 'TEST-SECRET',
+    LOCKSTEP_STORE_PASSPHRASE: 'TEST-SECRET',
+  })
   takeSecretVariables(['--new-password', 'CU:app=env:NEW'])
   const options = { input: 'input ', variables: { OWN: 'own' }, maxBytes }
-  const { error, stdout } = await runShell('cat; echo $OWN $DOCKER_HOST $NEW $LOCKSTEP_STORE_PASSPHRASE', options)
+  const { error, stdout } = await runShell(
+    'cat; echo $OWN $DOCKER_HOST $NEW $LOCKSTEP_STORE_PASSPHRASE',
+    options,
+  )
   expect([error, stdout.toString()]).toEqual([null, 'input own docker\n'])
 })
 
@@ -28,9 +35,14 @@ test.each([
 })
 
 test('a command that takes too long is killed with everything it started', async () => {
-  const { error, stdout } = await runShell('sleep 600 & echo $!; wait', { maxBytes, timeoutMs: 300 })
+  const { error, stdout } = await runShell('sleep 600 & echo $!; wait', {
+    maxBytes,
+    timeoutMs: 300,
+  })
   expect(error).toBe("didn't end within 0.3 s")
-  const state = execFileSync('/bin/sh', ['-c', `ps -o stat= -p ${Number(stdout)} || echo gone`], { encoding: 'utf8' })
+  const state = execFileSync('/bin/sh', ['-c', `ps -o stat= -p ${Number(stdout)} || echo gone`], {
+    encoding: 'utf8',
+  })
   expect(state).toMatch(/^(gone|Z)/)
 })
 
@@ -52,8 +64,15 @@ test.each<[string, ShellOptions]>([
   const script = `const { runShell } = await import('${projectPath('dist/src/host/shell/run-shell.js')}')
     await runShell(${JSON.stringify(application)}, ${JSON.stringify(options)})`
   // Returns only when every process has closed the pipes of Node.
-  execFileSync(process.execPath, ['--input-type=module', '--eval', script], { cwd, stdio: 'pipe', timeout: 20_000 })
-  const [answer] = await Promise.all([readFile(join(cwd, 'out'), 'utf8'), writeFile(join(cwd, 'in'), 'alive\n')])
+  execFileSync(process.execPath, ['--input-type=module', '--eval', script], {
+    cwd,
+    stdio: 'pipe',
+    timeout: 20_000,
+  })
+  const [answer] = await Promise.all([
+    readFile(join(cwd, 'out'), 'utf8'),
+    writeFile(join(cwd, 'in'), 'alive\n'),
+  ])
   expect(answer).toBe('alive\n')
 })
 
@@ -62,7 +81,13 @@ test('a command that is still fetching something ends with lockstep', async () =
   const script = `const { runShell } = await import('${projectPath('dist/src/host/shell/run-shell.js')}')
     process.on('SIGTERM', () => process.exit())
     await runShell('echo $$ > pid; kill $PPID; sleep 30', { maxBytes: 1 })`
-  execFileSync(process.execPath, ['--input-type=module', '--eval', script], { cwd, timeout: 20_000 })
-  const state = execFileSync('/bin/sh', ['-c', 'ps -o stat= -p $(cat pid) || echo gone'], { cwd, encoding: 'utf8' })
+  execFileSync(process.execPath, ['--input-type=module', '--eval', script], {
+    cwd,
+    timeout: 20_000,
+  })
+  const state = execFileSync('/bin/sh', ['-c', 'ps -o stat= -p $(cat pid) || echo gone'], {
+    cwd,
+    encoding: 'utf8',
+  })
   expect(state).toMatch(/^(gone|Z)/)
 })

@@ -18,7 +18,11 @@ const script = `
 const drive = (answers: readonly string[], name = 'xterm'): Promise<string> =>
   new Promise((resolve) => {
     const left = [...answers]
-    const terminal = spawn(process.execPath, ['--input-type=module', '-e', script], { name, cols: 120, rows: 30 })
+    const terminal = spawn(process.execPath, ['--input-type=module', '-e', script], {
+      name,
+      cols: 120,
+      rows: 30,
+    })
     let screen = ''
     let answered = 0
     terminal.onData((data) => {
@@ -32,7 +36,10 @@ const drive = (answers: readonly string[], name = 'xterm'): Promise<string> =>
     terminal.onExit(() => resolve(screen))
   })
 
-test.each(['xterm', 'dumb'])("a password typed at a prompt isn't shown with TERM=%s", async (name) => {
+test.each([
+  'xterm',
+  'dumb',
+])("a password typed at a prompt isn't shown with TERM=%s", async (name) => {
   const screen = await drive([`${CANARY}\r`, `${CANARY}\r`], name)
   expect(screen.includes('\u001b')).toBe(name !== 'dumb')
   expect(screen).toContain('New password of CU:a:')

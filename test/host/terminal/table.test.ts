@@ -12,7 +12,11 @@ test('a table that is too wide is folded', () => {
     'family-1  cluster-a  ACTIVE',
     '  a remark that is rather long',
   ])
-  expect(renderTable(head, rows, 20).split('\n').slice(0, 3)).toEqual(['FAMILY    CLUSTER', '  STATE', '    REMARK'])
+  expect(renderTable(head, rows, 20).split('\n').slice(0, 3)).toEqual([
+    'FAMILY    CLUSTER',
+    '  STATE',
+    '    REMARK',
+  ])
 })
 
 test('a table escapes control characters in its cells', () => {

@@ -4,7 +4,13 @@ import { wrap } from '../../../src/host/terminal/wrap.js'
 const wrapped = (width: number, ...lines: string[]) => wrap(lines.join('\n'), width).split('\n')
 
 test('a sentence wraps between words and keeps its indentation', () => {
-  expect(wrapped(24, '  The HSM refuses connections from this host.', '✖ eu-west-1: 1 HSM is unreachable')).toEqual([
+  expect(
+    wrapped(
+      24,
+      '  The HSM refuses connections from this host.',
+      '✖ eu-west-1: 1 HSM is unreachable',
+    ),
+  ).toEqual([
     '  The HSM refuses',
     '  connections from this',
     '  host.',

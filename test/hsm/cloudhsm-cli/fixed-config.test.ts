@@ -28,7 +28,11 @@ test('a fixed client config may list either address of an HSM, and a skipped HSM
 
 test.each([
   [[OTHER], `lacks 10.1.0.2 of ${A}`, `lockstep config generate --source us-east-1/${A} --out `],
-  [[OWN, OTHER], `has more addresses in ${A} than AWS lists (10.1.0.9)`, 'lockstep config generate'],
+  [
+    [OWN, OTHER],
+    `has more addresses in ${A} than AWS lists (10.1.0.9)`,
+    'lockstep config generate',
+  ],
   [[{ ...OWN, enable: false }], 'disables 10.1.0.2', '"enable": true'],
 ])('a fixed client config with %j is refused: it %s', async (servers, problem, advice) => {
   const error = await operatorErrorOf(() => check(servers))

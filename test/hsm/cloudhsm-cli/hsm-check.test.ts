@@ -5,7 +5,9 @@ import { A, APP, DONE, failureOf, idsOf, lastHsm, NEW, OLD, SEND, startFleet } f
 
 afterAll(runUtilitiesInProcess())
 
-/** The simulated program stops waiting for a silent HSM after this time, and continues without it. */
+/**
+ * The simulated program stops waiting for a silent HSM after this time, and continues without it.
+ */
 const IMPATIENT = { behaviour: { cliTimeoutMs: 500 } }
 
 const skippingLast = (target: Target): Target => ({
@@ -17,12 +19,18 @@ const skippingLast = (target: Target): Target => ({
 test('a missing HSM that accepts connections fails the session, and only its cluster is named', async () => {
   const { sim, a, open } = await startFleet('cloudhsm-cli', IMPATIENT)
   await sim.fault('silent', '--hsm', lastHsm(a))
-  expect(await failureOf(open([a]))).toMatchObject({ kind: 'not-responding', where: { clusterId: A, hsmIds: [] } })
+  expect(await failureOf(open([a]))).toMatchObject({
+    kind: 'not-responding',
+    where: { clusterId: A, hsmIds: [] },
+  })
   await sim.fault('silent', '--off')
   await open([a])
 })
 
-test.each(['unreachable', 'silent'])("a skipped HSM that is %s doesn't stop a write", async (fault) => {
+test.each([
+  'unreachable',
+  'silent',
+])("a skipped HSM that is %s doesn't stop a write", async (fault) => {
   const { sim, a, openAsAdmin, changed } = await startFleet('cloudhsm-cli', IMPATIENT)
   await sim.fault(fault, '--hsm', lastHsm(a))
   const target = skippingLast(a)
@@ -34,7 +42,10 @@ test("a skipped HSM that is up doesn't count for a needed one that is down", asy
   const { sim, a, open } = await startFleet('cloudhsm-cli')
   const down = idsOf(a).slice(0, 1)
   await sim.fault('unreachable', '--hsm', ...down)
-  expect(await failureOf(open([skippingLast(a)]))).toMatchObject({ kind: 'unreachable', where: { hsmIds: down } })
+  expect(await failureOf(open([skippingLast(a)]))).toMatchObject({
+    kind: 'unreachable',
+    where: { hsmIds: down },
+  })
 })
 
 test('a skipped HSM that comes back fails only one session', async () => {
@@ -55,14 +66,21 @@ test('an added HSM fails sessions until the target lists it', async () => {
 })
 
 test("a successful login doesn't count if an HSM was lost in it", async () => {
-  const { sim, a, open } = await startFleet('cloudhsm-cli', { behaviour: { cliLoginRefusedByOne: 'success' } })
+  const { sim, a, open } = await startFleet('cloudhsm-cli', {
+    behaviour: { cliLoginRefusedByOne: 'success' },
+  })
   const session = await open([a])
   await sim.fault('drop', '--hsm', lastHsm(a), '--operation', 'login')
   expect(await failureOf(session.login(a, APP, OLD, SEND))).toMatchObject({ kind: 'disconnected' })
 })
 
-test.each(['left-out', 'listed'])("a lost HSM that is %s in hsm-info doesn't refuse a login", async (reading) => {
-  const { sim, a, open } = await startFleet('cloudhsm-cli', { behaviour: { cliLostInHsmInfo: reading } })
+test.each([
+  'left-out',
+  'listed',
+])("a lost HSM that is %s in hsm-info doesn't refuse a login", async (reading) => {
+  const { sim, a, open } = await startFleet('cloudhsm-cli', {
+    behaviour: { cliLostInHsmInfo: reading },
+  })
   const session = await open([a])
   await sim.fault('drop', '--hsm', lastHsm(a), '--operation', 'login')
   expect(await failureOf(session.login(a, APP, OLD, SEND))).toMatchObject({ kind: 'disconnected' })

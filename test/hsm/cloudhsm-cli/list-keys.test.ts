@@ -11,7 +11,11 @@ afterAll(runUtilitiesInProcess())
 describe('with the simulator', () => {
   const OTHER = { type: 'CU', name: 'other', password: 'TEST-other-1' }
   const loggedIn = async (keys: readonly object[], behaviour = {}) => {
-    const { sim, b, open } = await startFleet('cloudhsm-cli', { users: [OTHER], cluster: { keys }, behaviour })
+    const { sim, b, open } = await startFleet('cloudhsm-cli', {
+      users: [OTHER],
+      cluster: { keys },
+      behaviour,
+    })
     const session = await open([b])
     await session.login(b, APP, OLD, SEND)
     return { sim, b, list: async () => (await session.listKeys?.(b)) ?? [] }
@@ -34,7 +38,9 @@ describe('with the simulator', () => {
 
   test('listKeys reads all pages', async () => {
     const { list } = await loggedIn([{ label: 'key', type: 'aes', owner: 'app', count: 401 }])
-    expect((await list()).map(({ label }) => label)).toEqual(Array.from({ length: 401 }, (_, at) => `key-${at + 1}`))
+    expect((await list()).map(({ label }) => label)).toEqual(
+      Array.from({ length: 401 }, (_, at) => `key-${at + 1}`),
+    )
   })
 
   test("a list of keys doesn't count if an HSM was lost in it", async () => {
@@ -46,16 +52,28 @@ describe('with the simulator', () => {
 
 describe('with pages of three', () => {
   const ATTRIBUTES = { class: 'secret-key', token: true }
-  const keyOf = (id: number, more = {}) => ({ 'key-reference': `0x${id}`, attributes: ATTRIBUTES, ...more })
+  const keyOf = (id: number, more = {}) => ({
+    'key-reference': `0x${id}`,
+    attributes: ATTRIBUTES,
+    ...more,
+  })
 
-  /** @param states the keys at each command; the last ones stay @param changes replace fields of each page */
+  /**
+   * @param states the keys at each command; the last ones stay @param changes replace fields of
+   *   each page
+   */
   const read = (states: readonly (readonly number[])[], changes: object = {}) => {
     let commands = 0
     const enter = async ({ line }: { line: string }) => {
       const ids = states[commands++] ?? states.at(-1) ?? []
       const start = Number(/--starting-token (\d+)/.exec(line)?.[1] ?? 0)
       const keys = ids.slice(start, start + 3).map((id) => keyOf(id))
-      const data = { matched_keys: keys, total_key_count: ids.length, returned_key_count: keys.length, ...changes }
+      const data = {
+        matched_keys: keys,
+        total_key_count: ids.length,
+        returned_key_count: keys.length,
+        ...changes,
+      }
       const text = JSON.stringify({ error_code: 0, data })
       return { text, verbatim: text }
     }
@@ -66,7 +84,9 @@ describe('with pages of three', () => {
 
   test('listKeys continues without a next_token, and finds a key that is added meanwhile', async () => {
     const keys = await read([SIX, [...SIX, 7]])
-    expect(keys).toEqual([...SIX, 7].map((id) => ({ reference: `0x${id}`, label: '', owner: null, users: [] })))
+    expect(keys).toEqual(
+      [...SIX, 7].map((id) => ({ reference: `0x${id}`, label: '', owner: null, users: [] })),
+    )
   })
 
   test.each([
@@ -93,7 +113,9 @@ describe('with pages of three', () => {
   test('listKeys leaves out a session key, and reads the coverage of an answer without quorum values', async () => {
     const owner = { username: 'app', 'key-coverage': 'inconsistent' }
     const session = keyOf(2, { attributes: { ...ATTRIBUTES, token: false } })
-    const keys = await read([[1, 2]], { matched_keys: [keyOf(1, { 'key-info': { 'key-owners': [owner] } }), session] })
+    const keys = await read([[1, 2]], {
+      matched_keys: [keyOf(1, { 'key-info': { 'key-owners': [owner] } }), session],
+    })
     expect(keys).toMatchObject([{ owner: 'app', users: [{ name: 'app', isEverywhere: false }] }])
   })
 })

@@ -3,15 +3,27 @@ import { findPrompt } from '../../../src/hsm/cloudhsm-cli/commands.js'
 import { parseHsmInfo } from '../../../src/hsm/cloudhsm-cli/hsm-check.js'
 import { failureText, parseAnswer } from '../../../src/hsm/cloudhsm-cli/json-answer.js'
 import { parseUserList } from '../../../src/hsm/cloudhsm-cli/list-users.js'
-import { changeResult, loginResult, replicateResult } from '../../../src/hsm/cloudhsm-cli/results.js'
+import {
+  changeResult,
+  loginResult,
+  replicateResult,
+} from '../../../src/hsm/cloudhsm-cli/results.js'
 import { parseQuorumValues } from '../../../src/hsm/cloudhsm-cli/tokens.js'
 import { NotUnderstood } from '../../../src/hsm/hsm-client.js'
 
-const json = (data: unknown, code = 0): string => JSON.stringify({ error_code: code, data }, null, 2)
+const json = (data: unknown, code = 0): string =>
+  JSON.stringify({ error_code: code, data }, null, 2)
 const failed = (data: unknown) => ({ kind: 'answered', errorCode: 1, data }) as const
 const done = (data: unknown) => ({ kind: 'answered', errorCode: 0, data }) as const
 const APP = { name: 'App', role: 'crypto-user' } as const
-const ROW = { username: 'app', role: 'crypto-user', locked: 'false', mfa: [], quorum: [], 'cluster-coverage': 'full' }
+const ROW = {
+  username: 'app',
+  role: 'crypto-user',
+  locked: 'false',
+  mfa: [],
+  quorum: [],
+  'cluster-coverage': 'full',
+}
 const ENABLED = [{ strategy: 'token-sign', status: 'enabled' }]
 
 test('an answer is the JSON from the first brace that begins a line, whatever its strings contain', () => {
@@ -21,7 +33,8 @@ test('an answer is the JSON from the first brace that begins a line, whatever it
 
 test("an answer that is cut anywhere isn't understood", () => {
   const text = json({ a: ['}{'] })
-  for (let end = 1; end < text.length; end += 1) expect(() => parseAnswer(text.slice(0, end))).toThrow(NotUnderstood)
+  for (let end = 1; end < text.length; end += 1)
+    expect(() => parseAnswer(text.slice(0, end))).toThrow(NotUnderstood)
 })
 
 test.each([
@@ -46,15 +59,23 @@ test('control characters are allowed before the JSON, but not inside it', () => 
 
 test('the text of a failure is one line', () => {
   expect(failureText(parseAnswer('Error: "HSM is disconnected"\n'))).toBe('HSM is disconnected')
-  expect(failureText(parseAnswer("error: no subcommand 'x'\n\nUsage: cloudhsm-cli\n"))).toBe("no subcommand 'x'")
+  expect(failureText(parseAnswer("error: no subcommand 'x'\n\nUsage: cloudhsm-cli\n"))).toBe(
+    "no subcommand 'x'",
+  )
   expect(failureText(failed('one\n\u001b[2Jtwo'))).toBe('one | [2Jtwo')
   expect(failureText(failed({ code: 187 }))).toBe('{"code":187}')
 })
 
 test.each<[object, object[]]>([
-  [{ quorum: undefined }, [{ type: 'CU', name: 'app', mofnPubKey: false, mfa: false, locked: false }]],
+  [
+    { quorum: undefined },
+    [{ type: 'CU', name: 'app', mofnPubKey: false, mfa: false, locked: false }],
+  ],
   [{ role: 'admin', quorum: ENABLED }, [{ type: 'CO', mofnPubKey: true, inconsistent: [] }]],
-  [{ role: 'crypto_user', locked: 'true', mfa: ENABLED }, [{ type: 'CU', mfa: true, locked: true }]],
+  [
+    { role: 'crypto_user', locked: 'true', mfa: ENABLED },
+    [{ type: 'CU', mfa: true, locked: true }],
+  ],
   [{ role: 'unactivated-admin' }, [{ type: 'PRECO' }]],
   [{ role: 'internal(APPLIANCE_USER)' }, [{ type: 'AU' }]],
   [{ locked: 'inconsistent' }, [{ locked: true, inconsistent: ['locked'] }]],
@@ -95,7 +116,11 @@ test.each([
   'Login failed on 3 of 3 connections: Incorrect authentication credentials.; Response Code: 187',
   'Communication with the device was lost during the execution of the function. Response Code: 187',
 ])('"%s" refuses a login only after the password was typed', (text) => {
-  expect(loginResult(failed(text), APP, true)).toEqual({ kind: 'refused', reason: 'login-refused', text })
+  expect(loginResult(failed(text), APP, true)).toEqual({
+    kind: 'refused',
+    reason: 'login-refused',
+    text,
+  })
   expect(loginResult(failed(text), APP, false).kind).toBe('failed')
 })
 
@@ -105,12 +130,18 @@ test.each([
   'Received error response code from Server. Response Code: 187',
 ])('"%s" refuses a login or a change as busy', (text) => {
   const busy = { kind: 'refused', reason: 'busy', text }
-  expect([loginResult({ kind: 'plain', text }, APP, true), changeResult(failed(text), APP)]).toEqual([busy, busy])
+  expect([
+    loginResult({ kind: 'plain', text }, APP, true),
+    changeResult(failed(text), APP),
+  ]).toEqual([busy, busy])
 })
 
 test.each([
   ['Specified user does not exist', { kind: 'refused', reason: 'no-such-user' }],
-  ['Specified user is inconsistent across the cluster', { kind: 'refused', reason: 'inconsistent' }],
+  [
+    'Specified user is inconsistent across the cluster',
+    { kind: 'refused', reason: 'inconsistent' },
+  ],
   ['Failed on 1 of 2 connections: specified user does not exist', { kind: 'failed' }],
   ['An Admin must be logged in to perform this operation', { kind: 'failed' }],
   ['Failed on 1 of 2 connections: timed out', { kind: 'unknown' }],
@@ -127,11 +158,16 @@ test('a replication is refused only if it failed on all HSMs, and done only if t
   const kindOf = (count: string) =>
     replicateResult(failed(`User replicate failed on ${count} connections`), APP, 3).kind
   expect(['3 of 3', '1 of 3', '2 of 2'].map(kindOf)).toEqual(['refused', 'failed', 'failed'])
-  expect(replicateResult(done({ user: { ...ROW, 'cluster-coverage': 'inconsistent' } }), APP, 3).kind).toBe('failed')
+  expect(
+    replicateResult(done({ user: { ...ROW, 'cluster-coverage': 'inconsistent' } }), APP, 3).kind,
+  ).toBe('failed')
 })
 
 test("names that look like prompts aren't prompts while their answer arrives", () => {
-  const users = ['aws-cloudhsm > ', 'Enter password:', 'a@b > '].map((username) => ({ ...ROW, username }))
+  const users = ['aws-cloudhsm > ', 'Enter password:', 'a@b > '].map((username) => ({
+    ...ROW,
+    username,
+  }))
   const starts = json({ users })
     .split('\n')
     .flatMap((line) => [...line].map((_, end) => line.slice(0, end + 1)))
@@ -139,7 +175,10 @@ test("names that look like prompts aren't prompts while their answer arrives", (
 })
 
 test("a command prompt that is drawn again around the input isn't a new one", () => {
-  expect([true, false].map((isOwnLine) => findPrompt('aws-cloudhsm>', isOwnLine))).toEqual(['command', null])
+  expect([true, false].map((isOwnLine) => findPrompt('aws-cloudhsm>', isOwnLine))).toEqual([
+    'command',
+    null,
+  ])
 })
 
 test("serial numbers are sorted, and an HSM without one isn't understood", () => {
@@ -149,5 +188,7 @@ test("serial numbers are sorted, and an HSM without one isn't understood", () =>
 })
 
 test('the quorum is a number, a string or an object, and otherwise 0', () => {
-  expect([{ user: 2 }, { user: '2' }, { user: { value: 3 } }, 'none'].map(parseQuorumValues)).toEqual([2, 2, 3, 0])
+  expect(
+    [{ user: 2 }, { user: '2' }, { user: { value: 3 } }, 'none'].map(parseQuorumValues),
+  ).toEqual([2, 2, 3, 0])
 })

@@ -4,7 +4,8 @@ import { withoutLog } from '../../../src/hsm/cloudhsm-cli/log.js'
 import { TerminalDriver } from '../../../src/hsm/process/terminal-driver.js'
 
 const PROMPT = 'aws-cloudhsm > '
-const LOG_LINE = '2026-11-29T02:31:02.150Z INFO  [793] ThreadId(5) [cloudhsm_provider::hsm1] Retrying > \r\n'
+const LOG_LINE =
+  '2026-11-29T02:31:02.150Z INFO  [793] ThreadId(5) [cloudhsm_provider::hsm1] Retrying > \r\n'
 const LIMITS = { silenceMs: 6_000, replyMs: 12_000 }
 
 beforeEach(() => void jest.useFakeTimers())
@@ -41,10 +42,14 @@ test("time in which this process was frozen doesn't count as silence", async () 
 
 test("the driver types no control character, and its error doesn't show the line", () => {
   const { driver, terminal } = startDriver()
-  const codes = Array.from({ length: 0xa0 }, (_, code) => code).filter((code) => code < 0x20 || code >= 0x7f)
+  const codes = Array.from({ length: 0xa0 }, (_, code) => code).filter(
+    (code) => code < 0x20 || code >= 0x7f,
+  )
   for (const code of codes) {
     const line = `TEST-${String.fromCharCode(code)}quit`
-    expect(() => driver.send({ line, hidden: true })).toThrow(/^a password for AWS's utility has a control character$/)
+    expect(() => driver.send({ line, hidden: true })).toThrow(
+      /^a password for AWS's utility has a control character$/,
+    )
   }
   expect(terminal.type).not.toHaveBeenCalled()
 })
@@ -68,7 +73,8 @@ test('a long answer is passed on as it arrives, and the transcript keeps its end
 
 test("a thread's panic after a prompt doesn't hide the prompt", async () => {
   const { driver, print } = startDriver()
-  const panic = "\r\nthread '<unnamed>' panicked at src/rolling.rs:499:53:\r\nfailed to create appender\r\n"
+  const panic =
+    "\r\nthread '<unnamed>' panicked at src/rolling.rs:499:53:\r\nfailed to create appender\r\n"
   for (const character of `${PROMPT}${panic}${LOG_LINE}`) print(character)
   expect((await driver.expect(['command'], LIMITS)).text).toBe('')
 })

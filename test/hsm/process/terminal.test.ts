@@ -5,7 +5,11 @@ import { EndMark, startInTerminal } from '../../../src/hsm/process/terminal.js'
 const run = (command: string) =>
   new Promise<{ output: string; exitCode: number }>((resolve) => {
     const shell = { path: '/bin/sh', env: { PATH: '/usr/bin:/bin' } }
-    const terminal = startInTerminal(shell, { args: ['-c', command], cwd: tmpdir(), ignoredSignals: [] })
+    const terminal = startInTerminal(shell, {
+      args: ['-c', command],
+      cwd: tmpdir(),
+      ignoredSignals: [],
+    })
     let output = ''
     terminal.onOutput((piece) => {
       output += piece
@@ -16,7 +20,9 @@ const run = (command: string) =>
 test('all output of a program arrives before its exit code', async () => {
   const printMegabyte = 'head -c 1000000 /dev/zero | tr "\\0" x; echo END; exit 3'
   const runs = await Promise.all(Array.from({ length: 8 }, () => run(printMegabyte)))
-  expect(runs.map(({ output, exitCode }) => [output.length, exitCode])).toEqual(Array(8).fill([1_000_005, 3]))
+  expect(runs.map(({ output, exitCode }) => [output.length, exitCode])).toEqual(
+    Array(8).fill([1_000_005, 3]),
+  )
 })
 
 test('the exit code shows the signal that ended a program, also if it ended the shell', async () => {

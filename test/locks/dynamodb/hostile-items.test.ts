@@ -37,7 +37,9 @@ const FAILURES = {
 
 type Item = Record<string, AttributeValue | undefined>
 
-const holderWith = (fields: object): Item => ({ holder: { S: JSON.stringify({ ...HOLDER, ...fields }) } })
+const holderWith = (fields: object): Item => ({
+  holder: { S: JSON.stringify({ ...HOLDER, ...fields }) },
+})
 const failuresWith = (fields: object): Item => ({
   failedLogins: { S: JSON.stringify({ [`${clusterId}.app`]: { ...FAILURES, ...fields } }) },
 })
@@ -58,7 +60,12 @@ const hostileText = fc
   )
   .map((parts) => `${parts.join('')}${FOREIGN}`)
 const hostileNumber = fc.constantFrom(-1, 0, 0.5, 3_600_000, 2 ** 31, 1e13, 1e15 - 1, 9e15, 1e21)
-const hostileValue = fc.oneof(hostileText, hostileNumber, fc.jsonValue({ maxDepth: 1 }), fc.constant(undefined))
+const hostileValue = fc.oneof(
+  hostileText,
+  hostileNumber,
+  fc.jsonValue({ maxDepth: 1 }),
+  fc.constant(undefined),
+)
 const hostileAttribute = fc.oneof(
   hostileText.map((S) => ({ S })),
   fc.json({ maxDepth: 2 }).map((S) => ({ S })),
@@ -72,7 +79,9 @@ const changesOf = (fields: object, change: (fields: object) => Item) =>
   )
 
 const CHANGES: readonly (readonly [string, fc.Arbitrary<Item>])[] = [
-  ...Object.keys(validItem(0)).map((name) => [name, hostileAttribute.map((value) => ({ [name]: value }))] as const),
+  ...Object.keys(validItem(0)).map(
+    (name) => [name, hostileAttribute.map((value) => ({ [name]: value }))] as const,
+  ),
   ...changesOf(HOLDER, holderWith),
   ...changesOf(FAILURES, failuresWith),
 ]
@@ -82,17 +91,28 @@ const openLocks = async () => {
   const table = openTable(await tables.create(), tables.env)
   const waits: number[] = []
   const notices: string[] = []
-  const clock = { wall: Date.now, steady: () => 0, sleep: async (ms: number) => void waits.push(ms) }
+  const clock = {
+    wall: Date.now,
+    steady: () => 0,
+    sleep: async (ms: number) => void waits.push(ms),
+  }
   const plant = (item: Item) => {
     const attributes = Object.entries(item).filter(([, value]) => value !== undefined)
     const Item = { clusterId: { S: clusterId }, ...Object.fromEntries(attributes) }
     return tables.client.send(new PutItemCommand({ TableName: table.name.split('/')[1], Item }))
   }
-  const locks = sharedLocks({ table, times: leaseTimes(0), clock, notice: (text) => notices.push(text) })
+  const locks = sharedLocks({
+    table,
+    times: leaseTimes(0),
+    clock,
+    notice: (text) => notices.push(text),
+  })
   return { table, locks, plant, waits, notices }
 }
 
-test.each(CHANGES)('any value of %s in a lock item only delays a run, and is never advised', async (_, changes) => {
+test.each(
+  CHANGES,
+)('any value of %s in a lock item only delays a run, and is never advised', async (_, changes) => {
   const { table, locks, plant, waits, notices } = await openLocks()
   const failedLogins = sharedFailures(table, new FailureFiles(await newFolder()))
   const run = async () => {
@@ -108,9 +128,15 @@ test.each(CHANGES)('any value of %s in a lock item only delays a run, and is nev
     expect(result).toBeInstanceOf(OperatorError)
     expect(result).toMatchObject({ exitCode: 5 })
     expect((result as OperatorError).next.at(-1)).toMatchObject({
-      command: expect.stringMatching(/^lockstep rotate force-unlock( --rotation r-[\w-]+)? --lock \S+ --source \S+$/),
+      command: expect.stringMatching(
+        /^lockstep rotate force-unlock( --rotation r-[\w-]+)? --lock \S+ --source \S+$/,
+      ),
     })
-    await forceUnlock(locks, { rotationId: null, clusterIds: [clusterId], confirm: async () => true })
+    await forceUnlock(locks, {
+      rotationId: null,
+      clusterIds: [clusterId],
+      confirm: async () => true,
+    })
     await run()
   })
   await fc.assert(property, { seed: 1, numRuns: 15 })
@@ -121,7 +147,11 @@ test('a lease that ends a year ahead is damage, and its repair keeps the count o
   await plant(validItem(Date.now() + 365 * 86_400_000))
   expect((await operatorErrorOf(() => locks.acquire([clusterId], null))).code).toBe('LOCK_DAMAGED')
   await forceUnlock(locks, { rotationId: null, clusterIds: [clusterId], confirm: async () => true })
-  expect(await table.get(clusterId)).toMatchObject({ holder: null, fence: 3, failedLogins: expect.anything() })
+  expect(await table.get(clusterId)).toMatchObject({
+    holder: null,
+    fence: 3,
+    failedLogins: expect.anything(),
+  })
 })
 
 test("an item that is different at each write ends the run, and isn't tried forever", async () => {

@@ -9,7 +9,10 @@ import { startLockTables } from '../../helpers/dynamodb.js'
 import { operatorErrorOf } from '../../helpers/errors.js'
 import { lockTables, openTable } from '../../helpers/lock-tables.js'
 
-const [clusterA, clusterB] = ['cluster-aaaaaaaaaaa', 'cluster-bbbbbbbbbbb'] as [ClusterId, ClusterId]
+const [clusterA, clusterB] = ['cluster-aaaaaaaaaaa', 'cluster-bbbbbbbbbbb'] as [
+  ClusterId,
+  ClusterId,
+]
 const ROTATION = 'r-20260301-031500-k7q2' as RotationId
 const START = Date.parse('2026-03-01T03:15:00Z')
 /** The heartbeat is too slow to fire during a test. */
@@ -29,7 +32,8 @@ const manualClock = () => {
   }
   return Object.assign(state, {
     clock,
-    pass: (ms: number) => Object.assign(state, { wall: state.wall + ms, steady: state.steady + ms }),
+    pass: (ms: number) =>
+      Object.assign(state, { wall: state.wall + ms, steady: state.steady + ms }),
   })
 }
 
@@ -55,9 +59,17 @@ describe('a lock in a DynamoDB table', () => {
   test("a second host is refused with the holder of the table's lock, its expiry, and how to remove it", async () => {
     const table = await tables.create()
     const held = await locksOf(table, 'alpha').acquire([clusterA], ROTATION)
-    const error = await operatorErrorOf(() => locksOf(table, 'beta').acquire([clusterB, clusterA], ROTATION))
-    expect([error.code, error.exitCode, error.message]).toEqual(['LOCKED', 5, `${clusterA} is in use by ${ROTATION}`])
-    expect(error.next.join()).toMatch(/process 4711 of operator-alpha on alpha.*expires at 2026-03-01T03:16:00/)
+    const error = await operatorErrorOf(() =>
+      locksOf(table, 'beta').acquire([clusterB, clusterA], ROTATION),
+    )
+    expect([error.code, error.exitCode, error.message]).toEqual([
+      'LOCKED',
+      5,
+      `${clusterA} is in use by ${ROTATION}`,
+    ])
+    expect(error.next.join()).toMatch(
+      /process 4711 of operator-alpha on alpha.*expires at 2026-03-01T03:16:00/,
+    )
     expect(error.next[2]).toMatchObject({
       command: `lockstep rotate force-unlock --rotation ${ROTATION} --lock dynamodb:${table} --source ${clusterA} --destination ${clusterB}`,
     })
@@ -79,7 +91,9 @@ describe('a lock in a DynamoDB table', () => {
     )
     const won = results.flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []))
     expect(won).toHaveLength(1)
-    const codes = results.flatMap((result) => (result.status === 'rejected' ? [result.reason.code] : []))
+    const codes = results.flatMap((result) =>
+      result.status === 'rejected' ? [result.reason.code] : [],
+    )
     expect(new Set(codes)).toEqual(new Set(['LOCKED']))
     await won[0]?.assertHeld()
     await won[0]?.release()
@@ -99,16 +113,24 @@ describe('a lock in a DynamoDB table', () => {
   test("an expired lease that isn't renewed is taken over after one wait, and its holder stops", async () => {
     const table = await tables.create()
     const [mine, theirs] = [manualClock(), manualClock()]
-    const held = await locksOf(table, 'alpha', { clock: mine.clock }).acquire([clusterA, clusterB], ROTATION)
+    const held = await locksOf(table, 'alpha', { clock: mine.clock }).acquire(
+      [clusterA, clusterB],
+      ROTATION,
+    )
     theirs.pass(TIMES.leaseMs + 1)
-    const taken = await locksOf(table, 'beta', { clock: theirs.clock }).acquire([clusterA, clusterB], ROTATION)
+    const taken = await locksOf(table, 'beta', { clock: theirs.clock }).acquire(
+      [clusterA, clusterB],
+      ROTATION,
+    )
     expect(theirs.slept).toBe(2 * TIMES.heartbeatMs)
     await taken.assertHeld()
     // Asleep for an hour: the steady clock didn't advance.
     mine.wall += 3_600_000
     const error = await operatorErrorOf(() => held.assertHeld())
     expect(error.code).toBe('LOCK_LOST')
-    expect(error.message).toMatch(new RegExp(`^another process has taken over the lock on (${clusterA}|${clusterB})$`))
+    expect(error.message).toMatch(
+      new RegExp(`^another process has taken over the lock on (${clusterA}|${clusterB})$`),
+    )
     // The old holder's release leaves the new holder's lock alone.
     await held.release()
     await taken.assertHeld()
@@ -153,14 +175,22 @@ describe('a lock in a DynamoDB table', () => {
     const child = spawn(process.execPath, ['-e', '0'], { stdio: 'ignore' })
     await once(child, 'exit')
     const here = { ...ownIdentity(), user: 'me', pidNamespace: 'pid:[1]' }
-    await locksOf(table, 'alpha', { self: { ...here, pid: child.pid ?? 0 } }).acquire([clusterA], ROTATION)
+    await locksOf(table, 'alpha', { self: { ...here, pid: child.pid ?? 0 } }).acquire(
+      [clusterA],
+      ROTATION,
+    )
     const clock = manualClock()
-    const held = await locksOf(table, 'alpha', { self: here, clock: clock.clock }).acquire([clusterA], ROTATION)
+    const held = await locksOf(table, 'alpha', { self: here, clock: clock.clock }).acquire(
+      [clusterA],
+      ROTATION,
+    )
     expect(clock.slept).toBe(0)
     // After a reboot, the same process ID is another process.
     const samePidAfterReboot = { ...here, bootId: 'another', pid: child.pid ?? 0 }
     await expect(
-      operatorErrorOf(() => locksOf(table, 'x', { self: samePidAfterReboot }).acquire([clusterA], ROTATION)),
+      operatorErrorOf(() =>
+        locksOf(table, 'x', { self: samePidAfterReboot }).acquire([clusterA], ROTATION),
+      ),
     ).resolves.toMatchObject({
       code: 'LOCKED',
     })
@@ -170,7 +200,10 @@ describe('a lock in a DynamoDB table', () => {
   test('a lease is renewed before a command only if it could expire during the command', async () => {
     const table = await tables.create()
     const clock = manualClock()
-    const held = await locksOf(table, 'alpha', { clock: clock.clock }).acquire([clusterA, clusterB], ROTATION)
+    const held = await locksOf(table, 'alpha', { clock: clock.clock }).acquire(
+      [clusterA, clusterB],
+      ROTATION,
+    )
     const renewals = async () => (await openTable(table, tables.env).get(clusterB))?.renewals
     clock.pass(TIMES.leaseMs - TIMES.commandMs)
     await held.assertHeld()
@@ -185,7 +218,10 @@ describe('a lock in a DynamoDB table', () => {
     const own = await startLockTables()
     const clock = manualClock()
     const table = openTable(await own.create(), own.env)
-    const held = await locksOf(table.name, 'alpha', { table, clock: clock.clock }).acquire([clusterA], ROTATION)
+    const held = await locksOf(table.name, 'alpha', { table, clock: clock.clock }).acquire(
+      [clusterA],
+      ROTATION,
+    )
     await own.stop()
     await held.assertHeld()
     clock.pass(TIMES.leaseMs)
@@ -196,10 +232,10 @@ describe('a lock in a DynamoDB table', () => {
 
   test('the heartbeat renews the lease', async () => {
     const table = openTable(await tables.create(), tables.env)
-    const held = await locksOf(table.name, 'alpha', { table, times: { ...TIMES, heartbeatMs: 5 } }).acquire(
-      [clusterA],
-      ROTATION,
-    )
+    const held = await locksOf(table.name, 'alpha', {
+      table,
+      times: { ...TIMES, heartbeatMs: 5 },
+    }).acquire([clusterA], ROTATION)
     let renewals = 0
     while (renewals < 2) renewals = (await table.get(clusterA))?.renewals ?? 0
     await held.release()
@@ -207,7 +243,9 @@ describe('a lock in a DynamoDB table', () => {
 
   test('a missing table, or one with another key, is refused with the command that creates it', async () => {
     for (const table of ['eu-west-1/nowhere', await tables.create('other')]) {
-      const error = await operatorErrorOf(() => locksOf(table, 'alpha').acquire([clusterA], ROTATION))
+      const error = await operatorErrorOf(() =>
+        locksOf(table, 'alpha').acquire([clusterA], ROTATION),
+      )
       expect([error.code, error.exitCode]).toEqual(['LOCK_TABLE', 3])
       expect(error.next.at(-1)).toMatchObject({
         command: expect.stringMatching(
@@ -221,20 +259,26 @@ describe('a lock in a DynamoDB table', () => {
     const table = await tables.create()
     await locksOf(table, 'alpha').acquire([clusterB, clusterA], ROTATION)
     expect(
-      (await locksOf(table, 'beta').find(ROTATION, [clusterA, clusterB])).map(({ clusterId, process }) => [
-        clusterId,
-        process,
-      ]),
+      (await locksOf(table, 'beta').find(ROTATION, [clusterA, clusterB])).map(
+        ({ clusterId, process }) => [clusterId, process],
+      ),
     ).toEqual([
       [clusterA, 'runs'],
       [clusterB, 'runs'],
     ])
     const late = manualClock()
     late.pass(TIMES.leaseMs + 1)
-    const found = await locksOf(table, 'beta', { clock: late.clock }).find(ROTATION, [clusterA, clusterB])
+    const found = await locksOf(table, 'beta', { clock: late.clock }).find(ROTATION, [
+      clusterA,
+      clusterB,
+    ])
     expect(found.map(({ process }) => process)).toEqual(['unknown', 'unknown'])
-    expect(await Promise.all(found.map((lock) => lock.place === 'table' && lock.remove()))).toEqual([true, true])
-    expect(await Promise.all(found.map((lock) => lock.place === 'table' && lock.remove()))).toEqual([false, false])
+    expect(await Promise.all(found.map((lock) => lock.place === 'table' && lock.remove()))).toEqual(
+      [true, true],
+    )
+    expect(await Promise.all(found.map((lock) => lock.place === 'table' && lock.remove()))).toEqual(
+      [false, false],
+    )
     expect(await locksOf(table, 'beta').find(ROTATION, [clusterA, clusterB])).toEqual([])
   })
 })

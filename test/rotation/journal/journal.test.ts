@@ -28,14 +28,23 @@ const directoryWith = async (...texts: string[]) => {
   const journals = journalDirectory(folder)
   const append = async (...more: string[]) => {
     const journal = await journals.open(ID)
-    return Promise.all(more.map((text) => journal.append(entry(text)))).finally(() => journal.close())
+    return Promise.all(more.map((text) => journal.append(entry(text)))).finally(() =>
+      journal.close(),
+    )
   }
   const read = async (after?: Checkpoint) => {
     const entries: Entry[] = []
     await journals.read(ID, (found) => entries.push(found), after)
     return entries
   }
-  return { folder, path: journalPath(ID, folder), journals, append, read, checkpoints: await append(...texts) }
+  return {
+    folder,
+    path: journalPath(ID, folder),
+    journals,
+    append,
+    read,
+    checkpoints: await append(...texts),
+  }
 }
 
 describe('the journal directory', () => {
@@ -92,19 +101,28 @@ describe('the journal directory', () => {
 
   test.each<[string, readonly object[]]>([
     ['a first entry that is no run', [{ at: AT, event: { type: 'step', step: 'store' } }]],
-    ['a run of another rotation', [entry('a', { ...RECORD, rotationId: 'r-20260301-031500-else' as RotationId })]],
+    [
+      'a run of another rotation',
+      [entry('a', { ...RECORD, rotationId: 'r-20260301-031500-else' as RotationId })],
+    ],
     ['an incomplete event', [entry('a'), { at: AT, event: { type: 'login' } }]],
     [
       'a problem of another cluster',
       [entry('a'), { at: AT, event: stop({ code: 'CLUSTER_NOT_FOUND', where: OTHER }) }],
     ],
     ['a time that is none', [{ ...entry('a'), at: 'x' }]],
-    ['a later record of other users', [entry('a'), entry('b', { ...RECORD, users: ['CO:other' as UserKey] })]],
+    [
+      'a later record of other users',
+      [entry('a'), entry('b', { ...RECORD, users: ['CO:other' as UserKey] })],
+    ],
   ])('a journal with a valid chain and %s is broken, and the error says how to set it aside', async (_, entries) => {
     const { path, journals, read } = await directoryWith()
     await writeFile(path, chained(entries))
     const error = await read().catch((thrown) => thrown)
-    expect(error).toMatchObject({ code: 'JOURNAL_BROKEN', message: expect.stringMatching(`^line ${entries.length} `) })
+    expect(error).toMatchObject({
+      code: 'JOURNAL_BROKEN',
+      message: expect.stringMatching(`^line ${entries.length} `),
+    })
     execSync(error.next.at(-1).command)
     expect(await journals.list()).toEqual([])
   })
@@ -143,7 +161,9 @@ describe('a journal file', () => {
 
   test('overlapping appends share one fsync, and return after it', async () => {
     const { disk, journal } = onDisk()
-    await Promise.all(['a', 'b'].map((text) => journal.append(entry(text)).then(() => disk.calls.push(text))))
+    await Promise.all(
+      ['a', 'b'].map((text) => journal.append(entry(text)).then(() => disk.calls.push(text))),
+    )
     expect(disk.calls).toEqual(['write', 'synced', 'a', 'b'])
   })
 

@@ -24,8 +24,18 @@ const fleet = {
       name: 'payments',
       users: [{ type: 'CO', name: 'admin', password: 'TEST-officer-1' }],
       clusters: [
-        { clusterId: 'cluster-aaaaaaaaaaa', region: 'us-east-1', hsms: 3, tags: { stage: 'production' } },
-        { clusterId: 'cluster-bbbbbbbbbbb', region: 'eu-west-1', hsms: 2, clonedFrom: 'cluster-aaaaaaaaaaa' },
+        {
+          clusterId: 'cluster-aaaaaaaaaaa',
+          region: 'us-east-1',
+          hsms: 3,
+          tags: { stage: 'production' },
+        },
+        {
+          clusterId: 'cluster-bbbbbbbbbbb',
+          region: 'eu-west-1',
+          hsms: 2,
+          clonedFrom: 'cluster-aaaaaaaaaaa',
+        },
         {
           clusterId: 'cluster-ccccccccccc',
           region: 'eu-west-2',
@@ -64,8 +74,16 @@ const keys = () => ({
   accessKeyId: sim.env['AWS_ACCESS_KEY_ID'] ?? '',
   secretAccessKey: sim.env['AWS_SECRET_ACCESS_KEY'] ?? '',
 })
-const client = (region: string, credentials: CloudHSMV2ClientConfig['credentials'] = keys()): CloudHSMV2Client => {
-  const made = new CloudHSMV2Client({ region, endpoint: sim.ready.endpoint, credentials, maxAttempts: 1 })
+const client = (
+  region: string,
+  credentials: CloudHSMV2ClientConfig['credentials'] = keys(),
+): CloudHSMV2Client => {
+  const made = new CloudHSMV2Client({
+    region,
+    endpoint: sim.ready.endpoint,
+    credentials,
+    maxAttempts: 1,
+  })
   clients.push(made)
   return made
 }
@@ -98,17 +116,21 @@ describe('DescribeClusters', () => {
     })
     expect(cluster).not.toHaveProperty('SourceBackupId', expect.anything())
     expect(cluster?.CreateTimestamp?.getUTCFullYear()).toBe(2025)
-    const hsmStates = (await sim.state()).hsms.filter(({ clusterId }) => clusterId === 'cluster-aaaaaaaaaaa')
+    const hsmStates = (await sim.state()).hsms.filter(
+      ({ clusterId }) => clusterId === 'cluster-aaaaaaaaaaa',
+    )
     expect(cluster?.Hsms?.map(({ EniIp, HsmId, State }) => [HsmId, EniIp, State])).toEqual(
       hsmStates.map(({ eniIp, hsmId }) => [hsmId, eniIp, 'ACTIVE']),
     )
   })
 
   test("DescribeClusters shows a clone's source backup and its source's certificate", async () => {
-    const [source] = (await client('us-east-1').send(new DescribeClustersCommand({}))).Clusters ?? []
+    const [source] =
+      (await client('us-east-1').send(new DescribeClustersCommand({}))).Clusters ?? []
     const [clone] = (await client('eu-west-1').send(new DescribeClustersCommand({}))).Clusters ?? []
     expect(clone?.SourceBackupId).toMatch(/^backup-[2-7a-z]{11}$/)
-    const fingerprint = (pem: string | undefined): string => new X509Certificate(pem ?? '').fingerprint256
+    const fingerprint = (pem: string | undefined): string =>
+      new X509Certificate(pem ?? '').fingerprint256
     expect(fingerprint(clone?.Certificates?.ClusterCertificate)).toBe(
       fingerprint(source?.Certificates?.ClusterCertificate),
     )
@@ -118,13 +140,17 @@ describe('DescribeClusters', () => {
     const sizes = async (pageSize?: number): Promise<number[]> => {
       const pages: number[] = []
       const input = { client: client('us-west-2'), ...(pageSize && { pageSize }) }
-      for await (const page of paginateDescribeClusters(input, {})) pages.push(page.Clusters?.length ?? -1)
+      for await (const page of paginateDescribeClusters(input, {}))
+        pages.push(page.Clusters?.length ?? -1)
       return pages
     }
     expect(await sizes()).toEqual([25, 5])
     expect(await sizes(10)).toEqual([10, 10, 10])
     const backups: number[] = []
-    for await (const page of paginateDescribeBackups({ client: client('us-west-2'), pageSize: 20 }, {})) {
+    for await (const page of paginateDescribeBackups(
+      { client: client('us-west-2'), pageSize: 20 },
+      {},
+    )) {
       backups.push(page.Backups?.length ?? -1)
     }
     expect(backups).toEqual([20, 10])
@@ -147,17 +173,24 @@ describe('DescribeClusters', () => {
 
   test('DescribeClusters applies filters, and rejects invalid filters and page sizes', async () => {
     const wanted = `cluster-many${'c'.repeat(7)}`
-    const ask = (input: DescribeClustersCommandInput) => client('us-west-2').send(new DescribeClustersCommand(input))
-    expect((await ask({ Filters: { clusterIds: [wanted] } })).Clusters?.map(({ ClusterId }) => ClusterId)).toEqual([
-      wanted,
-    ])
+    const ask = (input: DescribeClustersCommandInput) =>
+      client('us-west-2').send(new DescribeClustersCommand(input))
+    expect(
+      (await ask({ Filters: { clusterIds: [wanted] } })).Clusters?.map(
+        ({ ClusterId }) => ClusterId,
+      ),
+    ).toEqual([wanted])
     expect((await ask({ Filters: { states: ['DELETED'] } })).Clusters).toEqual([])
     const invalid = 'CloudHsmInvalidRequestException: '
-    expect(await refusal(ask({ Filters: { names: ['x'] } }))).toBe(`${invalid}Invalid filter name: names`)
+    expect(await refusal(ask({ Filters: { names: ['x'] } }))).toBe(
+      `${invalid}Invalid filter name: names`,
+    )
     expect(await refusal(ask({ Filters: { clusterIds: ['x'] } }))).toBe(
       `${invalid}Invalid value for filter clusterIds: x`,
     )
-    expect(await refusal(ask({ MaxResults: 26 }))).toBe(`${invalid}MaxResults must be between 1 and 25`)
+    expect(await refusal(ask({ MaxResults: 26 }))).toBe(
+      `${invalid}MaxResults must be between 1 and 25`,
+    )
   })
 
   test('DescribeClusters returns an empty list for a Region without clusters', async () => {
@@ -202,14 +235,19 @@ describe('DescribeBackups', () => {
     // The installed SDK has no type for this field, but sends it.
     const shared = { ...input, Shared: true } as DescribeBackupsCommandInput
     const { Backups } = await other.send(new DescribeBackupsCommand(shared))
-    expect(Backups?.[0]).toMatchObject({ SourceCluster: 'cluster-aaaaaaaaaaa', SourceRegion: 'us-east-1' })
+    expect(Backups?.[0]).toMatchObject({
+      SourceCluster: 'cluster-aaaaaaaaaaa',
+      SourceRegion: 'us-east-1',
+    })
     expect((await client('eu-west-2').send(new DescribeClustersCommand({}))).Clusters).toEqual([])
   })
 })
 
 test("ListTags returns tags only for a cluster of the caller's account", async () => {
   const ask = (ResourceId: string) => client('us-east-1').send(new ListTagsCommand({ ResourceId }))
-  expect((await ask('cluster-aaaaaaaaaaa')).TagList).toEqual([{ Key: 'stage', Value: 'production' }])
+  expect((await ask('cluster-aaaaaaaaaaa')).TagList).toEqual([
+    { Key: 'stage', Value: 'production' },
+  ])
   expect(await refusal(ask('cluster-bbbbbbbbbbb'))).toBe(
     'CloudHsmResourceNotFoundException: Resource cluster-bbbbbbbbbbb was not found',
   )
@@ -222,14 +260,19 @@ describe('credentials', () => {
       params: { RoleArn: 'arn:aws:iam::999999999999:role/audit', RoleSessionName: 'test' },
       clientConfig: { region: 'eu-west-2', endpoint: sim.ready.endpoint },
     })
-    expect(await refusal(client('eu-west-2', credentials).send(new DescribeClustersCommand({})))).toContain(
-      'not authorized to perform: sts:AssumeRole',
-    )
+    expect(
+      await refusal(client('eu-west-2', credentials).send(new DescribeClustersCommand({}))),
+    ).toContain('not authorized to perform: sts:AssumeRole')
   })
 
   test('a request with an unknown access key is rejected', async () => {
-    const unknownCaller = client('us-east-1', { accessKeyId: 'AKIAQQQQQQQQQQQQQQQQ', secretAccessKey: 'x' })
-    expect(await refusal(unknownCaller.send(new DescribeClustersCommand({})))).toMatch(/^UnrecognizedClientException: /)
+    const unknownCaller = client('us-east-1', {
+      accessKeyId: 'AKIAQQQQQQQQQQQQQQQQ',
+      secretAccessKey: 'x',
+    })
+    expect(await refusal(unknownCaller.send(new DescribeClustersCommand({})))).toMatch(
+      /^UnrecognizedClientException: /,
+    )
   })
 
   test.each<[string, Record<string, string>, string]>([
@@ -242,11 +285,16 @@ describe('credentials', () => {
 
   test('a request with an unknown operation or invalid JSON is rejected', async () => {
     const authorization = signature('cloudhsm')
-    expect(await post({ authorization, 'x-amz-target': 'BaldrApiService.DeleteCluster' }, '{}')).toEqual({
+    expect(
+      await post({ authorization, 'x-amz-target': 'BaldrApiService.DeleteCluster' }, '{}'),
+    ).toEqual({
       status: 400,
       code: 'UnknownOperationException',
     })
-    expect(await post({ authorization }, '{')).toEqual({ status: 400, code: 'SerializationException' })
+    expect(await post({ authorization }, '{')).toEqual({
+      status: 400,
+      code: 'SerializationException',
+    })
   })
 })
 
@@ -256,7 +304,10 @@ function signature(service: string): string {
   return `AWS4-HMAC-SHA256 Credential=${scope}, SignedHeaders=host, Signature=${'0'.repeat(64)}`
 }
 
-const post = async (headers: Record<string, string>, body: string): Promise<{ status: number; code: string }> => {
+const post = async (
+  headers: Record<string, string>,
+  body: string,
+): Promise<{ status: number; code: string }> => {
   const response = await fetch(sim.ready.endpoint, {
     method: 'POST',
     headers: { 'x-amz-target': 'BaldrApiService.DescribeClusters', ...headers },
@@ -272,10 +323,17 @@ describe('AWS faults', () => {
   test.each([
     ['throttle', 'ThrottlingException: Rate exceeded'],
     ['aws-error', 'CloudHsmInternalFailureException: The service is unavailable'],
-    ['expired-credentials', 'ExpiredTokenException: The security token included in the request is expired'],
+    [
+      'expired-credentials',
+      'ExpiredTokenException: The security token included in the request is expired',
+    ],
   ])('%s with --times fails that many calls', async (kind, message) => {
     await sim.fault(kind, '--times', '2')
-    expect([await refusal(ask()), await refusal(ask()), await refusal(ask())]).toEqual([message, message, 'answered'])
+    expect([await refusal(ask()), await refusal(ask()), await refusal(ask())]).toEqual([
+      message,
+      message,
+      'answered',
+    ])
   })
 
   test.each([
@@ -289,7 +347,11 @@ describe('AWS faults', () => {
     expect(await refusal(ask('eu-west-1'))).toBe('answered')
   })
 
-  test.each(['aws-html', 'aws-truncated', 'aws-reset'])('%s makes a call of the SDK fail', async (kind) => {
+  test.each([
+    'aws-html',
+    'aws-truncated',
+    'aws-reset',
+  ])('%s makes a call of the SDK fail', async (kind) => {
     await sim.fault(kind, '--times', '1')
     expect(await refusal(ask())).not.toBe('answered')
     expect(await refusal(ask())).toBe('answered')
@@ -310,13 +372,19 @@ describe('AWS faults', () => {
     await sim.fault('cluster-state', ...cluster, '--off')
     const { hsms } = await sim.fault('added', ...cluster)
     const grown = (await ask('eu-west-1')).Clusters?.[0]
-    expect([grown?.State, grown?.Hsms?.length, grown?.Hsms?.[2]?.HsmId]).toEqual(['ACTIVE', 3, hsms[0]])
+    expect([grown?.State, grown?.Hsms?.length, grown?.Hsms?.[2]?.HsmId]).toEqual([
+      'ACTIVE',
+      3,
+      hsms[0],
+    ])
     await sim.fault('added', ...cluster, '--off')
     expect((await ask('eu-west-1')).Clusters?.[0]?.Hsms).toHaveLength(2)
   })
 
   test("DescribeClusters reflects degraded, and shows a replaced HSM's new ID only with --aws-too", async () => {
-    const [hsm] = (await sim.state()).hsms.filter(({ clusterId }) => clusterId === 'cluster-bbbbbbbbbbb')
+    const [hsm] = (await sim.state()).hsms.filter(
+      ({ clusterId }) => clusterId === 'cluster-bbbbbbbbbbb',
+    )
     const chosen = ['--hsm', hsm?.hsmId ?? '']
     const reported = async () => (await ask('eu-west-1')).Clusters?.[0]?.Hsms?.[0]
     await sim.fault('degraded', ...chosen)

@@ -27,9 +27,19 @@ describe('the simulated Secrets Manager', () => {
   })
   afterAll(() => server.stop())
 
-  const put = (client: SecretsManagerClient, token: string, text: string, ...VersionStages: string[]) =>
+  const put = (
+    client: SecretsManagerClient,
+    token: string,
+    text: string,
+    ...VersionStages: string[]
+  ) =>
     client.send(
-      new PutSecretValueCommand({ SecretId: ID, ClientRequestToken: token, SecretString: text, VersionStages }),
+      new PutSecretValueCommand({
+        SecretId: ID,
+        ClientRequestToken: token,
+        SecretString: text,
+        VersionStages,
+      }),
     )
   const labels = async (client: SecretsManagerClient) =>
     (await client.send(new DescribeSecretCommand({ SecretId: ID }))).VersionIdsToStages ?? {}
@@ -70,31 +80,45 @@ describe('the simulated Secrets Manager', () => {
 
   test('PutSecretValue with a repeated token does nothing, or fails if the value differs', async () => {
     const client = fresh()
-    await client.send(new CreateSecretCommand({ Name: ID, SecretString: 'zero', ClientRequestToken: T1 }))
+    await client.send(
+      new CreateSecretCommand({ Name: ID, SecretString: 'zero', ClientRequestToken: T1 }),
+    )
     await put(client, T2, 'one', 'AWSPENDING')
     await put(client, T2, 'one', 'OTHER')
     expect(await labels(client)).toEqual({ [T1]: ['AWSCURRENT'], [T2]: ['AWSPENDING'] })
-    await expect(put(client, T2, 'two', 'AWSPENDING')).rejects.toMatchObject({ name: 'ResourceExistsException' })
+    await expect(put(client, T2, 'two', 'AWSPENDING')).rejects.toMatchObject({
+      name: 'ResourceExistsException',
+    })
   })
 
   test('moving AWSCURRENT requires the version that has it, which then gets AWSPREVIOUS', async () => {
     const client = fresh()
-    await client.send(new CreateSecretCommand({ Name: ID, SecretString: 'one', ClientRequestToken: T1 }))
+    await client.send(
+      new CreateSecretCommand({ Name: ID, SecretString: 'one', ClientRequestToken: T1 }),
+    )
     await put(client, T2, 'two', 'AWSPENDING')
     for (const [from, to] of [
       [undefined, T2],
       [T2, T2],
       [T1, undefined],
     ] as const) {
-      await expect(move(client, 'AWSCURRENT', from, to)).rejects.toMatchObject({ name: 'InvalidParameterException' })
+      await expect(move(client, 'AWSCURRENT', from, to)).rejects.toMatchObject({
+        name: 'InvalidParameterException',
+      })
     }
-    await expect(move(client, 'AWSCURRENT', T1, T3)).rejects.toMatchObject({ name: 'ResourceNotFoundException' })
+    await expect(move(client, 'AWSCURRENT', T1, T3)).rejects.toMatchObject({
+      name: 'ResourceNotFoundException',
+    })
     await move(client, 'AWSCURRENT', T1, T2)
     await move(client, 'AWSPENDING', T2)
     expect(await labels(client)).toEqual({ [T1]: ['AWSPREVIOUS'], [T2]: ['AWSCURRENT'] })
     const previous = new GetSecretValueCommand({ SecretId: ID, VersionStage: 'AWSPREVIOUS' })
     expect((await client.send(previous)).SecretString).toBe('one')
-    const both = new GetSecretValueCommand({ SecretId: ID, VersionStage: 'AWSPREVIOUS', VersionId: T2 })
+    const both = new GetSecretValueCommand({
+      SecretId: ID,
+      VersionStage: 'AWSPREVIOUS',
+      VersionId: T2,
+    })
     await expect(client.send(both)).rejects.toMatchObject({ name: 'InvalidRequestException' })
   })
 
@@ -113,16 +137,22 @@ describe('the simulated Secrets Manager', () => {
     const client = fresh()
     await client.send(new CreateSecretCommand({ Name: ID }))
     await put(client, T1, 'one', ...Array.from({ length: 19 }, (_, index) => `L${index}`))
-    await expect(put(client, T2, 'two', 'ANOTHER')).rejects.toMatchObject({ name: 'LimitExceededException' })
+    await expect(put(client, T2, 'two', 'ANOTHER')).rejects.toMatchObject({
+      name: 'LimitExceededException',
+    })
     await put(client, T2, 'two', 'L0')
   })
 
   test("a replica refuses writes, and its primary can't be deleted", async () => {
     const [primary, replica] = [fresh(), fresh()]
-    await primary.send(new CreateSecretCommand({ Name: ID, AddReplicaRegions: [{ Region: `eu-west-${region}` }] }))
+    await primary.send(
+      new CreateSecretCommand({ Name: ID, AddReplicaRegions: [{ Region: `eu-west-${region}` }] }),
+    )
     const refused = { name: 'InvalidParameterException' }
     await expect(put(replica, T1, 'one', 'AWSCURRENT')).rejects.toMatchObject(refused)
-    await expect(primary.send(new DeleteSecretCommand({ SecretId: ID }))).rejects.toMatchObject(refused)
+    await expect(primary.send(new DeleteSecretCommand({ SecretId: ID }))).rejects.toMatchObject(
+      refused,
+    )
   })
 
   test("PutSecretValue rejects a value that exceeds AWS's limit", async () => {

@@ -17,7 +17,10 @@ interface Ended {
 
 const run = (args: readonly string[], env: Readonly<Record<string, string>> = {}): Promise<Ended> =>
   new Promise((resolve) => {
-    const child = spawn(process.execPath, [PROGRAM, ...args], { env, stdio: ['ignore', 'pipe', 'pipe'] })
+    const child = spawn(process.execPath, [PROGRAM, ...args], {
+      env,
+      stdio: ['ignore', 'pipe', 'pipe'],
+    })
     let [stdout, stderr] = ['', '']
     child.stdout.setEncoding('utf8').on('data', (chunk: string) => {
       stdout += chunk
@@ -65,7 +68,9 @@ describe('start', () => {
   test('two simulators of one fleet have the same IDs, but separate addresses and state', async () => {
     const other = await startSimulator(fleetFixture('two-regions.yaml'))
     const [ownState, otherState] = [await sim.state(), await other.state()]
-    expect(otherState.hsms.map(({ hsmId }) => hsmId)).toEqual(ownState.hsms.map(({ hsmId }) => hsmId))
+    expect(otherState.hsms.map(({ hsmId }) => hsmId)).toEqual(
+      ownState.hsms.map(({ hsmId }) => hsmId),
+    )
     const addresses = [...ownState.hsms, ...otherState.hsms].map(({ eniIp }) => eniIp)
     expect(new Set(addresses).size).toBe(addresses.length)
     await other.fault('failures', '--user', 'CU:app_crypto', '--count', '3')
@@ -74,7 +79,13 @@ describe('start', () => {
   })
 
   test('start fails if a simulator is already running in the folder', async () => {
-    const { code, stderr } = await run(['start', '--fleet', fleetFixture('two-hsms.yaml'), '--dir', sim.dir])
+    const { code, stderr } = await run([
+      'start',
+      '--fleet',
+      fleetFixture('two-hsms.yaml'),
+      '--dir',
+      sim.dir,
+    ])
     expect(code).toBe(3)
     expect(stderr).toBe(
       `Error: a simulator is already running in ${sim.dir}\nStop it, or choose another folder with --dir.\nCode: ALREADY_RUNNING\n`,
@@ -84,8 +95,18 @@ describe('start', () => {
 
   test('start names the position of an error in the fleet file', async () => {
     const fleet = join(home, 'bad.yaml')
-    await writeFile(fleet, 'version: 1\nfamilies:\n  - name: x\n    clusters:\n      - {region: us-east-1, hsm: 3}\n')
-    const { code, stdout } = await run(['start', '--fleet', fleet, '--dir', join(home, 'bad'), '--json'])
+    await writeFile(
+      fleet,
+      'version: 1\nfamilies:\n  - name: x\n    clusters:\n      - {region: us-east-1, hsm: 3}\n',
+    )
+    const { code, stdout } = await run([
+      'start',
+      '--fleet',
+      fleet,
+      '--dir',
+      join(home, 'bad'),
+      '--json',
+    ])
     expect(code).toBe(2)
     expect(JSON.parse(stdout)).toEqual({
       error: {
@@ -99,7 +120,9 @@ describe('start', () => {
   test("start fails if an HSM's address is in use", async () => {
     const [hsm] = (await sim.state()).hsms
     const fleet = join(home, 'taken.json')
-    const clusters = [{ clusterId: 'cluster-aaaaaaaaaaa', region: 'us-east-1', hsms: [{ eniIp: hsm?.eniIp }] }]
+    const clusters = [
+      { clusterId: 'cluster-aaaaaaaaaaa', region: 'us-east-1', hsms: [{ eniIp: hsm?.eniIp }] },
+    ]
     await writeFile(fleet, JSON.stringify({ version: 1, families: [{ name: 'x', clusters }] }))
     const { code, stderr } = await run(['start', '--fleet', fleet, '--dir', join(home, 'taken')])
     expect(code).toBe(3)
@@ -112,9 +135,13 @@ describe('start', () => {
     'SIGHUP',
   ] as const)('start exits at %s and leaves its folder empty', async (signal) => {
     const dir = join(home, signal)
-    const child = spawn(process.execPath, [PROGRAM, 'start', '--fleet', fleetFixture('two-hsms.yaml'), '--dir', dir], {
-      stdio: ['pipe', 'pipe', 'inherit'],
-    })
+    const child = spawn(
+      process.execPath,
+      [PROGRAM, 'start', '--fleet', fleetFixture('two-hsms.yaml'), '--dir', dir],
+      {
+        stdio: ['pipe', 'pipe', 'inherit'],
+      },
+    )
     await new Promise((resolve) => child.stdout.once('data', resolve))
     expect((await readdir(dir)).length).toBeGreaterThan(0)
     const ended = new Promise((resolve) => child.once('exit', (code) => resolve(code)))
@@ -124,8 +151,17 @@ describe('start', () => {
   })
 
   test('start with --ends-with-stdin exits when standard input closes', async () => {
-    const args = ['start', '--fleet', fleetFixture('two-hsms.yaml'), '--dir', join(home, 'stdin'), '--ends-with-stdin']
-    const child = spawn(process.execPath, [PROGRAM, ...args], { stdio: ['pipe', 'pipe', 'inherit'] })
+    const args = [
+      'start',
+      '--fleet',
+      fleetFixture('two-hsms.yaml'),
+      '--dir',
+      join(home, 'stdin'),
+      '--ends-with-stdin',
+    ]
+    const child = spawn(process.execPath, [PROGRAM, ...args], {
+      stdio: ['pipe', 'pipe', 'inherit'],
+    })
     await new Promise((resolve) => child.stdout.once('data', resolve))
     const ended = new Promise((resolve) => child.once('exit', (code) => resolve(code)))
     child.stdin.end()
@@ -155,10 +191,14 @@ describe('state and check', () => {
 
   test('check exits with 0 if every HSM has the password, and with 6 otherwise', async () => {
     const check = (user: string, value: string) =>
-      run(['check', '--dir', sim.dir, '--user', user, '--password', 'env:VALUE', '--json'], { VALUE: value })
+      run(['check', '--dir', sim.dir, '--user', user, '--password', 'env:VALUE', '--json'], {
+        VALUE: value,
+      })
     const right = await check('CU:app_crypto', 'TEST-old-1')
     expect(right.code).toBe(0)
-    expect(JSON.parse(right.stdout).hsms.map(({ match }: { match: boolean }) => match)).toEqual(Array(5).fill(true))
+    expect(JSON.parse(right.stdout).hsms.map(({ match }: { match: boolean }) => match)).toEqual(
+      Array(5).fill(true),
+    )
     const wrong = await check('CU:app_crypto', 'TEST-wrong-1')
     expect([wrong.code, JSON.parse(wrong.stdout).hsms[0].match]).toEqual([6, false])
     const missing = await check('CU:unknown', 'TEST-old-1')
@@ -201,12 +241,22 @@ describe('env', () => {
   test('env sets the variables of the ready line, and puts the utilities on the PATH', async () => {
     const { stdout, code } = await run(['env', '--dir', sim.dir])
     expect(code).toBe(0)
-    const shown = ['AWS_PROFILE', ...Object.keys(sim.ready.env)].map((name) => `"$${name}"`).join(' ')
-    const shell = spawnSync('sh', ['-c', `${stdout}\nprintf '%s\\n' ${shown}; command -v cloudhsm-cli`], {
-      env: { PATH: process.env['PATH'], AWS_PROFILE: 'mine' },
-      encoding: 'utf8',
-    })
-    expect(shell.stdout.trimEnd().split('\n')).toEqual(['', ...Object.values(sim.ready.env), sim.ready.cloudhsmCli])
+    const shown = ['AWS_PROFILE', ...Object.keys(sim.ready.env)]
+      .map((name) => `"$${name}"`)
+      .join(' ')
+    const shell = spawnSync(
+      'sh',
+      ['-c', `${stdout}\nprintf '%s\\n' ${shown}; command -v cloudhsm-cli`],
+      {
+        env: { PATH: process.env['PATH'], AWS_PROFILE: 'mine' },
+        encoding: 'utf8',
+      },
+    )
+    expect(shell.stdout.trimEnd().split('\n')).toEqual([
+      '',
+      ...Object.values(sim.ready.env),
+      sim.ready.cloudhsmCli,
+    ])
   })
 
   test('env --shell fish prints fish syntax', async () => {
@@ -235,11 +285,21 @@ describe('invalid input', () => {
   test.each<[string, readonly string[], number, string]>([
     ['an unknown command', ['begin'], 2, 'unknown command "begin"'],
     ['a missing --dir', ['state'], 2, 'missing flag --dir'],
-    ['a folder without a simulator', ['state', '--dir', '/nonexistent'], 3, 'no simulator is running in /nonexistent'],
+    [
+      'a folder without a simulator',
+      ['state', '--dir', '/nonexistent'],
+      3,
+      'no simulator is running in /nonexistent',
+    ],
     ['an unknown flag', ['state', '--folder', 'x'], 2, "unknown flag '--folder'"],
     ['a missing fault name', ['fault', '--dir', 'x'], 2, 'missing fault name'],
     ['an unknown fault', ['fault', '--dir', 'x', 'rain'], 2, 'unknown fault "rain"'],
-    ['a flag of another fault', ['fault', '--dir', 'x', 'silent', '--ms', '5'], 2, "fault silent doesn't accept --ms"],
+    [
+      'a flag of another fault',
+      ['fault', '--dir', 'x', 'silent', '--ms', '5'],
+      2,
+      "fault silent doesn't accept --ms",
+    ],
     ['a missing flag of a fault', ['fault', '--dir', 'x', 'slow'], 2, 'fault slow needs --ms'],
     [
       'a cluster fault without a cluster',
@@ -263,11 +323,27 @@ describe('invalid input', () => {
   })
 
   test.each<[string, readonly string[], string]>([
-    ['an unknown HSM', ['silent', '--hsm', 'hsm-nowhere2222'], 'no HSM hsm-nowhere2222 in this fleet'],
-    ['an unknown user', ['logged-in', '--user', 'CU:unknown'], 'none of the HSMs has the user CU:unknown'],
-    ['an unknown cluster', ['added', '--cluster', 'cluster-x'], 'no cluster cluster-x in this fleet'],
+    [
+      'an unknown HSM',
+      ['silent', '--hsm', 'hsm-nowhere2222'],
+      'no HSM hsm-nowhere2222 in this fleet',
+    ],
+    [
+      'an unknown user',
+      ['logged-in', '--user', 'CU:unknown'],
+      'none of the HSMs has the user CU:unknown',
+    ],
+    [
+      'an unknown cluster',
+      ['added', '--cluster', 'cluster-x'],
+      'no cluster cluster-x in this fleet',
+    ],
     ['an unknown operation', ['refuse', '--operation', 'dance'], 'unknown operation "dance"'],
-    ['a bad number', ['slow', '--ms', 'long'], '--ms must be a whole number of at least 0, not "long"'],
+    [
+      'a bad number',
+      ['slow', '--ms', 'long'],
+      '--ms must be a whole number of at least 0, not "long"',
+    ],
     ['a bad user', ['logged-in', '--user', 'joe'], 'invalid user "joe"'],
   ])('a fault with %s fails and changes nothing', async (_, args, message) => {
     const before = await sim.state()

@@ -1,6 +1,14 @@
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
 import { simulate } from '../../helpers/simulator.js'
-import { A, B, CLI_PROMPT, CliRunner, cliFleet, runProgram, writeCliConfig } from '../support/cloudhsm-cli.js'
+import {
+  A,
+  B,
+  CLI_PROMPT,
+  CliRunner,
+  cliFleet,
+  runProgram,
+  writeCliConfig,
+} from '../support/cloudhsm-cli.js'
 import { TypedSession } from '../support/typed-session.js'
 
 let cli: CliRunner
@@ -27,16 +35,27 @@ describe('interactive mode', () => {
     await session.run('--role crypto-user', /\nEnter password:$/)
     await session.run('TEST-typed-1', /\nConfirm password:$/)
     expect(await session.run('TEST-typed-1', CLI_PROMPT)).toContain('"username": "app_crypto"')
-    expect(await session.run('logout', CLI_PROMPT)).toMatch(/"Logout successful"\n\}\naws-cloudhsm > $/)
+    expect(await session.run('logout', CLI_PROMPT)).toMatch(
+      /"Logout successful"\n\}\naws-cloudhsm > $/,
+    )
     expect(await session.quit()).toBe(0)
     expect(session.transcript).not.toMatch(/TEST-/)
-    expect(await cli.matches('CU:app_crypto', 'TEST-typed-1')).toEqual([true, true, true, false, false])
+    expect(await cli.matches('CU:app_crypto', 'TEST-typed-1')).toEqual([
+      true,
+      true,
+      true,
+      false,
+      false,
+    ])
   })
 
   test('user change-password changes nothing if the two entries differ', async () => {
     const session = await cli.open('--cluster-id', B)
     await logIn(session)
-    await session.run('user change-password --username app_batch --role crypto-user', /Enter password:$/)
+    await session.run(
+      'user change-password --username app_batch --role crypto-user',
+      /Enter password:$/,
+    )
     await session.run('TEST-one-12', /Confirm password:$/)
     expect(await session.run('TEST-two-12', CLI_PROMPT)).toContain('"error_code": 1')
     for (const attempt of ['TEST-one-12', 'TEST-two-12']) {
@@ -58,11 +77,15 @@ describe('interactive mode', () => {
 
   test('interactive mode continues after a usage error, a failed command and a second login', async () => {
     const session = await cli.open('--cluster-id', A)
-    expect(await session.run('user lst', CLI_PROMPT)).toContain("error: unrecognized subcommand 'lst'")
+    expect(await session.run('user lst', CLI_PROMPT)).toContain(
+      "error: unrecognized subcommand 'lst'",
+    )
     expect(await session.run("user list --cluster-id 'open", CLI_PROMPT)).toContain('error: ')
     expect(await session.run('logout', CLI_PROMPT)).toContain('"error_code": 1')
     await logIn(session)
-    expect(await session.run(`${LOGIN} --password TEST-officer-1`, CLI_PROMPT)).toContain('"error_code": 1')
+    expect(await session.run(`${LOGIN} --password TEST-officer-1`, CLI_PROMPT)).toContain(
+      '"error_code": 1',
+    )
     expect(await session.quit()).toBe(0)
   })
 
@@ -77,11 +100,18 @@ describe('interactive mode', () => {
     await logIn(session)
     const [hsm] = (await cli.sim.state()).hsms
     await cli.sim.fault('drop', '--hsm', hsm?.hsmId ?? '', '--operation', 'change')
-    const change = 'user change-password --username app_batch --role crypto-user --password TEST-lost-12'
+    const change =
+      'user change-password --username app_batch --role crypto-user --password TEST-lost-12'
     const output = await session.run(change, CLI_PROMPT)
     await cli.sim.fault('drop', '--hsm', hsm?.hsmId ?? '', '--off')
     expect(output).toContain('HSM is disconnected')
-    expect(await cli.matches('CU:app_batch', 'TEST-lost-12')).toEqual([false, true, true, false, false])
+    expect(await cli.matches('CU:app_batch', 'TEST-lost-12')).toEqual([
+      false,
+      true,
+      true,
+      false,
+      false,
+    ])
   })
 })
 
@@ -91,7 +121,9 @@ describe('login', () => {
     const [, , , hsm] = (await cli.sim.state()).hsms
     await cli.sim.fault('refuse-login', '--hsm', hsm?.hsmId ?? '', '--nth', '1')
     const sessions = async () =>
-      (await cli.sim.state()).hsms.filter(({ clusterId }) => clusterId === B).map(({ users }) => users[0]?.sessions)
+      (await cli.sim.state()).hsms
+        .filter(({ clusterId }) => clusterId === B)
+        .map(({ users }) => users[0]?.sessions)
     const before = await sessions()
     const refused = await logIn(session)
     expect(refused).toContain('"error_code": 1')
@@ -125,7 +157,12 @@ describe('interactive mode without a terminal', () => {
 
   test('a password prompt fails without a terminal', async () => {
     const args = ['interactive', '--config', cli.config, '--cluster-id', A]
-    const { stdout } = await runProgram(cli.sim.ready.cloudhsmCli, args, {}, `${LOGIN}\nTEST-officer-1\n`)
+    const { stdout } = await runProgram(
+      cli.sim.ready.cloudhsmCli,
+      args,
+      {},
+      `${LOGIN}\nTEST-officer-1\n`,
+    )
     expect(stdout).toContain('No terminal to ask for a password')
   })
 })

@@ -6,7 +6,8 @@ import { A, B, cliFleet, runProgram } from '../support/cloudhsm-cli.js'
 
 const PASSWORDS = { app_crypto: 'TEST-old-1', app_batch: 'TEST-old-2' }
 const SIGNING = { label: 'signing', owner: 'app_crypto' }
-const SIGN = 'crypto sign ecdsa --key-filter attr.label=signing --hash-function sha256 --data aGVsbG8='
+const SIGN =
+  'crypto sign ecdsa --key-filter attr.label=signing --hash-function sha256 --data aGVsbG8='
 const TO_BATCH = '--filter attr.label=signing --username app_batch --role crypto-user'
 
 const fleetWith = (keys: readonly object[], behaviour = {}) => {
@@ -40,10 +41,14 @@ test('a user signs only while the key is shared with it, and only in that cluste
   sim = await simulate(fleetWith([SIGNING]))
   const refusal = 'No key matches the filter'
   expect(await as('app_batch', SIGN)).toBe(refusal)
-  expect(await as('app_crypto', `key share ${TO_BATCH}`)).toEqual({ message: 'Key shared successfully' })
+  expect(await as('app_crypto', `key share ${TO_BATCH}`)).toEqual({
+    message: 'Key shared successfully',
+  })
   expect(await as('app_batch', SIGN)).toHaveProperty('signature')
   expect(await as('app_batch', SIGN, B)).toBe(refusal)
-  expect(await as('app_crypto', `key unshare ${TO_BATCH}`)).toEqual({ message: 'Key unshared successfully' })
+  expect(await as('app_crypto', `key unshare ${TO_BATCH}`)).toEqual({
+    message: 'Key unshared successfully',
+  })
   expect(await as('app_batch', SIGN)).toBe(refusal)
 })
 
@@ -54,15 +59,21 @@ test("a clone's signature verifies with the public key that any user of the sour
   const [x, y] = [point.toString('base64url', 0, 32), point.toString('base64url', 32)]
   const key = createPublicKey({ format: 'jwk', key: { kty: 'EC', crv: 'P-256', x, y } })
   const signature = Buffer.from((await as('app_crypto', SIGN, B)).signature, 'base64')
-  expect(verify('sha256', Buffer.from('hello'), { key, dsaEncoding: 'ieee-p1363' }, signature)).toBe(true)
+  expect(
+    verify('sha256', Buffer.from('hello'), { key, dsaEncoding: 'ieee-p1363' }, signature),
+  ).toBe(true)
 })
 
 test('only the owner shares or deletes, one key at a time, and only with a crypto user that exists', async () => {
   sim = await simulate(fleetWith([{ ...SIGNING, sharedWith: ['app_batch'] }]))
   expect(await as('app_batch', `key unshare ${TO_BATCH}`)).toMatch(/Only the owner/)
   expect(await as('app_batch', 'key delete --filter attr.label=signing')).toMatch(/Only the owner/)
-  expect(await as('app_crypto', `key share ${TO_BATCH.replace('label=signing', 'token=true')}`)).toMatch(/Refine/)
-  expect(await as('app_crypto', `key share ${TO_BATCH.replace('app_batch', 'admin')}`)).toMatch(/does not exist/)
+  expect(
+    await as('app_crypto', `key share ${TO_BATCH.replace('label=signing', 'token=true')}`),
+  ).toMatch(/Refine/)
+  expect(await as('app_crypto', `key share ${TO_BATCH.replace('app_batch', 'admin')}`)).toMatch(
+    /does not exist/,
+  )
 })
 
 test('key list has pages of ten', async () => {
@@ -70,7 +81,10 @@ test('key list has pages of ten', async () => {
   const first = await as('app_crypto', 'key list')
   expect(first).toMatchObject({ total_key_count: 12, returned_key_count: 10, next_token: '10' })
   expect(await as('app_crypto', 'key list --starting-token 10')).toEqual({
-    matched_keys: [11, 12].map((n) => ({ 'key-reference': expect.any(String), attributes: { label: `signing-${n}` } })),
+    matched_keys: [11, 12].map((n) => ({
+      'key-reference': expect.any(String),
+      attributes: { label: `signing-${n}` },
+    })),
     total_key_count: 12,
     returned_key_count: 2,
   })
@@ -80,7 +94,10 @@ test('generated keys belong to their creator and their cluster, and sign only wi
   sim = await simulate(fleetWith([]))
   const pair = (type: string, label: string) =>
     `key generate-asymmetric-pair ${type} --public-label ${label}-public --private-label ${label}`
-  await as('app_batch', 'key generate-symmetric aes --label data --key-length-bytes 32 --share-crypto-users app_crypto')
+  await as(
+    'app_batch',
+    'key generate-symmetric aes --label data --key-length-bytes 32 --share-crypto-users app_crypto',
+  )
   await as('app_batch', `${pair('ec', 'signing')} --curve secp384r1`)
   const size = '--modulus-size-bits 2048 --public-exponent 65537'
   await as('app_batch', `${pair('rsa', 'tls')} --private-attributes id=0x01 sign=true ${size}`)
@@ -95,7 +112,9 @@ test('a share that fails on one HSM is inconsistent until it is repeated, and an
   sim = await simulate(fleetWith([SIGNING]))
   const coverage = async () => (await infoOf('app_crypto'))['shared-users'][0]['key-coverage']
   await sim.fault('partial', '--cluster', A, '--operation', 'share', '--count', '1')
-  expect(await as('app_crypto', `key share ${TO_BATCH}`)).toBe('Key share failed on 1 of 3 connections')
+  expect(await as('app_crypto', `key share ${TO_BATCH}`)).toBe(
+    'Key share failed on 1 of 3 connections',
+  )
   expect(await coverage()).toBe('inconsistent')
   await sim.fault('partial', '--off', '--cluster', A)
   await as('app_crypto', `key share ${TO_BATCH}`)
@@ -107,7 +126,9 @@ test.each([
   [true, 1],
   [false, 0],
 ])('with sharedUserSeesUsers %s, a shared user sees %i owner', async (sharedUserSeesUsers, owners) => {
-  sim = await simulate(fleetWith([{ ...SIGNING, sharedWith: ['app_batch'] }], { sharedUserSeesUsers }))
+  sim = await simulate(
+    fleetWith([{ ...SIGNING, sharedWith: ['app_batch'] }], { sharedUserSeesUsers }),
+  )
   expect((await infoOf('app_batch'))['key-owners']).toHaveLength(owners)
   expect((await infoOf('app_crypto'))['key-owners']).toHaveLength(1)
 })
@@ -116,5 +137,7 @@ test.each([
   [{ label: 'signing' }, 'needs an owner'],
   [{ ...SIGNING, sharedWith: ['admin'] }, 'the cluster has no CU:admin'],
 ])('a fleet file with the key %j is refused', (key, message) => {
-  expect(() => parseFleet(JSON.stringify(fleetWith([key])))).toThrow(`families[0].keys[0]: ${message}`)
+  expect(() => parseFleet(JSON.stringify(fleetWith([key])))).toThrow(
+    `families[0].keys[0]: ${message}`,
+  )
 })

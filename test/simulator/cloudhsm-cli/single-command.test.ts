@@ -15,7 +15,9 @@ import {
 let cli: CliRunner
 let firstAddresses: string[]
 beforeAll(async () => {
-  const sim = await simulate(cliFleet({}, [{ type: 'CU', name: 'with_key', password: 'TEST-key-1', mofnPubKey: true }]))
+  const sim = await simulate(
+    cliFleet({}, [{ type: 'CU', name: 'with_key', password: 'TEST-key-1', mofnPubKey: true }]),
+  )
   cli = new CliRunner(sim, await writeCliConfig(sim, [A, B], 1))
   firstAddresses = (await sim.state()).hsms.map(({ hsmId }) => hsmId)
 })
@@ -47,7 +49,12 @@ describe('reading', () => {
         { username: 'app_user', role: 'internal(APPLIANCE_USER)', ...row },
         { username: 'app_crypto', role: 'crypto-user', ...row },
         { username: 'app_batch', role: 'crypto-user', ...row },
-        { username: 'with_key', role: 'crypto-user', ...row, quorum: [{ strategy: 'token-sign', status: 'enabled' }] },
+        {
+          username: 'with_key',
+          role: 'crypto-user',
+          ...row,
+          quorum: [{ strategy: 'token-sign', status: 'enabled' }],
+        },
       ],
     })
   })
@@ -59,15 +66,21 @@ describe('reading', () => {
     const users = await list()
     await cli.sim.fault('missing-user', '--hsm', hsm, '--user', 'CU:app_batch', '--off')
     await cli.sim.fault('failures', '--hsm', hsm, '--user', 'CU:with_key', '--off')
-    expect(users.find(({ username }) => username === 'app_batch')).toMatchObject({ 'cluster-coverage': 'inconsistent' })
-    expect(users.find(({ username }) => username === 'with_key')).toMatchObject({ locked: 'inconsistent' })
+    expect(users.find(({ username }) => username === 'app_batch')).toMatchObject({
+      'cluster-coverage': 'inconsistent',
+    })
+    expect(users.find(({ username }) => username === 'with_key')).toMatchObject({
+      locked: 'inconsistent',
+    })
   })
 
   test('cluster hsm-info lists every HSM, even if the config has only one', async () => {
     const { answer } = await cli.run(`cluster hsm-info --cluster-id ${A}`, {})
     const { hsms } = answer?.data as { hsms: object[] }
     expect(hsms).toHaveLength(3)
-    expect(hsms[0]).toMatchObject({ 'fips-state': '2 [FIPS mode with single factor authentication]' })
+    expect(hsms[0]).toMatchObject({
+      'fips-state': '2 [FIPS mode with single factor authentication]',
+    })
   })
 
   test('a wrong CLOUDHSM_PIN makes even user list fail', async () => {
@@ -84,8 +97,17 @@ describe('reading', () => {
 describe('changing', () => {
   test('user change-password changes every HSM of one cluster and no others', async () => {
     const { answer, code } = await cli.run(changeTo('TEST-new-12'))
-    expect([code, answer]).toEqual([0, { error_code: 0, data: { username: 'app_crypto', role: 'crypto-user' } }])
-    expect(await cli.matches('CU:app_crypto', 'TEST-new-12')).toEqual([true, true, true, false, false])
+    expect([code, answer]).toEqual([
+      0,
+      { error_code: 0, data: { username: 'app_crypto', role: 'crypto-user' } },
+    ])
+    expect(await cli.matches('CU:app_crypto', 'TEST-new-12')).toEqual([
+      true,
+      true,
+      true,
+      false,
+      false,
+    ])
   })
 
   test('a crypto user can change only its own password', async () => {
@@ -98,7 +120,8 @@ describe('changing', () => {
   test('user change-password rejects a wrong role, a short password and a colon', async () => {
     const unknown = { error_code: 1, data: 'Specified user does not exist' }
     expect((await cli.run(changeTo('TEST-new-12', 'app_crypto', 'admin'))).answer).toEqual(unknown)
-    for (const bad of ['TEST-12', 'TEST:with-colon']) expect((await cli.run(changeTo(bad))).answer?.error_code).toBe(1)
+    for (const bad of ['TEST-12', 'TEST:with-colon'])
+      expect((await cli.run(changeTo(bad))).answer?.error_code).toBe(1)
     expect(await cli.matches('CU:app_crypto', now)).toEqual([true, true, true, true, true])
   })
 
@@ -106,7 +129,10 @@ describe('changing', () => {
     await cli.sim.fault('logged-in', '--user', 'CU:app_crypto')
     const { answer } = await cli.run(changeTo('TEST-new-12'))
     await cli.sim.fault('logged-in', '--user', 'CU:app_crypto', '--off')
-    expect(answer).toMatchObject({ error_code: 1, data: expect.stringContaining('logged in User is denied') })
+    expect(answer).toMatchObject({
+      error_code: 1,
+      data: expect.stringContaining('logged in User is denied'),
+    })
     expect(await cli.matches('CU:app_crypto', now)).toEqual([true, true, true, true, true])
   })
 
@@ -116,12 +142,28 @@ describe('changing', () => {
     await cli.sim.fault('partial', '--cluster', A, '--operation', 'change', '--count', '1', '--off')
     expect([code, answer?.error_code]).toEqual([1, 1])
     expect(answer?.data).toBe('HSM Error: operation failed')
-    expect(await cli.matches('CU:app_crypto', 'TEST-new-12')).toEqual([false, true, true, false, false])
+    expect(await cli.matches('CU:app_crypto', 'TEST-new-12')).toEqual([
+      false,
+      true,
+      true,
+      false,
+      false,
+    ])
   })
 
   test('user create fails for an existing user, but completes one that only some HSMs have', async () => {
     const create = `user create --username carol --role crypto-user --password TEST-carol-1 --cluster-id ${A}`
-    await cli.sim.fault('partial', '--cluster', A, '--operation', 'create', '--count', '2', '--nth', '1')
+    await cli.sim.fault(
+      'partial',
+      '--cluster',
+      A,
+      '--operation',
+      'create',
+      '--count',
+      '2',
+      '--nth',
+      '1',
+    )
     expect((await cli.run(create)).answer).toEqual({
       error_code: 1,
       data: 'HSM Error: operation failed',
@@ -146,19 +188,31 @@ describe('user replicate', () => {
   test('user replicate copies the password to every HSM of the clone', async () => {
     await cli.run(changeTo('TEST-new-12'))
     const { answer } = await cli.run(replicate())
-    expect(answer).toMatchObject({ error_code: 0, data: { message: 'Successfully replicated user' } })
+    expect(answer).toMatchObject({
+      error_code: 0,
+      data: { message: 'Successfully replicated user' },
+    })
     expect((answer?.data as { user: unknown }).user).toMatchObject({
       username: 'app_crypto',
       'cluster-coverage': 'full',
     })
-    expect(await cli.matches('CU:app_crypto', 'TEST-new-12')).toEqual([true, true, true, true, true])
+    expect(await cli.matches('CU:app_crypto', 'TEST-new-12')).toEqual([
+      true,
+      true,
+      true,
+      true,
+      true,
+    ])
   })
 
   test("user replicate creates a missing user with the source's password", async () => {
-    await cli.run(`user create --username dave --role crypto-user --password TEST-dave-12 --cluster-id ${A}`)
+    await cli.run(
+      `user create --username dave --role crypto-user --password TEST-dave-12 --cluster-id ${A}`,
+    )
     expect((await cli.run(replicate('dave'))).answer?.error_code).toBe(0)
     expect(await cli.matches('CU:dave', 'TEST-dave-12')).toEqual([true, true, true, true, true])
-    for (const id of [A, B]) await cli.run(`user delete --username dave --role crypto-user --cluster-id ${id}`)
+    for (const id of [A, B])
+      await cli.run(`user delete --username dave --role crypto-user --cluster-id ${id}`)
   })
 
   test('user replicate fails for different attributes, an inconsistent source and an unknown user', async () => {
@@ -167,7 +221,10 @@ describe('user replicate', () => {
     expect((await cli.run(replicate())).answer).toEqual(failedOn(1, 2))
     await cli.sim.fault('failures', '--hsm', there, '--user', 'CU:app_crypto', '--off')
     await cli.sim.fault('missing-user', '--hsm', hsm, '--user', 'CU:app_batch')
-    const inconsistent = { error_code: 1, data: 'Specified user is inconsistent across the cluster' }
+    const inconsistent = {
+      error_code: 1,
+      data: 'Specified user is inconsistent across the cluster',
+    }
     expect((await cli.run(replicate('app_batch'))).answer).toEqual(inconsistent)
     await cli.sim.fault('missing-user', '--hsm', hsm, '--user', 'CU:app_batch', '--off')
     expect((await cli.run(replicate('unknown'))).answer?.data).toBe('Specified user does not exist')
@@ -176,13 +233,16 @@ describe('user replicate', () => {
   test("user replicate fails on all connections of a cluster that isn't a clone", async () => {
     for (const id of firstAddresses.slice(3)) await cli.sim.fault('wrong-masking-key', '--hsm', id)
     const { answer } = await cli.run(replicate())
-    for (const id of firstAddresses.slice(3)) await cli.sim.fault('wrong-masking-key', '--hsm', id, '--off')
+    for (const id of firstAddresses.slice(3))
+      await cli.sim.fault('wrong-masking-key', '--hsm', id, '--off')
     expect(answer).toEqual(failedOn(2, 2))
   })
 
   test('user replicate fails if the destination has a quorum or no login', async () => {
     for (const id of firstAddresses.slice(3)) await cli.sim.fault('quorum', '--hsm', id)
-    expect((await cli.run(replicate())).answer?.data).toBe('Quorum approval is required for this operation')
+    expect((await cli.run(replicate())).answer?.data).toBe(
+      'Quorum approval is required for this operation',
+    )
     const values = await cli.run(`quorum token-sign list-quorum-values --cluster-id ${B}`, {})
     for (const id of firstAddresses.slice(3)) await cli.sim.fault('quorum', '--hsm', id, '--off')
     expect(values.answer?.data).toMatchObject({ user: 2 })
@@ -205,16 +265,30 @@ describe('errors', () => {
 
   test('a missing or unknown --cluster-id is an error without JSON', async () => {
     const none = await cli.run('user list', {})
-    expect(none).toMatchObject({ code: 1, stdout: '', stderr: expect.stringContaining('Please specify `cluster-id`') })
-    expect(await cli.run('user list --cluster-id cluster-zzzzzzzzzzz', {})).toMatchObject({ code: 1, stdout: '' })
+    expect(none).toMatchObject({
+      code: 1,
+      stdout: '',
+      stderr: expect.stringContaining('Please specify `cluster-id`'),
+    })
+    expect(await cli.run('user list --cluster-id cluster-zzzzzzzzzzz', {})).toMatchObject({
+      code: 1,
+      stdout: '',
+    })
   })
 
   test('the packaged config is an error, and an environment variable selects another file', async () => {
     const { cloudhsmCli, env } = cli.sim.ready
     const plain = await runProgram(cloudhsmCli, ['user', 'list'], env)
-    expect(plain).toMatchObject({ code: 1, stdout: '', stderr: 'Error: "Config key hostname has invalid value"\n' })
+    expect(plain).toMatchObject({
+      code: 1,
+      stdout: '',
+      stderr: 'Error: "Config key hostname has invalid value"\n',
+    })
     const moved = { LOCKSTEP_SIM_CLOUDHSM_CLI_CONFIG: cli.config }
-    expect((await runProgram(cloudhsmCli, ['user', 'list', '--cluster-id', A], moved)).answer?.error_code).toBe(0)
+    expect(
+      (await runProgram(cloudhsmCli, ['user', 'list', '--cluster-id', A], moved)).answer
+        ?.error_code,
+    ).toBe(0)
   })
 
   test.each([
@@ -223,6 +297,10 @@ describe('errors', () => {
     ['login --username admin --role operator', "invalid value 'operator' for '--role <ROLE>'"],
     ['login --username admin', '--role <ROLE>'],
   ])('"%s" is a usage error', async (line, text) => {
-    expect(await cli.run(line)).toMatchObject({ code: 2, stdout: '', stderr: expect.stringContaining(text) })
+    expect(await cli.run(line)).toMatchObject({
+      code: 2,
+      stdout: '',
+      stderr: expect.stringContaining(text),
+    })
   })
 })

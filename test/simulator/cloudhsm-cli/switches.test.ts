@@ -57,7 +57,13 @@ describe('switches of CloudHSM CLI', () => {
     const [hsm] = (await runner.sim.state()).hsms
     await runner.sim.fault('busy', '--hsm', hsm?.hsmId ?? '')
     expect(await session.run(changeTo('TEST-new-12'), CLI_PROMPT)).toContain(`"data": "${text}"`)
-    expect(await runner.matches('CU:app_crypto', 'TEST-new-12')).toEqual([false, true, true, false, false])
+    expect(await runner.matches('CU:app_crypto', 'TEST-new-12')).toEqual([
+      false,
+      true,
+      true,
+      false,
+      false,
+    ])
   })
 
   test('with cliExitStatus zero, a failed command exits with 0', async () => {
@@ -69,7 +75,13 @@ describe('switches of CloudHSM CLI', () => {
   test('with cliDiscovery off, only the HSMs in the config are used', async () => {
     const { matches, run } = bound(await start({ cliDiscovery: false }, { listed: 1 }))
     await run(changeTo('TEST-new-12'))
-    expect(await matches('CU:app_crypto', 'TEST-new-12')).toEqual([true, false, false, false, false])
+    expect(await matches('CU:app_crypto', 'TEST-new-12')).toEqual([
+      true,
+      false,
+      false,
+      false,
+      false,
+    ])
     const { answer } = await run(`cluster hsm-info --cluster-id ${A}`)
     expect((answer?.data as { hsms: object[] }).hsms).toHaveLength(1)
   })
@@ -111,7 +123,10 @@ describe('switches of CloudHSM CLI', () => {
 
   test('with cliReadingLogsIn off, user list ignores a wrong PIN', async () => {
     const { run } = bound(await start({ cliReadingLogsIn: false }))
-    expect((await run(`user list --cluster-id ${A}`, { ...ADMIN, CLOUDHSM_PIN: 'admin:TEST-wrong-1' })).code).toBe(0)
+    expect(
+      (await run(`user list --cluster-id ${A}`, { ...ADMIN, CLOUDHSM_PIN: 'admin:TEST-wrong-1' }))
+        .code,
+    ).toBe(0)
   })
 
   test.each([
@@ -122,7 +137,9 @@ describe('switches of CloudHSM CLI', () => {
     await sim.fault('quorum')
     const own = { CLOUDHSM_ROLE: 'crypto-user', CLOUDHSM_PIN: 'app_crypto:TEST-old-1' }
     expect((await run(changeTo('TEST-own-12'), own)).code).toBe(code)
-    expect((await run(changeTo('TEST-own-12'))).answer?.data).toBe('Quorum approval is required for this operation')
+    expect((await run(changeTo('TEST-own-12'))).answer?.data).toBe(
+      'Quorum approval is required for this operation',
+    )
   })
 
   test.each([
@@ -130,7 +147,17 @@ describe('switches of CloudHSM CLI', () => {
     'stderr',
   ] as const)('cliPromptStream %s asks for a password without a terminal', async (cliPromptStream) => {
     const { config, sim } = await start({ cliPromptStream })
-    const args = ['login', '--username', 'admin', '--role', 'admin', '--cluster-id', A, '--config', config]
+    const args = [
+      'login',
+      '--username',
+      'admin',
+      '--role',
+      'admin',
+      '--cluster-id',
+      A,
+      '--config',
+      config,
+    ]
     const ran = await runProgram(sim.ready.cloudhsmCli, args, {}, 'TEST-officer-1\n')
     expect(ran.code).toBe(0)
     expect(ran[cliPromptStream]).toMatch(/^Enter password:\n/)
@@ -138,7 +165,10 @@ describe('switches of CloudHSM CLI', () => {
 
   test('with cliConfigOption off, --config is an unknown option', async () => {
     const { run } = bound(await start({ cliConfigOption: false }))
-    expect(await run('user list')).toMatchObject({ code: 2, stderr: expect.stringContaining("'--config'") })
+    expect(await run('user list')).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining("'--config'"),
+    })
   })
 
   test('a command to a silent HSM fails after cliTimeoutMs', async () => {
@@ -150,7 +180,10 @@ describe('switches of CloudHSM CLI', () => {
 
   test('cliVersion removes user replicate before 5.15, and multiple clusters before 5.12', async () => {
     const older = bound(await start({ cliVersion: '5.14.0' }))
-    expect(await older.run('--version')).toMatchObject({ code: 0, stdout: expect.stringContaining('5.14.0') })
+    expect(await older.run('--version')).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining('5.14.0'),
+    })
     expect(await older.run(replicate())).toMatchObject({
       code: 2,
       stderr: expect.stringContaining("error: unrecognized subcommand 'replicate'"),
@@ -170,7 +203,14 @@ describe('HSM types and MFA', () => {
     expect((info.answer?.data as { hsms: object[] }).hsms).toHaveLength(2)
     expect((await run(changeTo('TEST-joined-1').replace(A, B))).code).toBe(0)
     await sim.fault('joining', '--cluster', B, '--off')
-    expect(await matches('CU:app_crypto', 'TEST-joined-1')).toEqual([false, false, false, true, true, false])
+    expect(await matches('CU:app_crypto', 'TEST-joined-1')).toEqual([
+      false,
+      false,
+      false,
+      true,
+      true,
+      false,
+    ])
     const { users } = (await run(`user list --cluster-id ${B}`, {})).answer?.data as {
       users: Record<string, unknown>[]
     }
@@ -181,7 +221,10 @@ describe('HSM types and MFA', () => {
     const { run } = bound(await start({}, { types: ['hsm1.medium', 'hsm2m.medium'] }))
     expect((await run(replicate('app_crypto', 'crypto-user', A, B))).answer?.error_code).toBe(0)
     const back = await run(replicate('app_crypto', 'crypto-user', B, A))
-    expect(back.answer).toEqual({ error_code: 1, data: 'User replicate failed on 3 of 3 connections' })
+    expect(back.answer).toEqual({
+      error_code: 1,
+      data: 'User replicate failed on 3 of 3 connections',
+    })
   })
 
   test("CMU can't connect to an hsm2m.medium on either port", async () => {
@@ -200,7 +243,9 @@ describe('HSM types and MFA', () => {
     const { sim, run } = bound(await start({}, { more: [mfa] }))
     const own = { CLOUDHSM_ROLE: 'crypto-user', CLOUDHSM_PIN: 'with_factor:TEST-factor-1' }
     expect((await run(changeTo('TEST-own-12', 'with_factor'), own)).answer?.error_code).toBe(1)
-    const users = (await sim.state()).hsms.flatMap((hsm) => hsm.users.filter(({ name }) => name === 'with_factor'))
+    const users = (await sim.state()).hsms.flatMap((hsm) =>
+      hsm.users.filter(({ name }) => name === 'with_factor'),
+    )
     expect(users.map(({ failures }) => failures)).toEqual([0, 0, 0, 0, 0])
     const { answer } = await run(`user list --cluster-id ${A}`, {})
     expect(JSON.stringify(answer)).toContain('"mfa":[{"strategy":"token-sign","status":"enabled"}]')

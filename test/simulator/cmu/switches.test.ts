@@ -11,7 +11,9 @@ const fleet = (behaviour: object, more: object = {}): object => ({
         { type: 'CO', name: 'admin', password: 'TEST-officer-1' },
         { type: 'CU', name: 'app_crypto', password: 'TEST-old-1' },
       ],
-      clusters: [{ clusterId: 'cluster-aaaaaaaaaaa', region: 'us-east-1', hsmType: 'hsm1.medium', hsms: 2 }],
+      clusters: [
+        { clusterId: 'cluster-aaaaaaaaaaa', region: 'us-east-1', hsmType: 'hsm1.medium', hsms: 2 },
+      ],
     },
   ],
   behaviour,
@@ -26,7 +28,9 @@ const TWO_ADMINS = [
       { type: 'CU', name: 'app_crypto', password: 'TEST-old-1' },
       { type: 'CO', name: 'eu_admin', password: 'TEST-officer-2' },
     ],
-    clusters: [{ clusterId: 'cluster-aaaaaaaaaaa', region: 'us-east-1', hsmType: 'hsm1.medium', hsms: 2 }],
+    clusters: [
+      { clusterId: 'cluster-aaaaaaaaaaa', region: 'us-east-1', hsmType: 'hsm1.medium', hsms: 2 },
+    ],
   },
 ]
 
@@ -38,7 +42,10 @@ afterEach(async () => {
   sim = null
 })
 
-const start = async (behaviour: object, more: object = {}): Promise<{ sim: RunningFleet; addresses: string[] }> => {
+const start = async (
+  behaviour: object,
+  more: object = {},
+): Promise<{ sim: RunningFleet; addresses: string[] }> => {
   sim = await simulate(fleet(behaviour, more))
   return { sim, addresses: (await sim.state()).hsms.map(({ eniIp }) => eniIp) }
 }
@@ -61,7 +68,12 @@ describe('switches of CMU', () => {
   })
 
   test("switches change CMU's banner, mode text and success lines", async () => {
-    const session = await opened({ ignoringE2eLine: true, e2eLines: false, modeText: 'E2E', successLines: false })
+    const session = await opened({
+      ignoringE2eLine: true,
+      e2eLines: false,
+      modeText: 'E2E',
+      successLines: false,
+    })
     expect(session.transcript).toMatch(
       /^Ignoring E2E enable flag in the configuration file\r\nConnecting to the server/,
     )
@@ -86,7 +98,9 @@ describe('switches of CMU', () => {
     )
     expect(await session.run('y')).toMatch(/\ncreating user on server 0\([\d.]+\) success\n/)
     await session.run('server 0')
-    expect(await session.run('syncUser 3 1')).toContain('InsertMaskedObject: 0x0 !\nUser sync Success\n')
+    expect(await session.run('syncUser 3 1')).toContain(
+      'InsertMaskedObject: 0x0 !\nUser sync Success\n',
+    )
   })
 
   test('with syncRefusalLine off, syncUser fails without a reason', async () => {
@@ -114,13 +128,17 @@ describe('switches of CMU', () => {
       ['1', 'eu_admin', 'TEST-officer-2'],
     ]) {
       await session.run(`server ${server}`)
-      logins.push((await session.run(`loginHSM CO ${name} ${password}`)).split('\n').slice(1).join('\n'))
+      logins.push(
+        (await session.run(`loginHSM CO ${name} ${password}`)).split('\n').slice(1).join('\n'),
+      )
       await session.run('exit')
     }
     expect(logins).toEqual(['loginHSM success\nserver0>', 'loginHSM success\nserver1>'])
     expect(await session.run('info server 1')).toContain("Logged in as 'eu_admin(CO)'")
     await session.run('server 0')
-    expect(await session.run('syncUser 3 1')).toBe(`syncUser 3 1\nExtractMaskedObject: 0x0 !\n${inserted}server0>`)
+    expect(await session.run('syncUser 3 1')).toBe(
+      `syncUser 3 1\nExtractMaskedObject: 0x0 !\n${inserted}server0>`,
+    )
   })
 
   test('with unreachableEndsUtility off, CMU starts despite an unreachable server', async () => {
@@ -139,12 +157,16 @@ describe('switches of CMU', () => {
   test('with ownerCertificateChecked, a missing certificate leads to limited commands mode', async () => {
     const { addresses, sim } = await start({ ownerCertificateChecked: true })
     const config = await writeConfig(sim.dir, addresses, (entry, index) =>
-      index === 0 ? entry : { ...entry, e2e_encryption: { enable: 'yes', owner_cert_path: sim.ready.control } },
+      index === 0
+        ? entry
+        : { ...entry, e2e_encryption: { enable: 'yes', owner_cert_path: sim.ready.control } },
     )
     const session = new TypedSession(sim.ready.managementUtility, [config])
     sessions.push(session)
     await session.expect(PROMPT)
-    expect(session.transcript).toContain(`Server 0(${addresses[0]}) is in unencrypted mode now...\r\n`)
+    expect(session.transcript).toContain(
+      `Server 0(${addresses[0]}) is in unencrypted mode now...\r\n`,
+    )
     expect(session.transcript).toContain(`E2E enabled on server 1(${addresses[1]})\r\n`)
     const login = await session.login('CO', 'admin', 'TEST-officer-1')
     expect(login).toContain('loginHSM failed: HSM Error: not available in limited commands mode\n')
@@ -155,7 +177,9 @@ describe('switches of CMU', () => {
 describe('latency', () => {
   test("an HSM runs one operation at a time, with the fleet's latency", async () => {
     const { addresses, sim } = await start({}, { latencyMs: { default: 0, list: 40 } })
-    const [first, second] = await Promise.all([0, 1].map(() => TypedSession.open(sim, addresses.slice(0, 1))))
+    const [first, second] = await Promise.all(
+      [0, 1].map(() => TypedSession.open(sim, addresses.slice(0, 1))),
+    )
     if (!first || !second) throw new Error('no sessions')
     sessions.push(first, second)
     const started = performance.now()
@@ -165,7 +189,9 @@ describe('latency', () => {
 
   test("a slow HSM doesn't delay another one", async () => {
     const { addresses, sim } = await start({})
-    const [busy, free] = await Promise.all(addresses.map((address) => TypedSession.open(sim, [address])))
+    const [busy, free] = await Promise.all(
+      addresses.map((address) => TypedSession.open(sim, [address])),
+    )
     if (!busy || !free) throw new Error('no sessions')
     sessions.push(busy, free)
     await sim.fault('slow', '--hsm', (await sim.state()).hsms[0]?.hsmId ?? '', '--ms', '3600000')

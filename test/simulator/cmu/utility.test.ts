@@ -18,7 +18,12 @@ const fleet = {
       name: 'payments',
       users,
       clusters: [
-        { clusterId: 'cluster-aaaaaaaaaaa', region: 'us-east-1', hsmType: 'hsm1.medium', hsms: PAIRS },
+        {
+          clusterId: 'cluster-aaaaaaaaaaa',
+          region: 'us-east-1',
+          hsmType: 'hsm1.medium',
+          hsms: PAIRS,
+        },
         {
           clusterId: 'cluster-bbbbbbbbbbb',
           region: 'eu-west-1',
@@ -48,8 +53,13 @@ const pair = (): [string, string] => {
   return [source, destination]
 }
 
-const usersAt = async (address: string) => (await sim.state()).hsms.find(({ eniIp }) => eniIp === address)?.users ?? []
-const hasPassword = async (address: string, user: string, password: string): Promise<boolean | null | undefined> => {
+const usersAt = async (address: string) =>
+  (await sim.state()).hsms.find(({ eniIp }) => eniIp === address)?.users ?? []
+const hasPassword = async (
+  address: string,
+  user: string,
+  password: string,
+): Promise<boolean | null | undefined> => {
   const [check, state] = await Promise.all([sim.check(user, password), sim.state()])
   const { hsmId } = state.hsms.find(({ eniIp }) => eniIp === address) ?? {}
   return check.hsms.find((entry) => entry.hsmId === hsmId)?.match
@@ -59,7 +69,9 @@ describe('CMU on a terminal', () => {
   test('CMU prints its banner, and connects to and numbers the servers in config order', async () => {
     const [a, b] = pair()
     const session = await TypedSession.open(sim, [a, b])
-    expect(session.transcript.replaceAll('\r\n', '\n')).toBe(`Connecting to the server(s), it may take time
+    expect(
+      session.transcript.replaceAll('\r\n', '\n'),
+    ).toBe(`Connecting to the server(s), it may take time
 depending on the server(s) load, please wait...
 
 Connecting to server '${a}': hostname '${a}', port 2225...
@@ -72,7 +84,9 @@ E2E enabled on server 0(${a})
 E2E enabled on server 1(${b})
 aws-cloudhsm>`)
     expect(await session.quit()).toBe(0)
-    expect(session.transcript).toMatch(/aws-cloudhsm>quit\r\n\r\ndisconnecting from servers, please wait\.\.\.\r\n$/)
+    expect(session.transcript).toMatch(
+      /aws-cloudhsm>quit\r\n\r\ndisconnecting from servers, please wait\.\.\.\r\n$/,
+    )
   })
 
   test('CMU echoes input, but not a hidden password that arrives in pieces', async () => {
@@ -82,7 +96,9 @@ aws-cloudhsm>`)
     await session.run('min -hpswd', /Enter password:$/)
     session.write('TEST-off')
     const text = await session.run('icer-1')
-    expect(text).toMatch(/^\nloginHSM success on server 0\(127[\d.]+\)\nloginHSM success on server 1\(127[\d.]+\)\n/)
+    expect(text).toMatch(
+      /^\nloginHSM success on server 0\(127[\d.]+\)\nloginHSM success on server 1\(127[\d.]+\)\n/,
+    )
     expect(session.transcript).not.toContain('TEST-off')
     expect(session.transcript).toContain('Enter password:\r\n')
     expect(await session.quit()).toBe(0)
@@ -95,7 +111,9 @@ aws-cloudhsm>`)
       'changePswd CU app_crypto TEST-new-1\rlistUsers\ry',
       /changePswd success on server 1[^>]*>$/,
     )
-    expect(text).toContain("Invalid option, please type 'y' or 'n'\n\nDo you want to continue(y/n)?")
+    expect(text).toContain(
+      "Invalid option, please type 'y' or 'n'\n\nDo you want to continue(y/n)?",
+    )
     expect(await session.quit()).toBe(0)
   })
 
@@ -109,7 +127,10 @@ aws-cloudhsm>`)
 
   test('CMU exits at Ctrl-D and at Ctrl-C', async () => {
     const addresses = pair()
-    const [first, second] = await Promise.all([TypedSession.open(sim, addresses), TypedSession.open(sim, addresses)])
+    const [first, second] = await Promise.all([
+      TypedSession.open(sim, addresses),
+      TypedSession.open(sim, addresses),
+    ])
     first.write('\u0004')
     second.write('list\u0003')
     expect(await Promise.all([first.ended, second.ended])).toEqual([0, 130])
@@ -158,7 +179,15 @@ describe('CMU commands', () => {
     const { hsmId } = (await sim.state()).hsms.find(({ eniIp }) => eniIp === b) ?? {}
     const session = await TypedSession.open(sim, [a, b])
     const before = await session.run('info server 1')
-    expect(before.split('\n')[2]?.split(/\t+| \t/)).toEqual(['1', b, b, '2225', 'Connected', hsmId, 'Not logged in'])
+    expect(before.split('\n')[2]?.split(/\t+| \t/)).toEqual([
+      '1',
+      b,
+      b,
+      '2225',
+      'Connected',
+      hsmId,
+      'Not logged in',
+    ])
     await session.login('CO', 'admin', 'TEST-officer-1')
     expect(await session.run('info server 1')).toContain(`${hsmId} \tLogged in as 'admin(CO)'\n`)
     expect((await usersAt(b)).find(({ name }) => name === 'admin')?.sessions).toBe(1)
@@ -177,9 +206,13 @@ describe('CMU commands', () => {
     )
     await session.run('server 1', /server1>$/)
     const serverModeOutput = await session.change('CU', 'app_crypto', 'TEST-new-2', /server1>$/)
-    expect(serverModeOutput).toBe('y\nChanging password for app_crypto(CU) on 1 nodes\nchangePswd success\nserver1>')
+    expect(serverModeOutput).toBe(
+      'y\nChanging password for app_crypto(CU) on 1 nodes\nchangePswd success\nserver1>',
+    )
     expect(session.transcript).not.toContain('TEST-new')
-    expect(session.transcript).toContain('cluster. AWS does NOT synchronize these changes automatically with the \r\n')
+    expect(session.transcript).toContain(
+      'cluster. AWS does NOT synchronize these changes automatically with the \r\n',
+    )
     expect([
       await hasPassword(a, 'CU:app_crypto', 'TEST-new-1'),
       await hasPassword(b, 'CU:app_crypto', 'TEST-new-2'),
@@ -203,7 +236,9 @@ describe('CMU commands', () => {
 
   test('after changePswd fails, R retries, I skips the server and A stops without a rollback', async () => {
     const [a, b] = pair()
-    const ids = (await sim.state()).hsms.filter(({ eniIp }) => eniIp === a || eniIp === b).map(({ hsmId }) => hsmId)
+    const ids = (await sim.state()).hsms
+      .filter(({ eniIp }) => eniIp === a || eniIp === b)
+      .map(({ hsmId }) => hsmId)
     const session = await TypedSession.open(sim, [a, b])
     await session.login('CO', 'admin', 'TEST-officer-1')
     await sim.fault('logged-in', '--user', 'CU:app_crypto', '--hsm', `${ids[1]}`)
@@ -242,7 +277,9 @@ describe('CMU commands', () => {
     expect(await sim.state()).toEqual(before)
     await sim.fault('logged-in', '--user', 'CU:app_batch', '--hsm', `${hsmId}`, '--off')
     const text = await session.run('deleteUser CU app_batch')
-    expect(text).toContain(`Deleting user app_batch(CU) on 2 nodes\ndeleteUser success on server 0(${a})\n`)
+    expect(text).toContain(
+      `Deleting user app_batch(CU) on 2 nodes\ndeleteUser success on server 0(${a})\n`,
+    )
     await session.quit()
   })
 
@@ -251,9 +288,13 @@ describe('CMU commands', () => {
     const session = await TypedSession.open(sim, [a, b])
     await session.login('CO', 'admin', 'TEST-officer-1')
     await session.run('createUser CU joe TEST-joe-1', /\(y\/n\)\?$/)
-    expect(await session.run('y')).toContain(`Creating User joe(CU) on 2 nodes\ncreateUser success on server 0(${a})\n`)
+    expect(await session.run('y')).toContain(
+      `Creating User joe(CU) on 2 nodes\ncreateUser success on server 0(${a})\n`,
+    )
     await session.run('createUser CU JOE TEST-joe-1', /\(y\/n\)\?$/)
-    expect(await session.run('y', /\(R\/I\/A\):$/)).toContain(`creating user on server 0(${a}) failed\n`)
+    expect(await session.run('y', /\(R\/I\/A\):$/)).toContain(
+      `creating user on server 0(${a}) failed\n`,
+    )
     await session.run('A')
     await session.quit()
   })
@@ -276,13 +317,21 @@ describe('CMU commands', () => {
 
   test('CMU accepts an unambiguous abbreviation, and rejects a command in the wrong mode', async () => {
     const session = await TypedSession.open(sim, pair())
-    expect(await session.run('li')).toContain('li: ambiguous command, could be listTokens, listUsers, listAttributes\n')
+    expect(await session.run('li')).toContain(
+      'li: ambiguous command, could be listTokens, listUsers, listAttributes\n',
+    )
     expect(await session.run('nonsense')).toContain('nonsense: command not found')
-    expect(await session.run('syncUser 4 1')).toContain('syncUser: command is available only in server mode\n')
+    expect(await session.run('syncUser 4 1')).toContain(
+      'syncUser: command is available only in server mode\n',
+    )
     expect(await session.run('server 7')).toContain('Invalid server number 7\n')
-    expect(await session.run('help loginHSM')).toContain('loginHSM <user-type> <user-name> <password | -hpswd>')
+    expect(await session.run('help loginHSM')).toContain(
+      'loginHSM <user-type> <user-name> <password | -hpswd>',
+    )
     await session.run('server 0', /server0>$/)
-    expect(await session.run('quit', PROMPT)).toContain('quit: command is available only in global mode\n')
+    expect(await session.run('quit', PROMPT)).toContain(
+      'quit: command is available only in global mode\n',
+    )
     await session.kill()
   })
 })
@@ -290,7 +339,10 @@ describe('CMU commands', () => {
 describe('CMU without a terminal', () => {
   const piped = (config: string, input: string): Promise<{ output: string; code: number | null }> =>
     new Promise((resolve) => {
-      const child = spawn(sim.ready.managementUtility, [config], { env: {}, stdio: ['pipe', 'pipe', 'inherit'] })
+      const child = spawn(sim.ready.managementUtility, [config], {
+        env: {},
+        stdio: ['pipe', 'pipe', 'inherit'],
+      })
       let output = ''
       child.stdout.setEncoding('utf8').on('data', (chunk: string) => {
         output += chunk
@@ -315,7 +367,10 @@ describe('CMU without a terminal', () => {
       code: 1,
       output: 'Failed to open the configuration file /nonexistent.cfg\n',
     })
-    const config = await writeConfig(sim.dir, ['127.0.0.1'], (entry) => ({ ...entry, port: 'many' }))
+    const config = await writeConfig(sim.dir, ['127.0.0.1'], (entry) => ({
+      ...entry,
+      port: 'many',
+    }))
     expect(await piped(config, '')).toEqual({
       code: 1,
       output: `Failed to parse the configuration file ${config}: servers[0]: no port\n`,

@@ -25,7 +25,10 @@ const withCluster = (change: object): object => ({
   version: 1,
   families: [{ ...family, clusters: [{ ...cluster, ...change }] }],
 })
-const withUser = (user: object): object => ({ version: 1, families: [{ ...family, users: [user] }] })
+const withUser = (user: object): object => ({
+  version: 1,
+  families: [{ ...family, users: [user] }],
+})
 
 describe('invalid fleet files', () => {
   test.each<[string, object | string, string]>([
@@ -138,8 +141,18 @@ describe('invalid fleet files', () => {
   })
 
   test("a fleet file is rejected if a clone's source is in another family", () => {
-    const clone = { clusterId: 'cluster-ccccccccccc', region: 'eu-west-1', hsms: 1, clonedFrom: 'cluster-aaaaaaaaaaa' }
-    expect(errorOf({ version: 1, families: [family, { ...family, name: 'billing', clusters: [clone] }] })).toBe(
+    const clone = {
+      clusterId: 'cluster-ccccccccccc',
+      region: 'eu-west-1',
+      hsms: 1,
+      clonedFrom: 'cluster-aaaaaaaaaaa',
+    }
+    expect(
+      errorOf({
+        version: 1,
+        families: [family, { ...family, name: 'billing', clusters: [clone] }],
+      }),
+    ).toBe(
       'FleetError: families[1].clusters[0].clonedFrom: cluster-aaaaaaaaaaa is in another family, "payments"',
     )
   })
@@ -157,7 +170,10 @@ const clusterOf = (fleet: Fleet, clusterId: string): FleetCluster => {
 
 describe('valid fleet files', () => {
   const fleet = readFleet(fleetFixture('two-regions.yaml'))
-  const [source, clone] = [clusterOf(fleet, 'cluster-aaaaaaaaaaa'), clusterOf(fleet, 'cluster-bbbbbbbbbbb')]
+  const [source, clone] = [
+    clusterOf(fleet, 'cluster-aaaaaaaaaaa'),
+    clusterOf(fleet, 'cluster-bbbbbbbbbbb'),
+  ]
 
   test("a fleet has the same IDs every time, in AWS's format", () => {
     expect(readFleet(fleetFixture('two-regions.yaml'))).toEqual(fleet)
@@ -179,7 +195,11 @@ describe('valid fleet files', () => {
 
   test('a clone is linked to its source by a backup and its copy', () => {
     const copy = fleet.backups.find(({ backupId }) => backupId === clone.sourceBackupId)
-    expect(copy).toMatchObject({ region: 'eu-west-1', clusterId: source.clusterId, copy: { region: 'us-east-1' } })
+    expect(copy).toMatchObject({
+      region: 'eu-west-1',
+      clusterId: source.clusterId,
+      copy: { region: 'us-east-1' },
+    })
     const original = fleet.backups.find(({ backupId }) => backupId === copy?.copy?.backupId)
     expect(original).toMatchObject({ region: 'us-east-1', clusterId: source.clusterId, copy: null })
     expect(original?.createdAt).toBe(copy?.createdAt)
@@ -192,7 +212,9 @@ describe('valid fleet files', () => {
     expect(certificate.verify(certificate.publicKey)).toBe(true)
     expect(clone.certificate).toBe(source.certificate)
     const unrelated = readFleet(fleetFixture('unrelated.yaml'))
-    const fingerprints = unrelated.clusters.map(({ certificate: pem }) => new X509Certificate(pem ?? '').fingerprint256)
+    const fingerprints = unrelated.clusters.map(
+      ({ certificate: pem }) => new X509Certificate(pem ?? '').fingerprint256,
+    )
     expect(new Set(fingerprints).size).toBe(2)
   })
 

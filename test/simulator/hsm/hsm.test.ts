@@ -12,7 +12,11 @@ import {
   type User,
   type UserType,
 } from '../../../src/simulator/hsm/user.js'
-import { changePassword, createUser, deleteUser } from '../../../src/simulator/hsm/user-management.js'
+import {
+  changePassword,
+  createUser,
+  deleteUser,
+} from '../../../src/simulator/hsm/user-management.js'
 import { SWITCHES } from '../../../src/simulator/switches.js'
 
 const DEFAULTS: HsmRules = { ...z.object(SWITCHES).parse({}), lockoutLimit: 5 }
@@ -29,8 +33,11 @@ const user = (id: number, type: UserType, name: string, password: string | null)
   locked: false,
 })
 
-const hsmWith = (change: Partial<HsmRules> = {}, users: readonly User[] = USERS, key = FAMILY_KEY): Hsm =>
-  new Hsm(key, { ...DEFAULTS, ...change }, users)
+const hsmWith = (
+  change: Partial<HsmRules> = {},
+  users: readonly User[] = USERS,
+  key = FAMILY_KEY,
+): Hsm => new Hsm(key, { ...DEFAULTS, ...change }, users)
 
 const USERS = [
   user(1, 'CO', 'admin', 'TEST-officer-1'),
@@ -62,28 +69,43 @@ const find = (hsm: Hsm, name: string): User => {
 describe('logins', () => {
   test('stale clients lock a user after the first login with a new password', () => {
     const hsm = hsmWith()
-    const logIn = (password: string) => hsm.login(hsm.openSession(), withPassword('CU:app_crypto', password)).ok
-    hsm.conditions.staleClients.set('CU:app_crypto', find(hsm, 'app_crypto').password as PasswordHash)
+    const logIn = (password: string) =>
+      hsm.login(hsm.openSession(), withPassword('CU:app_crypto', password)).ok
+    hsm.conditions.staleClients.set(
+      'CU:app_crypto',
+      find(hsm, 'app_crypto').password as PasswordHash,
+    )
     expect([logIn('TEST-old-1'), find(hsm, 'app_crypto').locked]).toEqual([true, false])
     const other = hsmWith()
     other.conditions.staleClients.set('CU:app_crypto', hashPassword('TEST-older-1'))
-    expect(other.login(other.openSession(), withPassword('CU:app_crypto', 'TEST-old-1')).ok).toBe(true)
-    expect([find(other, 'app_crypto').locked, find(other, 'app_batch').locked]).toEqual([true, false])
+    expect(other.login(other.openSession(), withPassword('CU:app_crypto', 'TEST-old-1')).ok).toBe(
+      true,
+    )
+    expect([find(other, 'app_crypto').locked, find(other, 'app_batch').locked]).toEqual([
+      true,
+      false,
+    ])
   })
 
   test('a login ignores the case of the name, but not of the type', () => {
     const hsm = hsmWith()
-    expect(reason(hsm.login(hsm.openSession(), withPassword('CU:APP_crypto', 'TEST-old-1')))).toBe('done')
-    expect(reason(hsm.login(hsm.openSession(), withPassword('cu:app_crypto', 'TEST-old-1')))).toContain("doesn't exist")
-    expect(reason(hsm.login(hsm.openSession(), withPassword('CO:app_crypto', 'TEST-old-1')))).toContain("doesn't exist")
+    expect(reason(hsm.login(hsm.openSession(), withPassword('CU:APP_crypto', 'TEST-old-1')))).toBe(
+      'done',
+    )
+    expect(
+      reason(hsm.login(hsm.openSession(), withPassword('cu:app_crypto', 'TEST-old-1'))),
+    ).toContain("doesn't exist")
+    expect(
+      reason(hsm.login(hsm.openSession(), withPassword('CO:app_crypto', 'TEST-old-1'))),
+    ).toContain("doesn't exist")
   })
 
   test('the fifth failed login locks a user, even for the correct password', () => {
     const hsm = hsmWith()
     for (let attempt = 1; attempt <= 5; attempt += 1) {
-      expect(reason(hsm.login(hsm.openSession(), withPassword('CU:app_crypto', 'TEST-wrong-1')))).toBe(
-        'HSM Error: RET_USER_LOGIN_FAILURE',
-      )
+      expect(
+        reason(hsm.login(hsm.openSession(), withPassword('CU:app_crypto', 'TEST-wrong-1'))),
+      ).toBe('HSM Error: RET_USER_LOGIN_FAILURE')
       expect(find(hsm, 'app_crypto')).toMatchObject({ failures: attempt, locked: attempt === 5 })
     }
     expect(reason(hsm.login(hsm.openSession(), withPassword('CU:app_crypto', 'TEST-old-1')))).toBe(
@@ -95,9 +117,13 @@ describe('logins', () => {
   test('a password change by an admin unlocks the user', () => {
     const hsm = hsmWith()
     hsm.setFailures(find(hsm, 'app_crypto'), 5)
-    expect(reason(changePassword(hsm, adminSession(hsm), withPassword('CU:app_crypto', 'TEST-new-1')))).toBe('done')
+    expect(
+      reason(changePassword(hsm, adminSession(hsm), withPassword('CU:app_crypto', 'TEST-new-1'))),
+    ).toBe('done')
     expect(find(hsm, 'app_crypto')).toMatchObject({ failures: 0, locked: false })
-    expect(reason(hsm.login(hsm.openSession(), withPassword('CU:app_crypto', 'TEST-new-1')))).toBe('done')
+    expect(reason(hsm.login(hsm.openSession(), withPassword('CU:app_crypto', 'TEST-new-1')))).toBe(
+      'done',
+    )
   })
 
   test.each([
@@ -106,7 +132,9 @@ describe('logins', () => {
   ])('with loginResetsFailures %s, a successful login leaves %i failures', (loginResetsFailures, left) => {
     const hsm = hsmWith({ loginResetsFailures })
     hsm.setFailures(find(hsm, 'app_crypto'), 3)
-    expect(reason(hsm.login(hsm.openSession(), withPassword('CU:app_crypto', 'TEST-old-1')))).toBe('done')
+    expect(reason(hsm.login(hsm.openSession(), withPassword('CU:app_crypto', 'TEST-old-1')))).toBe(
+      'done',
+    )
     expect(find(hsm, 'app_crypto').failures).toBe(left)
   })
 
@@ -135,10 +163,16 @@ describe('password changes', () => {
   test("a user that isn't an admin can change only its own password", () => {
     const hsm = hsmWith()
     const session = hsm.openSession()
-    expect(reason(changePassword(hsm, session, withPassword('CU:app_crypto', 'TEST-new-1')))).toContain('not permitted')
+    expect(
+      reason(changePassword(hsm, session, withPassword('CU:app_crypto', 'TEST-new-1'))),
+    ).toContain('not permitted')
     hsm.login(session, withPassword('CU:app_crypto', 'TEST-old-1'))
-    expect(reason(changePassword(hsm, session, withPassword('CU:app_batch', 'TEST-new-1')))).toContain('not permitted')
-    expect(reason(changePassword(hsm, session, withPassword('CU:app_crypto', 'TEST-new-1')))).toBe('done')
+    expect(
+      reason(changePassword(hsm, session, withPassword('CU:app_batch', 'TEST-new-1'))),
+    ).toContain('not permitted')
+    expect(reason(changePassword(hsm, session, withPassword('CU:app_crypto', 'TEST-new-1')))).toBe(
+      'done',
+    )
   })
 
   test('an HSM refuses to change or delete a user that has any open session', () => {
@@ -147,8 +181,12 @@ describe('password changes', () => {
     const refusal = 'HSM Error: Deletion or Changing password of a logged in User is denied'
     hsm.conditions.applicationSessions.set('CU:app_batch', 1)
     hsm.login(hsm.openSession(), withPassword('CU:app_crypto', 'TEST-old-1'))
-    expect(reason(changePassword(hsm, session, withPassword('CU:app_batch', 'TEST-new-1')))).toBe(refusal)
-    expect(reason(changePassword(hsm, session, withPassword('CU:app_crypto', 'TEST-new-1')))).toBe(refusal)
+    expect(reason(changePassword(hsm, session, withPassword('CU:app_batch', 'TEST-new-1')))).toBe(
+      refusal,
+    )
+    expect(reason(changePassword(hsm, session, withPassword('CU:app_crypto', 'TEST-new-1')))).toBe(
+      refusal,
+    )
     expect(reason(deleteUser(hsm, session, parseUser('CU:app_crypto')))).toBe(refusal)
     expect(hsm.matches(parseUser('CU:app_crypto'), 'TEST-old-1')).toBe(true)
   })
@@ -158,9 +196,9 @@ describe('password changes', () => {
     'TEST-0123456789-0123456789-012345',
   ])('an HSM rejects the password "%s" for its length', (password) => {
     const hsm = hsmWith()
-    expect(reason(changePassword(hsm, adminSession(hsm), withPassword('CU:app_crypto', password)))).toBe(
-      'min pswd len 7 and max pswd len 32',
-    )
+    expect(
+      reason(changePassword(hsm, adminSession(hsm), withPassword('CU:app_crypto', password))),
+    ).toBe('min pswd len 7 and max pswd len 32')
   })
 
   test('a password change drops MFA and quorum keys, and activates the first admin', () => {
@@ -170,7 +208,9 @@ describe('password changes', () => {
     ])
     const session = hsm.openSession()
     hsm.login(session, withPassword('PRECO:admin', 'password'))
-    expect(reason(changePassword(hsm, session, withPassword('PRECO:admin', 'TEST-officer-9')))).toBe('done')
+    expect(
+      reason(changePassword(hsm, session, withPassword('PRECO:admin', 'TEST-officer-9'))),
+    ).toBe('done')
     expect(find(hsm, 'admin')).toMatchObject({ id: 1, type: 'CO', mofnPubKey: false, mfa: false })
   })
 
@@ -179,7 +219,9 @@ describe('password changes', () => {
     ['count', 'HSM Error: RET_USER_LOGIN_FAILURE', 1],
     ['accept', 'done', 0],
   ] as const)('loginWithoutSecondFactor %s decides the result of a login without MFA', (loginWithoutSecondFactor, answer, failures) => {
-    const hsm = hsmWith({ loginWithoutSecondFactor }, [{ ...user(1, 'CO', 'admin', 'password'), mfa: true }])
+    const hsm = hsmWith({ loginWithoutSecondFactor }, [
+      { ...user(1, 'CO', 'admin', 'password'), mfa: true },
+    ])
     expect(reason(hsm.login(hsm.openSession(), withPassword('CO:admin', 'password')))).toBe(answer)
     expect(find(hsm, 'admin')?.failures).toBe(failures)
   })
@@ -191,9 +233,13 @@ describe('password changes', () => {
     expect(reason(changePassword(hsm, session, withPassword('CU:app_crypto', 'TEST-new-1')))).toBe(
       'RET_MXN_AUTH_FAILED',
     )
-    expect(reason(createUser(hsm, session, withPassword('CU:joe', 'TEST-joe-1')))).toBe('RET_MXN_AUTH_FAILED')
+    expect(reason(createUser(hsm, session, withPassword('CU:joe', 'TEST-joe-1')))).toBe(
+      'RET_MXN_AUTH_FAILED',
+    )
     expect(reason(deleteUser(hsm, session, parseUser('CU:app_crypto')))).toBe('RET_MXN_AUTH_FAILED')
-    expect(reason(changePassword(hsm, session, withPassword('CO:admin', 'TEST-officer-9')))).toBe('done')
+    expect(reason(changePassword(hsm, session, withPassword('CO:admin', 'TEST-officer-9')))).toBe(
+      'done',
+    )
     expect([requiredApprovals(hsm, 3), requiredApprovals(hsm, 4)]).toEqual([2, 0])
   })
 })
@@ -214,9 +260,9 @@ describe('creating and deleting users', () => {
 
   test('creating a user fails if the name exists in another case', () => {
     const hsm = hsmWith()
-    expect(reason(createUser(hsm, adminSession(hsm), withPassword('CO:App_Crypto', 'TEST-new-1')))).toContain(
-      'already exists',
-    )
+    expect(
+      reason(createUser(hsm, adminSession(hsm), withPassword('CO:App_Crypto', 'TEST-new-1'))),
+    ).toContain('already exists')
   })
 
   test("AWS's appliance user can't be changed or deleted", () => {
@@ -225,13 +271,17 @@ describe('creating and deleting users', () => {
     expect(reason(changePassword(hsm, session, withPassword('AU:app_user', 'TEST-new-1')))).toBe(
       'HSM Error: Invalid User Type.',
     )
-    expect(reason(deleteUser(hsm, session, parseUser('AU:app_user')))).toBe('HSM Error: Invalid User Type.')
+    expect(reason(deleteUser(hsm, session, parseUser('AU:app_user')))).toBe(
+      'HSM Error: Invalid User Type.',
+    )
   })
 
   test('a full HSM refuses a new user', () => {
     const hsm = hsmWith()
     hsm.conditions.full = true
-    expect(reason(createUser(hsm, adminSession(hsm), withPassword('CU:joe', 'TEST-joe-1')))).toContain('no room')
+    expect(
+      reason(createUser(hsm, adminSession(hsm), withPassword('CU:joe', 'TEST-joe-1'))),
+    ).toContain('no room')
   })
 })
 
@@ -248,7 +298,9 @@ const sync = (source: Hsm, destination: Hsm, userId: number): string => {
 /** A source on which app_crypto has the new password. */
 const changedSource = (): Hsm => {
   const hsm = hsmWith()
-  expect(reason(changePassword(hsm, adminSession(hsm), withPassword('CU:app_crypto', 'TEST-new-1')))).toBe('done')
+  expect(
+    reason(changePassword(hsm, adminSession(hsm), withPassword('CU:app_crypto', 'TEST-new-1'))),
+  ).toBe('done')
   return hsm
 }
 
@@ -270,10 +322,13 @@ describe('syncUser', () => {
 
   test('syncUserExisting makes syncUser refuse or silently ignore an existing user', () => {
     const refusing = hsmWith({ syncUserExisting: 'refuse' })
-    expect(sync(changedSource(), refusing, 3)).toBe('HSM Error: user already created, unable to insert object')
+    expect(sync(changedSource(), refusing, 3)).toBe(
+      'HSM Error: user already created, unable to insert object',
+    )
     const ignoring = hsmWith({ syncUserExisting: 'ignore' })
     expect(sync(changedSource(), ignoring, 3)).toBe('done')
-    for (const hsm of [refusing, ignoring]) expect(hsm.matches(parseUser('CU:app_crypto'), 'TEST-old-1')).toBe(true)
+    for (const hsm of [refusing, ignoring])
+      expect(hsm.matches(parseUser('CU:app_crypto'), 'TEST-old-1')).toBe(true)
   })
 
   test('syncUser creates a missing user, even if it refuses existing ones', () => {
@@ -342,10 +397,12 @@ describe('syncUser', () => {
     expect(bytes.toString('latin1')).not.toContain('app_crypto')
     bytes[bytes.length - 1] = (bytes.at(-1) ?? 0) ^ 1
     const destination = hsmWith()
-    expect(reason(insert(destination, adminSession(destination), bytes.toString('base64')))).toContain(
+    expect(
+      reason(insert(destination, adminSession(destination), bytes.toString('base64'))),
+    ).toContain('cannot be opened')
+    expect(reason(insert(destination, adminSession(destination), 'nonsense'))).toContain(
       'cannot be opened',
     )
-    expect(reason(insert(destination, adminSession(destination), 'nonsense'))).toContain('cannot be opened')
   })
 
   test('syncUser needs an admin at the source and at the destination', () => {
@@ -354,6 +411,8 @@ describe('syncUser', () => {
     const extracted = extract(source, adminSession(source), 3)
     if (!extracted.ok) throw new Error('not extracted')
     const destination = hsmWith()
-    expect(reason(insert(destination, destination.openSession(), extracted.object))).toContain('not permitted')
+    expect(reason(insert(destination, destination.openSession(), extracted.object))).toContain(
+      'not permitted',
+    )
   })
 })

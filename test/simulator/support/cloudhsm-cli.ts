@@ -111,7 +111,11 @@ export class CliRunner {
 
   /** Uses single command mode. */
   run(line: string, env: Readonly<Record<string, string>> = ADMIN): Promise<ProgramResult> {
-    return runProgram(this.sim.ready.cloudhsmCli, [...line.split(' '), '--config', this.config], env)
+    return runProgram(
+      this.sim.ready.cloudhsmCli,
+      [...line.split(' '), '--config', this.config],
+      env,
+    )
   }
 
   /** Starts interactive mode and waits for its first prompt. */

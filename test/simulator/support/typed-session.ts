@@ -14,7 +14,8 @@ let files = 0
 export const writeConfig = async (
   dir: string,
   hostnames: readonly string[],
-  change: (entry: Record<string, unknown>, index: number) => Record<string, unknown> = (entry) => entry,
+  change: (entry: Record<string, unknown>, index: number) => Record<string, unknown> = (entry) =>
+    entry,
 ): Promise<string> => {
   files += 1
   const path = join(dir, `config-${process.pid}-${files}.cfg`)
@@ -49,7 +50,11 @@ export class TypedSession {
   transcript = ''
   #wake: () => void = () => undefined
 
-  constructor(program: string, args: readonly string[], env: Readonly<Record<string, string>> = {}) {
+  constructor(
+    program: string,
+    args: readonly string[],
+    env: Readonly<Record<string, string>> = {},
+  ) {
     // lockstep also gives its child processes a minimal environment.
     this.#pty = inTerminal(program, args, { TERM: 'dumb', ...env })
     this.#pty.onData((chunk) => {
@@ -64,12 +69,16 @@ export class TypedSession {
 
   /** Starts CMU and waits for its first prompt. */
   static async open(sim: RunningFleet, hostnames: readonly string[]): Promise<TypedSession> {
-    const session = new TypedSession(sim.ready.managementUtility, [await writeConfig(sim.dir, hostnames)])
+    const session = new TypedSession(sim.ready.managementUtility, [
+      await writeConfig(sim.dir, hostnames),
+    ])
     await session.expect(PROMPT)
     return session
   }
 
-  /** Waits until the output since the last input matches. @returns that output, with LF line endings */
+  /**
+   * Waits until the output since the last input matches. @returns that output, with LF line endings
+   */
   async expect(pattern: RegExp): Promise<string> {
     const deadline = Date.now() + TIMEOUT_MS
     for (;;) {
@@ -103,7 +112,12 @@ export class TypedSession {
   }
 
   /** Enters the password at the hidden prompts, and confirms. */
-  async change(type: string, name: string, password: string, pattern: RegExp = PROMPT): Promise<string> {
+  async change(
+    type: string,
+    name: string,
+    password: string,
+    pattern: RegExp = PROMPT,
+  ): Promise<string> {
     await this.run(`changePswd ${type} ${name} -hpswd`, /Enter new password: $/)
     await this.run(password, /Re-enter new password: $/)
     await this.run(password, /Do you want to continue\(y\/n\)\?$/)

@@ -5,16 +5,32 @@ import type { Command, Program } from '../program.js'
 import { checkAllSucceeded, failureFor, refusalsIn } from '../replies.js'
 import { ASSUMED, TEXTS } from '../texts.js'
 import { askMfaSignatures, readFile, submitApproval } from '../token-files.js'
-import { APPROVAL, CLUSTER_ID, optional, PASSWORD, ROLE, TOKEN, USERNAME, userOf, userResponse } from './options.js'
+import {
+  APPROVAL,
+  CLUSTER_ID,
+  optional,
+  PASSWORD,
+  ROLE,
+  TOKEN,
+  USERNAME,
+  userOf,
+  userResponse,
+} from './options.js'
 
-const readNewPassword = async ({ prompts }: Program, optionValue: string | undefined): Promise<string> => {
+const readNewPassword = async (
+  { prompts }: Program,
+  optionValue: string | undefined,
+): Promise<string> => {
   const password = optionValue ?? (await prompts.newPassword())
   if (password.length < 8 || password.length > 32) throw new CommandFailed(ASSUMED.passwordLength)
   if (password.includes(':')) throw new CommandFailed(ASSUMED.passwordColon)
   return password
 }
 
-/** @param alreadyDone counts as success if any HSM succeeded, so that repeating a command completes a partial one */
+/**
+ * @param alreadyDone counts as success if any HSM succeeded, so that repeating a command completes
+ *   a partial one
+ */
 const checkChanged = (
   { settings }: Program,
   command: string,
@@ -50,7 +66,12 @@ export const changePassword: Command = {
     const password = await readNewPassword(program, values['password'])
     const { name, role } = userOf(values)
     await submitApproval(program, cluster, values['approval'])
-    const replies = await cluster.sendForRole(role, (type) => ({ op: 'change', type, name, password }))
+    const replies = await cluster.sendForRole(role, (type) => ({
+      op: 'change',
+      type,
+      name,
+      password,
+    }))
     checkChanged(program, 'User change password', replies)
     return userResponse(values)
   },
@@ -77,7 +98,11 @@ export const changeMfa: Command = {
     const publicKey = readFile(program, await program.prompts.path(TEXTS.publicKeyFile), String)
     await submitApproval(program, cluster, values['approval'])
     const replies = await cluster.sendForRole(role, (type, index) => {
-      const mfa = { publicKey, signature: signatures[index] ?? '', isQuorumKey: 'change-quorum' in values }
+      const mfa = {
+        publicKey,
+        signature: signatures[index] ?? '',
+        isQuorumKey: 'change-quorum' in values,
+      }
       return { op: 'change', type, name, password, mfa }
     })
     checkChanged(program, 'User change password', replies)

@@ -33,8 +33,14 @@ const attributesOf = (values: Values, prefix = ''): Attributes => {
   return { label: values[`${prefix}label`], ...Object.fromEntries(entries) }
 }
 
-/** The program generates the keys itself, and gives them to every HSM. @returns their descriptions */
-const create = async (program: Program, values: Values, generate: (key: Omit<NewKey, 'attributes'>) => TokenKey[]) => {
+/**
+ * The program generates the keys itself, and gives them to every HSM. @returns their descriptions
+ */
+const create = async (
+  program: Program,
+  values: Values,
+  generate: (key: Omit<NewKey, 'attributes'>) => TokenKey[],
+) => {
   const cluster = await program.connectLoggedIn(values['cluster-id'])
   const sharedWith = listOf(values['share-crypto-users']).map((name) => name.toLowerCase())
   const keys = generate({ seed: randomUUID(), owner: cluster.user?.username ?? null, sharedWith })
@@ -46,15 +52,27 @@ const create = async (program: Program, values: Values, generate: (key: Omit<New
 export const generateAes: Command = {
   name: 'key generate-symmetric aes',
   about: 'Generate an AES key',
-  options: [CLUSTER_ID, ...keyOptions(), required('key-length-bytes', 'Length of the key', ['16', '24', '32']), SHARE],
+  options: [
+    CLUSTER_ID,
+    ...keyOptions(),
+    required('key-length-bytes', 'Length of the key', ['16', '24', '32']),
+    SHARE,
+  ],
   run: async (program, values) => {
-    const attributes = { ...attributesOf(values), 'key-length-bytes': Number(values['key-length-bytes']) }
+    const attributes = {
+      ...attributesOf(values),
+      'key-length-bytes': Number(values['key-length-bytes']),
+    }
     const [key] = await create(program, values, (key) => [aesKey({ ...key, attributes })])
     return { key }
   },
 }
 
-const generatingPair = (type: string, options: Option[], generate: (values: Values) => KeyObject): Command => ({
+const generatingPair = (
+  type: string,
+  options: Option[],
+  generate: (values: Values) => KeyObject,
+): Command => ({
   name: `key generate-asymmetric-pair ${type}`,
   about: `Generate an ${type.toUpperCase()} key pair`,
   options: [CLUSTER_ID, ...keyOptions('public-'), ...keyOptions('private-'), ...options, SHARE],
@@ -70,8 +88,10 @@ const generatingPair = (type: string, options: Option[], generate: (values: Valu
   },
 })
 
-export const generateEcPair = generatingPair('ec', [required('curve', 'Elliptic curve', CURVES)], ({ curve = '' }) =>
-  generateEc(curve),
+export const generateEcPair = generatingPair(
+  'ec',
+  [required('curve', 'Elliptic curve', CURVES)],
+  ({ curve = '' }) => generateEc(curve),
 )
 
 export const generateRsaPair = generatingPair(
@@ -80,5 +100,6 @@ export const generateRsaPair = generatingPair(
     required('modulus-size-bits', 'Length of the modulus', ['2048', '3072', '4096']),
     required('public-exponent', 'Public exponent', ['65537']),
   ],
-  (values) => generateKeyPairSync('rsa', { modulusLength: Number(values['modulus-size-bits']) }).privateKey,
+  (values) =>
+    generateKeyPairSync('rsa', { modulusLength: Number(values['modulus-size-bits']) }).privateKey,
 )

@@ -50,7 +50,11 @@ const COMMANDS: readonly Command[] = [
 ]
 
 /** Selects interactive mode. Its `run` is never called. */
-export const INTERACTIVE = { ...notSimulated('interactive'), about: 'Start in interactive mode', options: [CLUSTER_ID] }
+export const INTERACTIVE = {
+  ...notSimulated('interactive'),
+  about: 'Start in interactive mode',
+  options: [CLUSTER_ID],
+}
 
 export const SHELL_COMMANDS: readonly Command[] = [INTERACTIVE, ...COMMANDS]
 export const INTERACTIVE_COMMANDS: readonly Command[] = [...COMMANDS, quit]

@@ -6,7 +6,14 @@ import type { ClusterConnection } from '../cluster-connection.js'
 import { listOf, type Option } from '../command-line.js'
 import { CommandFailed, fatal } from '../errors.js'
 import type { Command } from '../program.js'
-import { checkAllSucceeded, checkNotBusy, commonRefusal, failureFor, LOST, successesIn } from '../replies.js'
+import {
+  checkAllSucceeded,
+  checkNotBusy,
+  commonRefusal,
+  failureFor,
+  LOST,
+  successesIn,
+} from '../replies.js'
 import { ASSUMED, TEXTS } from '../texts.js'
 import { CLUSTER_ID, list, optional, ROLE, required, USERNAME, userOf } from './options.js'
 
@@ -31,8 +38,13 @@ const read = async <T>(cluster: ClusterConnection, request: KeyRequest): Promise
 }
 
 /** @returns the references of the keys that any HSM shows */
-const findKeys = async (cluster: ClusterConnection, filter: readonly string[]): Promise<string[]> => {
-  const invalid = filter.find((condition) => !/^key-reference=0x[\da-fA-F]+$|^attr\.[\w-]+=/.test(condition))
+const findKeys = async (
+  cluster: ClusterConnection,
+  filter: readonly string[],
+): Promise<string[]> => {
+  const invalid = filter.find(
+    (condition) => !/^key-reference=0x[\da-fA-F]+$|^attr\.[\w-]+=/.test(condition),
+  )
   if (invalid !== undefined) throw new CommandFailed(ASSUMED.invalidFilter(invalid))
   const lists = await read<{ references: readonly string[] }>(cluster, { op: 'list-keys', filter })
   return [...new Set(lists.flatMap(({ references }) => references))]
@@ -45,8 +57,14 @@ const findOne = async (cluster: ClusterConnection, filter: string | undefined): 
   return reference
 }
 
-const readKeys = async (cluster: ClusterConnection, references: readonly string[]): Promise<FoundKey[]> => {
-  const lists = await read<{ keys: readonly ListedKey[] }>(cluster, { op: 'describe-keys', references })
+const readKeys = async (
+  cluster: ClusterConnection,
+  references: readonly string[],
+): Promise<FoundKey[]> => {
+  const lists = await read<{ keys: readonly ListedKey[] }>(cluster, {
+    op: 'describe-keys',
+    references,
+  })
   const found = new Map<string, FoundKey>()
   for (const key of lists.flatMap(({ keys }) => keys)) {
     const merged = found.get(key.reference) ?? { ...key, copies: [], hsms: lists.length }
@@ -89,7 +107,10 @@ export const listKeys: Command = {
     { name: 'verbose', about: 'Show the users and all attributes of each key' },
   ],
   run: async (program, values) => {
-    const [start, size] = [countOf(values['starting-token'] ?? '0'), countOf(values['max-items'] ?? '10')]
+    const [start, size] = [
+      countOf(values['starting-token'] ?? '0'),
+      countOf(values['max-items'] ?? '10'),
+    ]
     const cluster = await program.connectLoggedIn(values['cluster-id'])
     const keys = await findKeys(cluster, listOf(values['filter']))
     const page = await readKeys(cluster, keys.slice(start, start + size))
@@ -114,14 +135,22 @@ const sharing = (op: 'share' | 'unshare', about: string, message: string): Comma
     const cluster = await program.connectLoggedIn(values['cluster-id'])
     const { name, role } = userOf(values)
     if (role !== 'crypto-user') throw new CommandFailed(TEXTS.noSuchUser)
-    const replies = await cluster.send({ op, name, reference: await findOne(cluster, values['filter']) })
+    const replies = await cluster.send({
+      op,
+      name,
+      reference: await findOne(cluster, values['filter']),
+    })
     checkAllSucceeded(replies, (...counts) => ASSUMED.changeFailed(`Key ${op}`, ...counts))
     return { message }
   },
 })
 
 export const shareKey = sharing('share', 'Let another crypto user use a key', TEXTS.keyShared)
-export const unshareKey = sharing('unshare', 'Stop sharing a key with a crypto user', TEXTS.keyUnshared)
+export const unshareKey = sharing(
+  'unshare',
+  'Stop sharing a key with a crypto user',
+  TEXTS.keyUnshared,
+)
 
 export const deleteKey: Command = {
   name: 'key delete',
@@ -129,7 +158,10 @@ export const deleteKey: Command = {
   options: [CLUSTER_ID, ONE_KEY],
   run: async (program, values) => {
     const cluster = await program.connectLoggedIn(values['cluster-id'])
-    const replies = await cluster.send({ op: 'delete-key', reference: await findOne(cluster, values['filter']) })
+    const replies = await cluster.send({
+      op: 'delete-key',
+      reference: await findOne(cluster, values['filter']),
+    })
     checkAllSucceeded(replies, (...counts) => ASSUMED.changeFailed('Key delete', ...counts))
     return { message: TEXTS.keyDeleted }
   },
@@ -149,7 +181,13 @@ const signing = (mechanism: string, keyType: string): Command => ({
   options: [
     CLUSTER_ID,
     { ...list('key-filter', FILTER.about), required: true },
-    required('hash-function', 'Applied to the data', ['sha1', 'sha224', 'sha256', 'sha384', 'sha512']),
+    required('hash-function', 'Applied to the data', [
+      'sha1',
+      'sha224',
+      'sha256',
+      'sha384',
+      'sha512',
+    ]),
     optional('data', 'What to sign, in base64'),
     optional('data-path', 'A file to sign'),
   ],

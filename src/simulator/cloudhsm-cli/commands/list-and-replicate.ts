@@ -43,9 +43,11 @@ export const replicateUser: Command = {
     if (sourceId === destinationId) throw new CommandFailed(ASSUMED.sameCluster)
     const source = await program.connectLoggedIn(sourceId)
     const destination = await program.connectLoggedIn(destinationId, 'destination')
-    if ([source, destination].some(({ user }) => user?.role !== 'admin')) throw new CommandFailed(ASSUMED.adminNeeded)
+    if ([source, destination].some(({ user }) => user?.role !== 'admin'))
+      throw new CommandFailed(ASSUMED.adminNeeded)
     const name = userOf(values).name.toLowerCase()
-    const findUser = (lists: UserLists) => mergeUsers(lists, program.settings).find(({ username }) => username === name)
+    const findUser = (lists: UserLists) =>
+      mergeUsers(lists, program.settings).find(({ username }) => username === name)
 
     const lists = await usersByHsm(source)
     const user = findUser(lists)
@@ -63,7 +65,8 @@ export const replicateUser: Command = {
     })
     // The program gives only these two reasons. For all others, it counts the failed connections.
     const status = commonRefusal(replies)
-    if (status?.code === STATUS.quorumRequired.code || status?.code === STATUS.busy.code) throw failureFor(status)
+    if (status?.code === STATUS.quorumRequired.code || status?.code === STATUS.busy.code)
+      throw failureFor(status)
     const failures = refusalsIn(replies).length
     if (failures > 0) throw new CommandFailed(TEXTS.replicateFailed(failures, replies.length))
     return { user: findUser(await usersByHsm(destination)), message: TEXTS.userReplicated }
@@ -99,10 +102,22 @@ const mergeUsers = (lists: UserLists, settings: Settings) => {
   }))
 }
 
-const isInconsistent = ({ locked, mfa, quorum = [], role, ...user }: ReturnType<typeof mergeUsers>[number]): boolean =>
-  [role, locked, user['cluster-coverage'], ...[...mfa, ...quorum].map(({ status }) => status)].includes('inconsistent')
+const isInconsistent = ({
+  locked,
+  mfa,
+  quorum = [],
+  role,
+  ...user
+}: ReturnType<typeof mergeUsers>[number]): boolean =>
+  [
+    role,
+    locked,
+    user['cluster-coverage'],
+    ...[...mfa, ...quorum].map(({ status }) => status),
+  ].includes('inconsistent')
 
-const commonValue = (values: readonly string[]) => (new Set(values).size === 1 ? values[0] : 'inconsistent')
+const commonValue = (values: readonly string[]) =>
+  new Set(values).size === 1 ? values[0] : 'inconsistent'
 
 const toStrategies = (enabled: readonly boolean[]) =>
   enabled.includes(true)

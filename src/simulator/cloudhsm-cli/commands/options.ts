@@ -10,7 +10,10 @@ export const required = (name: string, about: string, choices?: readonly string[
   return { ...optional(name, about), required: true, ...(choices && { choices }) }
 }
 
-export const list = (name: string, about: string): Option => ({ ...optional(name, about), isList: true })
+export const list = (name: string, about: string): Option => ({
+  ...optional(name, about),
+  isList: true,
+})
 
 export const CLUSTER_ID = optional(
   'cluster-id',
@@ -18,7 +21,10 @@ export const CLUSTER_ID = optional(
 )
 export const USERNAME = required('username', 'Name of the user')
 export const ROLE = required('role', 'Role of the user', Object.keys(ROLE_TYPES))
-export const PASSWORD = optional('password', 'Optional: plain text password; asked for where absent')
+export const PASSWORD = optional(
+  'password',
+  'Optional: plain text password; asked for where absent',
+)
 export const APPROVAL = optional('approval', 'File with a signed quorum token')
 export const TOKEN = required('token', 'Filepath where the unsigned token file will be written')
 
@@ -26,4 +32,7 @@ export const TOKEN = required('token', 'Filepath where the unsigned token file w
 export const userOf = ({ username = '', role }: Values) => ({ name: username, role: role as Role })
 
 /** The response of a command about one user. */
-export const userResponse = ({ username = '', role }: Values) => ({ username: username.toLowerCase(), role })
+export const userResponse = ({ username = '', role }: Values) => ({
+  username: username.toLowerCase(),
+  role,
+})

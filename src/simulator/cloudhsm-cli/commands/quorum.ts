@@ -17,7 +17,10 @@ export const listQuorumValues: Command = {
   options: [CLUSTER_ID],
   run: async (program, values) => {
     const cluster = await program.connectToRead(values['cluster-id'])
-    const replies = await cluster.send<{ value: number }>({ op: 'quorum', service: SERVICE.userManagement })
+    const replies = await cluster.send<{ value: number }>({
+      op: 'quorum',
+      service: SERVICE.userManagement,
+    })
     checkNotBusy(replies)
     checkAllSucceeded(replies, () => TEXTS.disconnected)
     return { user: successesIn(replies)[0]?.value || 1, quorum: 1 }
@@ -27,7 +30,11 @@ export const listQuorumValues: Command = {
 export const generateToken: Command = {
   name: 'quorum token-sign generate',
   about: 'Generate a token',
-  options: [CLUSTER_ID, required('service', 'Service the token will be used for', Object.keys(SERVICES)), TOKEN],
+  options: [
+    CLUSTER_ID,
+    required('service', 'Service the token will be used for', Object.keys(SERVICES)),
+    TOKEN,
+  ],
   run: async (program, { 'cluster-id': clusterId, service, token: path = '' }) => {
     const cluster = await program.connectLoggedIn(clusterId)
     const { number, name } = SERVICES[service as keyof typeof SERVICES]
@@ -53,14 +60,17 @@ export const listTokens: Command = {
     const lists = successesIn(replies).map(({ tokens }) => tokens)
     const distinct = new Map(lists.flat().map((token) => [`${token.service} ${token.user}`, token]))
     const tokens = [...distinct.values()].map(({ user, service }) => {
-      const copies = lists.flat().filter((token) => token.user === user && token.service === service)
+      const copies = lists
+        .flat()
+        .filter((token) => token.user === user && token.service === service)
       const lowest = (field: (token: ListedToken) => number) => {
         const value = Math.min(...copies.map(field))
         return program.settings.cliTokenNumbers === 'plain' ? value : { value }
       }
       return {
         username: user.toLowerCase(),
-        service: Object.entries(SERVICES).find(([, { number }]) => number === service)?.[0] ?? 'unknown',
+        service:
+          Object.entries(SERVICES).find(([, { number }]) => number === service)?.[0] ?? 'unknown',
         'approvals-required': lowest((token) => token.required),
         'number-of-approvals': lowest((token) => token.approvers.length),
         'token-timeout-seconds': lowest((token) => token.secondsLeft),

@@ -14,7 +14,8 @@ export const login: Command = {
     const cluster = await program.connect(values['cluster-id'])
     const { name, role } = userOf(values)
     const { password = await program.prompts.password(), token } = values
-    const signatures = token === undefined ? undefined : await askMfaSignatures(program, cluster, token)
+    const signatures =
+      token === undefined ? undefined : await askMfaSignatures(program, cluster, token)
     await cluster.logIn({ role, username: name, password, signatures })
     return userResponse(values)
   },
@@ -61,7 +62,9 @@ export const hsmInfo: Command = {
   },
 }
 
-/** The fields, the model of hsm1.medium and the FIPS states are AWS's. The other values are made up. */
+/**
+ * The fields, the model of hsm1.medium and the FIPS states are AWS's. The other values are made up.
+ */
 const describeHsm = ({ hsmId, hsmType, mode }: Hello): object => {
   const isHsm2 = hsmType === 'hsm2m.medium'
   return {

@@ -8,7 +8,8 @@ const ABORT_MENU = [TEXTS.retryIgnoreAbort, 'RIA'] as const
 const ROLLBACK_MENU = [TEXTS.retryRollBackIgnore, 'RBI'] as const
 
 /**
- * Changes one server after the other. In global mode, a failure opens a menu: R retries, and I skips the server.
+ * Changes one server after the other. In global mode, a failure opens a menu: R retries, and I
+ * skips the server.
  * @param change returns whether it succeeded
  * @returns the letter that stopped the command, if any
  */
@@ -43,7 +44,9 @@ export const changePassword: Command = {
       const mfa = signed && { publicKey: signed.publicKey, signature, isQuorumKey: false }
       const reply = await server.send({ op: 'change', type, name, password, mfa })
       if (!reply.ok) {
-        program.printError(`changePswd failed: ${reply.status.text}\nChanging password on node ${server.name} failed\n`)
+        program.printError(
+          `changePswd failed: ${reply.status.text}\nChanging password on node ${server.name} failed\n`,
+        )
       } else if (program.settings.successLines) program.printSuccess('changePswd', server)
       return reply.ok
     })
@@ -57,22 +60,28 @@ export const createUser: Command = {
   run: async (program, args) => {
     const [type = '', name = '', argument = ''] = args
     const { successLines, createUserWording } = program.settings
-    if (args.includes('-2fa')) return program.printError(ASSUMED.notSimulated('createUser with -2fa'))
+    if (args.includes('-2fa'))
+      return program.printError(ASSUMED.notSimulated('createUser with -2fa'))
     const password = await readNewPassword(program, argument)
     if (password === null || !(await confirm(program))) return
     program.print(`Creating User ${name}(${type}) on ${program.targets.length} nodes\n`)
     await changeEachServer(program, ABORT_MENU, async (server) => {
       const reply = await server.send({ op: 'create', type, name, password })
       const sentence = `creating user on server ${server.name}`
-      if (!reply.ok) program.printError(`createUser failed: ${reply.status.text}\n${sentence} failed\n`)
-      else if (successLines && createUserWording === 'command') program.printSuccess('createUser', server)
+      if (!reply.ok)
+        program.printError(`createUser failed: ${reply.status.text}\n${sentence} failed\n`)
+      else if (successLines && createUserWording === 'command')
+        program.printSuccess('createUser', server)
       else if (successLines) program.print(`${sentence} success\n`)
       return reply.ok
     })
   },
 }
 
-/** Doesn't ask for confirmation. After a failure, B restores the user on the servers that have deleted it. */
+/**
+ * Doesn't ask for confirmation. After a failure, B restores the user on the servers that have
+ * deleted it.
+ */
 export const deleteUser: Command = {
   name: 'deleteUser',
   syntax: '<user-type> <user-name>',
@@ -106,17 +115,27 @@ export const syncUser: Command = {
     const destination = program.findServer(destinationId)
     if (!source || !destination) return program.printError(ASSUMED.unknownServer(destinationId))
     if (!/^\d+$/.test(userId)) return program.printError(ASSUMED.invalidUserId)
-    const extracted = await source.send<{ object: string }>({ op: 'extract', userId: Number(userId) })
+    const extracted = await source.send<{ object: string }>({
+      op: 'extract',
+      userId: Number(userId),
+    })
     program.print(`ExtractMaskedObject: ${formatCode(extracted)} !\n`)
     if (!extracted.ok) return program.printError(ASSUMED.syncFailed)
-    const adminsDiffer = source.loggedInUser?.toLowerCase() !== destination.loggedInUser?.toLowerCase()
+    const adminsDiffer =
+      source.loggedInUser?.toLowerCase() !== destination.loggedInUser?.toLowerCase()
     const inserted =
       adminsDiffer && settings.syncUserOfficers === 'same'
         ? refused(STATUS.otherAdmin)
         : await destination.send({ op: 'insert', object: extracted.object })
     program.print(`InsertMaskedObject: ${formatCode(inserted)} !\n`)
-    if (inserted.ok) program.print(settings.syncUserWording === 'aws' ? 'syncUser success\n' : 'User sync Success\n')
-    else program.printError(`${settings.syncRefusalLine ? `${inserted.status.text}\n` : ''}${ASSUMED.syncFailed}`)
+    if (inserted.ok)
+      program.print(
+        settings.syncUserWording === 'aws' ? 'syncUser success\n' : 'User sync Success\n',
+      )
+    else
+      program.printError(
+        `${settings.syncRefusalLine ? `${inserted.status.text}\n` : ''}${ASSUMED.syncFailed}`,
+      )
   },
 }
 

@@ -27,7 +27,9 @@ export const listUsers: Command = {
       const reply = await server.send<{ users: readonly ListedUser[] }>({ op: 'list' })
       if (reply.ok) {
         const table = `${USERS_HEADER}\n${reply.users.map(formatUser).join('\n')}`
-        program.print(`Users on server ${server.name}:\nNumber of users found:${reply.users.length}\n\n${table}\n`)
+        program.print(
+          `Users on server ${server.name}:\nNumber of users found:${reply.users.length}\n\n${table}\n`,
+        )
       } else program.printFailure('listUsers', server, reply)
       program.print('\n')
     }
@@ -46,9 +48,12 @@ export const info: Command = {
     if (!server) return program.printError(ASSUMED.unknownServer(id))
     const { hostname, label, port } = server.config
     const state = server.connection?.isOpen ? 'Connected' : 'Disconnected'
-    const login = server.loggedInUser === null ? ASSUMED.notLoggedIn : `Logged in as '${server.loggedInUser}'`
+    const login =
+      server.loggedInUser === null ? ASSUMED.notLoggedIn : `Logged in as '${server.loggedInUser}'`
     program.print('Id\tName\t\t\tHostname\t\tPort\tState\t\tPartition\t\tLoginState\n')
-    program.print(`${id}\t${label}\t\t${hostname}\t\t${port}\t${state}\t${server.hsmId} \t${login}\n`)
+    program.print(
+      `${id}\t${label}\t\t${hostname}\t\t${port}\t${state}\t${server.hsmId} \t${login}\n`,
+    )
   },
 }
 

@@ -5,7 +5,11 @@ import type { Server } from '../servers.js'
 import { ASSUMED } from '../texts.js'
 
 /** The name of service 2 is assumed. */
-const SERVICE_NAMES: Readonly<Record<string, string>> = { 2: 'CLONING', 3: 'USER_MGMT', 4: 'MISC_CO' }
+const SERVICE_NAMES: Readonly<Record<string, string>> = {
+  2: 'CLONING',
+  3: 'USER_MGMT',
+  4: 'MISC_CO',
+}
 const APPROVER_TYPES: Readonly<Record<string, string>> = { 1: 'CU', 2: 'CO' }
 
 /** Shows the number of required approvals. */
@@ -18,7 +22,10 @@ export const getMValue: Command = {
     if (name === undefined) return program.printError(ASSUMED.usage(syntaxOf(getMValue)))
     for (const server of program.targets) {
       const reply = await server.send<{ value: number }>({ op: 'quorum', service: Number(service) })
-      if (reply.ok) program.print(`MValue of service ${service}[${name}] on server ${server.id} : [${reply.value}]\n`)
+      if (reply.ok)
+        program.print(
+          `MValue of service ${service}[${name}] on server ${server.id} : [${reply.value}]\n`,
+        )
       else program.printFailure('getMValue', server, reply, false)
     }
   },
@@ -27,7 +34,9 @@ export const getMValue: Command = {
 const formatToken = (server: Server, user: string, service: number): string =>
   `Token:\nId:1\nService:${service}\nNode:${server.id}\nKey Handle:0\nUser:${user}\n`
 
-/** The token belongs to the logged-in admin. The file gets the records of all servers, concatenated. */
+/**
+ * The token belongs to the logged-in admin. The file gets the records of all servers, concatenated.
+ */
 export const getToken: Command = {
   name: 'getToken',
   syntax: '<service> <user> <token file>',
@@ -56,7 +65,8 @@ export const approveToken: Command = {
     } catch (error) {
       return program.printError(ASSUMED.unreadable(path, (error as Error).message))
     }
-    for (const server of program.targets) program.printResult('approveToken', server, await server.send(request))
+    for (const server of program.targets)
+      program.printResult('approveToken', server, await server.send(request))
   },
 }
 
@@ -72,16 +82,26 @@ const readApprovalFile = (host: Host, path: string): HsmRequest => {
       return key?.toLowerCase() === name ? [value.trim()] : []
     })
   const readBase64 = (file = ''): string => readHostFile(host, file).toString('base64')
-  const [types, names, files] = [valuesOf('approver type'), valuesOf('approver name'), valuesOf('approval file')]
+  const [types, names, files] = [
+    valuesOf('approver type'),
+    valuesOf('approver name'),
+    valuesOf('approval file'),
+  ]
   const count = Number(valuesOf('number of approvals')[0])
   if ([types, names, files].some(({ length }) => length !== count)) {
     throw new Error('the number of approvals is another one')
   }
   return {
     op: 'approve',
-    data: readBase64(valuesOf('multi token file path').find(Boolean) ?? valuesOf('token file path')[0]),
+    data: readBase64(
+      valuesOf('multi token file path').find(Boolean) ?? valuesOf('token file path')[0],
+    ),
     approvals: names.map((name, index) => {
-      return { type: APPROVER_TYPES[types[index] ?? ''] ?? '', name, signature: readBase64(files[index]) }
+      return {
+        type: APPROVER_TYPES[types[index] ?? ''] ?? '',
+        name,
+        signature: readBase64(files[index]),
+      }
     }),
   }
 }
@@ -96,9 +116,12 @@ export const listTokens: Command = {
       if (!reply.ok) program.printFailure('listTokens', server, reply)
       for (const [index, { user, service, secondsLeft, required, approvers }] of tokens.entries()) {
         program.print(`-------- Token - ${index} ----------\n${formatToken(server, user, service)}`)
-        program.print(`Token Validity: ${secondsLeft} sec\nRequired num of approvers : ${required}\n`)
+        program.print(
+          `Token Validity: ${secondsLeft} sec\nRequired num of approvers : ${required}\n`,
+        )
         program.print(`Current num of approvals : ${approvers.length}\n`)
-        for (const [position, name] of approvers.entries()) program.print(`Approver-${position}: ${name}\n`)
+        for (const [position, name] of approvers.entries())
+          program.print(`Approver-${position}: ${name}\n`)
       }
       program.print(`Num of tokens = ${tokens.length}\n`)
     }
@@ -114,7 +137,11 @@ export const deleteToken: Command = {
   run: async (program, [, , flag]) => {
     if (flag !== '4') return program.printError(ASSUMED.notSimulated(`delToken with flag ${flag}`))
     for (const server of program.targets) {
-      program.printResult('delToken', server, await server.send({ op: 'delete-tokens', scope: 'user' }))
+      program.printResult(
+        'delToken',
+        server,
+        await server.send({ op: 'delete-tokens', scope: 'user' }),
+      )
     }
   },
 }

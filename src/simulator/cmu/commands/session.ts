@@ -9,7 +9,10 @@ export const login: Command = {
   argumentCount: [3, 5],
   run: async (program, args) => {
     const [type = '', name = '', argument = ''] = args
-    const password = argument === HIDDEN_PASSWORD ? await program.terminal.askHidden(TEXTS.enterPassword) : argument
+    const password =
+      argument === HIDDEN_PASSWORD
+        ? await program.terminal.askHidden(TEXTS.enterPassword)
+        : argument
     if (password === null) return
     const mfa = await askMfa(program, args)
     if (mfa === null) return
@@ -28,7 +31,12 @@ export const logout: Command = {
     program.print('\n')
     for (const server of program.targets) {
       server.loggedInUser = null
-      program.printResult('logoutHSM', server, await server.send({ op: 'logout' }), !program.selected)
+      program.printResult(
+        'logoutHSM',
+        server,
+        await server.send({ op: 'logout' }),
+        !program.selected,
+      )
     }
   },
 }
@@ -39,7 +47,8 @@ export const enableE2e: Command = {
   run: async (program) => {
     for (const server of program.targets) {
       const reply = await server.send<{ limited: boolean }>({ op: 'e2e' })
-      server.isLimited = !reply.ok || reply.limited || server.isOwnerCertificateMissing(program.settings)
+      server.isLimited =
+        !reply.ok || reply.limited || server.isOwnerCertificateMissing(program.settings)
       if (server.isLimited) program.printError(ASSUMED.failedOnServer('Enabling E2E', server.name))
       else program.print(TEXTS.e2eEnabled(server.name))
     }
