@@ -57,15 +57,16 @@ export const flagsOf = <C extends CommandName>(command: C) => {
 }
 
 const toFlag = (option: Option) => {
-  const { help, value, choices, range, multiple, per, char, env, exclusive } = option
-  const common = { description: help, char, env, exclusive }
+  const { help, group, value, choices, range, multiple, per, char, env, exclusive } = option
+  const helpGroup = group === 'main' ? undefined : group
+  const common = { summary: help, helpGroup, char, env, exclusive }
   if (value === undefined && choices === undefined) return { ...Flags.boolean(), ...common }
   return {
     ...(range === undefined ? Flags.string() : Flags.integer({ min: range[0], max: range[1] })),
     ...common,
     default: option.default,
     options: choices,
-    helpValue: per === undefined || value?.startsWith(per) ? value : `[${per}=]${value}`,
+    helpValue: multiple && per && !value?.startsWith(per) ? `[${per}=]${value}` : value,
     // Otherwise a repeatable flag would take the FAMILY after it for another value.
     ...(multiple && { multiple, multipleNonGreedy: true }),
   }
