@@ -1,3 +1,4 @@
+import { allSettled } from '../common/all-settled.js'
 import type { UserKey } from '../common/hsm-user.js'
 import { type Problem, ProblemError, stopAt } from '../common/problems/problem.js'
 import type { Secret } from '../common/secret.js'
@@ -11,13 +12,7 @@ import {
   type Step,
   type TargetStep,
 } from './engine/next-steps.js'
-import {
-  allSettled,
-  type OwningRun,
-  problemsOf,
-  type Run,
-  stopIfInterrupted,
-} from './engine/run.js'
+import { type OwningRun, problemsOf, type Run, stopIfInterrupted } from './engine/run.js'
 import type { TargetState, UserProgress } from './engine/target-states.js'
 import type { WhichPassword } from './journal/events.js'
 import { keepUnverified } from './passwords/keep-passwords.js'

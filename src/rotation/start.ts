@@ -1,4 +1,5 @@
 import type { ClusterRef, KnownCluster } from '../clusters/cluster.js'
+import { allSettled } from '../common/all-settled.js'
 import type { UserKey } from '../common/hsm-user.js'
 import type { RotationId } from '../common/ids.js'
 import { ProblemError, stopAt } from '../common/problems/problem.js'
@@ -7,7 +8,6 @@ import { requireDue, requireNothingBehind, type Schedule } from './due.js'
 import { guardStore, Ownership } from './engine/ownership.js'
 import type { RotationPorts, RunOptions } from './engine/ports.js'
 import {
-  allSettled,
   newOwner,
   type PlanPorts,
   type ReadingRun,
@@ -18,7 +18,6 @@ import {
 } from './engine/run.js'
 import type { TargetState } from './engine/target-states.js'
 import { type RotationState, stateOf } from './history/state.js'
-import { rollbackVerdict } from './history/summary.js'
 import { runToEnd } from './loop.js'
 import {
   type Given,
@@ -26,8 +25,8 @@ import {
   readAsTested,
   readPasswords,
   storeTypedPasswords,
-  type UserPasswords,
 } from './passwords/passwords.js'
+import type { UserPasswords } from './passwords/user-passwords.js'
 import { discardPending } from './preflight/discard-pending.js'
 import {
   checkAdminAndSigners,
@@ -39,6 +38,7 @@ import {
 import { requireRoom } from './preflight/room.js'
 import { otherUser } from './record/alternate.js'
 import { NO_PROGRESS, type PendingRecord } from './record/pending-record.js'
+import { rollbackVerdict } from './record/rollback-verdict.js'
 import { clustersLeftOut } from './record/scope.js'
 import type { Rollout } from './record/targets.js'
 import { usersWithMfa } from './steps/eligibility.js'

@@ -4,7 +4,8 @@ import { formatUsers } from '../../common/hsm-user.js'
 import { counted, cutShort, formatDuration, formatList } from '../../common/text.js'
 import { columns, paint } from '../../host/terminal/style.js'
 import { formatWhere, type Where } from '../../hsm/target.js'
-import type { Plan, RollbackVerdict } from '../../rotation/record/plan.js'
+import type { Plan } from '../../rotation/record/plan.js'
+import type { RollbackVerdict } from '../../rotation/record/rollback-verdict.js'
 
 interface PlanContext {
   readonly locations: AwsLocations

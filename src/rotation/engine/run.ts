@@ -10,6 +10,7 @@ import type { HeldLock } from '../../locks/cluster-lock.js'
 import { LoginGate } from '../../locks/failed-logins/login-gate.js'
 import type { Labels, Version } from '../../store/store.js'
 import type { RotationState } from '../history/state.js'
+import { clusterIdsOf } from '../record/pending-record.js'
 import type { Knowledge } from './next-steps.js'
 import type { Ownership } from './ownership.js'
 import type { RotationPorts, RunOptions } from './ports.js'
@@ -112,12 +113,6 @@ export const withRun = async (
   }
 }
 
-export const clusterIdsOf = ({
-  clusters,
-}: {
-  readonly clusters: readonly { readonly clusterId: ClusterId }[]
-}) => clusters.map(({ clusterId }) => clusterId)
-
 /** @throws the error itself if it's a bug */
 export const problemsOf = (error: unknown): readonly Problem[] => {
   if (error instanceof ProblemError) return [error.problem, ...error.others]
@@ -133,14 +128,6 @@ export const problemsOf = (error: unknown): readonly Problem[] => {
 /** @throws {ProblemError} `INTERRUPTED` */
 export const stopIfInterrupted = ({ ports }: ReadingRun): void => {
   if (ports.signal.aborted) throw new ProblemError({ code: 'INTERRUPTED' })
-}
-
-/**
- * Like `Promise.all`, but waits for all before it throws, so that nothing is still running then.
- */
-export const allSettled = async (work: readonly Promise<unknown>[]): Promise<void> => {
-  for (const result of await Promise.allSettled(work))
-    if (result.status === 'rejected') throw result.reason
 }
 
 /** A run that owns the pending record, and so may change HSMs and move labels. */

@@ -7,7 +7,8 @@ import type { RotationStep } from '../journal/events.js'
 import { changingUsers, switchesUser } from '../record/alternate.js'
 import { type Behind, behindProblem } from '../record/behind.js'
 import type { Alternation, PendingRecord, Skipped } from '../record/pending-record.js'
-import type { RollbackVerdict } from '../record/plan.js'
+import type { RollbackVerdict } from '../record/rollback-verdict.js'
+import { rollbackVerdict } from '../record/rollback-verdict.js'
 import { hsmUserOf, type PasswordState, type RotationState } from './state.js'
 
 type Outcome = 'planned' | 'refused' | 'running' | 'paused' | 'completed' | 'rolled-back'
@@ -82,16 +83,6 @@ export const endingOf = (
   { direction }: PendingRecord,
   promoted: boolean,
 ): 'completed' | 'rolled-back' => (direction === 'back' && !promoted ? 'rolled-back' : 'completed')
-
-/** Whether a rollback is possible. The plan, `status` and `rollback` itself all use it. */
-export const rollbackVerdict = (record: PendingRecord, promoted: boolean): RollbackVerdict => {
-  if (switchesUser(record)) return { possible: true, reason: 'alternate' }
-  if (promoted || (record.finishing && record.direction === 'forward'))
-    return { possible: false, reason: 'too-late' }
-  if (record.knowsOld) return { possible: true, reason: 'old-password-known' }
-  if (record.written.length === 0) return { possible: true, reason: 'nothing-written' }
-  return { possible: false, reason: 'old-password-unknown' }
-}
 
 /**
  * @param running whether the process of the last run is still working; otherwise a run without an

@@ -1,31 +1,23 @@
+import { allSettled } from '../../common/all-settled.js'
 import type { UserKey } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
 import type { Secret } from '../../common/secret.js'
 import type { Labels } from '../../store/store.js'
-import { allSettled, clusterIdsOf, type OwningRun, type Run } from '../engine/run.js'
+import type { OwningRun, Run } from '../engine/run.js'
 import { changingUsers, secretsOf, userOf } from '../record/alternate.js'
 import {
   changeState,
   type KeptRows,
   labeledPasswords,
-  type Subjects,
+  subjectsOf,
   usersIn,
 } from '../record/behind.js'
 import type { PendingRecord } from '../record/pending-record.js'
+import { clusterIdsOf } from '../record/pending-record.js'
 import { hasSkips, isClusterSkipped } from '../record/skips.js'
-import type { UserPasswords } from './passwords.js'
+import type { UserPasswords } from './user-passwords.js'
 
 // The four moments at which a password loses its label while an HSM may have it. See `behind.ts`.
-
-/** The users and clusters of a record. @param leftOut clusters of the settings that it lacks */
-export const subjectsOf = (
-  record: PendingRecord,
-  leftOut: readonly ClusterId[] = [],
-): Subjects => ({
-  users: record.users,
-  alternate: record.alternate,
-  clusterIds: [...clusterIdsOf(record), ...leftOut],
-})
 
 /** Changes the rows of one secret, in a run that owns the record. */
 const changeRows = (

@@ -1,3 +1,4 @@
+import { allSettled } from '../../common/all-settled.js'
 import { sameName, type UserKey } from '../../common/hsm-user.js'
 import { ProblemError } from '../../common/problems/problem.js'
 import type { Secret } from '../../common/secret.js'
@@ -5,30 +6,15 @@ import { isPossiblePassword } from '../../secrets/password.js'
 import { findSharedSecret } from '../../store/shared-secret.js'
 import type { Label, Labels, Store, Version } from '../../store/store.js'
 import type { RotationPorts } from '../engine/ports.js'
-import { allSettled, clusterIdsOf } from '../engine/run.js'
 import { otherUser, secretsOf, userOf } from '../record/alternate.js'
 import type { PendingRecord } from '../record/pending-record.js'
+import { clusterIdsOf } from '../record/pending-record.js'
 import { findRecords, recordFor } from '../record/record-store.js'
 import { keepAtStart, type Starting } from './keep-passwords.js'
+import type { UserPasswords } from './user-passwords.js'
 
 /** A password, the store's current one, or a version that the store still keeps. */
 export type NewPassword = Secret | 'current' | { readonly versionId: string }
-
-/** What a start knows about the passwords in one secret. */
-export interface UserPasswords {
-  /** Whose secret it is. */
-  readonly user: UserKey
-  /** Whose password `old` is. It differs from `user` only if two users alternate. */
-  readonly inUse: UserKey
-  /** As the store had them before preflight. */
-  readonly labels: Labels
-  readonly old: Secret | null
-  /** Whether `old` comes from `--current-password`, and isn't what the store has. */
-  readonly typed: boolean
-  readonly next: Secret
-  /** The version that `next` comes from. */
-  readonly restores: string | null
-}
 
 type Request = Pick<PendingRecord, 'users'> &
   Parameters<typeof clusterIdsOf>[0] & { readonly alternate: boolean }

@@ -1,7 +1,7 @@
+import { allSettled } from '../../common/all-settled.js'
 import type { UserKey } from '../../common/hsm-user.js'
 import { ProblemError } from '../../common/problems/problem.js'
 import type { Store } from '../../store/store.js'
-import { allSettled } from '../engine/run.js'
 import { secretsOf } from '../record/alternate.js'
 import type { PendingRecord } from '../record/pending-record.js'
 

@@ -1,12 +1,12 @@
+import type { Clock } from '../../common/clock.js'
 import { sameName, type UserKey } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
 import { ProblemError } from '../../common/problems/problem.js'
 import type { Secret } from '../../common/secret.js'
 import { isPossiblePassword } from '../../secrets/password.js'
 import type { KeptPasswords, Labels, Store } from '../../store/store.js'
-import type { RotationPorts } from '../engine/ports.js'
 import { secretsOf, userOf } from './alternate.js'
-import type { Alternation } from './pending-record.js'
+import { type Alternation, clusterIdsOf, type PendingRecord } from './pending-record.js'
 import { isOrphan } from './record-store.js'
 
 // The store never forgets a password that an HSM may have. Where a cluster may have another one
@@ -32,6 +32,16 @@ export interface Subjects {
   readonly alternate?: Alternation | boolean | null
   readonly clusterIds: readonly ClusterId[]
 }
+
+/** The users and clusters of a record. @param leftOut clusters of the settings that it lacks */
+export const subjectsOf = (
+  record: PendingRecord,
+  leftOut: readonly ClusterId[] = [],
+): Subjects => ({
+  users: record.users,
+  alternate: record.alternate,
+  clusterIds: [...clusterIdsOf(record), ...leftOut],
+})
 
 /** The users whose passwords are in one secret. */
 export const usersIn = (
@@ -159,6 +169,12 @@ export const labeledPasswords = (
 /** Only a run that was taken over can write at the same time, and only once. */
 const MAX_ATTEMPTS = 3
 
+interface StatePorts {
+  readonly store: Store
+  readonly clock: Clock
+  uuid(): string
+}
+
 interface StateChange {
   readonly change?: (rows: KeptRows) => void
   /** Replaces the last ending. It's written even if no row changes, in a version with this ID. */
@@ -172,7 +188,7 @@ interface StateChange {
  * @throws {ProblemError} `TAKEN_OVER`
  */
 export const changeState = async (
-  { store, uuid, clock }: Pick<RotationPorts, 'store' | 'uuid' | 'clock'>,
+  { store, uuid, clock }: StatePorts,
   subjects: Subjects,
   secret: UserKey,
   { change, ending, guard }: StateChange,

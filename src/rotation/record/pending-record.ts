@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util'
 import * as z from 'zod'
 import { UTILITIES } from '../../clusters/choose-utility.js'
 import { sameName, userName } from '../../common/hsm-user.js'
+import type { ClusterId } from '../../common/ids.js'
 import { ownerSchema } from '../../common/owner.js'
 import { type Problem, withoutText } from '../../common/problems/problem.js'
 import { problemSchema } from '../../common/problems/rotation.js'
@@ -189,6 +190,11 @@ export const isProblemOf = ({ users, clusters }: PendingRecord, problem: Problem
 
 type Clusters = PendingRecord['clusters']
 
+/** The IDs of a record's clusters, in their order. It includes skipped clusters. */
+export const clusterIdsOf = (record: {
+  readonly clusters: readonly { readonly clusterId: ClusterId }[]
+}): ClusterId[] => record.clusters.map(({ clusterId }) => clusterId)
+
 /** Whether two lists have the same clusters in the same order. Their HSMs may differ. */
 export const haveSameClusters = (first: Clusters, second: Clusters): boolean =>
   first.length === second.length &&
@@ -206,7 +212,7 @@ const consistencyOf = (
   record: PendingRecord,
 ): Readonly<Partial<Record<keyof PendingRecord, boolean>>> => {
   const { users, alternate, repeat, held } = record
-  const clusterIds = record.clusters.map(({ clusterId }) => clusterId)
+  const clusterIds = clusterIdsOf(record)
   const isUser = (user: string) => users.some((own) => own === user)
   const isCluster = (clusterId: string) => clusterIds.some((own) => own === clusterId)
   return {

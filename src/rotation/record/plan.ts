@@ -10,6 +10,7 @@ import {
   userKeySchema,
 } from '../../common/schemas.js'
 import { alternationSchema, knownClusterSchema, skippedSchema } from './pending-record.js'
+import { rollbackVerdictSchema } from './rollback-verdict.js'
 import { type Group, ROLLOUTS } from './targets.js'
 
 // A journal has the plan, so its types come from the schemas that read it back.
@@ -37,24 +38,6 @@ export const groupSchema: z.ZodType<Group> = z.strictObject({
   stage: z.enum(['source', 'canary', 'rollout']),
   targets: listOf(targetSchema.extend({ origin: targetSchema.exactOptional() })),
 })
-
-const rollbackVerdictSchema = z.strictObject({
-  possible: z.boolean().nullable(),
-  reason: z.enum([
-    'old-password-known',
-    'alternate',
-    'nothing-written',
-    'old-password-unknown',
-    'too-late',
-    'ended',
-    'not-checked',
-  ]),
-})
-
-/**
- * Whether `rotate rollback` would restore the old password. `possible` is null if that isn't known.
- */
-export type RollbackVerdict = Readonly<z.infer<typeof rollbackVerdictSchema>>
 
 export const planSchema = z.strictObject({
   utility: z.enum(UTILITIES),

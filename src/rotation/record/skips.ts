@@ -1,8 +1,8 @@
 import type { KnownCluster } from '../../clusters/cluster.js'
 import type { ClusterId } from '../../common/ids.js'
 import { ProblemError } from '../../common/problems/problem.js'
-import { rollbackVerdict } from '../history/summary.js'
 import type { PendingRecord, Skipped } from './pending-record.js'
+import { rollbackVerdict } from './rollback-verdict.js'
 
 /**
  * Finds the HSMs and clusters that the values of `--skip` name.

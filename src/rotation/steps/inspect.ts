@@ -1,9 +1,10 @@
+import { allSettled } from '../../common/all-settled.js'
 import { findUser, type HsmUser, parseUserRef } from '../../common/hsm-user.js'
 import { sharedAbortController } from '../../common/shared-abort.js'
 import { whereOf } from '../../hsm/target.js'
 import { isLocked } from '../../locks/failed-logins/login-gate.js'
 import { attemptWithRetries } from '../engine/attempt.js'
-import { allSettled, type ReadingRun } from '../engine/run.js'
+import type { ReadingRun } from '../engine/run.js'
 import type { TargetState } from '../engine/target-states.js'
 import type { PendingRecord } from '../record/pending-record.js'
 

@@ -2,10 +2,15 @@ import type { HsmUserRef } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
 import type { Target } from '../../hsm/target.js'
 import { keepsChanging } from '../cluster-lock.js'
-import type { LockItem } from '../dynamodb/lock-item.js'
-import type { LockTable } from '../dynamodb/lock-table.js'
-import { type FailureFiles, failureKey, isClear, sameFailures } from './failure-files.js'
-import { type FailedLogins, type Failures, NO_FAILURES } from './failures.js'
+import {
+  type FailureFiles,
+  failureKey,
+  isClear,
+  sameFailures,
+} from '../failed-logins/failure-files.js'
+import { type FailedLogins, type Failures, NO_FAILURES } from '../failed-logins/failures.js'
+import type { LockItem } from './lock-item.js'
+import type { LockTable } from './lock-table.js'
 
 type TargetRef = Pick<Target, 'id' | 'clusterId'>
 

@@ -1,14 +1,20 @@
 import { OperatorError } from '../../common/errors.js'
 import type { Owner } from '../../common/owner.js'
 import { plainName } from '../../common/text.js'
-import { SEND_WITHIN_MS } from '../engine/ownership.js'
-import type { RotationPorts } from '../engine/ports.js'
+import { readJournalLines } from '../history/evidence.js'
+import {
+  applyEntry,
+  applyRecord,
+  forgetPromotion,
+  hasRun,
+  type RotationState,
+} from '../history/state.js'
 import type { Entry } from '../journal/events.js'
 import type { Journals } from '../journal/journal.js'
 import { haveSameSubjects, type PendingRecord } from '../record/pending-record.js'
 import { MAX_QUIET_MS } from '../record/scope.js'
-import { readJournalLines } from './evidence.js'
-import { applyEntry, applyRecord, forgetPromotion, hasRun, type RotationState } from './state.js'
+import { SEND_WITHIN_MS } from './ownership.js'
+import type { RotationPorts } from './ports.js'
 
 // A run reads earlier runs from its journal only to skip the confirmation and the wait of a
 // takeover.

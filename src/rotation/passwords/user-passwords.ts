@@ -1,0 +1,19 @@
+import type { UserKey } from '../../common/hsm-user.js'
+import type { Secret } from '../../common/secret.js'
+import type { Labels } from '../../store/store.js'
+
+/** What a start knows about the passwords in one secret. */
+export interface UserPasswords {
+  /** Whose secret it is. */
+  readonly user: UserKey
+  /** Whose password `old` is. It differs from `user` only if two users alternate. */
+  readonly inUse: UserKey
+  /** As the store had them before preflight. */
+  readonly labels: Labels
+  readonly old: Secret | null
+  /** Whether `old` comes from `--current-password`, and isn't what the store has. */
+  readonly typed: boolean
+  readonly next: Secret
+  /** The version that `next` comes from. */
+  readonly restores: string | null
+}
