@@ -1,5 +1,4 @@
-import { AsyncLocalStorage } from 'node:async_hooks'
-import { type Advice, usageError } from '../common/errors.js'
+import type { Advice } from '../common/errors.js'
 import { shellWord } from '../common/text.js'
 
 /** The identity that signs requests. */
@@ -27,16 +26,6 @@ export interface AwsResource {
   readonly profile: string | null
 }
 
-/**
- * The source cluster, whose identity and Region apply to every resource that doesn't name its own.
- */
-export interface Source {
-  readonly endpointUrl?: string | undefined
-  identity(resource: AwsResource): Promise<Identity>
-  /** Null if neither the source nor a single `--region` is known. */
-  region(): Promise<string | null>
-}
-
 export const accountOf = (arn: string | null | undefined): string | null =>
   arn?.split(':')[4] || null
 
@@ -62,46 +51,6 @@ export const parseResource = (text: string): AwsResource => {
     account: accountOf(arn),
     profile: profile || null,
   }
-}
-
-/**
- * One for the process, like the AWS CLI's global flags, so that no client can fall back to another
- * account.
- */
-let loadSource = async (): Promise<Source> => ({
-  identity: async () => ({ profile: null }),
-  region: async () => null,
-})
-
-/** Each command calls this when it has parsed its flags. `load` runs only if a resource is used. */
-export const setSource = (load: () => Promise<Source>): void => {
-  loadSource = load
-}
-
-const ownSource = new AsyncLocalStorage<Source>()
-
-/** For a command that reads several families at once, each in its own account. */
-export const withSource = <T>(source: Source, work: () => Promise<T>): Promise<T> =>
-  ownSource.run(source, work)
-
-/**
- * The identity and Region for a resource. It ignores `AWS_REGION`, which differs between hosts.
- * @throws {OperatorError} `REGION_UNKNOWN`, `IDENTITY_UNKNOWN` (exit 2)
- */
-export const accessTo = async (
-  resource: AwsResource,
-): Promise<AwsAccess & { readonly region: string }> => {
-  const source = ownSource.getStore() ?? (await loadSource())
-  const region = resource.region ?? (await source.region())
-  if (region === null) {
-    throw usageError('REGION_UNKNOWN', `can't tell which Region has the secret ${resource.id}`, [
-      "Use the secret's ARN, name the family, or add one --region.",
-      "lockstep doesn't use AWS_REGION for this, because it differs between hosts.",
-    ])
-  }
-  const identity =
-    resource.profile === null ? await source.identity(resource) : { profile: resource.profile }
-  return { ...identity, region, endpointUrl: source.endpointUrl }
 }
 
 /**

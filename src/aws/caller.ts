@@ -3,7 +3,7 @@ import type { AwsAccess } from './access.js'
 import { clientOptions } from './client-options.js'
 import { toFailure } from './failure.js'
 import { readProfiles, selectedProfile, usesEnvironmentKeys } from './profiles.js'
-import { credentialsFor } from './sign-in/credentials.js'
+import type { SignIn } from './sign-in/credentials.js'
 import { within } from './timeout.js'
 
 interface Session {
@@ -20,8 +20,8 @@ const CALLER_MS = 10_000
  * The caller's ARN. `GetCallerIdentity` needs no permission.
  * @throws {ApiFailure}
  */
-export const callerOf = async (access: AwsAccess): Promise<string> => {
-  const client = new STSClient(await clientOptions('sts', access, { maxAttempts: 2 }))
+export const callerOf = async (signIn: SignIn, access: AwsAccess): Promise<string> => {
+  const client = new STSClient(await clientOptions(signIn, 'sts', access, { maxAttempts: 2 }))
   const command = new GetCallerIdentityCommand({})
   try {
     return (
@@ -40,9 +40,12 @@ export const callerOf = async (access: AwsAccess): Promise<string> => {
  * renewed.
  * @throws {ApiFailure}
  */
-export const sessionOf = async ({ profile, region, endpointUrl }: AwsAccess): Promise<Session> => {
+export const sessionOf = async (
+  signIn: SignIn,
+  { profile, region, endpointUrl }: AwsAccess,
+): Promise<Session> => {
   try {
-    const { expiration } = await credentialsFor({ profile, region, endpointUrl })()
+    const { expiration } = await signIn.credentialsFor({ profile, region, endpointUrl })()
     return {
       endsAt: expiration ?? null,
       isRenewed: !usesEnvironmentKeys(profile) && !(await needsMfa(profile)),

@@ -2,7 +2,7 @@ import type { AwsAccess } from './access.js'
 import { endpointOptions, type Service } from './endpoint.js'
 import { AwsHttpHandler, type Timeouts } from './http/handler.js'
 import { regionFor } from './regions.js'
-import { credentialsFor } from './sign-in/credentials.js'
+import type { SignIn } from './sign-in/credentials.js'
 
 interface Tuning {
   /** Requests for each call, the first one included. */
@@ -13,6 +13,7 @@ interface Tuning {
 
 /** The options of every AWS client: Region, credentials, endpoint, proxy and CA bundle. */
 export const clientOptions = async (
+  signIn: SignIn,
   service: Service,
   access: AwsAccess,
   { maxAttempts, timeouts, env }: Tuning,
@@ -22,7 +23,7 @@ export const clientOptions = async (
   return {
     ...(await endpointOptions(service, access, env)),
     region: await regionFor(access),
-    credentials: credentialsFor(access),
+    credentials: signIn.credentialsFor(access),
     requestHandler: new AwsHttpHandler(access.profile, env, timeouts),
     maxAttempts,
   }

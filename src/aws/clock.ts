@@ -3,6 +3,7 @@ import { HttpRequest } from '@smithy/core/protocols'
 import type { AwsAccess } from './access.js'
 import { clientOptions } from './client-options.js'
 import { toFailure } from './failure.js'
+import type { SignIn } from './sign-in/credentials.js'
 
 const TIMEOUTS = { connectionTimeout: 5_000, requestTimeout: 5_000 }
 
@@ -11,8 +12,11 @@ const TIMEOUTS = { connectionTimeout: 5_000, requestTimeout: 5_000 }
  * unsigned, because a wrong clock breaks signatures.
  * @throws {ApiFailure}
  */
-export const clockAhead = async (access: AwsAccess): Promise<number> => {
-  const options = await clientOptions('cloudhsm_v2', access, { maxAttempts: 1, timeouts: TIMEOUTS })
+export const clockAhead = async (signIn: SignIn, access: AwsAccess): Promise<number> => {
+  const options = await clientOptions(signIn, 'cloudhsm_v2', access, {
+    maxAttempts: 1,
+    timeouts: TIMEOUTS,
+  })
   const { config } = new CloudHSMV2Client(options)
   try {
     const { url } = config.endpointProvider({

@@ -2,6 +2,7 @@ import { AccountClient, paginateListRegions } from '@aws-sdk/client-account'
 import { isRegionName, type RegionName } from '../common/ids.js'
 import type { AwsAccess } from './access.js'
 import { clientOptions } from './client-options.js'
+import type { SignIn } from './sign-in/credentials.js'
 import { within } from './timeout.js'
 
 /** A network may have a route to CloudHSM and none to this service, and every search would wait. */
@@ -11,8 +12,13 @@ const LIST_REGIONS_MS = 1_500
  * The Regions that the account has enabled, including those that are newer than lockstep.
  * @throws the SDK's errors, and `TimedOut`
  */
-export const listEnabledRegions = async (access: AwsAccess): Promise<RegionName[]> => {
-  const client = new AccountClient(await clientOptions('account', access, { maxAttempts: 1 }))
+export const listEnabledRegions = async (
+  signIn: SignIn,
+  access: AwsAccess,
+): Promise<RegionName[]> => {
+  const client = new AccountClient(
+    await clientOptions(signIn, 'account', access, { maxAttempts: 1 }),
+  )
   const list = async (abortSignal: AbortSignal) => {
     const names: string[] = []
     const pages = paginateListRegions(

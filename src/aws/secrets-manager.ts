@@ -1,6 +1,7 @@
 import { SecretsManagerClient } from '@aws-sdk/client-secrets-manager'
-import { accessTo, parseResource } from './access.js'
+import { parseResource } from './access.js'
 import { clientOptions } from './client-options.js'
+import type { AwsContext } from './context.js'
 
 const TIMEOUTS = { connectionTimeout: 5_000, requestTimeout: 10_000 }
 
@@ -9,10 +10,10 @@ const TIMEOUTS = { connectionTimeout: 5_000, requestTimeout: 10_000 }
  * @param name what follows `secretsmanager:`
  * @throws {OperatorError} as `accessTo` does
  */
-export const connectToSecret = async (name: string, env = process.env) => {
+export const connectToSecret = async (aws: AwsContext, name: string, env = process.env) => {
   const resource = parseResource(name)
-  const access = await accessTo(resource)
-  const options = await clientOptions('secrets_manager', access, {
+  const access = await aws.accessTo(resource)
+  const options = await clientOptions(aws.signIn, 'secrets_manager', access, {
     maxAttempts: 3,
     timeouts: TIMEOUTS,
     env,

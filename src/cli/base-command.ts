@@ -1,5 +1,4 @@
 import { Command, type Interfaces } from '@oclif/core'
-import { type Source, setSource } from '../aws/access.js'
 import type { KnownCluster } from '../clusters/cluster.js'
 import { EXIT, type ExitCode, OperatorError, usageError } from '../common/errors.js'
 import { printableLines } from '../common/printable.js'
@@ -9,6 +8,8 @@ import { writePieces } from '../host/terminal/output.js'
 import { formatFor } from '../host/terminal/wrap.js'
 import { type CommandLine, formatCommand } from './advice/command-line.js'
 import { type ErrorReport, exitCodeOfError, renderError, reportOf } from './error-report.js'
+import { setSource } from './inputs/aws.js'
+import { sourceOf } from './inputs/source-access.js'
 import { checkFlags, seeHelp } from './options/check-flags.js'
 import type { Settings } from './options/settings.js'
 import { isLiteralWebhook, wordsOf } from './options/typed-flags.js'
@@ -110,12 +111,15 @@ export abstract class BaseCommand extends Command {
   }
 
   #setSource(flags: Values): void {
-    let source: Promise<Source> | undefined
-    setSource(() => {
-      source ??= import('./inputs/source-access.js').then(({ sourceOf }) =>
-        sourceOf(flags, () => this.recorded),
-      )
-      return source
+    let loaded: ReturnType<typeof sourceOf> | undefined
+    const source = () => {
+      loaded ??= sourceOf(flags, () => this.recorded)
+      return loaded
+    }
+    setSource({
+      endpointUrl: (flags['endpoint-url'] as string | undefined) || undefined,
+      identity: async (resource) => (await source()).identity(resource),
+      region: async () => (await source()).region(),
     })
   }
 

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type AwsAccess, type AwsResource, accessTo, accountOf } from '../aws/access.js'
+import { type AwsAccess, type AwsResource, accountOf } from '../aws/access.js'
+import type { AwsContext } from '../aws/context.js'
 import type { Service } from '../aws/endpoint.js'
 import { ApiFailure } from '../aws/failure.js'
 import type { AwsLocation, AwsLocations } from '../aws/location.js'
@@ -23,6 +24,7 @@ import { allRegionsFor, identitiesIn, scopeForClusters } from './discovery/scope
 
 /** AWS as the flags describe it. */
 export interface Aws {
+  readonly context: AwsContext
   readonly api: CloudHsmApi
   readonly scope: DiscoveryScope
   /** The caller's ARN, or null if STS doesn't answer within a second. Never throws. */
@@ -33,11 +35,13 @@ export interface Aws {
 const CALLER_MS = 1_000
 
 export const openAws = async (
+  context: AwsContext,
   scope: DiscoveryScope,
   clusters: readonly ClusterRef[],
   onWaiting?: OnWaiting,
 ): Promise<Aws> => {
   const api = new AwsCloudHsmApi({
+    signIn: context.signIn,
     regions: await allRegionsFor(scopeForClusters(scope, clusters)),
     onWaiting,
   })
@@ -45,7 +49,7 @@ export const openAws = async (
   const callers = new Map<string, Promise<string | null>>()
   const fetchCaller = async (access: AwsAccess) => {
     const { callerOf } = await import('../aws/caller.js')
-    return callerOf({ ...access, endpointUrl: scope.endpointUrl }).catch(() => null)
+    return callerOf(context.signIn, { ...access, endpointUrl: scope.endpointUrl }).catch(() => null)
   }
   const callerAt = (access: AwsAccess) => {
     const key = `${access.profile} ${access.roleArn}`
@@ -53,7 +57,7 @@ export const openAws = async (
     callers.set(key, caller)
     return Promise.race([caller, sleep(CALLER_MS, null, { ref: false })])
   }
-  return { api, scope, callerAt }
+  return { context, api, scope, callerAt }
 }
 
 /**
@@ -104,7 +108,7 @@ export const findLocations = async (
     }
   }
   const locateResource = async (service: Service, resource: AwsResource) => {
-    const access = await accessTo(resource)
+    const access = await aws.context.accessTo(resource)
     return locate(
       service,
       access,

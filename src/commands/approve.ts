@@ -3,6 +3,7 @@ import { readRequest, signRequest } from '../approvals/approve.js'
 import { codeOf, describeEffect, formatFacts } from '../approvals/signing-request.js'
 import { formatCommand } from '../cli/advice/command-line.js'
 import { BaseCommand } from '../cli/base-command.js'
+import { currentAws } from '../cli/inputs/aws.js'
 import { flagsOf, requireFlags } from '../cli/options/flags.js'
 import { confirm } from '../host/terminal/question.js'
 import { marks, paint } from '../host/terminal/style.js'
@@ -38,7 +39,7 @@ export default class Approve extends BaseCommand {
     const signed = await signRequest(args.dir, request, {
       name,
       key,
-      askPassphrase: () => secretSource().resolve(passphrase, use),
+      askPassphrase: () => secretSource(currentAws()).resolve(passphrase, use),
       confirm: async (question) => flags.yes || confirm(question),
     })
     this.log(

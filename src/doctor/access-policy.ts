@@ -1,4 +1,4 @@
-import { type AwsResource, accessTo, accountOf, arnIn, parseResource } from '../aws/access.js'
+import { type AwsResource, accountOf, arnIn, parseResource } from '../aws/access.js'
 import { partitionOf } from '../aws/regions.js'
 import { allRegionsFor, placesOf, scopeForClusters } from '../clusters/discovery/scope.js'
 import { userName } from '../common/hsm-user.js'
@@ -41,7 +41,7 @@ export const leastPolicy = async (job: Job, family: string | null): Promise<Acce
     await secretArns(storeSecrets(job, family), job),
     await secretArns(passwords, job),
   ]
-  const tables = job.lock === null ? [] : [await arnOf('dynamodb', 'table/', job.lock)]
+  const tables = job.lock === null ? [] : [await arnOf(job, 'dynamodb', 'table/', job.lock)]
   const clusterIds = job.clusters.map(({ clusterId }) => clusterId)
   const ownItems = clusterIds.length > 0 && {
     Condition: { 'ForAllValues:StringEquals': { 'dynamodb:LeadingKeys': clusterIds } },
@@ -107,25 +107,27 @@ const storeSecrets = (job: Job, family: string | null): readonly string[] => {
  * not have them. It includes replicas in the clusters' Regions, because IAM may be unavailable on
  * the day that one is needed.
  */
-const secretArns = async (
-  ids: readonly string[],
-  { clusters }: Job,
-): Promise<readonly string[]> => {
+const secretArns = async (ids: readonly string[], job: Job): Promise<readonly string[]> => {
   const arns = ids.map(async (id) => {
-    const arn = await arnOf('secretsmanager', 'secret:', parseResource(id))
+    const arn = await arnOf(job, 'secretsmanager', 'secret:', parseResource(id))
     return [
       ...(id.startsWith('arn:') && /-[A-Za-z0-9]{6}$/.test(arn) ? [arn] : []),
       `${arn}-??????`,
     ]
   })
-  const regions = clusters.flatMap(({ region }) => region ?? [])
+  const regions = job.clusters.flatMap(({ region }) => region ?? [])
   return (await Promise.all(arns))
     .flat()
     .flatMap((arn) => [arn, ...regions.map((region) => arnIn(region, arn))])
 }
 
-const arnOf = async (service: string, prefix: string, resource: AwsResource): Promise<string> => {
+const arnOf = async (
+  { aws }: Job,
+  service: string,
+  prefix: string,
+  resource: AwsResource,
+): Promise<string> => {
   if (resource.id.startsWith('arn:')) return resource.id
-  const { region, roleArn } = await accessTo(resource)
+  const { region, roleArn } = await aws.accessTo(resource)
   return `arn:${partitionOf(region)}:${service}:${region}:${accountOf(roleArn) ?? '*'}:${prefix}${resource.id}`
 }

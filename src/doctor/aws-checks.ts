@@ -2,6 +2,7 @@ import type { AwsAccess } from '../aws/access.js'
 import { callerOf, sessionOf } from '../aws/caller.js'
 import { clockAhead } from '../aws/clock.js'
 import { ApiFailure } from '../aws/failure.js'
+import type { SignIn } from '../aws/sign-in/credentials.js'
 import { formatProblems, isGap, problemAdvice } from '../clusters/discovery/region-problems.js'
 import { groupBy } from '../common/group-by.js'
 import { type Finding, failedBy, failure, notChecked, ok, warning } from './finding.js'
@@ -15,7 +16,7 @@ const REJECTED_S = 5 * 60
 const ENOUGH_MS = 30 * 60_000
 
 export const checkClock: Check = async (job) => {
-  const aheadMs = await clockAhead(mainIdentity(job)).catch((error: Error) => error)
+  const aheadMs = await clockAhead(job.aws.signIn, mainIdentity(job)).catch((error: Error) => error)
   if (aheadMs instanceof Error) {
     // Without clusters, no other check reports that CloudHSM's API is unreachable.
     return [
@@ -33,7 +34,9 @@ export const checkClock: Check = async (job) => {
 
 export const checkCredentials: Check = async (job, shared) => {
   const checks = identitiesOf(job).map((identity) => {
-    return checkIdentity(identity).catch((error) => failedBy(nameOf(identity), error))
+    return checkIdentity(job.aws.signIn, identity).catch((error) =>
+      failedBy(nameOf(identity), error),
+    )
   })
   // The next check reports that, with the message of `rotate start`.
   const hasNone = await shared.discovery.then(
@@ -48,16 +51,16 @@ const nameOf = ({ profile, roleArn }: AwsAccess): string => {
   return name === '' ? 'AWS credentials' : `AWS credentials (${name})`
 }
 
-const checkIdentity = async (identity: AwsAccess): Promise<Finding> => {
+const checkIdentity = async (signIn: SignIn, identity: AwsAccess): Promise<Finding> => {
   const subject = nameOf(identity)
   const renew = 'Renew them, or use a --profile that renews itself.'
-  const { endsAt, isRenewed } = await sessionOf(identity)
+  const { endsAt, isRenewed } = await sessionOf(signIn, identity)
   const leftMs = endsAt === null || isRenewed ? ENOUGH_MS : endsAt.getTime() - Date.now()
   if (leftMs < 0) return failure(`${subject} expired at ${endsAt?.toISOString()}`, renew)
   if (leftMs < ENOUGH_MS)
     return warning(`${subject} expire in ${Math.floor(leftMs / 60_000)} min`, renew)
   try {
-    return ok(`${subject} belong to ${await callerOf(identity)}`)
+    return ok(`${subject} belong to ${await callerOf(signIn, identity)}`)
   } catch (error) {
     // A rotation works without a route to STS.
     if (!(error instanceof ApiFailure) || error.kind !== 'unreachable') throw error
@@ -85,20 +88,20 @@ export const checkPermissions: Check = async (_, shared) => {
   })
 }
 
-export const checkLock: Check = async ({ lock, clusters }) => {
+export const checkLock: Check = async ({ aws, lock, clusters }) => {
   if (lock === null) return []
   const { checkLockTable } = await import('../locks/dynamodb/lock-table.js')
   const clusterIds = clusters.map(({ clusterId }) => clusterId)
-  if (!(await checkLockTable(lock, clusterIds)))
+  if (!(await checkLockTable(aws, lock, clusterIds)))
     return [notChecked('the lock table, because no cluster is named')]
   return [ok(`can read and write the lock table ${lock.table}`)]
 }
 
 /** Sends no notification. A rotation doesn't depend on them, so a problem is only a warning. */
-export const checkNotify: Check = async ({ notifying }) => {
+export const checkNotify: Check = async ({ aws, notifying }) => {
   if (notifying.forms.length === 0) return []
   const { checkReceivers } = await import('../notifications/open-receivers.js')
-  const results = await checkReceivers(notifying)
+  const results = await checkReceivers(aws, notifying)
   const findings = results.map(({ name, error }) =>
     error === null ? ok(`reached ${name}`) : warning(error.message, ...error.next),
   )

@@ -1,4 +1,5 @@
 import type { AwsAccess } from '../aws/access.js'
+import type { AwsContext } from '../aws/context.js'
 import { chooseUtility, type UtilityChoice, type UtilityName } from '../clusters/choose-utility.js'
 import type { Cluster, ClusterRef } from '../clusters/cluster.js'
 import { clusterSource } from '../clusters/discovery/cluster-source.js'
@@ -21,6 +22,7 @@ import type { Finding } from './finding.js'
 
 /** What this host has to do, as far as the family and the flags say. */
 export interface Job {
+  readonly aws: AwsContext
   /** The source first. */
   readonly clusters: readonly ClusterRef[]
   readonly scope: DiscoveryScope
@@ -106,10 +108,10 @@ export const startShared = (job: Job): Shared => {
 }
 
 /** Searches only the clusters' Regions, if they are all known. */
-const discover = async ({ clusters, scope }: Job): Promise<Discovery | null> => {
+const discover = async ({ aws, clusters, scope }: Job): Promise<Discovery | null> => {
   if (clusters.length === 0 && scope.regions.length === 0) return null
   const own = clusters.flatMap(({ region }) => region ?? [])
   const regions =
     scope.regions.length === 0 && own.length === clusters.length ? [...new Set(own)] : scope.regions
-  return clusterSource.discover(scopeForClusters({ ...scope, regions }, clusters))
+  return clusterSource.discover(scopeForClusters({ ...scope, regions }, clusters), aws.signIn)
 }

@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs'
+import type { AwsContext } from '../aws/context.js'
 import { OperatorError } from '../common/errors.js'
 import type { UserKey } from '../common/hsm-user.js'
 import { absolutePath } from '../host/folders.js'
@@ -14,14 +15,14 @@ import { type Finding, failedBy, notChecked, ok, warning, withoutLabel } from '.
 import { type Check, type Job, type JobSecret, orNull } from './job.js'
 
 /** Fetches each secret and discards it. It doesn't prompt or run commands. */
-export const checkSecrets: Check = ({ secrets }, shared) =>
+export const checkSecrets: Check = ({ aws, secrets }, shared) =>
   Promise.all(
     secrets.map(async (secret) => {
-      if (secret.unlessStored === undefined) return checkSecret(secret)
+      if (secret.unlessStored === undefined) return checkSecret(aws, secret)
       const store = await orNull(shared.store)
       if (await hasPasswords(store, secret.unlessStored))
         return ok(`the store has the ${secret.use.what}`)
-      const finding = await checkSecret(secret)
+      const finding = await checkSecret(aws, secret)
       // The store may have the password.
       return store === null && finding.status === 'failure'
         ? { ...finding, status: 'warning' as const }
@@ -37,7 +38,10 @@ const hasPasswords = async (
   return labels?.every(({ current }) => current?.password) ?? false
 }
 
-const checkSecret = async ({ form, use, validate }: JobSecret): Promise<Finding> => {
+const checkSecret = async (
+  aws: AwsContext,
+  { form, use, validate }: JobSecret,
+): Promise<Finding> => {
   if (form.kind === 'command')
     return notChecked(`the ${use.what}, because doctor doesn't run its command`)
   if (form.kind === 'prompt' && canAsk()) return ok(`a rotation will prompt for the ${use.what}`)
@@ -46,7 +50,7 @@ const checkSecret = async ({ form, use, validate }: JobSecret): Promise<Finding>
     finding = warning(withoutLabel(text))
   }
   try {
-    const secret = await secretSource({ warn, mayAsk: () => false }).resolve(form, use)
+    const secret = await secretSource(aws, { warn, mayAsk: () => false }).resolve(form, use)
     validate?.(secret)
     return finding
   } catch (error) {

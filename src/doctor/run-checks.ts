@@ -80,7 +80,7 @@ const LIMIT_MS = 120_000
 /** Runs all checks at once. They change only the state folder, and log in to no HSM. */
 export const runChecks = async (job: Job): Promise<Diagnosis> => {
   // A profile may prompt for an MFA code, which mustn't count against the limit.
-  await Promise.allSettled(identitiesOf(job).map(sessionOf))
+  await Promise.allSettled(identitiesOf(job).map((identity) => sessionOf(job.aws.signIn, identity)))
   const shared = startShared(job)
   const run = (check: Check) =>
     check(job, shared).catch((error: unknown) => Promise.reject(explained(job, error)))
@@ -108,7 +108,7 @@ export const settle = (id: string, check: ReturnType<Check>, limitMs: number): R
 
 /** If AWS lists none of the clusters, it shows the account in which lockstep looked. */
 const locate = async (job: Job, shared: Shared): Promise<AwsLocations> => {
-  const aws = await openAws(job.scope, job.clusters)
+  const aws = await openAws(job.aws, job.scope, job.clusters)
   const listed = await shared.clusters
   const identity = mainIdentity(job)
   const searched = {

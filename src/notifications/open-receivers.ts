@@ -1,3 +1,4 @@
+import type { AwsContext } from '../aws/context.js'
 import { type OperatorError, refusal } from '../common/errors.js'
 import { runShell } from '../host/shell/run-shell.js'
 import type { SecretForm } from '../secrets/secret-form.js'
@@ -12,21 +13,23 @@ const COMMAND_TIMEOUT_MS = 30_000
  * unsigned messages.
  */
 export const openReceivers = async (
+  aws: AwsContext,
   { forms, key }: Notifying,
   onSkipped: (name: string, error: Error) => void,
 ): Promise<readonly Receiver[]> => {
   const opened = forms.map((form) =>
-    openReceiver(form, key).catch((error: Error) => onSkipped(nameOf(form), error)),
+    openReceiver(aws, form, key).catch((error: Error) => onSkipped(nameOf(form), error)),
   )
   return (await Promise.all(opened)).flatMap((receiver) => receiver ?? [])
 }
 
 /** Checks receivers without sending a message. Skips those that need a command or a prompt. */
-export const checkReceivers = ({
-  forms,
-}: Notifying): Promise<{ name: string; error: OperatorError | null }[]> => {
+export const checkReceivers = (
+  aws: AwsContext,
+  { forms }: Notifying,
+): Promise<{ name: string; error: OperatorError | null }[]> => {
   const check = async (form: NotifyForm) => {
-    const receiver = await openReceiver(form, null)
+    const receiver = await openReceiver(aws, form, null)
     return receiver.check(new AbortController().signal).finally(() => receiver.close())
   }
   const results = forms.filter(isCheckable).map(async (form) => ({
@@ -50,15 +53,19 @@ const nameOf = (form: NotifyForm): string => {
   return form.kind === 'sns' ? `sns:${form.arn}` : `command:${form.command}`
 }
 
-const openReceiver = async (form: NotifyForm, keyForm: Notifying['key']): Promise<Receiver> => {
+const openReceiver = async (
+  aws: AwsContext,
+  form: NotifyForm,
+  keyForm: Notifying['key'],
+): Promise<Receiver> => {
   if (form.kind === 'command') return commandReceiver(form.command)
   if (form.kind === 'sns') {
     const { snsTopic } = await import('./sns.js')
-    return snsTopic(form.arn, process.env)
+    return snsTopic(aws, form.arn, process.env)
   }
   // An operator who resumes a colleague's rotation may not have these secrets.
   const fetch = async (source: SecretForm, flag: string, what: string) =>
-    (await optionalSecrets().resolve(source, { flag, what })).reveal()
+    (await optionalSecrets(aws).resolve(source, { flag, what })).reveal()
   const url =
     form.url instanceof URL
       ? form.url

@@ -1,6 +1,7 @@
 import { GetTopicAttributesCommand, PublishCommand, SNSClient } from '@aws-sdk/client-sns'
-import { accessTo, parseResource } from '../aws/access.js'
+import { parseResource } from '../aws/access.js'
 import { clientOptions } from '../aws/client-options.js'
+import type { AwsContext } from '../aws/context.js'
 import { toFailure } from '../aws/failure.js'
 import { type Receiver, Undelivered } from './receiver.js'
 
@@ -8,7 +9,11 @@ import { type Receiver, Undelivered } from './receiver.js'
 const MAX_SUBJECT_LENGTH = 99
 
 /** Email and SMS subscribers get the `text`, all others the whole document. */
-export const snsTopic = async (name: string, env: NodeJS.ProcessEnv): Promise<Receiver> => {
+export const snsTopic = async (
+  aws: AwsContext,
+  name: string,
+  env: NodeJS.ProcessEnv,
+): Promise<Receiver> => {
   const topic = parseResource(name)
   const arn = topic.id
   // The outbox retries, so the SDK doesn't.
@@ -17,7 +22,9 @@ export const snsTopic = async (name: string, env: NodeJS.ProcessEnv): Promise<Re
     timeouts: { connectionTimeout: 5_000, requestTimeout: 10_000 },
     env,
   }
-  const client = new SNSClient(await clientOptions('sns', await accessTo(topic), tuning))
+  const client = new SNSClient(
+    await clientOptions(aws.signIn, 'sns', await aws.accessTo(topic), tuning),
+  )
   return {
     name: `sns:${arn}`,
     check: (abortSignal) =>

@@ -1,4 +1,5 @@
 import { statSync } from 'node:fs'
+import type { AwsContext } from '../aws/context.js'
 import { OperatorError, refusal, tryOrNull, usageError } from '../common/errors.js'
 import { printableLines } from '../common/printable.js'
 import type { Secret } from '../common/secret.js'
@@ -26,12 +27,15 @@ interface SecretSourceOptions {
 }
 
 /** Fetches secrets from the terminal, the environment, files, commands and AWS Secrets Manager. */
-export const secretSource = ({
-  ask = askOnTerminal,
-  mayAsk = canAsk,
-  warn = (text) => void process.stderr.write(`${printableLines(text)}\n`),
-  commandTimeoutMs = 30_000,
-}: SecretSourceOptions = {}): SecretSource => {
+export const secretSource = (
+  aws: AwsContext,
+  {
+    ask = askOnTerminal,
+    mayAsk = canAsk,
+    warn = (text) => void process.stderr.write(`${printableLines(text)}\n`),
+    commandTimeoutMs = 30_000,
+  }: SecretSourceOptions = {},
+): SecretSource => {
   const fetch = async (form: SecretForm, use: SecretUse): Promise<Secret> => {
     if (form.kind === 'prompt') return fromPrompt(use, ask)
     if (form.kind === 'env') return fromEnvironment(form.name, use)
@@ -39,7 +43,7 @@ export const secretSource = ({
     if (form.kind === 'command') return fromCommand(form.command, use, commandTimeoutMs)
     // The AWS SDK is slow to load.
     const { fromSecretsManager } = await import('./secrets-manager.js')
-    return fromSecretsManager(form.id, form.key, use)
+    return fromSecretsManager(aws, form.id, form.key, use)
   }
   return {
     async resolve(form, use) {
@@ -77,8 +81,8 @@ const isPathOfFile = (text: string): boolean =>
  * For secrets that a run can do without: it never prompts for a missing one, and doesn't wait long
  * for a lost Region. Also throws `SECRET_LATE`.
  */
-export const optionalSecrets = (timeoutMs = 5_000): SecretSource => {
-  const secrets = secretSource({ mayAsk: () => false, commandTimeoutMs: timeoutMs })
+export const optionalSecrets = (aws: AwsContext, timeoutMs = 5_000): SecretSource => {
+  const secrets = secretSource(aws, { mayAsk: () => false, commandTimeoutMs: timeoutMs })
   return {
     resolve: async (form, use) => {
       const { within } = await import('../aws/timeout.js')

@@ -1,4 +1,5 @@
 import { GetSecretValueCommand } from '@aws-sdk/client-secrets-manager'
+import type { AwsContext } from '../aws/context.js'
 import { NoAccess } from '../aws/failure.js'
 import { connectToSecret } from '../aws/secrets-manager.js'
 import { type Advice, parseJson, refusal } from '../common/errors.js'
@@ -11,6 +12,7 @@ import type { SecretUse } from './secret-form.js'
  * @throws {OperatorError} `SECRETS_MANAGER`, which never has the value
  */
 export const fromSecretsManager = async (
+  aws: AwsContext,
   id: string,
   key: string | null,
   use: SecretUse,
@@ -18,7 +20,7 @@ export const fromSecretsManager = async (
   const unusable = (reason: string, ...advice: Advice[]) =>
     refusal('SECRETS_MANAGER', `can't read ${use.flag}: the secret ${id} ${reason}`, advice)
 
-  const { id: SecretId, client, region } = await connectToSecret(id)
+  const { id: SecretId, client, region } = await connectToSecret(aws, id)
   const { SecretString } = await client
     .send(new GetSecretValueCommand({ SecretId }))
     .catch((error: Error) => Promise.reject(unusable(...explain(error, region))))

@@ -1,4 +1,5 @@
-import { type AwsAccess, accessTo, parseResource } from '../aws/access.js'
+import { type AwsAccess, parseResource } from '../aws/access.js'
+import type { AwsContext } from '../aws/context.js'
 import { findProvider, type Provider } from '../aws/provider.js'
 import { refusal } from '../common/errors.js'
 import type { UserKey } from '../common/hsm-user.js'
@@ -9,6 +10,7 @@ import type { Store, Version } from './store.js'
 
 /** What a command is about to use a store for. */
 export interface Purpose {
+  readonly aws: AwsContext
   /** Each identity through which it may find a cluster. */
   readonly identities: readonly AwsAccess[]
   /** What follows `secretsmanager:`. Null for another kind of store. */
@@ -29,7 +31,7 @@ const CHECK_ENDPOINTS =
  */
 export const keepApart = async (
   store: Store,
-  { identities, secret, users }: Purpose,
+  { aws, identities, secret, users }: Purpose,
 ): Promise<Store> => {
   const ofClusters = await Promise.all(identities.map((identity) => findProvider(identity)))
   const provider = onlyProvider(ofClusters, 'CloudHSM')
@@ -44,7 +46,7 @@ export const keepApart = async (
   }
   // Where a secret is says more than a mark: one that lockstep has never written has none, and
   // others can forge one.
-  const ofSecret = await findProvider(await accessTo(parseResource(secret)), 'secrets_manager')
+  const ofSecret = await findProvider(await aws.accessTo(parseResource(secret)), 'secrets_manager')
   if (onlyProvider([ofSecret], 'Secrets Manager') === provider) return marking(store, provider)
   throw refusal(
     'ENDPOINTS_MIXED',

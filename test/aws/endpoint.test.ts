@@ -3,6 +3,7 @@ import nock from 'nock'
 import { clockAhead } from '../../src/aws/clock.js'
 import { endpointOf } from '../../src/aws/endpoint.js'
 import { findProvider } from '../../src/aws/provider.js'
+import { awsContext } from '../helpers/aws-context.js'
 import { awsEnvironment } from '../helpers/aws-environment.js'
 import { useNock } from '../helpers/nock.js'
 
@@ -68,5 +69,5 @@ test.each([
   Object.assign(process.env, env)
   const date = new Date(Date.now() + 3_600_000).toUTCString()
   nock(`https://${host}`).get('/').reply(404, '', { date })
-  expect(Math.round((await clockAhead({ profile, region })) / 60_000)).toBe(60)
+  expect(Math.round((await clockAhead(awsContext().signIn, { profile, region })) / 60_000)).toBe(60)
 })

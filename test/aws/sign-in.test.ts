@@ -4,23 +4,24 @@ import { join } from 'node:path'
 import { afterAll, beforeEach, describe, expect, jest, test } from '@jest/globals'
 import nock from 'nock'
 import { NoAccess } from '../../src/aws/failure.js'
-import { credentialsFor } from '../../src/aws/sign-in/credentials.js'
+import { SignIn } from '../../src/aws/sign-in/credentials.js'
+import { Secret } from '../../src/common/secret.js'
 import { useNock } from '../helpers/nock.js'
 import { tempFolders } from '../helpers/temp-folder.js'
-import { asTerminal } from '../helpers/terminal.js'
 
 useNock()
 
 const prompt = jest.fn<() => Promise<string>>()
-jest.unstable_mockModule('@inquirer/password', () => ({ default: prompt }))
 
 const ACCOUNT = 'arn:aws:iam::111122223333'
 const makeFolder = tempFolders()
 const saved = { ...process.env }
 let home: string
+let aws: SignIn
 
 beforeEach(async () => {
   home = await makeFolder()
+  aws = new SignIn()
   for (const name of Object.keys(process.env))
     if (/^AWS_|_proxy$/i.test(name)) delete process.env[name]
   Object.assign(process.env, {
@@ -34,7 +35,7 @@ afterAll(() => {
 })
 
 const configure = (text: string) => writeFile(join(home, 'config'), text)
-const signIn = (profile: string | null) => credentialsFor({ profile })()
+const signIn = (profile: string | null) => aws.credentialsFor({ profile })()
 const failureOf = async (profile: string | null): Promise<Pick<NoAccess, 'message' | 'advice'>> => {
   const error: unknown = await signIn(profile).catch((thrown) => thrown)
   if (!(error instanceof NoAccess)) throw new Error(`no NoAccess: ${error}`)
@@ -141,7 +142,7 @@ test('a GovCloud role is assumed in GovCloud if no Region is configured', async 
   await configure(`[default]\n${KEYS}`)
   const sts = nock('https://sts.us-gov-west-1.amazonaws.com').post('/').reply(403, '')
   const roleArn = 'arn:aws-us-gov:iam::111122223333:role/Hsm'
-  await expect(credentialsFor({ profile: null, roleArn })()).rejects.toThrow(NoAccess)
+  await expect(aws.credentialsFor({ profile: null, roleArn })()).rejects.toThrow(NoAccess)
   expect(sts.isDone()).toBe(true)
 })
 
@@ -162,14 +163,17 @@ describe('a profile with an MFA device', () => {
 
   const typing = <T>(code: string, work: () => Promise<T>) => {
     prompt.mockReset().mockResolvedValue(code)
-    return asTerminal(80, work)
+    aws = new SignIn(async () => new Secret(await prompt()))
+    return work()
   }
 
   test('one MFA code serves every client of a run', async () => {
     const answered = sts('123456').reply(200, session)
     const all = await typing('123456', () =>
       Promise.all(
-        ['eu-west-1', 'us-east-1'].map((region) => credentialsFor({ profile: 'hsm', region })()),
+        ['eu-west-1', 'us-east-1'].map((region) =>
+          aws.credentialsFor({ profile: 'hsm', region })(),
+        ),
       ),
     )
     expect(all.map(({ accessKeyId }) => accessKeyId)).toEqual([

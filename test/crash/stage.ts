@@ -5,6 +5,7 @@ import type { UserKey } from '../../src/common/hsm-user.js'
 import { CLIENT_PORT, CMU_PORT } from '../../src/simulator/hsm/protocol.js'
 import { secretsManagerStore } from '../../src/store/secrets-manager/secrets-manager-store.js'
 import type { Labels } from '../../src/store/store.js'
+import { awsContext } from '../helpers/aws-context.js'
 import { isAnyProcessUsing } from '../helpers/descendants.js'
 import { until } from '../helpers/hold.js'
 import type { Ended, LockstepOptions } from '../helpers/lockstep.js'
@@ -174,10 +175,13 @@ export class Stage implements AsyncDisposable {
     if (variant.store === 'secretsmanager') {
       Object.assign(process.env, site.fleet.env)
       const arn = `arn:aws:secretsmanager:us-east-1:111122223333:secret:${SECRET_ID}`
-      const secret = await connectToSecret(arn, site.fleet.env)
-      return secretsManagerStore(SECRET_ID, { ...secret, family: null, users: [] }).read(
-        user as UserKey,
-      )
+      const secret = await connectToSecret(awsContext(), arn, site.fleet.env)
+      return secretsManagerStore(SECRET_ID, {
+        ...secret,
+        aws: awsContext(),
+        family: null,
+        users: [],
+      }).read(user as UserKey)
     }
     return (await site.store()).read(user as UserKey)
   }

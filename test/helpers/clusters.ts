@@ -6,6 +6,7 @@ import { groupDiscovery } from '../../src/clusters/discovery/discovery.js'
 import type { CloudHsmApi, DiscoveryScope } from '../../src/clusters/discovery/ports.js'
 import type { Aws } from '../../src/clusters/open-aws.js'
 import type { ClusterId, EniIp, HsmId, RegionName, Sha256 } from '../../src/common/ids.js'
+import { awsContext } from './aws-context.js'
 import { everywhere } from './aws-fixtures.js'
 
 /** An active HSM. @param at its number in the cluster */
@@ -86,6 +87,7 @@ export const ACCOUNT = '111122223333'
 
 /** Three Regions of one account, without backups. */
 export class MemoryAws implements Aws {
+  readonly context = awsContext()
   scope = everywhere
   caller: string | null = `arn:aws:iam::${ACCOUNT}:user/operator`
   /** The Region of each `DescribeClusters`. */

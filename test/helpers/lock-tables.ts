@@ -1,11 +1,12 @@
 import { afterAll, beforeAll } from '@jest/globals'
 import { LockTable } from '../../src/locks/dynamodb/lock-table.js'
 import { parseLockForm } from '../../src/locks/lock-form.js'
+import { awsContext } from './aws-context.js'
 import { type LockTables, startLockTables } from './dynamodb.js'
 
 /** @param table `REGION/TABLE` */
 export const openTable = (table: string, env: NodeJS.ProcessEnv): LockTable =>
-  new LockTable(parseLockForm(`dynamodb:${table}`), env)
+  new LockTable(awsContext(), parseLockForm(`dynamodb:${table}`), env)
 
 /** Runs for all tests of a file, and sets `process.env` for that time. */
 export const lockTables = (): LockTables => {

@@ -34,7 +34,7 @@ const compiledCommands = async (): Promise<Config> => {
 export const run = async (argv: readonly string[], source?: ClusterSource): Promise<Ended> => {
   const replaced =
     source &&
-    jest.spyOn(clusterSource, 'discover').mockImplementation((scope) => source.discover(scope))
+    jest.spyOn(clusterSource, 'discover').mockImplementation((...args) => source.discover(...args))
   try {
     process.exitCode = undefined
     // In test mode, oclif warns about a parse error some ticks later, which would end up in the

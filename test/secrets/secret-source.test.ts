@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
 import { parseSecretForm, type SecretUse } from '../../src/secrets/secret-form.js'
 import { optionalSecrets, secretSource } from '../../src/secrets/secret-source.js'
+import { awsContext } from '../helpers/aws-context.js'
 import { operatorErrorOf, shownParts } from '../helpers/errors.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 
@@ -21,10 +22,9 @@ const fileWith = async (content: string | Buffer): Promise<string> => {
 
 const resolve = async (text: string, purpose: SecretUse = use) => {
   const warnings: string[] = []
-  const secret = await secretSource({ warn: (warning) => warnings.push(warning) }).resolve(
-    form(text),
-    purpose,
-  )
+  const secret = await secretSource(awsContext(), {
+    warn: (warning) => warnings.push(warning),
+  }).resolve(form(text), purpose)
   return { secret: secret.reveal(), warnings }
 }
 
@@ -153,7 +153,9 @@ test.each([
 
 const asking = (answers: readonly string[]) => {
   const asked: string[] = []
-  const source = secretSource({ ask: async (question) => answers[asked.push(question) - 1] ?? '' })
+  const source = secretSource(awsContext(), {
+    ask: async (question) => answers[asked.push(question) - 1] ?? '',
+  })
   return {
     asked,
     prompt: (confirm: boolean) => source.resolve(form('prompt'), { ...use, confirm }),
@@ -177,6 +179,9 @@ test('prompt fails after the answers have differed three times', async () => {
 })
 
 test('an optional secret fails if it does not arrive in time', async () => {
-  const fetched = optionalSecrets(50).resolve({ kind: 'command', command: 'exec sleep 60' }, use)
+  const fetched = optionalSecrets(awsContext(), 50).resolve(
+    { kind: 'command', command: 'exec sleep 60' },
+    use,
+  )
   await expect(fetched).rejects.toMatchObject({ name: 'OperatorError' })
 })

@@ -1,9 +1,9 @@
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { afterAll, beforeAll, describe, expect, test } from '@jest/globals'
-import { setSource } from '../../src/aws/access.js'
 import { parseSecretForm } from '../../src/secrets/secret-form.js'
 import { secretSource } from '../../src/secrets/secret-source.js'
+import { awsContext } from '../helpers/aws-context.js'
 import { operatorErrorOf, shownParts } from '../helpers/errors.js'
 
 const CANARY = 'TEST-SECRET-manager'
@@ -61,13 +61,11 @@ afterAll(async () => {
   await new Promise((resolve) => server.close(resolve))
 })
 
-setSource(async () => ({
-  identity: async () => ({ profile: null }),
-  region: async () => 'us-east-1',
-}))
-
 const resolve = (text: string) =>
-  secretSource().resolve(parseSecretForm(`secretsmanager:${text}`, use.flag), use)
+  secretSource(awsContext({ region: async () => 'us-east-1' })).resolve(
+    parseSecretForm(`secretsmanager:${text}`, use.flag),
+    use,
+  )
 
 describe('a secret from AWS Secrets Manager', () => {
   test('secretsmanager:ID returns the value, or one key of it', async () => {

@@ -8,6 +8,7 @@ import { commandStore } from '../../src/store/command-store.js'
 import { fileStore } from '../../src/store/file-store.js'
 import { secretsManagerStore } from '../../src/store/secrets-manager/secrets-manager-store.js'
 import type { Store } from '../../src/store/store.js'
+import { awsContext } from '../helpers/aws-context.js'
 import { startSecretsServer } from '../helpers/secrets-server.js'
 import {
   APP,
@@ -52,6 +53,7 @@ const KINDS: Record<string, () => Promise<() => Store>> = {
       await server.client().send(new CreateSecretCommand({ Name: `${family}/${name}` }))
     return () =>
       secretsManagerStore('{family}/{user}', {
+        aws: awsContext(),
         client: server.client(),
         region: 'eu-west-1',
         profile: null,

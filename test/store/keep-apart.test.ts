@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals'
 import nock from 'nock'
 import { keepApart } from '../../src/store/keep-apart.js'
+import { awsContext } from '../helpers/aws-context.js'
 import { awsEnvironment } from '../helpers/aws-environment.js'
 import { useNock } from '../helpers/nock.js'
 import { APP, MemoryStore, versionOf } from '../helpers/stores.js'
@@ -14,7 +15,7 @@ const AWS = { profile: null }
 const openWith = (status: number, headers = {}) => {
   nock('http://127.0.0.1:4566').get('/').reply(status, '', headers)
   const identities = [AWS, { ...AWS, endpointUrl: 'http://127.0.0.1:4566' }]
-  return keepApart(new MemoryStore(), { identities, secret: null, users: [APP] })
+  return keepApart(new MemoryStore(), { aws: awsContext(), identities, secret: null, users: [APP] })
 }
 
 test("an endpoint that doesn't answer leaves the decision to the others, because its Region may be lost", async () => {

@@ -17,6 +17,7 @@ import {
   type SecretsOptions,
   secretsManagerStore,
 } from '../../src/store/secrets-manager/secrets-manager-store.js'
+import { awsContext } from '../helpers/aws-context.js'
 import { operatorErrorOf, shownParts } from '../helpers/errors.js'
 import { type Answer, startSecretsServer } from '../helpers/secrets-server.js'
 import { APP, idOf, passwordsOf, stateOf, versionOf } from '../helpers/stores.js'
@@ -36,6 +37,7 @@ beforeEach(async () => {
 
 const open = (options: Partial<SecretsOptions> = {}, id = SecretId) =>
   secretsManagerStore(id, {
+    aws: awsContext(),
     client: server.client(),
     region: 'eu-west-1',
     profile: null,
@@ -89,9 +91,9 @@ test('after a rotation, applications and secretsmanager:ID#password read the new
     `secretsmanager:${(await aws.send(new GetSecretValueCommand({ SecretId }))).ARN}#password`,
     '--password',
   )
-  expect((await secretSource().resolve(form, { flag: '--password', what: '' })).reveal()).toBe(
-    'TEST-SECRET-new',
-  )
+  expect(
+    (await secretSource(awsContext()).resolve(form, { flag: '--password', what: '' })).reveal(),
+  ).toBe('TEST-SECRET-new')
 })
 
 test('neither a pending version nor the state becomes AWSCURRENT of an empty secret', async () => {

@@ -6,9 +6,9 @@ import {
   fromTemporaryCredentials,
 } from '@aws-sdk/credential-providers'
 import type { AwsCredentialIdentity as Credentials } from '@smithy/types'
-import { type Advice, EXIT, OperatorError } from '../../common/errors.js'
+import type { Advice } from '../../common/errors.js'
+import type { Secret } from '../../common/secret.js'
 import { shellWord } from '../../common/text.js'
-import { askOnTerminal, fromPrompt } from '../../host/terminal/prompt.js'
 import type { AwsAccess } from '../access.js'
 import { endpointOptions } from '../endpoint.js'
 import { NoAccess } from '../failure.js'
@@ -39,36 +39,51 @@ const KEEP_FAILURE_MS = 2_000
 const CREDENTIAL_SETTINGS =
   /^(aws_access_key_id|role_arn|web_identity_token_file|credential_process|sso_\w+|login_session)$/
 
-const providers = new Map<string, Provider>()
+/** Asks a person for the current code of an MFA device, which is named by its ARN. */
+export type AskMfaCode = (device: string) => Promise<Secret>
 
 /**
- * All clients with the same identity share one provider, so that an MFA code is entered once.
- * The provider throws `NoAccess`.
+ * Signs in to AWS as the AWS CLI does. All clients with the same identity share one provider, so
+ * that an MFA code is entered once.
  */
-export const credentialsFor = (access: AwsAccess): Provider => {
-  const { profile, roleArn, externalId, endpointUrl } = access
-  const variables = Object.entries(process.env).filter(([name]) =>
-    /^(AWS_(?!SDK_)|HOME$)/.test(name),
-  )
-  const key = JSON.stringify([signInProfile(profile), roleArn, externalId, endpointUrl, variables])
-  const provider = providers.get(key) ?? cached(() => signIn(access))
-  providers.set(key, provider)
-  return provider
-}
+export class SignIn {
+  readonly #providers = new Map<string, Provider>()
+  #lastPrompt: Promise<unknown> = Promise.resolve()
 
-const signIn = async (access: AwsAccess): Promise<Credentials> => {
-  const { profile, region, endpointUrl, roleArn, externalId } = access
-  const context = { access: { profile, region, endpointUrl }, handler: new AwsHttpHandler(profile) }
-  try {
-    if (roleArn === undefined) return await baseCredentials(context)
-    const base = await credentialsFor(context.access)()
-    return await assumeRole(
-      base,
-      { RoleArn: roleArn, RoleSessionName: 'lockstep', ExternalId: externalId },
-      context,
-    )
-  } finally {
-    context.handler.destroy()
+  /** @param askMfaCode is absent if no person can be asked */
+  constructor(private readonly askMfaCode?: AskMfaCode) {}
+
+  /** Returns the provider of an identity. It throws `NoAccess`. */
+  credentialsFor(access: AwsAccess): Provider {
+    const { profile, roleArn, externalId, endpointUrl } = access
+    const key = JSON.stringify([signInProfile(profile), roleArn, externalId, endpointUrl])
+    const provider = this.#providers.get(key) ?? cached(() => this.#signIn(access))
+    this.#providers.set(key, provider)
+    return provider
+  }
+
+  async #signIn(access: AwsAccess): Promise<Credentials> {
+    const { profile, region, endpointUrl, roleArn, externalId } = access
+    const context: Attempt = {
+      access: { profile, region, endpointUrl },
+      handler: new AwsHttpHandler(profile),
+      ask: (device) => this.#ask(device),
+    }
+    try {
+      if (roleArn === undefined) return await baseCredentials(context)
+      const base = await this.credentialsFor(context.access)()
+      const role = { RoleArn: roleArn, RoleSessionName: 'lockstep', ExternalId: externalId }
+      return await assumeRole(base, role, context)
+    } finally {
+      context.handler.destroy()
+    }
+  }
+
+  /** Two profiles may need a code at the same time, and a terminal shows one prompt at a time. */
+  #ask(device: string): Promise<Secret | undefined> {
+    const prompt = this.#lastPrompt.then(() => this.askMfaCode?.(device))
+    this.#lastPrompt = prompt.catch(() => undefined)
+    return prompt
   }
 }
 
@@ -76,7 +91,7 @@ const signIn = async (access: AwsAccess): Promise<Credentials> => {
  * If a profile configures credentials and they fail, the SDK's chain would move on to another
  * identity.
  */
-const baseCredentials = async (context: SignIn): Promise<Credentials> => {
+const baseCredentials = async (context: Attempt): Promise<Credentials> => {
   const { access, handler } = context
   const profiles = await readProfiles()
   const selected = selectedProfile(access.profile)
@@ -118,9 +133,11 @@ const cached = (load: Provider): Provider => {
 /** The limit for each step of a sign-in. A prompt has none. */
 const STEP_MS = 60_000
 
-interface SignIn {
+interface Attempt {
   readonly access: AwsAccess
   readonly handler: AwsHttpHandler
+  /** Resolves to undefined if no person can be asked. */
+  ask(device: string): Promise<Secret | undefined>
 }
 
 type Role = AssumeRoleRequest & { readonly RoleArn: string; readonly RoleSessionName: string }
@@ -133,7 +150,7 @@ type Role = AssumeRoleRequest & { readonly RoleArn: string; readonly RoleSession
  */
 const fromProfile = async (
   name: string,
-  context: SignIn,
+  context: Attempt,
   chain: string[] = [],
 ): Promise<Credentials> => {
   const profiles = await readProfiles()
@@ -161,7 +178,7 @@ const fromProfile = async (
       RoleSessionName: profile['role_session_name'] || 'lockstep',
       ExternalId: profile['external_id'],
       DurationSeconds: Number(profile['duration_seconds'] || 3600),
-      ...(device && { SerialNumber: device, TokenCode: await mfaCode(device, name) }),
+      ...(device && { SerialNumber: device, TokenCode: await mfaCode(device, name, context) }),
     }
     const region = profile['region'] ?? context.access.region
     return assumeRole(base, role, { ...context, access: { ...context.access, region } })
@@ -179,7 +196,7 @@ const fromProfile = async (
 const assumeRole = async (
   base: Credentials,
   role: Role,
-  { access, handler }: SignIn,
+  { access, handler }: Attempt,
 ): Promise<Credentials> => {
   const { TokenCode: code, ...params } = role
   const load = fromTemporaryCredentials({
@@ -238,20 +255,15 @@ const signInError = (cause: Error, name: string, profile: Profile): NoAccess => 
     : fixWith(reason, 'Correct the profile', 'configure sso')
 }
 
-/** Two profiles may need a code at the same time, and a terminal shows one prompt at a time. */
-let lastPrompt: Promise<unknown> = Promise.resolve()
-
-const mfaCode = async (device: string, profile: string): Promise<string> => {
+const mfaCode = async (device: string, profile: string, { ask }: Attempt): Promise<string> => {
   const what = `MFA code of ${device}`
-  const prompt = lastPrompt.then(() => fromPrompt({ flag: 'mfa_serial', what }, askOnTerminal))
-  lastPrompt = prompt.catch(() => undefined)
-  const answer = await prompt.catch((error: unknown) => {
-    if (!(error instanceof OperatorError) || error.exitCode === EXIT.interrupted) throw error
+  const answer = await ask(device)
+  if (answer === undefined) {
     const command = `eval "$(aws configure export-credentials --profile ${shellWord(profile)} --format env)"`
     throw new NoAccess(`can't read the ${what} from a terminal`, [
       { text: 'Sign in first, and then run lockstep without --profile', command },
     ])
-  })
+  }
   const code = answer.reveal().trim()
   // AWS repeats a malformed code in its error, and it may be a password typed at the wrong prompt.
   if (!/^\d{6}$/.test(code)) throw new NoAccess(`the ${what} must have six digits`, [])

@@ -1,5 +1,4 @@
 import pLimit from 'p-limit'
-import { withSource } from '../../aws/access.js'
 import { OperatorError, refusal } from '../../common/errors.js'
 import type { RotationId } from '../../common/ids.js'
 import { ProblemError } from '../../common/problems/problem.js'
@@ -8,6 +7,7 @@ import type { RotationFilter } from '../../rotation/history/history.js'
 import { optionalSecrets } from '../../secrets/secret-source.js'
 import { headlineOf } from '../advice/advise.js'
 import { type ErrorReport, type NextStep, reportOf } from '../error-report.js'
+import { currentAws, withSource } from '../inputs/aws.js'
 import { openStore } from '../inputs/open-store.js'
 import { rotationFilterOf, scheduleOf } from '../inputs/rotation-filter.js'
 import { sourceOf } from '../inputs/source-access.js'
@@ -87,7 +87,7 @@ export const listFamilies = (path: string, families: readonly Family[]) =>
 const readStore = async ({ name, settings, everyMs }: Family) => {
   const flags = withDefaults(flagsOf('rotate start'), {}, settings)
   const schedule = scheduleOf(settings, everyMs)
-  const secrets = optionalSecrets(KEY_TIMEOUT_MS)
+  const secrets = optionalSecrets(currentAws(), KEY_TIMEOUT_MS)
   const use = {
     family: name,
     users: schedule.users,

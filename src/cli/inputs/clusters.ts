@@ -10,6 +10,7 @@ import { usageError } from '../../common/errors.js'
 import type { Scope } from '../../rotation/record/scope.js'
 import { requireFlags, type SomeFlagValues } from '../options/flags.js'
 import { parseClusterRef } from '../options/values.js'
+import { currentAws } from './aws.js'
 
 /** @throws {OperatorError} exit 2: `BAD_CLUSTER_REFERENCE`, `DUPLICATE_CLUSTER` */
 export const parseClusterRefs = (texts: readonly string[]): readonly ClusterRef[] => {
@@ -66,7 +67,8 @@ export const discoveryScope = async (flags: SomeFlagValues<'AWS'>): Promise<Disc
 export const discover = async (
   flags: SomeFlagValues<'AWS'>,
   refs: readonly ClusterRef[] = [],
-): Promise<Discovery> => clusterSource.discover(scopeForClusters(await discoveryScope(flags), refs))
+): Promise<Discovery> =>
+  clusterSource.discover(scopeForClusters(await discoveryScope(flags), refs), currentAws().signIn)
 
 /**
  * With a family, a record can't choose the AWS profile of a cluster.

@@ -24,6 +24,7 @@ import { parseClusterRef, parseClusterSecret } from '../options/values.js'
 import { openListeners } from '../progress/listeners.js'
 import { planOnly } from '../rotate/plan-rotation.js'
 import { readAdmins } from './admins.js'
+import { currentAws } from './aws.js'
 import { discoveryScope } from './clusters.js'
 import { readLock, rotationState } from './locks.js'
 import { openStore } from './open-store.js'
@@ -52,6 +53,7 @@ export const readJob = async (flags: Flags, output: Output): Promise<Job> => {
   })
   const start = { ...output, line: { ...line, command: 'rotate start' } }
   return {
+    aws: currentAws(),
     clusters,
     scope: await discoveryScope(flags),
     utility: flags.utility,
@@ -74,7 +76,7 @@ const open = async (flags: Flags, users: readonly UserKey[], family: string | nu
   const key = flags['store-identity'] ?? flags['store-passphrase']
   const wouldPrompt =
     key === undefined ? !secretVariable('LOCKSTEP_STORE_PASSPHRASE') : key === 'prompt'
-  const secrets = secretSource({ mayAsk: () => false })
+  const secrets = secretSource(currentAws(), { mayAsk: () => false })
   try {
     return await openStore(flags, {
       family,

@@ -15,6 +15,7 @@ import type { RotationPorts } from '../../rotation/engine/ports.js'
 import { journalDirectory } from '../../rotation/journal/journal-directory.js'
 import type { SomeFlagValues } from '../options/flags.js'
 import { parseResponseTimeout } from '../options/values.js'
+import { currentAws } from './aws.js'
 import { isRehearsal } from './rehearsal.js'
 
 type Flags = SomeFlagValues<'lock' | 'source' | 'response-timeout' | 'AWS'>
@@ -59,5 +60,7 @@ export const rotationLocks = async (flags: Flags = {}): Promise<LockFinder> => {
 
 const lockTableOf = async (flags: Flags) => {
   const form = readLock(flags)
-  return form && new (await import('../../locks/dynamodb/lock-table.js')).LockTable(form)
+  return (
+    form && new (await import('../../locks/dynamodb/lock-table.js')).LockTable(currentAws(), form)
+  )
 }

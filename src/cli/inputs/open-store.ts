@@ -14,6 +14,7 @@ import type { StoreKeys } from '../../store/age.js'
 import type { Store } from '../../store/store.js'
 import { parseStoreForm } from '../../store/store-form.js'
 import { requireFlags, type SomeFlagValues } from '../options/flags.js'
+import { currentAws } from './aws.js'
 
 export type StoreFlags = SomeFlagValues<'STORE' | 'AWS' | 'alternate'>
 
@@ -67,8 +68,16 @@ const openSecrets = async (
   const { secretsManagerStore } = await import(
     '../../store/secrets-manager/secrets-manager-store.js'
   )
-  const { id, ...connection } = await connectToSecret(name)
-  const options = { ...connection, suffix: name.slice(id.length), note, family, users, alternate }
+  const { id, ...connection } = await connectToSecret(currentAws(), name)
+  const options = {
+    ...connection,
+    aws: currentAws(),
+    suffix: name.slice(id.length),
+    note,
+    family,
+    users,
+    alternate,
+  }
   if (users.length === 2 && id.includes('{user}')) {
     await requireSameOrder(
       secretsManagerStore(id, { ...options, alternate: false }),
@@ -126,7 +135,7 @@ const openFile = async (path: string, flags: StoreFlags, use: StoreUse): Promise
   const { fileStore } = await import('../../store/file-store.js')
   for (let attempt = 1; ; attempt += 1) {
     try {
-      const keys = await fetchKeys(source, use.secrets ?? secretSource(), isNew)
+      const keys = await fetchKeys(source, use.secrets ?? secretSource(currentAws()), isNew)
       const store = fileStore(path, await ageCipher(keys, use.note))
       await store.users()
       return store

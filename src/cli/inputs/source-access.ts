@@ -1,4 +1,5 @@
-import { type AwsResource, accountOf, type Identity, type Source } from '../../aws/access.js'
+import { type AwsResource, accountOf, type Identity } from '../../aws/access.js'
+import type { Source } from '../../aws/context.js'
 import { readProfiles } from '../../aws/profiles.js'
 import type { Cluster, ClusterRef, KnownCluster } from '../../clusters/cluster.js'
 import { clusterSource } from '../../clusters/discovery/cluster-source.js'
@@ -8,6 +9,7 @@ import { identitiesIn, scopeForClusters } from '../../clusters/discovery/scope.j
 import { OperatorError, usageError } from '../../common/errors.js'
 import type { SomeFlagValues } from '../options/flags.js'
 import { parseClusterRef } from '../options/values.js'
+import { currentAws } from './aws.js'
 import { discoveryScope } from './clusters.js'
 
 /**
@@ -97,7 +99,10 @@ const findSource = async (scope: DiscoveryScope, ref: ClusterRef): Promise<Clust
     targets: scope.targets.map((target) => ({ ...target, regions: [] })),
   }
   return findCluster(
-    await clusterSource.discover(scopeForClusters({ ...scope, ...inRegion }, [ref])),
+    await clusterSource.discover(
+      scopeForClusters({ ...scope, ...inRegion }, [ref]),
+      currentAws().signIn,
+    ),
     ref,
   )
 }

@@ -5,6 +5,7 @@ import { keepApart } from '../../store/keep-apart.js'
 import type { Store } from '../../store/store.js'
 import { parseStoreForm } from '../../store/store-form.js'
 import { requireFlags, type SomeFlagValues } from '../options/flags.js'
+import { currentAws } from './aws.js'
 import { discoveryScope, namedClusters } from './clusters.js'
 
 /**
@@ -25,6 +26,7 @@ export const storeForChange = async (
   const profiles = new Set([...identitiesIn(scope), ...recorded].map(({ profile }) => profile))
   const identities = [...profiles].map((profile) => ({ profile, endpointUrl: scope.endpointUrl }))
   return keepApart(store, {
+    aws: currentAws(),
     identities,
     users,
     secret: form.kind === 'secretsmanager' ? form.id : null,

@@ -18,6 +18,7 @@ import type { FlagValues } from '../options/flags.js'
 import { noticeOf } from '../progress/notices.js'
 import { renderSyncPlan } from '../views/users.js'
 import { readAdmins, resolveAdmins } from './admins.js'
+import { currentAws } from './aws.js'
 import { discoveryScope, namedClusters } from './clusters.js'
 import { rotationState } from './locks.js'
 import { openStore } from './open-store.js'
@@ -47,7 +48,7 @@ export const openSyncPorts = async (
   const openApprovals = await readApprovals(flags, { clusters, admins, users: [] })
   await checkStateFolder()
   const { locks, failedLogins, journals, clock } = await rotationState(flags, client.utility, note)
-  const adminOf = await resolveAdmins(admins, secretSource())
+  const adminOf = await resolveAdmins(admins, secretSource(currentAws()))
   const use = { family: line.family, users, mayCreate: false, note }
   const store = flags.store === undefined ? null : await openStore(flags, use).catch(nullIfMissing)
 
@@ -89,7 +90,7 @@ export const findAccounts = async (
   flags: FlagValues<'AWS' | 'CLUSTERS'>,
   clusters: readonly Cluster[],
 ): Promise<string[]> => {
-  const aws = await openAws(await discoveryScope(flags), namedClusters(flags))
+  const aws = await openAws(currentAws(), await discoveryScope(flags), namedClusters(flags))
   const known = await Promise.all(
     clusters.map(async (cluster) => ({ ...cluster, account: await findAccount(aws, cluster) })),
   )

@@ -8,6 +8,7 @@ import type { Entry } from '../../rotation/journal/events.js'
 import { type CommandLine, formatCommand } from '../advice/command-line.js'
 import { forOthers } from '../advice/for-others.js'
 import { exitCodeOfError, reportOf } from '../error-report.js'
+import { currentAws } from '../inputs/aws.js'
 import type { SomeFlagValues } from '../options/flags.js'
 import type { NotDue } from '../rotate/due-rotation.js'
 import { plainDisplay, terminalDisplay } from './displays.js'
@@ -156,7 +157,7 @@ const openOutboxes = async (
   if (notifying.forms.length === 0 || flags['dry-run']) return []
   const { openReceivers } = await import('../../notifications/open-receivers.js')
   const { Outbox } = await import('../../notifications/outbox.js')
-  const targets = await openReceivers(notifying, (name, { message }) =>
+  const targets = await openReceivers(currentAws(), notifying, (name, { message }) =>
     note(`Can't notify ${name}: ${message}`),
   )
   return targets.map((target) => new Outbox(target, note))

@@ -12,6 +12,7 @@ import type { PendingRecord } from '../../rotation/record/pending-record.js'
 import { changingClusters, type Scope } from '../../rotation/record/scope.js'
 import { secretSource } from '../../secrets/secret-source.js'
 import { readAdmins, resolveAdmins } from '../inputs/admins.js'
+import { currentAws } from '../inputs/aws.js'
 import { rotationState } from '../inputs/locks.js'
 import { readApprovals } from '../inputs/signing.js'
 import type { FlagValues } from '../options/flags.js'
@@ -33,7 +34,10 @@ export const readAdminsAndApprovers = async (
   const admins = readAdmins(flags, included, clusters)
   const openApprovals = await readApprovals(flags, { clusters, admins, users })
   const names = [...new Set(admins.map(({ user }) => user.name))]
-  return { names, ports: { openApprovals, adminOf: await resolveAdmins(admins, secretSource()) } }
+  return {
+    names,
+    ports: { openApprovals, adminOf: await resolveAdmins(admins, secretSource(currentAws())) },
+  }
 }
 
 /**

@@ -13,6 +13,7 @@ import { openClient } from '../../hsm/open-client.js'
 import type { RunOptions } from '../../rotation/engine/ports.js'
 import type { Invocation } from '../../rotation/journal/events.js'
 import { parseStoreForm } from '../../store/store-form.js'
+import { currentAws } from '../inputs/aws.js'
 import { discoveryScope } from '../inputs/clusters.js'
 import { readLock } from '../inputs/locks.js'
 import type { FlagValues, SomeFlagValues } from '../options/flags.js'
@@ -92,7 +93,7 @@ export const awsFor = async (
   clusters: readonly ClusterRef[],
   { listeners }: Run,
 ): Promise<Aws> =>
-  openAws(await discoveryScope(flags), clusters, (region, giveUpAt) => {
+  openAws(currentAws(), await discoveryScope(flags), clusters, (region, giveUpAt) => {
     if (!clusters.some((cluster) => cluster.region === region)) return
     listeners.note(
       `No answer yet from AWS in ${region}. Giving up at ${formatTime(giveUpAt.toISOString())}`,

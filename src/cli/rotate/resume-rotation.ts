@@ -13,6 +13,7 @@ import { resumeRotation } from '../../rotation/resume.js'
 import type { Switch } from '../../rotation/switch-back.js'
 import { secretSource } from '../../secrets/secret-source.js'
 import type { Store } from '../../store/store.js'
+import { currentAws } from '../inputs/aws.js'
 import { onlyOwnProfiles } from '../inputs/clusters.js'
 import { readNewPasswords, resolveNewPasswords } from '../inputs/passwords.js'
 import type { FlagValues } from '../options/flags.js'
@@ -98,7 +99,7 @@ export const runResume = async (flags: Flags, run: Run, rotation: OpenRotation) 
  * none.
  */
 const readPasswords = async (flags: Flags, { record, replacing }: OpenRotation) => {
-  const [users, secrets] = [record.users.map(parseUserRef), secretSource()]
+  const [users, secrets] = [record.users.map(parseUserRef), secretSource(currentAws())]
   const changing = changingUsers(record).map(parseUserRef)
   const replacements = new Map<UserKey, Secret>()
   for (const [user, password] of await resolveNewPasswords(

@@ -13,6 +13,7 @@ import { clustersLeftOut } from '../../rotation/record/scope.js'
 import { startRotation } from '../../rotation/start.js'
 import { secretSource } from '../../secrets/secret-source.js'
 import type { Store } from '../../store/store.js'
+import { currentAws } from '../inputs/aws.js'
 import { openStore } from '../inputs/open-store.js'
 import {
   readCurrentPasswords,
@@ -136,7 +137,7 @@ const readSecrets = async (
   const newForms = readNewPasswords(flags['new-password'], users)
   for (const user of users.map(userKey)) requireValueFor(newForms.get(user), 'new-password', user)
   const { skip } = options
-  const secrets = secretSource()
+  const secrets = secretSource(currentAws())
   const clusters = [...named, ...skip.flatMap((value) => readClusterRef(value) ?? [])]
   // The store first, so that the prompts come in the same order as in `resume`.
   const use = {

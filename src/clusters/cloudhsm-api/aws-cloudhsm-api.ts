@@ -8,7 +8,7 @@ import { clientOptions } from '../../aws/client-options.js'
 import { listEnabledRegions } from '../../aws/enabled-regions.js'
 import { ApiFailure, isThrottled, isTransient, toFailure } from '../../aws/failure.js'
 import { hasCloudHsm } from '../../aws/regions.js'
-import { credentialsFor } from '../../aws/sign-in/credentials.js'
+import type { SignIn } from '../../aws/sign-in/credentials.js'
 import { TimedOut, within } from '../../aws/timeout.js'
 import { OperatorError } from '../../common/errors.js'
 import type { RegionName } from '../../common/ids.js'
@@ -28,6 +28,7 @@ const SLOW_MS = 4_000
 export type OnWaiting = (region: RegionName, giveUpAt: Date) => void
 
 interface Options {
+  readonly signIn: SignIn
   readonly regions: readonly RegionName[]
   readonly limits?: Partial<CallLimits>
   readonly onWaiting?: OnWaiting | undefined
@@ -43,11 +44,11 @@ export class AwsCloudHsmApi implements CloudHsmApi {
   async open(place: Place, endpointUrl?: string): Promise<PlaceApi> {
     const access = { ...place, endpointUrl }
     // This comes first, so that a slow sign-in doesn't use up the Region's time.
-    await signIn(place, endpointUrl).catch((error: unknown) => {
+    await signInAt(this.options.signIn, place, endpointUrl).catch((error: unknown) => {
       throw error instanceof OperatorError ? error : signInFailure(place, error)
     })
     const client = new CloudHSMV2Client(
-      await clientOptions('cloudhsm_v2', access, { maxAttempts: 1 }),
+      await clientOptions(this.options.signIn, 'cloudhsm_v2', access, { maxAttempts: 1 }),
     )
     return new RegionApi(
       client,
@@ -58,15 +59,15 @@ export class AwsCloudHsmApi implements CloudHsmApi {
   }
 
   enabledRegions(place: Place, endpointUrl?: string): Promise<readonly RegionName[]> {
-    return signIn(place, endpointUrl)
-      .then(() => listEnabledRegions({ ...place, endpointUrl }))
+    return signInAt(this.options.signIn, place, endpointUrl)
+      .then(() => listEnabledRegions(this.options.signIn, { ...place, endpointUrl }))
       .catch(() => [])
   }
 }
 
 /** A Region that wasn't named may not be enabled, and its STS would refuse the sign-in. */
-const signIn = (place: Place, endpointUrl?: string) =>
-  credentialsFor({ ...place, endpointUrl, region: place.named ? place.region : undefined })()
+const signInAt = (signIn: SignIn, place: Place, endpointUrl?: string) =>
+  signIn.credentialsFor({ ...place, endpointUrl, region: place.named ? place.region : undefined })()
 
 const signInFailure = ({ profile, roleArn }: Place, error: unknown): ApiFailure => {
   const { kind, message, advice } = toFailure(error)

@@ -1,5 +1,6 @@
 import { BaseCommand } from '../../cli/base-command.js'
 import { familyArg } from '../../cli/families/family-arg.js'
+import { currentAws } from '../../cli/inputs/aws.js'
 import { discoveryScope } from '../../cli/inputs/clusters.js'
 import { rotationFilterOf, scopeOf } from '../../cli/inputs/rotation-filter.js'
 import { flagsOf } from '../../cli/options/flags.js'
@@ -52,7 +53,10 @@ export default class ClustersBackups extends BaseCommand {
     const { rotationId, users } = rotation.record
 
     const scope = scopeForClusters(await discoveryScope(flags), refs)
-    const discovery = await clusterSource.discover({ ...scope, withEveryBackup: true })
+    const discovery = await clusterSource.discover(
+      { ...scope, withEveryBackup: true },
+      currentAws().signIn,
+    )
     const backups = listBackups(
       discovery,
       passwordChangeOf(changed, all.slice(all.indexOf(rotation) + 1)),

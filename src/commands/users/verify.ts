@@ -2,6 +2,7 @@ import { adviseOnVerdicts } from '../../cli/advice/users-commands.js'
 import { BaseCommand } from '../../cli/base-command.js'
 import { renderNext } from '../../cli/error-report.js'
 import { familyArg } from '../../cli/families/family-arg.js'
+import { currentAws } from '../../cli/inputs/aws.js'
 import { listedHsms, reportProblems } from '../../cli/inputs/listed-hsms.js'
 import { rotationState } from '../../cli/inputs/locks.js'
 import { flagsOf, requireFlags } from '../../cli/options/flags.js'
@@ -37,7 +38,7 @@ Skips a user that has MFA or is close to being locked.`
     await checkStateFolder()
     const { failedLogins, clock } = await rotationState(flags, hsms.client.utility, note)
     const use = { flag: '--password', what: `password of ${userKey(user)}`, ofUser: true }
-    const password = await secretSource().resolve(form, use)
+    const password = await secretSource(currentAws()).resolve(form, use)
     requireTypable(password, userKey(user))
 
     const gate = new LoginGate(failedLogins, {

@@ -4,8 +4,9 @@ import {
   GetItemCommand,
   UpdateItemCommand,
 } from '@aws-sdk/client-dynamodb'
-import { type AwsAccess, accessTo, awsCliAdvice, formatFlags } from '../../aws/access.js'
+import { type AwsAccess, awsCliAdvice, formatFlags } from '../../aws/access.js'
 import { clientOptions } from '../../aws/client-options.js'
+import type { AwsContext } from '../../aws/context.js'
 import { toFailure } from '../../aws/failure.js'
 import { type Advice, EXIT, OperatorError, refusal } from '../../common/errors.js'
 import type { ClusterId, RotationId } from '../../common/ids.js'
@@ -35,6 +36,7 @@ export class LockTable {
   #connection: Promise<{ client: DynamoDBClient; access: AwsAccess }> | undefined
 
   constructor(
+    private readonly aws: AwsContext,
     private readonly form: LockForm,
     private readonly env = process.env,
   ) {
@@ -195,8 +197,8 @@ export class LockTable {
   }
 
   #connect() {
-    this.#connection ??= accessTo(this.form).then(async (access) => {
-      const options = await clientOptions('dynamodb', access, {
+    this.#connection ??= this.aws.accessTo(this.form).then(async (access) => {
+      const options = await clientOptions(this.aws.signIn, 'dynamodb', access, {
         maxAttempts: 3,
         timeouts: TIMEOUTS,
         env: this.env,
@@ -220,10 +222,11 @@ export class LockTable {
  * @throws {OperatorError} `LOCK_TABLE`, `LOCK_UNREACHABLE` (exit 3); `LOCK_DAMAGED` (exit 5)
  */
 export const checkLockTable = async (
+  aws: AwsContext,
   form: LockForm,
   clusterIds: readonly ClusterId[],
 ): Promise<boolean> => {
-  const table = new LockTable(form)
+  const table = new LockTable(aws, form)
   const tried = clusterIds.length > 0 ? clusterIds : ['cluster-aaaaaaaaaaa' as ClusterId]
   try {
     await Promise.all(

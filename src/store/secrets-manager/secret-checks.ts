@@ -1,4 +1,5 @@
 import { arnIn } from '../../aws/access.js'
+import type { AwsContext } from '../../aws/context.js'
 import { connectToSecret } from '../../aws/secrets-manager.js'
 import { type Advice, refusal } from '../../common/errors.js'
 import { isPlainId } from '../../common/schemas.js'
@@ -47,12 +48,14 @@ export const refuseReplicas = (secrets: readonly AwsSecret[], name: StoreName): 
  * @throws {OperatorError} `STORE_OUTDATED`
  */
 export const refuseOutdated = async (
+  aws: AwsContext,
   { secret, replicas }: Snapshot,
   name: StoreName,
 ): Promise<void> => {
   const harmless = [secret.region, ...secret.replicas, ...secret.notPromoted]
   for (const region of replicas.filter((region) => !harmless.includes(region))) {
     const { id, ...connection } = await connectToSecret(
+      aws,
       `${arnIn(region, secret.details.ARN ?? '')}${name.suffix}`,
     )
     const former = new AwsSecret(id, { ...connection, wait: async () => {} })

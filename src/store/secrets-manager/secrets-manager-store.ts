@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import pLimit from 'p-limit'
+import type { AwsContext } from '../../aws/context.js'
 import { usageError } from '../../common/errors.js'
 import { isUserText, type UserKey, userName } from '../../common/hsm-user.js'
 import type { Labels, SecretState, Store, StoreWarning, Version } from '../store.js'
@@ -28,6 +29,8 @@ import {
 } from './snapshot.js'
 
 export interface SecretsOptions extends Omit<Connection, 'wait'> {
+  /** Reaches the secret's replicas. */
+  readonly aws: AwsContext
   readonly family: string | null
   readonly users: readonly UserKey[]
   /** The users share the secret of the first. */
@@ -259,7 +262,7 @@ class SecretsManagerStore implements Store {
 
   async #snapshot(user: UserKey): Promise<Snapshot> {
     const snapshot = await snapshotOf(this.#secret(user), user, this.sharing)
-    await refuseOutdated(snapshot, this.#nameOf(snapshot.secret))
+    await refuseOutdated(this.connection.aws, snapshot, this.#nameOf(snapshot.secret))
     return snapshot
   }
 

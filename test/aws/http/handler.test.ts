@@ -9,6 +9,7 @@ import { AwsCloudHsmApi } from '../../../src/clusters/cloudhsm-api/aws-cloudhsm-
 import type { ClusterId, RegionName } from '../../../src/common/ids.js'
 import { secretSource } from '../../../src/secrets/secret-source.js'
 import { type AwsBehindProxy, startAwsBehindProxy } from '../../helpers/aws-behind-proxy.js'
+import { awsContext } from '../../helpers/aws-context.js'
 import { startAwsServer } from '../../helpers/aws-fixtures.js'
 import { openTable } from '../../helpers/lock-tables.js'
 import { projectPath } from '../../helpers/lockstep.js'
@@ -81,7 +82,7 @@ describe('a proxy with its own CA', () => {
 
   test('Secrets Manager and DynamoDB calls use the proxy', async () => {
     const use = { flag: '--password', what: 'password' }
-    const secret = await secretSource().resolve(
+    const secret = await secretSource(awsContext()).resolve(
       {
         kind: 'secretsmanager',
         id: `arn:aws:secretsmanager:${EU}:111122223333:secret:x`,
@@ -100,10 +101,11 @@ describe('a proxy with its own CA', () => {
 describe('connections to AWS', () => {
   const listClusters = async (endpointUrl?: string) => {
     const place = { region: EU, profile: null, named: true }
-    const region = await new AwsCloudHsmApi({ regions: [EU], limits: { attempts: 1 } }).open(
-      place,
-      endpointUrl,
-    )
+    const region = await new AwsCloudHsmApi({
+      signIn: awsContext().signIn,
+      regions: [EU],
+      limits: { attempts: 1 },
+    }).open(place, endpointUrl)
     return region.describeClusters().finally(() => region.close())
   }
   const failure = async (

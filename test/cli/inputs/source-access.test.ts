@@ -1,12 +1,13 @@
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, jest, test } from '@jest/globals'
-import { accessTo, parseResource, setSource } from '../../../src/aws/access.js'
+import { parseResource } from '../../../src/aws/access.js'
 import { sourceOf } from '../../../src/cli/inputs/source-access.js'
 import type { KnownCluster } from '../../../src/clusters/cluster.js'
 import { clusterSource } from '../../../src/clusters/discovery/cluster-source.js'
 import type { Discovery } from '../../../src/clusters/discovery/discovery.js'
 import { refusal } from '../../../src/common/errors.js'
+import { awsContext } from '../../helpers/aws-context.js'
 import { awsEnvironment } from '../../helpers/aws-environment.js'
 import { tempFolders } from '../../helpers/temp-folder.js'
 
@@ -39,8 +40,9 @@ const access = (
   name = 'hsm',
   recorded: KnownCluster[] = [],
 ) => {
-  setSource(() => sourceOf(flags, () => recorded))
-  return accessTo(parseResource(name))
+  return sourceOf(flags, () => recorded).then((source) =>
+    awsContext(source).accessTo(parseResource(name)),
+  )
 }
 
 test.each([

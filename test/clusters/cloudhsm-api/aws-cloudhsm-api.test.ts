@@ -9,6 +9,7 @@ import {
 } from '../../../src/clusters/cloudhsm-api/aws-cloudhsm-api.js'
 import type { Place, PlaceApi } from '../../../src/clusters/discovery/ports.js'
 import type { RegionName } from '../../../src/common/ids.js'
+import { awsContext } from '../../helpers/aws-context.js'
 import { fixture } from '../../helpers/aws-fixtures.js'
 import { useNock } from '../../helpers/nock.js'
 
@@ -42,7 +43,11 @@ const open = (
   from = place(),
   endpoint?: string,
 ): Promise<PlaceApi> =>
-  new AwsCloudHsmApi({ regions: [EU], limits: { ...quick, ...limits } }).open(from, endpoint)
+  new AwsCloudHsmApi({
+    signIn: awsContext().signIn,
+    regions: [EU],
+    limits: { ...quick, ...limits },
+  }).open(from, endpoint)
 
 const failureOf = async (asked: Promise<unknown>): Promise<{ kind: string; message: string }> => {
   try {
@@ -542,7 +547,7 @@ describe('credentials', () => {
         .post('/')
         .reply(200, { Clusters: [] })
     }
-    const api = new AwsCloudHsmApi({ regions, limits: quick })
+    const api = new AwsCloudHsmApi({ signIn: awsContext().signIn, regions, limits: quick })
     await Promise.all(
       regions.map(async (region) =>
         (await api.open(place({ region, roleArn, externalId: 'x1' }))).describeClusters(),

@@ -1,0 +1,43 @@
+import { usageError } from '../common/errors.js'
+import type { AwsAccess, AwsResource, Identity } from './access.js'
+import type { SignIn } from './sign-in/credentials.js'
+
+/**
+ * The source cluster, whose identity and Region apply to every resource that doesn't name its own.
+ */
+export interface Source {
+  readonly endpointUrl?: string | undefined
+  identity(resource: AwsResource): Promise<Identity>
+  /** Null if the settings have neither a source nor exactly one Region. */
+  region(): Promise<string | null>
+}
+
+/**
+ * One family's way into AWS. Every client of a secret, a table or a topic is made with one, so none
+ * can fall back to another account.
+ */
+export class AwsContext {
+  constructor(
+    readonly signIn: SignIn,
+    private readonly source: Source,
+  ) {}
+
+  /**
+   * Finds the identity and Region for a resource. It ignores `AWS_REGION`, which differs between
+   * hosts.
+   * @throws {OperatorError} `REGION_UNKNOWN`, `IDENTITY_UNKNOWN` (exit 2)
+   */
+  async accessTo(resource: AwsResource): Promise<AwsAccess & { readonly region: string }> {
+    const source = this.source
+    const region = resource.region ?? (await source.region())
+    if (region === null) {
+      throw usageError('REGION_UNKNOWN', `can't tell which Region has the secret ${resource.id}`, [
+        "Use the secret's ARN, name the family, or add one --region.",
+        "lockstep doesn't use AWS_REGION for this, because it differs between hosts.",
+      ])
+    }
+    const { profile } = resource
+    const identity = profile === null ? await source.identity(resource) : { profile }
+    return { ...identity, region, endpointUrl: source.endpointUrl }
+  }
+}

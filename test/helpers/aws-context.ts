@@ -1,0 +1,12 @@
+import { AwsContext, type Source } from '../../src/aws/context.js'
+import { SignIn } from '../../src/aws/sign-in/credentials.js'
+
+/**
+ * AWS with the credentials of the environment. Resources need an ARN, unless `source` has a Region.
+ */
+export const awsContext = (source: Partial<Source> = {}): AwsContext =>
+  new AwsContext(new SignIn(), {
+    identity: async () => ({ profile: null }),
+    region: async () => null,
+    ...source,
+  })
