@@ -1,10 +1,8 @@
 import { Command, type Interfaces } from '@oclif/core'
 import type { KnownCluster } from '../clusters/cluster.js'
 import { EXIT, type ExitCode, OperatorError, usageError } from '../common/errors.js'
-import { printableLines } from '../common/printable.js'
+import { formatJson, printableLines } from '../common/printable.js'
 import { ProblemError } from '../common/problems/problem.js'
-import { jsonPieces } from '../host/terminal/json-pieces.js'
-import { writePieces } from '../host/terminal/output.js'
 import { formatFor } from '../host/terminal/wrap.js'
 import { type CommandLine, formatCommand } from './advice/command-line.js'
 import { type ErrorReport, exitCodeOfError, renderError, reportOf } from './error-report.js'
@@ -155,7 +153,7 @@ export abstract class BaseCommand extends Command {
   }
 
   override logJson(document: object): void {
-    writePieces(jsonPieces(document))
+    process.stdout.write(formatJson(document))
   }
 
   /** A line for people on stderr, with `--json` too. */

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { EXIT, NOTHING_CHANGED, OperatorError, usageError } from '../common/errors.js'
-import { printableJson } from '../common/printable.js'
+import { formatJson } from '../common/printable.js'
 import { takeSecretVariables } from '../host/shell/secret-variables.js'
 import { leave, prepareStreams, surviveLostOutput } from '../host/terminal/output.js'
 import { formatFor } from '../host/terminal/wrap.js'
@@ -68,7 +68,7 @@ const fail = (error: Error, argv: readonly string[]): void => {
   const report = reportOf(error)
   process.exitCode = exitCodeOfError(error)
   if (flagWords(argv).includes('--json')) {
-    process.stdout.write(`${printableJson(JSON.stringify({ error: report }, null, 2))}\n`)
+    process.stdout.write(formatJson({ error: report }))
   } else process.stderr.write(`${formatFor(process.stderr, renderError(report))}\n`)
   if (process.env['DEBUG'] && report.code === 'UNEXPECTED') console.error(error.stack)
 }

@@ -6,7 +6,7 @@ import { flagsOf } from '../cli/options/flags.js'
 import { ExistingRotationCommand } from '../cli/rotate/existing-rotation-command.js'
 import { usageError } from '../common/errors.js'
 import { requireOwnKind, writeOut } from '../host/files/out-file.js'
-import { noteWorkDone, writePieces } from '../host/terminal/output.js'
+import { noteWorkDone } from '../host/terminal/output.js'
 import { journalFieldsOf } from '../report/journal-text.js'
 import { formatOf, renderReport } from '../report/render-report.js'
 import { reportOf } from '../report/report.js'
@@ -53,7 +53,7 @@ export default class Report extends ExistingRotationCommand {
       noteWorkDone()
       if (report.warning !== null) this.note(`Warning: ${report.warning}`)
       this.log(`${report.headline}\nWrote ${out}`)
-    } else if (!this.jsonEnabled()) writePieces([content.toString()])
+    } else if (!this.jsonEnabled()) process.stdout.write(content)
     return document
   }
 }

@@ -16,13 +16,14 @@ export const printable = (text: string): string =>
 export const printableLines = (text: string): string => text.split('\n').map(printable).join('\n')
 
 /**
- * JSON for a terminal. `JSON.stringify` escapes only the control characters below U+0020.
- * @param json as `JSON.stringify` returns it
+ * Indented JSON with a final newline, safe for a terminal. `JSON.stringify` alone escapes only the
+ * control characters below U+0020.
  */
-export const printableJson = (json: string): string =>
-  /[^\n -~]/.test(json)
-    ? json.replace(UNPRINTABLE, (character) => (character < ' ' ? character : utf16(character)))
-    : json
+export const formatJson = (document: object): string => {
+  const json = `${JSON.stringify(document, null, 2)}\n`
+  if (!/[^\n -~]/.test(json)) return json
+  return json.replace(UNPRINTABLE, (character) => (character < ' ' ? character : utf16(character)))
+}
 
 const escaped = (code: number): string => {
   if (code <= 0xff) return `\\x${code.toString(16).padStart(2, '0')}`

@@ -1,8 +1,8 @@
 import { readFile } from 'node:fs/promises'
 import { extname } from 'node:path'
 import { refusal, usageError } from '../common/errors.js'
+import { formatJson } from '../common/printable.js'
 import { sha256Of } from '../common/sha256.js'
-import { jsonPieces } from '../host/terminal/json-pieces.js'
 import { journalPath } from '../rotation/journal/journal-directory.js'
 import { renderHtml } from './html/page.js'
 import { renderMarkdown } from './markdown.js'
@@ -49,11 +49,9 @@ export const renderReport = async (
   format: ReportFormat,
 ): Promise<string | Buffer> => {
   if (format === 'bundle') return renderBundle(report, document)
-  if (format === 'json') return renderJson(document)
+  if (format === 'json') return formatJson(document)
   return format === 'html' ? renderHtml(report) : renderMarkdown(report)
 }
-
-const renderJson = (document: object): string => [...jsonPieces(document)].join('')
 
 const renderBundle = async (report: Report, document: object): Promise<Buffer> => {
   const { runs, evidence } = report
@@ -67,9 +65,9 @@ const renderBundle = async (report: Report, document: object): Promise<Buffer> =
   const plan = runs.flatMap(({ entries }) => eventsOf(entries, 'plan')).at(-1)?.plan
   const files = {
     'journal.jsonl': firstLines(await readFile(journalPath(rotationId)), evidence.lines),
-    ...(plan !== undefined && { 'plan.json': renderJson(plan) }),
+    ...(plan !== undefined && { 'plan.json': formatJson(plan) }),
     'report.html': renderHtml(report),
-    'report.json': renderJson(document),
+    'report.json': formatJson(document),
   }
   return bundleOf(rotationId, files, runs.at(-1)?.until ?? startedAt)
 }

@@ -1,6 +1,6 @@
 import { describe, expect, test } from '@jest/globals'
 import fc from 'fast-check'
-import { printable, printableJson, printableLines } from '../../src/common/printable.js'
+import { formatJson, printable, printableLines } from '../../src/common/printable.js'
 
 /** What could control a terminal, hide text or reverse it. */
 const UNPRINTABLE = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Co}\p{Cs}]/u
@@ -33,7 +33,7 @@ describe('text from outside', () => {
   test('printable JSON has the same value, and no control character', () => {
     fc.assert(
       fc.property(anything, (text) => {
-        const json = printableJson(JSON.stringify({ [text]: text }, null, 2))
+        const json = formatJson({ [text]: text })
         expect(JSON.parse(json)).toEqual({ [text]: text })
         expect(json.replaceAll('\n', '')).not.toMatch(UNPRINTABLE)
       }),

@@ -39,24 +39,6 @@ export const prepareStreams = (): void => {
   })
 }
 
-let writing: Promise<void> = Promise.resolve()
-
-/**
- * Writes a document to stdout as fast as it's read, so that it's never in memory as a whole.
- * `leave` waits for it.
- */
-export const writePieces = (pieces: Iterable<string>): void => {
-  writing = writeEach(pieces)
-}
-
-const writeEach = async (pieces: Iterable<string>): Promise<void> => {
-  for (const piece of pieces) {
-    if (failures.has(process.stdout)) return
-    process.stdout.write(piece)
-    if (process.stdout.writableLength > 0) await flush(process.stdout)
-  }
-}
-
 const flush = (stream: NodeJS.WriteStream): Promise<void> =>
   new Promise((resolve) => stream.write('', () => resolve()))
 
@@ -70,7 +52,6 @@ export const noteWorkDone = (): void => {
  * for a closed pipe.
  */
 export const leave = async (): Promise<never> => {
-  await writing
   for (const stream of [process.stdout, process.stderr])
     if (stream.writableLength > 0) await flush(stream)
   // A stream reports its error a moment after the write.
