@@ -43,66 +43,57 @@ interface CredentialScope {
 export const createAwsEndpoint = (state: AwsState): Server =>
   createServer((request, response) => void respond(state, request, response))
 
+/** What is sent back. Null resets the connection. */
+type Reply = { readonly status: number; readonly type: string; readonly text: string } | null
+
 const respond = async (
   state: AwsState,
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> => {
-  const { awsFaults } = state
   const requestId = randomUUID()
-  const isQuery = request.headers['content-type']?.startsWith('application/x-www-form-urlencoded')
-  const send = (status: number, type: string, text: string): void => {
-    response.writeHead(status, {
-      'content-type': type,
-      'content-length': Buffer.byteLength(text),
-      'x-amzn-requestid': requestId,
-      // lockstep reads this in the answer to an unsigned request, which no fault affects.
-      ...(!state.posesAsAws && { 'x-lockstep-simulator': 'true' }),
-      date: new Date(awsFaults.now()).toUTCString(),
-    })
-    response.end(text)
+  const reply = await answer(state, request, requestId).catch((error: unknown) =>
+    errorReply(error, request, requestId),
+  )
+  if (reply === null) return void request.socket.destroy()
+  response.writeHead(reply.status, {
+    'content-type': reply.type,
+    'content-length': Buffer.byteLength(reply.text),
+    'x-amzn-requestid': requestId,
+    // lockstep reads this in the answer to an unsigned request, which no fault affects.
+    ...(!state.posesAsAws && { 'x-lockstep-simulator': 'true' }),
+    date: new Date(state.awsFaults.now()).toUTCString(),
+  })
+  response.end(reply.text)
+}
+
+const isQuery = ({ headers }: IncomingMessage): boolean =>
+  headers['content-type']?.startsWith('application/x-www-form-urlencoded') ?? false
+
+const answer = async (
+  state: AwsState,
+  request: IncomingMessage,
+  requestId: string,
+): Promise<Reply> => {
+  const body = await readBody(request)
+  const scope = readSignature(request, state.awsFaults.now())
+  const delayMs = state.awsFaults.delayMs(scope.region)
+  if (delayMs > 0) await delay(delayMs)
+  if (isQuery(request)) {
+    return { status: 200, type: XML_TYPE, text: callQueryService(state, scope, body, requestId) }
   }
-  try {
-    const body = await readBody(request)
-    const scope = readSignature(request, awsFaults.now())
-    const delayMs = awsFaults.delayMs(scope.region)
-    if (delayMs > 0) await delay(delayMs)
-    if (isQuery) return send(200, XML_TYPE, callQueryService(state, scope, body, requestId))
-    if (request.url === '/listRegions') {
-      return send(
-        200,
-        'application/json',
-        JSON.stringify(listRegions(state, authenticate(state, scope, 'account'))),
-      )
-    }
-    const [, target = '', action = ''] =
-      /^(\w+)\.(\w+)$/.exec(String(request.headers['x-amz-target'])) ?? []
-    const fault = awsFaults.trigger(scope.region, action)
-    if (fault?.kind === 'aws-reset') return void request.socket.destroy()
-    if (fault?.kind === 'aws-html')
-      return send(500, 'text/html', '<html><body>Internal Server Error</body></html>')
-    if (fault) throwFault(fault, scope.region)
-    const service = SERVICES[target]
-    const operation = service?.operations[action]
-    if (request.method !== 'POST' || !service || !operation) {
-      throw new AwsError(
-        'UnknownOperationException',
-        `Operation ${action || '(none)'} is unknown to this simulator`,
-      )
-    }
-    const caller = authenticate(state, scope, service.signingName)
-    const text = JSON.stringify(operation(state, { ...caller, input: parseInput(body) }))
-    send(200, JSON_TYPE, fault?.kind === 'aws-truncated' ? text.slice(0, text.length / 2) : text)
-  } catch (error) {
-    if (!(error instanceof AwsError)) request.socket.destroy()
-    else if (isQuery) send(error.httpStatus, XML_TYPE, formatQueryError(error, requestId))
-    else
-      send(
-        error.httpStatus,
-        JSON_TYPE,
-        JSON.stringify({ __type: error.code, message: error.message }),
-      )
+  if (request.url === '/listRegions') {
+    const regions = listRegions(state, authenticate(state, scope, 'account'))
+    return { status: 200, type: 'application/json', text: JSON.stringify(regions) }
   }
+  return callJsonService(state, request, scope, body)
+}
+
+const errorReply = (error: unknown, request: IncomingMessage, requestId: string): Reply => {
+  if (!(error instanceof AwsError)) return null
+  const { httpStatus: status, code, message } = error
+  if (isQuery(request)) return { status, type: XML_TYPE, text: formatQueryError(error, requestId) }
+  return { status, type: JSON_TYPE, text: JSON.stringify({ __type: code, message }) }
 }
 
 interface JsonService {
@@ -114,6 +105,38 @@ interface JsonService {
 const SERVICES: Readonly<Record<string, JsonService>> = {
   BaldrApiService: { signingName: 'cloudhsm', operations: CLOUDHSM },
   secretsmanager: { signingName: 'secretsmanager', operations: SECRETS_MANAGER },
+}
+
+const callJsonService = (
+  state: AwsState,
+  request: IncomingMessage,
+  scope: CredentialScope,
+  body: string,
+): Reply => {
+  const [, target = '', action = ''] =
+    /^(\w+)\.(\w+)$/.exec(String(request.headers['x-amz-target'])) ?? []
+  const fault = state.awsFaults.trigger(scope.region, action)
+  if (fault?.kind === 'aws-reset') return null
+  if (fault?.kind === 'aws-html') {
+    return {
+      status: 500,
+      type: 'text/html',
+      text: '<html><body>Internal Server Error</body></html>',
+    }
+  }
+  if (fault) throwFault(fault, scope.region)
+  const service = SERVICES[target]
+  const operation = service?.operations[action]
+  if (request.method !== 'POST' || !service || !operation) {
+    throw new AwsError(
+      'UnknownOperationException',
+      `Operation ${action || '(none)'} is unknown to this simulator`,
+    )
+  }
+  const caller = authenticate(state, scope, service.signingName)
+  const whole = JSON.stringify(operation(state, { ...caller, input: parseInput(body) }))
+  const text = fault?.kind === 'aws-truncated' ? whole.slice(0, whole.length / 2) : whole
+  return { status: 200, type: JSON_TYPE, text }
 }
 
 const callQueryService = (

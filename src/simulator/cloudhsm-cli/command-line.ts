@@ -44,36 +44,52 @@ export const parseCommand = <T extends Syntax>(
   const available = commands.filter(
     ({ feature }) => feature === undefined || supports(settings, feature),
   )
-  const find = (path: readonly string[]) => available.find(({ name }) => name === path.join(' '))
   const values: Record<string, string> = {}
   const path: string[] = []
   const rest = [...args]
-  for (;;) {
-    const found = find(path)
-    if (found) {
-      const command = takeSubcommand(commandsBelow(path, available), found, rest) ?? found
-      readOptions(command, rest, values, settings)
-      return { command, values: values as Values }
-    }
+  let found = commandAt(path, available)
+  while (found === undefined) {
     const word = rest.shift()
     if (word === undefined) throw new PlainOutput(groupHelp(path, available), 2)
-    if (word === '--help' || word === '-h') throw new PlainOutput(groupHelp(path, available), 0)
-    if (word === 'help') {
-      const topic = find([...path, ...rest])
-      throw new PlainOutput(
-        topic ? commandHelp(topic, settings) : groupHelp([...path, ...rest], available),
-        0,
-      )
-    }
-    if ((word === '--version' || word === '-V') && path.length === 0) {
-      throw new PlainOutput(ASSUMED.version(settings.cliVersion), 0)
-    }
-    if (word.startsWith('-'))
-      readOption(path, settings.cliConfigOption ? [CONFIG] : [], word, rest, values)
+    const text = helpOrVersion(word, { path, rest }, available, settings)
+    if (text !== null) throw new PlainOutput(text, 0)
+    if (word.startsWith('-')) readOption(path, globalOptions(settings), word, rest, values)
     else if (commandsBelow([...path, word], available).length > 0) path.push(word)
     else throw usageError(`unrecognized subcommand '${word}'\n\n${usage(...path, '<COMMAND>')}`)
+    found = commandAt(path, available)
+  }
+  const command = takeSubcommand(commandsBelow(path, available), found, rest) ?? found
+  readOptions(command, rest, values, settings)
+  return { command, values: values as Values }
+}
+
+/** What a word in the place of a subcommand prints, or null if it asks for neither. */
+const helpOrVersion = (
+  word: string,
+  { path, rest }: { readonly path: readonly string[]; readonly rest: readonly string[] },
+  commands: readonly Syntax[],
+  settings: Settings,
+): string | null => {
+  switch (word) {
+    case '--help':
+    case '-h':
+      return groupHelp(path, commands)
+    case 'help': {
+      const topic = commandAt([...path, ...rest], commands)
+      return topic ? commandHelp(topic, settings) : groupHelp([...path, ...rest], commands)
+    }
+    case '--version':
+    case '-V':
+      return path.length === 0 ? ASSUMED.version(settings.cliVersion) : null
+    default:
+      return null
   }
 }
+
+const commandAt = <T extends Syntax>(
+  path: readonly string[],
+  commands: readonly T[],
+): T | undefined => commands.find(({ name }) => name === path.join(' '))
 
 const wordsOf = ({ name }: Syntax): string[] => name.split(' ')
 
@@ -96,9 +112,12 @@ const takeSubcommand = <T extends Syntax>(
   return undefined
 }
 
+const globalOptions = (settings: Settings): readonly Option[] =>
+  settings.cliConfigOption ? [CONFIG] : []
+
 const optionsOf = ({ options }: Syntax, settings: Settings): readonly Option[] => [
   ...options.filter(({ name }) => name !== 'cluster-id' || supports(settings, 'multiCluster')),
-  ...(settings.cliConfigOption ? [CONFIG] : []),
+  ...globalOptions(settings),
 ]
 
 const readOptions = (
@@ -176,27 +195,26 @@ const groupHelp = (path: readonly string[], commands: readonly Syntax[]): string
   return `${usage(...path, '<COMMAND>')}\n\nCommands:\n${lines.join('\n')}\n\nOptions:\n  -h, --help\n`
 }
 
+/** One piece of a line. A backslash at the very end has nothing to escape, and stands for itself. */
+const PIECE = /(?<space>\s+)|'(?<single>[^']*)'|"(?<double>(?:\\.|[^"\\])*)"|(?<open>['"])|\\?./gs
+
+const withoutEscapes = (text: string): string => text.replace(/\\(.)/gs, '$1')
+
 /**
- * Splits a line like a shell, with `'`, `"` and `\`. @throws {PlainOutput} if a quote isn't closed
+ * Splits a line like a shell, with `'`, `"` and `\`.
+ * @throws {PlainOutput} if a quote isn't closed
  */
 export const splitWords = (line: string): readonly string[] => {
   const words: string[] = []
-  let word: string | null = null
-  let quote: string | null = null
-  for (let index = 0; index < line.length; index += 1) {
-    const character = line.charAt(index)
-    if (character === quote) quote = null
-    else if (quote === null && (character === '"' || character === "'")) {
-      quote = character
-      word ??= ''
-    } else if (quote === null && /\s/.test(character)) {
-      if (word !== null) words.push(word)
-      word = null
-    } else {
-      if (character === '\\' && quote !== "'" && index + 1 < line.length) index += 1
-      word = (word ?? '') + line.charAt(index)
+  let isNewWord = true
+  for (const piece of line.matchAll(PIECE)) {
+    const { space, single, double, open } = piece.groups ?? {}
+    if (open !== undefined) throw new PlainOutput('error: a quote is not closed\n', 2)
+    if (space === undefined) {
+      const text = single ?? withoutEscapes(double ?? piece[0])
+      words.push(isNewWord ? text : words.pop() + text)
     }
+    isNewWord = space !== undefined
   }
-  if (quote !== null) throw new PlainOutput('error: a quote is not closed\n', 2)
-  return word === null ? words : [...words, word]
+  return words
 }

@@ -49,16 +49,18 @@ const assignIds = (entries: readonly Entry[]): FleetUser[] => {
     if (ids.has(id)) throw new FleetError(path, `another user already has ID ${id}`)
     names.add(user.name.toLowerCase())
     ids.add(id)
-    return {
-      id,
-      type: user.type,
-      name: user.name,
-      password: user.password ?? null,
-      mofnPubKey: user.mofnPubKey ?? user.quorumKey !== undefined,
-      mfa: user.twoFactor ?? user.mfaKey !== undefined,
-      quorumKey: user.quorumKey ?? null,
-      mfaKey: user.mfaKey ?? null,
-      failures: user.failures ?? 0,
-    }
+    return toFleetUser(user, id)
   })
 }
+
+const toFleetUser = (user: FileUser, id: number): FleetUser => ({
+  id,
+  type: user.type,
+  name: user.name,
+  password: user.password ?? null,
+  mofnPubKey: user.mofnPubKey ?? user.quorumKey !== undefined,
+  mfa: user.twoFactor ?? user.mfaKey !== undefined,
+  quorumKey: user.quorumKey ?? null,
+  mfaKey: user.mfaKey ?? null,
+  failures: user.failures ?? 0,
+})

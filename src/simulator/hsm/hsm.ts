@@ -146,19 +146,24 @@ export class Hsm {
     if (!user) return refused(STATUS.unknownUser)
     if (session.user && session.user !== user) return refused(STATUS.sessionBusy)
     if (user.locked || !hasPassword(user, password)) return this.failLogin(user)
-    if (user.mfa && signature !== undefined) {
-      if (!this.verifyChallenge(session, user.mfaKey, signature)) return this.failLogin(user)
-    } else if (user.mfa) {
-      if (session.sdk5) return refused(STATUS.mfaMissing)
-      if (this.rules.loginWithoutSecondFactor === 'count') return this.failLogin(user)
-      if (this.rules.loginWithoutSecondFactor === 'refuse') return refused(STATUS.loginFailure)
-    }
+    const mfa = user.mfa ? this.#checkMfa(session, user, signature) : OK
+    if (!mfa.ok) return mfa
     this.#countLogin(user, 'ok')
     if (this.rules.loginResetsFailures) user.failures = 0
     session.user = user
     const stalePassword = this.conditions.staleClients.get(keyOf(user))
     if (stalePassword && !isSameHash(stalePassword, user.password))
       this.setFailures(user, this.rules.lockoutLimit)
+    return OK
+  }
+
+  #checkMfa(session: Session, user: User, signature: string | undefined): HsmReply {
+    if (signature !== undefined) {
+      return this.verifyChallenge(session, user.mfaKey, signature) ? OK : this.failLogin(user)
+    }
+    if (session.sdk5) return refused(STATUS.mfaMissing)
+    if (this.rules.loginWithoutSecondFactor === 'count') return this.failLogin(user)
+    if (this.rules.loginWithoutSecondFactor === 'refuse') return refused(STATUS.loginFailure)
     return OK
   }
 

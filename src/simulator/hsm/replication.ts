@@ -79,16 +79,19 @@ export const replicate = (hsm: Hsm, session: Session, object: string, locked: bo
     if (hasQuorum && rules.quorumGatesReplicate) return refused(STATUS.quorumRequired)
     if (locked) hsm.setFailures(incoming, rules.lockoutLimit)
     const existing = hsm.findByName(incoming.name)
-    if (!existing) return add(hsm, incoming)
-    const attributes = ['type', 'locked', 'mfa', 'mofnPubKey'] as const
-    if (attributes.some((key) => existing[key] !== incoming[key]))
-      return refused(STATUS.attributesDiffer)
-    const policy = hsm.conditions.refusesOverwrite ? 'refuse' : rules.userReplicateExisting
-    if (policy === 'ignore' || isSameHash(existing.password, incoming.password)) return OK
-    if (policy === 'refuse') return refused(STATUS.alreadyCreated)
-    const ownSessions = session.user === existing ? 1 : 0
-    return overwrite(hsm, existing, incoming, hsm.sessionCount(existing) - ownSessions)
+    return existing ? replicateOnto(hsm, session, existing, incoming) : add(hsm, incoming)
   })
+
+const replicateOnto = (hsm: Hsm, session: Session, existing: User, incoming: User): HsmReply => {
+  const attributes = ['type', 'locked', 'mfa', 'mofnPubKey'] as const
+  if (attributes.some((key) => existing[key] !== incoming[key]))
+    return refused(STATUS.attributesDiffer)
+  const policy = hsm.conditions.refusesOverwrite ? 'refuse' : hsm.rules.userReplicateExisting
+  if (policy === 'ignore' || isSameHash(existing.password, incoming.password)) return OK
+  if (policy === 'refuse') return refused(STATUS.alreadyCreated)
+  const ownSessions = session.user === existing ? 1 : 0
+  return overwrite(hsm, existing, incoming, hsm.sessionCount(existing) - ownSessions)
+}
 
 /** Restores a deleted user with its ID. */
 export const restore = (hsm: Hsm, session: Session, object: string): HsmReply =>

@@ -12,7 +12,7 @@ import { handleRequest } from '../hsm/requests.js'
 import { refused, STATUS } from '../hsm/status.js'
 import { keyOf, type Session } from '../hsm/user.js'
 import { delay, listen, readJsonLines, sendJsonLine, stopListening } from '../network.js'
-import { ConnectionFaults } from './connection-faults.js'
+import { type ConnectionFault, ConnectionFaults } from './connection-faults.js'
 
 interface HsmServerOptions extends Pick<FleetHsm, 'hsmId' | 'state'>, Pick<Fleet, 'latencyMs'> {
   /** In 127/8. */
@@ -25,6 +25,11 @@ interface HsmServerOptions extends Pick<FleetHsm, 'hsmId' | 'state'>, Pick<Fleet
 const toMappedIpv6 = (ipv4: string): string => {
   const [a = 0, b = 0, c = 0, d = 0] = ipv4.split('.').map(Number)
   return `::ffff:${((a << 8) | b).toString(16)}:${((c << 8) | d).toString(16)}`
+}
+
+const afterClose = (socket: Socket, run: () => void): void => {
+  if (socket.destroyed) run()
+  else socket.setMaxListeners(0).once('close', run)
 }
 
 /** One HSM on the network: its address, ports, connections and their faults. */
@@ -118,25 +123,37 @@ export class HsmServer {
       this.#count(request.op)
       const execute = (): object => this.#execute(session, request)
       const fault = faults.trigger(request.op, 'type' in request ? keyOf(request) : null)
-      if (!fault) reply(execute())
-      else if (fault.kind === 'refuse') reply(refused(STATUS.refusedByFault))
-      else if (fault.kind === 'refuse-login') {
-        const user = fault.counted && request.op === 'login' && hsm.find(request)
-        reply(user ? hsm.failLogin(user) : refused(STATUS.loginFailure))
-      } else if (fault.kind === 'drop') {
-        if (fault.executes) execute()
-        socket.destroy()
-      } else {
-        isMuted = true
-        const executeLate = () => setTimeout(execute, fault.ms).unref()
-        if (fault.kind === 'die-after') execute()
-        else if (socket.destroyed) executeLate()
-        else socket.setMaxListeners(0).once('close', executeLate)
+      switch (fault?.kind) {
+        case undefined:
+          reply(execute())
+          break
+        case 'refuse':
+          reply(refused(STATUS.refusedByFault))
+          break
+        case 'refuse-login':
+          reply(this.#refuseLogin(request, fault))
+          break
+        case 'drop':
+          if (fault.executes) execute()
+          socket.destroy()
+          break
+        case 'die-after':
+          isMuted = true
+          execute()
+          break
+        default:
+          isMuted = true
+          afterClose(socket, () => setTimeout(execute, fault?.ms).unref())
       }
     }
     readJsonLines<HsmRequest>(socket, (request) =>
       this.#enqueue(request.op, () => onRequest(request)),
     )
+  }
+
+  #refuseLogin(request: HsmRequest, { counted }: ConnectionFault): object {
+    const user = counted && request.op === 'login' && this.hsm.find(request)
+    return user ? this.hsm.failLogin(user) : refused(STATUS.loginFailure)
   }
 
   #hello(): Hello {

@@ -6,7 +6,7 @@ const INTERRUPTED = 130
 const CTRL_C = '\u0003'
 const CTRL_D = '\u0004'
 const CTRL_U = '\u0015'
-const BACKSPACE = ['\u007f', '\b']
+const DELETE = '\u007f'
 
 /**
  * Reads lines from a terminal or a pipe, and keeps input that is typed ahead. On a terminal, it
@@ -73,23 +73,34 @@ export class Terminal {
   }
 
   #onKeys(keys: string): void {
-    for (const key of keys) {
-      if (key === CTRL_C) flushAndExit(this.host, INTERRUPTED)
-      else if (key === CTRL_D) {
+    for (const key of keys) this.#onKey(key)
+  }
+
+  #onKey(key: string): void {
+    switch (key) {
+      case CTRL_C:
+        flushAndExit(this.host, INTERRUPTED)
+        break
+      case CTRL_D:
         if (this.#partial === '') this.#end()
-      } else if (BACKSPACE.includes(key)) {
+        break
+      case DELETE:
+      case '\b':
         if (this.#partial !== '') this.#echo('\b \b')
         this.#partial = this.#partial.slice(0, -1)
-      } else if (key === CTRL_U) {
+        break
+      case CTRL_U:
         this.#echo('\b \b'.repeat(this.#partial.length))
         this.#partial = ''
-      } else if (key === '\r' || key === '\n') {
+        break
+      case '\r':
+      case '\n':
         this.#echo('\n')
         this.#finishLine()
-      } else {
+        break
+      default:
         this.#partial += key
         this.#echo(key)
-      }
     }
   }
 
