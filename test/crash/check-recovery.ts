@@ -41,6 +41,9 @@ export const readPasswords = async (stage: Stage) => {
   }
 }
 
+type Passwords = Awaited<ReturnType<typeof readPasswords>>
+type View = Awaited<ReturnType<Stage['run']>>
+
 /**
  * Checks what must be true at any moment.
  * @param hosts where `status` runs; if there are two, the second also writes a report
@@ -50,48 +53,75 @@ export const checkInvariants = async (
   stage: Stage,
   hosts: readonly HostName[] = ['A', 'B'],
 ): Promise<string[]> => {
-  const { users, everywhere, isOpen, isPromoted } = await readPasswords(stage)
-  const violations: string[] = []
-  for (const { user, onHsms, pending, current, previous } of isOpen || !everywhere('old')
-    ? users
-    : []) {
-    const lost = onHsms.filter((password) => ![pending, current, previous].includes(password))
-    if (lost.length > 0) violations.push(`the store lacks the ${lost[0]} password of ${user}`)
-  }
-  if (isPromoted && !everywhere('new'))
-    violations.push('the new password is current, but not on every HSM')
-  const { alternate = false } = stage.variant
-  if (alternate && !everywhere(users[0]?.current ?? 'old'))
-    violations.push('an HSM refuses what AWSCURRENT has')
-
-  for (const hsm of await stage.site.hsmStates()) {
-    for (const { name } of hsm.users.filter(({ locked }) => locked))
-      violations.push(`${name} is locked on ${hsm.hsmId}`)
-  }
-
+  const passwords = await readPasswords(stage)
+  const violations = [...checkPasswords(stage, passwords), ...(await checkNoneLocked(stage))]
   const views = [
     ...hosts.map((host) => ['status', host] as const),
     ...hosts.slice(1).map((host) => ['report', host] as const),
   ]
   for (const [command, host] of views) {
-    const status = await stage.run(command, host)
-    const { outcome, rollback, journalCheck } = status.json
-    const claims = await falseClaims(stage.site, status)
-    if (![0, 3, 4, 5].includes(status.exitCode ?? 1)) claims.push(endOf(status))
-    if (outcome === 'completed' && !(isPromoted && everywhere('new'))) claims.push('completed')
-    if ((outcome === 'rolled-back' || outcome === 'refused') && !everywhere('old'))
-      claims.push(outcome)
-    if (outcome === 'refused' && isOpen) claims.push('refused, but a password is pending')
-    if (outcome === undefined && (isOpen || isPromoted)) claims.push(endOf(status))
-    if (
-      (outcome === 'paused' || outcome === 'running') &&
-      rollback.possible === (isPromoted && !alternate)
-    )
-      claims.push(`rollback possible: ${rollback.possible}`)
-    if (journalCheck === 'modified') claims.push('the journal was modified')
+    const view = await stage.run(command, host)
+    const claims = [...(await falseClaims(stage.site, view)), ...checkView(stage, view, passwords)]
     violations.push(...claims.map((claim) => `${command} on ${host}: ${claim}`))
   }
   return violations
+}
+
+const checkPasswords = (stage: Stage, passwords: Passwords): string[] => {
+  const { users, everywhere, isOpen, isPromoted } = passwords
+  const violations: string[] = []
+  const isUntouched = !isOpen && everywhere('old')
+  for (const { user, onHsms, pending, current, previous } of isUntouched ? [] : users) {
+    const lost = onHsms.filter((password) => ![pending, current, previous].includes(password))
+    if (lost.length > 0) violations.push(`the store lacks the ${lost[0]} password of ${user}`)
+  }
+  if (isPromoted && !everywhere('new'))
+    violations.push('the new password is current, but not on every HSM')
+  if (stage.variant.alternate && !everywhere(users[0]?.current ?? 'old'))
+    violations.push('an HSM refuses what AWSCURRENT has')
+  return violations
+}
+
+const checkNoneLocked = async ({ site }: Stage): Promise<string[]> =>
+  (await site.hsmStates()).flatMap(({ hsmId, users }) =>
+    users.filter(({ locked }) => locked).map(({ name }) => `${name} is locked on ${hsmId}`),
+  )
+
+/** Returns what a status or a report says that the passwords contradict. */
+const checkView = (stage: Stage, view: View, passwords: Passwords): string[] => {
+  const claims: string[] = []
+  if (![0, 3, 4, 5].includes(view.exitCode ?? 1)) claims.push(endOf(view))
+  const outcome = falseOutcome(stage, view, passwords)
+  if (outcome !== null) claims.push(outcome)
+  if (view.json.journalCheck === 'modified') claims.push('the journal was modified')
+  return claims
+}
+
+const falseOutcome = (stage: Stage, view: View, passwords: Passwords): string | null => {
+  const { everywhere, isOpen, isPromoted } = passwords
+  const { outcome } = view.json
+  switch (outcome) {
+    case 'completed':
+      return isPromoted && everywhere('new') ? null : outcome
+    case 'rolled-back':
+      return everywhere('old') ? null : outcome
+    case 'refused':
+      if (isOpen) return 'refused, but a password is pending'
+      return everywhere('old') ? null : outcome
+    case 'paused':
+    case 'running':
+      return falseRollback(stage, view, passwords)
+    case undefined:
+      return isOpen || isPromoted ? endOf(view) : null
+    default:
+      return null
+  }
+}
+
+const falseRollback = (stage: Stage, { json }: View, { isPromoted }: Passwords): string | null => {
+  const isTooLate = isPromoted && !stage.variant.alternate
+  const { possible } = json.rollback
+  return possible === isTooLate ? `rollback possible: ${possible}` : null
 }
 
 /** Continues what host A has left. @returns the violations */

@@ -128,16 +128,20 @@ const race: Teller = {
       const winner = ends.indexOf('0 completed')
       if (winner < 0 || !loser.test(ends[1 - winner] ?? ''))
         return [`they ended with ${ends.join(' and ')}`]
-      const violations: string[] = []
-      for (const user of stage.variant.users) {
-        const { current, pending } = await stage.stored(user)
-        const holds = await stage.site.holds(user, current?.password?.reveal() ?? '')
-        const isWinners = current?.password?.reveal() === passwords[winner] && holds.every(Boolean)
-        if (!isWinners || pending !== null)
-          violations.push(`${user} doesn't have only the winner's password`)
-      }
-      return violations
+      return checkOnlyPassword(stage, passwords[winner])
     }),
+}
+
+const checkOnlyPassword = async (stage: Stage, winners: string | undefined): Promise<string[]> => {
+  const violations: string[] = []
+  for (const user of stage.variant.users) {
+    const { current, pending } = await stage.stored(user)
+    const holds = await stage.site.holds(user, current?.password?.reveal() ?? '')
+    const isWinners = current?.password?.reveal() === winners && holds.every(Boolean)
+    if (!isWinners || pending !== null)
+      violations.push(`${user} doesn't have only the winner's password`)
+  }
+  return violations
 }
 
 export const TELLERS = { kill, sleep, race }

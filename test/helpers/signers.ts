@@ -66,16 +66,19 @@ export const startApprovers = async (
   const signed: string[] = []
   const seen = new Set<string>()
   let isStopped = false
+  const sign = async (request: string): Promise<void> => {
+    const json = await readFile(join(request, 'request.json'), 'utf8')
+    const { signers, needed, operation } = JSON.parse(json) as SigningRequest
+    for (const name of signers.filter((signer) => who.includes(signer)).slice(0, needed)) {
+      if (await signByHand(request, name, keyOf(dir, name))) signed.push(`${name} ${operation}`)
+    }
+  }
   const work = (async () => {
     while (!isStopped) {
       for (const request of await requestsIn(folder)) {
         if (seen.has(request)) continue
         seen.add(request)
-        const json = await readFile(join(request, 'request.json'), 'utf8')
-        const { signers, needed, operation } = JSON.parse(json) as SigningRequest
-        for (const name of signers.filter((signer) => who.includes(signer)).slice(0, needed)) {
-          if (await signByHand(request, name, keyOf(dir, name))) signed.push(`${name} ${operation}`)
-        }
+        await sign(request)
       }
       await sleep(20)
     }

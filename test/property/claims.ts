@@ -165,16 +165,8 @@ export class Claims {
     ) {
       witness.report(`${command} says ${outcome} of a rotation that began`)
     }
-    if (outcome === 'completed' || outcome === 'rolled-back') {
-      // The witness checked the HSMs when the rotation ended.
-      const hasEnded = rotation.decided !== null || world.record === null || rotation.hook !== null
-      const actual = directionOf(rotation) === 'back' ? 'rolled-back' : 'completed'
-      if (!hasEnded || outcome !== actual)
-        witness.report(`${command} says ${outcome}, which is false`)
-      const isClean = world.record === null && rotation.record.skipped.length === 0
-      if (exitCodeOfRotation(summary) === 0 && !isClean)
-        witness.report(`${command} exits with 0, but there are issues`)
-    }
+    if (outcome === 'completed' || outcome === 'rolled-back')
+      this.#checkEnd(command, summary, rotation)
     for (const row of summary.hsmUsers) {
       const wrong = row.hsmIds.find((hsmId) => !this.#isTrue(row, world.hsm(hsmId), rotation))
       if (wrong !== undefined)
@@ -187,6 +179,19 @@ export class Claims {
         version: world.storeVersion,
       })
     }
+  }
+
+  /** The witness has checked the HSMs when the rotation ended, so this checks only the claim. */
+  #checkEnd(command: string, summary: Summary, rotation: Rotation): void {
+    const { witness } = this
+    const { world } = witness
+    const hasEnded = rotation.decided !== null || world.record === null || rotation.hook !== null
+    const actual = directionOf(rotation) === 'back' ? 'rolled-back' : 'completed'
+    if (!hasEnded || summary.outcome !== actual)
+      witness.report(`${command} says ${summary.outcome}, which is false`)
+    const isClean = world.record === null && rotation.record.skipped.length === 0
+    if (exitCodeOfRotation(summary) === 0 && !isClean)
+      witness.report(`${command} exits with 0, but there are issues`)
   }
 
   #isTrue(row: HsmUserRow, hsm: Hsm, rotation: Rotation): boolean {

@@ -5,9 +5,9 @@ import { FOREIGN, mutationsOf } from '../helpers/mutations.js'
 import { PASSWORD_MARK } from '../world/passwords.js'
 import { World } from '../world/world.js'
 import { Limits } from './limits.js'
-import { fixByHand, runnable } from './operator.js'
+import { fixByHand, nextChoice, runnable } from './operator.js'
 import type { StoryResult } from './run-story.js'
-import { Random, type Story, stage } from './story.js'
+import { Random, type Story, stage, type Turn } from './story.js'
 
 // A story in which another program writes the store, between the commands and during them. Then
 // lockstep can't know what is true, so only `Limits` judges it. Once that program has stopped, the
@@ -171,54 +171,64 @@ export const runHostileStory = async (story: Story): Promise<StoryResult> => {
   const random = new Random(~story.seed)
   const limits = new Limits(world)
   stage(world, story, random)
-
-  const run = async (machine: 'A' | 'B', command: string) => {
-    await world.time.pass(1000)
-    const startedAt = world.time.ms
-    const process = await world[machine].run(command)
-    while (process.state === 'asleep') await process.wake().stopped()
-    const advice = process.state === 'ended' ? limits.adviceOf(process, startedAt) : null
-    world.note(`${machine}${process.pid}: ${process.state} ${advice?.code ?? ''}`)
-    await limits.adviceOfStatus(world[machine])
-    return { process, advice: advice && runnable(advice) }
-  }
-
   try {
-    for (const { machine, command, during = [] } of story.rotations.flat()) {
-      if (random.oneIn(2)) forge(world, random)
-      if (random.oneIn(3)) world.at('', () => forge(world, random), { nth: 1 + random.below(100) })
-      for (const { at, nth, what } of during)
-        if (typeof what === 'string' && at !== 'store.read') world.at(at, what, { nth })
-      await run(machine, command ?? 'start --due')
+    for (const turn of story.rotations.flat()) {
+      prepareTurn(world, random, turn)
+      await run(world, limits, turn.machine, turn.command ?? 'start --due')
       world.clearFaults()
     }
-
     world.note('the forgeries are over')
-    const tried = new Map<string, number>()
-    let command = 'start'
-    for (let commands = 0; limits.violations.length === 0; commands += 1) {
-      const { process, advice } = await run('A', command)
-      const isWhole =
-        advice === null && command.startsWith('start') && process.outcome === 'completed'
-      if (isWhole) {
-        const differing = world.users.find((user) =>
-          Object.values(world.passwords(user)).some((has) => has !== world.stored(user).current),
-        )
-        if (differing !== undefined)
-          limits.report(`after the way out, an HSM has another password of ${differing}`)
-        break
-      }
-      if (commands === MAX_COMMANDS) limits.report(`the operator is stuck at ${advice?.code}`)
-      if (advice !== null) fixByHand(world, advice)
-      const choices =
-        advice?.commands.filter((next) => !next.includes('--skip') && !next.startsWith('status')) ??
-        []
-      const times = tried.get(advice?.code ?? '') ?? 0
-      tried.set(advice?.code ?? '', times + 1)
-      command = choices[times % choices.length] ?? 'start'
-    }
+    await followAdvice(world, limits)
   } catch (error) {
     limits.report(`an error is thrown: ${error instanceof Error ? error.stack : error}`)
   }
   return { world, violations: limits.violations }
+}
+
+/** May forge the store before the command and during it, and sets the turn's faults. */
+const prepareTurn = (world: World, random: Random, { during = [] }: Turn): void => {
+  if (random.oneIn(2)) forge(world, random)
+  if (random.oneIn(3)) world.at('', () => forge(world, random), { nth: 1 + random.below(100) })
+  for (const { at, nth, what } of during)
+    if (typeof what === 'string' && at !== 'store.read') world.at(at, what, { nth })
+}
+
+const run = async (world: World, limits: Limits, machine: 'A' | 'B', command: string) => {
+  await world.time.pass(1000)
+  const startedAt = world.time.ms
+  const process = await world[machine].run(command)
+  while (process.state === 'asleep') await process.wake().stopped()
+  const advice = process.state === 'ended' ? limits.adviceOf(process, startedAt) : null
+  world.note(`${machine}${process.pid}: ${process.state} ${advice?.code ?? ''}`)
+  await limits.adviceOfStatus(world[machine])
+  return { process, advice: advice && runnable(advice) }
+}
+
+/** Runs what lockstep advises, until a start completes. */
+const followAdvice = async (world: World, limits: Limits): Promise<void> => {
+  const tried = new Map<string, number>()
+  let command = 'start'
+  for (let commands = 0; limits.violations.length === 0; commands += 1) {
+    const { process, advice } = await run(world, limits, 'A', command)
+    if (advice === null && command.startsWith('start') && process.outcome === 'completed')
+      return checkWhole(world, limits)
+    if (commands === MAX_COMMANDS) limits.report(`the operator is stuck at ${advice?.code}`)
+    if (advice === null) {
+      command = 'start'
+      continue
+    }
+    fixByHand(world, advice)
+    const choices = advice.commands.filter(
+      (next) => !next.includes('--skip') && !next.startsWith('status'),
+    )
+    command = nextChoice(tried, advice.code, choices) ?? 'start'
+  }
+}
+
+const checkWhole = (world: World, limits: Limits): void => {
+  const differing = world.users.find((user) =>
+    Object.values(world.passwords(user)).some((has) => has !== world.stored(user).current),
+  )
+  if (differing !== undefined)
+    limits.report(`after the way out, an HSM has another password of ${differing}`)
 }

@@ -2,6 +2,7 @@ import { advise } from '../../src/cli/advice/advise.js'
 import type { ErrorReport } from '../../src/cli/error-report.js'
 import type { Summary } from '../../src/rotation/history/summary.js'
 import { FAMILY } from '../world/command.js'
+import type { Hsm } from '../world/fleet.js'
 import type { Process } from '../world/process.js'
 import type { World } from '../world/world.js'
 import { hasSlept } from './calls.js'
@@ -58,10 +59,10 @@ export const readAdvice = async (process: Process): Promise<Advice | null> => {
     : adviceOf(status, 'status', flags)
 }
 
-/** The codes whose advice is to stop an application. */
 /** With the default `--lockout-limit`. */
 const MAX_FAILED_LOGINS = 3
 
+/** The codes whose advice is to stop an application. */
 const STOP_APPLICATION = ['USER_LOGGED_IN', 'CHANGE_FAILED']
 
 /**
@@ -110,11 +111,29 @@ export const fixByHand = (world: World, { code, commands }: Advice): void => {
   for (const hsm of world.hsms) {
     if (STOP_APPLICATION.includes(code)) hsm.logins.delete('application')
     if (code === 'USER_LOCKED') hsm.account('admin').failures = 0
-    if (!mustCreate) continue
-    for (const [user, account] of hsm.cluster.backup) {
-      const taken = [...hsm.accounts.values()].map(({ id }) => id)
-      const id = taken.includes(account.id) ? Math.max(...taken) + 1 : account.id
-      if (!hsm.accounts.has(user)) hsm.accounts.set(user, { ...account, id, password: 'by-hand' })
-    }
+    if (mustCreate) createMissingUsers(hsm)
   }
+}
+
+const createMissingUsers = (hsm: Hsm): void => {
+  for (const [user, account] of hsm.cluster.backup) {
+    if (hsm.accounts.has(user)) continue
+    const taken = [...hsm.accounts.values()].map(({ id }) => id)
+    const id = taken.includes(account.id) ? Math.max(...taken) + 1 : account.id
+    hsm.accounts.set(user, { ...account, id, password: 'by-hand' })
+  }
+}
+
+/**
+ * Each time that a code comes back, the operator tries the next of its commands.
+ * @param tried how often each code was seen; this call counts too
+ */
+export const nextChoice = (
+  tried: Map<string, number>,
+  code: string,
+  choices: readonly string[],
+): string | undefined => {
+  const times = tried.get(code) ?? 0
+  tried.set(code, times + 1)
+  return choices[times % choices.length]
 }

@@ -43,16 +43,20 @@ export const follow = (world: World, rotations: Map<string, Rotation>): Rotation
   if (world.users.some((user) => world.labels(user).current?.rotationId === rotationId))
     rotation.decided ??= 'forward'
   if (record.finishing) rotation.decided ??= record.direction
+  notePasswords(world, rotation)
+  return rotation
+}
+
+const notePasswords = (world: World, rotation: Rotation): void => {
   for (const user of world.users) {
     const { pending, current, previous } = world.stored(user)
     // `--new-password current` sets the current password, even if that changed while the start was
     // frozen.
-    if (pending !== null) rotation.new.set(user, record.repeat ? current : pending)
+    if (pending !== null) rotation.new.set(user, rotation.record.repeat ? current : pending)
     if (rotation.old.has(user)) continue
     rotation.old.set(user, current)
     rotation.previous.set(user, previous)
   }
-  return rotation
 }
 
 export const directionOf = ({ decided, record }: Rotation): 'forward' | 'back' =>

@@ -5,7 +5,7 @@ import { World } from '../world/world.js'
 import { CHANGES } from './changes.js'
 import { Claims } from './claims.js'
 import { runHostileStory } from './hostile-story.js'
-import { type Advice, fixByHand, needlessStop, readAdvice } from './operator.js'
+import { type Advice, fixByHand, needlessStop, nextChoice, readAdvice } from './operator.js'
 import { type Event, Random, type Story, stage, type Turn } from './story.js'
 import { Witness } from './witness.js'
 
@@ -106,24 +106,27 @@ class StoryRunner {
 
     const tried = new Map<string, number>()
     for (let commands = 0; witness.violations.length === 0; commands += 1) {
-      const hasEnded =
-        ['HSMS_SKIPPED', 'ROLLBACK_TOO_LATE', 'CLUSTERS_BEHIND'].includes(
-          this.#advice?.code ?? '',
-        ) || ['completed', 'rolled-back'].includes(this.#last?.outcome ?? '')
-      if (world.record === null && (hasEnded || this.#advice === null)) return
+      if (this.#hasEnded()) return
       const { code, commands: offered } = this.#advice ?? { code: 'no advice', commands: [] }
       fixByHand(world, { code, commands: offered })
-      const choices = this.#usefulCommands(offered)
-      const times = tried.get(code) ?? 0
-      tried.set(code, times + 1)
       const command =
-        choices[times % choices.length] ??
+        nextChoice(tried, code, this.#usefulCommands(offered)) ??
         (code === 'USER_NOT_FOUND' ? this.#last?.commandLine : undefined)
       if (command === undefined || commands === MAX_COMMANDS)
         return witness.report(`the operator is stuck at ${code}`)
       await this.#run(this.#random.pick(['A', 'B'] as const), command)
       witness.report(needlessStop(this.#last as Process, witness.rotation))
     }
+  }
+
+  /** No rotation is open, and what the last command advises belongs to the next one. */
+  #hasEnded(): boolean {
+    if (this.world.record !== null) return false
+    if (this.#advice === null) return true
+    return (
+      ['HSMS_SKIPPED', 'ROLLBACK_TOO_LATE', 'CLUSTERS_BEHIND'].includes(this.#advice.code) ||
+      ['completed', 'rolled-back'].includes(this.#last?.outcome ?? '')
+    )
   }
 
   /**

@@ -3,6 +3,7 @@ import { optionNamed } from '../../src/cli/options/table.js'
 import type { UserKey } from '../../src/common/hsm-user.js'
 import type { RotationId } from '../../src/common/ids.js'
 import { HOOKS } from '../../src/common/problems/rotation.js'
+import type { Secret } from '../../src/common/secret.js'
 import type { Stage } from '../../src/common/stages.js'
 import { concludeRotation } from '../../src/rotation/conclude.js'
 import { readDue } from '../../src/rotation/due.js'
@@ -80,98 +81,137 @@ export const scopeOf = ({ userKeys, clusters, processes }: World): Scope => ({
 export const runCommand = async (process: Process): Promise<Summary> => {
   const { world, commandLine } = process
   const [command] = commandLine.split(' ')
-  const flags = flagsOf(commandLine)
-  const flag = (name: string) => flags.get(name)?.at(-1)
-  const milliseconds = (name: string) => Number.parseInt(flag(name) ?? '0', 10) * 1000
+  const line = new CommandLine(world, commandLine)
   const ports = portsOf(process)
-  const users = (flags.get('only') as UserKey[] | undefined) ?? world.userKeys
+  // With `--due`, a start resumes what is open, and is refused with TAKEN_OVER if the password
+  // isn't due.
+  const isResumed =
+    line.has('due') && (await readDue(world.store, line.schedule, world.time.now())).open !== null
+  if (isResumed) return continueRotation(process, 'resume', line, ports)
+  if (command === 'start') return summarize(await startRotation(startRequest(world, line), ports))
+  if (command === 'resume' || command === 'rollback')
+    return continueRotation(process, command, line, ports)
+  throw new Error(`the world has no command ${command}`)
+}
 
-  let generated: string | undefined
-  const secret = (source: string) => {
-    if (source.startsWith('env:')) return secretOf(source.slice(4))
-    generated ??= world.generatePassword()
-    return secretOf(generated)
+/** The flags of one command, and the users and passwords that they name. */
+class CommandLine {
+  readonly users: readonly UserKey[]
+  readonly schedule
+  readonly #flags: Map<string, string[]>
+  #generated: string | undefined
+
+  constructor(
+    private readonly world: World,
+    text: string,
+  ) {
+    this.#flags = flagsOf(text)
+    this.users = (this.#flags.get('only') as UserKey[] | undefined) ?? world.userKeys
+    const clusterIds = world.clusters.map(({ id }) => id)
+    this.schedule = { users: this.users, clusterIds, everyMs: EVERY_MS }
   }
-  const byUser = <T>(
+
+  has(name: string): boolean {
+    return this.#flags.has(name)
+  }
+
+  all(name: string): readonly string[] {
+    return this.#flags.get(name) ?? []
+  }
+
+  last(name: string): string | undefined {
+    return this.all(name).at(-1)
+  }
+
+  milliseconds(name: string): number {
+    return Number.parseInt(this.last(name) ?? '0', 10) * 1000
+  }
+
+  secret(source: string): Secret {
+    if (source.startsWith('env:')) return secretOf(source.slice(4))
+    this.#generated ??= this.world.generatePassword()
+    return secretOf(this.#generated)
+  }
+
+  byUser<T>(
     name: string,
     read: (source: string, user: UserKey) => T,
     fallback?: string,
-  ) => {
-    const values = flags.get(name) ?? []
-    const sourceOf = (user: UserKey) =>
-      values.find((value) => value.startsWith(`${user}=`))?.slice(user.length + 1) ??
-      values.findLast((value) => !value.includes('=')) ??
-      fallback
-    return new Map(
-      users.flatMap((user) =>
-        sourceOf(user) ? [[user, read(sourceOf(user) ?? '', user)] as const] : [],
-      ),
-    )
+  ): Map<UserKey, T> {
+    const values = this.all(name)
+    const forAll = values.findLast((value) => !value.includes('=')) ?? fallback
+    const result = new Map<UserKey, T>()
+    for (const user of this.users) {
+      const own = values.find((value) => value.startsWith(`${user}=`))?.slice(user.length + 1)
+      const source = own ?? forAll
+      if (source) result.set(user, read(source, user))
+    }
+    return result
   }
+}
+
+const runOptions = (world: World, line: CommandLine): RunOptions => ({
+  invocation: {
+    hooks: HOOKS,
+    version: '1.0.0',
+    store: world.store.description,
+    admins: ['admin'],
+    identities: [],
+    locations: NO_LOCATIONS,
+    reason: line.last('reason') ?? null,
+    ticket: null,
+  },
+  skip: line.all('skip'),
+  createMissing: line.has('create-missing'),
+  pauseBefore: (line.last('pause-before') ?? null) as Stage | null,
+  bakeMs: line.milliseconds('bake-time'),
+  drainMs: line.milliseconds('wait-for-drain'),
+  lockoutLimit: Number(line.last('lockout-limit') ?? optionNamed('lockout-limit')?.default),
+  retry: line.has('retry'),
+  dryRun: line.has('dry-run'),
+})
+
+const startRequest = (world: World, line: CommandLine) => {
   const newPassword = (source: string): NewPassword => {
     if (source.startsWith('store:')) return { versionId: source.slice(6) }
-    return source === 'current' ? source : secret(source)
+    return source === 'current' ? source : line.secret(source)
   }
   const oldPassword = (source: string, user: UserKey) =>
     source === 'prompt'
       ? secretOf(world.hsms[0]?.accounts.get(user.slice(3))?.password ?? '')
-      : secret(source)
+      : line.secret(source)
+  const named = world.clusters.filter(({ id }) => id !== line.last('without'))
+  const clusters = named.map(({ id, region, listed, hsms }) => {
+    const hsmIds = listed ? hsms.map((hsm) => hsm.id) : []
+    return { clusterId: id, region, profile: null, account: '111122223333', hsmIds }
+  })
+  const unlessAccepted = typeof world.answer === 'boolean' ? 'ask' : 'refused'
+  return {
+    ...runOptions(world, line),
+    family: FAMILY,
+    clusters,
+    familyClusters: line.has('no-family') ? [] : scopeOf(world).clusters,
+    users: line.users,
+    alternate: line.has('alternate'),
+    rollout: (line.last('rollout') ?? 'one-region-at-a-time') as Rollout,
+    newPasswords: line.byUser('new-password', newPassword, 'generate'),
+    schedule: line.has('due') ? line.schedule : undefined,
+    typedPasswords: line.byUser('current-password', oldPassword),
+    discardPending: line.has('discard-pending'),
+    noRollback: line.has('no-rollback') ? 'accepted' : unlessAccepted,
+  } as const
+}
 
-  const options: RunOptions = {
-    invocation: {
-      hooks: HOOKS,
-      version: '1.0.0',
-      store: world.store.description,
-      admins: ['admin'],
-      identities: [],
-      locations: NO_LOCATIONS,
-      reason: flag('reason') ?? null,
-      ticket: null,
-    },
-    skip: flags.get('skip') ?? [],
-    createMissing: flags.has('create-missing'),
-    pauseBefore: (flag('pause-before') ?? null) as Stage | null,
-    bakeMs: milliseconds('bake-time'),
-    drainMs: milliseconds('wait-for-drain'),
-    lockoutLimit: Number(flag('lockout-limit') ?? optionNamed('lockout-limit')?.default),
-    retry: flags.has('retry'),
-    dryRun: flags.has('dry-run'),
-  }
-
-  // With `--due`, a start resumes what is open, and is refused with TAKEN_OVER if the password
-  // isn't due.
-  const schedule = { users, clusterIds: world.clusters.map(({ id }) => id), everyMs: EVERY_MS }
-  const isResumed =
-    flags.has('due') && (await readDue(world.store, schedule, world.time.now())).open !== null
-  if (command === 'start' && !isResumed) {
-    const named = world.clusters.filter(({ id }) => id !== flag('without'))
-    const clusters = named.map(({ id, region, listed, hsms }) => {
-      const hsmIds = listed ? hsms.map((hsm) => hsm.id) : []
-      return { clusterId: id, region, profile: null, account: '111122223333', hsmIds }
-    })
-    const canAsk = typeof world.answer === 'boolean'
-    const request = {
-      ...options,
-      family: FAMILY,
-      clusters,
-      familyClusters: flags.has('no-family') ? [] : scopeOf(world).clusters,
-      users,
-      alternate: flags.has('alternate'),
-      rollout: (flag('rollout') ?? 'one-region-at-a-time') as Rollout,
-      newPasswords: byUser('new-password', newPassword, 'generate'),
-      schedule: flags.has('due') ? schedule : undefined,
-      typedPasswords: byUser('current-password', oldPassword),
-      discardPending: flags.has('discard-pending'),
-      noRollback: flags.has('no-rollback') ? 'accepted' : canAsk ? 'ask' : 'refused',
-    } as const
-    return summarize(await startRotation(request, ports))
-  }
-
-  const continuing = isResumed ? 'resume' : command
-  if (continuing !== 'resume' && continuing !== 'rollback')
-    throw new Error(`the world has no command ${command}`)
+const continueRotation = async (
+  process: Process,
+  command: 'resume' | 'rollback',
+  line: CommandLine,
+  ports: ReturnType<typeof portsOf>,
+): Promise<Summary> => {
+  const { world, machine } = process
+  const { users } = line
   const [open] = await findRecords(world.store, users)
-  const rotationId = (flag('rotation') ?? world.rotationId) as RotationId
+  const rotationId = (line.last('rotation') ?? world.rotationId) as RotationId
   const scope = scopeOf(world)
   const mayBeSwitch = open === undefined && command === 'rollback' && scope.alternate
   const switched = mayBeSwitch ? await findSwitch(ports.store, { rotationId, users }, scope) : null
@@ -179,26 +219,23 @@ export const runCommand = async (process: Process): Promise<Summary> => {
   if (record !== undefined) requireFit(record, scope, world.time.now())
   await switched?.reopen(ports)
   if (record === undefined) {
-    const isRunning = async (id: string) => process.machine.lockHolder?.rotationId === id
     const faultFreePorts = {
-      journals: process.machine.journals,
+      journals: machine.journals,
       store: world.store,
       clock: ports.clock,
-      isRunning,
+      isRunning: async (id: string) => machine.lockHolder?.rotationId === id,
     }
-    return (
-      await concludeRotation({ rotationId, users, scope, command: continuing }, faultFreePorts)
-    ).summary
+    return (await concludeRotation({ rotationId, users, scope, command }, faultFreePorts)).summary
   }
   const request = {
-    ...options,
-    command: continuing,
+    ...runOptions(world, line),
+    command,
     record,
     scope,
-    replacements: byUser('new-password', secret),
-    newPasswordOf: async () => secret('generate'),
-    leased: flags.has('lock'),
-    due: flags.has('due'),
+    replacements: line.byUser('new-password', (source) => line.secret(source)),
+    newPasswordOf: async () => line.secret('generate'),
+    leased: line.has('lock'),
+    due: line.has('due'),
   } as const
   return summarize(await resumeRotation(request, ports))
 }

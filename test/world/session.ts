@@ -234,18 +234,20 @@ export class Session implements HsmSession {
       if (inUse.length === hsms.length) return refused('user-logged-in')
       return change(hsms, (changing, to) => {
         const willing = changing.filter((hsm) => !inUse.includes(hsm))
-        for (const hsm of call.fault === 'partial' ? willing.slice(0, -1) : willing) {
-          const kept = hsm.ignoresChanges ? hsm.accounts.get(user) : undefined
-          hsm.accounts.set(user, {
-            ...(kept ?? { ...to(hsm), setBy: this.process.rotationId }),
-            failures: 0,
-          })
-        }
+        this.#setAccounts(call.fault === 'partial' ? willing.slice(0, -1) : willing, user, to)
         if (inUse.length > 0) return refused('user-logged-in')
         return call.fault === 'partial' ? { kind: 'failed', text: 'failed on one HSM' } : DONE
       })
     }
     return this.#command(name, subject, write, options)
+  }
+
+  #setAccounts(hsms: readonly Hsm[], user: string, to: NewAccount): void {
+    for (const hsm of hsms) {
+      const kept = hsm.ignoresChanges ? hsm.accounts.get(user) : undefined
+      const account = kept ?? { ...to(hsm), setBy: this.process.rotationId }
+      hsm.accounts.set(user, { ...account, failures: 0 })
+    }
   }
 
   /**
@@ -260,10 +262,7 @@ export class Session implements HsmSession {
   ): Promise<Answer> {
     const { process } = this
     const { target } = subject
-    if (this.#state !== 'idle')
-      throw new Error(`${name} on ${target.id} in a session that is ${this.#state}`)
-    if (!this.#connected.has(target.id))
-      throw new Error(`${name} on ${target.id}, which the session doesn't have`)
+    this.#requireReady(name, target)
     // It stays broken if one of these throws.
     this.#state = 'broken'
     if (options?.mfa !== undefined) await options.mfa.sign(TOKEN)
@@ -293,16 +292,39 @@ export class Session implements HsmSession {
     const onlyReads = options === undefined
     if (fault === 'lost')
       await process.wait(RESPONSE_TIMEOUT_MS - latency, onlyReads ? this.signal : undefined)
-    if (fault === 'fail' || fault === 'late' || (onlyReads && this.signal.aborted))
-      throw this.#break('disconnected', target)
-    if (fault === 'lost') throw this.#break('not-responding', target)
+    const interruption = this.#interruption(fault, onlyReads)
+    if (interruption !== null) throw this.#break(interruption, target)
     if (lost !== null) await this.#fail(target, lost, onlyReads)
-    if (onlyReads && fault === 'busy') throw this.#break('busy', target)
-    if (onlyReads && fault === 'no-answer') throw this.#break('not-understood', target)
+    if (onlyReads) this.#requireList(fault, target)
     if (this.#state === 'busy') this.#state = 'idle'
+    return this.#worded(answer, call)
+  }
+
+  #requireReady(name: CallName, target: Target): void {
+    if (this.#state !== 'idle')
+      throw new Error(`${name} on ${target.id} in a session that is ${this.#state}`)
+    if (!this.#connected.has(target.id))
+      throw new Error(`${name} on ${target.id}, which the session doesn't have`)
+  }
+
+  /** Why no answer comes at all, or null if one does. */
+  #interruption(fault: Call['fault'], onlyReads: boolean): HsmFailureKind | null {
+    if (fault === 'fail' || fault === 'late') return 'disconnected'
+    if (onlyReads && this.signal.aborted) return 'disconnected'
+    return fault === 'lost' ? 'not-responding' : null
+  }
+
+  /** A command that only reads has no `Answer` that could carry these faults. */
+  #requireList(fault: Call['fault'], target: Target): void {
+    if (fault === 'busy') throw this.#break('busy', target)
+    if (fault === 'no-answer') throw this.#break('not-understood', target)
+  }
+
+  /** The answer as the utility puts it. */
+  #worded(answer: Answer, { name, fault }: Call): Answer {
     if (fault === 'no-answer') return { kind: 'unknown', text: 'no clear answer' }
     if (answer.kind === 'done') return answer
-    const worded = process.world.wording(answer, fault === 'partial' && name !== 'login')
+    const worded = this.process.world.wording(answer, fault === 'partial' && name !== 'login')
     // A login that fails in unknown words counts as refused.
     return name === 'login' && worded.kind === 'failed' ? refused('login-refused') : worded
   }
