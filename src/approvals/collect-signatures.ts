@@ -1,5 +1,5 @@
 import type { Clock } from '../common/clock.js'
-import { OperatorError } from '../common/errors.js'
+import { LockstepError } from '../common/errors.js'
 import { groupBy } from '../common/group-by.js'
 import { sameName } from '../common/hsm-user.js'
 import { type ApprovalEvent, NotApproved } from './approvals.js'
@@ -206,6 +206,6 @@ class Collector {
 
 /** Rethrows a bug. */
 const messageOf = (error: unknown): string => {
-  if (error instanceof OperatorError) return error.message
+  if (error instanceof LockstepError) return error.message
   throw error
 }

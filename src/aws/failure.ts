@@ -1,4 +1,5 @@
 import type { Advice } from '../common/errors.js'
+import type { AwsFailure } from '../common/problems/aws.js'
 import { truncate } from '../common/text.js'
 
 /** A request didn't reach AWS, because of the credentials or the network. It contains no secret. */
@@ -120,3 +121,9 @@ export const toFailure = (error: unknown): ApiFailure => {
 /** AWS or a proxy may send anything. Control characters are escaped when the text is printed. */
 const oneLine = (text: string): string =>
   truncate(text.replace(/\s+/g, ' ').trim(), MAX_MESSAGE_LENGTH)
+
+/** What a problem keeps of a failed call. */
+export const failureOf = (error: unknown): AwsFailure => {
+  const { kind, message, advice } = toFailure(error)
+  return { kind, message, advice }
+}

@@ -1,11 +1,10 @@
 import { Command, type Interfaces } from '@oclif/core'
 import type { KnownCluster } from '../clusters/cluster.js'
-import { EXIT, type ExitCode, OperatorError, usageError } from '../common/errors.js'
+import { EXIT, type ExitCode, LockstepError, usageError } from '../common/errors.js'
 import { formatJson, printableLines } from '../common/printable.js'
-import { ProblemError } from '../common/problems/problem.js'
 import { formatFor } from '../host/terminal/wrap.js'
 import { type CommandLine, formatCommand } from './advice/command-line.js'
-import { type ErrorReport, exitCodeOfError, renderError, reportOf } from './error-report.js'
+import { type ErrorReport, renderError } from './error-report.js'
 import { setSource } from './inputs/aws.js'
 import { sourceOf } from './inputs/source-access.js'
 import { checkFlags, seeHelp } from './options/check-flags.js'
@@ -165,7 +164,7 @@ export abstract class BaseCommand extends Command {
     const { report, exitCode } = await this.#describe(error)
     process.exitCode = exitCode
     this.#logError(report)
-    if (process.env['DEBUG'] && !(error instanceof OperatorError)) this.note(error.stack ?? '')
+    if (process.env['DEBUG'] && !(error instanceof LockstepError)) this.note(error.stack ?? '')
   }
 
   #logError(error: ErrorReport): void {
@@ -188,13 +187,8 @@ export abstract class BaseCommand extends Command {
   }
 
   async #explain(error: Error): ReturnType<Output['describe']> {
-    if (error instanceof ProblemError) {
-      const { errorOf } = await import('./advice/advise.js')
-      const { exitCode, ...report } = errorOf(error.problem, this.line, error.others)
-      return { report, exitCode }
-    }
-    const report = reportOf(error, (flags) => formatCommand(this.line, this.line.command, flags))
-    const exitCode = exitCodeOfError(error)
+    const { explainError } = await import('./advice/advise.js')
+    const { report, exitCode } = explainError(error, this.line)
     const needsHelp = exitCode === EXIT.usage && report.next.length === 0
     return {
       report: needsHelp ? { ...report, next: [seeHelp(this.line.command)] } : report,

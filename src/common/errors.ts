@@ -1,49 +1,68 @@
-/** The exit codes, as `docs/scripts.md` describes them. */
-export const EXIT = {
-  done: 0,
-  unexpected: 1,
-  usage: 2,
-  refused: 3,
-  paused: 4,
-  locked: 5,
-  issues: 6,
-  interrupted: 130,
-} as const
+import { type Advice, EXIT, type ExitCode } from './advice.js'
+import { codeOf, type Problem } from './problems/problem.js'
+import { hideCommand } from './text.js'
 
-export type ExitCode = (typeof EXIT)[keyof typeof EXIT]
-
-/** By flag: the values that replace the typed ones, `true` for a switch, or `false` to drop it. */
-export type FlagChanges = Readonly<Record<string, string | readonly string[] | boolean>>
+export { type Advice, EXIT, type ExitCode, type FlagChanges } from './advice.js'
 
 /**
- * What to do about an error: a sentence, a command to paste, or the typed command with other flags.
- * `text` introduces the command and gets a colon after it.
+ * Every error that isn't a bug. It has a code with facts, and never a secret. Its `message` only
+ * lists them: the sentences and next commands are in `cli/catalog`.
  */
-export type Advice =
-  | string
-  | { readonly text: string; readonly command: string }
-  | { readonly text: string; readonly flags: FlagChanges }
+export class LockstepError extends Error {
+  override readonly name: string = 'LockstepError'
+  /** Further problems that were found at the same time. */
+  readonly others: readonly Problem[]
 
-/** An error that the operator can fix. It never contains a secret. */
-export class OperatorError extends Error {
+  constructor(
+    readonly problem: Problem,
+    { others = [], cause }: { others?: readonly Problem[]; cause?: unknown } = {},
+  ) {
+    super(listFacts(problem), cause === undefined ? undefined : { cause })
+    this.others = others
+  }
+
+  /** Upper-case words that scripts can test, such as `CLUSTER_NOT_FOUND`. */
+  get code(): string {
+    return codeOf(this.problem)
+  }
+}
+
+const listFacts = ({ code, ...facts }: Problem): string => {
+  const json = JSON.stringify(facts, (fact, value) => {
+    if (typeof value !== 'string') return value
+    return fact === 'command' ? 'CMD' : hideCommand(value)
+  })
+  return json === '{}' ? code : `${code} ${json}`
+}
+
+/** Whether something that was thrown is a `LockstepError` with one of these codes. */
+export const hasCode = (error: unknown, ...codes: readonly Problem['code'][]): boolean =>
+  error instanceof LockstepError && codes.some((code) => code === error.code)
+
+/** Throws if there is any problem. */
+export const stopAt = (problems: readonly Problem[]): void => {
+  const [first, ...others] = new Map(
+    problems.map((problem) => [JSON.stringify(problem), problem]),
+  ).values()
+  if (first !== undefined) throw new LockstepError(first, { others })
+}
+
+/** An error that has its own sentences, and no row in the catalog yet. Add no more of them. */
+export class OperatorError extends LockstepError {
   override readonly name = 'OperatorError'
-  readonly code: string
   readonly next: readonly Advice[]
   readonly exitCode: ExitCode
 
-  /**
-   * @param code upper-case words scripts can test, e.g. `CLUSTER_NOT_FOUND`
-   * @param message what happened and to what, in at most 80 characters and without a period
-   */
   constructor(
     code: string,
     message: string,
     options: { next?: readonly Advice[]; exitCode?: ExitCode; cause?: unknown } = {},
   ) {
-    super(message, options.cause === undefined ? undefined : { cause: options.cause })
-    this.code = code
-    this.next = options.next ?? []
-    this.exitCode = options.exitCode ?? EXIT.refused
+    const { next = [], exitCode = EXIT.refused, cause } = options
+    super({ code: 'PROSE', cause: { code, message, next, exitCode } }, { cause })
+    this.message = message
+    this.next = next
+    this.exitCode = exitCode
   }
 }
 

@@ -6,9 +6,9 @@ import { clusterSource } from '../clusters/discovery/cluster-source.js'
 import { type Discovery, lookForCluster } from '../clusters/discovery/discovery.js'
 import type { DiscoveryScope } from '../clusters/discovery/ports.js'
 import { identitiesIn, scopeForClusters } from '../clusters/discovery/scope.js'
-import { type OperatorError, tryOrNull } from '../common/errors.js'
+import { LockstepError, type OperatorError, tryOrNull } from '../common/errors.js'
 import type { UserKey } from '../common/hsm-user.js'
-import { type Problem, ProblemError } from '../common/problems/problem.js'
+import type { Problem } from '../common/problems/problem.js'
 import type { Secret } from '../common/secret.js'
 import { openClient } from '../hsm/open-client.js'
 import type { LockForm } from '../locks/lock-form.js'
@@ -79,9 +79,11 @@ export const identitiesOf = ({ scope, clusters }: Job): readonly AwsAccess[] =>
     endpointUrl: scope.endpointUrl,
   }))
 
-/** Gives a `ProblemError` the message of `rotate start`. */
+/** Gives a `LockstepError` the message of `rotate start`. */
 export const explained = (job: Job, error: unknown): unknown =>
-  error instanceof ProblemError ? job.explain(error.problem) : error
+  error instanceof LockstepError && error.problem.code !== 'PROSE'
+    ? job.explain(error.problem)
+    : error
 
 export const mainIdentity = (job: Job): AwsAccess => identitiesOf(job)[0] ?? { profile: null }
 

@@ -1,6 +1,5 @@
 import { existsSync } from 'node:fs'
-import type { AwsContext } from '../aws/context.js'
-import { OperatorError } from '../common/errors.js'
+import { LockstepError } from '../common/errors.js'
 import type { UserKey } from '../common/hsm-user.js'
 import { absolutePath } from '../host/folders.js'
 import { canAsk } from '../host/terminal/prompt.js'
@@ -12,17 +11,17 @@ import { secretSource } from '../secrets/secret-source.js'
 import { checkStoreFile } from '../store/file-store.js'
 import type { Store } from '../store/store.js'
 import { type Finding, failedBy, notChecked, ok, warning, withoutLabel } from './finding.js'
-import { type Check, type Job, type JobSecret, orNull } from './job.js'
+import { type Check, explained, type Job, type JobSecret, orNull } from './job.js'
 
 /** Fetches each secret and discards it. It doesn't prompt or run commands. */
-export const checkSecrets: Check = ({ aws, secrets }, shared) =>
+export const checkSecrets: Check = (job, shared) =>
   Promise.all(
-    secrets.map(async (secret) => {
-      if (secret.unlessStored === undefined) return checkSecret(aws, secret)
+    job.secrets.map(async (secret) => {
+      if (secret.unlessStored === undefined) return checkSecret(job, secret)
       const store = await orNull(shared.store)
       if (await hasPasswords(store, secret.unlessStored))
         return ok(`the store has the ${secret.use.what}`)
-      const finding = await checkSecret(aws, secret)
+      const finding = await checkSecret(job, secret)
       // The store may have the password.
       return store === null && finding.status === 'failure'
         ? { ...finding, status: 'warning' as const }
@@ -38,10 +37,7 @@ const hasPasswords = async (
   return labels?.every(({ current }) => current?.password) ?? false
 }
 
-const checkSecret = async (
-  aws: AwsContext,
-  { form, use, validate }: JobSecret,
-): Promise<Finding> => {
+const checkSecret = async (job: Job, { form, use, validate }: JobSecret): Promise<Finding> => {
   if (form.kind === 'command')
     return notChecked(`the ${use.what}, because doctor doesn't run its command`)
   if (form.kind === 'prompt' && canAsk()) return ok(`a rotation will prompt for the ${use.what}`)
@@ -50,15 +46,15 @@ const checkSecret = async (
     finding = warning(withoutLabel(text))
   }
   try {
-    const secret = await secretSource(aws, { warn, mayAsk: () => false }).resolve(form, use)
+    const secret = await secretSource(job.aws, { warn, mayAsk: () => false }).resolve(form, use)
     validate?.(secret)
     return finding
   } catch (error) {
     const isMissing =
-      error instanceof OperatorError && ['SECRET_VARIABLE', 'SECRET_FILE'].includes(error.code)
+      error instanceof LockstepError && ['SECRET_VARIABLE', 'SECRET_FILE'].includes(error.code)
     if (isMissing && canAsk())
-      return warning(error.message, 'A rotation will prompt for it instead.')
-    return failedBy(use.flag, error)
+      return warning(job.explain(error.problem).message, 'A rotation will prompt for it instead.')
+    return failedBy(use.flag, explained(job, error))
   }
 }
 

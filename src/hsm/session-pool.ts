@@ -1,5 +1,5 @@
 import pLimit from 'p-limit'
-import type { TargetProblem } from '../common/problems/problem.js'
+import type { TargetProblem } from '../common/problems/rotation.js'
 import { sharedAbortController } from '../common/shared-abort.js'
 import type { HsmClient, HsmFailure, HsmSession } from './hsm-client.js'
 import type { Target } from './target.js'

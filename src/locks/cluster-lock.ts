@@ -1,21 +1,11 @@
-import { type Advice, EXIT, OperatorError } from '../common/errors.js'
 import type { ClusterId, RotationId } from '../common/ids.js'
-
-export interface LockHolder {
-  /** Null for `users sync`. */
-  readonly rotationId: RotationId | null
-  readonly user: string
-  readonly host: string
-  readonly pid: number
-  /** UTC, ISO 8601. */
-  readonly since: string
-}
+import type { LockHolder } from '../common/problems/locks.js'
 
 /** The locks on all clusters of a run. They end with `release`, or with the process. */
 export interface HeldLock {
   /**
    * Called before each write to an HSM. It's cheap: a lease is renewed here only near its end.
-   * @throws {OperatorError} `LOCK_LOST` if another process took a lock, or could before the write
+   * @throws {LockstepError} `LOCK_LOST` if another process took a lock, or could before the write
    *   has ended
    */
   assertHeld(): Promise<void>
@@ -27,7 +17,7 @@ export interface HeldLock {
 export interface ClusterLocks {
   /**
    * Locks all clusters or none.
-   * @throws {OperatorError} `LOCKED` (exit 5), which names the holder
+   * @throws {LockstepError} `LOCKED` (exit 5), which names the holder
    */
   acquire(clusterIds: readonly ClusterId[], rotationId: RotationId | null): Promise<HeldLock>
 }
@@ -63,48 +53,6 @@ export interface LockFinder {
    */
   find(rotationId?: RotationId, clusterIds?: readonly ClusterId[]): Promise<readonly FoundLock[]>
 }
-
-export const lockedBy = (
-  clusterId: ClusterId,
-  holder: LockHolder,
-  advice: readonly Advice[] = [],
-): OperatorError => {
-  const { rotationId, user, host, pid, since } = holder
-  return new OperatorError(
-    'LOCKED',
-    `${clusterId} is in use by ${rotationId ?? 'lockstep users sync'}`,
-    {
-      exitCode: EXIT.locked,
-      next: [
-        `Wait for process ${pid} of ${user} on ${host} to end. It has held the lock since ${since}.`,
-        ...advice,
-      ],
-    },
-  )
-}
-
-/** For an item of the lock table that is different at every attempt to write it. */
-export const keepsChanging = (clusterId: ClusterId, table: string): OperatorError =>
-  new OperatorError(
-    'LOCKED',
-    `another program keeps changing the item of ${clusterId} in ${table}`,
-    {
-      exitCode: EXIT.locked,
-      next: [
-        'Find out who can write the lock table.',
-        {
-          text: "Until then, make sure that no other host is rotating, and don't use it",
-          flags: { lock: '' },
-        },
-      ],
-    },
-  )
-
-export const lockLost = (message: string): OperatorError =>
-  new OperatorError('LOCK_LOST', message, {
-    exitCode: EXIT.locked,
-    next: ['Before you continue, check whether another host is working on these clusters.'],
-  })
 
 type Locks = ClusterLocks & LockFinder
 

@@ -1,6 +1,6 @@
-import { refusal } from '../common/errors.js'
+import { LockstepError } from '../common/errors.js'
 import type { ClusterId, RotationId } from '../common/ids.js'
-import { type LockFinder, lockedBy } from './cluster-lock.js'
+import type { LockFinder } from './cluster-lock.js'
 
 /** Whose locks to remove. */
 interface Unlock {
@@ -15,7 +15,7 @@ interface Unlock {
 /**
  * Removes the leases that a killed rotation left in the lock table, and repairs damaged items.
  * @returns the clusters that were unlocked
- * @throws {OperatorError} `LOCKED` (exit 5), `DECLINED`
+ * @throws {LockstepError} `LOCKED` (exit 5), `DECLINED`
  */
 export const forceUnlock = async (
   finder: LockFinder,
@@ -29,7 +29,10 @@ export const forceUnlock = async (
 
   // Only this host's own lock shows that a process runs. An item of the table may name any process.
   const running = locks.find((lock) => lock.place === 'host')
-  if (running !== undefined) throw lockedBy(running.clusterId, running.holder)
+  if (running !== undefined) {
+    const { clusterId, holder } = running
+    throw new LockstepError({ code: 'LOCKED', reason: 'on-host', clusterId, holder })
+  }
 
   const leases = locks.filter((lock) => lock.place === 'table')
   const doubtful = leases.find(({ process }) => process !== 'gone')
@@ -42,9 +45,7 @@ export const forceUnlock = async (
         `Has ${who} stopped? If it still runs, two rotations could change the same HSMs.`,
       ))
     ) {
-      throw refusal('DECLINED', 'no lock was removed', [
-        { text: `If ${who} has stopped`, flags: { yes: true } },
-      ])
+      throw new LockstepError({ code: 'DECLINED', reason: 'unlock', clusterId, holder })
     }
   }
 

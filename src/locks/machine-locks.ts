@@ -1,18 +1,13 @@
 import { hostname } from 'node:os'
-import { refusal } from '../common/errors.js'
+import { LockstepError } from '../common/errors.js'
 import { type ClusterId, isClusterId, isRotationId, type RotationId } from '../common/ids.js'
-import { formatFileError } from '../host/files/file-error.js'
+import type { LockHolder } from '../common/problems/locks.js'
+import { faultOf } from '../host/files/file-error.js'
 import { isOwn } from '../host/files/owners.js'
 import { makeFolder } from '../host/folders.js'
 import { type Claim, findClaims, type SocketLock, tryLock } from '../host/socket-file.js'
 import { accountName, systemUser } from '../host/system-user.js'
-import {
-  type ClusterLocks,
-  type LockFinder,
-  type LockHolder,
-  lockedBy,
-  lockLost,
-} from './cluster-lock.js'
+import type { ClusterLocks, LockFinder } from './cluster-lock.js'
 
 /**
  * One lock for each cluster, for the processes of this host that share a folder. It ends with its
@@ -33,7 +28,7 @@ export const machineLocks = (folder: string): ClusterLocks & LockFinder => ({
     }
     const assertHeld = async () => {
       if (!locks.every((lock) => lock.isVisible()))
-        throw lockLost(`this run's lock was removed from ${folder}`)
+        throw new LockstepError({ code: 'LOCK_LOST', reason: 'removed', folder })
     }
     return { assertHeld, release }
   },
@@ -49,7 +44,7 @@ export const machineLocks = (folder: string): ClusterLocks & LockFinder => ({
 
 /**
  * Checks that locks work in a folder, by taking one that no cluster has.
- * @throws {OperatorError} `LOCK_UNAVAILABLE`
+ * @throws {LockstepError} `LOCK_UNAVAILABLE`
  */
 export const checkLockFolder = async (folder: string): Promise<void> => {
   const lock = await take(folder, 'probe' as ClusterId, null)
@@ -67,12 +62,15 @@ const take = async (
     const label = `${process.pid}.${rotationId ?? ''}`
     result = await tryLock({ folder, name: clusterId, label, counts: isWellFormed })
   } catch (error) {
-    throw refusal('LOCK_UNAVAILABLE', `can't take a lock: ${folder} ${formatFileError(error)}`, [
-      'Set LOCKSTEP_STATE_DIR to a folder in which this account can create Unix sockets, such as one on a local disk.',
-    ])
+    throw new LockstepError({ code: 'LOCK_UNAVAILABLE', folder, fault: faultOf(error) })
   }
   if ('release' in result) return result
-  throw lockedBy(clusterId, holderOf(result))
+  throw new LockstepError({
+    code: 'LOCKED',
+    reason: 'on-host',
+    clusterId,
+    holder: holderOf(result),
+  })
 }
 
 const isWellFormed = ({ name, label }: Claim): boolean => {

@@ -12,7 +12,7 @@ import type { PendingRecord } from './record/pending-record.js'
 /**
  * Answers a `resume` or `rollback` that finds no pending record. If the rotation has ended without
  * this host's journal saying so, it adds that.
- * @throws {ProblemError} `NO_ROTATION`
+ * @throws {LockstepError} `NO_ROTATION`
  */
 export const concludeRotation = async (
   request: RotationRef & { readonly command: 'resume' | 'rollback' },

@@ -1,7 +1,7 @@
-import { usageError } from '../common/errors.js'
+import { LockstepError, usageError } from '../common/errors.js'
 import type { UserKey } from '../common/hsm-user.js'
 import type { ClusterId } from '../common/ids.js'
-import { type Problem, ProblemError } from '../common/problems/problem.js'
+import type { Problem } from '../common/problems/problem.js'
 import type { Store, Version } from '../store/store.js'
 import type { UserPasswords } from './passwords/user-passwords.js'
 import { nextRetryAt } from './preflight/room.js'
@@ -27,7 +27,7 @@ export interface Schedule {
 /**
  * Reads how old a family's passwords are, whether a rotation of them is open, and which clusters
  * are behind.
- * @throws {ProblemError} `RECORD_DAMAGED`
+ * @throws {LockstepError} `RECORD_DAMAGED`
  */
 export const readDue = async (store: Store, schedule: Schedule, now: Date) => {
   // The record first: a rotation that ends between the two reads has made its password current by
@@ -70,7 +70,7 @@ const dateOf = (version: Version | null, { clusterIds }: Schedule, now: Date): n
 
 /**
  * For a start that holds the lock, and has read the versions that it will replace.
- * @throws {ProblemError} `TAKEN_OVER` if another run has rotated since `readDue`
+ * @throws {LockstepError} `TAKEN_OVER` if another run has rotated since `readDue`
  * @throws {OperatorError} `SAME_PASSWORD` (exit 2)
  */
 export const requireDue = (
@@ -80,7 +80,7 @@ export const requireDue = (
 ): void => {
   const versions = passwords.map(({ labels }) => labels.current)
   if (!ageOf(versions, schedule, now).isDue)
-    throw new ProblemError({ code: 'TAKEN_OVER', owner: null })
+    throw new LockstepError({ code: 'TAKEN_OVER', owner: null })
   const same = passwords.find(({ next, labels }) => labels.current?.password?.equals(next))
   if (same === undefined) return
   throw usageError(
@@ -94,7 +94,7 @@ export const requireDue = (
  * A job never changes a cluster that is behind, because applications there may depend on the
  * password that it has. Nor does it skip one by itself: the cluster may have the current password,
  * and applications that need the next.
- * @throws {ProblemError} `CLUSTERS_BEHIND`
+ * @throws {LockstepError} `CLUSTERS_BEHIND`
  */
 export const requireNothingBehind = async (
   store: Store,
@@ -104,7 +104,7 @@ export const requireNothingBehind = async (
   const behind = await readBehind(store, schedule)
   const unskipped = behind.filter(({ clusterId }) => !hasSkips(skipped, clusterId))
   const problem = behindProblem(unskipped, schedule)
-  if (problem !== null) throw new ProblemError(problem)
+  if (problem !== null) throw new LockstepError(problem)
 }
 
 /**

@@ -1,6 +1,7 @@
 import { allSettled } from '../common/all-settled.js'
+import { LockstepError, stopAt } from '../common/errors.js'
 import type { UserKey } from '../common/hsm-user.js'
-import { type Problem, ProblemError, stopAt } from '../common/problems/problem.js'
+import type { Problem } from '../common/problems/problem.js'
 import type { Secret } from '../common/secret.js'
 import { whereOf } from '../hsm/target.js'
 import { isPossiblePassword } from '../secrets/password.js'
@@ -199,7 +200,7 @@ const jobOf = (run: OwningRun, state: TargetState, index: number, which: WhichPa
 
 /**
  * Every password that an owning run types comes from here.
- * @throws {ProblemError} `PASSWORD_NOT_IN_STORE`, `STORED_PASSWORD_INVALID`
+ * @throws {LockstepError} `PASSWORD_NOT_IN_STORE`, `STORED_PASSWORD_INVALID`
  */
 const passwordOf = (run: OwningRun, user: UserKey, which: WhichPassword): Secret => {
   const { repeat, alternate, users } = run.ownership.record
@@ -209,9 +210,9 @@ const passwordOf = (run: OwningRun, user: UserKey, which: WhichPassword): Secret
   } as const
   const label = labels[which]
   const password = run.labels[alternate === null ? users.indexOf(user) : 0]?.[label]?.password
-  if (!password) throw new ProblemError({ code: 'PASSWORD_NOT_IN_STORE', user, version: which })
+  if (!password) throw new LockstepError({ code: 'PASSWORD_NOT_IN_STORE', user, version: which })
   if (!isPossiblePassword(password))
-    throw new ProblemError({ code: 'STORED_PASSWORD_INVALID', user, label })
+    throw new LockstepError({ code: 'STORED_PASSWORD_INVALID', user, label })
   return password
 }
 
@@ -268,7 +269,7 @@ const runBeforeHook = async (run: OwningRun): Promise<void> => {
     const error = await hook(run.ownership.record)
     await run.recorder.emit({ type: 'hook', hook: 'before-change', error })
     if (error !== null)
-      throw new ProblemError({ code: 'HOOK_FAILED', hook: 'before-change', detail: error })
+      throw new LockstepError({ code: 'HOOK_FAILED', hook: 'before-change', detail: error })
   }
   run.did.ranBeforeHook = true
 }

@@ -1,6 +1,6 @@
+import { LockstepError, stopAt } from '../common/errors.js'
 import type { UserKey } from '../common/hsm-user.js'
 import type { Owner } from '../common/owner.js'
-import { ProblemError, stopAt } from '../common/problems/problem.js'
 import type { Secret } from '../common/secret.js'
 import type { Version } from '../store/store.js'
 import { tooLateToRollBack } from './conclude.js'
@@ -61,7 +61,7 @@ export const resumeRotation = (
     // It has been read again, and may be another one by now.
     requireFit(found, request.scope, ports.clock.now())
     if (preparedFor(found) !== preparedFor(request.record))
-      throw new ProblemError({ code: 'TAKEN_OVER', owner: null })
+      throw new LockstepError({ code: 'TAKEN_OVER', owner: null })
 
     const owner = newOwner(ports)
     const promoted = current?.rotationId === found.rotationId
@@ -85,7 +85,7 @@ export const resumeRotation = (
     }
     const isReverting = decided.alternate !== null && decided.direction === 'back'
     if (isReverting && promoted && !canSwitchBack(found, labels))
-      throw new ProblemError({ code: 'CANNOT_ROLL_BACK' })
+      throw new LockstepError({ code: 'CANNOT_ROLL_BACK' })
     // A switch back needs the HSMs only if the switch was made; all else needs them until the
     // promotion.
     const changing = (isReverting ? promoted : !promoted) && !decided.finishing
@@ -103,7 +103,7 @@ export const resumeRotation = (
 
     const wantsRollback = request.command === 'rollback' || record.direction === 'back'
     if (wantsRollback && recorder.state.finished?.outcome === 'completed') {
-      throw new ProblemError(await tooLateToRollBack(ports.store, record))
+      throw new LockstepError(await tooLateToRollBack(ports.store, record))
     }
   })
 }
@@ -192,14 +192,14 @@ const waitAsPaused = async (
 const decide = (request: ResumeRequest, found: PendingRecord, promoted: boolean) => {
   const { possible, reason } = rollbackVerdict(found, promoted)
   const switchesToRollback = request.command === 'rollback' && reason !== 'too-late'
-  if (switchesToRollback && !possible) throw new ProblemError({ code: 'CANNOT_ROLL_BACK' })
+  if (switchesToRollback && !possible) throw new LockstepError({ code: 'CANNOT_ROLL_BACK' })
 
   const direction = switchesToRollback ? 'back' : found.direction
   if (
     request.replacements.size > 0 &&
     (promoted || found.finishing || found.repeat || direction === 'back')
   ) {
-    throw new ProblemError({ code: 'CANNOT_REPLACE_PASSWORD' })
+    throw new LockstepError({ code: 'CANNOT_REPLACE_PASSWORD' })
   }
   const replaced = secretsOf(found).filter((secret) =>
     request.replacements.has(found.alternate?.to ?? secret),
@@ -225,7 +225,7 @@ const newPassword = async (
   if (record.repeat) password = (await ports.store.read(secret)).current?.password ?? null
   // The family's new password may be the very one that is to be replaced.
   else if (!record.replacing.includes(secret)) password = await request.newPasswordOf(user)
-  if (password === null) throw new ProblemError({ code: 'NEW_PASSWORD_MISSING', user })
+  if (password === null) throw new LockstepError({ code: 'NEW_PASSWORD_MISSING', user })
   return password
 }
 
@@ -243,7 +243,7 @@ const requireFailedHook = async (
   )
     return
   await recorder.emit({ type: 'finished', outcome: endingOf(found, promoted), elsewhere: false })
-  throw new ProblemError({ ...failed, isMissing: true })
+  throw new LockstepError({ ...failed, isMissing: true })
 }
 
 const confirmTakeover = async (
@@ -254,6 +254,6 @@ const confirmTakeover = async (
   if (dryRun && !due) return
   // A job's `--yes` was written long before, by a person who didn't know of this owner.
   const answer = due ? null : await ports.confirm({ about: 'takeover', owner })
-  if (answer === null) throw new ProblemError({ code: 'OWNER_MAY_BE_RUNNING', owner })
-  if (!answer) throw new ProblemError({ code: 'DECLINED' })
+  if (answer === null) throw new LockstepError({ code: 'OWNER_MAY_BE_RUNNING', owner })
+  if (!answer) throw new LockstepError({ code: 'DECLINED' })
 }

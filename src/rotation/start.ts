@@ -1,8 +1,8 @@
 import type { ClusterRef, KnownCluster } from '../clusters/cluster.js'
 import { allSettled } from '../common/all-settled.js'
+import { LockstepError, stopAt } from '../common/errors.js'
 import type { UserKey } from '../common/hsm-user.js'
 import type { RotationId } from '../common/ids.js'
-import { ProblemError, stopAt } from '../common/problems/problem.js'
 import type { Version } from '../store/store.js'
 import { requireDue, requireNothingBehind, type Schedule } from './due.js'
 import { guardStore, Ownership } from './engine/ownership.js'
@@ -104,7 +104,7 @@ export const startRotation = (
     // Only a login as the user in use shows its keys.
     const needsOld = request.alternate || (request.noRollback === 'refused' && !request.dryRun)
     if (unknown !== undefined && needsOld) {
-      throw new ProblemError({
+      throw new LockstepError({
         code: 'OLD_PASSWORD_UNKNOWN',
         user: unknown.inUse,
         alternate: request.alternate,
@@ -130,7 +130,7 @@ export const startRotation = (
     if (request.dryRun) return
     const answer = await ports.confirm({ about: 'start', plan })
     if (answer !== true)
-      throw new ProblemError({ code: answer === null ? 'CONFIRMATION_REQUIRED' : 'DECLINED' })
+      throw new LockstepError({ code: answer === null ? 'CONFIRMATION_REQUIRED' : 'DECLINED' })
     stopIfInterrupted(run)
 
     await storeAndWork(run, record, passwords, request)

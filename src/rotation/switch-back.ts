@@ -1,6 +1,6 @@
 import type { KnownCluster } from '../clusters/cluster.js'
+import { LockstepError } from '../common/errors.js'
 import type { UserKey } from '../common/hsm-user.js'
-import { ProblemError } from '../common/problems/problem.js'
 import type { Labels, Store } from '../store/store.js'
 import { guardStore } from './engine/ownership.js'
 import type { RotationPorts } from './engine/ports.js'
@@ -22,14 +22,14 @@ export const canSwitchBack = ({ users, alternate }: PendingRecord, { previous }:
 export interface Switch {
   /** As `reopen` writes it: a rollback that has paused before its first step. */
   readonly record: PendingRecord
-  /** @throws {ProblemError} `TAKEN_OVER` */
+  /** @throws {LockstepError} `TAKEN_OVER` */
   reopen(ports: Pick<RotationPorts, 'uuid' | 'clock'>): Promise<void>
 }
 
 /**
  * Null if it's another kind of rotation, or if its version isn't current any more. That version has
  * the record.
- * @throws {ProblemError} `RECORD_DAMAGED`
+ * @throws {LockstepError} `RECORD_DAMAGED`
  */
 export const findSwitch = async (
   store: Store,
@@ -65,7 +65,7 @@ const switchOf = async (
   const reopen: Switch['reopen'] = async ({ uuid, clock }) => {
     await store.checkWritable([user])
     const versionId = uuid()
-    const takenOver = new ProblemError({ code: 'TAKEN_OVER', owner: null })
+    const takenOver = new LockstepError({ code: 'TAKEN_OVER', owner: null })
     const check = async () => {
       if ((await store.read(user)).current?.versionId !== current.versionId) throw takenOver
     }

@@ -1,6 +1,6 @@
 import { statSync } from 'node:fs'
 import type { AwsContext } from '../aws/context.js'
-import { OperatorError, refusal, tryOrNull, usageError } from '../common/errors.js'
+import { LockstepError, refusal, tryOrNull, usageError } from '../common/errors.js'
 import { printableLines } from '../common/printable.js'
 import type { Secret } from '../common/secret.js'
 import { absolutePath } from '../host/folders.js'
@@ -87,7 +87,7 @@ export const optionalSecrets = (aws: AwsContext, timeoutMs = 5_000): SecretSourc
     resolve: async (form, use) => {
       const { within } = await import('../aws/timeout.js')
       return within(timeoutMs, () => secrets.resolve(form, use)).catch((error: Error) => {
-        if (error instanceof OperatorError) throw error
+        if (error instanceof LockstepError) throw error
         throw refusal('SECRET_LATE', `can't read ${use.flag}: ${error.message}`)
       })
     },

@@ -1,5 +1,5 @@
 import { dirname } from 'node:path'
-import { EXIT, OperatorError, refusal } from '../common/errors.js'
+import { EXIT, LockstepError, OperatorError, refusal } from '../common/errors.js'
 import { sha256Of } from '../common/sha256.js'
 import { shellWord } from '../common/text.js'
 import { formatFileError, formatWriteError } from '../host/files/file-error.js'
@@ -139,7 +139,7 @@ export const checkStoreFile = async (path: string): Promise<void> => {
 const unwritable =
   (path: string) =>
   (error: NodeJS.ErrnoException): never => {
-    if (error instanceof OperatorError) throw error
+    if (error instanceof LockstepError) throw error
     throw refusal('STORE_UNWRITABLE', formatWriteError(path, error), [
       error.code === 'ENOENT'
         ? { text: 'Create the folder', command: `mkdir -m 700 -p ${shellWord(dirname(path))}` }

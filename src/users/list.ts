@@ -1,6 +1,6 @@
 import { groupBy } from '../common/group-by.js'
 import type { HsmUser } from '../common/hsm-user.js'
-import type { TargetProblem } from '../common/problems/problem.js'
+import type { TargetProblem } from '../common/problems/rotation.js'
 import { type HsmClient, HsmFailure, type HsmSession } from '../hsm/hsm-client.js'
 import { problemOfFailure } from '../hsm/session-pool.js'
 import type { Target } from '../hsm/target.js'

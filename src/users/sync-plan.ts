@@ -1,6 +1,6 @@
 import type { UtilityName } from '../clusters/choose-utility.js'
 import { readClusterRef } from '../clusters/cluster.js'
-import { refusal, usageError } from '../common/errors.js'
+import { LockstepError, refusal, usageError } from '../common/errors.js'
 import {
   findUser,
   type HsmUser,
@@ -9,7 +9,7 @@ import {
   sameUser,
   userKey,
 } from '../common/hsm-user.js'
-import { ProblemError, type TargetProblem } from '../common/problems/problem.js'
+import type { TargetProblem } from '../common/problems/rotation.js'
 import { nearest } from '../common/text.js'
 import { type Target, whereOf } from '../hsm/target.js'
 import { distinctUsers, findName, isPartial } from './drift.js'
@@ -43,7 +43,7 @@ export interface SyncChoice {
   readonly destinations: readonly Target[]
 }
 
-/** @throws {ProblemError | OperatorError} if the user can't be replicated from there at all */
+/** @throws {LockstepError | OperatorError} if the user can't be replicated from there at all */
 export const planSync = (
   utility: UtilityName,
   choice: SyncChoice,
@@ -61,15 +61,15 @@ export const planSync = (
         { text: 'Replicate it from where it exists', flags: { from: holder.id } },
       ])
     const similar = nearest(key, distinctUsers(lists).map(userKey))
-    throw new ProblemError({ code: 'USER_NOT_FOUND', user: key, similar })
+    throw new LockstepError({ code: 'USER_NOT_FOUND', user: key, similar })
   }
   if (user.type === 'AU' || sameName(user.name, 'app_user') || sameName(user.name, 'kmsuser')) {
     const reason = sameName(user.name, 'kmsuser') ? 'kms' : 'service'
-    throw new ProblemError({ code: 'USER_NOT_ROTATABLE', user: key, reason })
+    throw new LockstepError({ code: 'USER_NOT_ROTATABLE', user: key, reason })
   }
   const attributes = user.inconsistent
   if (attributes.length > 0) {
-    throw new ProblemError({
+    throw new LockstepError({
       code: 'USER_INCONSISTENT',
       user: key,
       where: whereOf(from),
@@ -105,7 +105,7 @@ const obstacleOn = (
 /**
  * The targets that `--from` and `--to` name. Without `--to`, all targets are destinations.
  * @param problems why other HSMs and clusters can't be used
- * @throws {OperatorError} `BAD_TARGET` (exit 2); {ProblemError} if one of the problems concerns
+ * @throws {OperatorError} `BAD_TARGET` (exit 2); {LockstepError} if one of the problems concerns
  *   them
  */
 export const chooseTargets = (
@@ -117,7 +117,7 @@ export const chooseTargets = (
     const problem = problems.find(({ where }) =>
       [where.clusterId, ...where.hsmIds].some((known) => known === id),
     )
-    if (problem !== undefined) throw new ProblemError(problem)
+    if (problem !== undefined) throw new LockstepError(problem)
     const [first, ...others] = targets.filter(
       (target) => target.id === id || target.clusterId === id,
     )
@@ -137,7 +137,7 @@ export const chooseTargets = (
   }
 
   const origins = find('from', from)
-  if (to === undefined && problems[0] !== undefined) throw new ProblemError(problems[0])
+  if (to === undefined && problems[0] !== undefined) throw new LockstepError(problems[0])
   const destinations =
     to === undefined ? targets : [...new Set(to.flatMap((value) => find('to', value)))]
   if (new Set([...origins, ...destinations]).size < 2) {

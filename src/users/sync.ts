@@ -1,8 +1,7 @@
 import { type Approvals, NotApproved, type Subject } from '../approvals/approvals.js'
-import { OperatorError, refusal } from '../common/errors.js'
+import { LockstepError, refusal, stopAt } from '../common/errors.js'
 import { sameUser, type UserKey, userKey } from '../common/hsm-user.js'
 import type { ClusterId } from '../common/ids.js'
-import { ProblemError, stopAt } from '../common/problems/problem.js'
 import { type Answer, HsmFailure, type HsmSession } from '../hsm/hsm-client.js'
 import { problemOfFailure } from '../hsm/session-pool.js'
 import { hasSeveralHsms, type Target, type TargetId, whereOf } from '../hsm/target.js'
@@ -37,13 +36,13 @@ export interface SyncOutcome {
   /** The targets that aren't in it are unchanged. */
   readonly written: ReadonlyMap<TargetId, 'replicated' | 'unknown'>
   /** What stopped it after the first write. */
-  readonly error: ProblemError | OperatorError | null
+  readonly error: LockstepError | null
 }
 
 /**
  * Replicates one user, with whatever password it has, to the destinations without an obstacle.
  * Stops at the first failure.
- * @throws {ProblemError | OperatorError} only if nothing was changed
+ * @throws {LockstepError} only if nothing was changed
  */
 export const syncUser = async (
   choice: SyncChoice,
@@ -69,7 +68,7 @@ export const syncUser = async (
 
     const answer = await ports.confirm(plan)
     if (!answer)
-      throw new ProblemError({ code: answer === null ? 'CONFIRMATION_REQUIRED' : 'DECLINED' })
+      throw new LockstepError({ code: answer === null ? 'CONFIRMATION_REQUIRED' : 'DECLINED' })
     // The confirmation may have taken hours.
     if (
       fingerprintOf(planSync(client.utility, choice, await listUsers(session, targets))) !==
@@ -81,7 +80,7 @@ export const syncUser = async (
     }
     for (const target of replicator.destinations) {
       const beforeSend = async () => {
-        if (signal.aborted) throw new ProblemError({ code: 'INTERRUPTED' })
+        if (signal.aborted) throw new LockstepError({ code: 'INTERRUPTED' })
         await lock.assertHeld()
         written.set(target.id, 'unknown')
         lastArrivalAt = clock.now().getTime() + client.responseTimeoutMs
@@ -96,7 +95,7 @@ export const syncUser = async (
     return { plan, written, error: null }
   } catch (thrown) {
     const error = thrown instanceof HsmFailure ? errorOfFailure(thrown, signal) : thrown
-    const isExpected = error instanceof ProblemError || error instanceof OperatorError
+    const isExpected = error instanceof LockstepError
     if (plan === undefined || written.size === 0 || !isExpected) throw error
     return { plan, written, error }
   } finally {
@@ -108,8 +107,8 @@ export const syncUser = async (
   }
 }
 
-const errorOfFailure = (failure: HsmFailure, signal: AbortSignal): ProblemError =>
-  new ProblemError(signal.aborted ? { code: 'INTERRUPTED' } : problemOfFailure(failure))
+const errorOfFailure = (failure: HsmFailure, signal: AbortSignal): LockstepError =>
+  new LockstepError(signal.aborted ? { code: 'INTERRUPTED' } : problemOfFailure(failure))
 
 const fingerprintOf = ({ user, from, to }: SyncPlan): string =>
   JSON.stringify([user.userId, from.id, to.map(({ exists, obstacle }) => [exists, obstacle])])
@@ -133,7 +132,7 @@ interface Sources {
 
 /**
  * A replicated user could bring back a password that an open rotation has already replaced.
- * @throws {ProblemError} `ROTATION_IN_PROGRESS`
+ * @throws {LockstepError} `ROTATION_IN_PROGRESS`
  */
 export const refuseOpenRotation = async (
   clusterIds: readonly ClusterId[],
@@ -148,7 +147,7 @@ export const refuseOpenRotation = async (
     clusters.some(({ clusterId }) => clusterIds.includes(clusterId)),
   )
   if (open === undefined) return
-  throw new ProblemError({
+  throw new LockstepError({
     code: 'ROTATION_IN_PROGRESS',
     rotationId: open.rotationId,
     user: open.users[0] as UserKey,
@@ -181,7 +180,7 @@ class Replicator {
     for (const target of this.destinations) {
       const admin = adminOf(target.clusterId).user
       if (sameUser(admin, this.plan.user)) {
-        throw new ProblemError({
+        throw new LockstepError({
           code: 'USER_NOT_ROTATABLE',
           user: userKey(admin),
           reason: 'admin',
@@ -205,7 +204,7 @@ class Replicator {
     for (const list of used) await this.#logIn(list)
   }
 
-  /** @throws {ProblemError} unless the target answers with success */
+  /** @throws {LockstepError} unless the target answers with success */
   async replicate(
     target: Target,
     beforeSend: () => Promise<void>,
@@ -237,7 +236,7 @@ class Replicator {
     if (answer.kind === 'done') return
     const facts = { user: userKey(plan.user), where: whereOf(target) }
     const isLoggedIn = answer.kind === 'refused' && answer.reason === 'user-logged-in'
-    throw new ProblemError(
+    throw new LockstepError(
       isLoggedIn
         ? { code: 'USER_LOGGED_IN', ...facts }
         : { code: 'CHANGE_FAILED', ...facts, detail: answer.text },
@@ -252,7 +251,7 @@ class Replicator {
       gate.login(this.session, adminLogin(approvals, admin, target, users)),
     )
     if (loginResult(answer, target) === 'refused') {
-      throw new ProblemError({
+      throw new LockstepError({
         code: 'ADMIN_LOGIN_FAILED',
         where: whereOf(target),
         admin: admin.user.name,
@@ -266,5 +265,5 @@ class Replicator {
 const approved = <T>(target: Target, work: Promise<T>): Promise<T> =>
   work.catch((error: unknown) => {
     if (!(error instanceof NotApproved)) throw error
-    throw new ProblemError({ code: 'NOT_APPROVED', where: whereOf(target), detail: error.message })
+    throw new LockstepError({ code: 'NOT_APPROVED', where: whereOf(target), detail: error.message })
   })

@@ -1,5 +1,5 @@
 import { findUser, type HsmUserRef } from '../common/hsm-user.js'
-import { ProblemError } from '../common/problems/problem.js'
+import { isRotationError } from '../common/problems/recorded.js'
 import type { Secret } from '../common/secret.js'
 import type { HsmSession } from '../hsm/hsm-client.js'
 import type { Target } from '../hsm/target.js'
@@ -43,7 +43,7 @@ export const verifyPassword = (
       const isRefused = answer.kind === 'refused' && answer.reason === 'login-refused'
       return isRefused ? { target, result: 'refused', reason: null } : notChecked(answer.text)
     } catch (error) {
-      if (!(error instanceof ProblemError)) throw error
+      if (!isRotationError(error)) throw error
       return notChecked(
         error.problem.code === 'USER_LOCKED' ? USER_IS_LOCKED : USER_IS_NEARLY_LOCKED,
       )

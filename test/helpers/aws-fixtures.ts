@@ -22,8 +22,8 @@ import type {
 } from '../../src/clusters/discovery/ports.js'
 import type { DiscoveryProblem } from '../../src/clusters/discovery/region-problems.js'
 import type { BackupRecord } from '../../src/clusters/lineage/backup.js'
-import { type Advice, OperatorError } from '../../src/common/errors.js'
 import type { RegionName } from '../../src/common/ids.js'
+import { operatorErrorOf } from './errors.js'
 
 type RawCluster = AwsCluster & { Mode?: string }
 type RawBackup = AwsBackup & { BackupArn?: string }
@@ -119,19 +119,8 @@ export const ref = (text: string): ClusterRef => {
   return read
 }
 
-/** The fields of the `OperatorError` that `act` throws. */
-export const refusalOf = async (
-  act: () => unknown,
-): Promise<{ code: string; exitCode: number; message: string; next: readonly Advice[] }> => {
-  try {
-    await act()
-  } catch (error) {
-    if (!(error instanceof OperatorError)) throw error
-    const { code, exitCode, message, next } = error
-    return { code, exitCode, message, next }
-  }
-  throw new Error('nothing was refused')
-}
+/** The words of the error that `act` throws. */
+export const refusalOf = operatorErrorOf
 
 /** A loopback endpoint for several Regions. The signature selects the Region. */
 export interface AwsServer extends AsyncDisposable {

@@ -1,16 +1,47 @@
-import { OperatorError } from '../../src/common/errors.js'
+import { exitCodeOf, formatNotice, wordsFor } from '../../src/cli/catalog/catalog.js'
+import { type Advice, LockstepError } from '../../src/common/errors.js'
+import type { Notify } from '../../src/common/problems/problem.js'
 
-/** The `OperatorError` that `work` throws. Any other result fails the test. */
-export const operatorErrorOf = async (work: () => unknown): Promise<OperatorError> => {
+/** An error as the catalog words it. */
+export interface Worded {
+  readonly code: string
+  readonly exitCode: number
+  readonly message: string
+  readonly next: readonly Advice[]
+}
+
+/** Words a `LockstepError`, and throws anything else. */
+export const worded = (error: unknown): Worded => {
+  if (!(error instanceof LockstepError)) throw error
+  const [message, ...next] = wordsFor(error.problem)
+  return { code: error.code, exitCode: exitCodeOf(error.problem), message, next }
+}
+
+/** The error that `work` throws, with its words. Any other result fails the test. */
+export const operatorErrorOf = async (
+  work: () => unknown,
+): Promise<Worded & { readonly thrown: LockstepError }> => {
   try {
     await work()
   } catch (error) {
-    if (error instanceof OperatorError) return error
-    throw error
+    // It isn't enumerable, so that a test can compare the words as a whole.
+    return Object.defineProperty(worded(error), 'thrown', { value: error }) as Worded & {
+      thrown: LockstepError
+    }
   }
-  throw new Error('an OperatorError was expected, and nothing was thrown')
+  throw new Error('a LockstepError was expected, and nothing was thrown')
 }
 
-/** Every part of an error that could reach a screen or a log. */
-export const shownParts = (error: OperatorError): string =>
-  JSON.stringify([error.message, error.code, error.next, String(error.cause ?? ''), error.stack])
+/** Adds the text of each notice to `texts`. */
+export const wordingInto =
+  (texts: string[]): Notify =>
+  (notice) => {
+    texts.push(formatNotice(notice))
+  }
+
+/** Every part of an error that could reach a screen, a log or a caller of the library. */
+export const shownParts = ({
+  thrown,
+  ...words
+}: Worded & { readonly thrown: LockstepError }): string =>
+  JSON.stringify([words, thrown.message, String(thrown.cause ?? ''), thrown.stack])

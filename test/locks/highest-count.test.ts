@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals'
 import { optionNamed } from '../../src/cli/options/table.js'
+import type { LockstepError } from '../../src/common/errors.js'
 import type { HsmUser } from '../../src/common/hsm-user.js'
-import type { ProblemError } from '../../src/common/problems/problem.js'
 import type { Target } from '../../src/hsm/target.js'
 import { failuresSchema } from '../../src/locks/failed-logins/failures.js'
 import { LoginGate } from '../../src/locks/failed-logins/login-gate.js'
@@ -24,7 +24,7 @@ test.each([
   const memory = { read: async () => forged, update: async () => {} }
   const check = (lockoutLimit: number) =>
     new LoginGate(memory, { lockoutLimit, now: () => new Date() }).check({ target, user }, false)
-  const problem = await check(limit).catch((error: ProblemError) => error.problem)
+  const problem = await check(limit).catch((error: LockstepError) => error.problem)
   expect(problem).toMatchObject({ code: 'LOCKOUT_RISK', failures: HIGHEST_LIMIT - 3 })
   await check(HIGHEST_LIMIT)
 })

@@ -1,6 +1,6 @@
 import { exitCodeOfRotation } from '../../src/cli/advice/exit-code.js'
+import { LockstepError } from '../../src/common/errors.js'
 import type { UserKey } from '../../src/common/hsm-user.js'
-import { ProblemError } from '../../src/common/problems/problem.js'
 import type { HsmUserRow, Summary } from '../../src/rotation/history/summary.js'
 import { entryParser } from '../../src/rotation/journal/entry-parser.js'
 import { findClusterPassword } from '../../src/rotation/passwords/cluster-passwords.js'
@@ -135,7 +135,7 @@ export class Claims {
     const rotation = this.witness.rotation as Rotation
     const command = store ? 'status' : 'status without the store'
     const summary = await machine.status({ store }).catch((error) => {
-      if (!(error instanceof ProblemError && error.problem.code === 'NO_ROTATION')) throw error
+      if (!(error instanceof LockstepError && error.problem.code === 'NO_ROTATION')) throw error
       if (store) this.witness.report(`status on ${machine.name} finds no rotation`)
       return null
     })

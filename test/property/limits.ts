@@ -1,7 +1,7 @@
 import { advise, errorOf } from '../../src/cli/advice/advise.js'
 import { adviseApplications } from '../../src/cli/advice/applications.js'
 import type { ErrorReport } from '../../src/cli/error-report.js'
-import { ProblemError } from '../../src/common/problems/problem.js'
+import { LockstepError } from '../../src/common/errors.js'
 import type { Summary } from '../../src/rotation/history/summary.js'
 import { FOREIGN } from '../helpers/mutations.js'
 import { FAMILY } from '../world/command.js'
@@ -58,19 +58,19 @@ export class Limits implements Observer {
   /** The same for `rotate status`. */
   async adviceOfStatus(machine: Machine): Promise<ErrorReport | null> {
     const result = await machine.statusOfFamily().catch((error) => {
-      if (error instanceof ProblemError) return error
+      if (error instanceof LockstepError) return error
       throw error
     })
     return this.#read(result, 'status', [])
   }
 
   #read(
-    result: Summary | ProblemError,
+    result: Summary | LockstepError,
     command: string,
     flags: readonly string[],
   ): ErrorReport | null {
     const line = { command: `rotate ${command}`, family: FAMILY, flags }
-    const isRefusal = result instanceof ProblemError
+    const isRefusal = result instanceof LockstepError
     const advice = isRefusal ? errorOf(result.problem, line) : advise(result, line)
     const settings = { user: this.world.userKeys }
     const steps = [

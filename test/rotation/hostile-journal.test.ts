@@ -215,7 +215,7 @@ test.each([
 
 test.each([
   { code: 'HOOK_FAILED', hook: 'after-change', detail: 'TEXT' },
-  { code: 'EXTERNAL', cause: { code: 'LOCKED', message: 'TEXT', next: [], exitCode: 5 } },
+  { code: 'EXTERNAL', cause: { code: 'LOCKED', message: 'TEXT' } },
   { code: 'USER_NOT_FOUND', user: 'CU:app', similar: ['TEXT'] },
 ])('the text of $code in a journal is shown on one line, in quotes', async (problem) => {
   const { entries, plant, status } = await stage('paused')

@@ -1,5 +1,5 @@
 import { describe, expect, test } from '@jest/globals'
-import type { ProblemError } from '../../src/common/problems/problem.js'
+import type { LockstepError } from '../../src/common/errors.js'
 import type { Target } from '../../src/hsm/target.js'
 import { LoginGate } from '../../src/locks/failed-logins/login-gate.js'
 import { readListing } from '../../src/rotation/record/targets.js'
@@ -119,7 +119,7 @@ describe('users sync', () => {
         ...[...written].map((result) => result.join(' ')),
         ...(error ? [error.message] : []),
       ],
-      (error: ProblemError) => error.message,
+      (error: LockstepError) => error.code,
     )
 
   test.each<[string, (world: World) => void]>([

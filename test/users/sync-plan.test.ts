@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals'
 import type { UtilityName } from '../../src/clusters/choose-utility.js'
 import type { HsmUser } from '../../src/common/hsm-user.js'
-import type { TargetProblem } from '../../src/common/problems/problem.js'
+import type { TargetProblem } from '../../src/common/problems/rotation.js'
 import type { Target } from '../../src/hsm/target.js'
 import { chooseTargets, planSync } from '../../src/users/sync-plan.js'
 import { app, listsOf } from './lists.js'

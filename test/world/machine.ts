@@ -41,7 +41,7 @@ export class Machine {
 
   /**
    * What `rotate status` says about the last rotation that any machine has begun.
-   * @throws {ProblemError} `NO_ROTATION`
+   * @throws {LockstepError} `NO_ROTATION`
    */
   async status({ store = true, rotationId = this.world.rotationId } = {}): Promise<Summary> {
     const rotation = { rotationId: rotationId as RotationId, users: this.world.userKeys }
@@ -58,7 +58,7 @@ export class Machine {
 
   /**
    * The same for a command line that knows only the family, and finds the rotation in the store.
-   * @throws {ProblemError}
+   * @throws {LockstepError}
    */
   async statusOfFamily(): Promise<Summary> {
     const { store, userKeys, time } = this.world

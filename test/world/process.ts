@@ -1,5 +1,4 @@
-import { OperatorError } from '../../src/common/errors.js'
-import { ProblemError } from '../../src/common/problems/problem.js'
+import { LockstepError, OperatorError } from '../../src/common/errors.js'
 import type { Target } from '../../src/hsm/target.js'
 import type { Summary } from '../../src/rotation/history/summary.js'
 import type { Entry } from '../../src/rotation/journal/events.js'
@@ -130,9 +129,9 @@ export class Process {
   }
 
   /** What stopped the command before it had a rotation. @throws any other error of the command */
-  get refusal(): ProblemError | null {
+  get refusal(): LockstepError | null {
     if (this.#end === null || !('error' in this.#end)) return null
-    if (this.#end.error instanceof ProblemError) return this.#end.error
+    if (this.#end.error instanceof LockstepError) return this.#end.error
     throw this.#end.error
   }
 

@@ -1,15 +1,19 @@
 import type { ExitCode } from '../../common/errors.js'
+import { LockstepError } from '../../common/errors.js'
 import { groupBy } from '../../common/group-by.js'
 import { isClusterId, isHsmId, isRegionName } from '../../common/ids.js'
 import type { Problem } from '../../common/problems/problem.js'
+import { codeOf } from '../../common/problems/problem.js'
 import type { Where } from '../../hsm/target.js'
 import type { Summary } from '../../rotation/history/summary.js'
+import { exitCodeOf, rowOf } from '../catalog/catalog.js'
+import { TARGET_ROWS } from '../catalog/rotation/target-rows.js'
+import { step } from '../catalog/row.js'
+import { Situation } from '../catalog/situation.js'
 import type { ErrorReport, NextStep } from '../error-report.js'
+import { exitCodeOfError, reportOf } from '../error-report.js'
 import type { CommandLine } from './command-line.js'
-import { exitCodeOfProblem, exitCodeOfRotation } from './exit-code.js'
-import { Situation, step } from './situation.js'
-import { rowOf } from './table.js'
-import { TARGET_ROWS } from './target-rows.js'
+import { exitCodeOfRotation } from './exit-code.js'
 
 /** The first line of `message` is a fragment; sentences may follow. */
 export interface Advice extends ErrorReport {
@@ -34,15 +38,26 @@ export const advise = (summary: Summary, line: CommandLine, verbose = true): Adv
   }
 }
 
-/** The same for a `ProblemError` outside a rotation. */
+/** The same for a `LockstepError` outside a rotation. */
 export const errorOf = (
   problem: Problem,
   line: CommandLine,
   others: readonly Problem[] = [],
 ): Advice => ({
   ...explain(problem, new Situation(null, line, [problem, ...others])),
-  exitCode: exitCodeOfProblem(problem, false),
+  exitCode: exitCodeOf(problem),
 })
+
+/** The report and the exit code for anything that a command has thrown. */
+export const explainError = (
+  error: Error,
+  line: CommandLine,
+): { readonly report: ErrorReport; readonly exitCode: ExitCode } => {
+  if (!(error instanceof LockstepError))
+    return { report: reportOf(error), exitCode: exitCodeOfError(error) }
+  const { exitCode, ...report } = errorOf(error.problem, line, error.others)
+  return { report, exitCode }
+}
 
 export const documentOf = (summary: Summary, line: CommandLine): RotationDocument => {
   const { problems, journalOnly: _journalOnly, ...facts } = summary
@@ -76,7 +91,7 @@ const explain = (problem: Problem, situation: Situation, verbose = true): ErrorR
     offersRollback && step(rollbackTextOf(summary), situation.onRotation('rotate rollback')),
   ].filter((step) => step !== false)
   return {
-    code: problem.code === 'EXTERNAL' ? problem.cause.code : problem.code,
+    code: codeOf(problem),
     message: [headline, ...sentences, ...details, ...formatOthers(others, verbose ? 5 : 1)]
       .filter((line) => line !== '')
       .join('\n'),

@@ -5,9 +5,10 @@ import { cutShort } from '../../common/text.js'
 import type { PasswordState } from '../../rotation/history/state.js'
 import type { Summary } from '../../rotation/history/summary.js'
 import { isClusterSkipped } from '../../rotation/record/skips.js'
+import { step } from '../catalog/row.js'
+import { Situation } from '../catalog/situation.js'
 import type { NextStep } from '../error-report.js'
 import { type CommandLine, formatCommand, typedValues } from './command-line.js'
-import { Situation, step } from './situation.js'
 
 /** The flags after the family's settings were applied. */
 export interface StoreSettings {

@@ -9,17 +9,17 @@ import {
   sameUser,
   userKey,
 } from '../../common/hsm-user.js'
-import { ProblemError } from '../../common/problems/problem.js'
+import { isRotationError } from '../../common/problems/recorded.js'
 import { cutShort } from '../../common/text.js'
 import type { Target } from '../../hsm/target.js'
 import { type Difference, type DriftField, distinctUsers, findName } from '../../users/drift.js'
 import type { UserList } from '../../users/list.js'
 import { planSync, type SyncChoice, type SyncPlan } from '../../users/sync-plan.js'
 import { USER_IS_LOCKED, USER_IS_NEARLY_LOCKED, type Verdict } from '../../users/verify.js'
+import { step } from '../catalog/row.js'
 import type { ErrorReport, NextStep } from '../error-report.js'
 import type { Settings } from '../options/settings.js'
 import { type CommandLine, formatCommand } from './command-line.js'
-import { step } from './situation.js'
 
 /** How a `users` command was called. */
 interface UsersContext {
@@ -232,7 +232,7 @@ const canReplicate = (
   try {
     return planSync(utility, choice, lists).to.every(({ obstacle }) => obstacle === null)
   } catch (error) {
-    if (error instanceof ProblemError) return false
+    if (isRotationError(error)) return false
     throw error
   }
 }

@@ -1,5 +1,5 @@
 import { dirname, resolve } from 'node:path'
-import { OperatorError, usageError } from '../../common/errors.js'
+import { LockstepError, usageError } from '../../common/errors.js'
 import { cutShort, nearest } from '../../common/text.js'
 import { readText } from '../../host/files/decode-text.js'
 import { formatFileError } from '../../host/files/file-error.js'
@@ -63,8 +63,8 @@ const unreadable = (
   path: string,
   error: NodeJS.ErrnoException,
   family?: string | null,
-): OperatorError => {
-  if (error instanceof OperatorError) return error
+): LockstepError => {
+  if (error instanceof LockstepError) return error
   const message = `${path} ${formatFileError(error)}`
   const elsewhere = 'To use another file, add --file FILE or set LOCKSTEP_FILE.'
   if (error.code !== 'ENOENT') return usageError('FAMILIES_UNREADABLE', message, [elsewhere])

@@ -1,5 +1,6 @@
 import * as z from 'zod'
-import { OperatorError } from '../../common/errors.js'
+import { LockstepError } from '../../common/errors.js'
+import { wordsFor } from '../catalog/catalog.js'
 import type { NamedOption, Parser } from '../options/option.js'
 import { ALL_OPTIONS, optionsOf } from '../options/table.js'
 import { parseClusterRef, parseTime } from '../options/values.js'
@@ -11,13 +12,14 @@ const refinement =
     try {
       if (text !== '') parse?.(text, `--${name}`)
     } catch (error) {
-      if (!(error instanceof OperatorError)) throw error
+      if (!(error instanceof LockstepError)) throw error
       const asKey = (sentence: string) => sentence.replaceAll(`--${name}`, name)
-      const next = error.next.map((step) => {
+      const [message, ...advice] = wordsFor(error.problem)
+      const next = advice.map((step) => {
         if (typeof step === 'string') return asKey(step)
         return 'flags' in step ? `${step.text} with "${name}: ${step.flags[name]}".` : step
       })
-      context.addIssue({ code: 'custom', message: asKey(error.message), params: { next } })
+      context.addIssue({ code: 'custom', message: asKey(message), params: { next } })
     }
   }
 

@@ -1,12 +1,11 @@
 import pLimit from 'p-limit'
-import { OperatorError, refusal } from '../../common/errors.js'
+import { LockstepError } from '../../common/errors.js'
 import type { RotationId } from '../../common/ids.js'
-import { ProblemError } from '../../common/problems/problem.js'
 import { readDue } from '../../rotation/due.js'
 import type { RotationFilter } from '../../rotation/history/history.js'
 import { optionalSecrets } from '../../secrets/secret-source.js'
-import { headlineOf } from '../advice/advise.js'
-import { type ErrorReport, type NextStep, reportOf } from '../error-report.js'
+import { wordsFor } from '../catalog/catalog.js'
+import { type ErrorReport, type NextStep, nextSteps } from '../error-report.js'
 import { currentAws, withSource } from '../inputs/aws.js'
 import { openStore } from '../inputs/open-store.js'
 import { rotationFilterOf, scheduleOf } from '../inputs/rotation-filter.js'
@@ -58,16 +57,13 @@ export const listFamilies = (path: string, families: readonly Family[]) =>
       const next = nextOf()
       const facts = { changedAt, dueAt, open: open === null ? [] : [open.rotationId] }
       return { name, clusterIds, users, ...facts, due: next.length > 0, next, error: null }
-    } catch (thrown) {
-      const error =
-        thrown instanceof ProblemError
-          ? refusal(thrown.problem.code, headlineOf(thrown.problem))
-          : thrown
-      if (!(error instanceof OperatorError) || error.code === 'INTERRUPTED') throw error
+    } catch (error) {
+      if (!(error instanceof LockstepError) || error.code === 'INTERRUPTED') throw error
+      const [message, ...advice] = wordsFor(error.problem)
       const doctor = commandWithFile(`doctor ${name}`, path)
       const next = [
         {
-          text: `Can't tell whether ${name} is due: ${error.message.split('\n')[0]}. Check it`,
+          text: `Can't tell whether ${name} is due: ${message.split('\n')[0]}. Check it`,
           command: doctor,
         },
       ]
@@ -79,7 +75,7 @@ export const listFamilies = (path: string, families: readonly Family[]) =>
         ...facts,
         due: null,
         next,
-        error: reportOf(error, () => doctor),
+        error: { code: error.code, message, next: nextSteps(advice, () => doctor) },
       }
     }
   })

@@ -1,6 +1,8 @@
-import { type Advice, OperatorError } from '../../common/errors.js'
+import { type Advice, LockstepError, OperatorError } from '../../common/errors.js'
 import { type HsmUserRef, parseUserRef, type UserKey, userKey } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
+import { codeOf, type Problem } from '../../common/problems/problem.js'
+import { isRotationProblem } from '../../common/problems/recorded.js'
 import type { Job, JobSecret } from '../../doctor/job.js'
 import { secretVariable } from '../../host/shell/secret-variables.js'
 import { canAsk } from '../../host/terminal/prompt.js'
@@ -17,6 +19,7 @@ import { secretSource } from '../../secrets/secret-source.js'
 import { parseStoreForm } from '../../store/store-form.js'
 import { advise, errorOf } from '../advice/advise.js'
 import type { Output } from '../base-command.js'
+import { wordsFor } from '../catalog/catalog.js'
 import type { ErrorReport } from '../error-report.js'
 import type { FlagValues } from '../options/flags.js'
 import { requireValueFor } from '../options/flags.js'
@@ -68,7 +71,8 @@ export const readJob = async (flags: Flags, output: Output): Promise<Job> => {
     lock: readLock(flags),
     notifying: readNotifying(flags),
     plan: () => plan(flags, start, { clusters, admins, users: userRefs }),
-    explain: (problem) => toError(errorOf(problem, start.line)),
+    explain: (problem) =>
+      isRotationProblem(problem) ? toError(errorOf(problem, start.line)) : toProse(problem),
   }
 }
 
@@ -87,7 +91,7 @@ const open = async (flags: Flags, users: readonly UserKey[], family: string | nu
       note: () => undefined,
     })
   } catch (error) {
-    if (error instanceof OperatorError && error.code === 'STORE_KEYS' && wouldPrompt && canAsk())
+    if (error instanceof LockstepError && error.code === 'STORE_KEYS' && wouldPrompt && canAsk())
       return null
     throw error
   }
@@ -140,6 +144,11 @@ const adminCheck = async (flags: Flags, scope: Scope): Promise<TargetCheck> => {
       )
     }
   }
+}
+
+const toProse = (problem: Problem): OperatorError => {
+  const [message, ...next] = wordsFor(problem)
+  return new OperatorError(codeOf(problem), message, { next })
 }
 
 const toError = ({ code, message, next }: ErrorReport): OperatorError => {

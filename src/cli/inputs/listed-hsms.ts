@@ -3,8 +3,8 @@ import { type Cluster, requireDistinctAddresses, showCluster } from '../../clust
 import { findCluster } from '../../clusters/discovery/discovery.js'
 import { gapsIn } from '../../clusters/discovery/region-problems.js'
 import { checkClones, otherClones } from '../../clusters/lineage/verdict.js'
-import { EXIT } from '../../common/errors.js'
-import { ProblemError, type TargetProblem } from '../../common/problems/problem.js'
+import { EXIT, LockstepError } from '../../common/errors.js'
+import type { TargetProblem } from '../../common/problems/rotation.js'
 import { openClient } from '../../hsm/open-client.js'
 import { readListing } from '../../rotation/record/targets.js'
 import type { ListedHsms } from '../../users/list.js'
@@ -66,7 +66,7 @@ export const listedHsms = async (
     return targets ?? []
   })
   if (targets.length === 0 && problems[0] !== undefined)
-    throw new ProblemError(problems[0], problems.slice(1))
+    throw new LockstepError(problems[0], { others: problems.slice(1) })
 
   const client = await openClient({
     utility,

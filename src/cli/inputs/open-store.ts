@@ -1,6 +1,6 @@
 import { lstat } from 'node:fs/promises'
 import { basename } from 'node:path'
-import { type Advice, OperatorError, refusal, usageError } from '../../common/errors.js'
+import { type Advice, LockstepError, refusal, usageError } from '../../common/errors.js'
 import { sameName, type UserKey } from '../../common/hsm-user.js'
 import type { Secret } from '../../common/secret.js'
 import { absolutePath } from '../../host/folders.js'
@@ -13,6 +13,7 @@ import { type SecretSource, secretSource } from '../../secrets/secret-source.js'
 import type { StoreKeys } from '../../store/age.js'
 import type { Store } from '../../store/store.js'
 import { parseStoreForm } from '../../store/store-form.js'
+import { messageOf } from '../catalog/catalog.js'
 import { requireFlags, type SomeFlagValues } from '../options/flags.js'
 import { currentAws } from './aws.js'
 
@@ -141,9 +142,9 @@ const openFile = async (path: string, flags: StoreFlags, use: StoreUse): Promise
       return store
     } catch (error) {
       const isWrongKey =
-        error instanceof OperatorError && ['STORE_LOCKED', 'STORE_KEYS'].includes(error.code)
+        error instanceof LockstepError && ['STORE_LOCKED', 'STORE_KEYS'].includes(error.code)
       if (!isWrongKey || source.form.kind !== 'prompt' || attempt === PROMPT_ATTEMPTS) throw error
-      use.note(error.message)
+      use.note(messageOf(error.problem))
     }
   }
 }

@@ -6,7 +6,8 @@ import { clusterSource } from '../../clusters/discovery/cluster-source.js'
 import { findCluster } from '../../clusters/discovery/discovery.js'
 import type { DiscoveryScope } from '../../clusters/discovery/ports.js'
 import { identitiesIn, scopeForClusters } from '../../clusters/discovery/scope.js'
-import { OperatorError, usageError } from '../../common/errors.js'
+import { LockstepError, OperatorError, usageError } from '../../common/errors.js'
+import { exitCodeOf, wordsFor } from '../catalog/catalog.js'
 import type { SomeFlagValues } from '../options/flags.js'
 import { parseClusterRef } from '../options/values.js'
 import { currentAws } from './aws.js'
@@ -56,16 +57,17 @@ export const sourceOf = async (
         }
       )
     } catch (error) {
-      if (!(error instanceof OperatorError) || error.code === 'INTERRUPTED') throw error
+      if (!(error instanceof LockstepError) || error.code === 'INTERRUPTED') throw error
       // The source's Region may be lost.
       const inAccount = candidates.find(
         ({ roleArn }) => roleArn && accountOf(roleArn) === resource.account,
       )
       if (inAccount !== undefined) return inAccount
       const choose = `The source's identity is needed for ${resource.id}. To choose one, add ?profile=NAME to it.`
-      throw new OperatorError(error.code, error.message, {
-        next: [...error.next, choose],
-        exitCode: error.exitCode,
+      const [message, ...advice] = wordsFor(error.problem)
+      throw new OperatorError(error.code, message, {
+        next: [...advice, choose],
+        exitCode: exitCodeOf(error.problem),
       })
     }
   }

@@ -1,7 +1,7 @@
 import { formatAccount } from '../../aws/location.js'
 import type { Cluster } from '../../clusters/cluster.js'
 import { findAccount, findLocations, openAws } from '../../clusters/open-aws.js'
-import { EXIT, OperatorError } from '../../common/errors.js'
+import { EXIT, LockstepError } from '../../common/errors.js'
 import type { UserKey } from '../../common/hsm-user.js'
 import { checkStateFolder } from '../../host/folders.js'
 import { canAsk } from '../../host/terminal/prompt.js'
@@ -100,7 +100,7 @@ export const findAccounts = async (
 
 /** A family has no store file before its first rotation. */
 const nullIfMissing = (error: unknown): null => {
-  if (error instanceof OperatorError && error.code === 'STORE_MISSING') return null
+  if (error instanceof LockstepError && error.code === 'STORE_MISSING') return null
   throw error
 }
 

@@ -5,9 +5,9 @@ import type { Outbox } from '../../notifications/outbox.js'
 import type { Notification } from '../../notifications/receiver.js'
 import type { RotationState } from '../../rotation/history/state.js'
 import type { Entry } from '../../rotation/journal/events.js'
-import { type CommandLine, formatCommand } from '../advice/command-line.js'
+import { explainError } from '../advice/advise.js'
+import type { CommandLine } from '../advice/command-line.js'
 import { forOthers } from '../advice/for-others.js'
-import { exitCodeOfError, reportOf } from '../error-report.js'
 import { currentAws } from '../inputs/aws.js'
 import type { SomeFlagValues } from '../options/flags.js'
 import type { NotDue } from '../rotate/due-rotation.js'
@@ -120,8 +120,8 @@ export const openListeners = async ({ flags, line, json, note }: Options): Promi
   try {
     events = await openEvents(flags.events, json, display.note)
   } catch (error) {
-    const report = reportOf(error as Error, (changes) => formatCommand(line, line.command, changes))
-    await listeners.end({ error: report }, exitCodeOfError(error as Error))
+    const { report, exitCode } = explainError(error as Error, line)
+    await listeners.end({ error: report }, exitCode)
     throw error
   }
   return listeners

@@ -8,6 +8,7 @@ import type { StoreSettings } from '../advice/applications.js'
 import type { CommandLine } from '../advice/command-line.js'
 import { exitCodeOfRotation } from '../advice/exit-code.js'
 import type { Output } from '../base-command.js'
+import { messageOf } from '../catalog/catalog.js'
 import { renderError } from '../error-report.js'
 import { stopOnInterrupt } from '../graceful-stop.js'
 import { leaveOnInterrupt } from '../interrupts.js'
@@ -25,7 +26,7 @@ export interface Run {
   readonly output: Output
   readonly listeners: Listeners
   /** From this call on, a signal pauses the engine, instead of ending the program. */
-  begin(): Pick<RotationPorts, 'signal' | 'onEvent'>
+  begin(): Pick<RotationPorts, 'signal' | 'onEvent' | 'describe'>
 }
 
 /** Runs `work` with progress, `--events`, `--notify` and signals, and shows how it ended. */
@@ -43,6 +44,7 @@ export const withProgress = async (
   leaveOnInterrupt(leave)
   const begin: Run['begin'] = () => ({
     signal: stopOnInterrupt(() => listeners.note(STOPPING), leave),
+    describe: messageOf,
     onEvent: (entry, latest) => {
       state = latest
       listeners.onEvent(entry, latest)

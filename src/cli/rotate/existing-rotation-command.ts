@@ -1,8 +1,8 @@
 import { hostname } from 'node:os'
-import { OperatorError, usageError } from '../../common/errors.js'
+import { LockstepError, type OperatorError, usageError } from '../../common/errors.js'
 import { sameName, type UserKey } from '../../common/hsm-user.js'
 import type { RotationId } from '../../common/ids.js'
-import { ProblemError } from '../../common/problems/problem.js'
+import { isRotationProblem } from '../../common/problems/recorded.js'
 import { readJournalLines } from '../../rotation/history/evidence.js'
 import {
   isOpen,
@@ -23,9 +23,11 @@ import type { PendingRecord } from '../../rotation/record/pending-record.js'
 import { findRecords } from '../../rotation/record/record-store.js'
 import { isWithin, requireFit, type Scope } from '../../rotation/record/scope.js'
 import type { Store } from '../../store/store.js'
+import { explainError } from '../advice/advise.js'
 import { type CommandLine, formatCommand } from '../advice/command-line.js'
 import { BaseCommand, type Given } from '../base-command.js'
-import { renderWarning, reportOf } from '../error-report.js'
+import { messageOf } from '../catalog/catalog.js'
+import { renderWarning } from '../error-report.js'
 import { rotationLocks } from '../inputs/locks.js'
 import { clustersOf, rotationFilterOf, scopeOf } from '../inputs/rotation-filter.js'
 import type { FlagValues } from '../options/flags.js'
@@ -47,7 +49,7 @@ export abstract class ExistingRotationCommand extends BaseCommand {
    * family.
    */
   #misfit: RotationId | undefined
-  #journalErrors: readonly OperatorError[] = []
+  #journalErrors: readonly LockstepError[] = []
 
   /**
    * Without FAMILY, the journal picks one of the operator's families. With a family, nothing in it
@@ -60,7 +62,7 @@ export abstract class ExistingRotationCommand extends BaseCommand {
       await (await import('../progress/watch.js')).awaitJournal(criteria, this.output)
     const { state, errors, strays } = await findJournal(journalDirectory(), criteria, this.line)
     this.#journalErrors = errors
-    for (const stray of strays) this.note(renderWarning(reportOf(stray)))
+    for (const stray of strays) this.note(renderWarning(explainError(stray, this.line).report))
     if (state === null) return named
 
     // With a typed store, the command may be meant for a newer rotation that began on another host.
@@ -78,8 +80,8 @@ export abstract class ExistingRotationCommand extends BaseCommand {
   ): Promise<Settings | null> {
     if (name === null) return null
     return super.familyFor({ args: { family: name }, flags }).catch((error) => {
-      if (!(error instanceof OperatorError)) throw error
-      this.note(`Warning: can't use the settings of family ${name}: ${error.message}`)
+      if (!(error instanceof LockstepError)) throw error
+      this.note(`Warning: can't use the settings of family ${name}: ${messageOf(error.problem)}`)
       return null
     })
   }
@@ -107,7 +109,7 @@ export abstract class ExistingRotationCommand extends BaseCommand {
 
   /**
    * Finds the open rotation in the store. Without one, it's the last rotation.
-   * @throws {ProblemError} `NO_ROTATION`, `RECORD_DAMAGED`, `RECORD_DOES_NOT_FIT`
+   * @throws {LockstepError} `NO_ROTATION`, `RECORD_DAMAGED`, `RECORD_DOES_NOT_FIT`
    */
   protected async locate(flags: Flags, store: Store | null) {
     const criteria = rotationFilterOf(flags)
@@ -131,13 +133,18 @@ export abstract class ExistingRotationCommand extends BaseCommand {
     const rotationId =
       record?.rotationId ?? criteria.rotationId ?? (await this.#lastRotation(store, users))
     if (rotationId === undefined)
-      throw this.#journalErrors[0] ?? new ProblemError({ code: 'NO_ROTATION' })
+      throw this.#journalErrors[0] ?? new LockstepError({ code: 'NO_ROTATION' })
     // Without the store, an older rotation must not be mistaken for the one whose journal is
     // damaged.
     if (store === null && this.#journalErrors[0] !== undefined) throw this.#journalErrors[0]
-    for (const error of this.#journalErrors) this.note(renderWarning(reportOf(error)))
+    for (const error of this.#journalErrors)
+      this.note(renderWarning(explainError(error, this.line).report))
     if (this.#misfit !== undefined && this.#misfit !== rotationId) {
-      this.note(renderWarning(reportOf(journalDoesNotFit(this.#misfit, this.line.family))))
+      this.note(
+        renderWarning(
+          explainError(journalDoesNotFit(this.#misfit, this.line.family), this.line).report,
+        ),
+      )
     }
     return {
       record,
@@ -162,7 +169,8 @@ export abstract class ExistingRotationCommand extends BaseCommand {
       return await read(await this.openStore(flags, mayPrompt || this.journal === null))
     } catch (error) {
       if (
-        !(error instanceof OperatorError) ||
+        !(error instanceof LockstepError) ||
+        isRotationProblem(error.problem) ||
         error.code === 'INTERRUPTED' ||
         this.journal === null
       )
@@ -170,7 +178,7 @@ export abstract class ExistingRotationCommand extends BaseCommand {
       if (error.code === 'STORE_KEYS') return read(null)
       // An ended rotation says nothing about whether another host has begun a newer one.
       if (!isOpen(this.journal) && flags.rotation === undefined) throw error
-      this.note(`Warning: ${error.message}`)
+      this.note(`Warning: ${messageOf(error.problem)}`)
       return read(null)
     }
   }
@@ -240,8 +248,8 @@ export abstract class ExistingRotationCommand extends BaseCommand {
 const findJournal = async (journals: Journals, criteria: RotationFilter, line: CommandLine) => {
   const isNarrow = criteria.clusterIds.length + criteria.users.length > 0
   const states: RotationState[] = []
-  const errors: OperatorError[] = []
-  const strays: OperatorError[] = []
+  const errors: LockstepError[] = []
+  const strays: LockstepError[] = []
   const ids =
     criteria.rotationId === null ? (await journals.list()).toReversed() : [criteria.rotationId]
   for (const rotationId of ids) {
@@ -253,7 +261,7 @@ const findJournal = async (journals: Journals, criteria: RotationFilter, line: C
       if (damage !== null) throw damage
       states.push(stateAfter(entries) as RotationState)
     } catch (error) {
-      if (!(error instanceof OperatorError)) throw error
+      if (!(error instanceof LockstepError)) throw error
       if (isNewer) errors.push(error)
     }
     if (isNarrow && states.at(-1)?.begun) break

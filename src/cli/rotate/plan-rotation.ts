@@ -3,7 +3,7 @@ import { chooseUtility, migrationWarnings, outOfSupport } from '../../clusters/c
 import type { ClusterRef } from '../../clusters/cluster.js'
 import { BackupRecordFile } from '../../clusters/lineage/backup-record-file.js'
 import { type Aws, awsInventory } from '../../clusters/open-aws.js'
-import { usageError } from '../../common/errors.js'
+import { LockstepError, usageError } from '../../common/errors.js'
 import {
   formatUsers,
   type HsmUserRef,
@@ -11,7 +11,6 @@ import {
   sameUser,
   userKey,
 } from '../../common/hsm-user.js'
-import { ProblemError } from '../../common/problems/problem.js'
 import { stateDirectory } from '../../host/folders.js'
 import type { Invocation } from '../../rotation/journal/events.js'
 import type { Plan } from '../../rotation/record/plan.js'
@@ -87,7 +86,7 @@ export const discoverRotation = async (
   const { named, users, options, aws } = rotation
   const cache = new BackupRecordFile(stateDirectory())
   const wanted = named.filter((ref) => !isSkipped(ref, options.skip))
-  if (wanted.length === 0) throw new ProblemError({ code: 'EVERYTHING_SKIPPED' })
+  if (wanted.length === 0) throw new LockstepError({ code: 'EVERYTHING_SKIPPED' })
   const located = wanted.flatMap(({ region, profile = null }) =>
     region ? [{ region, profile, account: null }] : [],
   )
@@ -104,7 +103,7 @@ export const discoverRotation = async (
     region,
     hsmIds,
   }))
-  if (clones.length > 0) throw new ProblemError({ code: 'CLONE_NOT_LISTED', clones })
+  if (clones.length > 0) throw new LockstepError({ code: 'CLONE_NOT_LISTED', clones })
   // Without a listed cluster the HSM type isn't known, and the preflight refuses anyway.
   const { utility } = chooseUtility(listed.length === 0 ? 'cloudhsm-cli' : flags.utility, listed)
   const { alternate = false, rollout } = flags

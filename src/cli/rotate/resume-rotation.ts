@@ -1,8 +1,8 @@
 import { isSkipped } from '../../clusters/choose-clusters.js'
 import { type Inventory, refOf } from '../../clusters/cluster.js'
 import { awsInventory } from '../../clusters/open-aws.js'
+import { LockstepError } from '../../common/errors.js'
 import { parseUserRef, type UserKey } from '../../common/hsm-user.js'
-import { ProblemError } from '../../common/problems/problem.js'
 import { Secret } from '../../common/secret.js'
 import type { Question } from '../../rotation/engine/ports.js'
 import { changingUsers } from '../../rotation/record/alternate.js'
@@ -106,7 +106,7 @@ const readPasswords = async (flags: Flags, { record, replacing }: OpenRotation) 
     readNewPasswords(replacing, changing),
     secrets,
   )) {
-    if (!(password instanceof Secret)) throw new ProblemError({ code: 'CANNOT_REPLACE_PASSWORD' })
+    if (!(password instanceof Secret)) throw new LockstepError({ code: 'CANNOT_REPLACE_PASSWORD' })
     replacements.set(user, password)
   }
   const newPasswordOf = async (user: UserKey): Promise<Secret | null> => {

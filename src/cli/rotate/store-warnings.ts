@@ -1,4 +1,4 @@
-import { OperatorError } from '../../common/errors.js'
+import { LockstepError } from '../../common/errors.js'
 import type { UserKey } from '../../common/hsm-user.js'
 import { secretsOf } from '../../rotation/record/alternate.js'
 import type { PendingRecord } from '../../rotation/record/pending-record.js'
@@ -37,7 +37,7 @@ export const storeWarnings = async (
       `Warning: ${all.length - MAX_SHOWN} more warnings about secrets aren't shown`,
     ]
   } catch (error) {
-    if (error instanceof OperatorError) return []
+    if (error instanceof LockstepError) return []
     throw error
   }
 }

@@ -10,7 +10,8 @@ import { changingUsers, formatRotation } from '../../rotation/record/alternate.j
 import { advise, type RotationDocument } from '../advice/advise.js'
 import { adviseApplications, type StoreSettings } from '../advice/applications.js'
 import type { CommandLine } from '../advice/command-line.js'
-import { Situation, step } from '../advice/situation.js'
+import { step } from '../catalog/row.js'
+import { Situation } from '../catalog/situation.js'
 import { type ErrorReport, type NextStep, renderError, renderNext } from '../error-report.js'
 import { formatTime } from '../progress/notices.js'
 

@@ -1,7 +1,7 @@
 import stringWidth from 'fast-string-width'
 import { groupBy } from '../../common/group-by.js'
 import { adminType, type HsmUser, type HsmUserRef, userKey } from '../../common/hsm-user.js'
-import type { TargetProblem } from '../../common/problems/problem.js'
+import type { TargetProblem } from '../../common/problems/rotation.js'
 import { counted, cutShort } from '../../common/text.js'
 import { columns, marks, paint, widthOf } from '../../host/terminal/style.js'
 import { renderTable } from '../../host/terminal/table.js'

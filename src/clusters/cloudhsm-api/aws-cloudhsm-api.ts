@@ -10,7 +10,7 @@ import { ApiFailure, isThrottled, isTransient, toFailure } from '../../aws/failu
 import { hasCloudHsm } from '../../aws/regions.js'
 import type { SignIn } from '../../aws/sign-in/credentials.js'
 import { TimedOut, within } from '../../aws/timeout.js'
-import { OperatorError } from '../../common/errors.js'
+import { LockstepError } from '../../common/errors.js'
 import type { RegionName } from '../../common/ids.js'
 import { awakeNow } from '../../host/awake-time.js'
 import type { Cluster } from '../cluster.js'
@@ -45,7 +45,7 @@ export class AwsCloudHsmApi implements CloudHsmApi {
     const access = { ...place, endpointUrl }
     // This comes first, so that a slow sign-in doesn't use up the Region's time.
     await signInAt(this.options.signIn, place, endpointUrl).catch((error: unknown) => {
-      throw error instanceof OperatorError ? error : signInFailure(place, error)
+      throw error instanceof LockstepError ? error : signInFailure(place, error)
     })
     const client = new CloudHSMV2Client(
       await clientOptions(this.options.signIn, 'cloudhsm_v2', access, { maxAttempts: 1 }),

@@ -1,8 +1,9 @@
+import { explainError } from '../../cli/advice/advise.js'
 import { BaseCommand } from '../../cli/base-command.js'
-import { renderWarning, reportOf } from '../../cli/error-report.js'
+import { renderWarning } from '../../cli/error-report.js'
 import { rotationLocks } from '../../cli/inputs/locks.js'
 import { flagsOf } from '../../cli/options/flags.js'
-import { EXIT, OperatorError } from '../../common/errors.js'
+import { EXIT, LockstepError } from '../../common/errors.js'
 import { paint } from '../../host/terminal/style.js'
 import { readJournalState } from '../../rotation/history/status.js'
 import { type Summary, summarize } from '../../rotation/history/summary.js'
@@ -31,8 +32,8 @@ export default class RotateList extends BaseCommand {
         const state = await readJournalState(journals, rotationId)
         if (state !== null) rotations.push(briefOf(summarize(state, running.includes(rotationId))))
       } catch (error) {
-        if (!(error instanceof OperatorError)) throw error
-        unreadable.push({ rotationId, error: reportOf(error) })
+        if (!(error instanceof LockstepError)) throw error
+        unreadable.push({ rotationId, error: explainError(error, this.line).report })
       }
     }
     if (rotations.length + unreadable.length === 0) this.log('No rotation has run on this host.')

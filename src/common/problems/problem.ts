@@ -1,84 +1,80 @@
-import type * as z from 'zod'
-import type { Advice, ExitCode } from '../errors.js'
-import type * as schemas from './rotation.js'
+import type { Advice, ExitCode } from '../advice.js'
+import type { ApprovalsNotice, ApprovalsProblem } from './approvals.js'
+import type { AwsNotice, AwsProblem } from './aws.js'
+import type { ClientConfigNotice, ClientConfigProblem } from './client-config.js'
+import type { ClustersNotice, ClustersProblem } from './clusters.js'
+import type { CommandLineNotice, CommandLineProblem } from './command-line.js'
+import type { FamilyNotice, FamilyProblem } from './family.js'
+import type { HostNotice, HostProblem } from './host.js'
+import type { HsmNotice, HsmProblem } from './hsm.js'
+import type { JournalNotice, JournalProblem } from './journal.js'
+import type { LocksNotice, LocksProblem } from './locks.js'
+import type { NotificationsNotice, NotificationsProblem } from './notifications.js'
+import type { QuestionsNotice, QuestionsProblem } from './questions.js'
+import type { ReportNotice, ReportProblem } from './report.js'
+import type { RotationProblem } from './rotation.js'
+import type { SecretsNotice, SecretsProblem } from './secrets.js'
+import type { SettingsNotice, SettingsProblem } from './settings.js'
+import type { StoreNotice, StoreProblem } from './store.js'
+import type { UsersNotice, UsersProblem } from './users.js'
 
-type OneOf<Schemas extends readonly z.ZodType[]> = Readonly<z.infer<Schemas[number]>>
-
-export type TargetProblem = OneOf<typeof schemas.TARGET_PROBLEMS>
-export type AdminProblem = OneOf<typeof schemas.ADMIN_PROBLEMS>
-export type AlternateProblem = OneOf<typeof schemas.ALTERNATE_PROBLEMS>
-export type UserProblem = OneOf<typeof schemas.USER_PROBLEMS>
-export type StoreProblem = OneOf<typeof schemas.STORE_PROBLEMS>
-export type RunProblem = OneOf<typeof schemas.RUN_PROBLEMS> | ExternalProblem
-export type UnsharedKey = Readonly<z.infer<typeof schemas.unsharedKeySchema>>
-
-/** An `OperatorError` of the store, the journal, a lock or the host. */
-interface ExternalProblem {
-  readonly code: 'EXTERNAL'
+/** The problem of an `OperatorError`. */
+export interface ProseProblem {
+  readonly code: 'PROSE'
   readonly cause: { code: string; message: string; next: readonly Advice[]; exitCode: ExitCode }
 }
 
-/**
- * What stops a rotation, as plain facts. `problem-schema.ts` lists them. The sentences and next
- * commands are in `cli/advice`.
- */
-export type Problem =
-  | TargetProblem
-  | AdminProblem
-  | UserProblem
-  | AlternateProblem
+/** A problem that any command may have. Records and journals don't keep its facts. */
+export type GeneralProblem =
+  | ApprovalsProblem
+  | AwsProblem
+  | ClientConfigProblem
+  | ClustersProblem
+  | CommandLineProblem
+  | FamilyProblem
+  | HostProblem
+  | HsmProblem
+  | JournalProblem
+  | LocksProblem
+  | NotificationsProblem
+  | QuestionsProblem
+  | ReportProblem
+  | SecretsProblem
+  | SettingsProblem
   | StoreProblem
-  | RunProblem
+  | UsersProblem
+  | ProseProblem
 
 /**
- * A problem without the facts that would become a command of their own. Others can write what this
- * is kept in.
+ * Why a command stops, as a code with plain facts. A code may have variants, which `reason` tells
+ * apart. In every problem, `where` is a cluster with HSMs, and `user` is a `UserKey`.
  */
-export const withoutCommands = (problem: Problem): Problem => {
-  if (problem.code === 'EXTERNAL') return { ...problem, cause: { ...problem.cause, next: [] } }
-  if (problem.code === 'KEYS_NOT_SHARED') return { ...problem, keys: [] }
-  if (problem.code === 'ROLLBACK_TOO_LATE') return { code: problem.code, versions: {} }
-  return problem
-}
+export type Problem = Readonly<RotationProblem | GeneralProblem>
 
-const NO_TEXT = {
-  detail: '',
-  transcript: '',
-  state: '',
-  field: '',
-  version: '',
-  approvers: [],
-  attributes: [],
-}
+/** Something that the operator should know, and that doesn't stop the command. */
+export type Notice = Readonly<
+  | ApprovalsNotice
+  | AwsNotice
+  | ClientConfigNotice
+  | ClustersNotice
+  | CommandLineNotice
+  | FamilyNotice
+  | HostNotice
+  | HsmNotice
+  | JournalNotice
+  | LocksNotice
+  | NotificationsNotice
+  | QuestionsNotice
+  | ReportNotice
+  | SecretsNotice
+  | SettingsNotice
+  | StoreNotice
+  | UsersNotice
+>
 
-/** A problem as a record keeps it: codes and IDs. Its advice must work without the rest. */
-export const withoutText = (original: Problem): Problem => {
-  const problem = withoutCommands(original)
-  if (problem.code === 'EXTERNAL') return { ...problem, cause: { ...problem.cause, message: '' } }
-  // These facts would choose a flag of the advised command.
-  if (problem.code === 'LOCKOUT_RISK') return { ...problem, failures: 0, unanswered: 0 }
-  if (problem.code === 'HOOK_FAILED') return { code: problem.code, hook: problem.hook, detail: '' }
-  const blanks = Object.entries(NO_TEXT).filter(([fact]) => fact in problem)
-  return { ...problem, ...Object.fromEntries(blanks) }
-}
+/** Receives notices as they occur. */
+export type Notify = (notice: Notice) => void
 
-/** Carries a problem out of a step. */
-export class ProblemError extends Error {
-  override readonly name = 'ProblemError'
-
-  /** @param others further problems that were found at the same time */
-  constructor(
-    readonly problem: Problem,
-    readonly others: readonly Problem[] = [],
-  ) {
-    super(problem.code)
-  }
-}
-
-/** Throws if there is any problem. */
-export const stopAt = (problems: readonly Problem[]): void => {
-  const [first, ...others] = new Map(
-    problems.map((problem) => [JSON.stringify(problem), problem]),
-  ).values()
-  if (first !== undefined) throw new ProblemError(first, others)
-}
+/** The code that scripts see. */
+export const codeOf = (problem: Problem): string =>
+  problem.code === 'EXTERNAL' || problem.code === 'PROSE' ? problem.cause.code : problem.code

@@ -1,5 +1,4 @@
 import * as z from 'zod'
-import { EXIT } from '../errors.js'
 import { ownerSchema as owner } from '../owner.js'
 import {
   clusterIdSchema,
@@ -12,8 +11,7 @@ import {
 } from '../schemas.js'
 import { STAGES } from '../stages.js'
 
-// Every reason to stop, as a code with facts. The types of `problem.ts` come from here, and so do
-// the checks of the problems in a record or a journal.
+// The problems that records and journals keep. They are schemas, because others can write those.
 
 /** The hooks, by the names of their flags. */
 export const HOOKS = ['before-change', 'after-change'] as const
@@ -111,7 +109,7 @@ export const USER_PROBLEMS = [
 ] as const
 
 /** The store doesn't have what the rotation needs, or has what it can't use. */
-export const STORE_PROBLEMS = [
+export const RECORD_PROBLEMS = [
   /** A start needs `--current-password`, or `--no-rollback` unless two users alternate. */
   of(['OLD_PASSWORD_UNKNOWN'], { user, alternate: z.boolean().optional() }),
   of(['NEW_PASSWORD_MISSING'], { user }),
@@ -176,16 +174,11 @@ export const RUN_PROBLEMS = [
 ] as const
 
 /**
- * An `OperatorError` of the store, the journal, a lock or the host. What is read back never has its
- * advice.
+ * What is kept of any other problem that stopped a run: its code, and in a journal the message that
+ * the run showed. No run stops with it.
  */
 const externalProblemSchema = of(['EXTERNAL'], {
-  cause: z.strictObject({
-    code: z.string().regex(/^[A-Z_]{1,40}$/),
-    message: text,
-    next: listOf(z.never()),
-    exitCode: z.enum(EXIT).exclude(['done', 'unexpected']),
-  }),
+  cause: z.strictObject({ code: z.string().regex(/^[A-Z_]{1,40}$/), message: text }),
 })
 
 /** A problem that was read from a record or a journal. */
@@ -194,7 +187,20 @@ export const problemSchema = z.discriminatedUnion('code', [
   ...ADMIN_PROBLEMS,
   ...ALTERNATE_PROBLEMS,
   ...USER_PROBLEMS,
-  ...STORE_PROBLEMS,
+  ...RECORD_PROBLEMS,
   ...RUN_PROBLEMS,
   externalProblemSchema,
 ])
+
+type OneOf<Schemas extends readonly z.ZodType[]> = Readonly<z.infer<Schemas[number]>>
+
+export type TargetProblem = OneOf<typeof TARGET_PROBLEMS>
+export type AdminProblem = OneOf<typeof ADMIN_PROBLEMS>
+export type AlternateProblem = OneOf<typeof ALTERNATE_PROBLEMS>
+export type UserProblem = OneOf<typeof USER_PROBLEMS>
+export type RecordProblem = OneOf<typeof RECORD_PROBLEMS>
+export type RunProblem = OneOf<[...typeof RUN_PROBLEMS, typeof externalProblemSchema]>
+export type UnsharedKey = Readonly<z.infer<typeof unsharedKeySchema>>
+
+/** A problem that a journal can keep with its facts. */
+export type RotationProblem = Readonly<z.infer<typeof problemSchema>>

@@ -1,3 +1,5 @@
+import type { FileFault } from '../../common/problems/host.js'
+
 const REASONS: Readonly<Record<string, string>> = {
   ENOENT: "doesn't exist",
   ENOTDIR: 'has a file in place of a folder in its path',
@@ -31,4 +33,12 @@ export const formatFileError = (error: unknown): string => {
 export const formatWriteError = (path: string, error: unknown): string => {
   if (error instanceof NotFlushed) return `${path} ${error.message}`
   return `can't write ${path}: ${error instanceof UnusableFile ? 'it' : 'its folder'} ${formatFileError(error)}`
+}
+
+/** What a problem keeps of an error of the file system. */
+export const faultOf = (error: unknown): FileFault => {
+  if (error instanceof UnusableFile)
+    return { unusable: error.message, isWritten: error instanceof NotFlushed }
+  const { code = 'an unknown error', syscall = 'access' } = error as NodeJS.ErrnoException
+  return { errno: code, syscall }
 }

@@ -1,6 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises'
+import { LockstepError } from '../../common/errors.js'
 import type { ClusterId } from '../../common/ids.js'
-import { type HeldLock, lockLost } from '../cluster-lock.js'
+import type { LockTableProblem } from '../../common/problems/locks.js'
+import type { HeldLock } from '../cluster-lock.js'
 import type { LockTable } from './lock-table.js'
 
 /** In milliseconds. A lease uses both clocks, because each can miss time that has passed. */
@@ -56,13 +58,15 @@ export class Lease implements HeldLock {
   async assertHeld(): Promise<void> {
     this.#throwIfLost()
     if (this.#remainingMs() >= this.times.commandMs) return
-    let reason = 'its lease has expired'
-    await this.#renew().catch((error: Error) => {
-      reason = error.message
-    })
+    const failure = await this.#renew().then(() => null, tableProblemOf)
     this.#throwIfLost()
     if (this.#remainingMs() < this.times.commandMs) {
-      throw lockLost(`can't renew the lock in the table ${this.table.name}: ${reason}`)
+      throw new LockstepError({
+        code: 'LOCK_LOST',
+        reason: 'not-renewed',
+        table: this.table.name,
+        failure,
+      })
     }
   }
 
@@ -80,7 +84,7 @@ export class Lease implements HeldLock {
 
   #throwIfLost(): void {
     if (this.#lost !== null)
-      throw lockLost(`another process has taken over the lock on ${this.#lost}`)
+      throw new LockstepError({ code: 'LOCK_LOST', reason: 'taken-over', clusterId: this.#lost })
   }
 
   #renew(): Promise<void> {
@@ -101,4 +105,10 @@ export class Lease implements HeldLock {
     )
     if (this.#lost === null) this.#until = { wall, steady }
   }
+}
+
+const tableProblemOf = (error: unknown): LockTableProblem | null => {
+  if (!(error instanceof LockstepError)) return null
+  const { problem } = error
+  return problem.code === 'LOCK_TABLE' || problem.code === 'LOCK_UNREACHABLE' ? problem : null
 }

@@ -2,9 +2,9 @@ import type { AttributeValue } from '@aws-sdk/client-dynamodb'
 import * as z from 'zod'
 import { parseJson } from '../../common/errors.js'
 import type { ClusterId } from '../../common/ids.js'
+import type { LockHolder } from '../../common/problems/locks.js'
 import { plainNameSchema, rotationIdSchema, timeSchema } from '../../common/schemas.js'
 import type { ProcessIdentity } from '../../host/process-identity.js'
-import type { LockHolder } from '../cluster-lock.js'
 import { type Failures, failuresSchema } from '../failed-logins/failures.js'
 
 /** An item as DynamoDB has it. Any account that may write the table can put anything there. */

@@ -4,13 +4,13 @@ import {
   GetItemCommand,
   UpdateItemCommand,
 } from '@aws-sdk/client-dynamodb'
-import { type AwsAccess, awsCliAdvice, formatFlags } from '../../aws/access.js'
+import type { AwsAccess } from '../../aws/access.js'
 import { clientOptions } from '../../aws/client-options.js'
 import type { AwsContext } from '../../aws/context.js'
-import { toFailure } from '../../aws/failure.js'
-import { type Advice, EXIT, OperatorError, refusal } from '../../common/errors.js'
-import type { ClusterId, RotationId } from '../../common/ids.js'
-import { formatList } from '../../common/text.js'
+import { failureOf, toFailure } from '../../aws/failure.js'
+import { LockstepError } from '../../common/errors.js'
+import type { ClusterId } from '../../common/ids.js'
+import type { LockTableProblem, TableItems } from '../../common/problems/locks.js'
 import type { LockForm } from '../lock-form.js'
 import {
   type DamagedItem,
@@ -45,7 +45,7 @@ export class LockTable {
 
   /**
    * Null if the table has no item for the cluster.
-   * @throws {OperatorError} `LOCK_DAMAGED` (exit 5)
+   * @throws {LockstepError} `LOCK_DAMAGED` (exit 5)
    */
   async get(clusterId: ClusterId): Promise<LockItem | null> {
     const item = await this.inspect(clusterId)
@@ -130,45 +130,24 @@ export class LockTable {
     return item !== null
   }
 
-  /** The command that removes these clusters' locks. It needs no family. */
-  async unlockCommand(
-    clusterIds: readonly ClusterId[],
-    rotationId: RotationId | null,
-  ): Promise<string> {
-    const { profile, roleArn, endpointUrl } = (await this.#connect()).access
-    const clusters = clusterIds.map(
-      (clusterId, index) => `--${index === 0 ? 'source' : 'destination'} ${clusterId}`,
-    )
-    const lock = `dynamodb:${this.form.text}`
-    const flags = formatFlags({
-      rotation: rotationId,
-      lock,
-      profile,
-      'role-arn': roleArn,
-      'endpoint-url': endpointUrl,
-    })
-    return ['lockstep rotate force-unlock', flags, ...clusters].join(' ')
+  /** What a command needs to remove these clusters' locks. */
+  async itemsOf(clusterIds: readonly ClusterId[]): Promise<TableItems> {
+    return { setting: this.form.text, access: (await this.#connect()).access, clusterIds }
   }
 
   /** The error for an item that lockstep can't have written. It repeats nothing of the item. */
   async damagedError(
     { clusterId, damaged }: DamagedItem,
     clusterIds = [clusterId],
-  ): Promise<OperatorError> {
-    return new OperatorError(
-      'LOCK_DAMAGED',
-      `the item of ${clusterId} in ${this.name} is damaged`,
-      {
-        exitCode: EXIT.locked,
-        next: [
-          `lockstep can't have written its ${formatList(damaged)}. Find out who can write the lock table.`,
-          {
-            text: 'To remove that, and the lock',
-            command: await this.unlockCommand(clusterIds, null),
-          },
-        ],
-      },
-    )
+  ): Promise<LockstepError> {
+    const items = await this.itemsOf(clusterIds)
+    return new LockstepError({
+      code: 'LOCK_DAMAGED',
+      clusterId,
+      table: this.name,
+      attributes: damaged,
+      items,
+    })
   }
 
   async #requireIntact(item: LockItem | DamagedItem): Promise<LockItem> {
@@ -211,7 +190,8 @@ export class LockTable {
   async #call<T>(send: (client: DynamoDBClient) => Promise<T>): Promise<T> {
     const { client, access } = await this.#connect()
     return send(client).catch((error: Error) => {
-      throw error instanceof OperatorError ? error : tableError(error, this.name, access)
+      if (error instanceof LockstepError) throw error
+      throw new LockstepError(problemOf(error, this.name, access), { cause: error })
     })
   }
 }
@@ -219,7 +199,7 @@ export class LockTable {
 /**
  * Makes every call that a lock needs. It changes nothing, because fencing tokens start at 1.
  * @returns false if no cluster is named, and a policy allows only the items of certain clusters
- * @throws {OperatorError} `LOCK_TABLE`, `LOCK_UNREACHABLE` (exit 3); `LOCK_DAMAGED` (exit 5)
+ * @throws {LockstepError} `LOCK_TABLE`, `LOCK_UNREACHABLE` (exit 3); `LOCK_DAMAGED` (exit 5)
  */
 export const checkLockTable = async (
   aws: AwsContext,
@@ -241,44 +221,13 @@ export const checkLockTable = async (
   }
 }
 
-const tableError = (error: Error, table: string, access: AwsAccess): OperatorError => {
-  if (error.name === 'ResourceNotFoundException') {
-    return refusal('LOCK_TABLE', `the lock table ${table} doesn't exist`, [
-      'If other hosts use a lock table, check its Region and account.',
-      createTable('Otherwise, create it', table.slice(table.indexOf('/') + 1), access),
-    ])
-  }
-  if (error.name === 'ValidationException' && /key/i.test(error.message)) {
-    return refusal(
-      'LOCK_TABLE',
-      `the key of the lock table ${table} isn't the string "clusterId"`,
-      [createTable('Create another table', 'lockstep-locks', access)],
-    )
-  }
-  const { kind, message, advice } = toFailure(error)
-  const fix: Advice =
-    kind === 'denied'
-      ? 'Allow dynamodb:GetItem and UpdateItem on the table, for the items of these clusters.'
-      : {
-          text: "If its Region is down, make sure that no other host is rotating, and don't use it",
-          flags: { lock: '' },
-        }
-  return refusal(
-    'LOCK_UNREACHABLE',
-    `can't use the lock table ${table}\n${message}`,
-    [...advice, fix],
-    error,
-  )
+const problemOf = (error: Error, table: string, access: AwsAccess): LockTableProblem => {
+  if (error.name === 'ResourceNotFoundException')
+    return { code: 'LOCK_TABLE', reason: 'missing', table, access }
+  if (error.name === 'ValidationException' && /key/i.test(error.message))
+    return { code: 'LOCK_TABLE', reason: 'wrong-key', table, access }
+  return { code: 'LOCK_UNREACHABLE', table, failure: failureOf(error) }
 }
-
-const SCHEMA = [
-  '--attribute-definitions AttributeName=clusterId,AttributeType=S',
-  '--key-schema AttributeName=clusterId,KeyType=HASH',
-  '--billing-mode PAY_PER_REQUEST',
-].join(' ')
-
-const createTable = (text: string, name: string, access: AwsAccess): Advice =>
-  awsCliAdvice(text, `dynamodb create-table --table-name ${name} ${SCHEMA}`, access)
 
 const keyOf = (clusterId: ClusterId): RawItem => ({ clusterId: { S: clusterId } })
 

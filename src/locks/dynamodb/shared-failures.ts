@@ -1,7 +1,7 @@
+import { LockstepError } from '../../common/errors.js'
 import type { HsmUserRef } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
 import type { Target } from '../../hsm/target.js'
-import { keepsChanging } from '../cluster-lock.js'
 import {
   type FailureFiles,
   failureKey,
@@ -75,7 +75,12 @@ export const sharedFailures = (
       lastSeen.set(clusterId, { text, counts })
       return after
     }
-    throw keepsChanging(clusterId, table.name)
+    throw new LockstepError({
+      code: 'LOCKED',
+      reason: 'keeps-changing',
+      clusterId,
+      table: table.name,
+    })
   }
 
   return {

@@ -1,17 +1,12 @@
 import { randomUUID } from 'node:crypto'
 import { readlinkSync } from 'node:fs'
-import { tryOrNull } from '../../common/errors.js'
+import { LockstepError, tryOrNull } from '../../common/errors.js'
 import type { ClusterId } from '../../common/ids.js'
+import type { Notify } from '../../common/problems/problem.js'
 import { plainName } from '../../common/text.js'
 import { isGone, ownIdentity } from '../../host/process-identity.js'
 import { systemUser } from '../../host/system-user.js'
-import {
-  type ClusterLocks,
-  type FoundLock,
-  keepsChanging,
-  type LockFinder,
-  lockedBy,
-} from '../cluster-lock.js'
+import type { ClusterLocks, FoundLock, LockFinder } from '../cluster-lock.js'
 import { Lease, type LeaseClock, type LeaseTimes, systemClock } from './lease.js'
 import type { DamagedItem, LockItem, SharedHolder } from './lock-item.js'
 import type { LockTable } from './lock-table.js'
@@ -20,7 +15,7 @@ export interface SharedLocksParts {
   readonly table: LockTable
   readonly times: LeaseTimes
   /** Called before a wait. */
-  readonly notice?: (text: string) => void
+  readonly notify?: Notify
   readonly clock?: LeaseClock
   /** By default, this process. */
   readonly self?: Self
@@ -44,7 +39,7 @@ export const leaseTimes = (commandMs: number): LeaseTimes => ({
  * the hosts' clocks may differ.
  */
 export const sharedLocks = (parts: SharedLocksParts): ClusterLocks & LockFinder => {
-  const { table, times, notice = () => {}, clock = systemClock, self = thisProcess() } = parts
+  const { table, times, notify = () => {}, clock = systemClock, self = thisProcess() } = parts
 
   /** One process holds the leases of all its clusters, so one wait is enough. */
   const silentClaims = new Set<string>()
@@ -61,13 +56,14 @@ export const sharedLocks = (parts: SharedLocksParts): ClusterLocks & LockFinder 
       // This process took it, but the response was lost.
       if (item?.holder?.claim === holder.claim) return item.fence
       if (item?.holder && !(await isDead(item, item.holder))) {
-        throw lockedBy(clusterId, item.holder, [
-          `If that process has stopped, its lease expires at ${new Date(item.leaseUntil).toISOString()}.`,
-          {
-            text: 'To remove its lock now',
-            command: await table.unlockCommand(all, item.holder.rotationId),
-          },
-        ])
+        throw new LockstepError({
+          code: 'LOCKED',
+          reason: 'in-table',
+          clusterId,
+          holder: item.holder,
+          leaseUntil: new Date(item.leaseUntil).toISOString(),
+          items: await table.itemsOf(all),
+        })
       }
       const fence = await table.take(
         clusterId,
@@ -77,7 +73,12 @@ export const sharedLocks = (parts: SharedLocksParts): ClusterLocks & LockFinder 
       )
       if (fence !== null) return fence
     }
-    throw keepsChanging(clusterId, table.name)
+    throw new LockstepError({
+      code: 'LOCKED',
+      reason: 'keeps-changing',
+      clusterId,
+      table: table.name,
+    })
   }
 
   const lockOf = (item: LockItem | DamagedItem): FoundLock | null => {
@@ -103,9 +104,7 @@ export const sharedLocks = (parts: SharedLocksParts): ClusterLocks & LockFinder 
     if (clock.wall() <= item.leaseUntil) return false
     if (silentClaims.has(holder.claim)) return true
     const waitMs = 2 * Math.min(holder.heartbeatMs, times.heartbeatMs)
-    notice(
-      `The lease of ${holder.host} on ${item.clusterId} has expired. Waiting ${Math.ceil(waitMs / 1000)} s in case it's renewed.`,
-    )
+    notify({ code: 'LEASE_EXPIRED', host: holder.host, clusterId: item.clusterId, waitMs })
     await clock.sleep(waitMs)
     const now = await table.get(item.clusterId)
     if (now === null || (now.fence === item.fence && now.renewals === item.renewals))

@@ -1,11 +1,10 @@
 import { rm } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import * as z from 'zod'
-import { refusal } from '../../common/errors.js'
+import { LockstepError, refusal } from '../../common/errors.js'
 import type { HsmUserRef } from '../../common/hsm-user.js'
 import { sha256Of } from '../../common/sha256.js'
-import { shellWord } from '../../common/text.js'
-import { formatFileError, UnusableFile } from '../../host/files/file-error.js'
+import { faultOf, formatFileError, UnusableFile } from '../../host/files/file-error.js'
 import { findPlace } from '../../host/files/held-folder.js'
 import { readWholeFile } from '../../host/files/open-file.js'
 import { writeAt } from '../../host/files/write-atomically.js'
@@ -96,19 +95,12 @@ const readFailures = (path: string): { failures: Failures; sharedIn: string | nu
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException
     if (code === 'ENOENT') return { failures: NO_FAILURES, sharedIn: null }
-    const reason =
-      code === undefined && !(error instanceof UnusableFile) ? 'is damaged' : formatFileError(error)
-    throw refusal(
-      'FAILED_LOGINS_UNREADABLE',
-      `can't read the count of failed logins: ${path} ${reason}`,
-      [
-        'Restore the file.',
-        {
-          text: "If you know that the user isn't close to being locked, delete it",
-          command: `rm -r ${shellWord(path)}`,
-        },
-      ],
-    )
+    const isDamaged = code === undefined && !(error instanceof UnusableFile)
+    throw new LockstepError({
+      code: 'FAILED_LOGINS_UNREADABLE',
+      path,
+      fault: isDamaged ? null : faultOf(error),
+    })
   }
 }
 

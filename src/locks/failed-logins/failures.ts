@@ -46,7 +46,7 @@ export const NO_FAILURES: Failures = { refused: 0, unanswered: 0, refusedAt: nul
 
 /**
  * Remembers failures for all who share the state folder or the lock table. User names ignore case.
- * Both methods throw `OperatorError` if they can't do their work: a forgotten failure may be the
+ * Both methods throw `LockstepError` if they can't do their work: a forgotten failure may be the
  * one that locks.
  */
 export interface FailedLogins {

@@ -1,5 +1,5 @@
+import { LockstepError } from '../../common/errors.js'
 import { type HsmUser, type HsmUserRef, userKey } from '../../common/hsm-user.js'
-import { ProblemError } from '../../common/problems/problem.js'
 import type { Secret } from '../../common/secret.js'
 import type { Answer, CommandOptions, HsmSession } from '../../hsm/hsm-client.js'
 import { hasSeveralHsms, type Target, whereOf } from '../../hsm/target.js'
@@ -49,7 +49,7 @@ export class LoginGate {
    * Logs in with a password that may be wrong. It's tried on one target at a time until one accepts
    * it. If the first clear answer is a refusal, no other target is tried.
    * @returns the answer, or the target that refused the password earlier
-   * @throws {ProblemError} as `login`
+   * @throws {LockstepError} as `login`
    */
   async loginOneFirst(
     session: HsmSession,
@@ -75,7 +75,7 @@ export class LoginGate {
    * Logs in once, unless a failure would be the one before the one that locks.
    * @param acceptedElsewhere a clone accepted the password, so an admin's unanswered logins with it
    *   most likely succeeded
-   * @throws {ProblemError} `USER_LOCKED`, `LOCKOUT_RISK`, `ADMIN_LOGIN_FAILED`; then no login was
+   * @throws {LockstepError} `USER_LOCKED`, `LOCKOUT_RISK`, `ADMIN_LOGIN_FAILED`; then no login was
    *   made
    */
   async login(session: HsmSession, login: Login, acceptedElsewhere = false): Promise<Answer> {
@@ -113,13 +113,13 @@ export class LoginGate {
   /**
    * Refuses to repeat an admin login that failed: a scheduler would do so until the admin is
    * locked.
-   * @throws {ProblemError} `ADMIN_LOGIN_FAILED`
+   * @throws {LockstepError} `ADMIN_LOGIN_FAILED`
    */
   async checkAdmin(admin: HsmUserRef, target: Target): Promise<Failures> {
     const failures = await this.memory.read(admin, target)
     if (failures.refused === 0 || this.options.retry) return failures
     const where = whereOf(target)
-    throw new ProblemError({
+    throw new LockstepError({
       code: 'ADMIN_LOGIN_FAILED',
       where,
       admin: admin.name,
@@ -149,7 +149,7 @@ export class LoginGate {
   ): Promise<void> {
     const { lockoutLimit } = this.options
     const facts = { where: whereOf(target), user: userKey(user), isAdmin }
-    if (isLocked(user, lockoutLimit)) throw new ProblemError({ code: 'USER_LOCKED', ...facts })
+    if (isLocked(user, lockoutLimit)) throw new LockstepError({ code: 'USER_LOCKED', ...facts })
 
     const remembered = isAdmin
       ? await this.checkAdmin(user, target)
@@ -163,6 +163,6 @@ export class LoginGate {
       MOST_FAILURES,
     )
     if (failures + 1 >= lockoutLimit - 1)
-      throw new ProblemError({ code: 'LOCKOUT_RISK', ...facts, failures, unanswered })
+      throw new LockstepError({ code: 'LOCKOUT_RISK', ...facts, failures, unanswered })
   }
 }

@@ -1,5 +1,6 @@
 import { NotApproved } from '../../approvals/approvals.js'
-import { type Problem, ProblemError } from '../../common/problems/problem.js'
+import { LockstepError } from '../../common/errors.js'
+import type { Problem } from '../../common/problems/problem.js'
 import { HsmFailure } from '../../hsm/hsm-client.js'
 import { problemOfFailure } from '../../hsm/session-pool.js'
 import { whereOf } from '../../hsm/target.js'
@@ -64,6 +65,6 @@ const problemOn = ({ target }: TargetState, error: unknown): Problem => {
   if (error instanceof HsmFailure) return problemOfFailure(error)
   if (error instanceof NotApproved)
     return { code: 'NOT_APPROVED', where: whereOf(target), detail: error.message }
-  if (error instanceof ProblemError && 'where' in error.problem) return error.problem
+  if (error instanceof LockstepError && 'where' in error.problem) return error.problem
   throw error
 }

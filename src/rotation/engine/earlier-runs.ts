@@ -1,4 +1,4 @@
-import { OperatorError } from '../../common/errors.js'
+import { LockstepError } from '../../common/errors.js'
 import type { Owner } from '../../common/owner.js'
 import { plainName } from '../../common/text.js'
 import { readJournalLines } from '../history/evidence.js'
@@ -52,7 +52,7 @@ const readEntries = async (
     if (journal.damage !== null || journal.record === null) return []
     return haveSameSubjects(journal.record, record) ? journal.entries : []
   } catch (error) {
-    if (!(error instanceof OperatorError)) throw error
+    if (!(error instanceof LockstepError)) throw error
     return []
   }
 }

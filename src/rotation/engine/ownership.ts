@@ -1,8 +1,7 @@
-import { refusal } from '../../common/errors.js'
+import { LockstepError, refusal } from '../../common/errors.js'
 import type { UserKey } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
 import type { Owner } from '../../common/owner.js'
-import { ProblemError } from '../../common/problems/problem.js'
 import type { Version } from '../../store/store.js'
 import type { WhichPassword } from '../journal/events.js'
 import type { PendingRecord } from '../record/pending-record.js'
@@ -200,6 +199,6 @@ export class Ownership {
     if (isStart && winner?.rotationId === rotationId)
       await this.run.recorder.emit({ type: 'record', record: winner })
     else if (failure) throw failure
-    throw new ProblemError({ code: 'TAKEN_OVER', owner: winner?.owner ?? null })
+    throw new LockstepError({ code: 'TAKEN_OVER', owner: winner?.owner ?? null })
   }
 }

@@ -4,6 +4,7 @@ import type { Clock } from '../../common/clock.js'
 import type { HsmUserRef } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
 import type { Owner } from '../../common/owner.js'
+import type { Describe } from '../../common/problems/recorded.js'
 import type { Secret } from '../../common/secret.js'
 import type { Stage } from '../../common/stages.js'
 import type { HsmClient } from '../../hsm/hsm-client.js'
@@ -22,6 +23,8 @@ export interface RotationPorts {
   readonly inventory: Inventory
   readonly store: Store
   readonly journals: Journals
+  /** Words a general problem for the journal. Without it, the journal has only its code. */
+  readonly describe?: Describe
   readonly locks: ClusterLocks
   readonly failedLogins: FailedLogins
   readonly openApprovals: OpenApprovals

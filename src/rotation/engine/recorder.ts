@@ -13,13 +13,13 @@ export class Recorder {
 
   constructor(
     readonly state: RotationState,
-    private readonly ports: Pick<RotationPorts, 'clock' | 'onEvent'>,
+    private readonly ports: Pick<RotationPorts, 'clock' | 'onEvent' | 'describe'>,
   ) {}
 
   /** Returns when the event is on disk. Until the journal is opened, events are kept for it. */
   async emit(event: RotationEvent): Promise<void> {
     const at = this.ports.clock.now().toISOString()
-    const entry = { at, event: asRecorded(event) }
+    const entry = { at, event: asRecorded(event, this.ports.describe) }
     // Only the state has the advice, which this run shows when it ends.
     this.ports.onEvent(entry, applyEntry(this.state, { at, event }))
     if (this.#journal === null) this.#unwritten.push(entry)

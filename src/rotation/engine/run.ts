@@ -1,9 +1,10 @@
 import type { Approvals } from '../../approvals/approvals.js'
-import { OperatorError } from '../../common/errors.js'
+import { LockstepError } from '../../common/errors.js'
 import type { UserKey } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
 import type { Owner } from '../../common/owner.js'
-import { type Problem, ProblemError } from '../../common/problems/problem.js'
+import type { Problem } from '../../common/problems/problem.js'
+import { isRotationProblem } from '../../common/problems/recorded.js'
 import { plainName } from '../../common/text.js'
 import { SessionPool } from '../../hsm/session-pool.js'
 import type { HeldLock } from '../../locks/cluster-lock.js'
@@ -19,7 +20,7 @@ import { TargetStates } from './target-states.js'
 
 export type PlanPorts = Pick<
   RotationPorts,
-  'client' | 'inventory' | 'clock' | 'process' | 'signal' | 'uuid' | 'onEvent'
+  'client' | 'inventory' | 'clock' | 'process' | 'signal' | 'uuid' | 'onEvent' | 'describe'
 >
 
 /** A command that reads the HSMs of a rotation, and logs in to none. */
@@ -73,7 +74,8 @@ export const withReadingRun = async (
       ports.signal.aborted &&
       !state.begun &&
       state.step === 'preflight' &&
-      found[0]?.code === 'EXTERNAL'
+      found[0] !== undefined &&
+      !isRotationProblem(found[0])
     const problems: readonly Problem[] = wasCutOff ? [{ code: 'INTERRUPTED' }] : found
     // If the journal can't take this line, it reads like that of a killed run, which claims
     // nothing.
@@ -115,19 +117,14 @@ export const withRun = async (
 
 /** @throws the error itself if it's a bug */
 export const problemsOf = (error: unknown): readonly Problem[] => {
-  if (error instanceof ProblemError) return [error.problem, ...error.others]
-  if (!(error instanceof OperatorError)) throw error
-  const { code, message, next, exitCode } = error
-  return [
-    code === 'INTERRUPTED'
-      ? { code }
-      : { code: 'EXTERNAL', cause: { code, message, next, exitCode } },
-  ]
+  if (!(error instanceof LockstepError)) throw error
+  // To a run, an interrupt at a prompt is like any other.
+  return error.code === 'INTERRUPTED' ? [{ code: 'INTERRUPTED' }] : [error.problem, ...error.others]
 }
 
-/** @throws {ProblemError} `INTERRUPTED` */
+/** @throws {LockstepError} `INTERRUPTED` */
 export const stopIfInterrupted = ({ ports }: ReadingRun): void => {
-  if (ports.signal.aborted) throw new ProblemError({ code: 'INTERRUPTED' })
+  if (ports.signal.aborted) throw new LockstepError({ code: 'INTERRUPTED' })
 }
 
 /** A run that owns the pending record, and so may change HSMs and move labels. */

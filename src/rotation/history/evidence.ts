@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import { OperatorError } from '../../common/errors.js'
+import { LockstepError } from '../../common/errors.js'
 import type { RotationId } from '../../common/ids.js'
 import { plainName } from '../../common/text.js'
 import type { Entry, RotationEvent } from '../journal/events.js'
@@ -23,7 +23,7 @@ export interface JournalLines {
   /** That of the first line; null if there is none. */
   readonly record: PendingRecord | null
   /** `JOURNAL_BROKEN`. The entries are those before the line that it names. */
-  readonly damage: OperatorError | null
+  readonly damage: LockstepError | null
 }
 
 /** @throws {OperatorError} `JOURNAL_UNREADABLE` */
@@ -33,14 +33,14 @@ export const readJournalLines = async (
 ): Promise<JournalLines> => {
   const entries: Entry[] = []
   const hashes: string[] = []
-  let damage: OperatorError | null = null
+  let damage: LockstepError | null = null
   try {
     await journals.read(rotationId, (entry, { sha256 }) => {
       entries.push(entry)
       hashes.push(sha256)
     })
   } catch (error) {
-    if (!(error instanceof OperatorError) || error.code !== 'JOURNAL_BROKEN') throw error
+    if (!(error instanceof LockstepError) || error.code !== 'JOURNAL_BROKEN') throw error
     damage = error
   }
   const first = entries[0]?.event

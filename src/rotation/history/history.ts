@@ -1,4 +1,4 @@
-import { OperatorError } from '../../common/errors.js'
+import { LockstepError } from '../../common/errors.js'
 import { sameName, type UserKey } from '../../common/hsm-user.js'
 import type { ClusterId, RotationId } from '../../common/ids.js'
 import type { Store } from '../../store/store.js'
@@ -21,7 +21,7 @@ export const readRotations = async (
       const state = await readJournalState(journals, rotationId)
       if (state !== null) rotations.push(state)
     } catch (error) {
-      if (!(error instanceof OperatorError)) throw error
+      if (!(error instanceof LockstepError)) throw error
       warn(`Warning: ignoring ${rotationId}: ${error.message}`)
     }
   }

@@ -2,6 +2,7 @@ import type { KnownCluster } from '../../clusters/cluster.js'
 import type { UserKey } from '../../common/hsm-user.js'
 import type { ClusterId, HsmId } from '../../common/ids.js'
 import type { Problem } from '../../common/problems/problem.js'
+import { codeOf } from '../../common/problems/problem.js'
 import type { Where } from '../../hsm/target.js'
 import type { Entry, RotationEvent, RotationStep } from '../journal/events.js'
 import type { Behind } from '../record/behind.js'
@@ -225,7 +226,7 @@ const markSilent = (state: RotationState, problem: Problem): void => {
 
 /** Another process has the rotation, or has begun one since this start's preflight. */
 const isOvertaken = ({ begun, step }: RotationState, problem: Problem | undefined): boolean => {
-  const code = problem?.code === 'EXTERNAL' ? problem.cause.code : problem?.code
+  const code = problem && codeOf(problem)
   return (
     code === 'TAKEN_OVER' ||
     (!begun && step === 'store' && (code === 'ROTATION_IN_PROGRESS' || code === 'LOCK_LOST'))

@@ -1,8 +1,9 @@
 import { isDeepStrictEqual } from 'node:util'
-import { type OperatorError, refusal } from '../../common/errors.js'
+import { LockstepError, type OperatorError, refusal } from '../../common/errors.js'
 import type { UserKey } from '../../common/hsm-user.js'
 import type { ClusterId, RotationId } from '../../common/ids.js'
-import { type Problem, ProblemError, withoutText } from '../../common/problems/problem.js'
+import type { Problem } from '../../common/problems/problem.js'
+import { withoutText } from '../../common/problems/recorded.js'
 import type { Store } from '../../store/store.js'
 import type { Entry } from '../journal/events.js'
 import type { Journals } from '../journal/journal.js'
@@ -74,7 +75,7 @@ export const readJournalState = async (
 /**
  * What the journal and the store say together. Only the store shows what other hosts did. If it has
  * a checkpoint of this journal, later lines don't count.
- * @throws {ProblemError} `NO_ROTATION`
+ * @throws {LockstepError} `NO_ROTATION`
  * @throws {OperatorError} `JOURNAL_BROKEN`, `JOURNAL_DOES_NOT_FIT`, unless the store has the
  *   rotation
  */
@@ -105,7 +106,7 @@ const statusFromJournal = async (
 ): Promise<Status> => {
   if (journal.damage !== null) throw journal.damage
   const state = stateAfter(journal.entries)
-  if (state === null) throw new ProblemError({ code: 'NO_ROTATION' })
+  if (state === null) throw new LockstepError({ code: 'NO_ROTATION' })
   if (!isUsable(journal, ref)) throw journalDoesNotFit(ref.rotationId, ref.scope?.family ?? null)
 
   if (store !== null && !isAtWork) applyNotStored(state)

@@ -1,6 +1,7 @@
 import * as z from 'zod'
 import { ownerSchema } from '../../common/owner.js'
-import { type Problem, withoutCommands } from '../../common/problems/problem.js'
+import type { Problem } from '../../common/problems/problem.js'
+import { type Describe, withoutCommands } from '../../common/problems/recorded.js'
 import { HOOKS, problemSchema, whereSchema } from '../../common/problems/rotation.js'
 import { clusterIdSchema, listOf, timeSchema, userKeySchema } from '../../common/schemas.js'
 import { STAGES } from '../../common/stages.js'
@@ -62,7 +63,7 @@ const answerSchema = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.enum(['failed', 'unknown']), text }),
 ])
 
-const problem: z.ZodType<Problem> = problemSchema.transform(withoutCommands)
+const problem: z.ZodType<Problem> = problemSchema.transform((read) => withoutCommands(read))
 const user = userKeySchema
 const where = whereSchema
 const writeOperations = ['set-password', 'create-user', 'replicate'] as const
@@ -182,10 +183,13 @@ export interface Entry {
  * An event as journals and listeners get it: its problems have no advice, and nothing that would
  * become a command.
  */
-export const asRecorded = (original: RotationEvent): RotationEvent => {
+export const asRecorded = (original: RotationEvent, describe?: Describe): RotationEvent => {
   if (original.type === 'problem')
-    return { ...original, problem: withoutCommands(original.problem) }
+    return { ...original, problem: withoutCommands(original.problem, describe) }
   if (original.type === 'stopped')
-    return { ...original, problems: original.problems.map(withoutCommands) }
+    return {
+      ...original,
+      problems: original.problems.map((stop) => withoutCommands(stop, describe)),
+    }
   return original
 }

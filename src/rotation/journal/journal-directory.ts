@@ -1,6 +1,6 @@
 import { readdir, rename } from 'node:fs/promises'
 import { basename, join } from 'node:path'
-import { OperatorError, refusal } from '../../common/errors.js'
+import { LockstepError, type OperatorError, refusal } from '../../common/errors.js'
 import { isRotationId, type RotationId } from '../../common/ids.js'
 import { shellWord } from '../../common/text.js'
 import { formatFileError, UnusableFile } from '../../host/files/file-error.js'
@@ -95,7 +95,7 @@ const prepare = async (path: string): Promise<JournalEnd> => {
     }
     return end
   } catch (error) {
-    if (!(error instanceof OperatorError)) throw error
+    if (!(error instanceof LockstepError)) throw error
     if (error.code !== 'JOURNAL_BROKEN' && !(error.cause instanceof UnusableFile)) throw error
     using place = findPlace(path)
     const file = place.folder.pathOf(place.name)

@@ -22,7 +22,7 @@ interface ClusterRequest {
  * Finds a password that one cluster may have, as far as the store knows. It logs in nowhere.
  * @returns also how many candidates there are, and whether this one is the current password
  * @throws {OperatorError} `NOT_IN_STORE`
- * @throws {ProblemError} `RECORD_DAMAGED`
+ * @throws {LockstepError} `RECORD_DAMAGED`
  */
 export const findClusterPassword = async (
   store: Store,

@@ -1,14 +1,14 @@
 import { allSettled } from '../../common/all-settled.js'
+import { LockstepError } from '../../common/errors.js'
 import { sameName, type UserKey } from '../../common/hsm-user.js'
-import { ProblemError } from '../../common/problems/problem.js'
+import { isRotationError } from '../../common/problems/recorded.js'
 import type { Secret } from '../../common/secret.js'
 import { isPossiblePassword } from '../../secrets/password.js'
 import { findSharedSecret } from '../../store/shared-secret.js'
 import type { Label, Labels, Store, Version } from '../../store/store.js'
 import type { RotationPorts } from '../engine/ports.js'
 import { otherUser, secretsOf, userOf } from '../record/alternate.js'
-import type { PendingRecord } from '../record/pending-record.js'
-import { clusterIdsOf } from '../record/pending-record.js'
+import { clusterIdsOf, type PendingRecord } from '../record/pending-record.js'
 import { findRecords, recordFor } from '../record/record-store.js'
 import { keepAtStart, type Starting } from './keep-passwords.js'
 import type { UserPasswords } from './user-passwords.js'
@@ -35,7 +35,7 @@ export interface Given {
 
 /**
  * Reads the store before a start.
- * @throws {ProblemError} `ROTATION_IN_PROGRESS`, `STORE_OF_OTHER_CLUSTERS`, `OTHER_USER_IN_USE`,
+ * @throws {LockstepError} `ROTATION_IN_PROGRESS`, `STORE_OF_OTHER_CLUSTERS`, `OTHER_USER_IN_USE`,
  * `PASSWORD_NOT_IN_STORE`, `STORED_PASSWORD_INVALID`, `NEW_PASSWORD_MISSING`, `RECORD_DAMAGED`
  */
 export const readPasswords = async (
@@ -46,7 +46,7 @@ export const readPasswords = async (
   await store.checkWritable(secretsOf(record))
   await requireFreeClusters(store, record)
   const shared = await findSharedSecret(store, secretsOf(record), record.users)
-  if (shared !== null) throw new ProblemError({ code: 'OTHER_USER_IN_USE', ...shared })
+  if (shared !== null) throw new LockstepError({ code: 'OTHER_USER_IN_USE', ...shared })
 
   const read = async (user: UserKey): Promise<UserPasswords> => {
     const labels = await store.read(user)
@@ -58,11 +58,12 @@ export const readPasswords = async (
       rotatedClusters.length > 0 &&
       !clusters.some((clusterId) => rotatedClusters.includes(clusterId))
     ) {
-      throw new ProblemError({ code: 'STORE_OF_OTHER_CLUSTERS', user, clusters })
+      throw new LockstepError({ code: 'STORE_OF_OTHER_CLUSTERS', user, clusters })
     }
     const sharing = record.alternate ? record.users : [user]
     const inUse = userOf(sharing, labels.current)
-    if (!sharing.includes(inUse)) throw new ProblemError({ code: 'OTHER_USER_IN_USE', user, inUse })
+    if (!sharing.includes(inUse))
+      throw new LockstepError({ code: 'OTHER_USER_IN_USE', user, inUse })
     const wanted = given.newPasswords.get(otherUser(sharing, inUse))
     const { next, restores } = await resolveNew(store, user, labels, wanted)
     const stored = labels.current?.password ?? null
@@ -76,10 +77,10 @@ export const readPasswords = async (
 }
 
 const invalidPassword = (user: UserKey, label: Label) =>
-  new ProblemError({ code: 'STORED_PASSWORD_INVALID', user, label })
+  new LockstepError({ code: 'STORED_PASSWORD_INVALID', user, label })
 
 const inProgress = (other: PendingRecord | null, user: UserKey) =>
-  new ProblemError({ code: 'ROTATION_IN_PROGRESS', rotationId: other?.rotationId ?? null, user })
+  new LockstepError({ code: 'ROTATION_IN_PROGRESS', rotationId: other?.rotationId ?? null, user })
 
 /**
  * Rotations of other users count too, as far as the store can list them. One whose record is
@@ -95,7 +96,7 @@ const requireFreeClusters = async (
   )
   const read = (user: UserKey) =>
     findRecords(store, [user]).catch((error) => {
-      if (error instanceof ProblemError) return []
+      if (isRotationError(error)) return []
       throw error
     })
   const isOfOthers = ({ users }: PendingRecord) =>
@@ -127,7 +128,7 @@ const resolveNew = async (
   { current }: Labels,
   wanted: NewPassword | undefined,
 ) => {
-  if (wanted === undefined) throw new ProblemError({ code: 'NEW_PASSWORD_MISSING', user })
+  if (wanted === undefined) throw new LockstepError({ code: 'NEW_PASSWORD_MISSING', user })
   if (wanted !== 'current' && !('versionId' in wanted)) return { next: wanted, restores: null }
 
   const restores = wanted === 'current' ? null : wanted.versionId
@@ -135,7 +136,7 @@ const resolveNew = async (
   const version =
     restores === null || current?.restores === restores ? current : await store.find(user, restores)
   if (!version?.password)
-    throw new ProblemError({ code: 'PASSWORD_NOT_IN_STORE', user, version: restores ?? 'current' })
+    throw new LockstepError({ code: 'PASSWORD_NOT_IN_STORE', user, version: restores ?? 'current' })
   if (!isPossiblePassword(version.password))
     throw invalidPassword(user, version === current ? 'current' : 'previous')
   return { next: version.password, restores }
@@ -159,7 +160,7 @@ export const newVersion = (
 /**
  * Returns the current version: the one that preflight tested, or the typed password, which any
  * start may have stored.
- * @throws {ProblemError} `ROTATION_IN_PROGRESS`, `TAKEN_OVER` if another host has rotated meanwhile
+ * @throws {LockstepError} `ROTATION_IN_PROGRESS`, `TAKEN_OVER` if another host has rotated meanwhile
  */
 export const readAsTested = async (
   store: Store,
@@ -170,13 +171,13 @@ export const readAsTested = async (
   const { current } = labels
   const isTyped = typed && current?.rotationId === null && current.password?.equals(old as Secret)
   if (isTyped || current?.versionId === tested.current?.versionId) return current
-  throw new ProblemError({ code: 'TAKEN_OVER', owner: null })
+  throw new LockstepError({ code: 'TAKEN_OVER', owner: null })
 }
 
 /**
  * Makes sure that the store's current passwords are the ones that preflight tested, because a
  * rollback sets those.
- * @throws {ProblemError} `ROTATION_IN_PROGRESS`, `TAKEN_OVER` if another host has rotated meanwhile
+ * @throws {LockstepError} `ROTATION_IN_PROGRESS`, `TAKEN_OVER` if another host has rotated meanwhile
  */
 export const storeTypedPasswords = async (
   run: Starting,
@@ -196,7 +197,7 @@ export const storeTypedPasswords = async (
     // Two starts could each store one user's password, and both give up. Only the record decides
     // between them.
     if ((await readAsTested(store, known))?.password?.equals(old)) return
-    throw new ProblemError({ code: 'TAKEN_OVER', owner: null })
+    throw new LockstepError({ code: 'TAKEN_OVER', owner: null })
   }
   await requireFreeClusters(store, record)
   await allSettled(passwords.map(confirm))

@@ -1,5 +1,4 @@
-import { OperatorError } from '../../common/errors.js'
-import { ProblemError } from '../../common/problems/problem.js'
+import { LockstepError } from '../../common/errors.js'
 import { quietAfter } from '../engine/ownership.js'
 import { keepDiscarded, type Starting } from '../passwords/keep-passwords.js'
 import type { UserPasswords } from '../passwords/user-passwords.js'
@@ -13,7 +12,7 @@ import { waitsTooLong } from '../record/scope.js'
  * until a rotation has verified it.
  * @param record of the start that does this
  * @returns when the discarded rotation's commands can't arrive any more, in milliseconds since 1970
- * @throws {ProblemError} `TAKEN_OVER` if a pending version has changed since
+ * @throws {LockstepError} `TAKEN_OVER` if a pending version has changed since
  */
 export const discardPending = async (
   run: Starting,
@@ -28,12 +27,12 @@ export const discardPending = async (
     if (labels.pending === null) continue
     const discarded = await recordFor(store, user, labels.pending).catch((error) => {
       // No run can work with a record that it can't read.
-      if (error instanceof ProblemError || error instanceof OperatorError) return null
+      if (error instanceof LockstepError) return null
       throw error
     })
     await keepDiscarded(run, record, known, discarded?.accepted ?? [])
     if (!(await store.discard(user, labels.pending.versionId))) {
-      throw new ProblemError({ code: 'TAKEN_OVER', owner: null })
+      throw new LockstepError({ code: 'TAKEN_OVER', owner: null })
     }
     if (discarded === null || waitsTooLong(discarded, clock.now())) continue
     const { held, owner } = discarded

@@ -1,6 +1,8 @@
 import { allSettled } from '../../common/all-settled.js'
+import { LockstepError, stopAt } from '../../common/errors.js'
 import { parseUserRef } from '../../common/hsm-user.js'
-import { type Problem, ProblemError, stopAt } from '../../common/problems/problem.js'
+import type { Problem } from '../../common/problems/problem.js'
+import { isRotationError } from '../../common/problems/recorded.js'
 import { HsmFailure } from '../../hsm/hsm-client.js'
 import { problemOfFailure } from '../../hsm/session-pool.js'
 import { type Target, whereOf } from '../../hsm/target.js'
@@ -25,7 +27,7 @@ import { logIn } from '../steps/verify.js'
 
 /**
  * Reads AWS's list, and adds it and what `--skip` names to a record. Skipped Regions aren't asked.
- * @throws {ProblemError} `BAD_SKIP`
+ * @throws {LockstepError} `BAD_SKIP`
  */
 export const readInventory = async (
   { targets }: ReadingRun,
@@ -51,7 +53,7 @@ export const checkTargets = async (
   const { targets, sessions } = run
   await targets.arrange(record)
   stopAt(targets.unusable)
-  if (targets.all.length === 0) throw new ProblemError({ code: 'EVERYTHING_SKIPPED' })
+  if (targets.all.length === 0) throw new LockstepError({ code: 'EVERYTHING_SKIPPED' })
 
   if (prepareAdmins)
     for (const state of targets.all) sessions.prepareAdmin(state.target, adminTargetsOf(run, state))
@@ -129,13 +131,13 @@ export const checkOldPasswords = async (
       if (result !== 'accepted')
         noteRefusal(result === 'refused' ? state.target : result, ofUser, null)
     } catch (error) {
-      if (error instanceof ProblemError) {
+      if (isRotationError(error)) {
         const { problem } = error
         const isOfGate = problem.code === 'USER_LOCKED' || problem.code === 'LOCKOUT_RISK'
         return void problems.push(isOfGate ? { ...problem, stored: isStored(ofUser) } : problem)
       }
       // It may have been a failed login, so it isn't repeated.
-      throw sent && error instanceof HsmFailure ? new ProblemError(problemOfFailure(error)) : error
+      throw sent && error instanceof HsmFailure ? new LockstepError(problemOfFailure(error)) : error
     }
   }
 

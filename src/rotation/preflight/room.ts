@@ -1,6 +1,6 @@
 import { allSettled } from '../../common/all-settled.js'
+import { LockstepError } from '../../common/errors.js'
 import type { UserKey } from '../../common/hsm-user.js'
-import { ProblemError } from '../../common/problems/problem.js'
 import type { Store } from '../../store/store.js'
 import { secretsOf } from '../record/alternate.js'
 import type { PendingRecord } from '../record/pending-record.js'
@@ -28,13 +28,13 @@ const SLOW_RETRY_MS = 55 * 60_000
 
 /**
  * A rotation begins only if its secrets have room for all of it, and for its rollback.
- * @throws {ProblemError} `STORE_FULL`
+ * @throws {LockstepError} `STORE_FULL`
  */
 export const requireRoom = (store: Store, record: PendingRecord): Promise<void> =>
   allSettled(
     secretsOf(record).map(async (user) => {
       const until = await store.fullUntil?.(user, VERSIONS_TO_BEGIN + versionsToEnd(record))
-      if (until) throw new ProblemError({ code: 'STORE_FULL', user, until })
+      if (until) throw new LockstepError({ code: 'STORE_FULL', user, until })
     }),
   )
 

@@ -1,7 +1,7 @@
 import type { Clock } from '../../common/clock.js'
+import { LockstepError } from '../../common/errors.js'
 import { sameName, type UserKey } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
-import { ProblemError } from '../../common/problems/problem.js'
 import type { Secret } from '../../common/secret.js'
 import { isPossiblePassword } from '../../secrets/password.js'
 import type { KeptPasswords, Labels, Store } from '../../store/store.js'
@@ -185,7 +185,7 @@ interface StateChange {
 
 /**
  * Changes the state of one secret by compare-and-set. It writes nothing if nothing changes.
- * @throws {ProblemError} `TAKEN_OVER`
+ * @throws {LockstepError} `TAKEN_OVER`
  */
 export const changeState = async (
   { store, uuid, clock }: StatePorts,
@@ -212,5 +212,5 @@ export const changeState = async (
     const changed = { versionId, kept: rows.rows, ending: ending?.json ?? state?.ending ?? null }
     if (await store.putState(secret, changed, state?.versionId ?? null)) return
   }
-  throw new ProblemError({ code: 'TAKEN_OVER', owner: null })
+  throw new LockstepError({ code: 'TAKEN_OVER', owner: null })
 }

@@ -4,7 +4,8 @@ import { UTILITIES } from '../../clusters/choose-utility.js'
 import { sameName, userName } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
 import { ownerSchema } from '../../common/owner.js'
-import { type Problem, withoutText } from '../../common/problems/problem.js'
+import type { Problem } from '../../common/problems/problem.js'
+import { withoutText } from '../../common/problems/recorded.js'
 import { problemSchema } from '../../common/problems/rotation.js'
 import {
   clusterIdSchema,
@@ -105,9 +106,9 @@ const NEVER_HELD: readonly Problem['code'][] = [
 /** What the record of a paused rotation keeps of its problems. */
 export const problemsToHold = (problems: readonly Problem[]): readonly Problem[] =>
   problems
+    .map(withoutText)
     .filter(({ code }) => !NEVER_HELD.includes(code))
     .slice(0, MAX_HELD_PROBLEMS)
-    .map(withoutText)
 
 const heldProblemsSchema = listOf<z.ZodType<Problem>>(problemSchema).refine((problems) =>
   isDeepStrictEqual(problems, problemsToHold(problems)),

@@ -1,9 +1,9 @@
 import { hash } from 'node:crypto'
 import * as z from 'zod'
-import { OperatorError } from '../../common/errors.js'
+import { LockstepError } from '../../common/errors.js'
 import { sameName, type UserKey } from '../../common/hsm-user.js'
 import type { RotationId } from '../../common/ids.js'
-import { ProblemError } from '../../common/problems/problem.js'
+import { isRotationError } from '../../common/problems/recorded.js'
 import { invalidField, userKeySchema } from '../../common/schemas.js'
 import type { SecretState, Store, Version } from '../../store/store.js'
 import {
@@ -29,11 +29,11 @@ const isPointer = (json: unknown): json is RecordPointer =>
 
 /**
  * The record in a version of this user's secret. Null if it has none, or a pointer.
- * @throws {ProblemError} `RECORD_DAMAGED`
+ * @throws {LockstepError} `RECORD_DAMAGED`
  */
 export const recordIn = (user: UserKey, version: Version | null): PendingRecord | null => {
   if (version?.record === undefined || isPointer(version.record)) return null
-  const damaged = (field: string) => new ProblemError({ code: 'RECORD_DAMAGED', user, field })
+  const damaged = (field: string) => new LockstepError({ code: 'RECORD_DAMAGED', user, field })
   const { data: record, error } = recordSchema.safeParse(version.record)
   if (error !== undefined) throw damaged(invalidField(error))
   if (record.rotationId !== version.rotationId) throw damaged('rotationId')
@@ -43,7 +43,7 @@ export const recordIn = (user: UserKey, version: Version | null): PendingRecord 
 
 /**
  * Reads the first user's labels.
- * @throws {ProblemError} `TAKEN_OVER` if the record has another owner than `known`, or none;
+ * @throws {LockstepError} `TAKEN_OVER` if the record has another owner than `known`, or none;
  *   `RECORD_DAMAGED`
  */
 export const readOwned = async (store: Store, known: PendingRecord) => {
@@ -52,13 +52,13 @@ export const readOwned = async (store: Store, known: PendingRecord) => {
   const found = recordIn(firstUser, pending)
   if (pending !== null && found?.owner.runId === known.owner.runId)
     return { ...labels, pending, found }
-  throw new ProblemError({ code: 'TAKEN_OVER', owner: found?.owner ?? null })
+  throw new LockstepError({ code: 'TAKEN_OVER', owner: found?.owner ?? null })
 }
 
 /**
  * The record of the rotation that a user's pending version belongs to; null if that rotation has
  * ended.
- * @throws {ProblemError} `RECORD_DAMAGED`
+ * @throws {LockstepError} `RECORD_DAMAGED`
  */
 export const recordFor = async (store: Store, user: UserKey, pending: Version | null) => {
   const own = recordIn(user, pending)
@@ -66,9 +66,9 @@ export const recordFor = async (store: Store, user: UserKey, pending: Version | 
   if (firstUser === undefined || sameName(firstUser, user)) return own
 
   const labels = await store.read(firstUser).catch((error) => {
-    if (!(error instanceof OperatorError) || error.code === 'STORE_UNREADABLE') throw error
+    if (!(error instanceof LockstepError) || error.code === 'STORE_UNREADABLE') throw error
     // Its advice would be about a secret that only this version names.
-    throw new ProblemError({
+    throw new LockstepError({
       code: 'RECORD_DAMAGED',
       user,
       field: own === null ? 'firstUser' : 'users',
@@ -89,7 +89,7 @@ export const isOrphan = async (
 ): Promise<boolean> => {
   if (!pending?.rotationId || !isPointer(pending.record)) return false
   const record = await recordFor(store, user, pending).catch((error) => {
-    if (error instanceof ProblemError) return undefined
+    if (isRotationError(error)) return undefined
     throw error
   })
   return (
@@ -100,7 +100,7 @@ export const isOrphan = async (
 
 /**
  * The open rotations of these users, or without any, of all users that the store lists.
- * @throws {ProblemError} `RECORD_DAMAGED`
+ * @throws {LockstepError} `RECORD_DAMAGED`
  */
 export const findRecords = async (
   store: Store,

@@ -1,8 +1,8 @@
 import { type ClusterRef, showCluster } from '../../clusters/cluster.js'
+import { LockstepError } from '../../common/errors.js'
 import { sameName, type UserKey } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
 import { MAX_RESPONSE_TIMEOUT_MS } from '../../common/owner.js'
-import { ProblemError } from '../../common/problems/problem.js'
 import type { PendingRecord } from './pending-record.js'
 import { isClusterSkipped } from './skips.js'
 
@@ -60,13 +60,13 @@ export const waitsTooLong = ({ held }: PendingRecord, now: Date): boolean =>
 
 /**
  * Every record passes this before a run continues it.
- * @throws {ProblemError} `RECORD_DOES_NOT_FIT`, `RECORD_DAMAGED`
+ * @throws {LockstepError} `RECORD_DOES_NOT_FIT`, `RECORD_DAMAGED`
  */
 export const requireFit = (record: PendingRecord, scope: Scope, now: Date): void => {
   const misfit = misfitOf(record, scope)
-  if (misfit !== null) throw new ProblemError(misfit)
+  if (misfit !== null) throw new LockstepError(misfit)
   if (!waitsTooLong(record, now)) return
-  throw new ProblemError({
+  throw new LockstepError({
     code: 'RECORD_DAMAGED',
     user: record.users[0] as UserKey,
     field: 'held.quietAt',
@@ -78,7 +78,7 @@ export const requireFit = (record: PendingRecord, scope: Scope, now: Date): void
  * record's own.
  * @param ask shows the record's users and clusters; it returns null if there is no person, whatever
  *   `--yes` says
- * @throws {ProblemError} as `requireFit`; `SCOPE_NOT_CONFIRMED`, `DECLINED`
+ * @throws {LockstepError} as `requireFit`; `SCOPE_NOT_CONFIRMED`, `DECLINED`
  */
 export const settleScope = async (
   record: PendingRecord,
@@ -97,8 +97,8 @@ export const settleScope = async (
 
   const answer = await ask()
   if (answer === true) return scope
-  if (answer === false) throw new ProblemError({ code: 'DECLINED' })
-  throw new ProblemError({ code: 'SCOPE_NOT_CONFIRMED', users, clusters: refs.map(showCluster) })
+  if (answer === false) throw new LockstepError({ code: 'DECLINED' })
+  throw new LockstepError({ code: 'SCOPE_NOT_CONFIRMED', users, clusters: refs.map(showCluster) })
 }
 
 /**

@@ -1,13 +1,13 @@
 import type { KnownCluster } from '../../clusters/cluster.js'
+import { LockstepError } from '../../common/errors.js'
 import type { ClusterId } from '../../common/ids.js'
-import { ProblemError } from '../../common/problems/problem.js'
 import type { PendingRecord, Skipped } from './pending-record.js'
 import { rollbackVerdict } from './rollback-verdict.js'
 
 /**
  * Finds the HSMs and clusters that the values of `--skip` name.
  * @param earlier what earlier runs skipped; it stays skipped
- * @throws {ProblemError} `BAD_SKIP`
+ * @throws {LockstepError} `BAD_SKIP`
  */
 export const resolveSkips = (
   values: readonly string[],
@@ -26,7 +26,7 @@ export const resolveSkips = (
         clusterId,
         ...hsmIds,
       ])
-      throw new ProblemError({ code: 'BAD_SKIP', value, known: [...new Set(known)] })
+      throw new LockstepError({ code: 'BAD_SKIP', value, known: [...new Set(known)] })
     }
     for (const { clusterId, hsmId } of named) {
       const isKnown = skipped.some(
@@ -69,6 +69,6 @@ export const requireSomethingLeft = (record: PendingRecord): void => {
     clusters.every(isSkipped) &&
     rollbackVerdict(record, false).possible
   ) {
-    throw new ProblemError({ code: 'EVERYTHING_SKIPPED' })
+    throw new LockstepError({ code: 'EVERYTHING_SKIPPED' })
   }
 }

@@ -1,7 +1,8 @@
 import type { Approvals } from '../../approvals/approvals.js'
 import { allSettled } from '../../common/all-settled.js'
+import { LockstepError, stopAt } from '../../common/errors.js'
 import { findUser, type HsmUser, type HsmUserRef, userKey } from '../../common/hsm-user.js'
-import { type Problem, ProblemError, stopAt } from '../../common/problems/problem.js'
+import type { Problem } from '../../common/problems/problem.js'
 import { type Answer, HsmFailure, type HsmSession } from '../../hsm/hsm-client.js'
 import { problemOfFailure } from '../../hsm/session-pool.js'
 import { type Target, whereOf } from '../../hsm/target.js'
@@ -34,7 +35,7 @@ export const signerProblems = (
   return problems
 }
 
-/** @throws {ProblemError} `ADMIN_NOT_FOUND` */
+/** @throws {LockstepError} `ADMIN_NOT_FOUND` */
 export const listedAdmin = (
   admin: HsmUserRef,
   target: Target,
@@ -42,11 +43,11 @@ export const listedAdmin = (
 ): HsmUser => {
   const user = findUser(users, admin)
   if (user === undefined)
-    throw new ProblemError({ code: 'ADMIN_NOT_FOUND', where: whereOf(target), admin: admin.name })
+    throw new LockstepError({ code: 'ADMIN_NOT_FOUND', where: whereOf(target), admin: admin.name })
   return user
 }
 
-/** @throws {ProblemError} `ADMIN_NOT_FOUND`, `ADMIN_NEEDS_MFA` */
+/** @throws {LockstepError} `ADMIN_NOT_FOUND`, `ADMIN_NEEDS_MFA` */
 export const adminLogin = (
   approvals: Approvals,
   { user: admin, password }: ReturnType<Run['ports']['adminOf']>,
@@ -63,7 +64,7 @@ export const adminLogin = (
 
 /**
  * Logs the admin in on one target of a session.
- * @throws {ProblemError} an `AdminProblem`, or `USER_LOCKED`
+ * @throws {LockstepError} an `AdminProblem`, or `USER_LOCKED`
  */
 export const logInAdmin = async (run: Run, session: HsmSession, target: Target): Promise<void> => {
   const where = whereOf(target)
@@ -74,7 +75,7 @@ export const logInAdmin = async (run: Run, session: HsmSession, target: Target):
   const { user: admin } = run.ports.adminOf(target.clusterId)
 
   const refusedOn = (refusingTarget: Target) =>
-    new ProblemError({
+    new LockstepError({
       code: 'ADMIN_LOGIN_FAILED',
       where: whereOf(refusingTarget),
       admin: admin.name,
@@ -100,7 +101,7 @@ export const logInAdmin = async (run: Run, session: HsmSession, target: Target):
   } catch (error) {
     // A lost connection is tried again, but not with a password that no HSM has accepted yet.
     throw mayHaveFailed && error instanceof HsmFailure
-      ? new ProblemError(problemOfFailure(error))
+      ? new LockstepError(problemOfFailure(error))
       : error
   }
 }
@@ -145,7 +146,7 @@ export const adminTargetsOf = (
 /**
  * Logs the admin in on every target that has answered, before anything is stopped or written: first
  * where the fewest logins may have failed, then on the others.
- * @throws {ProblemError} `ADMIN_LOGIN_FAILED` if an earlier run's login was refused
+ * @throws {LockstepError} `ADMIN_LOGIN_FAILED` if an earlier run's login was refused
  */
 export const logInAdmins = async (run: Run): Promise<void> => {
   const answering = run.targets.all.filter(

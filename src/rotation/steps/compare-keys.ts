@@ -1,6 +1,7 @@
+import { LockstepError } from '../../common/errors.js'
 import { groupBy } from '../../common/group-by.js'
 import { sameName, type UserKey, userName } from '../../common/hsm-user.js'
-import { ProblemError, type UnsharedKey } from '../../common/problems/problem.js'
+import type { UnsharedKey } from '../../common/problems/rotation.js'
 import type { HsmSession, TokenKey } from '../../hsm/hsm-client.js'
 import { whereOf } from '../../hsm/target.js'
 import { labelOf } from '../../locks/failed-logins/login-gate.js'
@@ -22,7 +23,7 @@ interface Listing {
 /**
  * Checks that both users see the same token keys on one cluster. An admin's listing has no owners,
  * so each logs in.
- * @throws {ProblemError} `KEYS_NOT_SHARED`
+ * @throws {LockstepError} `KEYS_NOT_SHARED`
  */
 export const compareKeys = async (run: OwningRun, inUse: Job, standby: Job): Promise<void> => {
   if (run.recorder.state.step !== 'keys') await run.recorder.emit({ type: 'step', step: 'keys' })
@@ -30,7 +31,7 @@ export const compareKeys = async (run: OwningRun, inUse: Job, standby: Job): Pro
   const where = whereOf(inUse.state.target)
   const keys = unsharedKeys(listings)
   if (keys.length > 0)
-    throw new ProblemError({ code: 'KEYS_NOT_SHARED', where, keys, count: keys.length })
+    throw new LockstepError({ code: 'KEYS_NOT_SHARED', where, keys, count: keys.length })
   await run.recorder.emit({ type: 'keys', where, count: listings[0]?.keys.length ?? 0 })
   inUse.state.hasSameKeys = true
 }
@@ -39,7 +40,7 @@ const listKeys = async (run: OwningRun, job: Job): Promise<Listing> => {
   const { user, which, state, progress } = job
   const where = whereOf(state.target)
   if (progress.row === null || isMissing(progress.row))
-    throw new ProblemError({ code: 'USER_MISSING', where, user })
+    throw new LockstepError({ code: 'USER_MISSING', where, user })
 
   // Each `resume` would add another failed login, to the user that applications depend on.
   const label = which === 'old' ? labelOf(run.labels[0]?.current ?? null) : undefined
@@ -51,7 +52,7 @@ const listKeys = async (run: OwningRun, job: Job): Promise<Listing> => {
   }
   if (!wasRefused) await logIn(run, job, progress.row, { label, whileLoggedIn })
   if (keys !== undefined) return { user, keys }
-  throw new ProblemError({
+  throw new LockstepError({
     code: which === 'old' ? 'USER_IN_USE_REFUSED' : 'NOT_VERIFIED',
     where,
     user,

@@ -1,6 +1,6 @@
 import type { Subject } from '../../approvals/approvals.js'
+import { LockstepError, stopAt } from '../../common/errors.js'
 import { type HsmUser, parseUserRef } from '../../common/hsm-user.js'
-import { ProblemError, stopAt } from '../../common/problems/problem.js'
 import {
   type Answer,
   type CommandOptions,
@@ -101,7 +101,7 @@ const mayRetry = ({ state, progress }: Job): boolean => {
 
 const retryOrFail = (job: Job, detail: string): void => {
   if (mayRetry(job)) return
-  throw new ProblemError({
+  throw new LockstepError({
     code: 'CHANGE_FAILED',
     where: whereOf(job.state.target),
     user: job.user,
@@ -127,7 +127,7 @@ const mfaToKeep = (
     admin,
   })
   if (signer === undefined)
-    throw new ProblemError({ code: 'USER_NEEDS_MFA', where: whereOf(target), user })
+    throw new LockstepError({ code: 'USER_NEEDS_MFA', where: whereOf(target), user })
   return { ...signer, isQuorumKey: recorded?.isQuorumKey === true || hasQuorumKey(row) }
 }
 

@@ -1,6 +1,6 @@
 import { allSettled } from '../../common/all-settled.js'
+import { LockstepError } from '../../common/errors.js'
 import type { UserKey } from '../../common/hsm-user.js'
-import { ProblemError } from '../../common/problems/problem.js'
 import type { Labels } from '../../store/store.js'
 import type { OwningRun } from '../engine/run.js'
 import { endingOf } from '../history/summary.js'
@@ -24,7 +24,7 @@ export const readLabels = async (run: OwningRun, index: number) => {
 const requireWon = async (run: OwningRun, won: boolean): Promise<void> => {
   if (won) return
   await run.ownership.check()
-  throw new ProblemError({ code: 'TAKEN_OVER', owner: null })
+  throw new LockstepError({ code: 'TAKEN_OVER', owner: null })
 }
 
 /** Stores a user's new password as pending, and reads it back. */
@@ -36,7 +36,7 @@ export const storePending = async (run: OwningRun, index: number): Promise<void>
   const isOurs = before?.rotationId === rotationId
   const other = isOurs ? null : await recordFor(store, user, before)
   if (other !== null)
-    throw new ProblemError({ code: 'ROTATION_IN_PROGRESS', rotationId: other.rotationId, user })
+    throw new LockstepError({ code: 'ROTATION_IN_PROGRESS', rotationId: other.rotationId, user })
 
   const pending = await run.newPending(user)
   if (isOurs) {
@@ -84,7 +84,7 @@ export const promote = async (run: OwningRun, index: number): Promise<void> => {
   if (pending?.rotationId !== run.ownership.record.rotationId) {
     // A run that was taken over may still have promoted this user.
     if (current?.rotationId === run.ownership.record.rotationId) return
-    throw new ProblemError({ code: 'RECORD_DAMAGED', user, field: '' })
+    throw new LockstepError({ code: 'RECORD_DAMAGED', user, field: '' })
   }
   await requireWon(
     run,
@@ -101,7 +101,7 @@ export const revert = async (run: OwningRun): Promise<void> => {
   // Not read again: this is the version whose password the run has verified.
   const { current, previous } = run.labels[0] ?? {}
   if (!current || !previous)
-    throw new ProblemError({ code: 'PASSWORD_NOT_IN_STORE', user, version: 'old' })
+    throw new LockstepError({ code: 'PASSWORD_NOT_IN_STORE', user, version: 'old' })
   await recorder.emit({ type: 'store', user, action: 'reverting' })
   await ownership.check()
   await requireWon(run, await ports.store.revert(user, previous.versionId, current.versionId))
@@ -131,7 +131,7 @@ export const runAfterHook = async (run: OwningRun): Promise<void> => {
   if (error === null) return
   await ownership.update({ finishing: true })
   await recorder.emit({ type: 'finished', outcome, elsewhere: false })
-  throw new ProblemError({ code: 'HOOK_FAILED', hook: 'after-change', detail: error })
+  throw new LockstepError({ code: 'HOOK_FAILED', hook: 'after-change', detail: error })
 }
 
 /** Removes a user's pending label. The first user's holds the record, so that ends the rotation. */

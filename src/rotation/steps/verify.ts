@@ -1,6 +1,6 @@
 import { allSettled } from '../../common/all-settled.js'
+import { LockstepError } from '../../common/errors.js'
 import type { HsmUser, UserKey } from '../../common/hsm-user.js'
-import { ProblemError } from '../../common/problems/problem.js'
 import type { Secret } from '../../common/secret.js'
 import { HsmFailure, type HsmSession } from '../../hsm/hsm-client.js'
 import { hasSeveralHsms, type Target, whereOf } from '../../hsm/target.js'
@@ -57,7 +57,7 @@ export const verify = async (run: OwningRun, job: Job): Promise<void> => {
   } catch (error) {
     // A write unlocks the user and clears its failed logins, also one that got no answer.
     const isDenied =
-      error instanceof ProblemError && ['USER_LOCKED', 'LOCKOUT_RISK'].includes(error.problem.code)
+      error instanceof LockstepError && ['USER_LOCKED', 'LOCKOUT_RISK'].includes(error.problem.code)
     if (sent) setAgain()
     // The driver doesn't repeat this login, because the other HSMs may have counted it. After
     // another write it's safe.
@@ -101,7 +101,7 @@ export const logIn = (
       : undefined
     const where = whereOf(target)
     const { user } = job
-    if (row.mfa && !signer) throw new ProblemError({ code: 'USER_NEEDS_MFA', where, user })
+    if (row.mfa && !signer) throw new LockstepError({ code: 'USER_NEEDS_MFA', where, user })
 
     const session = await sessions.user()
     const mfa = signer && { ...signer, isQuorumKey: false }

@@ -1,5 +1,5 @@
 import { allSettled } from '../../common/all-settled.js'
-import { ProblemError } from '../../common/problems/problem.js'
+import { LockstepError } from '../../common/errors.js'
 import { STAGES } from '../../common/stages.js'
 import { type Target, whereOf } from '../../hsm/target.js'
 import { isLocked } from '../../locks/failed-logins/login-gate.js'
@@ -27,7 +27,7 @@ export const announceWait = async (
   await run.recorder.emit({ type: 'wait', reason, until: new Date(until).toISOString() })
 }
 
-/** @throws {ProblemError} `INTERRUPTED` */
+/** @throws {LockstepError} `INTERRUPTED` */
 export const waitUntil = async (run: ReadingRun, until: number): Promise<void> => {
   const { clock, signal } = run.ports
   const leftMs = until - clock.now().getTime()
@@ -36,7 +36,7 @@ export const waitUntil = async (run: ReadingRun, until: number): Promise<void> =
   stopIfInterrupted(run)
 }
 
-/** @throws {ProblemError} `INTERRUPTED` */
+/** @throws {LockstepError} `INTERRUPTED` */
 export const announceAndWait = (
   run: ReadingRun,
   reason: WaitReason,
@@ -50,7 +50,7 @@ export const enterGroup = async (run: OwningRun, index: number): Promise<void> =
   const stage = index === FINALIZE || group === undefined ? 'finalize' : group.stage
   // A small family may have no canary or no rollout. Then the pause comes before the next group.
   if (pauseBefore !== null && STAGES.indexOf(stage) >= STAGES.indexOf(pauseBefore)) {
-    throw new ProblemError({ code: 'PAUSE_REQUESTED', before: stage })
+    throw new LockstepError({ code: 'PAUSE_REQUESTED', before: stage })
   }
 
   // An earlier run has entered this group if it changed clusters that no group before this one has.
@@ -79,7 +79,7 @@ const bake = async (run: OwningRun, nextGroup: number): Promise<void> => {
     for (const [index, user] of run.ownership.record.users.entries()) {
       const row = users[index]?.row
       if (!row || !isLocked(row, run.options.lockoutLimit)) continue
-      throw new ProblemError({ code: 'USER_LOCKED', where: whereOf(target), user, isAdmin: false })
+      throw new LockstepError({ code: 'USER_LOCKED', where: whereOf(target), user, isAdmin: false })
     }
   }
 }

@@ -27,7 +27,7 @@ const commandsAfter = (events: readonly RotationEvent[], line = lineOf('rotate s
 
 const INTERRUPTED = stopped({ code: 'INTERRUPTED' })
 const external = (exitCode: ExitCode): Problem => ({
-  code: 'EXTERNAL',
+  code: 'PROSE',
   cause: {
     code: 'STORE_UNREADABLE',
     message: "can't read it",

@@ -3,8 +3,7 @@ import { expect, test } from '@jest/globals'
 import { type Command, Parser } from '@oclif/core'
 import { advise } from '../../../src/cli/advice/advise.js'
 import type { CommandLine } from '../../../src/cli/advice/command-line.js'
-import { ADVICE } from '../../../src/cli/advice/table.js'
-import { EXIT } from '../../../src/common/errors.js'
+import { ROTATION_ROWS } from '../../../src/cli/catalog/catalog.js'
 import type { Problem } from '../../../src/common/problems/problem.js'
 import {
   APP,
@@ -65,9 +64,9 @@ const FACTS = {
     stored: true,
   },
   keys: [{ reference: '0x1', label: 'signing', owner: 'app', shareWith: 'other' }],
-  cause: { code: 'STORE_UNREADABLE', message: 'why', next: [], exitCode: EXIT.refused },
+  cause: { code: 'STORE_UNREADABLE', message: 'why' },
 }
-const CODES = Object.keys(ADVICE)
+const CODES = Object.keys(ROTATION_ROWS)
 const problemsOf = (code: string) =>
   [true, false].map(
     (isAdmin) => ({ ...FACTS, code, isAdmin, typed: isAdmin }) as unknown as Problem,
@@ -158,7 +157,7 @@ test('every message begins with a fragment of at most 80 characters', () => {
 
 test('docs/scripts.md lists every code as the table has it', () => {
   const page = readFileSync(new URL('../../../../docs/scripts.md', import.meta.url), 'utf8')
-  const rows = Object.entries(ADVICE)
+  const rows = Object.entries(ROTATION_ROWS)
     .filter(([code]) => code !== 'EXTERNAL')
     .map(
       ([code, { meaning, exitCode }]) =>

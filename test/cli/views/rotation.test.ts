@@ -166,7 +166,7 @@ test('a start that a check refused says that nothing changed', () => {
 })
 
 test('a start that failed while it wrote to the store claims only that no HSM was changed', () => {
-  const cause = { code: 'STORE_UNWRITABLE', message: 'no answer', next: [], exitCode: 3 } as const
+  const cause = { code: 'STORE_UNWRITABLE', message: 'no answer' } as const
   expect(screenOf(...begun().slice(0, 2), stopped({ code: 'EXTERNAL', cause }))[1]).toBe(
     'No HSM was changed.',
   )

@@ -1,5 +1,5 @@
 import { expect, test } from '@jest/globals'
-import { ADVICE } from '../../../src/cli/advice/table.js'
+import { ROTATION_ROWS } from '../../../src/cli/catalog/catalog.js'
 import { openSite, USER } from '../../helpers/site.js'
 import { ALTERNATE_SCENES } from './alternate-scenes.js'
 import { HSM_SCENES } from './hsm-scenes.js'
@@ -44,7 +44,7 @@ const runScene = async (scene: Scene, index: number): Promise<void> => {
 
 test('every code of the advice table has a scene', () => {
   const codes = new Set(SCENES.map(({ code }) => code))
-  expect(codes).toEqual(new Set(Object.keys(ADVICE)))
+  expect(codes).toEqual(new Set(Object.keys(ROTATION_ROWS)))
 })
 
 const CASES = SCENES.flatMap((scene) =>

@@ -1,13 +1,13 @@
 import { type AttributeValue, PutItemCommand } from '@aws-sdk/client-dynamodb'
 import { expect, test } from '@jest/globals'
 import fc from 'fast-check'
-import { OperatorError } from '../../../src/common/errors.js'
+import { LockstepError } from '../../../src/common/errors.js'
 import type { ClusterId } from '../../../src/common/ids.js'
 import { sharedFailures } from '../../../src/locks/dynamodb/shared-failures.js'
 import { leaseTimes, sharedLocks } from '../../../src/locks/dynamodb/shared-locks.js'
 import { FailureFiles } from '../../../src/locks/failed-logins/failure-files.js'
 import { forceUnlock } from '../../../src/locks/force-unlock.js'
-import { operatorErrorOf } from '../../helpers/errors.js'
+import { operatorErrorOf, worded, wordingInto } from '../../helpers/errors.js'
 import { lockTables, openTable } from '../../helpers/lock-tables.js'
 import { tempFolders } from '../../helpers/temp-folder.js'
 
@@ -105,7 +105,7 @@ const openLocks = async () => {
     table,
     times: leaseTimes(0),
     clock,
-    notice: (text) => notices.push(text),
+    notify: wordingInto(notices),
   })
   return { table, locks, plant, waits, notices }
 }
@@ -125,9 +125,9 @@ test.each(
     expect(JSON.stringify([result, String(result), notices])).not.toContain(FOREIGN)
     expect(Math.max(0, ...waits)).toBeLessThanOrEqual(60_000)
     if (!(result instanceof Error)) return
-    expect(result).toBeInstanceOf(OperatorError)
+    expect(result).toBeInstanceOf(LockstepError)
     expect(result).toMatchObject({ exitCode: 5 })
-    expect((result as OperatorError).next.at(-1)).toMatchObject({
+    expect(worded(result).next.at(-1)).toMatchObject({
       command: expect.stringMatching(
         /^lockstep rotate force-unlock( --rotation r-[\w-]+)? --lock \S+ --source \S+$/,
       ),

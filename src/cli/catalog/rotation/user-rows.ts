@@ -1,9 +1,10 @@
-import type { AdminProblem, UserProblem } from '../../common/problems/problem.js'
-import { counted } from '../../common/text.js'
-import { formatWhere } from '../../hsm/target.js'
-import type { NextStep } from '../error-report.js'
-import { formatTime } from '../progress/notices.js'
-import { type Rows, reason, type Situation, step } from './situation.js'
+import type { AdminProblem, UserProblem } from '../../../common/problems/rotation.js'
+import { counted } from '../../../common/text.js'
+import { formatWhere } from '../../../hsm/target.js'
+import type { NextStep } from '../../error-report.js'
+import { formatTime } from '../../progress/notices.js'
+import { type RotationRows, reason, step } from '../row.js'
+import type { Situation } from '../situation.js'
 
 const NOT_ROTATABLE = {
   admin: 'It is the admin who makes the change. Use another --admin.',
@@ -56,7 +57,7 @@ const addSigners = (_: unknown, situation: Situation) => {
 }
 
 /** The admin can't log in, or lacks approvals. */
-export const ADMIN_ROWS: Rows<AdminProblem> = {
+export const ADMIN_ROWS: RotationRows<AdminProblem> = {
   ADMIN_NOT_FOUND: {
     meaning: '`--admin` names no admin of the cluster',
     skip: true,
@@ -126,7 +127,7 @@ export const ADMIN_ROWS: Rows<AdminProblem> = {
 }
 
 /** A user can't be changed or verified. */
-export const USER_ROWS: Rows<UserProblem> = {
+export const USER_ROWS: RotationRows<UserProblem> = {
   USER_NOT_FOUND: {
     meaning: 'No HSM has the user',
     message: ({ user, similar }) => [

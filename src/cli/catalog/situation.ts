@@ -1,40 +1,10 @@
 import { showCluster } from '../../clusters/cluster.js'
-import type { ExitCode, FlagChanges } from '../../common/errors.js'
+import type { FlagChanges } from '../../common/errors.js'
 import type { UserKey } from '../../common/hsm-user.js'
 import type { Problem } from '../../common/problems/problem.js'
 import type { Summary } from '../../rotation/history/summary.js'
+import { type CommandLine, formatCommand, typedValues } from '../advice/command-line.js'
 import type { NextStep } from '../error-report.js'
-import { type CommandLine, formatCommand, typedValues } from './command-line.js'
-
-/** The advice for one code. */
-export interface Row<P> {
-  /** For the list of codes in `docs/scripts.md`. */
-  readonly meaning: string
-  /**
-   * Without it, the outcome decides: 3 if refused, 4 if paused. A rotation that has ended always
-   * exits with 6.
-   */
-  readonly exitCode?: ExitCode
-  /** Offers `--skip` for the target. */
-  readonly skip?: true
-  /** A paused rotation offers its rollback, unless this is false. */
-  readonly rollback?: false
-  /** A fragment of at most 80 characters, then whole sentences. Empty lines are dropped. */
-  message(problem: P, situation: Situation): readonly [headline: string, ...sentences: string[]]
-  /** More lines for `--verbose` and JSON. */
-  details?(problem: P): readonly string[]
-  next(problem: P, situation: Situation): readonly (NextStep | false)[]
-}
-
-/** A row for every code of these problems. */
-export type Rows<P extends Problem> = {
-  readonly [Code in P['code']]: Row<P & { readonly code: Code }>
-}
-
-export const step = (text: string, command: string | null = null): NextStep => ({ text, command })
-
-/** A line with the message of AWS, a utility or a signer. */
-export const reason = (detail: string): string => detail && `Reason: ${detail}`
 
 const ONE_RUN = { 'new-password': false, 'dry-run': false, retry: false }
 
@@ -45,7 +15,23 @@ export class Situation {
     readonly summary: Summary | null,
     readonly line: CommandLine,
     readonly problems: readonly Problem[] = summary?.problems ?? [],
+    private readonly isInFile = false,
   ) {}
+
+  /** The same situation, for a mistake that is in lockstep.yaml instead of the command line. */
+  inFile(): Situation {
+    return new Situation(this.summary, this.line, this.problems, true)
+  }
+
+  /** A setting's name where the operator wrote it: `--store`, or `store` in lockstep.yaml. */
+  setting(name: string): string {
+    return this.isInFile ? name : `--${name}`
+  }
+
+  /** Another command, with the family and those typed flags that it accepts. */
+  command(command: string, changes: FlagChanges = {}): string {
+    return formatCommand(this.line, command, changes)
+  }
 
   /** Whether the pending record was written. */
   get hasBegun(): boolean {
@@ -86,7 +72,10 @@ export class Situation {
     const isIncomplete = summary !== null && line.family === null && (onlyReads || lacksClusters)
     if (!isIncomplete || steps.every(({ command }) => command === null)) return steps
     return [
-      step('Add the family to these commands, or else the flags of the start that they lack.'),
+      {
+        text: 'Add the family to these commands, or else the flags of the start that they lack.',
+        command: null,
+      },
       ...steps,
     ]
   }

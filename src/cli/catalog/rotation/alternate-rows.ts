@@ -1,12 +1,13 @@
-import { groupBy } from '../../common/group-by.js'
-import { sameName, userName } from '../../common/hsm-user.js'
-import type { AlternateProblem, UnsharedKey } from '../../common/problems/problem.js'
-import { counted, cutShort, shellWord } from '../../common/text.js'
-import { programPath } from '../../hsm/installed-config.js'
-import { formatWhere } from '../../hsm/target.js'
-import type { NextStep } from '../error-report.js'
-import { storeGet } from './applications.js'
-import { type Rows, type Situation, step } from './situation.js'
+import { groupBy } from '../../../common/group-by.js'
+import { sameName, userName } from '../../../common/hsm-user.js'
+import type { AlternateProblem, UnsharedKey } from '../../../common/problems/rotation.js'
+import { counted, cutShort, shellWord } from '../../../common/text.js'
+import { programPath } from '../../../hsm/installed-config.js'
+import { formatWhere } from '../../../hsm/target.js'
+import { storeGet } from '../../advice/applications.js'
+import type { NextStep } from '../../error-report.js'
+import { type RotationRows, step } from '../row.js'
+import type { Situation } from '../situation.js'
 
 /** For more keys of one owner and cluster, the advice is a loop. */
 const MAX_COMMANDS = 3
@@ -60,7 +61,7 @@ const shareSteps = (situation: Situation): readonly NextStep[] => {
 }
 
 /** Two users can't alternate. */
-export const ALTERNATE_ROWS: Rows<AlternateProblem> = {
+export const ALTERNATE_ROWS: RotationRows<AlternateProblem> = {
   KEYS_NOT_SHARED: {
     meaning: "The two users of `--alternate` don't see the same keys",
     message: (_, situation) => [

@@ -1,14 +1,13 @@
-import { showCluster } from '../../clusters/cluster.js'
-import { EXIT } from '../../common/errors.js'
-import type { UserKey } from '../../common/hsm-user.js'
-import type { Owner } from '../../common/owner.js'
-import type { RunProblem } from '../../common/problems/problem.js'
-import { cutShort } from '../../common/text.js'
-import type { Summary } from '../../rotation/history/summary.js'
-import { nextSteps } from '../error-report.js'
-import { formatTime } from '../progress/notices.js'
-import { formatCommand } from './command-line.js'
-import { type Rows, type Situation, step } from './situation.js'
+import { showCluster } from '../../../clusters/cluster.js'
+import { EXIT } from '../../../common/errors.js'
+import type { UserKey } from '../../../common/hsm-user.js'
+import type { Owner } from '../../../common/owner.js'
+import type { RunProblem } from '../../../common/problems/rotation.js'
+import { cutShort } from '../../../common/text.js'
+import type { Summary } from '../../../rotation/history/summary.js'
+import { formatTime } from '../../progress/notices.js'
+import { type RotationRows, step } from '../row.js'
+import type { Situation } from '../situation.js'
 
 const formatOwner = ({ pid, user, host }: Owner): string => `process ${pid} of ${user}@${host}`
 
@@ -23,7 +22,7 @@ const mustCatchUp = ({ outcome, hsmUsers, behind }: Summary): boolean =>
   hsmUsers.some(({ state }) => state === 'new' || state === 'unknown')
 
 /** The run as a whole can't begin or continue, or has ended with issues. */
-export const RUN_ROWS: Rows<RunProblem> = {
+export const RUN_ROWS: RotationRows<Exclude<RunProblem, { code: 'EXTERNAL' }>> = {
   CLONE_NOT_LISTED: {
     meaning: 'A clone of the source is neither a destination nor skipped',
     message: ({ clones }) => [
@@ -220,23 +219,6 @@ export const RUN_ROWS: Rows<RunProblem> = {
     ],
     next: (_, situation) => [
       situation.summary?.outcome === 'paused' && step('Continue', situation.retry()),
-    ],
-  },
-  EXTERNAL: {
-    meaning:
-      'The store, the journal, a lock or this host failed; the error has the code of that failure',
-    message: ({ cause }) => [cause.message || `stopped by the error ${cause.code}`],
-    next: ({ cause }, situation) => [
-      ...nextSteps(cause.next, (flags) =>
-        formatCommand(situation.line, situation.line.command, flags),
-      ),
-      step(
-        // The other run may be this very rotation, started twice.
-        cause.code === 'LOCKED'
-          ? 'Afterward, unless it has made your change, run'
-          : 'When that is fixed, run',
-        situation.retryReplacing(),
-      ),
     ],
   },
 }

@@ -1,7 +1,8 @@
-import type { TargetProblem } from '../../common/problems/problem.js'
-import { cutShort } from '../../common/text.js'
-import { formatWhere, type Where } from '../../hsm/target.js'
-import { type Rows, reason, type Situation, step } from './situation.js'
+import type { TargetProblem } from '../../../common/problems/rotation.js'
+import { cutShort } from '../../../common/text.js'
+import { formatWhere, type Where } from '../../../hsm/target.js'
+import { type RotationRows, reason, step } from '../row.js'
+import type { Situation } from '../situation.js'
 
 const formatHsms = ({ region, clusterId, hsmIds }: Where): string =>
   `${hsmIds.length === 0 ? `an HSM of ${clusterId}` : cutShort(hsmIds, ', ', 1)} (${region})`
@@ -14,7 +15,7 @@ const retryWhenBack = ({ where }: TargetProblem, situation: Situation) =>
   retryWhen(`when the ${where.hsmIds.length > 1 ? 'HSMs are' : 'HSM is'} back`)(where, situation)
 
 /** A target can't be used. */
-export const TARGET_ROWS: Rows<TargetProblem> = {
+export const TARGET_ROWS: RotationRows<TargetProblem> = {
   REGION_NOT_RESPONDING: {
     meaning: "AWS didn't list the clusters of a Region",
     skip: true,

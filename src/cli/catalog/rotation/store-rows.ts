@@ -1,10 +1,11 @@
-import { EXIT } from '../../common/errors.js'
-import { sameName } from '../../common/hsm-user.js'
-import type { StoreProblem } from '../../common/problems/problem.js'
-import { cutShort, truncate } from '../../common/text.js'
-import { formatTime } from '../progress/notices.js'
-import { formatCommand } from './command-line.js'
-import { type Rows, type Situation, step } from './situation.js'
+import { EXIT } from '../../../common/errors.js'
+import { sameName } from '../../../common/hsm-user.js'
+import type { RecordProblem } from '../../../common/problems/rotation.js'
+import { cutShort, truncate } from '../../../common/text.js'
+import { formatCommand } from '../../advice/command-line.js'
+import { formatTime } from '../../progress/notices.js'
+import { type RotationRows, step } from '../row.js'
+import type { Situation } from '../situation.js'
 
 const chooseNewPassword = (situation: Situation) => [
   step('Have a new password generated', situation.retry({ 'new-password': 'generate' })),
@@ -23,7 +24,7 @@ const CHECK_WRITERS = step(
 )
 
 /** The store doesn't have what a rotation needs, or has what it can't use. */
-export const STORE_ROWS: Rows<StoreProblem> = {
+export const RECORD_ROWS: RotationRows<RecordProblem> = {
   OLD_PASSWORD_UNKNOWN: {
     meaning:
       "The store doesn't have the old password, and neither `--current-password` nor `--no-rollback` is given",

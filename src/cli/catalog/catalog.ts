@@ -1,0 +1,193 @@
+import { type Advice, EXIT, type ExitCode } from '../../common/errors.js'
+import type { GeneralProblem, Notice, Problem } from '../../common/problems/problem.js'
+import { codeOf } from '../../common/problems/problem.js'
+import type { RotationProblem } from '../../common/problems/rotation.js'
+import { nextSteps } from '../error-report.js'
+import { APPROVALS_NOTICES, APPROVALS_ROWS } from './approvals.js'
+import { AWS_NOTICES, AWS_ROWS } from './aws.js'
+import { CLIENT_CONFIG_NOTICES, CLIENT_CONFIG_ROWS } from './client-config.js'
+import { CLUSTERS_NOTICES, CLUSTERS_ROWS } from './clusters.js'
+import { COMMAND_LINE_NOTICES, COMMAND_LINE_ROWS } from './command-line.js'
+import { FAMILY_NOTICES, FAMILY_ROWS } from './family.js'
+import { HOST_NOTICES, HOST_ROWS } from './host.js'
+import { HSM_NOTICES, HSM_ROWS } from './hsm.js'
+import { JOURNAL_NOTICES, JOURNAL_ROWS } from './journal.js'
+import { LOCKS_NOTICES, LOCKS_ROWS } from './locks.js'
+import { NOTIFICATIONS_NOTICES, NOTIFICATIONS_ROWS } from './notifications.js'
+import { QUESTIONS_NOTICES, QUESTIONS_ROWS } from './questions.js'
+import { REPORT_NOTICES, REPORT_ROWS } from './report.js'
+import { ALTERNATE_ROWS } from './rotation/alternate-rows.js'
+import { RUN_ROWS } from './rotation/run-rows.js'
+import { RECORD_ROWS } from './rotation/store-rows.js'
+import { TARGET_ROWS } from './rotation/target-rows.js'
+import { ADMIN_ROWS, USER_ROWS } from './rotation/user-rows.js'
+import {
+  type Nested,
+  type Notices,
+  type RotationRow,
+  type RotationRows,
+  type Row,
+  type Rows,
+  refused,
+  type Say,
+  step,
+} from './row.js'
+import { SECRETS_NOTICES, SECRETS_ROWS } from './secrets.js'
+import { SETTINGS_NOTICES, SETTINGS_ROWS } from './settings.js'
+import { Situation } from './situation.js'
+import { STORE_NOTICES, STORE_ROWS } from './store.js'
+import { USERS_NOTICES, USERS_ROWS } from './users.js'
+
+/** The rows of the problems that any command may have. */
+export const GENERAL_ROWS: Rows<GeneralProblem> = {
+  ...APPROVALS_ROWS,
+  ...AWS_ROWS,
+  ...CLIENT_CONFIG_ROWS,
+  ...CLUSTERS_ROWS,
+  ...COMMAND_LINE_ROWS,
+  ...FAMILY_ROWS,
+  ...HOST_ROWS,
+  ...HSM_ROWS,
+  ...JOURNAL_ROWS,
+  ...LOCKS_ROWS,
+  ...NOTIFICATIONS_ROWS,
+  ...QUESTIONS_ROWS,
+  ...REPORT_ROWS,
+  ...SECRETS_ROWS,
+  ...SETTINGS_ROWS,
+  ...STORE_ROWS,
+  ...USERS_ROWS,
+  PROSE: refused('', ({ cause }) => [cause.message, ...cause.next]),
+}
+
+/** The rows of a rotation's own problems. */
+export const ROTATION_ROWS: RotationRows<RotationProblem> = {
+  ...TARGET_ROWS,
+  ...ADMIN_ROWS,
+  ...USER_ROWS,
+  ...ALTERNATE_ROWS,
+  ...RECORD_ROWS,
+  ...RUN_ROWS,
+  EXTERNAL: {
+    meaning: 'A record or a journal has only the code of the problem',
+    message: ({ cause }) => [cause.message || meaningAsMessage(cause.code)],
+    next: ({ cause }, situation) => [stepAfterFix(cause.code, situation)],
+  },
+}
+
+const NOTICES: Notices<Notice> = {
+  ...APPROVALS_NOTICES,
+  ...AWS_NOTICES,
+  ...CLIENT_CONFIG_NOTICES,
+  ...CLUSTERS_NOTICES,
+  ...COMMAND_LINE_NOTICES,
+  ...FAMILY_NOTICES,
+  ...HOST_NOTICES,
+  ...HSM_NOTICES,
+  ...JOURNAL_NOTICES,
+  ...LOCKS_NOTICES,
+  ...NOTIFICATIONS_NOTICES,
+  ...QUESTIONS_NOTICES,
+  ...REPORT_NOTICES,
+  ...SECRETS_NOTICES,
+  ...SETTINGS_NOTICES,
+  ...STORE_NOTICES,
+  ...USERS_NOTICES,
+}
+
+type AnyRow = Omit<Row<Problem>, 'say'> & { say: Say<Problem> | Record<string, Say<Problem>> }
+
+const generalRowOf = (code: string) =>
+  (GENERAL_ROWS as Record<string, unknown>)[code] as AnyRow | undefined
+
+const reasonOf = (problem: Problem): string => ('reason' in problem ? String(problem.reason) : '')
+
+/** Undefined for a rotation's own problem. Where both have a code, only one has this reason. */
+const sayOf = (problem: Problem): Say<Problem> | undefined => {
+  const say = generalRowOf(problem.code)?.say
+  return typeof say === 'function' ? say : say?.[reasonOf(problem)]
+}
+
+const OUTSIDE = new Situation(null, { command: '', family: null, flags: [] })
+
+/** The message of a problem and its advice, without what a rotation would add. */
+export const wordsFor = (problem: Problem, situation = OUTSIDE): ReturnType<Nested> => {
+  const say = sayOf(problem)
+  if (say === undefined) {
+    const row = rowOf(problem)
+    const lines = row.message(problem, situation).filter((line) => line !== '')
+    const steps = row.next(problem, situation).filter((next) => next !== false)
+    const advice = steps.map(
+      ({ text, command }): Advice => (command === null ? text : { text, command }),
+    )
+    return [lines.join('\n'), ...advice]
+  }
+  const [message, ...next] = say(problem, situation, nestedIn(situation))
+  return [message, ...next.filter((advice) => advice !== false)]
+}
+
+const nestedIn =
+  (outer: Situation): Nested =>
+  (problem, situation = outer) =>
+    wordsFor(problem, situation)
+
+/** The message of a problem, without its advice. */
+export const messageOf = (problem: Problem): string => wordsFor(problem)[0]
+
+/** The row of any problem, as a rotation uses it. */
+export const rowOf = (problem: Problem): Omit<RotationRow<Problem>, 'meaning'> => {
+  if (sayOf(problem) === undefined)
+    return ROTATION_ROWS[problem.code as RotationProblem['code']] as RotationRow<Problem>
+  return {
+    message: (_, situation) => [wordsFor(problem, situation)[0]],
+    next: (_, situation) => {
+      const [, ...advice] = wordsFor(problem, situation)
+      return [
+        ...nextSteps(advice, (flags) => situation.retryReplacing(flags)),
+        situation.summary !== null && stepAfterFix(codeOf(problem), situation),
+      ]
+    },
+  }
+}
+
+/** @param isOpen whether a rotation has begun, and hasn't ended */
+export const exitCodeOf = (problem: Problem, isOpen = false): ExitCode => {
+  const own = generalExitCodeOf(problem)
+  if (own !== undefined) return isOpen && own !== EXIT.locked ? EXIT.paused : own
+  if (problem.code === 'INTERRUPTED' && !isOpen) return EXIT.interrupted
+  return rowOf(problem).exitCode ?? (isOpen ? EXIT.paused : EXIT.refused)
+}
+
+const generalExitCodeOf = (problem: Problem): ExitCode | undefined => {
+  if (problem.code === 'PROSE') return problem.cause.exitCode
+  if (problem.code === 'EXTERNAL') return generalRowOf(problem.cause.code)?.exitCode
+  const row = sayOf(problem) && generalRowOf(problem.code)
+  return row?.exitCodes?.[reasonOf(problem)] ?? row?.exitCode
+}
+
+/** The text of a notice, for stderr. */
+export const formatNotice = (notice: Notice, line = OUTSIDE.line): string => {
+  const situation = new Situation(null, line)
+  const format = NOTICES[notice.code] as (
+    notice: Notice,
+    situation: Situation,
+    nested: Nested,
+  ) => string
+  return format(notice, situation, nestedIn(situation))
+}
+
+const stepAfterFix = (code: string, situation: Situation) =>
+  step(
+    // The other run may be this very rotation, started twice.
+    code === 'LOCKED'
+      ? 'Afterward, unless it has made your change, run'
+      : 'When that is fixed, run',
+    situation.retryReplacing(),
+  )
+
+const meaningAsMessage = (code: string): string => {
+  const meaning = generalRowOf(code)?.meaning
+  if (!meaning) return `stopped by the error ${code}`
+  // An abbreviation such as AWS keeps its capital.
+  return meaning.replace(/^[A-Z](?![A-Z])/, (first) => first.toLowerCase()).replaceAll('`', '')
+}

@@ -1,0 +1,22 @@
+import { NOTHING_CHANGED } from '../../common/errors.js'
+import type { QuestionsNotice, QuestionsProblem } from '../../common/problems/questions.js'
+import type { Notices, Rows } from './row.js'
+import { interrupted, refused } from './row.js'
+
+export const QUESTIONS_ROWS: Rows<QuestionsProblem> = {
+  INTERRUPTED: interrupted('Ctrl-C or a signal stopped the command', {
+    'at-prompt': () => ['interrupted at a prompt'],
+    'before-changes': () => [NOTHING_CHANGED],
+  }),
+  DECLINED: refused('You answered no', {
+    unlock: ({ clusterId, holder }) => {
+      const who =
+        holder === null
+          ? `every rotation of ${clusterId}`
+          : `process ${holder.pid} on ${holder.host}`
+      return ['no lock was removed', { text: `If ${who} has stopped`, flags: { yes: true } }]
+    },
+  }),
+}
+
+export const QUESTIONS_NOTICES: Notices<QuestionsNotice> = {}

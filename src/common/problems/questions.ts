@@ -1,0 +1,12 @@
+/** The operator was asked, and didn't agree. */
+export type QuestionsProblem =
+  | { code: 'INTERRUPTED'; reason: 'at-prompt' | 'before-changes' }
+  | {
+      code: 'DECLINED'
+      reason: 'unlock'
+      clusterId: string
+      holder: { pid: number; host: string } | null
+    }
+
+/** The notices of questions. */
+export type QuestionsNotice = never
