@@ -1,5 +1,8 @@
 import type { UtilityName } from '../clusters/choose-utility.js'
+import { tryOrNull } from '../common/errors.js'
+import { checkTempFolder } from '../host/folders.js'
 import type { HsmClient } from './hsm-client.js'
+import { removeAbandoned } from './process/session-folder.js'
 import type { Where } from './target.js'
 
 /** CloudHSM CLI retries by itself. A published measurement shows an error only after 87 s. */
@@ -29,6 +32,7 @@ export const openClient = async (options: ClientOptions): Promise<HsmClient> => 
   const { utility, env = process.env } = options
   const responseMs = options.responseTimeoutMs ?? responseTimeoutMs(utility)
   const onWaiting = oncePerWait(options.onWaiting)
+  void sweepTempFolder()
   if (utility === 'cmu') {
     const { cmuClient } = await import('./cmu/client.js')
     return cmuClient(env, {
@@ -39,6 +43,12 @@ export const openClient = async (options: ClientOptions): Promise<HsmClient> => 
   }
   const { cliClient } = await import('./cloudhsm-cli/client.js')
   return cliClient(env, { responseMs, connectMs: responseMs, onWaiting })
+}
+
+/** Nothing waits for it. A folder that can't be written is reported by the first session. */
+const sweepTempFolder = async (): Promise<void> => {
+  const folder = tryOrNull(checkTempFolder)
+  if (folder !== null) await removeAbandoned(folder).catch(() => undefined)
 }
 
 const oncePerWait = (onWaiting: ClientOptions['onWaiting']) => {

@@ -4,7 +4,7 @@ import { closeSync, openSync } from 'node:fs'
 /**
  * The file descriptors of the utilities' terminals. node-pty doesn't close them on exec, so an
  * application that a hook starts could type into an admin's session. A number that is no longer in
- * use does no harm here.
+ * use does no harm here. Descriptors belong to the process, so all families share this set.
  */
 export const terminalDescriptors = new Set<number>()
 

@@ -4,6 +4,7 @@ import type { Readable } from 'node:stream'
 import { finished } from 'node:stream/promises'
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
 import { isatty } from 'node:tty'
+import { atExit } from '../at-exit.js'
 import { setAwakeTimeout } from '../awake-time.js'
 import { killGroup } from '../process-identity.js'
 import { spawnWithoutTerminals } from './descriptors.js'
@@ -41,15 +42,6 @@ const SHELL_EXITS: Readonly<Record<number, string>> = {
 }
 
 /**
- * Cancels the commands that only fetch something. If lockstep exits first, nothing else would end
- * one that hangs.
- */
-const fetching = new Set<() => void>()
-process.once('exit', () => {
-  for (const cancel of fetching) cancel()
-})
-
-/**
  * Runs a command of the operator with `/bin/sh -c`, until the shell exits. An application that it
  * starts in the background keeps running, also after lockstep has ended.
  */
@@ -67,7 +59,9 @@ export const runShell = async (command: string, options: ShellOptions): Promise<
   }
   const cancel = () => kill('was canceled')
   signal?.addEventListener('abort', cancel)
-  if (input === '' && options.maxBytes !== undefined) fetching.add(cancel)
+  // If lockstep exits first, nothing else would end a command that only fetches, and hangs.
+  const onlyFetches = input === '' && options.maxBytes !== undefined
+  const cancelCleanup = onlyFetches ? atExit(cancel) : undefined
   const cancelTimeout =
     timeoutMs && setAwakeTimeout(() => kill(`didn't end within ${timeoutMs / 1000} s`), timeoutMs)
 
@@ -90,7 +84,7 @@ export const runShell = async (command: string, options: ShellOptions): Promise<
   )
   if (cancelTimeout) cancelTimeout()
   signal?.removeEventListener('abort', cancel)
-  fetching.delete(cancel)
+  cancelCleanup?.()
   await Promise.all([child.stdout, child.stderr].map((pipe) => pipe && release(pipe)))
   return { error: killedFor ?? error, stdout: Buffer.concat(chunks), stderr }
 }

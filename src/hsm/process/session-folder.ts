@@ -1,9 +1,10 @@
 import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { lstat, readdir, rm } from 'node:fs/promises'
 import { hostname } from 'node:os'
-import { dirname, join } from 'node:path'
+import { join } from 'node:path'
 import { tryOrNull } from '../../common/errors.js'
 import { sha256Of } from '../../common/sha256.js'
+import { atExit } from '../../host/at-exit.js'
 import { isOwn } from '../../host/files/owners.js'
 import { isProtected, makeTempFolder, tempUnwritable } from '../../host/folders.js'
 import { isRunning } from '../../host/process-identity.js'
@@ -20,9 +21,6 @@ const NAMESPACE = sha256Of(
 /** When a folder of another namespace counts as abandoned. */
 const ABANDONED_AFTER_MS = 24 * 3_600_000
 
-const openFolders = new Set<SessionFolder>()
-let isFirst = true
-
 /**
  * The folder that a utility runs in, with its client config, log and tokens. It's removed at exit
  * at the latest, or after `kill -9` by the next run. The constructor and `write` throw
@@ -31,16 +29,7 @@ let isFirst = true
 export class SessionFolder {
   readonly path = makeTempFolder(`${PREFIX}${process.pid}-${NAMESPACE}-`)
   #tokens = 0
-
-  constructor() {
-    openFolders.add(this)
-    if (!isFirst) return
-    isFirst = false
-    process.once('exit', () => {
-      for (const folder of openFolders) folder.remove()
-    })
-    removeAbandoned(dirname(this.path)).catch(() => undefined)
-  }
+  readonly #cancelCleanup = atExit(() => this.remove())
 
   newTokenName(): string {
     this.#tokens += 1
@@ -77,7 +66,7 @@ export class SessionFolder {
   remove(): void {
     try {
       rmSync(this.path, { recursive: true, force: true })
-      openFolders.delete(this)
+      this.#cancelCleanup()
     } catch {
       // It holds no password, and a later run removes it.
     }
