@@ -43,20 +43,17 @@ export const sameName = (a: string, b: string): boolean => a.toLowerCase() === b
 export const sameUser = (a: HsmUserRef, b: HsmUserRef): boolean =>
   adminType(a.type) === adminType(b.type) && sameName(a.name, b.name)
 
-/**
- * Each listing's index by name. Listings have up to 1,024 rows and are searched once for each user.
- */
-const indexes = new WeakMap<readonly HsmUser[], ReadonlyMap<string, readonly HsmUser[]>>()
-
-/** A name can be listed with two types. */
-export const rowsNamed = (users: readonly HsmUser[], name: string): readonly HsmUser[] => {
-  const index = indexes.get(users) ?? groupBy(users, (user) => user.name.toLowerCase())
-  indexes.set(users, index)
-  return index.get(name.toLowerCase()) ?? []
-}
-
 export const findUser = (users: readonly HsmUser[], ref: HsmUserRef): HsmUser | undefined =>
-  rowsNamed(users, ref.name).find((user) => sameUser(user, ref))
+  users.find((user) => sameUser(user, ref))
+
+/**
+ * Indexes a listing that is searched for many users, since it has up to 1,024 rows.
+ * @returns a function that gives the rows of a name, which can be listed with two types
+ */
+export const indexByName = (users: readonly HsmUser[]): ((name: string) => readonly HsmUser[]) => {
+  const index = groupBy(users, (user) => user.name.toLowerCase())
+  return (name) => index.get(name.toLowerCase()) ?? []
+}
 
 /** Treats a PCO as a CO. */
 export const adminType = (type: HsmUserType): HsmUserType => (type === 'PCO' ? 'CO' : type)

@@ -1,4 +1,4 @@
-import { adminType, findUser, type HsmUser, rowsNamed } from '../common/hsm-user.js'
+import { adminType, type HsmUser } from '../common/hsm-user.js'
 import type { Target } from '../hsm/target.js'
 import { isLocked } from '../locks/failed-logins/login-gate.js'
 import type { UserList } from './list.js'
@@ -24,10 +24,6 @@ export interface Difference {
 /** Whether only some HSMs of a cluster have the user. */
 export const isPartial = (user: HsmUser): boolean => user.inconsistent.includes('cluster-coverage')
 
-/** Finds a user under any role. */
-export const findName = (users: readonly HsmUser[], name: string): HsmUser | undefined =>
-  findUser(users, { type: 'CU', name }) ?? rowsNamed(users, name)[0]
-
 /** Each user once, as the first target that has it lists it. */
 export const distinctUsers = (lists: readonly UserList[]): readonly HsmUser[] => {
   const byName = new Map<string, HsmUser>()
@@ -50,7 +46,7 @@ export const findDrift = (
   distinctUsers(lists)
     .toSorted((first, second) => Number(first.type === 'CU') - Number(second.type === 'CU'))
     .flatMap((user) => {
-      const rows = lists.map(({ users }) => findName(users, user.name))
+      const rows = lists.map((list) => list.findName(user.name))
       const tests: Record<DriftField, (row: HsmUser) => boolean> = {
         role: (row) =>
           adminType(row.type) !== adminType(user.type) || row.inconsistent.includes('role'),

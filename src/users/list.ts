@@ -1,5 +1,5 @@
 import { groupBy } from '../common/group-by.js'
-import type { HsmUser } from '../common/hsm-user.js'
+import { type HsmUser, indexByName } from '../common/hsm-user.js'
 import type { TargetProblem } from '../common/problems/rotation.js'
 import { type HsmClient, HsmFailure, type HsmSession } from '../hsm/hsm-client.js'
 import { problemOfFailure } from '../hsm/session-pool.js'
@@ -9,6 +9,18 @@ import type { Target } from '../hsm/target.js'
 export interface UserList {
   readonly target: Target
   readonly users: readonly HsmUser[]
+  /** Finds a user under any role. If the name is listed twice, it's the crypto user. */
+  readonly findName: (name: string) => HsmUser | undefined
+}
+
+/** Indexes the users, because a comparison looks each of them up on every target. */
+export const userList = (target: Target, users: readonly HsmUser[]): UserList => {
+  const rowsNamed = indexByName(users)
+  const findName = (name: string) => {
+    const rows = rowsNamed(name)
+    return rows.find(({ type }) => type === 'CU') ?? rows[0]
+  }
+  return { target, users, findName }
 }
 
 /** The HSMs that a `users` command works on. */
@@ -48,7 +60,7 @@ export const visitTargets = async <T>(
         const lists = await session.listUsers()
         for (const target of opened) {
           left = left.slice(1)
-          results.push(await visit({ target, users: lists.get(target.id) ?? [] }, session))
+          results.push(await visit(userList(target, lists.get(target.id) ?? []), session))
         }
       } catch (error) {
         if (!(error instanceof HsmFailure)) throw error

@@ -12,8 +12,8 @@ import {
 import type { TargetProblem } from '../common/problems/rotation.js'
 import { nearest } from '../common/text.js'
 import { type Target, whereOf } from '../hsm/target.js'
-import { distinctUsers, findName, isPartial } from './drift.js'
-import type { UserList } from './list.js'
+import { distinctUsers, isPartial } from './drift.js'
+import { type UserList, userList } from './list.js'
 
 /** Why a user can't be replicated to a target. */
 export type Obstacle =
@@ -49,7 +49,9 @@ export const planSync = (
   choice: SyncChoice,
   lists: readonly UserList[],
 ): SyncPlan => {
-  const usersOn = ({ id }: Target) => lists.find(({ target }) => target.id === id)?.users ?? []
+  const listOn = (target: Target) =>
+    lists.find((list) => list.target.id === target.id) ?? userList(target, [])
+  const usersOn = (target: Target) => listOn(target).users
   const key = userKey(choice.user)
   const from =
     choice.origins.find((target) => findUser(usersOn(target), choice.user)) ?? choice.origins[0]
@@ -81,8 +83,8 @@ export const planSync = (
     .filter((target) => target.id !== from.id)
     .map((target) => ({
       target,
-      exists: isWhole(findName(usersOn(target), user.name)),
-      obstacle: obstacleOn(utility, user, usersOn(target)),
+      exists: isWhole(listOn(target).findName(user.name)),
+      obstacle: obstacleOn(utility, user, listOn(target)),
     }))
   return { user, from, to }
 }
@@ -92,9 +94,9 @@ const isWhole = (user?: HsmUser): boolean => user !== undefined && !isPartial(us
 const obstacleOn = (
   utility: UtilityName,
   user: HsmUser,
-  users: readonly HsmUser[],
+  { users, findName }: UserList,
 ): Obstacle | null => {
-  const existing = findName(users, user.name)
+  const existing = findName(user.name)
   if (utility === 'cloudhsm-cli') return existing === undefined ? null : 'USER_EXISTS'
   if (users.some((other) => other.userId === user.userId && !sameUser(other, user)))
     return 'USER_ID_TAKEN'

@@ -18,7 +18,7 @@ import {
   signerProblems,
 } from '../rotation/steps/admin-login.js'
 import type { Store } from '../store/store.js'
-import type { UserList } from './list.js'
+import { type UserList, userList } from './list.js'
 import { planSync, type SyncChoice, type SyncPlan } from './sync-plan.js'
 
 export interface SyncPorts
@@ -118,7 +118,7 @@ const listUsers = async (
   targets: readonly Target[],
 ): Promise<readonly UserList[]> => {
   const lists = await session.listUsers()
-  return targets.map((target) => ({ target, users: lists.get(target.id) ?? [] }))
+  return targets.map((target) => userList(target, lists.get(target.id) ?? []))
 }
 
 interface Sources {

@@ -5,6 +5,7 @@ import { renderUsers } from '../../src/cli/views/users.js'
 import type { HsmUser } from '../../src/common/hsm-user.js'
 import type { ClusterId } from '../../src/common/ids.js'
 import { findDrift } from '../../src/users/drift.js'
+import { userList } from '../../src/users/list.js'
 import { ADMIN, app, listsOf } from './lists.js'
 
 const driftOf = (...lists: HsmUser[][]) =>
@@ -86,7 +87,7 @@ test('the table of users names only the HSMs that differ', () => {
 
 test("the table of users has one column for all clusters if they don't fit side by side", () => {
   const lists = listsOf([app()], [app()], []).map(({ target, users }, index) => {
-    return { target: { ...target, clusterId: `cluster-aaaaaaaaaa${index}` as ClusterId }, users }
+    return userList({ ...target, clusterId: `cluster-aaaaaaaaaa${index}` as ClusterId }, users)
   })
   expect(renderUsers(lists, 80).split('\n')[1]).toMatch(/^CU:app +ID 3 +ID 3 +missing$/)
   expect(renderUsers(lists, 60).split('\n')).toEqual([

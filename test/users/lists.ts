@@ -1,6 +1,6 @@
 import type { HsmUser } from '../../src/common/hsm-user.js'
 import type { Target } from '../../src/hsm/target.js'
-import type { UserList } from '../../src/users/list.js'
+import { type UserList, userList } from '../../src/users/list.js'
 
 /** `CU:app` with the ID 3, as CMU lists it. */
 export const app = (changes: Partial<HsmUser> = {}): HsmUser => ({
@@ -28,5 +28,5 @@ export const listsOf = (...lists: readonly (readonly HsmUser[])[]): readonly Use
       hsms: [{ hsmId: id }],
       ignored: [],
     }
-    return { target: target as unknown as Target, users }
+    return userList(target as unknown as Target, users)
   })

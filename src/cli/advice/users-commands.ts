@@ -12,7 +12,7 @@ import {
 import { isRotationError } from '../../common/problems/recorded.js'
 import { cutShort } from '../../common/text.js'
 import type { Target } from '../../hsm/target.js'
-import { type Difference, type DriftField, distinctUsers, findName } from '../../users/drift.js'
+import { type Difference, type DriftField, distinctUsers } from '../../users/drift.js'
 import type { UserList } from '../../users/list.js'
 import { planSync, type SyncChoice, type SyncPlan } from '../../users/sync-plan.js'
 import { USER_IS_LOCKED, USER_IS_NEARLY_LOCKED, type Verdict } from '../../users/verify.js'
@@ -168,8 +168,8 @@ export const explainDifference = (
   const { words, attribute = '', byHand } = DRIFT_ROWS[field]
   const partly = lists
     .filter(
-      ({ target, users }) =>
-        targets.includes(target) && findName(users, user.name)?.inconsistent.includes(attribute),
+      ({ target, findName }) =>
+        targets.includes(target) && findName(user.name)?.inconsistent.includes(attribute),
     )
     .map(({ target }) => target)
   const places = [

@@ -6,7 +6,7 @@ import { counted, cutShort } from '../../common/text.js'
 import { columns, marks, paint, widthOf } from '../../host/terminal/style.js'
 import { renderTable } from '../../host/terminal/table.js'
 import type { Target, TargetId } from '../../hsm/target.js'
-import { distinctUsers, findName, isPartial } from '../../users/drift.js'
+import { distinctUsers, isPartial } from '../../users/drift.js'
 import type { UserList, Visited } from '../../users/list.js'
 import type { SyncOutcome } from '../../users/sync.js'
 import type { SyncPlan } from '../../users/sync-plan.js'
@@ -101,7 +101,7 @@ export const renderUsers = (
 
 /** What most targets list, followed by the exceptions with their IDs. */
 const formatCell = (lists: readonly UserList[], user: HsmUser): string => {
-  const groups = [...groupBy(lists, ({ users }) => formatUser(findName(users, user.name), user))]
+  const groups = [...groupBy(lists, (list) => formatUser(list.findName(user.name), user))]
   groups.sort(([, first], [, second]) => second.length - first.length)
   const isUsual = (alike: readonly UserList[]) => alike.length > (groups[1]?.[1].length ?? 0)
   const idsOf = (alike: readonly UserList[]) => formatIds(alike.map(({ target }) => target.id))
