@@ -1,3 +1,4 @@
+import { parseKnownFiles } from '@smithy/core/config'
 import { nearest } from '../common/text.js'
 import { NoAccess } from './failure.js'
 
@@ -8,9 +9,8 @@ type Profiles = Readonly<Record<string, Profile>>
 
 export const LIST_PROFILES = { text: 'See your profiles', command: 'aws configure list-profiles' }
 
-/** The SDK is slow to load, and caches the files. */
-export const readProfiles = async (): Promise<Profiles> =>
-  (await import('@smithy/core/config')).parseKnownFiles({})
+/** Reads both files. The SDK caches them. */
+export const readProfiles = (): Promise<Profiles> => parseKnownFiles({})
 
 /** Null if neither a flag nor a variable names a profile. */
 export const selectedProfile = (named: string | null, env = process.env): string | null =>

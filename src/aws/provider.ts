@@ -1,5 +1,7 @@
+import { HttpRequest } from '@smithy/core/protocols'
 import type { AwsAccess } from './access.js'
 import { endpointOf, type Service } from './endpoint.js'
+import { AwsHttpHandler } from './http/handler.js'
 
 /** Who answers at an endpoint. Whatever doesn't say that it's the simulator counts as AWS. */
 export type Provider = 'aws' | 'simulator'
@@ -19,9 +21,6 @@ export const findProvider = async (
   const endpoint = await endpointOf(service, access)
   // AWS's endpoints, also those in a VPC, use HTTPS. The simulator has only plain HTTP.
   if (endpoint === undefined || new URL(endpoint).protocol !== 'http:') return 'aws'
-  // These are slow to load.
-  const { HttpRequest } = await import('@smithy/core/protocols')
-  const { AwsHttpHandler } = await import('./http/handler.js')
   const { protocol, hostname, host, port, pathname: path } = new URL(endpoint)
   const request = new HttpRequest({
     protocol,

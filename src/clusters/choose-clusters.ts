@@ -1,7 +1,6 @@
 import { type Cluster, type ClusterRef, type KnownCluster, readClusterRef } from './cluster.js'
 import { discoverClusters } from './discovery/discover-clusters.js'
 import { type Discovery, findCluster, lookForCluster } from './discovery/discovery.js'
-import type { BackupRecordCache } from './discovery/ports.js'
 import { gapsIn } from './discovery/region-problems.js'
 import { scopeForClusters } from './discovery/scope.js'
 import { checkClones, otherClones } from './lineage/verdict.js'
@@ -40,7 +39,6 @@ const GRACE_MS = 3_000
  */
 export const discoverFamily = async (
   aws: Aws,
-  cache: BackupRecordCache,
   named: readonly ClusterRef[],
   skip: readonly string[],
 ): Promise<ChosenClusters & { readonly discovery: Discovery }> => {
@@ -54,7 +52,7 @@ export const discoverFamily = async (
   }
   const scope = { ...scopeForClusters(aws.scope, named), without, ...urgency }
 
-  const discovery = await discoverClusters({ api: aws.api, cache }, scope)
+  const discovery = await discoverClusters(aws.api, scope)
   const chosen = chooseClusters(discovery, named, skip)
   const withAccount = async (known: KnownCluster): Promise<KnownCluster> => {
     const listed = discovery.clusters.find(({ clusterId }) => clusterId === known.clusterId)

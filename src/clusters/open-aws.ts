@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type AwsAccess, type AwsResource, accountOf } from '../aws/access.js'
+import { callerOf } from '../aws/caller.js'
 import type { AwsContext } from '../aws/context.js'
 import type { Service } from '../aws/endpoint.js'
 import { ApiFailure } from '../aws/failure.js'
@@ -47,10 +48,8 @@ export const openAws = async (
   })
 
   const callers = new Map<string, Promise<string | null>>()
-  const fetchCaller = async (access: AwsAccess) => {
-    const { callerOf } = await import('../aws/caller.js')
-    return callerOf(context.signIn, { ...access, endpointUrl: scope.endpointUrl }).catch(() => null)
-  }
+  const fetchCaller = (access: AwsAccess) =>
+    callerOf(context.signIn, { ...access, endpointUrl: scope.endpointUrl }).catch(() => null)
   const callerAt = (access: AwsAccess) => {
     const key = `${access.profile} ${access.roleArn}`
     const caller = callers.get(key) ?? fetchCaller(access)

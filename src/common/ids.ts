@@ -3,8 +3,7 @@ export type Branded<T, Name extends string> = T & { readonly __brand: Name }
 
 /**
  * `cluster-` and 11 to 16 characters of base 32 (no 0, 1, 8, 9). Source: CloudHSM v2 API model.
- * Longer IDs are accepted because AWS has lengthened those of other services, and UUIDs because
- * emulators return them.
+ * Longer IDs are accepted because AWS has lengthened those of other services.
  */
 export type ClusterId = Branded<string, 'ClusterId'>
 
@@ -25,14 +24,12 @@ export type Sha256 = Branded<string, 'Sha256'>
 
 const CLUSTER_ID = /^cluster-([2-7a-zA-Z]{11,16}|[0-9a-zA-Z]{17,40})$/
 const HSM_ID = /^hsm-([2-7a-zA-Z]{11,16}|[0-9a-zA-Z]{17,40})$/
-const UUID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/
 const REGION = /^[a-z]{2,4}(-[a-z]+)+-\d+$/
 const ROTATION_ID = /^r-\d{8}-\d{6}-[a-z0-9]{4}$/
 
-export const isClusterId = (text: string): text is ClusterId =>
-  CLUSTER_ID.test(text) || UUID.test(text)
+export const isClusterId = (text: string): text is ClusterId => CLUSTER_ID.test(text)
 
-export const isHsmId = (text: string): text is HsmId => HSM_ID.test(text) || UUID.test(text)
+export const isHsmId = (text: string): text is HsmId => HSM_ID.test(text)
 
 /** Checks the form only: the Region may not exist. */
 export const isRegionName = (text: string): text is RegionName => REGION.test(text)

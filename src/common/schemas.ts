@@ -16,9 +16,9 @@ import { plainName } from './text.js'
 const word = <T extends string>(isValid: (text: string) => boolean) =>
   z.custom<T>((value) => typeof value === 'string' && isValid(value))
 
-/** Whether AWS has such an ID shows when it's asked. Emulators return UUIDs. */
+/** Whether AWS has such an ID shows when it's asked. */
 const idSchema = <T extends string>(prefix: string) => {
-  const form = new RegExp(`^(${prefix}-[0-9a-zA-Z]{1,40}|[0-9a-f][0-9a-f-]{35})$`)
+  const form = new RegExp(`^${prefix}-[0-9a-zA-Z]{1,40}$`)
   return word<T>((text) => form.test(text))
 }
 

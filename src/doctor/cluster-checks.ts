@@ -1,7 +1,6 @@
-import { usesSimulator } from '../aws/provider.js'
 import { CLI_PORT } from '../client-config/cloudhsm-cli.js'
 import { CMU_PORT } from '../client-config/cmu.js'
-import { outOfSupport, type UtilityName } from '../clusters/choose-utility.js'
+import type { UtilityName } from '../clusters/choose-utility.js'
 import { activeHsms, type Cluster, showCluster } from '../clusters/cluster.js'
 import { unansweredIn } from '../clusters/discovery/region-problems.js'
 import { counted } from '../common/text.js'
@@ -16,24 +15,14 @@ import {
   warning,
   withoutLabel,
 } from './finding.js'
-import { type Check, explained, mainIdentity, orNull, type Shared } from './job.js'
+import { type Check, explained, type Job, orNull, type Shared } from './job.js'
 
 export const formatUtility = (utility: UtilityName | null, version: string | null): string =>
   [utility === 'cmu' ? 'CMU' : 'CloudHSM CLI', version].filter(Boolean).join(' ')
 
-export const checkUtility: Check = async (job, shared) => {
+export const checkUtility: Check = async (_job, shared) => {
   const [utility, version] = [await shared.utility, await shared.version]
-  const unsupported = outOfSupport(utility, version, new Date())
-  // You can't update the simulator's utilities.
-  if (unsupported === null || (await usesSimulator(mainIdentity(job)))) {
-    return [ok(`${formatUtility(utility, version)} is installed`)]
-  }
-  return [
-    warning(
-      unsupported,
-      utility === 'cmu' ? 'Migrate to hsm2m.medium.' : 'Install the latest CloudHSM CLI.',
-    ),
-  ]
+  return [ok(`${formatUtility(utility, version)} is installed`)]
 }
 
 /** Connects to each HSM's port. If that works, it runs the checks of a plan. */
@@ -50,13 +39,13 @@ export const checkClusters: Check = async (job, shared) => {
   if (problem !== null)
     return [...ports, notChecked(`the HSMs' users and the clones, because ${problem}`)]
 
-  const planned = await checkPlan(job, shared).catch((error) => [
+  const planned = await checkPlan(job).catch((error) => [
     failedBy('the clusters', explained(job, error)),
   ])
   return [...ports, ...planned]
 }
 
-const checkPlan: Check = async (job, shared) => {
+const checkPlan = async (job: Job): Promise<Finding[]> => {
   const { state, warnings } = await job.plan()
   // A start logs in with the old password, unless it sets the store's current one.
   const locked = summarize(state).hsmUsers.find(
@@ -66,14 +55,12 @@ const checkPlan: Check = async (job, shared) => {
     throw job.explain({ code: 'USER_LOCKED', user: locked.user, where: locked, isAdmin: false })
 
   const needed = Math.max(0, ...(state.plan?.quorums.map((quorum) => quorum.needed) ?? []))
-  // `checkUtility` reports this one.
-  const unsupported = outOfSupport(await shared.utility, await shared.version, new Date())
   return [
     ok('every HSM answers, and lockstep found no other clones'),
     ...(needed > 0
       ? [notChecked(`the approvers' keys; ${needed} admins must sign each change`)]
       : []),
-    ...warnings.map(withoutLabel).flatMap((text) => (text === unsupported ? [] : warning(text))),
+    ...warnings.map(withoutLabel).map((text) => warning(text)),
   ]
 }
 

@@ -3,7 +3,7 @@ import { discoverFamily } from '../../src/clusters/choose-clusters.js'
 import type { Cluster } from '../../src/clusters/cluster.js'
 import { awsInventory } from '../../src/clusters/open-aws.js'
 import type { Sha256 } from '../../src/common/ids.js'
-import { MemoryCache, ref } from '../helpers/aws-fixtures.js'
+import { ref } from '../helpers/aws-fixtures.js'
 import { ACCOUNT, clusterOf, hsmOf, MemoryAws, twoClones } from '../helpers/clusters.js'
 
 const { a, b } = twoClones()
@@ -15,7 +15,7 @@ const [A, B, C] = [a, b, c].map(({ region, clusterId }) => `${region}/${clusterI
 ]
 
 const discover = (aws: MemoryAws, named: readonly string[], skip: readonly string[] = []) =>
-  discoverFamily(aws, new MemoryCache(), named.map(ref), skip)
+  discoverFamily(aws, named.map(ref), skip)
 const hsmCounts = ({ clusters }: Awaited<ReturnType<typeof discover>>) =>
   clusters.map(({ region, hsmIds }) => `${region} ${hsmIds.length}`)
 

@@ -20,7 +20,6 @@ const backupOf = (
     clusterId,
     state: 'READY',
     createdAt,
-    seen: 'live',
   },
   ...{
     sourceRegion: null,

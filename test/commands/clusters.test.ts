@@ -1,7 +1,7 @@
 import { expect, test } from '@jest/globals'
 import { discoverClusters } from '../../src/clusters/discovery/discover-clusters.js'
 import type { DiscoveryProblem } from '../../src/clusters/discovery/region-problems.js'
-import { FixtureApi, fixture, MemoryCache } from '../helpers/aws-fixtures.js'
+import { FixtureApi, fixture } from '../helpers/aws-fixtures.js'
 import { type ClusterSource, hsmOf, MemoryClusterSource, twoClones } from '../helpers/clusters.js'
 import { run } from '../helpers/run-command.js'
 
@@ -15,11 +15,7 @@ const aws = (
   name: string,
   failures: Partial<Record<string, DiscoveryProblem['kind']>> = {},
 ): ClusterSource => ({
-  discover: (scope) =>
-    discoverClusters(
-      { api: new FixtureApi(fixture(name), failures), cache: new MemoryCache() },
-      scope,
-    ),
+  discover: (scope) => discoverClusters(new FixtureApi(fixture(name), failures), scope),
 })
 const list = (source: ClusterSource, ...flags: string[]) =>
   run(['clusters', 'list', ...flags], source)
@@ -103,7 +99,7 @@ test('clusters list --json has clusters, their HSMs and their families', async (
 test('clusters list without clusters says where it searched', async () => {
   const api = new FixtureApi({ 'eu-west-1': { Clusters: [], Backups: [] } })
   const { stdout, exitCode } = await list({
-    discover: (scope) => discoverClusters({ api, cache: new MemoryCache() }, scope),
+    discover: (scope) => discoverClusters(api, scope),
   })
   expect([exitCode, stdout]).toEqual([
     0,

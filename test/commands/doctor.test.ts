@@ -17,8 +17,7 @@ const FAMILIES = {
   strict: testFamily('strict'),
 }
 const { source: SOURCE, destination: DESTINATION } = FAMILIES.well
-// A version that is never out of support.
-const fleet = sharedFleet(FAMILIES, { behaviour: { cliVersion: '5.99.0' } })
+const fleet = sharedFleet(FAMILIES)
 
 let place: Workplace
 let tables: Awaited<ReturnType<typeof startLockTables>>
@@ -109,7 +108,7 @@ test('a host that is ready passes every check, and doctor leaves nothing behind'
 test('if doctor says ready, it shows no single check, and the command that it prints starts', async () => {
   const { stdout } = await place.run(['doctor', ...startFlags()], { env: { LC_ALL: 'C' } })
   expect(stdout).toMatch(
-    /^ok this host {2}ok secrets {2}ok CloudHSM CLI 5.99.0 {2}ok AWS {2}ok clusters\nAccount +SIMULATOR/,
+    /^ok this host {2}ok secrets {2}ok CloudHSM CLI 5.17.1 {2}ok AWS {2}ok clusters\nAccount +SIMULATOR/,
   )
   const [, command = ''] = /\n\n.*\nReady to rotate.*\n {2}lockstep (.*)\n$/.exec(stdout) ?? []
   expect((await place.run([...command.split(' '), '--dry-run'])).exitCode).toBe(0)
@@ -270,16 +269,6 @@ test.each([
   expect((await doctor([`--utility=${utility}`], await program(script))).brief('utility')).toEqual([
     finding,
   ])
-})
-
-test.each([
-  'cloudhsm-cli',
-  'cmu',
-])('a %s that is out of support is a warning, except on the simulator', async (name) => {
-  const env = await program('echo 5.14.0 --config')
-  const elsewhere = { ...env, AWS_ENDPOINT_URL: 'http://0.0.0.0:9' }
-  expect((await doctor([`--utility=${name}`], elsewhere)).brief('utility')).toEqual(['warning'])
-  expect((await doctor([`--utility=${name}`], env)).brief('utility')).toEqual(['ok'])
 })
 
 test('a missing client config is a failure', async () => {

@@ -1,5 +1,3 @@
-import { readFile } from 'node:fs/promises'
-import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
 import { fixture, startAwsServer } from '../helpers/aws-fixtures.js'
 import { lockstepInWorker } from '../helpers/lockstep.js'
@@ -18,16 +16,13 @@ const listClusters = async (name: string, regions: readonly string[], keys: obje
     AWS_ENDPOINT_URL: server.url,
   }
   const flags = regions.map((region) => `--region=${region}`)
-  return {
-    state,
-    ...(await lockstepInWorker(['clusters', 'list', ...flags, '--json'], {
-      env: { ...env, ...keys },
-    })),
-  }
+  return await lockstepInWorker(['clusters', 'list', ...flags, '--json'], {
+    env: { ...env, ...keys },
+  })
 }
 
-test('clusters list finds clones by their backups over HTTP, and caches the backup records', async () => {
-  const { exitCode, json, stderr, state } = await listClusters('copied-backup-no-certificates', [
+test('clusters list finds clones by their backups over HTTP', async () => {
+  const { exitCode, json, stderr } = await listClusters('copied-backup-no-certificates', [
     'us-east-1',
     'eu-west-1',
   ])
@@ -38,9 +33,6 @@ test('clusters list finds clones by their backups over HTTP, and caches the back
       evidence: [{ kind: 'backup-lineage' }],
     },
   ])
-  expect(await readFile(join(state, 'backup-records.jsonl'), 'utf8')).toContain(
-    '"backup-bbbbbbbbbb2"',
-  )
 })
 
 test("clusters list shows AWS's message for a Region that denies access", async () => {

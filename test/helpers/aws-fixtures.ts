@@ -14,14 +14,12 @@ import { type ClusterRef, readClusterRef } from '../../src/clusters/cluster.js'
 import { discoverClusters } from '../../src/clusters/discovery/discover-clusters.js'
 import type { Discovery } from '../../src/clusters/discovery/discovery.js'
 import type {
-  BackupRecordCache,
   CloudHsmApi,
   DiscoveryScope,
   Place,
   PlaceApi,
 } from '../../src/clusters/discovery/ports.js'
 import type { DiscoveryProblem } from '../../src/clusters/discovery/region-problems.js'
-import type { BackupRecord } from '../../src/clusters/lineage/backup.js'
 import type { RegionName } from '../../src/common/ids.js'
 import { operatorErrorOf } from './errors.js'
 
@@ -87,18 +85,6 @@ export class FixtureApi implements CloudHsmApi {
   }
 }
 
-export class MemoryCache implements BackupRecordCache {
-  constructor(readonly records: BackupRecord[] = []) {}
-
-  async load(): Promise<readonly BackupRecord[]> {
-    return this.records.map((record) => ({ ...record, seen: 'cached' }))
-  }
-
-  async add(records: readonly BackupRecord[]): Promise<void> {
-    this.records.push(...records)
-  }
-}
-
 /** Every Region, default credentials. */
 export const everywhere: DiscoveryScope = { regions: [], profiles: [], targets: [] }
 
@@ -109,7 +95,7 @@ export const discovered = (
 ): Promise<Discovery> => {
   const answers = fixture(name)
   change(answers)
-  return discoverClusters({ api: new FixtureApi(answers), cache: new MemoryCache() }, everywhere)
+  return discoverClusters(new FixtureApi(answers), everywhere)
 }
 
 /** Parses a cluster reference that the test knows is valid. */

@@ -1,7 +1,6 @@
 import { discoverFamily, isSkipped } from '../../clusters/choose-clusters.js'
-import { chooseUtility, migrationWarnings, outOfSupport } from '../../clusters/choose-utility.js'
+import { chooseUtility } from '../../clusters/choose-utility.js'
 import type { ClusterRef } from '../../clusters/cluster.js'
-import { BackupRecordFile } from '../../clusters/lineage/backup-record-file.js'
 import { type Aws, awsInventory } from '../../clusters/open-aws.js'
 import { LockstepError, usageError } from '../../common/errors.js'
 import {
@@ -11,9 +10,8 @@ import {
   sameUser,
   userKey,
 } from '../../common/hsm-user.js'
-import { stateDirectory } from '../../host/folders.js'
+
 import type { Invocation } from '../../rotation/journal/events.js'
-import type { Plan } from '../../rotation/record/plan.js'
 import { planRotation, type TargetCheck } from '../../rotation/start.js'
 import type { CommandLine } from '../advice/command-line.js'
 import { namedClusters } from '../inputs/clusters.js'
@@ -84,7 +82,6 @@ export const discoverRotation = async (
   run: Run,
 ) => {
   const { named, users, options, aws } = rotation
-  const cache = new BackupRecordFile(stateDirectory())
   const wanted = named.filter((ref) => !isSkipped(ref, options.skip))
   if (wanted.length === 0) throw new LockstepError({ code: 'EVERYTHING_SKIPPED' })
   const located = wanted.flatMap(({ region, profile = null }) =>
@@ -92,12 +89,7 @@ export const discoverRotation = async (
   )
   // Started early, so that it runs in parallel with the discovery.
   identitiesFor(aws, located)
-  const { clusters, listed, discovery, ...found } = await discoverFamily(
-    aws,
-    cache,
-    named,
-    options.skip,
-  )
+  const { clusters, listed, discovery, ...found } = await discoverFamily(aws, named, options.skip)
   const clones = found.forgotten.map(({ clusterId, region, hsmIds }) => ({
     clusterId,
     region,
@@ -140,25 +132,14 @@ export const discoverRotation = async (
     utility,
     invocationWith: (facts: Pick<Invocation, 'store' | 'admins'>) =>
       invocationOf(flags, run, { aws, clusters }, { ...facts, identities }),
-    warningsFor: (plan: Plan): string[] =>
-      [
-        ...found.warnings,
-        ...migrationWarnings(listed, new Date()),
-        outOfSupport(utility, plan.utilityVersion, new Date()) ?? [],
-      ]
-        .flat()
-        .map((warning) => `Warning: ${warning}`),
+    warnings: found.warnings.map((warning) => `Warning: ${warning}`),
   }
 }
 
 /** Plans without a login or a lock. */
 export const planOnly = async (flags: NewRotationFlags, run: Run, checkMore?: TargetCheck) => {
   const rotation = await readNewRotation(flags, run)
-  const { request, ports, invocationWith, warningsFor } = await discoverRotation(
-    flags,
-    rotation,
-    run,
-  )
+  const { request, ports, invocationWith, warnings } = await discoverRotation(flags, rotation, run)
   const invocation = await invocationWith({ store: flags.store ?? '', admins: [] })
   const state = await planRotation(
     { ...request, invocation },
@@ -175,5 +156,5 @@ export const planOnly = async (flags: NewRotationFlags, run: Run, checkMore?: Ta
   const open = async () => (await import('../inputs/open-store.js')).openStore(flags, use)
   // Other stores have no warnings, and may need a key.
   const ofStore = invocation.locations.store === null ? [] : await storeWarnings(open, request)
-  return { state, invocation, warnings: [...warningsFor(state.plan), ...ofStore] }
+  return { state, invocation, warnings: [...warnings, ...ofStore] }
 }

@@ -78,7 +78,7 @@ export const runStart = async (
   requireFlags(complete, 'source', 'user', 'admin', ...unprompted, 'new-password', 'store')
   const rotation = await readNewRotation(complete, run)
   const { admins, store, ...passwords } = await readSecrets(complete, rotation, run, due?.store)
-  const { request, ports, utility, invocationWith, warningsFor } = await discoverRotation(
+  const { request, ports, utility, invocationWith, warnings } = await discoverRotation(
     flags,
     rotation,
     run,
@@ -87,7 +87,7 @@ export const runStart = async (
   const ofStore = await storeWarnings(() => store, request)
   const confirm = async (question: Question) => {
     if (question.about === 'takeover') return askToTakeOver(flags, question.owner, run)
-    await showPlan(question.plan, invocation, [...warningsFor(question.plan), ...ofStore])
+    await showPlan(question.plan, invocation, [...warnings, ...ofStore])
     const isFinal = question.plan.rollback.possible === false
     if (flags['discard-pending'])
       run.listeners.note('The pending rotation in the store is discarded first, if there is one.')
@@ -119,7 +119,7 @@ export const runStart = async (
   )
   const { plan, stopped } = state
   if (request.dryRun && plan !== null && stopped?.problems.length === 0)
-    await showPlan(plan, invocation, [...warningsFor(plan), ...ofStore])
+    await showPlan(plan, invocation, [...warnings, ...ofStore])
   // Another tool may have overwritten the password.
   if (stopped?.problems[0]?.code === 'OLD_PASSWORD_REFUSED')
     for (const text of ofStore) run.listeners.note(text)

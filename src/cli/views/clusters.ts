@@ -1,4 +1,3 @@
-import { migrationWarnings } from '../../clusters/choose-utility.js'
 import {
   activeHsms,
   addressOf,
@@ -50,7 +49,6 @@ export const renderClusters = (discovery: Discovery, verbose: boolean): string[]
         section(`${members.length} clones of each other`, members, evidence),
       ),
     ...(single.length === 0 ? [] : section(`No clone found${limit}`, single)),
-    ...migrationWarnings(discovery.clusters, new Date()),
   ]
 }
 

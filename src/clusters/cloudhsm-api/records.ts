@@ -109,7 +109,6 @@ export const toBackupRecord = (raw: RawRecord, region: RegionName): BackupRecord
     sourceRegion: textIn(raw['SourceRegion']),
     sourceBackup: textIn(raw['SourceBackup']),
     sourceCluster: textIn(raw['SourceCluster']),
-    seen: 'live',
   }
 }
 

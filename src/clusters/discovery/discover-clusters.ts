@@ -12,14 +12,9 @@ import {
   type ClusterBackup,
 } from '../lineage/backup.js'
 import { type Discovery, groupDiscovery } from './discovery.js'
-import type { BackupRecordCache, CloudHsmApi, DiscoveryScope, Place, PlaceApi } from './ports.js'
+import type { CloudHsmApi, DiscoveryScope, Place, PlaceApi } from './ports.js'
 import { type DiscoveryProblem, formatProblems, problemAdvice } from './region-problems.js'
 import { identityKey, placesOf } from './scope.js'
-
-interface DiscoveryPorts {
-  readonly api: CloudHsmApi
-  readonly cache: BackupRecordCache
-}
 
 /** What one Region returned to one identity. */
 interface Answer {
@@ -44,7 +39,7 @@ const MAX_COPIES = 4
  * @throws {OperatorError} `NO_CREDENTIALS`; `DISCOVERY_FAILED` if no Region answered
  */
 export const discoverClusters = async (
-  { api, cache }: DiscoveryPorts,
+  api: CloudHsmApi,
   scope: DiscoveryScope,
 ): Promise<Discovery> => {
   const inScope = placesOf(scope, api.regions)
@@ -61,9 +56,7 @@ export const discoverClusters = async (
   if (answers.every(({ clusters }) => clusters === null)) throw noRegionAnswered(problems)
 
   const clusters = uniqueClusters(answers.flatMap((answer) => answer.clusters ?? []))
-  const live = await followCopies(answers, clusters, open)
-  const hasRestored = clusters.some(({ sourceBackupId }) => sourceBackupId !== null)
-  const backups = hasRestored ? await withCached(cache, live) : live
+  const backups = await followCopies(answers, clusters, open)
   const asked = answers.map(({ place: { region, profile } }) => ({ region, profile }))
   const discovery = groupDiscovery({ clusters, backups, asked, problems, ...narrowed })
   if (!scope.withEveryBackup) return discovery
@@ -228,15 +221,6 @@ const followCopies = async (
     answers.flatMap(({ place, backups }) => backups.map((record) => follow(record, place, 0))),
   )
   return records
-}
-
-const withCached = async (
-  cache: BackupRecordCache,
-  live: readonly BackupRecord[],
-): Promise<BackupRecord[]> => {
-  await cache.add(live)
-  const liveKeys = new Set(live.map(backupKey))
-  return [...live, ...(await cache.load()).filter((record) => !liveKeys.has(backupKey(record)))]
 }
 
 const noRegionAnswered = (problems: readonly DiscoveryProblem[]): OperatorError => {

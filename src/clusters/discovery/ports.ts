@@ -61,11 +61,3 @@ export interface CloudHsmApi {
    */
   enabledRegions(place: Place, endpointUrl?: string): Promise<readonly RegionName[]>
 }
-
-/** Backup records of earlier runs. When a backup expires, AWS forgets where its clone came from. */
-export interface BackupRecordCache {
-  /** Empty if there is no cache, or it can't be read. */
-  load(): Promise<readonly BackupRecord[]>
-  /** Never throws, because this run doesn't need the cache. */
-  add(records: readonly BackupRecord[]): Promise<void>
-}

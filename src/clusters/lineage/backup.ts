@@ -12,11 +12,6 @@ export interface BackupRecord {
   readonly sourceRegion: string | null
   readonly sourceBackup: string | null
   readonly sourceCluster: string | null
-  /**
-   * `cached`: only an earlier run saw it. Backups expire, but the clusters created from them
-   * remain.
-   */
-  readonly seen: 'live' | 'cached'
 }
 
 /** A backup that AWS lists now. */
@@ -50,8 +45,6 @@ export interface Origin {
   readonly original: string
   /** The cluster that was backed up. */
   readonly parentId: string | null
-  /** Whether a link comes from a cached record. */
-  readonly cached: boolean
 }
 
 /** Limits a circular chain in a malformed answer. */
@@ -63,13 +56,12 @@ export const originOf = (
   lookup: BackupLookup,
 ): Origin | null => {
   let record = sourceBackupId === null ? undefined : lookup(region, sourceBackupId)
-  let origin = null as Origin | null
+  let origin: Origin | null = null
   for (let length = 0; record !== undefined && length < MAX_CHAIN_LENGTH; length++) {
-    const { sourceRegion, sourceBackup, seen } = record
+    const { sourceRegion, sourceBackup } = record
     const source =
       sourceRegion && sourceBackup ? { region: sourceRegion, backupId: sourceBackup } : undefined
-    const cached = seen === 'cached' || origin?.cached === true
-    origin = { original: backupKey(source ?? record), parentId: backedUpIn(record), cached }
+    origin = { original: backupKey(source ?? record), parentId: backedUpIn(record) }
     record = source && lookup(source.region, source.backupId)
   }
   return origin

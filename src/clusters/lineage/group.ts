@@ -3,7 +3,7 @@ import type { Cluster } from '../cluster.js'
 import { type BackupRecord, backupLookup, type Origin, originOf } from './backup.js'
 
 /**
- * 4: AWS shows it now. 3: it depends on a deleted cluster or an expired backup. 2: inferred. 0:
+ * 4: AWS shows it now. 3: it depends on a deleted cluster. 2: inferred. 0:
  * unknown.
  */
 export type Certainty = 0 | 2 | 3 | 4
@@ -106,21 +106,22 @@ const sameBackup = (
   const { original, parentId } = a.origin
   if (original === b.origin.original) {
     const detail = `both were created from ${original} or a copy of it`
-    return lineage(detail, isListed(parentId) ? 4 : 3, a.origin.cached || b.origin.cached)
+    return lineage(detail, isListed(parentId) ? 4 : 3)
   }
   if (parentId === null || parentId !== b.origin.parentId) return null
-  return lineage(`they were created from different backups of ${parentId}`, 2, false)
+  return lineage(`they were created from different backups of ${parentId}`, 2)
 }
 
 const parentAndChild = (parent: Cluster, { clusterId, origin }: Traced): Fact | null =>
   origin?.parentId === parent.clusterId
-    ? lineage(`${clusterId} was created from a backup of ${parent.clusterId}`, 4, origin.cached)
+    ? lineage(`${clusterId} was created from a backup of ${parent.clusterId}`, 4)
     : null
 
-const lineage = (detail: string, certainty: Certainty, isCached: boolean): Fact =>
-  isCached
-    ? { certainty: 3, kind: 'backup-lineage', detail: `${detail} (seen by an earlier run)` }
-    : { certainty, kind: 'backup-lineage', detail }
+const lineage = (detail: string, certainty: Certainty): Fact => ({
+  certainty,
+  kind: 'backup-lineage',
+  detail,
+})
 
 /** Clusters that are clones of each other, or one cluster without clones. */
 interface CloneFamily {

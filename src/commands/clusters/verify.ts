@@ -9,6 +9,7 @@ import { renderProblems, renderVerdict } from '../../cli/views/clusters.js'
 import { findCluster } from '../../clusters/discovery/discovery.js'
 import { judgeClones, otherClones } from '../../clusters/lineage/verdict.js'
 import { EXIT, usageError } from '../../common/errors.js'
+import { isClusterId } from '../../common/ids.js'
 
 const EXIT_CODES = {
   clone: EXIT.done,
@@ -38,7 +39,7 @@ export default class ClustersVerify extends BaseCommand {
   static override flags = flagsOf('clusters verify')
 
   protected override familyFor({ args: { cluster }, flags }: Given): Promise<Settings | null> {
-    const isFamily = !/^cluster-|\//.test(String(cluster))
+    const isFamily = !isClusterId(String(cluster)) && !String(cluster).includes('/')
     return super.familyFor({ args: isFamily ? { family: cluster } : {}, flags })
   }
 

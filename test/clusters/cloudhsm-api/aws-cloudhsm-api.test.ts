@@ -216,11 +216,6 @@ describe('unusual responses', () => {
       { hsmTypeRollbackExpiration: '"soon"' },
     ],
     [
-      'bare UUIDs for IDs',
-      { ...cluster, ClusterId: uuid, Hsms: [{ ...hsm, HsmId: uuid }] },
-      { clusterId: uuid, hsms: [{ hsmId: uuid }] },
-    ],
-    [
       'longer IDs with all digits',
       {
         ...cluster,
@@ -253,6 +248,11 @@ describe('unusual responses', () => {
 
   test.each([
     ['no ID', { Clusters: [{ State: 'ACTIVE' }] }, 'a cluster has no ID'],
+    [
+      'a UUID as ID',
+      { Clusters: [{ ...cluster, ClusterId: uuid }] },
+      `a cluster has the invalid ID "${uuid}"`,
+    ],
     [
       'a path as ID',
       { Clusters: [{ ...cluster, ClusterId: '../../etc' }] },
@@ -462,7 +462,6 @@ describe('DescribeBackups', () => {
         sourceRegion: 'us-east-1',
         sourceBackup: 'backup-aaaaaaaaaa2',
         sourceCluster: 'cluster-aaaaaaaaaaa',
-        seen: 'live',
       },
     ])
   })

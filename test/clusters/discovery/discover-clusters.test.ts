@@ -1,14 +1,14 @@
 import { expect, test } from '@jest/globals'
 import { discoverClusters } from '../../../src/clusters/discovery/discover-clusters.js'
 import type { RegionName } from '../../../src/common/ids.js'
-import { everywhere, FixtureApi, fixture, MemoryCache } from '../../helpers/aws-fixtures.js'
+import { everywhere, FixtureApi, fixture } from '../../helpers/aws-fixtures.js'
 
 const A = 'cluster-aaaaaaaaaaa'
 const B = 'cluster-bbbbbbbbbbb'
 
 test('discovery asks for backups only in Regions with a restored cluster', async () => {
   const api = new FixtureApi(fixture('three-regions-mixed'))
-  await discoverClusters({ api, cache: new MemoryCache() }, everywhere)
+  await discoverClusters(api, everywhere)
   expect(api.askedBackups).toEqual(['eu-west-1/backup-bbbbbbbbbb2'])
   expect(api.opened.map(({ region }) => region).sort()).toEqual([
     'ap-south-1',
@@ -20,7 +20,7 @@ test('discovery asks for backups only in Regions with a restored cluster', async
 test('two profiles of one account list a cluster once, under the first', async () => {
   const api = new FixtureApi(fixture('two-regions-one-family'))
   const scope = { ...everywhere, profiles: ['prod', 'audit'] }
-  const { clusters } = await discoverClusters({ api, cache: new MemoryCache() }, scope)
+  const { clusters } = await discoverClusters(api, scope)
   expect(
     clusters.map(({ clusterId, profile, otherProfiles }) => [clusterId, profile, otherProfiles]),
   ).toEqual([
@@ -35,7 +35,7 @@ test('an entry of --accounts is searched in its own Regions with its own role', 
   const targets = [
     { profile: 'prod', regions: ['eu-west-1' as RegionName], roleArn, externalId: 'x1' },
   ]
-  await discoverClusters({ api, cache: new MemoryCache() }, { ...everywhere, targets })
+  await discoverClusters(api, { ...everywhere, targets })
   expect(api.opened).toEqual([
     { region: 'eu-west-1', profile: 'prod', roleArn, externalId: 'x1', named: true },
   ])
@@ -46,15 +46,12 @@ test('a Region that is newer than lockstep is searched if a backup was copied fr
     JSON.stringify(fixture('two-regions-one-family')).replaceAll('us-east-1', 'us-north-9'),
   )
   const api = Object.assign(new FixtureApi(answers), { regions: ['eu-west-1' as RegionName] })
-  const { clusters } = await discoverClusters({ api, cache: new MemoryCache() }, everywhere)
+  const { clusters } = await discoverClusters(api, everywhere)
   expect(clusters.map(({ region }) => region)).toEqual(['eu-west-1', 'us-north-9'])
 })
 
 const find = (failures: ConstructorParameters<typeof FixtureApi>[1], scope = everywhere) =>
-  discoverClusters(
-    { api: new FixtureApi(fixture('two-regions-one-family'), failures), cache: new MemoryCache() },
-    scope,
-  )
+  discoverClusters(new FixtureApi(fixture('two-regions-one-family'), failures), scope)
 
 test('a Region that fails becomes a problem, and the others are still listed', async () => {
   const { clusters, problems, asked } = await find({
@@ -86,10 +83,7 @@ test('rejected credentials count as denied if no other Region accepts them', asy
 
 test('a Region that denies DescribeBackups still lists its clusters', async () => {
   const api = new FixtureApi(fixture('two-regions-one-family'), {}, { 'eu-west-1': 'denied' })
-  const { clusters, problems } = await discoverClusters(
-    { api, cache: new MemoryCache() },
-    everywhere,
-  )
+  const { clusters, problems } = await discoverClusters(api, everywhere)
   expect(clusters).toHaveLength(2)
   expect(problems).toMatchObject([
     { region: 'eu-west-1', operation: 'DescribeBackups', kind: 'denied' },

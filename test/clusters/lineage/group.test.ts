@@ -39,7 +39,6 @@ const record: fc.Arbitrary<BackupRecord> = fc.record({
   sourceRegion: maybe(region),
   sourceBackup: maybe(backupId),
   sourceCluster: maybe(fc.constantFrom(...LETTERS.map(idOf))),
-  seen: fc.constantFrom('live' as const, 'cached' as const),
 })
 
 const found = fc.record({

@@ -1,15 +1,7 @@
 import { expect, test } from '@jest/globals'
-import { discoverClusters } from '../../../src/clusters/discovery/discover-clusters.js'
 import { type Discovery, findCluster } from '../../../src/clusters/discovery/discovery.js'
 import { judgePair } from '../../../src/clusters/lineage/verdict.js'
-import {
-  discovered,
-  everywhere,
-  FixtureApi,
-  fixture,
-  MemoryCache,
-  ref,
-} from '../../helpers/aws-fixtures.js'
+import { discovered, ref } from '../../helpers/aws-fixtures.js'
 
 const A = 'cluster-aaaaaaaaaaa'
 const B = 'cluster-bbbbbbbbbbb'
@@ -80,17 +72,4 @@ test("a family keeps its key if AWS doesn't list one of its clusters", async () 
   const [whole] = (await discovered('two-regions-one-family')).families
   const part = await discovered('two-regions-one-family', (answers) => delete answers['us-east-1'])
   expect(part.families).toEqual([{ family: whole?.family, clusterIds: [B], evidence: [] }])
-})
-
-test('a backup that only an earlier run saw still links two clones', async () => {
-  const [answers, cache] = [fixture('copied-backup-no-certificates'), new MemoryCache()]
-  await discoverClusters({ api: new FixtureApi(answers), cache }, everywhere)
-  for (const region of Object.values(answers)) region.Backups = []
-  expect(
-    judge(await discoverClusters({ api: new FixtureApi(answers), cache }, everywhere)),
-  ).toMatchObject({
-    verdict: 'clone',
-    certainty: 3,
-    evidence: [{ detail: expect.stringContaining('seen by an earlier run') }],
-  })
 })

@@ -4,14 +4,11 @@ import { describe, expect, test } from '@jest/globals'
 import { readAccounts } from '../../../src/aws/accounts-file.js'
 import { updatedCliConfig } from '../../../src/client-config/cloudhsm-cli.js'
 import { readConfig } from '../../../src/client-config/config-file.js'
-import { BackupRecordFile } from '../../../src/clusters/lineage/backup-record-file.js'
 import { OperatorError } from '../../../src/common/errors.js'
-import type { ClusterId, RegionName } from '../../../src/common/ids.js'
 import { twoClones } from '../../helpers/clusters.js'
 import { tempFolders } from '../../helpers/temp-folder.js'
 
 const newFolder = tempFolders()
-const [CLUSTER] = ['cluster-aaaaaaaaaaa'] as [ClusterId]
 
 interface ReadFile {
   readonly path: string
@@ -83,29 +80,6 @@ describe('a truncated file', () => {
     for (const read of reads) {
       await writeFile(path, '')
       expect(codes).toContain(await outcomeOf(read))
-    }
-  })
-
-  test('a truncated cache of backup records returns only its complete records', async () => {
-    const folder = await newFolder()
-    const file = new BackupRecordFile(folder)
-    const record = (backupId: string) =>
-      ({
-        backupId,
-        region: 'eu-west-1' as RegionName,
-        account: null,
-        clusterId: CLUSTER,
-        sourceRegion: null,
-        sourceBackup: null,
-        sourceCluster: null,
-        seen: 'live',
-      }) as const
-    await file.add([record('backup-a'), record('backup-b')])
-    const path = join(folder, 'backup-records.jsonl')
-    for (const bytes of leftovers(await readFile(path))) {
-      await writeFile(path, bytes)
-      const ids = (await file.load()).map(({ backupId }) => backupId)
-      expect([[], ['backup-a'], ['backup-a', 'backup-b']]).toContainEqual(ids)
     }
   })
 })

@@ -12,7 +12,6 @@ test.each([
   [['--admin-password', 'cluster-aaaaaaaaaaa=env:A'], ['A']],
   [['--admin-password=eu-west-1/cluster-aaaaaaaaaaa=env:A'], ['A']],
   [['--admin-password=my profile:eu-west-1/cluster-aaaaaaaaaaa=env:A'], ['A']],
-  [['--admin-password', 'eu-west-1/01234567-89ab-cdef-0123-456789abcdef=env:A'], ['A']],
   [['--after-change', 'env PATH=env:A make', 'file:x=env:B', 'command:PATH=env:C'], []],
 ])('the arguments %j name the secret variables %j', (argv, named) => {
   expect(secretVariables(argv)).toEqual([OURS, ...named])
