@@ -24,7 +24,7 @@ export const clientOptions = async (
     ...(await endpointOptions(service, access, env)),
     region: await regionFor(access),
     credentials: signIn.credentialsFor(access),
-    requestHandler: new AwsHttpHandler(access.profile, env, timeouts),
+    requestHandler: new AwsHttpHandler(access.profile, env, timeouts, signIn.caBundles),
     maxAttempts,
   }
 }

@@ -1,3 +1,4 @@
+import type { MetadataBearer } from '@smithy/types'
 import type { Advice } from '../common/errors.js'
 import type { AwsFailure } from '../common/problems/aws.js'
 import { truncate } from '../common/text.js'
@@ -39,12 +40,7 @@ export class ApiFailure extends Error {
   }
 }
 
-/** If the response isn't JSON, only `$response` has its status. */
-interface SdkError extends Error {
-  readonly code?: unknown
-  readonly $metadata?: { readonly httpStatusCode?: number }
-  readonly $response?: { readonly statusCode?: number }
-}
+type SdkError = NodeJS.ErrnoException & Partial<MetadataBearer>
 
 /** By name, because errors outside a client's model have no class. */
 const KINDS: readonly (readonly [FailureKind, RegExp])[] = [
@@ -66,56 +62,38 @@ const PLAIN_NAMES = [
   'CredentialsProviderError',
 ]
 
-const TRANSIENT_NAME = /TimedOut|TimeoutError|CloudHsm(Service|InternalFailure)Exception/
-const TRANSIENT_CODE =
-  /^E(CONN(REFUSED|RESET|ABORTED)|TIMEDOUT|(HOST|NET)UNREACH|AI_AGAIN|PIPE|PROTO)/
-const PERMANENT_CODE = /^(ENOTFOUND|CERT_|DEPTH_ZERO|SELF_SIGNED|UNABLE_TO|ERR_TLS)/
+const NETWORK_CODE =
+  /^(E(CONN(REFUSED|RESET|ABORTED)|TIMEDOUT|(HOST|NET)UNREACH|AI_AGAIN|PIPE|PROTO|NOTFOUND)|CERT_|DEPTH_ZERO|SELF_SIGNED|UNABLE_TO|ERR_TLS)/
 const WRONG_TIME = /Signature (expired|not yet current)|RequestTimeTooSkewed/
-const THROTTLED = /Throttl|TooManyRequests|RequestLimitExceeded|SlowDown|PriorRequestNotComplete/
+
+/** The SDK adds this for programmers. */
+const PARSER_HINT = /\s*Deserialization error: .*/s
 
 const MAX_MESSAGE_LENGTH = 300
 
-const statusOf = (error: unknown): number | undefined => {
-  const { $metadata, $response } = error as SdkError
-  return $metadata?.httpStatusCode ?? $response?.statusCode
-}
-
-const codeOf = (error: unknown): string => {
-  const { code, message } = error as SdkError
-  if (typeof code === 'string') return code
-  // The SDK wraps errors from other realms, and keeps only their text.
-  return /^AWS SDK error wrapper for .*?\b(E[A-Z_]{3,})\b/.exec(message)?.[1] ?? ''
-}
-
-export const isThrottled = (error: unknown): boolean =>
-  THROTTLED.test((error as Error).name) || statusOf(error) === 429
-
-/** Whether the same request may succeed a moment later. */
-export const isTransient = (error: unknown): boolean =>
-  isThrottled(error) ||
-  (statusOf(error) ?? 0) >= 500 ||
-  TRANSIENT_NAME.test((error as Error).name) ||
-  TRANSIENT_CODE.test(codeOf(error))
-
+/** Classifies what a client of the SDK threw, after its retries. */
 export const toFailure = (error: unknown): ApiFailure => {
   if (error instanceof ApiFailure) return error
-  const { name, message } = error as Error
-  const code = codeOf(error)
-  if (name === 'SyntaxError')
-    return new ApiFailure('failed', `the response isn't JSON (HTTP ${statusOf(error)})`, error)
-
-  const isNetwork = TRANSIENT_CODE.test(code) || PERMANENT_CODE.test(code)
-  const kind =
-    KINDS.find(([, names]) => names.test(name))?.[0] ?? (isNetwork ? 'unreachable' : 'failed')
-  const text =
-    oneLine(message.replace(/^AWS SDK error wrapper for (\w*Error: )?/, '')) ||
-    code ||
-    'no reason given'
-  const reason = PLAIN_NAMES.includes(name) ? text : `${name}: ${text}`
+  const kind = kindOf(error as SdkError)
+  const reason = reasonOf(error as SdkError)
   if (!WRONG_TIME.test(reason)) return new ApiFailure(kind, reason, error, adviceOf(error))
   return new ApiFailure(kind, `this host's clock differs from AWS's (${reason})`, error, [
     "Correct this host's clock.",
   ])
+}
+
+const kindOf = ({ name, code = '' }: SdkError): FailureKind => {
+  const byName = KINDS.find(([, names]) => names.test(name))
+  if (byName !== undefined) return byName[0]
+  return NETWORK_CODE.test(code) ? 'unreachable' : 'failed'
+}
+
+const reasonOf = ({ name, message, code, $metadata }: SdkError): string => {
+  const status = $metadata?.httpStatusCode
+  if (name === 'SyntaxError') return `the response isn't JSON (HTTP ${status})`
+  if (name === 'Unknown' && message === 'UnknownError') return `HTTP ${status}: no reason given`
+  const text = oneLine(String(message).replace(PARSER_HINT, '')) || code || 'no reason given'
+  return PLAIN_NAMES.includes(name) ? text : `${name}: ${text}`
 }
 
 /** AWS or a proxy may send anything. Control characters are escaped when the text is printed. */

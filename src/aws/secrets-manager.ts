@@ -1,9 +1,31 @@
 import { SecretsManagerClient } from '@aws-sdk/client-secrets-manager'
+import { StandardRetryStrategy } from '@smithy/core/retry'
+import type { RetryErrorInfo, StandardRetryToken } from '@smithy/types'
 import { parseResource } from './access.js'
 import { clientOptions } from './client-options.js'
 import type { AwsContext } from './context.js'
 
 const TIMEOUTS = { connectionTimeout: 5_000, requestTimeout: 10_000 }
+
+const ATTEMPTS = 3
+const THROTTLED_ATTEMPTS = 6
+
+/**
+ * The SDK's standard retries, with more attempts if AWS throttles: it allows 50 writes a second,
+ * which many users can exceed. More attempts for all errors would delay giving up on a lost Region.
+ */
+class SecretsManagerRetries extends StandardRetryStrategy {
+  constructor() {
+    super(THROTTLED_ATTEMPTS)
+  }
+
+  override async refreshRetryTokenForRetry(token: StandardRetryToken, info: RetryErrorInfo) {
+    // To the SDK, the `LimitExceededException` of a full secret is throttling too.
+    const isThrottled = info.error?.name === 'ThrottlingException'
+    if (!isThrottled && token.getRetryCount() + 1 >= ATTEMPTS) throw new Error('no attempt left')
+    return super.refreshRetryTokenForRetry(token, info)
+  }
+}
 
 /**
  * A client for a secret, and the secret's ID as AWS knows it.
@@ -14,9 +36,13 @@ export const connectToSecret = async (aws: AwsContext, name: string, env = proce
   const resource = parseResource(name)
   const access = await aws.accessTo(resource)
   const options = await clientOptions(aws.signIn, 'secrets_manager', access, {
-    maxAttempts: 3,
+    maxAttempts: THROTTLED_ATTEMPTS,
     timeouts: TIMEOUTS,
     env,
   })
-  return { id: resource.id, client: new SecretsManagerClient(options), ...access }
+  const client = new SecretsManagerClient({
+    ...options,
+    retryStrategy: new SecretsManagerRetries(),
+  })
+  return { id: resource.id, client, ...access }
 }

@@ -8,7 +8,8 @@ import type { AwsLocation, AwsLocations } from '../aws/location.js'
 import { signInProfile } from '../aws/profiles.js'
 import { usesSimulator } from '../aws/provider.js'
 import type { Advice } from '../common/errors.js'
-import { AwsCloudHsmApi, type OnWaiting } from './cloudhsm-api/aws-cloudhsm-api.js'
+import { AwsCloudHsmApi } from './cloudhsm-api/aws-cloudhsm-api.js'
+import type { OnWaiting } from './cloudhsm-api/region-api.js'
 import {
   type Cluster,
   type ClusterRef,

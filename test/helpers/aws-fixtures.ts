@@ -20,16 +20,14 @@ import type {
   PlaceApi,
 } from '../../src/clusters/discovery/ports.js'
 import type { DiscoveryProblem } from '../../src/clusters/discovery/region-problems.js'
+
 import type { RegionName } from '../../src/common/ids.js'
 import { operatorErrorOf } from './errors.js'
 
-type RawCluster = AwsCluster & { Mode?: string }
-type RawBackup = AwsBackup & { BackupArn?: string }
-
 /** The responses of one Region. */
 export interface RegionAnswers {
-  Clusters: RawCluster[]
-  Backups: RawBackup[]
+  Clusters: AwsCluster[]
+  Backups: AwsBackup[]
 }
 
 const root = join(fileURLToPath(import.meta.url), '../../../../fixtures/aws')
@@ -67,18 +65,22 @@ export class FixtureApi implements CloudHsmApi {
     return {
       describeClusters: async () => {
         fail(this.failures[place.region])
-        return Clusters.map((cluster) => toCluster({ ...cluster }, place))
+        return Clusters.map((cluster) => toCluster(cluster, place))
       },
       describeBackups: async (ids) => {
         fail(this.backupFailures[place.region])
         this.askedBackups.push(...ids.map((id) => `${place.region}/${id}`))
         return Backups.filter(({ BackupId }) => ids.includes(BackupId ?? '')).map((backup) =>
-          toBackupRecord({ ...backup }, place.region),
+          toBackupRecord(backup, place.region),
         )
       },
       everyBackup: async () => {
         fail(this.backupFailures[place.region])
-        return Backups.map((backup) => toClusterBackup({ ...backup }, place))
+        return Backups.map((backup) => {
+          // A fixture has seconds, as on the wire.
+          const CreateTimestamp = new Date(Number(backup.CreateTimestamp) * 1000)
+          return toClusterBackup({ ...backup, CreateTimestamp }, place)
+        })
       },
       close: () => undefined,
     }

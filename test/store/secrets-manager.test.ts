@@ -8,6 +8,7 @@ import {
   StopReplicationToReplicaCommand,
 } from '@aws-sdk/client-secrets-manager'
 import { afterAll, beforeEach, expect, test } from '@jest/globals'
+import { connectToSecret } from '../../src/aws/secrets-manager.js'
 import type { UserKey } from '../../src/common/hsm-user.js'
 import type { ClusterId } from '../../src/common/ids.js'
 import { parseSecretForm } from '../../src/secrets/secret-form.js'
@@ -315,14 +316,6 @@ test('a rotation succeeds if every write takes a few reads to show, and outdated
   await rotate()
 })
 
-test('a rotation succeeds if AWS throttles more often than the SDK retries', async () => {
-  let refusals = 3
-  intercept('PutSecretValue', async (pass) =>
-    refusals-- > 0 ? { __type: 'ThrottlingException' } : pass(),
-  )
-  await rotate()
-})
-
 test('runs that end before they move a label leave one temporary label, which the next run removes', async () => {
   intercept('UpdateSecretVersionStage', async () => ({ __type: 'AccessDeniedException' }))
   for (const name of ['a', 'b', 'c']) {
@@ -400,7 +393,11 @@ test('several users without {user}, and {family} without a family, are usage err
 })
 
 test('a label that was to move stays if the guard objects, also when the call is repeated', async () => {
-  const store = open()
+  const { client } = await connectToSecret(
+    awsContext(),
+    'arn:aws:secretsmanager:eu-west-1:111122223333:secret:any',
+  )
+  const store = open({ client })
   await store.put(APP, 'pending', versionOf('new'), null)
   let isOwner = true
   store.guardWrites?.(async () => {

@@ -13,24 +13,23 @@ export interface CaBundle {
   readonly context: SecureContext
 }
 
-/** Parsing hundreds of certificates is slow, and all Regions need the same ones. */
-const contexts = new Map<string, Promise<SecureContext>>()
+/** Reads each file once: parsing hundreds of certificates is slow, and all Regions need them. */
+export class CaBundles {
+  readonly #contexts = new Map<string, Promise<SecureContext>>()
 
-/**
- * Reads `AWS_CA_BUNDLE`, or else the profile's `ca_bundle`, as the AWS CLI does. Null if neither is
- * set.
- * @throws {NoAccess}
- */
-export const caBundleOf = async (
-  profile: string | null,
-  env: NodeJS.ProcessEnv,
-): Promise<CaBundle | null> => {
-  const file = env['AWS_CA_BUNDLE'] || (await settingsOf(profile, env))['ca_bundle']
-  if (!file) return null
-  const setting = env['AWS_CA_BUNDLE'] ? 'AWS_CA_BUNDLE' : "the profile's ca_bundle"
-  const context = contexts.get(file) ?? readContext(file, setting)
-  contexts.set(file, context)
-  return { file, setting, context: await context }
+  /**
+   * Reads `AWS_CA_BUNDLE`, or else the profile's `ca_bundle`, as the AWS CLI does. It returns null
+   * if neither is set.
+   * @throws {NoAccess}
+   */
+  async read(profile: string | null, env: NodeJS.ProcessEnv): Promise<CaBundle | null> {
+    const file = env['AWS_CA_BUNDLE'] || (await settingsOf(profile, env))['ca_bundle']
+    if (!file) return null
+    const setting = env['AWS_CA_BUNDLE'] ? 'AWS_CA_BUNDLE' : "the profile's ca_bundle"
+    const context = this.#contexts.get(file) ?? readContext(file, setting)
+    this.#contexts.set(file, context)
+    return { file, setting, context: await context }
+  }
 }
 
 const readContext = async (file: string, setting: string): Promise<SecureContext> => {

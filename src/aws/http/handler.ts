@@ -6,7 +6,7 @@ import type { Advice } from '../../common/errors.js'
 import type { RegionName } from '../../common/ids.js'
 import { NoAccess } from '../failure.js'
 import { guessRegion, REGIONS } from '../regions.js'
-import { type CaBundle, caBundleOf } from './ca-bundle.js'
+import { type CaBundle, CaBundles } from './ca-bundle.js'
 import {
   type Destination,
   type ForwardProxy,
@@ -36,6 +36,7 @@ export class AwsHttpHandler {
     private readonly profile: string | null,
     private readonly env: NodeJS.ProcessEnv = process.env,
     private readonly timeouts: Timeouts = { connectionTimeout: 5_000 },
+    private readonly caBundles = new CaBundles(),
   ) {}
 
   async handle(
@@ -46,7 +47,7 @@ export class AwsHttpHandler {
     try {
       route.proxy = proxyFor(request, this.env)
       if (request.protocol === 'https:' || route.proxy?.url.protocol === 'https:') {
-        route.caBundle = await caBundleOf(this.profile, this.env)
+        route.caBundle = await this.caBundles.read(this.profile, this.env)
       }
       const result = await this.#send(request, route, options)
       this.failure = null

@@ -12,6 +12,7 @@ import { shellWord } from '../../common/text.js'
 import type { AwsAccess } from '../access.js'
 import { endpointOptions } from '../endpoint.js'
 import { NoAccess } from '../failure.js'
+import { CaBundles } from '../http/ca-bundle.js'
 import { AwsHttpHandler } from '../http/handler.js'
 import {
   LIST_PROFILES,
@@ -47,6 +48,8 @@ export type AskMfaCode = (device: string) => Promise<Secret>
  * that an MFA code is entered once.
  */
 export class SignIn {
+  /** The certificate authorities that all clients of this sign-in share. */
+  readonly caBundles = new CaBundles()
   readonly #providers = new Map<string, Provider>()
   #lastPrompt: Promise<unknown> = Promise.resolve()
 
@@ -66,7 +69,7 @@ export class SignIn {
     const { profile, region, endpointUrl, roleArn, externalId } = access
     const context: Attempt = {
       access: { profile, region, endpointUrl },
-      handler: new AwsHttpHandler(profile),
+      handler: new AwsHttpHandler(profile, process.env, undefined, this.caBundles),
       ask: (device) => this.#ask(device),
     }
     try {

@@ -1,5 +1,7 @@
 import { X509Certificate } from 'node:crypto'
 import { isIPv4, isIPv6 } from 'node:net'
+import type { Cluster as AwsCluster, Hsm as AwsHsm, Backup } from '@aws-sdk/client-cloudhsm-v2'
+import { ApiFailure } from '../../aws/failure.js'
 import { tryOrNull } from '../../common/errors.js'
 import {
   type ClusterId,
@@ -9,86 +11,91 @@ import {
   type RegionName,
   type Sha256,
 } from '../../common/ids.js'
+import { truncate } from '../../common/text.js'
 import { type Cluster, type Hsm, shortAddress } from '../cluster.js'
 import type { Place } from '../discovery/ports.js'
 import type { BackupRecord, ClusterBackup } from '../lineage/backup.js'
-import {
-  badResponse,
-  isMissing,
-  quoted,
-  type RawRecord,
-  recordsIn,
-  textIn,
-} from './raw-response.js'
+
+/** The failure for a response that the SDK can parse, but that lockstep can't use. */
+export const badResponse = (message: string): ApiFailure => new ApiFailure('failed', message)
+
+/**
+ * Returns a list of the response. If a missing one counted as empty, a cluster or an HSM would seem
+ * not to exist.
+ * @throws {ApiFailure}
+ */
+export const requireList = <Item>(list: Item[] | undefined, what: string): readonly Item[] => {
+  if (Array.isArray(list) && list.every((item) => item !== null)) return list
+  throw badResponse(`the response has no list of ${what}`)
+}
 
 /**
  * Accepts any state, mode and HSM type, since AWS adds new ones.
  * @throws {ApiFailure} an ID or address is invalid
  */
-export const toCluster = (raw: RawRecord, place: Place): Cluster => {
-  const clusterId = idIn(raw['ClusterId'], isClusterId, 'a cluster')
+export const toCluster = (aws: AwsCluster, place: Place): Cluster => {
+  const clusterId = idIn(aws.ClusterId, isClusterId, 'a cluster')
   return {
     clusterId,
     region: place.region,
     profile: place.profile,
     ...(place.roleArn !== undefined && { roleArn: place.roleArn }),
-    state: textIn(raw['State']) ?? 'UNKNOWN',
-    hsmType: textIn(raw['HsmType']) ?? 'unknown',
-    hsmTypeRollbackExpiration: timeIn(raw['HsmTypeRollbackExpiration']),
-    mode: textIn(raw['Mode']),
-    sourceBackupId: bareBackupId(raw['SourceBackupId']),
-    ...certificateIn(raw['Certificates']),
-    hsms: recordsIn(raw['Hsms'] ?? [], `HSMs of ${clusterId}`)
+    state: textIn(aws.State) ?? 'UNKNOWN',
+    hsmType: textIn(aws.HsmType) ?? 'unknown',
+    hsmTypeRollbackExpiration: timeIn(aws.HsmTypeRollbackExpiration),
+    mode: textIn(aws.Mode),
+    sourceBackupId: bareBackupId(aws.SourceBackupId),
+    ...certificateIn(textIn(aws.Certificates?.ClusterCertificate)),
+    hsms: requireList(aws.Hsms ?? [], `HSMs of ${clusterId}`)
       .map((hsm) => toHsm(hsm, clusterId))
       .sort((a, b) => (a.hsmId < b.hsmId ? -1 : 1)),
   }
 }
 
-const toHsm = (raw: RawRecord, clusterId: ClusterId): Hsm => {
-  const hsmId = idIn(raw['HsmId'], isHsmId, `an HSM of ${clusterId}`)
+const toHsm = (aws: AwsHsm, clusterId: ClusterId): Hsm => {
+  const hsmId = idIn(aws.HsmId, isHsmId, `an HSM of ${clusterId}`)
   return {
     hsmId,
-    hsmType: textIn(raw['HsmType']),
-    eniIp: addressIn(raw['EniIp'], isIPv4, hsmId),
-    eniIpV6: addressIn(raw['EniIpV6'], isIPv6, hsmId),
-    availabilityZone: textIn(raw['AvailabilityZone']),
-    state: textIn(raw['State']) ?? 'UNKNOWN',
+    hsmType: textIn(aws.HsmType),
+    eniIp: addressIn(aws.EniIp, isIPv4, hsmId),
+    eniIpV6: addressIn(aws.EniIpV6, isIPv6, hsmId),
+    availabilityZone: textIn(aws.AvailabilityZone),
+    state: textIn(aws.State) ?? 'UNKNOWN',
   }
 }
 
 /** IDs are validated because they become file names, arguments and lock keys. */
 const idIn = <Id extends string>(
-  value: unknown,
+  value: string | undefined,
   isId: (text: string) => text is Id,
   what: string,
 ): Id => {
   if (typeof value === 'string' && isId(value)) return value
-  if (isMissing(value)) throw badResponse(`${what} has no ID`)
+  if (!value) throw badResponse(`${what} has no ID`)
   throw badResponse(`${what} has the invalid ID ${quoted(value)}`)
 }
 
 /** Addresses are normalized, because they are compared as text. */
 const addressIn = (
-  value: unknown,
+  value: string | undefined,
   isAddress: (text: string) => boolean,
   hsmId: string,
 ): EniIp | null => {
-  if (isMissing(value)) return null
-  if (typeof value !== 'string' || !isAddress(value)) {
+  if (!value) return null
+  if (!isAddress(value)) {
     throw badResponse(`${hsmId} has the invalid address ${quoted(value)}`)
   }
   return shortAddress(value) as EniIp
 }
 
 /** The API accepts a backup's ARN, and might return one. */
-const bareBackupId = (value: unknown): string | null =>
+const bareBackupId = (value: string | undefined): string | null =>
   textIn(textIn(value)?.split('backup/').at(-1))
 
 /** Hashes the parsed certificate, so that whitespace doesn't matter. */
 const certificateIn = (
-  certificates: unknown,
+  pem: string | null,
 ): Pick<Cluster, 'certificate' | 'certificateFingerprint'> => {
-  const pem = textIn((certificates as RawRecord | null | undefined)?.['ClusterCertificate'])
   const parsed = pem === null ? null : tryOrNull(() => new X509Certificate(pem))
   if (pem === null || parsed === null) return { certificateFingerprint: null }
   return {
@@ -97,35 +104,39 @@ const certificateIn = (
   }
 }
 
-export const toBackupRecord = (raw: RawRecord, region: RegionName): BackupRecord => {
-  const backupId = textIn(raw['BackupId'])
+/** @throws {ApiFailure} the backup has no ID */
+export const toBackupRecord = (aws: Backup, region: RegionName): BackupRecord => {
+  const backupId = textIn(aws.BackupId)
   if (backupId === null) throw badResponse('a backup has no ID')
   return {
     backupId,
     region,
     // No other field names an account.
-    account: textIn(textIn(raw['BackupArn'])?.split(':')[4]),
-    clusterId: textIn(raw['ClusterId']),
-    sourceRegion: textIn(raw['SourceRegion']),
-    sourceBackup: textIn(raw['SourceBackup']),
-    sourceCluster: textIn(raw['SourceCluster']),
+    account: textIn(textIn(aws.BackupArn)?.split(':')[4]),
+    clusterId: textIn(aws.ClusterId),
+    sourceRegion: textIn(aws.SourceRegion),
+    sourceBackup: textIn(aws.SourceBackup),
+    sourceCluster: textIn(aws.SourceCluster),
   }
 }
 
+/** Like `toBackupRecord`, with the backup's state and time, and the identity that listed it. */
 export const toClusterBackup = (
-  raw: RawRecord,
+  aws: Backup,
   { region, profile, roleArn }: Place,
 ): ClusterBackup => ({
-  ...toBackupRecord(raw, region),
+  ...toBackupRecord(aws, region),
   profile,
   roleArn: roleArn ?? null,
-  state: textIn(raw['BackupState']) ?? 'UNKNOWN',
-  createdAt: timeIn(raw['CreateTimestamp']),
+  state: textIn(aws.BackupState) ?? 'UNKNOWN',
+  createdAt: timeIn(aws.CreateTimestamp),
 })
 
-/** AWS sends seconds since 1970, and its emulators ISO 8601. Anything else is shown as it came. */
-const timeIn = (value: unknown): string | null => {
-  if (isMissing(value)) return null
-  const time = new Date(typeof value === 'number' ? value * 1000 : String(value))
-  return Number.isNaN(time.getTime()) ? quoted(value) : time.toISOString()
-}
+/** `toJSON` returns null for an invalid date, where `toISOString` would throw. */
+const timeIn = (time: Date | undefined): string | null => time?.toJSON() ?? null
+
+/** The SDK passes on a value of the wrong type. */
+const textIn = (value: string | undefined): string | null =>
+  typeof value === 'string' && value !== '' ? value : null
+
+const quoted = (value: string): string => truncate(JSON.stringify(value), 80)

@@ -44,7 +44,7 @@ export const OWN_LABELS: readonly string[] = [...Object.values(AWS_LABELS), TEMP
 const MAX_VERSIONS = 100
 const KEPT_MS = 24 * 3_600_000
 
-/** The pauses before further attempts if AWS throttles, or doesn't show a write yet. */
+/** The pauses before further attempts if AWS doesn't show a write yet. */
 const RETRY_MS = [50, 200, 800, 2000]
 
 export interface Connection extends AwsAccess {
@@ -138,9 +138,8 @@ export class AwsSecret {
     if (known) return known
     const command = new GetSecretValueCommand({ SecretId: this.id, VersionId: versionId })
     try {
-      const { SecretString: text = '', CreatedDate = new Date(0) } = await this.#send((client) =>
-        client.send(command),
-      )
+      const { SecretString: text = '', CreatedDate = new Date(0) } =
+        await this.aws.client.send(command)
       const value = parseValue(versionId, text, CreatedDate.toISOString())
       this.#values.set(versionId, value)
       return value
@@ -243,7 +242,7 @@ export class AwsSecret {
       for await (const { Versions = [] } of pages) listed.push(...Versions)
       return listed
     }
-    const all = await this.#send(list).catch((error) => {
+    const all = await list(this.aws.client).catch((error) => {
       throw this.#failure(error, 'read')
     })
     const excess = all.length + versions - MAX_VERSIONS
@@ -276,7 +275,7 @@ export class AwsSecret {
 
   async #describe(): Promise<Holders> {
     const command = new DescribeSecretCommand({ SecretId: this.id })
-    this.details = await this.#send((client) => client.send(command)).catch((error) => {
+    this.details = await this.aws.client.send(command).catch((error) => {
       throw this.#failure(error, 'read')
     })
     if (this.details.DeletedDate !== undefined) {
@@ -309,25 +308,12 @@ export class AwsSecret {
     command.middlewareStack.add((next) => (request) => afterGuard().then(() => next(request)), {
       step: 'deserialize',
     })
-    const failure = await this.#send((client) => client.send(command)).then(
+    const failure = await this.aws.client.send(command).then(
       () => null,
       (error) => this.#failure(error, 'write'),
     )
     await guarded
     return failure
-  }
-
-  /** The SDK's own retries aren't enough for many users: AWS allows 50 writes a second. */
-  async #send<T>(call: (client: SecretsManagerClient) => Promise<T>): Promise<T> {
-    for (const ms of RETRY_MS) {
-      try {
-        return await call(this.aws.client)
-      } catch (error) {
-        if ((error as Error).name !== 'ThrottlingException') throw error
-        await this.aws.wait(ms)
-      }
-    }
-    return call(this.aws.client)
   }
 
   /** Returns the last result, even if it isn't accepted. */

@@ -1,4 +1,4 @@
-import { createServer, type Server } from 'node:http'
+import { createServer, type RequestListener, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { afterAll, afterEach, beforeEach, describe, expect, jest, test } from '@jest/globals'
 import nock from 'nock'
@@ -16,7 +16,7 @@ import { useNock } from '../../helpers/nock.js'
 useNock()
 
 const EU = 'eu-west-1' as RegionName
-const quick = { pauseMs: 1, callMs: 2_000, placeMs: 5_000 }
+const quick = { callMs: 2_000, placeMs: 5_000 }
 const place = (more: Partial<Place> = {}): Place => ({
   region: EU,
   profile: null,
@@ -38,16 +38,24 @@ const awsWith = (
     .matchHeader('x-amz-target', `BaldrApiService.${operation}`)
     .post('/', body)
 
-const open = (
+const opened: PlaceApi[] = []
+afterEach(() => {
+  for (const region of opened.splice(0)) region.close()
+})
+
+const open = async (
   limits: Partial<CallLimits> = {},
   from = place(),
   endpoint?: string,
-): Promise<PlaceApi> =>
-  new AwsCloudHsmApi({
+): Promise<PlaceApi> => {
+  const region = await new AwsCloudHsmApi({
     signIn: awsContext().signIn,
     regions: [EU],
     limits: { ...quick, ...limits },
   }).open(from, endpoint)
+  opened.push(region)
+  return region
+}
 
 const failureOf = async (asked: Promise<unknown>): Promise<{ kind: string; message: string }> => {
   try {
@@ -202,18 +210,9 @@ describe('unusual responses', () => {
 
   test.each([
     [
-      'times in ISO 8601',
-      {
-        ...cluster,
-        CreateTimestamp: '2026-01-02T03:04:05Z',
-        HsmTypeRollbackExpiration: '2026-01-02T03:04:05+01:00',
-      },
-      { hsmTypeRollbackExpiration: '2026-01-02T02:04:05.000Z' },
-    ],
-    [
-      'an invalid time',
-      { ...cluster, HsmTypeRollbackExpiration: 'soon' },
-      { hsmTypeRollbackExpiration: '"soon"' },
+      'a time out of range',
+      { ...cluster, HsmTypeRollbackExpiration: 1e30 },
+      { hsmTypeRollbackExpiration: null },
     ],
     [
       'longer IDs with all digits',
@@ -238,7 +237,7 @@ describe('unusual responses', () => {
     ],
     [
       'values of the wrong type',
-      { ...cluster, State: { Name: 'ACTIVE' }, HsmType: 7, CreateTimestamp: 'x', TagList: 'none' },
+      { ...cluster, State: { Name: 'ACTIVE' }, HsmType: 7, TagList: 'none' },
       { state: 'UNKNOWN', hsmType: 'unknown' },
     ],
   ])('a cluster with %s is read', async (_, sent, read) => {
@@ -268,13 +267,17 @@ describe('unusual responses', () => {
       { Clusters: [{ ...cluster, Hsms: [{ ...hsm, EniIp: 'hsm.local' }] }] },
       'hsm-bbbbbbbbbb2 has the invalid address "hsm.local"',
     ],
-    ['null for a cluster', { Clusters: [null] }, 'invalid entry null in the list of Clusters'],
+    ['null for a cluster', { Clusters: [null] }, 'the response has no list of Clusters'],
     [
       'text for the HSMs',
       { Clusters: [{ ...cluster, Hsms: 'two' }] },
       'the response has no list of HSMs of cluster-bbbbbbbbbbb',
     ],
-    ['an invalid token', { Clusters: [], NextToken: { a: 1 } }, 'invalid page token {"a":1}'],
+    [
+      'text for a time',
+      { Clusters: [{ ...cluster, CreateTimestamp: 'x' }] },
+      'TypeError: Expected real number, got implicit NaN',
+    ],
     ['null for the answer', null, 'the response has no list of Clusters'],
     ['text for the answer', '"hello"', 'the response has no list of Clusters'],
     ['half an answer', '{"Clusters":[', "the response isn't JSON (HTTP 200)"],
@@ -286,7 +289,7 @@ describe('unusual responses', () => {
   test.each([
     ['null', 'null', 'HTTP 400: no reason given'],
     ['nothing', '', 'HTTP 400: no reason given'],
-    ['numbers', '{"__type":5,"message":7}', 'HTTP 400: no reason given'],
+    ['numbers', '{"__type":5,"message":7}', '5: 7'],
     [
       'an unknown kind',
       '{"__type":"CloudHsmNewException","Message":"wait"}',
@@ -297,14 +300,13 @@ describe('unusual responses', () => {
     expect(await failureOf((await open()).describeClusters())).toEqual({ kind: 'failed', message })
   })
 
-  test('a backup record with times and values of the wrong type is read without them', async () => {
+  test('a backup record with values of the wrong type is read without them', async () => {
     const BackupId = 'backup-bbbbbbbbbb2'
     const record = {
       BackupId,
       BackupArn: 5,
       ClusterId: { a: 1 },
       SourceRegion: 'us-east-1',
-      CopyTimestamp: 'x',
     }
     aws('DescribeBackups').reply(200, { Backups: [record] })
     expect(await (await open()).describeBackups([BackupId])).toMatchObject([
@@ -314,22 +316,17 @@ describe('unusual responses', () => {
 })
 
 describe('retries', () => {
-  test('a throttled call is retried until it succeeds', async () => {
-    const refused = aws('DescribeClusters')
-      .times(2)
-      .reply(400, { __type: 'ThrottlingException', message: 'Rate exceeded' })
+  test.each([
+    'ThrottlingException',
+    'CloudHsmServiceException',
+  ])('a call that gets a %s is retried', async (__type) => {
+    const refused = aws('DescribeClusters').reply(400, { __type, message: 'Try again' })
     const answered = aws('DescribeClusters').reply(200, { Clusters: [] })
     expect(await (await open()).describeClusters()).toEqual([])
     expect([refused.isDone(), answered.isDone()]).toEqual([true, true])
   })
 
   test.each([
-    [
-      'throttling',
-      400,
-      { __type: 'ThrottlingException', message: 'Rate exceeded' },
-      'ThrottlingException: Rate exceeded',
-    ],
     [
       'a server fault',
       500,
@@ -388,8 +385,8 @@ describe('retries', () => {
 describe('a custom endpoint', () => {
   let server: Server
   let url: string
-  const start = async (listener: Parameters<typeof createServer>[1]): Promise<void> => {
-    server = createServer(listener as never)
+  const start = async (listener: RequestListener): Promise<void> => {
+    server = createServer(listener)
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
     url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
   }
@@ -406,7 +403,7 @@ describe('a custom endpoint', () => {
     const region = await open({ callMs: 500, attempts: 2 }, place(), url)
     expect(await failureOf(region.describeClusters())).toEqual({
       kind: 'unreachable',
-      message: 'no answer within 0.5 s',
+      message: `${new URL(url).host} timed out`,
     })
     expect(requests).toBe(2)
   })
@@ -415,7 +412,7 @@ describe('a custom endpoint', () => {
     await start((_: unknown, response: { write(text: string): void }) =>
       response.write('{"Clusters":['),
     )
-    const region = await open({ callMs: 60, attempts: 1 }, place(), url)
+    const region = await open({ placeMs: 60 }, place(), url)
     expect((await failureOf(region.describeClusters())).kind).toBe('unreachable')
   })
 
@@ -423,7 +420,20 @@ describe('a custom endpoint', () => {
     await start(() => undefined)
     // Only the deadline can end this call before the test times out.
     const region = await open({ callMs: 600_000, placeMs: 150, attempts: 50 }, place(), url)
-    expect((await failureOf(region.describeClusters())).kind).toBe('unreachable')
+    expect(await failureOf(region.describeClusters())).toEqual({
+      kind: 'unreachable',
+      message: 'no answer within 0.2 s',
+    })
+  })
+
+  test('a connection that is reset is retried', async () => {
+    let requests = 0
+    await start((request, response) => {
+      requests += 1
+      if (requests === 1) request.socket.destroy()
+      else response.end('{"Clusters":[]}')
+    })
+    expect(await (await open({}, place(), url)).describeClusters()).toEqual([])
   })
 
   test('an endpoint that refuses the connection is unreachable', async () => {
@@ -444,7 +454,7 @@ test.each([
   aws('DescribeClusters', region).replyWithError(
     Object.assign(new Error('ENOTFOUND'), { code: 'ENOTFOUND' }),
   )
-  const api = await open({}, place({ region: region as RegionName, named }))
+  const api = await open({ attempts: 1 }, place({ region: region as RegionName, named }))
   expect((await failureOf(api.describeClusters())).kind).toBe(kind)
 })
 
@@ -548,9 +558,10 @@ describe('credentials', () => {
     }
     const api = new AwsCloudHsmApi({ signIn: awsContext().signIn, regions, limits: quick })
     await Promise.all(
-      regions.map(async (region) =>
-        (await api.open(place({ region, roleArn, externalId: 'x1' }))).describeClusters(),
-      ),
+      regions.map(async (region) => {
+        const regionApi = await api.open(place({ region, roleArn, externalId: 'x1' }))
+        await regionApi.describeClusters().finally(() => regionApi.close())
+      }),
     )
     expect(assumed).toBe(1)
     expect(nock.pendingMocks().filter((mock) => !mock.includes('sts'))).toEqual([])

@@ -1,0 +1,146 @@
+import {
+  type Backup,
+  type CloudHSMV2Client,
+  CloudHsmResourceNotFoundException,
+  type DescribeBackupsRequest,
+  paginateDescribeBackups,
+  paginateDescribeClusters,
+} from '@aws-sdk/client-cloudhsm-v2'
+import { ApiFailure, toFailure } from '../../aws/failure.js'
+import { hasCloudHsm } from '../../aws/regions.js'
+import { TimedOut } from '../../aws/timeout.js'
+import type { RegionName } from '../../common/ids.js'
+import { setAwakeTimeout } from '../../host/awake-time.js'
+import type { Cluster } from '../cluster.js'
+import type { Place, PlaceApi } from '../discovery/ports.js'
+import type { BackupRecord, ClusterBackup } from '../lineage/backup.js'
+import { badResponse, requireList, toBackupRecord, toCluster, toClusterBackup } from './records.js'
+
+/** The largest pages that AWS allows. Source: CloudHSM v2 API model. */
+const CLUSTERS_PER_PAGE = 25
+const BACKUPS_PER_PAGE = 50
+
+const SLOW_MS = 4_000
+
+/** Is called for a Region that is slow to answer. */
+export type OnWaiting = (region: RegionName, giveUpAt: Date) => void
+
+/** The calls to one place. They share a deadline, which starts when this object is made. */
+export class RegionApi implements PlaceApi {
+  readonly #deadline = new AbortController()
+  readonly #cancelDeadline: () => void
+  readonly #notice: NodeJS.Timeout
+
+  constructor(
+    private readonly client: CloudHSMV2Client,
+    private readonly place: Place,
+    limitMs: number,
+    onWaiting: OnWaiting = () => {},
+  ) {
+    const giveUp = () => this.#deadline.abort(new TimedOut(limitMs))
+    this.#cancelDeadline = setAwakeTimeout(giveUp, limitMs)
+    const giveUpAt = new Date(Date.now() + limitMs)
+    this.#notice = setTimeout(() => onWaiting(place.region, giveUpAt), SLOW_MS)
+  }
+
+  describeClusters(): Promise<readonly Cluster[]> {
+    return this.#call(async () => {
+      const pages = paginateDescribeClusters(
+        { client: this.client, pageSize: CLUSTERS_PER_PAGE },
+        {},
+        { abortSignal: this.#deadline.signal },
+      )
+      const clusters = await readAll(pages, (page) => requireList(page.Clusters, 'Clusters'))
+      return clusters.map((cluster) => toCluster(cluster, this.place))
+    })
+  }
+
+  describeBackups(backupIds: readonly string[]): Promise<readonly BackupRecord[]> {
+    return this.#call(async () => {
+      const own = await this.#findBackups(backupIds, false)
+      const missing = backupIds.filter((id) => !own.some(({ BackupId }) => BackupId === id))
+      // AWS lists the backups that other accounts share separately.
+      const shared = await this.#findBackups(missing, true)
+      return [...own, ...shared].map((backup) => toBackupRecord(backup, this.place.region))
+    })
+  }
+
+  everyBackup(): Promise<readonly ClusterBackup[]> {
+    return this.#call(async () => {
+      const lists = await Promise.all([this.#listBackups({}), this.#listBackups({ Shared: true })])
+      const backups = lists.flat().map((backup) => toClusterBackup(backup, this.place))
+      return [...new Map(backups.map((backup) => [backup.backupId, backup])).values()]
+    })
+  }
+
+  close(): void {
+    this.#cancelDeadline()
+    clearTimeout(this.#notice)
+    this.#deadline.abort()
+    this.client.destroy()
+  }
+
+  /** Splits a list that is too long, or that AWS rejects because one of its backups was purged. */
+  async #findBackups(backupIds: readonly string[], shared: boolean): Promise<Backup[]> {
+    if (backupIds.length === 0) return []
+    if (backupIds.length <= BACKUPS_PER_PAGE) {
+      try {
+        const Filters = { backupIds: [...backupIds] }
+        return await this.#listBackups(shared ? { Filters, Shared: true } : { Filters })
+      } catch (error) {
+        if (!(error instanceof CloudHsmResourceNotFoundException)) throw error
+        if (backupIds.length === 1) return []
+      }
+    }
+    const half = Math.ceil(backupIds.length / 2)
+    const halves = [backupIds.slice(0, half), backupIds.slice(half)]
+    return (await Promise.all(halves.map((ids) => this.#findBackups(ids, shared)))).flat()
+  }
+
+  #listBackups(request: DescribeBackupsRequest): Promise<Backup[]> {
+    const pages = paginateDescribeBackups(
+      { client: this.client, pageSize: BACKUPS_PER_PAGE },
+      request,
+      { abortSignal: this.#deadline.signal },
+    )
+    return readAll(pages, (page) => requireList(page.Backups, 'Backups'))
+  }
+
+  /** Turns whatever `read` throws into an `ApiFailure`. */
+  async #call<T>(read: () => Promise<T>): Promise<T> {
+    try {
+      return await read()
+    } catch (error) {
+      const { signal } = this.#deadline
+      const failure = toFailure(signal.aborted ? signal.reason : error)
+      if (!this.#lacksCloudHsm(error)) throw failure
+      throw new ApiFailure('not-enabled', failure.message, error)
+    }
+  }
+
+  /** Whether the error only confirms that a Region, which wasn't named, has no CloudHSM. */
+  #lacksCloudHsm(error: unknown): boolean {
+    const { region, named } = this.place
+    const { name, code } = error as NodeJS.ErrnoException
+    // A proxy reports an unknown host with an HTTP status.
+    return !named && !hasCloudHsm(region) && (code === 'ENOTFOUND' || name === 'ProxyRefusal')
+  }
+}
+
+/**
+ * Collects the items of all pages. The paginator's `stopOnSameToken` would pass off a part of the
+ * list as the whole, so a repeated token is a failure here.
+ */
+const readAll = async <Page extends { readonly NextToken?: string | undefined }, Item>(
+  pages: AsyncIterable<Page>,
+  itemsOf: (page: Page) => readonly Item[],
+): Promise<Item[]> => {
+  const items: Item[] = []
+  const tokens = new Set<string | undefined>()
+  for await (const page of pages) {
+    if (tokens.has(page.NextToken)) throw badResponse('the same page token came twice')
+    tokens.add(page.NextToken)
+    items.push(...itemsOf(page))
+  }
+  return items
+}
