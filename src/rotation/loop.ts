@@ -118,27 +118,33 @@ const loop = async (run: OwningRun): Promise<void> => {
     const released = done.finally(() => working.delete(state))
     working.set(state, released)
   }
+  const beginOnIdleTargets = (steps: readonly Step[]) => {
+    for (const step of steps.filter((step) => 'target' in step)) {
+      const state = run.targets.all[step.target] as TargetState
+      if (!working.has(state)) begin(state, step)
+    }
+  }
 
   try {
-    for (;;) {
-      if (failures.length > 0) throw failures[0]
+    while (failures.length === 0) {
       const steps = nextSteps(knowledgeOf(run))
       if (!steps.some(({ step }) => FINAL_STEPS.includes(step))) stopIfInterrupted(run)
 
-      for (const step of steps.filter((step) => 'target' in step)) {
-        const state = run.targets.all[step.target] as TargetState
-        if (!working.has(state)) begin(state, step)
+      beginOnIdleTargets(steps)
+      if (working.size > 0) {
+        await Promise.race(working.values())
+        continue
       }
-      if (working.size > 0) await Promise.race(working.values())
-      else {
-        await allSettled(steps.map((step) => doStep(run, step)))
-        if (steps.some((step) => step.step === 'discard' && step.user === 0)) return
-      }
+      await allSettled(steps.map((step) => doStep(run, step)))
+      if (steps.some(removesRecord)) return
     }
+    throw failures[0]
   } finally {
     await Promise.all(working.values())
   }
 }
+
+const removesRecord = (step: Step): boolean => step.step === 'discard' && step.user === 0
 
 const knowledgeOf = (run: OwningRun): Knowledge => {
   const { record } = run.ownership

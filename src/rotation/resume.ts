@@ -51,61 +51,70 @@ export const resumeRotation = (
 ): Promise<RotationState> => {
   const state = { ...stateOf(request.record), promoted: null }
   applyRecord(state, request.record)
-  return withRun(state, request, ports, async (run) => {
-    const { recorder } = run
-    // Only with the lock: until then, the owner may add a command to the journal.
-    const history = await readHistory(ports, state)
-    const firstUser = request.record.users[0] as UserKey
-    const labels = await readOwned(ports.store, request.record)
-    const { pending, current, found } = labels
-    // It has been read again, and may be another one by now.
-    requireFit(found, request.scope, ports.clock.now())
-    if (preparedFor(found) !== preparedFor(request.record))
-      throw new LockstepError({ code: 'TAKEN_OVER', owner: null })
+  return withRun(state, request, ports, (run) => resume(run, request))
+}
 
-    const owner = newOwner(ports)
-    const promoted = current?.rotationId === found.rotationId
-    await recorder.emit({
-      type: 'run',
-      command: request.command,
-      owner,
-      invocation: request.invocation,
-      record: found,
-    })
-    if (promoted) await recorder.emit({ type: 'store', user: firstUser, action: 'promoted' })
+const resume = async (run: Run, request: ResumeRequest): Promise<void> => {
+  const { ports, recorder } = run
+  // Only with the lock: until then, the owner may add a command to the journal.
+  const history = await readHistory(ports, recorder.state)
+  const labels = await readRecordAgain(ports, request)
+  const { pending, current, found } = labels
 
-    if (request.due) stopAt((await heldBack(ports.store, found, ports.clock.now()))?.problems ?? [])
-    await ports.store.checkWritable(secretsOf(found))
-    const decided = {
-      ...found,
-      family: request.scope.family ?? found.family,
-      owner,
-      held: null,
-      ...decide(request, found, promoted),
-    }
-    const isReverting = decided.alternate !== null && decided.direction === 'back'
-    if (isReverting && promoted && !canSwitchBack(found, labels))
-      throw new LockstepError({ code: 'CANNOT_ROLL_BACK' })
-    // A switch back needs the HSMs only if the switch was made; all else needs them until the
-    // promotion.
-    const changing = (isReverting ? promoted : !promoted) && !decided.finishing
-    // Before anything that may take long, so that the question doesn't come when the operator has
-    // left.
-    const mayRun = found.held === null && !ranHere(found.owner, history, ports.process.host)
-    if (mayRun && !request.leased) await confirmTakeover(run, request, found.owner)
-    await requireFailedHook(run, found, promoted)
-    const record = changing ? await readInventory(run, decided, request) : decided
-    if (changing) requireSomethingLeft(record)
-    if (request.dryRun) return
+  const owner = newOwner(ports)
+  const promoted = current?.rotationId === found.rotationId
+  const { command, invocation } = request
+  await recorder.emit({ type: 'run', command, owner, invocation, record: found })
+  const firstUser = found.users[0] as UserKey
+  if (promoted) await recorder.emit({ type: 'store', user: firstUser, action: 'promoted' })
 
-    const knownQuiet = knownQuietAt(found, history, ports)
-    await takeOverAndWork(run, request, { found, pending, record, changing, knownQuiet })
+  if (request.due) stopAt((await heldBack(ports.store, found, ports.clock.now()))?.problems ?? [])
+  await ports.store.checkWritable(secretsOf(found))
+  const decided = {
+    ...found,
+    family: request.scope.family ?? found.family,
+    owner,
+    held: null,
+    ...decide(request, found, promoted),
+  }
+  if (switchesBack(decided) && promoted && !canSwitchBack(found, labels))
+    throw new LockstepError({ code: 'CANNOT_ROLL_BACK' })
+  // Before anything that may take long, so that the question doesn't come when the operator has
+  // left.
+  const mayRun = found.held === null && !ranHere(found.owner, history, ports.process.host)
+  if (mayRun && !request.leased) await confirmTakeover(run, request, found.owner)
+  await requireFailedHook(run, found, promoted)
 
-    const wantsRollback = request.command === 'rollback' || record.direction === 'back'
-    if (wantsRollback && recorder.state.finished?.outcome === 'completed') {
-      throw new LockstepError(await tooLateToRollBack(ports.store, record))
-    }
-  })
+  const changing = needsHsms(decided, promoted)
+  const record = changing ? await readInventory(run, decided, request) : decided
+  if (changing) requireSomethingLeft(record)
+  if (request.dryRun) return
+
+  const knownQuiet = knownQuietAt(found, history, ports)
+  await takeOverAndWork(run, request, { found, pending, record, changing, knownQuiet })
+
+  const wantsRollback = command === 'rollback' || record.direction === 'back'
+  if (wantsRollback && recorder.state.finished?.outcome === 'completed') {
+    throw new LockstepError(await tooLateToRollBack(ports.store, record))
+  }
+}
+
+/** The record was first read without the lock, and may be another one by now. */
+const readRecordAgain = async ({ store, clock }: RotationPorts, request: ResumeRequest) => {
+  const labels = await readOwned(store, request.record)
+  requireFit(labels.found, request.scope, clock.now())
+  if (preparedFor(labels.found) !== preparedFor(request.record))
+    throw new LockstepError({ code: 'TAKEN_OVER', owner: null })
+  return labels
+}
+
+const switchesBack = ({ alternate, direction }: PendingRecord): boolean =>
+  alternate !== null && direction === 'back'
+
+/** A switch back needs them only if the switch was made. All else does until the promotion. */
+const needsHsms = (record: PendingRecord, promoted: boolean): boolean => {
+  if (record.finishing) return false
+  return switchesBack(record) ? promoted : !promoted
 }
 
 /**

@@ -37,7 +37,7 @@ import {
 } from './preflight/preflight.js'
 import { requireRoom } from './preflight/room.js'
 import { otherUser } from './record/alternate.js'
-import { NO_PROGRESS, type PendingRecord } from './record/pending-record.js'
+import { type Alternation, NO_PROGRESS, type PendingRecord } from './record/pending-record.js'
 import { rollbackVerdict } from './record/rollback-verdict.js'
 import { clustersLeftOut } from './record/scope.js'
 import type { Rollout } from './record/targets.js'
@@ -96,45 +96,58 @@ export const startRotation = (
   ports: RotationPorts,
 ): Promise<RotationState> => {
   const draft = draftRecord(request, ports)
-  return withRun(stateOf(draft), request, ports, async (run) => {
-    const passwords = await readPasswords(ports.store, request, request)
-    if (request.schedule) requireDue(passwords, request.schedule, ports.clock.now())
-    const repeat = passwords.every(({ next, labels }) => labels.current?.password?.equals(next))
-    const unknown = repeat ? undefined : passwords.find(({ old }) => old === null)
-    // Only a login as the user in use shows its keys.
-    const needsOld = request.alternate || (request.noRollback === 'refused' && !request.dryRun)
-    if (unknown !== undefined && needsOld) {
-      throw new LockstepError({
-        code: 'OLD_PASSWORD_UNKNOWN',
-        user: unknown.inUse,
-        alternate: request.alternate,
-      })
-    }
+  return withRun(stateOf(draft), request, ports, (run) => start(run, draft, request))
+}
 
-    const { inUse: from } = passwords[0] as UserPasswords
-    const alternate = request.alternate
-      ? { from, to: repeat ? from : otherUser(request.users, from) }
-      : null
-    const checked = await begin(run, { ...draft, repeat, alternate }, request)
-    if (request.schedule) await requireNothingBehind(ports.store, request.schedule, checked.skipped)
-    await allSettled([checkTargets(run, checked, true), requireRoom(ports.store, checked)])
-    await checkAdminAndSigners(run)
-    // A rotation to the current password fixes the targets that would refuse it.
-    const knowsOld =
-      repeat || (unknown === undefined && (await acceptsOld(run, passwords, request)))
-    const record = { ...checked, knowsOld, mfa: usersWithMfa(run.targets.all) }
+const start = async (run: Run, draft: PendingRecord, request: StartRequest): Promise<void> => {
+  const { ports } = run
+  const passwords = await readPasswords(ports.store, request, request)
+  if (request.schedule) requireDue(passwords, request.schedule, ports.clock.now())
+  const repeat = passwords.every(({ next, labels }) => labels.current?.password?.equals(next))
+  if (!repeat) requireOldPasswords(passwords, request)
+  const alternate = alternationOf(request, passwords[0] as UserPasswords, repeat)
 
-    const written = record.clusters.map(({ clusterId }) => clusterId)
-    const rollback = rollbackVerdict({ ...record, written }, false)
-    const plan = await makePlan(run, record, { alternate: alternate ?? false, rollback })
-    if (request.dryRun) return
-    const answer = await ports.confirm({ about: 'start', plan })
-    if (answer !== true)
-      throw new LockstepError({ code: answer === null ? 'CONFIRMATION_REQUIRED' : 'DECLINED' })
-    stopIfInterrupted(run)
+  const checked = await begin(run, { ...draft, repeat, alternate }, request)
+  if (request.schedule) await requireNothingBehind(ports.store, request.schedule, checked.skipped)
+  await allSettled([checkTargets(run, checked, true), requireRoom(ports.store, checked)])
+  await checkAdminAndSigners(run)
+  // A rotation to the current password fixes the targets that would refuse it.
+  const knowsOld = repeat || (await acceptsOld(run, passwords, request))
+  const record = { ...checked, knowsOld, mfa: usersWithMfa(run.targets.all) }
 
-    await storeAndWork(run, record, passwords, request)
-  })
+  const written = record.clusters.map(({ clusterId }) => clusterId)
+  const rollback = rollbackVerdict({ ...record, written }, false)
+  const plan = await makePlan(run, record, { alternate: alternate ?? false, rollback })
+  if (request.dryRun) return
+  const answer = await ports.confirm({ about: 'start', plan })
+  if (answer !== true)
+    throw new LockstepError({ code: answer === null ? 'CONFIRMATION_REQUIRED' : 'DECLINED' })
+  stopIfInterrupted(run)
+
+  await storeAndWork(run, record, passwords, request)
+}
+
+/** Refuses a start that needs an old password which isn't known. */
+const requireOldPasswords = (passwords: readonly UserPasswords[], request: StartRequest): void => {
+  const unknown = passwords.find(({ old }) => old === null)
+  // Only a login as the user in use shows its keys.
+  const needsOld = request.alternate || (request.noRollback === 'refused' && !request.dryRun)
+  if (unknown !== undefined && needsOld) {
+    throw new LockstepError({
+      code: 'OLD_PASSWORD_UNKNOWN',
+      user: unknown.inUse,
+      alternate: request.alternate,
+    })
+  }
+}
+
+const alternationOf = (
+  { alternate, users }: StartRequest,
+  { inUse }: UserPasswords,
+  repeat: boolean,
+): Alternation | null => {
+  if (!alternate) return null
+  return { from: inUse, to: repeat ? inUse : otherUser(users, inUse) }
 }
 
 const draftRecord = (request: PlanRequest, ports: PlanPorts): PendingRecord => {
@@ -181,6 +194,7 @@ const acceptsOld = async (
   passwords: readonly UserPasswords[],
   request: StartRequest,
 ): Promise<boolean> => {
+  if (passwords.some(({ old }) => old === null)) return false
   const problems = await checkOldPasswords(run, passwords)
   if (request.noRollback !== 'accepted' || request.alternate) stopAt(problems)
   return problems.length === 0

@@ -73,33 +73,54 @@ export const knownQuietAt = (
 ): number | null => {
   if (held !== null) return Date.parse(held.quietAt)
   if (!ranHere(owner, history, process.host)) return null
+  if (wasKilledInTakeover(history)) return null
 
-  const unanswered = new Map<string, number>()
-  let quietAt = 0
-  let timeoutMs = 0
-  // A run announces its wait for another host right after its takeover. If it's killed before that,
-  // no trace is left.
+  const { entries } = history
+  const times = [0, ...entries.map(announcedQuietAt), ...latestArrivals(entries)]
+  const quietAt = times.reduce((latest, time) => Math.max(latest, time))
+  return quietAt > clock.now().getTime() + MAX_QUIET_MS ? null : quietAt
+}
+
+/**
+ * A run announces its wait for another host right after its takeover. If it's killed before that,
+ * no trace of the wait is left.
+ */
+const wasKilledInTakeover = (history: History): boolean => {
   let isTakingOver = false
-  for (const { at, event } of history.entries) {
+  for (const { event } of history.entries) {
     if (event.type === 'run') {
-      timeoutMs = event.owner.responseTimeoutMs + SEND_WITHIN_MS
-      const found = event.record
-      if (found.held !== null) quietAt = Math.max(quietAt, Date.parse(found.held.quietAt))
-      isTakingOver =
-        found.held === null && (isTakingOver || !ranHere(found.owner, history, event.owner.host))
-    } else if (!TAKEOVER_EVENTS.includes(event.type)) isTakingOver = false
+      const { held, owner } = event.record
+      isTakingOver = held === null && (isTakingOver || !ranHere(owner, history, event.owner.host))
+    } else if (!TAKEOVER_EVENTS.includes(event.type)) {
+      isTakingOver = false
+    }
+  }
+  return isTakingOver
+}
 
-    if (event.type === 'wait' && event.reason === 'unanswered-command') {
-      quietAt = Math.max(quietAt, Date.parse(event.until))
-    } else if (event.type === 'write') unanswered.set(keyOf(event), Date.parse(at) + timeoutMs)
-    else if (event.type === 'answer') {
-      if (event.answer.kind === 'unknown')
-        quietAt = Math.max(quietAt, unanswered.get(keyOf(event)) ?? 0)
+/** Until when a run had to wait for the owner before it. It's 0 if the entry doesn't say. */
+const announcedQuietAt = ({ event }: Entry): number => {
+  if (event.type === 'run' && event.record.held !== null) {
+    return Date.parse(event.record.held.quietAt)
+  }
+  if (event.type === 'wait' && event.reason === 'unanswered-command') return Date.parse(event.until)
+  return 0
+}
+
+/** For each write without a clear answer: the last moment at which it can reach an HSM. */
+const latestArrivals = (entries: readonly Entry[]): number[] => {
+  const unclear: number[] = []
+  const unanswered = new Map<string, number>()
+  let timeoutMs = 0
+  for (const { at, event } of entries) {
+    if (event.type === 'run') timeoutMs = event.owner.responseTimeoutMs + SEND_WITHIN_MS
+    if (event.type === 'write') unanswered.set(keyOf(event), Date.parse(at) + timeoutMs)
+    if (event.type === 'answer') {
+      if (event.answer.kind === 'unknown') unclear.push(unanswered.get(keyOf(event)) ?? 0)
       unanswered.delete(keyOf(event))
     }
   }
-  for (const until of unanswered.values()) quietAt = Math.max(quietAt, until)
-  return isTakingOver || quietAt > clock.now().getTime() + MAX_QUIET_MS ? null : quietAt
+  return [...unclear, ...unanswered.values()]
 }
 
 const keyOf = ({ user, where }: Extract<Entry['event'], { type: 'write' | 'answer' }>) =>

@@ -159,7 +159,10 @@ export class TargetStates {
       group.targets.map((target) => {
         const known = this.get(target.id)
         if (known !== undefined) reconcile(known, target)
-        return Object.assign(known ?? newTarget(target, record), { target, group: index })
+        const state = known ?? newTarget(target, record)
+        state.target = target
+        state.group = index
+        return state
       }),
     )
 

@@ -22,13 +22,13 @@ interface HsmUserState {
   readonly isClusterOnly?: boolean
 }
 
-type RunEvent = Extract<RotationEvent, { type: 'run' }>
+type EventOf<Type extends RotationEvent['type']> = Extract<RotationEvent, { type: Type }>
 
 /** What a journal says about a rotation. It's for people and scripts; `nextSteps` never sees it. */
 export interface RotationState {
   record: PendingRecord
   /** This host's runs, oldest first. */
-  readonly runs: RunEvent[]
+  readonly runs: EventOf<'run'>[]
   plan: Plan | null
   clusters: readonly KnownCluster[]
   groups: readonly Group[]
@@ -96,11 +96,15 @@ export const applyRecord = (state: RotationState, record: PendingRecord): void =
     state.hsmUsers.clear()
     state.answers.clear()
     state.clusters = record.clusters
-    state.step =
-      record.direction === 'back' ? 'rollback' : record.written.length > 0 ? 'rollout' : 'store'
+    state.step = likelyStep(record)
   }
   state.record = record
   state.begun = true
+}
+
+const likelyStep = ({ direction, written }: PendingRecord): RotationStep => {
+  if (direction === 'back') return 'rollback'
+  return written.length > 0 ? 'rollout' : 'store'
 }
 
 /**
@@ -108,25 +112,10 @@ export const applyRecord = (state: RotationState, record: PendingRecord): void =
  * @param before null for the first entry of a journal, which is always a `run`
  */
 export const applyEntry = (before: RotationState | null, { at, event }: Entry): RotationState => {
-  const state = before ?? stateOf((event as RunEvent).record)
-  const update = (user: UserKey, where: Where, change: (known: HsmUserState) => HsmUserState) => {
-    for (const hsmId of where.hsmIds) {
-      state.hsmUsers.set(
-        hsmUserKey(user, hsmId),
-        change(hsmUserOf(state, user, where.clusterId, hsmId)),
-      )
-    }
-  }
-
+  const state = before ?? stateOf((event as EventOf<'run'>).record)
   switch (event.type) {
     case 'run':
-      if (event.command === 'start') state.record = event.record
-      else applyRecord(state, event.record)
-      state.promoted ??= false
-      state.runs.push(event)
-      state.answers.clear()
-      state.behind = []
-      state.finished = state.stopped = null
+      applyRun(state, event)
       break
     case 'record':
       applyRecord(state, event.record)
@@ -145,33 +134,22 @@ export const applyEntry = (before: RotationState | null, { at, event }: Entry): 
       if (event.step === 'finalize' && !state.record.repeat) state.promoted ||= null
       break
     case 'listed':
-      for (const hsmId of event.where.hsmIds) state.answers.set(hsmId, true)
-      for (const user of state.record.users) {
-        update(user, event.where, (known) => {
-          const locked = event.locked.includes(user)
-          if (event.missing.includes(user)) return { ...UNKNOWN, state: 'missing', locked }
-          return known.state === 'missing' ? { ...UNKNOWN, locked } : { ...known, locked }
-        })
-      }
+      applyListing(state, event)
       break
     case 'problem':
       markSilent(state, event.problem)
       break
     // No answer shows what a write did. Only a login does.
     case 'write':
-      update(event.user, event.where, () => UNKNOWN)
+      updateHsmUser(state, event, () => UNKNOWN)
       markWritten(state, event.where)
       break
     case 'login':
       if (event.password !== 'admin')
-        update(event.user, event.where, (known) => afterLogin(known, event, at))
+        updateHsmUser(state, event, (known) => afterLogin(known, event, at))
       break
     case 'store':
-      if (event.action === 'promoted') state.promoted = true
-      if (event.action === 'reverting') state.promoted = null
-      if (event.action === 'reverted') state.promoted = false
-      if (event.action === 'replaced')
-        forget(state, 'new', UNKNOWN, `${state.record.alternate?.to ?? event.user} `)
+      applyStoreAction(state, event)
       break
     case 'behind':
       state.behind = event.behind
@@ -188,11 +166,48 @@ export const applyEntry = (before: RotationState | null, { at, event }: Entry): 
   return state
 }
 
-const afterLogin = (
-  known: HsmUserState,
-  event: Extract<RotationEvent, { type: 'login' }>,
-  at: string,
-): HsmUserState => {
+const applyRun = (state: RotationState, event: EventOf<'run'>): void => {
+  if (event.command === 'start') state.record = event.record
+  else applyRecord(state, event.record)
+  state.promoted ??= false
+  state.runs.push(event)
+  state.answers.clear()
+  state.behind = []
+  state.finished = null
+  state.stopped = null
+}
+
+const applyListing = (state: RotationState, event: EventOf<'listed'>): void => {
+  const { where } = event
+  for (const hsmId of where.hsmIds) state.answers.set(hsmId, true)
+  for (const user of state.record.users) {
+    const locked = event.locked.includes(user)
+    updateHsmUser(state, { user, where }, (known) => {
+      if (event.missing.includes(user)) return { ...UNKNOWN, state: 'missing', locked }
+      return known.state === 'missing' ? { ...UNKNOWN, locked } : { ...known, locked }
+    })
+  }
+}
+
+const applyStoreAction = (state: RotationState, { action, user }: EventOf<'store'>): void => {
+  if (action === 'promoted') state.promoted = true
+  if (action === 'reverting') state.promoted = null
+  if (action === 'reverted') state.promoted = false
+  if (action === 'replaced') forget(state, 'new', UNKNOWN, `${state.record.alternate?.to ?? user} `)
+}
+
+const updateHsmUser = (
+  state: RotationState,
+  { user, where }: { readonly user: UserKey; readonly where: Where },
+  change: (known: HsmUserState) => HsmUserState,
+): void => {
+  for (const hsmId of where.hsmIds) {
+    const known = hsmUserOf(state, user, where.clusterId, hsmId)
+    state.hsmUsers.set(hsmUserKey(user, hsmId), change(known))
+  }
+}
+
+const afterLogin = (known: HsmUserState, event: EventOf<'login'>, at: string): HsmUserState => {
   const password = event.password as 'new' | 'old'
   const isClusterOnly = event.insteadOfWrite === true && event.where.hsmIds.length > 1
   if (event.result === 'accepted')

@@ -110,7 +110,7 @@ const statusFromJournal = async (
   if (!isUsable(journal, ref)) throw journalDoesNotFit(ref.rotationId, ref.scope?.family ?? null)
 
   if (store !== null && !isAtWork) applyNotStored(state)
-  state.behind = await behindOf(state, ref, store)
+  state.behind = await readBehindAtEnd(state, ref, store)
   const evidence = unverified(journal, store === null ? 'no-store' : 'no-checkpoint')
   return { state, summary: { ...summaryOf(state, isAtWork), journalOnly: true }, evidence }
 }
@@ -135,7 +135,7 @@ const statusWithStore = async (
   }
 
   applyStored(state, stored, evidence.entries)
-  state.behind = await behindOf(state, ref, stored.ending === null ? null : store)
+  state.behind = await readBehindAtEnd(state, ref, stored.ending === null ? null : store)
   const summary = summaryOf(state, false)
   const modified: Problem[] = evidence.finding === 'modified' ? [{ code: 'JOURNAL_MODIFIED' }] : []
   return { state, summary: { ...summary, problems: [...modified, ...summary.problems] }, evidence }
@@ -152,7 +152,7 @@ const summaryOf = (state: RotationState, running: boolean): Summary => {
  * The store says what is behind, unless it has a later rotation. That says nothing about an earlier
  * one.
  */
-const behindOf = async (
+const readBehindAtEnd = async (
   state: RotationState,
   { users, clusterIds = [], scope }: RotationRef,
   store: Store | null,

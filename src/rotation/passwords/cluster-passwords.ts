@@ -3,7 +3,7 @@ import { sameName, type UserKey } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
 import type { Secret } from '../../common/secret.js'
 import { counted } from '../../common/text.js'
-import type { Store } from '../../store/store.js'
+import type { Labels, Store } from '../../store/store.js'
 import { KeptRows, labeledPasswords } from '../record/behind.js'
 import { recordFor } from '../record/record-store.js'
 import { keepPending, orphanIn } from './keep-passwords.js'
@@ -24,10 +24,8 @@ interface ClusterRequest {
  * @throws {OperatorError} `NOT_IN_STORE`
  * @throws {LockstepError} `RECORD_DAMAGED`
  */
-export const findClusterPassword = async (
-  store: Store,
-  { secret, wanted, clusterId, candidate }: ClusterRequest,
-) => {
+export const findClusterPassword = async (store: Store, request: ClusterRequest) => {
+  const { secret, wanted, clusterId, candidate } = request
   const labels = await store.read(secret)
   const { current, pending } = labels
   const [state, record] = await Promise.all([
@@ -35,33 +33,14 @@ export const findClusterPassword = async (
     recordFor(store, secret, pending),
   ])
   const rows = new KeptRows(state?.kept ?? [], '')
-  if (record !== null && current?.rotationId !== record.rotationId)
+  if (record === null) keepOrphan(rows, labels, request)
+  else if (current?.rotationId !== record.rotationId) {
     keepPending(rows, record, secret, labels, [clusterId])
-
-  const inUse = current?.user ?? secret
-  const sharing = current?.standby === undefined ? [inUse] : [inUse, current.standby]
-  const orphan = record === null && sharing.length === 1 ? orphanIn(labels) : []
-  if (orphan.length > 0 && pending?.clusters.includes(clusterId)) {
-    rows.keep(clusterId, inUse, labeledPasswords(labels, sharing, inUse), { last: orphan })
   }
-  // The user that applications have left keeps its password on a cluster that missed the switch.
-  const hasRow = rows.passwordsOf(clusterId, inUse) !== undefined
-  // A former standby has only its rows.
-  const known = new Set([
-    ...sharing,
-    ...(wanted && rows.passwordsOf(clusterId, wanted) ? [wanted] : []),
-  ])
-  const isWanted = (user: UserKey) =>
-    wanted === undefined ? hasRow || user === inUse : sameName(user, wanted)
-  const users = [...known].filter(isWanted)
-  // A version without a user's name is the first user's.
-  const firstUserFirst = [secret, ...sharing.filter((user) => !sameName(user, secret))]
-  const candidates = users.flatMap((user) =>
-    (rows.passwordsOf(clusterId, user) ?? labeledPasswords(labels, firstUserFirst, user))
-      .filter((password): password is Secret => password !== null)
-      .map((password) => ({ user, password })),
-  )
 
+  const { inUse } = usersOfSecret(secret, labels)
+  const hasRow = rows.passwordsOf(clusterId, inUse) !== undefined
+  const candidates = candidatesOf(rows, labels, request)
   const isListed =
     hasRow ||
     current === null ||
@@ -87,4 +66,50 @@ export const findClusterPassword = async (
   }
   const isCurrent = found.user === inUse && current?.password?.equals(found.password) === true
   return { ...found, candidates: candidates.length, isCurrent }
+}
+
+const usersOfSecret = (secret: UserKey, { current }: Labels) => {
+  const inUse = current?.user ?? secret
+  return { inUse, sharing: current?.standby === undefined ? [inUse] : [inUse, current.standby] }
+}
+
+/** A cluster may have a pending password whose rotation has lost its record. */
+const keepOrphan = (
+  rows: KeptRows,
+  labels: Labels,
+  { secret, clusterId }: ClusterRequest,
+): void => {
+  const { inUse, sharing } = usersOfSecret(secret, labels)
+  const orphan = sharing.length === 1 ? orphanIn(labels) : []
+  if (orphan.length > 0 && labels.pending?.clusters.includes(clusterId)) {
+    rows.keep(clusterId, inUse, labeledPasswords(labels, sharing, inUse), { last: orphan })
+  }
+}
+
+/** The passwords that the cluster may have, the likeliest first. */
+const candidatesOf = (
+  rows: KeptRows,
+  labels: Labels,
+  { secret, wanted, clusterId }: ClusterRequest,
+) => {
+  const { inUse, sharing } = usersOfSecret(secret, labels)
+  const hasRow = (user: UserKey) => rows.passwordsOf(clusterId, user) !== undefined
+  const known = new Set(sharing)
+  // A former standby has only its rows.
+  if (wanted !== undefined && hasRow(wanted)) known.add(wanted)
+
+  const isWanted = (user: UserKey) => {
+    if (wanted !== undefined) return sameName(user, wanted)
+    // The user that applications have left keeps its password on a cluster that missed the switch.
+    return user === inUse || hasRow(inUse)
+  }
+  // A version without a user's name is the first user's.
+  const firstUserFirst = [secret, ...sharing.filter((user) => !sameName(user, secret))]
+  return [...known]
+    .filter(isWanted)
+    .flatMap((user) =>
+      (rows.passwordsOf(clusterId, user) ?? labeledPasswords(labels, firstUserFirst, user))
+        .filter((password): password is Secret => password !== null)
+        .map((password) => ({ user, password })),
+    )
 }

@@ -150,6 +150,7 @@ export const keepAtStart = (
   const isTested = record.knowsOld && !record.repeat
   const storesTyped = isTested && typed
   const labeled = labeledPasswords(labels, sharing, inUse)
+  const first = storesTyped ? [old] : []
   const last = record.alternate === null ? orphanIn(labels) : []
   const losesLabel =
     current?.overwrites !== undefined ||
@@ -161,17 +162,18 @@ export const keepAtStart = (
   const keepsStandby =
     previous !== null && standby !== inUse && (storesTyped || !sharing.includes(standby))
 
-  return changeRowsAtStart(run, record, secret, (rows) => {
-    for (const clusterId of clustersAtStake(record, run.leftOut, labels)) {
-      const isNamed = clusterIdsOf(record).includes(clusterId)
-      const wasAsked = isTested && isNamed && !isClusterSkipped(record.skipped, clusterId)
-      const isInDoubt = !wasAsked || hasSkips(record.skipped, clusterId)
-      if (isInDoubt && losesLabel)
-        rows.keep(clusterId, inUse, labeled, { first: storesTyped ? [old] : [], last })
-      if (wasAsked && rows.passwordsOf(clusterId, inUse))
-        rows.keep(clusterId, inUse, labeled, { first: [old] })
-      if (keepsStandby) rows.keep(clusterId, standby, [previous.password])
+  const keepOn = (rows: KeptRows, clusterId: ClusterId) => {
+    const isNamed = clusterIdsOf(record).includes(clusterId)
+    const wasAsked = isTested && isNamed && !isClusterSkipped(record.skipped, clusterId)
+    const isInDoubt = !wasAsked || hasSkips(record.skipped, clusterId)
+    if (isInDoubt && losesLabel) rows.keep(clusterId, inUse, labeled, { first, last })
+    if (wasAsked && rows.passwordsOf(clusterId, inUse)) {
+      rows.keep(clusterId, inUse, labeled, { first: [old] })
     }
+    if (keepsStandby) rows.keep(clusterId, standby, [previous.password])
+  }
+  return changeRowsAtStart(run, record, secret, (rows) => {
+    for (const clusterId of clustersAtStake(record, run.leftOut, labels)) keepOn(rows, clusterId)
   })
 }
 

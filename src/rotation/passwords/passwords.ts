@@ -51,29 +51,39 @@ export const readPasswords = async (
   const read = async (user: UserKey): Promise<UserPasswords> => {
     const labels = await store.read(user)
     if (!given.discardPending) await requireNoPending(store, user, labels)
-    const clusters = labels.current?.clusters ?? []
-    const rotatedClusters = clusterIdsOf(record)
-    if (
-      clusters.length > 0 &&
-      rotatedClusters.length > 0 &&
-      !clusters.some((clusterId) => rotatedClusters.includes(clusterId))
-    ) {
-      throw new LockstepError({ code: 'STORE_OF_OTHER_CLUSTERS', user, clusters })
-    }
+    requireSameClusters(record, user, labels)
     const sharing = record.alternate ? record.users : [user]
     const inUse = userOf(sharing, labels.current)
     if (!sharing.includes(inUse))
       throw new LockstepError({ code: 'OTHER_USER_IN_USE', user, inUse })
     const wanted = given.newPasswords.get(otherUser(sharing, inUse))
     const { next, restores } = await resolveNew(store, user, labels, wanted)
-    const stored = labels.current?.password ?? null
-    const isInvalid = stored !== null && !isPossiblePassword(stored)
-    const old = given.typedPasswords.get(inUse) ?? (isInvalid ? null : stored)
-    if (isInvalid && old === null && given.noRollback !== 'accepted')
-      throw invalidPassword(inUse, 'current')
-    return { user, inUse, labels, old, typed: old !== null && !stored?.equals(old), next, restores }
+    const { old, typed } = resolveOld(inUse, labels, given)
+    return { user, inUse, labels, old, typed, next, restores }
   }
   return Promise.all(secretsOf(record).map(read))
+}
+
+/** A secret whose password was set on none of the rotation's clusters is another family's. */
+const requireSameClusters = (record: Request, user: UserKey, { current }: Labels): void => {
+  const clusters = current?.clusters ?? []
+  const rotatedClusters = clusterIdsOf(record)
+  if (clusters.length === 0 || rotatedClusters.length === 0) return
+  if (clusters.some((clusterId) => rotatedClusters.includes(clusterId))) return
+  throw new LockstepError({ code: 'STORE_OF_OTHER_CLUSTERS', user, clusters })
+}
+
+const resolveOld = (
+  inUse: UserKey,
+  { current }: Labels,
+  given: Given,
+): Pick<UserPasswords, 'old' | 'typed'> => {
+  const stored = current?.password ?? null
+  const typed = given.typedPasswords.get(inUse)
+  if (typed !== undefined) return { old: typed, typed: !stored?.equals(typed) }
+  if (stored === null || isPossiblePassword(stored)) return { old: stored, typed: false }
+  if (given.noRollback === 'accepted') return { old: null, typed: false }
+  throw invalidPassword(inUse, 'current')
 }
 
 const invalidPassword = (user: UserKey, label: Label) =>

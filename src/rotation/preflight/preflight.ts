@@ -131,13 +131,7 @@ export const checkOldPasswords = async (
       if (result !== 'accepted')
         noteRefusal(result === 'refused' ? state.target : result, ofUser, null)
     } catch (error) {
-      if (isRotationError(error)) {
-        const { problem } = error
-        const isOfGate = problem.code === 'USER_LOCKED' || problem.code === 'LOCKOUT_RISK'
-        return void problems.push(isOfGate ? { ...problem, stored: isStored(ofUser) } : problem)
-      }
-      // It may have been a failed login, so it isn't repeated.
-      throw sent && error instanceof HsmFailure ? new LockstepError(problemOfFailure(error)) : error
+      problems.push(problemOfLogin(error, sent, isStored(ofUser)))
     }
   }
 
@@ -150,6 +144,22 @@ export const checkOldPasswords = async (
   await allSettled(run.targets.all.map(checkAll))
   stopIfFailed(run)
   return problems
+}
+
+/**
+ * Returns the problem that kept a login with the old password from being made.
+ * @param stored whether the store has a current password for the user
+ * @throws any other error
+ */
+const problemOfLogin = (error: unknown, sent: boolean, stored: boolean): Problem => {
+  if (isRotationError(error)) {
+    const { problem } = error
+    const isOfGate = problem.code === 'USER_LOCKED' || problem.code === 'LOCKOUT_RISK'
+    return isOfGate ? { ...problem, stored } : problem
+  }
+  // It may have been a failed login, so it isn't repeated.
+  if (sent && error instanceof HsmFailure) throw new LockstepError(problemOfFailure(error))
+  throw error
 }
 
 const stopIfFailed = (run: ReadingRun): void => {

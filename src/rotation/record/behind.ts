@@ -166,6 +166,13 @@ export const labeledPasswords = (
   return [current?.password ?? null, ...(current?.overwrites === undefined ? [] : ofPrevious)]
 }
 
+/** If the rows can't be read, any cluster may have any password. */
+const keepAllAsUnknown = (rows: KeptRows, subjects: Subjects, secret: UserKey): void => {
+  for (const user of usersIn(subjects, secret)) {
+    for (const clusterId of subjects.clusterIds) rows.keep(clusterId, user, [null])
+  }
+}
+
 /** Only a run that was taken over can write at the same time, and only once. */
 const MAX_ATTEMPTS = 3
 
@@ -196,11 +203,7 @@ export const changeState = async (
   for (let attempts = 1; attempts <= MAX_ATTEMPTS; attempts++) {
     const state = await store.readState(secret)
     const rows = new KeptRows(state?.kept ?? [], clock.now().toISOString())
-    if (state?.kept === null) {
-      for (const user of usersIn(subjects, secret)) {
-        for (const clusterId of subjects.clusterIds) rows.keep(clusterId, user, [null])
-      }
-    }
+    if (state?.kept === null) keepAllAsUnknown(rows, subjects, secret)
     change?.(rows)
     if (!rows.isChanged && ending === undefined) return
 

@@ -10,6 +10,7 @@ import {
 import { type Target, whereOf } from '../../hsm/target.js'
 import { MAX_RETRIES } from '../engine/attempt.js'
 import type { OwningRun } from '../engine/run.js'
+import type { TargetState } from '../engine/target-states.js'
 import { logInAdmin, lostConnection } from './admin-login.js'
 import {
   adminAndSignerProblems,
@@ -35,7 +36,7 @@ interface Write {
  * changing its password.
  */
 export const setPassword = async (run: OwningRun, job: Job): Promise<void> => {
-  const { state, progress, user, password } = job
+  const { state, progress, user } = job
   const { target } = state
   const { row } = progress
   const problem =
@@ -46,29 +47,37 @@ export const setPassword = async (run: OwningRun, job: Job): Promise<void> => {
 
   const source = replicationSource(run, job)
   if (source !== null) return replicate(run, job, source)
+  if (row === null || isMissing(row)) return createUser(run, job)
+  return changePassword(run, job, row)
+}
 
-  const needed = state.inspection?.quorum.change ?? 0
-  if (row === null || isMissing(row)) {
-    const answer = await write(run, job, {
-      operation: 'create-user',
-      needed,
-      send: (session, options) =>
-        session.createUser(target, row ?? parseUserRef(user), password, options),
-    })
-    // HSMs that had the user keep their password, and a new user has no MFA. So the password is set
-    // next.
-    progress.needsWrite = true
-    if (answer.kind !== 'done') return retryOrFail(job, answer.text)
-    if (progress.created) return retryOrFail(job, 'the user is still missing')
-    progress.created = true
-    state.inspection = null
-    return
-  }
+const changeQuorumOf = ({ inspection }: TargetState): number => inspection?.quorum.change ?? 0
 
+const createUser = async (run: OwningRun, job: Job): Promise<void> => {
+  const { state, progress, user, password } = job
+  const { target } = state
+  const created = progress.row ?? parseUserRef(user)
+  const answer = await write(run, job, {
+    operation: 'create-user',
+    needed: changeQuorumOf(state),
+    send: (session, options) => session.createUser(target, created, password, options),
+  })
+  // HSMs that had the user keep their password, and a new user has no MFA. So the password is set
+  // next.
+  progress.needsWrite = true
+  if (answer.kind !== 'done') return retryOrFail(job, answer.text)
+  if (progress.created) return retryOrFail(job, 'the user is still missing')
+  progress.created = true
+  state.inspection = null
+}
+
+const changePassword = async (run: OwningRun, job: Job, row: HsmUser): Promise<void> => {
+  const { state, progress, user, password } = job
+  const { target } = state
   const mfa = mfaToKeep(run, job, row)
   const answer = await write(run, job, {
     operation: 'set-password',
-    needed,
+    needed: changeQuorumOf(state),
     send: (session, options) => session.setPassword(target, row, password, { ...options, mfa }),
   })
   if (answer.kind === 'done') {

@@ -26,55 +26,88 @@ export const verify = async (run: OwningRun, job: Job): Promise<void> => {
   const { state, progress } = job
   const { hsmIds } = whereOf(state.target)
   const wasSet = hsmIds.every((hsmId) => progress.reached.includes(hsmId))
-  const setAgain = () => Object.assign(progress, { reached: [], verified: false, needsWrite: true })
 
   if (progress.failure !== null) progress.checkedFailure = true
   // This login may fail, so the gate needs the failure count as it is now.
   if (!wasSet) await readUsers(run, state)
-  if (progress.row === null || isMissing(progress.row)) return void setAgain()
-  // A write that seemed to fail may have restored the old password since it was refused, so a
-  // person's rollback looks.
-  const looksAgain = run.command === 'rollback' && progress.failure !== null
-  // Each `resume` would add another failed login.
-  const label = `${run.ownership.record.rotationId} ${job.which}`
-  if (!wasSet && !looksAgain && (await run.gate.refusedAt(progress.row, state.target, label)))
-    return void setAgain()
+  const { row } = progress
+  if (row === null || isMissing(row)) return markNotSet(progress)
+  if (!wasSet && (await wasRefusedEarlier(run, job, row))) return markNotSet(progress)
 
+  const result = await tryPassword(run, job, row, wasSet)
+  if (result === 'busy') return
+  if (result === 'accepted') {
+    run.ownership.noteLogin(state.target.clusterId, job.which)
+    progress.reached = hsmIds
+    progress.verified = true
+    return
+  }
+
+  markNotSet(progress)
+  if (progress.sync === 'replicated') progress.sync = 'failed'
+  else if (wasSet) await markRefusedAfterWrite(run, job)
+}
+
+const markNotSet = (progress: UserProgress): void => {
+  progress.reached = []
+  progress.verified = false
+  progress.needsWrite = true
+}
+
+const markRefusedAfterWrite = async (run: OwningRun, { state, progress }: Job): Promise<void> => {
+  progress.refused = true
+  await readUsers(run, state)
+  progress.wasLocked = progress.row !== null && isLocked(progress.row, run.options.lockoutLimit)
+}
+
+/** The name under which the gate remembers that the job's password was refused. */
+const gateLabelOf = (run: OwningRun, { which }: Job): string =>
+  `${run.ownership.record.rotationId} ${which}`
+
+/** Without this, each `resume` would add another failed login. */
+const wasRefusedEarlier = async (run: OwningRun, job: Job, row: HsmUser): Promise<boolean> => {
+  // A write that seemed to fail may have restored the old password since it was refused, so a
+  // person's rollback looks again.
+  if (run.command === 'rollback' && job.progress.failure !== null) return false
+  return (await run.gate.refusedAt(row, job.state.target, gateLabelOf(run, job))) !== null
+}
+
+/**
+ * Makes the login of `verify`. One that the gate doesn't allow counts as refused, because a write
+ * unlocks the user and clears its failed logins.
+ * @param wasSet whether a write has reached every HSM of the target
+ */
+const tryPassword = async (
+  run: OwningRun,
+  job: Job,
+  row: HsmUser,
+  wasSet: boolean,
+): Promise<'accepted' | 'refused' | 'busy'> => {
+  const { state, progress } = job
   let sent = false
   const onSend = async () => {
     // After another host's rollback, this login would fail.
     await run.ownership.guard()
     sent = true
   }
+  const options = { onSend, label: gateLabelOf(run, job), insteadOfWrite: !wasSet }
   try {
-    if (
-      (await logIn(run, job, progress.row, { onSend, label, insteadOfWrite: !wasSet })) ===
-      'accepted'
-    ) {
-      run.ownership.noteLogin(state.target.clusterId, job.which)
-      return void Object.assign(progress, { reached: hsmIds, verified: true })
-    }
+    return (await logIn(run, job, row, options)) === 'accepted' ? 'accepted' : 'refused'
   } catch (error) {
-    // A write unlocks the user and clears its failed logins, also one that got no answer.
-    const isDenied =
-      error instanceof LockstepError && ['USER_LOCKED', 'LOCKOUT_RISK'].includes(error.problem.code)
-    if (sent) setAgain()
+    // A login without an answer may have counted as failed. The next write clears that.
+    if (sent) markNotSet(progress)
+    if (isDeniedByGate(error)) return 'refused'
     // The driver doesn't repeat this login, because the other HSMs may have counted it. After
     // another write it's safe.
     const isBusy =
       error instanceof HsmFailure && error.kind === 'busy' && hasSeveralHsms(state.target)
-    if (isBusy && wasSet && progress.retries++ < MAX_RETRIES) return
-    if (!isDenied) throw error
-  }
-
-  setAgain()
-  if (progress.sync === 'replicated') progress.sync = 'failed'
-  else if (wasSet) {
-    progress.refused = true
-    await readUsers(run, state)
-    progress.wasLocked = progress.row !== null && isLocked(progress.row, run.options.lockoutLimit)
+    if (isBusy && wasSet && progress.retries++ < MAX_RETRIES) return 'busy'
+    throw error
   }
 }
+
+const isDeniedByGate = (error: unknown): boolean =>
+  error instanceof LockstepError && ['USER_LOCKED', 'LOCKOUT_RISK'].includes(error.problem.code)
 
 interface LoginOptions extends Pick<Login, 'onSend' | 'label'> {
   readonly oneFirst?: boolean
@@ -95,16 +128,11 @@ export const logIn = (
 ): Promise<'accepted' | 'refused' | Target> =>
   run.sessions.use(job.state.target, async (sessions) => {
     const { target } = job.state
-    const admin = run.ports.adminOf(target.clusterId).user
-    const signer = row.mfa
-      ? run.approvals.mfa({ operation: 'login', target, user: row, password: null, admin })
-      : undefined
     const where = whereOf(target)
     const { user } = job
-    if (row.mfa && !signer) throw new LockstepError({ code: 'USER_NEEDS_MFA', where, user })
+    const mfa = mfaForLogin(run, job, row)
 
     const session = await sessions.user()
-    const mfa = signer && { ...signer, isQuorumKey: false }
     const login = { target, user: row, password: job.password, mfa, ...options }
     const answer = await (oneFirst
       ? run.gate.loginOneFirst(session, login)
@@ -124,3 +152,12 @@ export const logIn = (
     requireClear(answer, target)
     return result === 'accepted' ? result : 'refused'
   })
+
+const mfaForLogin = (run: Run, { state: { target }, user }: Job, row: HsmUser): Login['mfa'] => {
+  if (!row.mfa) return undefined
+  const admin = run.ports.adminOf(target.clusterId).user
+  const signer = run.approvals.mfa({ operation: 'login', target, user: row, password: null, admin })
+  if (signer === undefined)
+    throw new LockstepError({ code: 'USER_NEEDS_MFA', where: whereOf(target), user })
+  return { ...signer, isQuorumKey: false }
+}

@@ -62,7 +62,8 @@ export const enterGroup = async (run: OwningRun, index: number): Promise<void> =
   const hasBaked = group === undefined || group.targets.some(wasEntered)
   if (bakeMs > 0 && index > 0 && !hasBaked) await bake(run, index)
   const continuesStage = run.did.entered >= 0 && run.recorder.state.step === stage
-  Object.assign(run.did, { entered: index, drained: drainMs === 0 })
+  run.did.entered = index
+  run.did.drained = drainMs === 0
   run.drainUntil = null
   if (!continuesStage) await run.recorder.emit({ type: 'step', step: stage })
 }
