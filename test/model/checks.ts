@@ -1,4 +1,5 @@
 import type { nextSteps, Progress } from '../../src/rotation/engine/next-steps.js'
+import type { Rule } from './rules.js'
 import type { Scenario } from './scenarios.js'
 import {
   at,
@@ -7,6 +8,7 @@ import {
   isOwner,
   isPromoted,
   listed,
+  type Password,
   type State,
   storedPasswords,
   wantedPasswords,
@@ -16,8 +18,8 @@ import {
 export interface Model {
   readonly scenario: Scenario
   readonly nextSteps: typeof nextSteps
-  /** The rule of the model's own steps that is switched off, if any. */
-  readonly without: string | undefined
+  /** The rule that is switched off, if any. */
+  readonly without: Rule | undefined
   readonly violations: Set<string>
 }
 
@@ -62,19 +64,25 @@ export const checkClaim = (
  * in it.
  */
 const checkNothingIsForgotten = ({ scenario, violations }: Model, state: State): void => {
-  const { alternate, added = [], current = 0, passwords: atFirst = [] } = scenario
+  const { alternate, added = [] } = scenario
   for (const [user, passwords] of state.passwords.entries()) {
-    const hadOld = current === 0 && (user === 0 || !alternate)
     for (const [target, hsms] of scenario.targets.entries()) {
       const stored = storedPasswords(state, user, target, alternate)
-      for (const hsm of except(hsms, added).filter((hsm) => state.hsms[hsm] !== 'absent')) {
+      const isForgotten = (hsm: number) => {
         const password = at(passwords, hsm)
-        const wasStored = password === 0 ? hadOld : password !== 9 && password !== atFirst[hsm]
-        if (wasStored && !stored.includes(password))
-          violations.add('an HSM has a password that the store has forgotten')
+        return wasStored(scenario, user, hsm, password) && !stored.includes(password)
       }
+      const existing = except(hsms, added).filter((hsm) => state.hsms[hsm] !== 'absent')
+      if (existing.some(isForgotten))
+        violations.add('an HSM has a password that the store has forgotten')
     }
   }
+}
+
+const wasStored = (scenario: Scenario, user: number, hsm: number, password: Password): boolean => {
+  const { alternate, current = 0, passwords: atFirst = [] } = scenario
+  if (password === 0) return current === 0 && (user === 0 || !alternate)
+  return password !== 9 && password !== atFirst[hsm]
 }
 
 /** What must be true in every state. */

@@ -1,8 +1,7 @@
 import { hash } from 'node:crypto'
-import { readFileSync } from 'node:fs'
-import { transformSync } from 'esbuild'
 import { nextSteps } from '../../src/rotation/engine/next-steps.js'
 import { checkState, type Model } from './checks.js'
+import { compileWithout, type Rule } from './rules.js'
 import type { Scenario } from './scenarios.js'
 import { clone, initialState, type State } from './state.js'
 import { finish, nextEvents, withoutFaults } from './world.js'
@@ -14,32 +13,17 @@ interface Node {
   readonly parent: Node | null
 }
 
-/** The program's `nextSteps`, compiled from its source without the line that ends with `[rule]`. */
-const nextStepsWithout = (rule: string): typeof nextSteps => {
-  const source = readFileSync(
-    new URL('../../../src/rotation/engine/next-steps.ts', import.meta.url),
-    'utf8',
-  )
-  const kept = source.split('\n').filter((line) => !line.endsWith(`// [${rule}]`))
-  const { code } = transformSync(kept.join('\n'), {
-    loader: 'ts',
-    format: 'iife',
-    globalName: 'engine',
-  })
-  return new Function(`${code}; return engine.nextSteps`)()
-}
-
 /**
  * Tries every order of events, breadth first, so each violation comes with its shortest trace.
- * @param without a rule to delete; then the search stops at the first violation
+ * @param without a rule to switch off; then the search stops at the first violation
  */
-export const explore = (scenario: Scenario, without?: string) => {
+export const explore = (scenario: Scenario, without?: Rule) => {
   const violations = new Set<string>()
   const model: Model = {
     scenario,
     without,
     violations,
-    nextSteps: without ? nextStepsWithout(without) : nextSteps,
+    nextSteps: without ? compileWithout(without) : nextSteps,
   }
   const found = new Map<string, readonly string[]>()
   const collect = (node: Node, ending: readonly string[] = []) => {

@@ -1,5 +1,6 @@
 import { expect, test } from '@jest/globals'
 import { explore } from './explore.js'
+import { RULES, type Rule } from './rules.js'
 import { SCENARIOS, type Scenario } from './scenarios.js'
 
 /** `npm run model` explores the scenarios at their full size. */
@@ -15,34 +16,37 @@ test.each(
   expect([...explore(small(name)).found]).toEqual([])
 })
 
-test.each([
-  ['wait', small('machines')],
-  ['owner', small('machines')],
-  ['written', small('machines')],
-  ['unwritten', small('machines')],
-  ['finish', small('users')],
-  ['record-last', small('users')],
-  ['only-hook', small('hook', 2)],
-  ['groups', small('refused')],
-  ['refresh', small('hsms')],
-  ['repeat', small('skipped')],
-  ['ending', small('repeatUsers')],
-  ['skipped', small('skipped', 2, 2)],
-  ['failed-write', small('partial')],
-  ['login-after-failure', small('canary', 2)],
-  ['login-after-failed-rollback', small('partialQuorum', 2)],
-  ['keep', small('skipped')],
-  ['keep-replaced', small('newPassword')],
-  ['login-before-signing', small('quorum')],
-  ['hsm-info', small('loginChecksOneHsm', 2)],
-  ['old-password', small('drift')],
-  ['same-current', small('typed')],
-  ['typed', small('typed')],
-  ['standby', small('alternate')],
-  ['keys', small('alternate')],
-  ['only-discard', small('alternate')],
-  ['login-before-revert', small('alternate')],
-  ['verify-former', small('alternateHosts', 1, 3)],
-])('the model finds a violation without the rule %s', (rule, scenario) => {
-  expect(explore(scenario, rule).found.size).toBeGreaterThan(0)
+/** For each rule, a scenario that fails without it. */
+const FAILING: Readonly<Record<Rule, Scenario>> = {
+  wait: small('machines'),
+  owner: small('machines'),
+  written: small('machines'),
+  unwritten: small('machines'),
+  finish: small('users'),
+  'record-last': small('users'),
+  'only-hook': small('hook', 2),
+  groups: small('refused'),
+  refresh: small('hsms'),
+  repeat: small('skipped'),
+  ending: small('repeatUsers'),
+  skipped: small('skipped', 2, 2),
+  'failed-write': small('partial'),
+  'login-after-failure': small('canary', 2),
+  'login-after-failed-rollback': small('partialQuorum', 2),
+  keep: small('skipped'),
+  'keep-replaced': small('newPassword'),
+  'login-before-signing': small('quorum'),
+  'hsm-info': small('loginChecksOneHsm', 2),
+  'old-password': small('drift'),
+  'same-current': small('typed'),
+  typed: small('typed'),
+  standby: small('alternate'),
+  keys: small('alternate'),
+  'only-discard': small('alternate'),
+  'login-before-revert': small('alternate'),
+  'verify-former': small('alternateHosts', 1, 3),
+}
+
+test.each([...RULES])('the model finds a violation without the rule %s', (rule) => {
+  expect(explore(FAILING[rule], rule).found.size).toBeGreaterThan(0)
 })

@@ -3,18 +3,21 @@ import {
   FINALIZE,
   type Knowledge,
   type Obstacle,
+  type Progress,
   type Step,
   type TargetStep,
 } from '../../src/rotation/engine/next-steps.js'
 import { checkClaim, type Model, within } from './checks.js'
 import {
   at,
+  type Command,
   covers,
   except,
   isOwner,
   isPromoted,
   keepPending,
   listed,
+  type ModelRecord,
   type State,
   stop,
   storedPasswords,
@@ -80,69 +83,127 @@ export const nextStep = (model: Model, state: State, machine: number): Step => {
   return at(model.nextSteps(known), 0)
 }
 
+/** The steps that change nothing, so the program doesn't read the record before them. */
+const READING_STEPS: readonly Step['step'][] = ['wait', 'login', 'compareKeys', 'refresh']
+
 const work = (model: Model, state: State, machine: number, hookFails: boolean): string => {
-  const process = at(state.processes, machine)
-  const { record } = at(state.journals, machine)
   const next = nextStep(model, state, machine)
-  const label = `${next.step}${'target' in next ? ` ${'AB'[next.target]}` : ''}${'user' in next && next.user ? ' user 2' : ''}`
-  const secret = at(state.store, 'user' in next && !record.alternate ? next.user : 0)
-
-  if (next.step === 'pause' && record.back && isOwner(state, machine))
-    checkPause(model, state, machine, next.obstacles)
-
-  // This machine slept and another one took over: the record is read before each step that changes
-  // something.
-  const readsRecord =
-    !['wait', 'login', 'compareKeys', 'refresh'].includes(next.step) && model.without !== 'owner'
-  if (next.step === 'pause' || (readsRecord && !isOwner(state, machine))) stop(state, machine)
-  else if (next.step === 'wait') process.waited = state.sent.length === 0
-  else if (next.step === 'store') {
-    secret.pending = {
-      id: record.id,
-      password: record.repeat ? secret.current.password : record.id,
-    }
-  } else if ('target' in next) {
-    if (record.finishing)
-      model.violations.add('after a failed hook, more than the hook is repeated')
-    const isChanged = record.alternate
-      ? isPromoted(state, record.id)
-      : record.written.includes(next.target)
-    if (record.back && !isChanged && isOwner(state, machine))
-      model.violations.add('a rollback needs an unchanged target')
-    const { password } = at(wantedPasswords(state, record), record.alternate ? 0 : next.user)
-    const journal = at(state.journals, machine)
-    journal.compared = except(journal.compared, [next.target])
-    if (next.step === 'compareKeys') compareKeys(model, state, machine, next)
-    else if (next.step === 'login') login(model, state, machine, next, password ?? -1)
-    else send(model, state, machine, next, password ?? -1)
-  } else if (next.step === 'refresh') {
-    process.refreshed = String(process.listed) === String(listed(state))
-    Object.assign(process, { listed: listed(state), session: up(state) })
-  } else if (next.step === 'keep') keep(model, state, machine)
-  else if (next.step === 'promote') {
-    if (record.repeat) model.violations.add('the previous password is lost')
-    if (!isPromoted(state, record.id))
-      checkClaim(model, state, machine, 'the new password can become current')
-    if (!state.keysAreShared)
-      model.violations.add("applications move to a user that can't use their keys")
-    if (record.alternate) secret.previous = secret.current
-    secret.current = { ...(secret.pending ?? secret.current) }
-  } else if (next.step === 'revert' && secret.previous) {
-    checkClaim(model, state, machine, 'the former user can become current')
-    Object.assign(secret, { current: secret.previous, previous: secret.current })
-  } else if (next.step === 'runAfterHook' && hookFails && state.record) {
+  const checksOwner = !READING_STEPS.includes(next.step) && model.without !== 'owner'
+  // This machine slept, and another one took over.
+  if (checksOwner && !isOwner(state, machine)) stop(state, machine)
+  else if (next.step === 'runAfterHook' && hookFails && state.record) {
     state.record.finishing = true
     stop(state, machine)
-  } else if (next.step === 'runAfterHook') process.ranAfterHook = state.ranHook = true
-  else if (next.step === 'discard') {
-    if (next.user === 0) checkClaim(model, state, machine, '"completed" or "rolled back"')
-    secret.pending = null
-    if (record.alternate && isPromoted(state, record.id))
-      secret.current.ending = { ...record, owner: -1, written: [] }
-    for (const hsm of record.skipped) state.excused[hsm] = true
-    if (next.user === 0) state.record = state.processes[machine] = null
+  } else doStep(model, state, machine, next)
+  return labelOf(next)
+}
+
+const labelOf = (next: Step): string => {
+  const target = 'target' in next ? ` ${'AB'[next.target]}` : ''
+  const user = 'user' in next && next.user > 0 ? ' user 2' : ''
+  return `${next.step}${target}${user}`
+}
+
+const doStep = (model: Model, state: State, machine: number, next: Step): void => {
+  const process = at(state.processes, machine)
+  const { record } = at(state.journals, machine)
+  switch (next.step) {
+    case 'wait':
+      process.waited = state.sent.length === 0
+      break
+    case 'store': {
+      const secret = secretOf(state, record, next.user)
+      const password = record.repeat ? secret.current.password : record.id
+      secret.pending = { id: record.id, password }
+      break
+    }
+    case 'setPassword':
+    case 'login':
+    case 'drain':
+    case 'compareKeys':
+      doTargetStep(model, state, machine, next)
+      break
+    case 'refresh':
+      process.refreshed = String(process.listed) === String(listed(state))
+      process.listed = listed(state)
+      process.session = up(state)
+      break
+    case 'pause':
+      if (record.back && isOwner(state, machine)) checkPause(model, state, machine, next.obstacles)
+      stop(state, machine)
+      break
+    case 'keep':
+      keep(model, state, machine)
+      break
+    case 'promote':
+      promote(model, state, machine, next.user)
+      break
+    case 'revert':
+      revert(model, state, machine)
+      break
+    case 'runAfterHook':
+      process.ranAfterHook = true
+      state.ranHook = true
+      break
+    case 'discard':
+      discard(model, state, machine, next.user)
+      break
   }
-  return label
+}
+
+const secretOf = ({ store }: State, { alternate }: ModelRecord, user: number) =>
+  at(store, alternate ? 0 : user)
+
+const doTargetStep = (model: Model, state: State, machine: number, next: TargetStep): void => {
+  const journal = at(state.journals, machine)
+  const { record } = journal
+  if (record.finishing) model.violations.add('after a failed hook, more than the hook is repeated')
+  const isChanged = record.alternate
+    ? isPromoted(state, record.id)
+    : record.written.includes(next.target)
+  if (record.back && !isChanged && isOwner(state, machine))
+    model.violations.add('a rollback needs an unchanged target')
+
+  const wanted = at(wantedPasswords(state, record), record.alternate ? 0 : next.user)
+  const password = wanted.password ?? -1
+  journal.compared = except(journal.compared, [next.target])
+  if (next.step === 'compareKeys') compareKeys(model, state, machine, next)
+  else if (next.step === 'login') login(model, state, machine, next, password)
+  else send(model, state, machine, next, password)
+}
+
+const promote = (model: Model, state: State, machine: number, user: number): void => {
+  const { record } = at(state.journals, machine)
+  const secret = secretOf(state, record, user)
+  if (record.repeat) model.violations.add('the previous password is lost')
+  if (!isPromoted(state, record.id))
+    checkClaim(model, state, machine, 'the new password can become current')
+  if (!state.keysAreShared)
+    model.violations.add("applications move to a user that can't use their keys")
+  if (record.alternate) secret.previous = secret.current
+  secret.current = { ...(secret.pending ?? secret.current) }
+}
+
+const revert = (model: Model, state: State, machine: number): void => {
+  const secret = at(state.store, 0)
+  const { current, previous } = secret
+  if (!previous) return
+  checkClaim(model, state, machine, 'the former user can become current')
+  secret.current = previous
+  secret.previous = current
+}
+
+const discard = (model: Model, state: State, machine: number, user: number): void => {
+  const { record } = at(state.journals, machine)
+  const secret = secretOf(state, record, user)
+  if (user === 0) checkClaim(model, state, machine, '"completed" or "rolled back"')
+  secret.pending = null
+  if (record.alternate && isPromoted(state, record.id))
+    secret.current.ending = { ...record, owner: -1, written: [] }
+  for (const hsm of record.skipped) state.excused[hsm] = true
+  if (user > 0) return
+  state.record = null
+  stop(state, machine)
 }
 
 const checkPause = (
@@ -166,15 +227,21 @@ const keep = (model: Model, state: State, machine: number): void => {
   const { record } = at(state.journals, machine)
   const { back, alternate, written, skipped } = record
   const isCanceled = back && alternate !== null && !isPromoted(state, record.id)
+  const keepOn = (user: number, target: number, isSkipped: boolean) => {
+    const isWritten = written.includes(target)
+    if (isCanceled) {
+      if (isWritten) keepPending(state, record, alternate.to, target)
+      return
+    }
+    const isVerified = !isSkipped && (!back || alternate !== null || isWritten)
+    const isInDoubt = isSkipped && (!back || (alternate === null && isWritten))
+    if (isVerified) at(state.kept, user)[target] = []
+    if (isInDoubt) keepPending(state, record, user, target)
+  }
   for (const { user } of wantedPasswords(state, record)) {
     for (const [target, hsms] of model.scenario.targets.entries()) {
       const isSkipped = hsms.some((hsm) => skipped.includes(hsm))
-      const isWritten = written.includes(target)
-      if (isCanceled) {
-        if (isWritten) keepPending(state, record, alternate.to, target)
-      } else if (!isSkipped) {
-        if (!back || alternate || isWritten) at(state.kept, user)[target] = []
-      } else if (!back || (!alternate && isWritten)) keepPending(state, record, user, target)
+      keepOn(user, target, isSkipped)
     }
   }
   at(state.processes, machine).keptPasswords = true
@@ -193,6 +260,16 @@ const compareKeys = (
     at(at(progress, target), user).error = problem(
       answers ? 'KEYS_NOT_SHARED' : 'HSM_NOT_RESPONDING',
     )
+}
+
+const markUnknown = (progress: Progress): void => {
+  progress.reached = []
+  progress.verified = false
+}
+
+const markNotSet = (progress: Progress): void => {
+  markUnknown(progress)
+  progress.needsWrite = true
 }
 
 const send = (
@@ -223,7 +300,7 @@ const send = (
   }
 
   // The journal entry and the target in the record are both written before the command is sent.
-  Object.assign(at(at(progress, target), user), { reached: [], verified: false })
+  markUnknown(at(at(progress, target), user))
   if (!record.written.includes(target)) record.written.push(target)
   if (state.record?.owner === machine && model.without !== 'written')
     state.record.written = [...record.written]
@@ -248,22 +325,29 @@ const login = (
   if (followsWrite) progress.checkedFailure = true
 
   // `user list` shows a locked user, and a write unlocks it.
-  if (hsms.some((hsm) => state.locked[hsm]))
-    Object.assign(progress, { reached: [], verified: false, needsWrite: true })
-  else if (!covers(hsms, needed)) progress.error = problem('HSM_NOT_RESPONDING')
-  else if (model.scenario.loginChecksOneHsm ? accepts(at(hsms, 0)) : hsms.every(accepts)) {
-    Object.assign(progress, {
-      reached: wasSet ? progress.reached : hsms.map(String),
-      verified: true,
-    })
-    // An HSM that was added before this login is found by `refresh`, which comes after it.
-    const answerable = [...progress.reached.map(Number), ...(model.scenario.added ?? [])]
-    if (isOwner(state, machine)) for (const hsm of answerable) state.excused[hsm] = false
-  } else {
+  if (hsms.some((hsm) => state.locked[hsm])) {
+    markNotSet(progress)
+    return
+  }
+  if (!covers(hsms, needed)) {
+    progress.error = problem('HSM_NOT_RESPONDING')
+    return
+  }
+  const isAccepted = model.scenario.loginChecksOneHsm ? accepts(at(hsms, 0)) : hsms.every(accepts)
+  if (!isAccepted) {
     if (progress.needsWrite && !followsWrite)
       model.violations.add('two logins are refused without a write between them')
-    Object.assign(progress, { reached: [], verified: false, needsWrite: true, refused: wasSet })
+    markNotSet(progress)
+    progress.refused = wasSet
+    return
   }
+
+  if (!wasSet) progress.reached = hsms.map(String)
+  progress.verified = true
+  if (!isOwner(state, machine)) return
+  // An HSM that was added before this login is found by `refresh`, which comes after it.
+  const answerable = [...progress.reached.map(Number), ...(model.scenario.added ?? [])]
+  for (const hsm of answerable) state.excused[hsm] = false
 }
 
 export type Arrival =
@@ -281,48 +365,78 @@ export const deliverWrite = (
   index: number,
   arrival: Arrival,
 ): string => {
-  const { machine, user, target, password, hsms } = at(state.sent.splice(index, 1), 0)
-  const isPartial = arrival.startsWith('is refused')
-  const isRefused = model.scenario.refuses === password
-  const inUse = user === 0 && state.inUse[target]
+  const command = at(state.sent.splice(index, 1), 0)
+  const { machine, user, target, password } = command
   if (!storedPasswords(state, user, target, model.scenario.alternate).includes(password)) {
     model.violations.add("an HSM can get a password that isn't in the store")
   }
-  const answering = () => hsms.filter((hsm) => state.hsms[hsm] === 'up')
-  let changing = arrival === 'is lost' || isRefused || inUse ? [] : answering()
-  if (isPartial) changing = answering().slice(0, 1)
-  for (const hsm of changing) {
+  const isPartial = arrival === 'is refused, but the first HSM takes it'
+  const inUse = user === 0 && state.inUse[target] === true
+  const isRefused = !isPartial && (inUse || model.scenario.refuses === password)
+
+  const hsms = answering(state, command)
+  if (isPartial) takeWrite(state, command, hsms.slice(0, 1))
+  else if (!isRefused && arrival !== 'is lost') takeWrite(state, command, hsms)
+
+  const refusal = inUse ? 'is refused, in use' : 'is refused'
+  const label = `"${'AB'[target]} := P${password}" ${isRefused ? refusal : arrival}`
+  if (machine === null) return label
+
+  if (arrival === 'works, a silent HSM returns') returnSilentHsms(state, command)
+  if (arrival !== 'works') state.faults--
+  at(state.processes, machine).busy = false
+  if (isPartial || isRefused) noteRefusal(model, state, machine, command, inUse)
+  else noteAnswer(model, state, machine, command, arrival)
+  return label
+}
+
+const answering = (state: State, { hsms }: Command): number[] =>
+  hsms.filter((hsm) => state.hsms[hsm] === 'up')
+
+const takeWrite = (state: State, { user, password }: Command, hsms: readonly number[]): void => {
+  for (const hsm of hsms) {
     at(state.passwords, user)[hsm] = password
     state.locked[hsm] = false
   }
-  const isPlainRefusal = !isPartial && (isRefused || inUse)
-  const label = `"${'AB'[target]} := P${password}" ${isPlainRefusal ? `is refused${inUse ? ', in use' : ''}` : arrival}`
-  if (machine === null) return label
+}
 
-  const process = at(state.processes, machine)
+const returnSilentHsms = (state: State, { hsms }: Command): void => {
+  for (const hsm of hsms) if (state.hsms[hsm] === 'silent') state.hsms[hsm] = 'up'
+}
+
+const noteRefusal = (
+  model: Model,
+  state: State,
+  machine: number,
+  { user, target }: Command,
+  inUse: boolean,
+): void => {
+  const progress = at(at(at(state.journals, machine).progress, target), user)
+  progress.failure = problem(inUse ? 'USER_LOGGED_IN' : 'CHANGE_FAILED')
+  // If the refusal is believed, a rollback leaves out a target on which an HSM has the new
+  // password.
+  if (model.without === 'failed-write') forgetWrite(state, machine, target)
+}
+
+const noteAnswer = (
+  model: Model,
+  state: State,
+  machine: number,
+  command: Command,
+  arrival: Arrival,
+): void => {
+  const { user, target } = command
   const progress = at(at(at(state.journals, machine).progress, target), user)
   const needed = neededOn(model, state, machine, target)
-  const returns = arrival.includes('returns')
-  if (returns) for (const hsm of hsms) if (state.hsms[hsm] === 'silent') state.hsms[hsm] = 'up'
-  if (arrival !== 'works') state.faults--
-  process.busy = false
   // The utility reports success although an HSM was silent. A login that verifies only one HSM
   // would miss that.
-  const reached = model.without === 'hsm-info' ? needed : answering()
+  const reached = model.without === 'hsm-info' ? needed : answering(state, command)
+  const isAnswered = arrival === 'works' || arrival === 'works, a silent HSM returns'
 
-  if (isPartial || isPlainRefusal) {
-    progress.failure = problem(inUse ? 'USER_LOGGED_IN' : 'CHANGE_FAILED')
-    // The refusal is believed: the rollback would leave out a target on which an HSM has the new
-    // password.
-    if (model.without === 'failed-write') forgetWrite(state, machine, target)
-    return label
-  }
   progress.needsWrite = false
-  if ((arrival === 'works' || returns) && covers(reached, needed))
-    progress.reached = reached.map(String)
+  if (isAnswered && covers(reached, needed)) progress.reached = reached.map(String)
   else if (!covers(up(state), needed)) progress.error = problem('HSM_NOT_RESPONDING')
-  else process.session = up(state)
-  return label
+  else at(state.processes, machine).session = up(state)
 }
 
 const forgetWrite = (state: State, machine: number, target: number): void => {

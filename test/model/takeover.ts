@@ -49,45 +49,50 @@ const reopenSwitch = (state: State): void => {
 export const begin = (model: Model, state: State, machine: number): boolean => {
   const process = at(state.processes, machine)
   if (process.command.startsWith('rollback')) reopenSwitch(state)
-  const { store, record } = state
-  const { current } = at(store, 0)
-  Object.assign(process, {
-    phase: 'own',
-    listed: listed(state),
-    session: up(state),
-    version: versionOf(state),
-  })
-  process.current = current.id
+  process.phase = 'own'
+  process.listed = listed(state)
+  process.session = up(state)
+  process.version = versionOf(state)
+  process.current = at(state.store, 0).current.id
+
   const unreachable = except(process.listed, process.session)
   const skipped = process.command.includes('--skip') ? unreachable : []
+  if (!process.command.startsWith('start')) return beginResume(model, state, machine, skipped)
+  if (state.record || unreachable.length > skipped.length) return false
+  return beginStart(model, state, machine, skipped)
+}
 
-  if (process.command.startsWith('start')) {
-    const old = store.map((user) => model.scenario.typed ?? user.current.password)
-    const from = current.user ?? 0
-    const accepts = (hsm: number) =>
-      !state.locked[hsm] &&
-      old.every((password, secret) => at(state.passwords, from + secret)[hsm] === password)
-    const repeat = process.command.includes('current')
-    const alternate = model.scenario.alternate ? { from, to: repeat ? from : 1 - from } : null
-    if (record || unreachable.length > skipped.length) return false
-    // One cluster has a different old password: a rollback would set one that it never had.
-    const testsOld = old[0] !== null && !repeat && model.without !== 'old-password'
-    if (testsOld && !process.session.every(accepts)) return false
-    const id = ++state.rotations
-    const created = {
-      id,
-      owner: machine,
-      back: false,
-      repeat,
-      finishing: false,
-      alternate,
-      skipped,
-      written: [],
-    }
-    state.journals[machine] = newJournal(model, created, !repeat)
-    return true
+const beginStart = (model: Model, state: State, machine: number, skipped: number[]): boolean => {
+  const process = at(state.processes, machine)
+  const old = state.store.map((user) => model.scenario.typed ?? user.current.password)
+  const from = at(state.store, 0).current.user ?? 0
+  const accepts = (hsm: number) =>
+    !state.locked[hsm] &&
+    old.every((password, secret) => at(state.passwords, from + secret)[hsm] === password)
+  const repeat = process.command.includes('current')
+  // Otherwise a rollback would give a cluster an old password that it never had.
+  const testsOld = old[0] !== null && !repeat && model.without !== 'old-password'
+  if (testsOld && !process.session.every(accepts)) return false
+
+  const to = repeat ? from : 1 - from
+  const created = {
+    id: ++state.rotations,
+    owner: machine,
+    back: false,
+    repeat,
+    finishing: false,
+    alternate: model.scenario.alternate ? { from, to } : null,
+    skipped,
+    written: [],
   }
+  state.journals[machine] = newJournal(model, created, !repeat)
+  return true
+}
 
+const beginResume = (model: Model, state: State, machine: number, skipped: number[]): boolean => {
+  const process = at(state.processes, machine)
+  const { record } = state
+  const { current } = at(state.store, 0)
   if (!record) return false
   const isTooLate = isPromoted(state, record.id) || record.finishing
   const back =
@@ -95,7 +100,7 @@ export const begin = (model: Model, state: State, machine: number): boolean => {
     (process.command.startsWith('rollback') && (!record.finishing || switches(record)))
   const finishing = record.finishing && back === record.back
   if (back && !isTooLate && current.password === null && record.written.length > 0) return false
-  // The machine that skipped an HSM has died: this one would say "completed", without issues.
+  // Otherwise this machine would say "completed" although another one has skipped an HSM.
   if (model.without !== 'skipped') skipped.push(...except(record.skipped, skipped))
   state.journals[machine] = newJournal(
     model,
@@ -107,37 +112,45 @@ export const begin = (model: Model, state: State, machine: number): boolean => {
 
 /** Writes the record by compare-and-set. */
 export const own = (model: Model, state: State, machine: number): boolean => {
-  const { typed, current = 0 } = model.scenario
   const process = at(state.processes, machine)
   const { record } = at(state.journals, machine)
-  const first = at(state.store, 0)
   if (versionOf(state) !== process.version) return false
 
   if (process.command.startsWith('start')) {
-    // Another machine rotated after our preflight: what we tested isn't the old password any more.
-    if (first.current.id !== process.current && model.without !== 'same-current') return false
-    // The store's current password was wrong: a rollback would set it.
-    if (typed !== undefined && model.without !== 'typed')
-      for (const user of state.store) user.current.password = typed
-    if (current !== null && !record.repeat)
-      checkClaim(model, state, machine, 'the store has the old password')
-    first.pending = { id: record.id, password: record.repeat ? first.current.password : record.id }
-    if (record.alternate) first.pending.user = record.alternate.to
-    state.ranHook = false
+    const isAsTested = at(state.store, 0).current.id === process.current
+    // Otherwise what preflight tested isn't the old password, if another machine has rotated since.
+    if (!isAsTested && model.without !== 'same-current') return false
+    storeFirstPassword(model, state, machine)
   }
   if (!isPromoted(state, record.id) && !record.finishing) {
-    const replaced = process.command.includes('--new-password') ? state.store : []
-    for (const [secret, { pending }] of replaced.entries()) {
-      // The HSMs that have the replaced password would have one that is nowhere else.
-      for (const target of model.without === 'keep-replaced' ? [] : record.written) {
-        keepPending(state, record, record.alternate?.to ?? secret, target)
-      }
-      if (pending?.password) pending.password += 10
-    }
+    if (process.command.includes('--new-password')) replacePasswords(model, state, record)
     state.excused.fill(false)
   }
   if (record.alternate) state.spared = [...new Set([...state.spared, ...record.skipped])].sort()
   state.record = clone(record)
   process.phase = 'work'
   return true
+}
+
+const storeFirstPassword = (model: Model, state: State, machine: number): void => {
+  const { typed, current = 0 } = model.scenario
+  const { record } = at(state.journals, machine)
+  const first = at(state.store, 0)
+  // Otherwise a rollback would set the store's current password, although that is wrong.
+  if (typed !== undefined && model.without !== 'typed')
+    for (const user of state.store) user.current.password = typed
+  if (current !== null && !record.repeat)
+    checkClaim(model, state, machine, 'the store has the old password')
+  first.pending = { id: record.id, password: record.repeat ? first.current.password : record.id }
+  if (record.alternate) first.pending.user = record.alternate.to
+  state.ranHook = false
+}
+
+const replacePasswords = (model: Model, state: State, record: ModelRecord): void => {
+  // Otherwise the HSMs that have the replaced password would have one that is nowhere else.
+  const kept = model.without === 'keep-replaced' ? [] : record.written
+  for (const [secret, { pending }] of state.store.entries()) {
+    for (const target of kept) keepPending(state, record, record.alternate?.to ?? secret, target)
+    if (pending?.password) pending.password += 10
+  }
 }

@@ -19,32 +19,34 @@ export const nextEvents = (model: Model, state: State): readonly ModelEvent[] =>
     ...onHsms(model, state),
   ].filter(({ cost }) => cost === undefined || state[cost] > 0)
 
-const onMachine = (model: Model, state: State, machine: number): ModelEvent[] => {
-  const { scenario } = model
-  const process = state.processes[machine]
-  const name = `M${machine + 1}`
-  if (process) {
-    const kill = (next: State) => {
-      stop(next, machine)
-      for (const command of next.sent) if (command.machine === machine) command.machine = null
-    }
-    const found: ModelEvent[] = [{ label: `${name} is killed`, cost: 'faults', change: kill }]
-    if (process.busy) return found
-    found.unshift({ change: (next) => step(model, next, machine) })
-    if (
-      scenario.hookFails &&
-      process.phase === 'work' &&
-      nextStep(model, state, machine).step === 'runAfterHook'
-    ) {
-      found.push({
-        label: `${name} hook fails`,
-        cost: 'faults',
-        change: (next) => step(model, next, machine, true),
-      })
-    }
-    return found
-  }
+const onMachine = (model: Model, state: State, machine: number): ModelEvent[] =>
+  state.processes[machine] ? ofProcess(model, state, machine) : ofOperator(model, state, machine)
 
+const ofProcess = (model: Model, state: State, machine: number): ModelEvent[] => {
+  const process = at(state.processes, machine)
+  const name = `M${machine + 1}`
+  const kill = (next: State) => {
+    stop(next, machine)
+    for (const command of next.sent) if (command.machine === machine) command.machine = null
+  }
+  const found: ModelEvent[] = [{ label: `${name} is killed`, cost: 'faults', change: kill }]
+  if (process.busy) return found
+  found.unshift({ change: (next) => step(model, next, machine) })
+  if (
+    model.scenario.hookFails &&
+    process.phase === 'work' &&
+    nextStep(model, state, machine).step === 'runAfterHook'
+  ) {
+    found.push({
+      label: `${name} hook fails`,
+      cost: 'faults',
+      change: (next) => step(model, next, machine, true),
+    })
+  }
+  return found
+}
+
+const ofOperator = ({ scenario }: Model, state: State, machine: number): ModelEvent[] => {
   // A second process while the other machine works or sleeps counts as a fault.
   const other = state.processes[1 - machine]
   if (state.rotations === 0 || (other && state.faults === 0)) return []
@@ -56,7 +58,7 @@ const onMachine = (model: Model, state: State, machine: number): ModelEvent[] =>
     commands.push(...commands.map((command) => `${command} --skip`))
   if (scenario.newPassword && commands.includes('resume')) commands.push('resume --new-password')
   return commands.map((command) => ({
-    label: `${name}$ ${command}`,
+    label: `M${machine + 1}$ ${command}`,
     cost: 'commands',
     change: (next) => {
       next.processes[machine] = newProcess(command)
@@ -126,7 +128,9 @@ const onHsms = ({ scenario }: Model, state: State): ModelEvent[] => {
     }
   }
 
-  const share = (next: State) => Object.assign(next, { keysAreShared: true })
+  const share = (next: State) => {
+    next.keysAreShared = true
+  }
   add(!state.keysAreShared, 'the keys are shared', share, false)
   add(
     state.inUse.includes(true),
@@ -169,7 +173,6 @@ export const finish = (
   command: 'resume' | 'rollback',
 ): string[] => {
   const state = clone(from)
-  const trace = ['all faults are over']
   const record = state.record as NonNullable<State['record']>
   const { id, back, finishing } = record
   const { pending, current } = at(state.store, 0)
@@ -183,19 +186,27 @@ export const finish = (
     (inUse, target) => inUse && at(model.scenario.targets, target).every(isRight),
   )
 
+  const trace = runToEnd(model, state, machine, command)
+  if (state.record) model.violations.add(`"${command}" doesn't lead to an end`)
+  else if (rollsBack && current.password !== null && at(state.store, 0).current.id === id) {
+    model.violations.add('"rollback" ends with the new password')
+  }
+  return trace
+}
+
+/** Types the command, and then `resume` whenever the process ends. It gives up after 100 events. */
+const runToEnd = (model: Model, state: State, machine: number, first: string): string[] => {
+  const advised = model.scenario.refuses ? 'resume --new-password' : 'resume'
+  const trace = ['all faults are over']
+  let command = first
   while (state.record && trace.length < 100) {
     if (state.sent.length > 0) trace.push(deliverWrite(model, state, 0, 'works'))
     else if (state.processes[machine]) trace.push(step(model, state, machine))
     else {
-      const advised = model.scenario.refuses ? 'resume --new-password' : 'resume'
-      const next = trace.length === 1 ? command : advised
-      state.processes[machine] = newProcess(next)
-      trace.push(`M${machine + 1}$ ${next}`)
+      state.processes[machine] = newProcess(command)
+      trace.push(`M${machine + 1}$ ${command}`)
+      command = advised
     }
-  }
-  if (state.record) model.violations.add(`"${command}" doesn't lead to an end`)
-  else if (rollsBack && current.password !== null && at(state.store, 0).current.id === id) {
-    model.violations.add('"rollback" ends with the new password')
   }
   return trace
 }

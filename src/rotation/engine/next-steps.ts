@@ -111,120 +111,166 @@ export interface Obstacle {
  * list again, finish. Returns every step that may run now, at most one for each target. A step
  * stays in the list until it's done.
  *
- * `test/model` runs this function through every order of events. A rule is a line that ends with
- * its [name], and the comment above it says what happens without it. `npm run model -- --without
- * NAME` deletes that line to show it, which is why each rule has a line of its own.
+ * `test/model` runs this function through every order of events. It also switches off each rule
+ * whose comment says "Otherwise", and shows that this happens (`test/model/rules.ts`).
  */
 export const nextSteps = (known: Knowledge): readonly Step[] => {
+  // Otherwise the previous owner's last command could arrive after our login, and change the
+  // password again.
+  if (!known.did.waited) return [{ step: 'wait' }]
+
+  const steps = needsHsms(known) ? changeSteps(known) : []
+  return steps.length > 0 ? steps : finalSteps(known)
+}
+
+const isPromoted = ({ record, store }: Knowledge): boolean =>
+  store.some(({ currentFrom }) => currentFrom === record.id)
+
+const goesBack = (known: Knowledge): boolean => {
+  const { back, alternate } = known.record
+  // The first user's new password is already current, so the rotation is finished. Otherwise a
+  // rollback would restore the old one for the second user only.
+  if (isPromoted(known) && alternate === null) return false
+  return back
+}
+
+/** Whether it's a rollback that returns to the former of two alternating users. */
+const switchesBack = ({ record }: Knowledge): boolean => record.back && record.alternate !== null
+
+const needsHsms = (known: Knowledge): boolean => {
+  // Otherwise a rotation to the current password, which promotes nothing, would store again each
+  // password that it has discarded.
+  if (known.did.ranAfterHook) return false
+  // Only --after-change had failed. Otherwise applications would have to stop again for a password
+  // that is verified.
+  if (known.record.finishing) return false
+
+  const promoted = isPromoted(known)
+  // The former user is verified first. Otherwise applications would get a wrong password if a later
+  // rotation, which was rolled back, has changed that user.
+  if (goesBack(known) && promoted) return true
+  // The user in use was never changed. Otherwise a silent HSM would block a rollback that has
+  // nothing to restore.
+  if (switchesBack(known) && !promoted) return false
+  return !promoted
+}
+
+/** The steps until every HSM is verified. There are none once that is so. */
+const changeSteps = (known: Knowledge): readonly Step[] => {
+  const { store, did } = known
+  const back = goesBack(known)
+  const unstored = [...store.keys()].filter((user) => !store[user]?.pending)
+  if (!back && unstored.length > 0) return unstored.map((user) => ({ step: 'store', user }))
+
+  const work = openWork(known)
+  if (work !== null && work.steps.length > 0) return groupSteps(known, work)
+
+  const obstacles = work?.obstacles ?? []
+  const comparisons = obstacles.length === 0 && !back ? keySteps(known) : []
+  // Otherwise applications could move to a user that can't use their keys.
+  if (comparisons.length > 0) return comparisons
+  // Otherwise an HSM that AWS has added from an older backup would keep the old password.
+  if (!did.refreshed) return [{ step: 'refresh' }]
+  if (obstacles.length > 0 || known.hasUnusable) return [{ step: 'pause', obstacles }]
+  if (!back && did.entered < FINALIZE) return [{ step: 'enter', group: FINALIZE }]
+  return []
+}
+
+/** The steps that move the store's labels, and end the rotation. */
+const finalSteps = (known: Knowledge): readonly Step[] => {
   const { record, store, did } = known
-  const { alternate } = record
-  // The previous owner's last command arrives after our login, and changes the password again.
-  if (!did.waited) return [{ step: 'wait' }] // [wait]
-
-  const users = [...store.keys()]
-  const promoted = store.some(({ currentFrom }) => currentFrom === record.id)
-  let back = record.back
-  // The first user's new password is already current. A rollback would restore the old one for the
-  // second user only.
-  if (promoted && alternate === null) back = false // [finish]
-
-  let changing = !promoted
-  // The user in use was never changed. A silent HSM would block a rollback that has nothing to
-  // restore.
-  if (back && alternate !== null) changing = false // [only-discard]
-  // A later rotation that was rolled back has changed the former user. Applications would get a
-  // wrong password.
-  if (back && promoted) changing = true // [verify-former]
-  // Only --after-change had failed. Applications would have to stop again for a password that is
-  // verified.
-  if (record.finishing) changing = false // [only-hook]
-  // A rotation to the current password promotes nothing. It would store again each password that it
-  // has discarded.
-  if (did.ranAfterHook) changing = false // [ending]
-  if (changing) {
-    const unstored = back ? [] : users.filter((user) => !store[user]?.pending)
-    if (unstored.length > 0) return unstored.map((user) => ({ step: 'store', user }))
-
-    const { steps, obstacles } = targetSteps(known, back)
-    if (steps.length > 0) return steps
-    const comparisons = obstacles.length === 0 && !back ? keySteps(known) : []
-    // Applications would move to a user that can't use their keys.
-    if (comparisons.length > 0) return comparisons // [keys]
-    // AWS added an HSM from an older backup during the rotation. It would keep the old password.
-    if (!did.refreshed) return [{ step: 'refresh' }] // [refresh]
-    if (obstacles.length > 0 || known.hasUnusable) return [{ step: 'pause', obstacles }]
-    if (!back && did.entered < FINALIZE) return [{ step: 'enter', group: FINALIZE }]
-  }
-
+  const back = goesBack(known)
+  const promoted = isPromoted(known)
   // An earlier run has done this if it got further.
   const mayHaveKept = did.keptPasswords || record.finishing || (promoted && !back)
-  // A skipped HSM has a password that is about to lose its label. No one could log in there.
-  if (!mayHaveKept) return [{ step: 'keep' }] // [keep]
+  // Otherwise the password of a skipped HSM would lose its label, and no one could log in there.
+  if (!mayHaveKept) return [{ step: 'keep' }]
 
   if (back && promoted) return [{ step: 'revert' }]
-  let keepsCurrent = back
-  // The previous password would be replaced by a second copy of the current one.
-  if (record.repeat) keepsCurrent = true // [repeat]
-  const unpromoted = keepsCurrent
-    ? []
-    : users.filter((user) => store[user]?.currentFrom !== record.id)
-  // The first user goes alone: its secret has the record, so the store itself stops a run that was
-  // taken over.
-  if (unpromoted[0] === 0) return [{ step: 'promote', user: 0 }]
-  if (unpromoted.length > 0) return unpromoted.map((user) => ({ step: 'promote', user }))
+  const promotions = back ? [] : promoteSteps(known)
+  if (promotions.length > 0) return promotions
   // The hook runs while the record exists, so that a later run repeats it if this one is killed.
   if (!did.ranAfterHook) return [{ step: 'runAfterHook' }]
 
-  const others = users.filter((user) => user > 0 && store[user]?.pending)
-  // The record is in the first user's secret. Killed after that one, another user's pending
-  // password has no record.
-  if (others.length > 0) return others.map((user) => ({ step: 'discard', user })) // [record-last]
+  const others = [...store.keys()].filter((user) => user > 0 && store[user]?.pending)
+  // The record is in the first user's secret, so that one comes last. Otherwise a kill could leave
+  // another user's pending password without a record.
+  if (others.length > 0) return others.map((user) => ({ step: 'discard', user }))
   return [{ step: 'discard', user: 0 }]
 }
 
-/** The steps of the first group that isn't verified yet. A rollback is one group. */
-const targetSteps = (
-  known: Knowledge,
-  back: boolean,
-): { steps: readonly Step[]; obstacles: readonly Obstacle[] } => {
-  const { targets, did } = known
-  const { alternate } = known.record
-  const onlyUser = alternate && (back ? alternate.from : alternate.to)
-  const switchesBack = back && alternate !== null
-  const steps: TargetStep[] = []
-  const obstacles: Obstacle[] = []
-  let openGroup: number | null = null
+const promoteSteps = ({ record, store }: Knowledge): readonly Step[] => {
+  // Otherwise the previous password would be replaced by a second copy of the current one.
+  if (record.repeat) return []
+  const unpromoted = [...store.keys()].filter((user) => store[user]?.currentFrom !== record.id)
+  // The first user goes alone: its secret has the record, so the store itself stops a run that was
+  // taken over.
+  if (unpromoted.includes(0)) return [{ step: 'promote', user: 0 }]
+  return unpromoted.map((user) => ({ step: 'promote', user }))
+}
 
-  for (const [index, target] of targets.entries()) {
-    const { hsms, group, written } = target
-    // The source refuses the new password, and every other cluster gets it anyway.
-    if (!back && openGroup !== null && group !== openGroup) break // [groups]
-    // A rollback would wait for a silent Region that this rotation never changed.
-    if (back && !written && !switchesBack) continue // [unwritten]
-    if (hsms.length === 0) continue
+/** What is left to do in a group, and what keeps the rest of it from being done. */
+interface Work {
+  readonly group: number
+  readonly steps: TargetStep[]
+  readonly obstacles: Obstacle[]
+}
 
-    for (const [user, progress] of target.users.entries()) {
-      // Applications would lose the password that they use.
-      if (onlyUser !== null && user !== onlyUser) continue // [standby]
-      const next =
-        target.error ?? userStep(target, progress, { drained: did.drained, back, switchesBack })
-      if (next === 'done') continue
-      openGroup ??= group
-      if (next === 'setPassword' || next === 'login' || next === 'drain') {
-        steps.push({ step: next, user, target: index })
-        break
-      }
-      obstacles.push({ user, target: index, reason: next })
-    }
+/** The work of the first group that isn't verified yet, if any. A rollback is one group. */
+const openWork = (known: Knowledge): Work | null => {
+  const back = goesBack(known)
+  let work: Work | null = null
+  for (const [index, target] of known.targets.entries()) {
+    // Otherwise every other cluster would get a new password that the source has refused.
+    if (!back && work !== null && target.group !== work.group) break
+    if (!needsTarget(known, target)) continue
+
+    const { steps, obstacles } = workOn(known, target, index)
+    if (steps.length === 0 && obstacles.length === 0) continue
+    work ??= { group: target.group, steps: [], obstacles: [] }
+    work.steps.push(...steps)
+    work.obstacles.push(...obstacles)
   }
+  return work
+}
 
-  if (steps.length === 0 || openGroup === null) return { steps, obstacles }
-  if (!back && did.entered < openGroup)
-    return { steps: [{ step: 'enter', group: openGroup }], obstacles }
-  if (!steps.some(({ step }) => step === 'setPassword') || did.ranBeforeHook)
-    return { steps, obstacles }
+const needsTarget = (known: Knowledge, { hsms, written }: KnownTarget): boolean => {
+  // Otherwise a rollback would wait for a silent Region that this rotation never changed.
+  if (goesBack(known) && !switchesBack(known) && !written) return false
+  return hsms.length > 0
+}
+
+/** The step of the first user that has one, and the obstacles of the users before it. */
+const workOn = (known: Knowledge, target: KnownTarget, index: number): Omit<Work, 'group'> => {
+  const obstacles: Obstacle[] = []
+  for (const [user, progress] of target.users.entries()) {
+    // Otherwise applications would lose the password that they use.
+    if (isLeftAlone(known, user)) continue
+    const next = target.error ?? userStep(known, target, progress)
+    if (next === 'done') continue
+    if (next === 'setPassword' || next === 'login' || next === 'drain') {
+      return { steps: [{ step: next, user, target: index }], obstacles }
+    }
+    obstacles.push({ user, target: index, reason: next })
+  }
+  return { steps: [], obstacles }
+}
+
+/** Of two alternating users, a run changes only the one that applications are to use next. */
+const isLeftAlone = ({ record: { alternate, back } }: Knowledge, user: number): boolean => {
+  if (alternate === null) return false
+  return user !== (back ? alternate.from : alternate.to)
+}
+
+/** The steps of a group, or what has to come before them. */
+const groupSteps = (known: Knowledge, { group, steps }: Work): readonly Step[] => {
+  const { did } = known
+  if (!goesBack(known) && did.entered < group) return [{ step: 'enter', group }]
+  const writes = steps.some(({ step }) => step === 'setPassword')
+  if (!writes || did.ranBeforeHook) return steps
   // A wrong admin password must not stop applications.
-  return { steps: [{ step: did.loggedInAdmins ? 'runBeforeHook' : 'logInAdmins' }], obstacles }
+  if (!did.loggedInAdmins) return [{ step: 'logInAdmins' }]
+  return [{ step: 'runBeforeHook' }]
 }
 
 /**
@@ -233,41 +279,46 @@ const targetSteps = (
  */
 const keySteps = ({ record: { alternate }, targets }: Knowledge): readonly TargetStep[] => {
   if (alternate === null || alternate.from === alternate.to) return []
-  return targets.flatMap(({ hsms, hasSameKeys }, target) =>
-    hsms.length === 0 || hasSameKeys ? [] : { step: 'compareKeys', user: alternate.to, target },
-  )
+  return [...targets.entries()]
+    .filter(([, { hsms, hasSameKeys }]) => hsms.length > 0 && !hasSameKeys)
+    .map(([target]) => ({ step: 'compareKeys', user: alternate.to, target }))
 }
 
 const userStep = (
-  { hsms, quorum }: KnownTarget,
-  { reached, verified, needsWrite, refused, failure, checkedFailure, error }: Progress,
-  { drained, back, switchesBack }: Readonly<Record<'drained' | 'back' | 'switchesBack', boolean>>,
+  known: Knowledge,
+  target: KnownTarget,
+  progress: Progress,
 ): Exclude<TargetStep['step'], 'compareKeys'> | Obstacle['reason'] | 'done' => {
+  const { reached, verified, needsWrite, refused, failure, checkedFailure, error } = progress
   if (error !== null) return error
 
-  if (hsms.every((hsm) => reached.includes(hsm))) {
+  if (target.hsms.every((hsm) => reached.includes(hsm))) {
     if (verified) return 'done'
     // It was set again since the refused login. The next run verifies it.
-    return refused ? 'NOT_VERIFIED' : 'login'
+    if (refused) return 'NOT_VERIFIED'
+    return 'login'
   }
 
-  // If every HSM accepts the password, it counts as set.
-  let loginFirst = false
-  // Applications already use this password. They would have to stop although nothing has to change.
-  if (failure !== null) loginFirst = true // [login-after-failure]
-  // The process was killed after the write. Approvers would have to sign again for the same
-  // password.
-  if (quorum) loginFirst = true // [login-before-signing]
-  // The former user still has its password. A rollback would need the admin, and fail where that
-  // user is logged in.
-  if (switchesBack) loginFirst = true // [login-before-revert]
-  if (loginFirst && !needsWrite) return 'login'
+  if (!needsWrite && logsInFirst(known, target, progress)) return 'login'
   if (failure === null) return 'setPassword'
-  // The HSMs that refused the login have taken the write since. An application on the others would
-  // block the rollback.
-  if (back && !checkedFailure) return 'login' // [login-after-failed-rollback]
-  // Any failure may come from a logged-in user. But approvers don't sign again and again for a
-  // guess.
-  const mayDrain = !drained && (!quorum || failure.code === 'USER_LOGGED_IN')
-  return mayDrain ? 'drain' : failure
+  // The HSMs that refused the login may have taken the write since. Otherwise an application on the
+  // others would block the rollback.
+  if (goesBack(known) && !checkedFailure) return 'login'
+  return mayDrain(known, target, failure) ? 'drain' : failure
 }
+
+/** Whether a login comes before a write. If every HSM accepts the password, it counts as set. */
+const logsInFirst = (known: Knowledge, target: KnownTarget, progress: Progress): boolean => {
+  // Otherwise applications that already use this password would have to stop for no change.
+  if (progress.failure !== null) return true
+  // Otherwise approvers would have to sign again for a password that a killed run has set.
+  if (target.quorum) return true
+  // The former user still has its password. Otherwise a rollback would need the admin, and fail
+  // where that user is logged in.
+  if (switchesBack(known)) return true
+  return false
+}
+
+/** Any failure may come from a logged-in user. But approvers don't sign repeatedly for a guess. */
+const mayDrain = ({ did }: Knowledge, { quorum }: KnownTarget, failure: Problem): boolean =>
+  !did.drained && (!quorum || failure.code === 'USER_LOGGED_IN')
