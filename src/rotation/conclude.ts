@@ -44,14 +44,14 @@ export const concludeRotation = async (
   }
 
   if (request.command === 'resume' || summary.outcome !== 'completed') return status
-  const problems = [await tooLateToRollBack(ports.store, state.record), ...summary.problems]
+  const problems = [await explainTooLate(ports.store, state.record), ...summary.problems]
   return { ...status, summary: { ...summary, problems } }
 }
 
 /**
  * Names the versions that a new rotation can restore, or the later switch that can be rolled back.
  */
-export const tooLateToRollBack = async (store: Store, record: PendingRecord): Promise<Problem> => {
+export const explainTooLate = async (store: Store, record: PendingRecord): Promise<Problem> => {
   const versions: Record<UserKey, string> = {}
   if (record.alternate !== null) {
     const lastSwitch = (await store.read(record.users[0] as UserKey)).current?.rotationId

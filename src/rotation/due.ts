@@ -4,7 +4,7 @@ import type { ClusterId } from '../common/ids.js'
 import type { Problem } from '../common/problems/problem.js'
 import type { Store, Version } from '../store/store.js'
 import type { UserPasswords } from './passwords/user-passwords.js'
-import { nextRetryAt } from './preflight/room.js'
+import { readNextRetryAt } from './preflight/room.js'
 import { secretsOf } from './record/alternate.js'
 import { behindProblem, readBehind } from './record/behind.js'
 import type { PendingRecord, Skipped } from './record/pending-record.js'
@@ -128,6 +128,6 @@ export const heldBack = async (store: Store, record: PendingRecord, now: Date) =
     : (held?.problems ?? [{ code: 'KILLED', owner }])
   const forPerson = problems.filter(({ code }) => held?.byCtrlC || NEED_A_PERSON.includes(code))
   if (forPerson.length > 0) return { problems: forPerson, until: null }
-  const until = await nextRetryAt(store, record, now)
+  const until = await readNextRetryAt(store, record, now)
   return until === null ? null : { problems, until }
 }

@@ -3,7 +3,7 @@ import type { UserKey } from '../common/hsm-user.js'
 import type { Owner } from '../common/owner.js'
 import type { Secret } from '../common/secret.js'
 import type { Version } from '../store/store.js'
-import { tooLateToRollBack } from './conclude.js'
+import { explainTooLate } from './conclude.js'
 import { heldBack } from './due.js'
 import { knownQuietAt, ranHere, readHistory } from './engine/earlier-runs.js'
 import { guardStore, Ownership, quietAfter } from './engine/ownership.js'
@@ -95,7 +95,7 @@ const resume = async (run: Run, request: ResumeRequest): Promise<void> => {
 
   const wantsRollback = command === 'rollback' || record.direction === 'back'
   if (wantsRollback && recorder.state.finished?.outcome === 'completed') {
-    throw new LockstepError(await tooLateToRollBack(ports.store, record))
+    throw new LockstepError(await explainTooLate(ports.store, record))
   }
 }
 

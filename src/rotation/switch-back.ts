@@ -39,12 +39,12 @@ export const findSwitch = async (
   for (const user of users) {
     const { current } = await store.read(user)
     const ended = current?.rotationId === rotationId ? recordIn(user, current) : null
-    if (ended !== null) return switchesUser(ended) ? switchOf(store, ended, scope) : null
+    if (ended !== null) return switchesUser(ended) ? readSwitch(store, ended, scope) : null
   }
   return null
 }
 
-const switchOf = async (
+const readSwitch = async (
   store: Store,
   ended: PendingRecord,
   scope: Scope,

@@ -87,7 +87,7 @@ export const readStatus = async (ref: RotationRef, ports: StatusPorts): Promise<
   const isAtWork =
     isRunning && isUsable(journal, ref) && stateAfter(journal.entries)?.stopped === null
   const stored = store && (await findStored(store, ref, journal))
-  if (store === null || stored === null) return statusFromJournal(ref, store, { journal, isAtWork })
+  if (store === null || stored === null) return readJournalStatus(ref, store, { journal, isAtWork })
 
   // The store may have a checkpoint of lines that were written while it was read.
   const latest = isRunning ? await readJournalLines(journals, ref.rotationId) : journal
@@ -99,7 +99,7 @@ const isUsable = ({ damage, record }: JournalLines, { scope }: RotationRef): boo
   damage === null && record !== null && (scope === undefined || isWithin(record, scope))
 
 /** For a rotation that the store doesn't have, or if there is no store to ask. */
-const statusFromJournal = async (
+const readJournalStatus = async (
   ref: RotationRef,
   store: Store | null,
   { journal, isAtWork }: { readonly journal: JournalLines; readonly isAtWork: boolean },

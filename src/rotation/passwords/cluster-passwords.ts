@@ -5,7 +5,7 @@ import type { Secret } from '../../common/secret.js'
 import { counted } from '../../common/text.js'
 import type { Labels, Store } from '../../store/store.js'
 import { KeptRows, labeledPasswords } from '../record/behind.js'
-import { recordFor } from '../record/record-store.js'
+import { readRecordFor } from '../record/record-store.js'
 import { keepPending, orphanIn } from './keep-passwords.js'
 
 interface ClusterRequest {
@@ -30,7 +30,7 @@ export const findClusterPassword = async (store: Store, request: ClusterRequest)
   const { current, pending } = labels
   const [state, record] = await Promise.all([
     store.readState(secret),
-    recordFor(store, secret, pending),
+    readRecordFor(store, secret, pending),
   ])
   const rows = new KeptRows(state?.kept ?? [], '')
   if (record === null) keepOrphan(rows, labels, request)

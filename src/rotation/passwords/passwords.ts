@@ -8,8 +8,9 @@ import { findSharedSecret } from '../../store/shared-secret.js'
 import type { Label, Labels, Store, Version } from '../../store/store.js'
 import type { RotationPorts } from '../engine/ports.js'
 import { otherUser, secretsOf, userOf } from '../record/alternate.js'
-import { clusterIdsOf, type PendingRecord } from '../record/pending-record.js'
-import { findRecords, recordFor } from '../record/record-store.js'
+import type { PendingRecord } from '../record/pending-record.js'
+import { clusterIdsOf } from '../record/pending-record.js'
+import { findRecords, readRecordFor } from '../record/record-store.js'
 import { keepAtStart, type Starting } from './keep-passwords.js'
 import type { UserPasswords } from './user-passwords.js'
 
@@ -126,7 +127,7 @@ const requireNoPending = async (
   user: UserKey,
   { pending, current }: Labels,
 ): Promise<void> => {
-  const other = await recordFor(store, user, pending)
+  const other = await readRecordFor(store, user, pending)
   const isForeign =
     pending !== null && pending.rotationId === null && pending.versionId !== current?.versionId
   if (other !== null || (isForeign && pending.password !== null)) throw inProgress(other, user)

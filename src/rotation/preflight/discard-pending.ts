@@ -3,7 +3,7 @@ import { quietAfter } from '../engine/ownership.js'
 import { keepDiscarded, type Starting } from '../passwords/keep-passwords.js'
 import type { UserPasswords } from '../passwords/user-passwords.js'
 import type { PendingRecord } from '../record/pending-record.js'
-import { recordFor } from '../record/record-store.js'
+import { readRecordFor } from '../record/record-store.js'
 import { waitsTooLong } from '../record/scope.js'
 
 /**
@@ -25,7 +25,7 @@ export const discardPending = async (
   for (const known of passwords.toReversed()) {
     const { user, labels } = known
     if (labels.pending === null) continue
-    const discarded = await recordFor(store, user, labels.pending).catch((error) => {
+    const discarded = await readRecordFor(store, user, labels.pending).catch((error) => {
       // No run can work with a record that it can't read.
       if (error instanceof LockstepError) return null
       throw error

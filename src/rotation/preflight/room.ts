@@ -42,7 +42,7 @@ export const requireRoom = (store: Store, record: PendingRecord): Promise<void> 
  * When a job may resume a rotation and still leave a person room to end it: UTC, ISO 8601. Null if
  * it may now.
  */
-export const nextRetryAt = async (
+export const readNextRetryAt = async (
   store: Store,
   record: PendingRecord,
   now: Date,

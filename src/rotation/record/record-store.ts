@@ -60,7 +60,7 @@ export const readOwned = async (store: Store, known: PendingRecord) => {
  * ended.
  * @throws {LockstepError} `RECORD_DAMAGED`
  */
-export const recordFor = async (store: Store, user: UserKey, pending: Version | null) => {
+export const readRecordFor = async (store: Store, user: UserKey, pending: Version | null) => {
   const own = recordIn(user, pending)
   const firstUser = isPointer(pending?.record) ? pending.record.firstUser : own?.users[0]
   if (firstUser === undefined || sameName(firstUser, user)) return own
@@ -88,7 +88,7 @@ export const isOrphan = async (
   pending: Version | null,
 ): Promise<boolean> => {
   if (!pending?.rotationId || !isPointer(pending.record)) return false
-  const record = await recordFor(store, user, pending).catch((error) => {
+  const record = await readRecordFor(store, user, pending).catch((error) => {
     if (isRotationError(error)) return undefined
     throw error
   })
@@ -107,7 +107,7 @@ export const findRecords = async (
   users: readonly UserKey[],
 ): Promise<readonly PendingRecord[]> => {
   const candidates = users.length > 0 ? users : await store.users()
-  const read = async (user: UserKey) => recordFor(store, user, (await store.read(user)).pending)
+  const read = async (user: UserKey) => readRecordFor(store, user, (await store.read(user)).pending)
   const records = (await Promise.all(candidates.map(read))).filter((record) => record !== null)
   return [...new Map(records.map((record) => [record.rotationId, record])).values()]
 }

@@ -8,7 +8,7 @@ import { keepReplaced } from '../passwords/keep-passwords.js'
 import { switchesUser, userOf } from '../record/alternate.js'
 import { changeState, readBehind, subjectsOf } from '../record/behind.js'
 import type { Ending, PendingRecord, RunCheckpoint } from '../record/pending-record.js'
-import { endingId, type RecordPointer, recordFor } from '../record/record-store.js'
+import { endingId, type RecordPointer, readRecordFor } from '../record/record-store.js'
 import { announceAndWait } from './waits.js'
 
 const userAt = ({ ownership }: OwningRun, index: number) => ownership.record.users[index] as UserKey
@@ -34,7 +34,7 @@ export const storePending = async (run: OwningRun, index: number): Promise<void>
   const user = userAt(run, index)
   const before = run.labels[index]?.pending ?? null
   const isOurs = before?.rotationId === rotationId
-  const other = isOurs ? null : await recordFor(store, user, before)
+  const other = isOurs ? null : await readRecordFor(store, user, before)
   if (other !== null)
     throw new LockstepError({ code: 'ROTATION_IN_PROGRESS', rotationId: other.rotationId, user })
 
