@@ -4,6 +4,7 @@ import type { HsmUser, HsmUserRef } from '../common/hsm-user.js'
 import type { HsmId } from '../common/ids.js'
 import type { Secret } from '../common/secret.js'
 import type { Target, TargetId, Where } from './target.js'
+import type { WriteCommand } from './write-command.js'
 
 /** One of AWS's two utilities, run as a program. */
 export interface HsmClient {
@@ -67,7 +68,7 @@ export interface HsmSession {
     target: Target,
     user: HsmUserRef,
     password: Secret,
-    options: CommandOptions,
+    options: WriteOptions,
   ): Promise<Answer>
   /**
    * `user create` or `createUser`. Needs an admin login. HSMs of a cluster that have the user keep
@@ -77,13 +78,13 @@ export interface HsmSession {
     target: Target,
     user: HsmUserRef,
     password: Secret,
-    options: CommandOptions,
+    options: WriteOptions,
   ): Promise<Answer>
   /**
    * `user replicate` or `syncUser`, which needs the user's ID on `from`. Needs an admin login on
    * both.
    */
-  replicate(from: Target, to: Target, user: HsmUser, options: CommandOptions): Promise<Answer>
+  replicate(from: Target, to: Target, user: HsmUser, options: WriteOptions): Promise<Answer>
   /**
    * Generates a quorum token, which lives as long as the admin's login. Deletes the admin's earlier
    * token.
@@ -116,6 +117,11 @@ export interface CommandOptions {
   readonly beforeSend: () => Promise<void>
   readonly mfa?: Mfa | undefined
   readonly approval?: ApprovalToken | undefined
+}
+
+/** The options of a write, whose `beforeSend` learns which command is about to be sent. */
+export interface WriteOptions extends Omit<CommandOptions, 'beforeSend'> {
+  readonly beforeSend: (command: WriteCommand) => Promise<void>
 }
 
 /** A private or secret token key, as one crypto user sees it. */

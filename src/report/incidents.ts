@@ -1,9 +1,8 @@
 import { groupBy } from '../common/group-by.js'
-import type { UserKey } from '../common/hsm-user.js'
 import type { ClusterId, HsmId } from '../common/ids.js'
 import type { Problem } from '../common/problems/problem.js'
 import { formatWhere, type Where } from '../hsm/target.js'
-import type { Entry } from '../rotation/journal/events.js'
+import type { Entry, RotationEvent } from '../rotation/journal/events.js'
 import { type EventOf, eventsOf, type Run } from './runs.js'
 
 /** A pause, an error, or a change that lockstep didn't make. Times are UTC, ISO 8601. */
@@ -114,6 +113,28 @@ const hsmChanges = (entries: readonly Entry[]): readonly Incident[] => {
   )
 }
 
+const formatProblem = (problem: Problem, describe: DescribeProblem): string =>
+  problem.code === 'PAUSE_REQUESTED'
+    ? 'The operator paused the rotation with --pause-before.'
+    : `Problem: ${describe(problem)}`
+
+const textsOf = (event: RotationEvent, describe: DescribeProblem): readonly string[] => {
+  switch (event.type) {
+    case 'problem':
+      return [formatProblem(event.problem, describe)]
+    case 'stopped':
+      return event.problems.map((problem) => formatProblem(problem, describe))
+    case 'listed':
+      return event.locked.map((user) => `${user} was locked on ${formatWhere(event.where)}.`)
+    case 'signature-rejected':
+      return [`The signature of ${event.by} was rejected: ${event.detail}`]
+    case 'store':
+      return event.action === 'replaced' ? [`The new password of ${event.user} was replaced.`] : []
+    default:
+      return []
+  }
+}
+
 const runIncidents = (
   run: Run,
   runs: readonly Run[],
@@ -123,11 +144,6 @@ const runIncidents = (
   // more than once.
   const incidents = new Map<string, Incident>()
   const add = (at: string, text: string) => incidents.has(text) || incidents.set(text, { at, text })
-  const formatProblem = (problem: Problem) =>
-    problem.code === 'PAUSE_REQUESTED'
-      ? 'The operator paused the rotation with --pause-before.'
-      : `Problem: ${describe(problem)}`
-  const locked = (user: UserKey, where: Where) => `${user} was locked on ${formatWhere(where)}.`
 
   const previous = run.record.owner
   if (!runs.some(({ owner }) => owner.runId === previous.runId)) {
@@ -137,15 +153,7 @@ const runIncidents = (
     )
   }
   for (const { at, event } of run.entries) {
-    if (event.type === 'problem') add(at, formatProblem(event.problem))
-    for (const problem of event.type === 'stopped' ? event.problems : [])
-      add(at, formatProblem(problem))
-    if (event.type === 'listed') for (const name of event.locked) add(at, locked(name, event.where))
-    if (event.type === 'signature-rejected')
-      add(at, `The signature of ${event.by} was rejected: ${event.detail}`)
-    if (event.type === 'store' && event.action === 'replaced') {
-      add(at, `The new password of ${event.user} was replaced.`)
-    }
+    for (const text of textsOf(event, describe)) add(at, text)
   }
   if (run !== runs.at(-1) && run.entries.at(-1)?.event.type !== 'stopped') {
     const { pid, host } = run.owner

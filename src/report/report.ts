@@ -1,4 +1,5 @@
 import { type AwsLocation, formatAccount } from '../aws/location.js'
+import { groupBy } from '../common/group-by.js'
 import { formatUsers } from '../common/hsm-user.js'
 import { counted, cutShort, formatDuration } from '../common/text.js'
 import type { Evidence } from '../rotation/history/evidence.js'
@@ -105,64 +106,76 @@ const statusOf = (
 const countHsms = ({ clusters }: Summary): number =>
   clusters.reduce((sum, { hsms }) => sum + hsms, 0)
 
-/**
- * The outcome and its evidence. An HSM counts only if the journal shows the same for every user on
- * it.
- */
-const verdictOf = (summary: Summary, state: RotationState): readonly [string, string] => {
-  const { utility, repeat, owner } = state.record
-  const { outcome, direction, skipped, hsmUsers } = summary
-  const users = formatUsers(changingUsers(summary))
-  const total = countHsms(summary)
-  const count = (...states: PasswordState[]) =>
-    total -
-    new Set(hsmUsers.flatMap(({ state, hsmIds }) => (states.includes(state) ? [] : hsmIds))).size
-  // A cluster has no HSMs in the journal if its Region never answered.
-  const hsms = counted(
-    total,
-    summary.clusters.some((cluster) => cluster.hsms === 0) ? 'known HSM' : 'HSM',
-  )
+/** An HSM counts only if the journal shows one of these states for every user on it. */
+const countIn = (summary: Summary, ...states: PasswordState[]): number => {
+  const others = summary.hsmUsers.filter(({ state }) => !states.includes(state))
+  return countHsms(summary) - new Set(others.flatMap(({ hsmIds }) => hsmIds)).size
+}
 
+/** A cluster has no HSMs in the journal if its Region never answered. */
+const formatHsms = (summary: Summary): string =>
+  counted(countHsms(summary), summary.clusters.some(({ hsms }) => hsms === 0) ? 'known HSM' : 'HSM')
+
+const passwordOf = ({ repeat }: Summary): string =>
+  repeat ? "store's current password" : 'new password'
+
+/** There, a login took the place of a write, and one HSM can accept it for the whole cluster. */
+const acceptingClusters = ({ hsmUsers }: Summary): readonly string[] => [
+  ...new Set(hsmUsers.filter(({ clusterOnly }) => clusterOnly).map(({ clusterId }) => clusterId)),
+]
+
+/** The outcome and its evidence, each in one sentence. */
+const verdictOf = (summary: Summary, state: RotationState): readonly [string, string] => {
+  const { outcome, skipped, repeat } = summary
   if (outcome === 'refused' || outcome === 'planned') {
     return [`The ${formatRotation(summary)} didn't start.`, 'It changed no HSM.']
   }
-  const password = repeat ? "store's current password" : 'new password'
-  // There, a login took the place of a write, and one HSM can accept a login for the whole cluster.
-  const accepting = [
-    ...new Set(hsmUsers.filter(({ clusterOnly }) => clusterOnly).map(({ clusterId }) => clusterId)),
+  const total = countHsms(summary)
+  const isOnEveryHsm = countIn(summary, 'new') === total && acceptingClusters(summary).length === 0
+  if (outcome !== 'completed' || !isOnEveryHsm || skipped.length > 0) {
+    return [describeOutcome(summary), describeLogins(summary, state)]
+  }
+  const users = formatUsers(changingUsers(summary))
+  const everywhere = total === 1 ? 'the only HSM' : `all ${formatHsms(summary)}`
+  const target = state.record.utility === 'cmu' ? 'HSM' : 'cluster'
+  return [
+    repeat
+      ? `The store's current password of ${users} is on ${everywhere}.`
+      : `The password of ${users} was changed on ${everywhere}.`,
+    `A login with the ${passwordOf(summary)} succeeded on each ${target}.`,
   ]
-  const isOnEveryHsm = count('new') === total && accepting.length === 0
-  if (outcome === 'completed' && isOnEveryHsm && skipped.length === 0) {
-    const everywhere = total === 1 ? 'the only HSM' : `all ${hsms}`
-    return [
-      `The ${repeat ? `${password} of ${users} is` : `password of ${users} was changed`} on ${everywhere}.`,
-      `A login with the ${password} succeeded on each ${utility === 'cmu' ? 'HSM' : 'cluster'}.`,
-    ]
-  }
+}
 
-  const isOpen = outcome === 'running' || outcome === 'paused'
-  const subject = isOpen && direction === 'back' ? `rollback of ${users}` : formatRotation(summary)
-  const completed = skipped.length > 0 ? 'completed with skipped HSMs' : 'completed'
+const describeOutcome = (summary: Summary): string => {
+  const { outcome, direction, skipped, problems } = summary
+  const rotation = formatRotation(summary)
+  if (outcome === 'rolled-back') return `The ${rotation} was rolled back.`
+  if (outcome === 'completed') {
+    return `The ${rotation} ${skipped.length > 0 ? 'completed with skipped HSMs' : 'completed'}.`
+  }
+  const subject =
+    direction === 'back' ? `rollback of ${formatUsers(changingUsers(summary))}` : rotation
   // Another host's process may have been killed.
-  const open =
-    summary.problems[0]?.code === 'OWNER_MAY_BE_RUNNING' ? "isn't finished" : `is ${outcome}`
-  const result = isOpen ? open : { completed, 'rolled-back': 'was rolled back' }[outcome]
-  const headline = `The ${subject} ${result}.`
+  if (problems[0]?.code === 'OWNER_MAY_BE_RUNNING') return `The ${subject} isn't finished.`
+  return `The ${subject} is ${outcome}.`
+}
+
+const describeLogins = (summary: Summary, state: RotationState): string => {
+  const { owner } = state.record
   if (!hasRun(state, owner)) {
-    return [
-      headline,
-      `${owner.user} on ${owner.host} ran it last. For the logins, write a report on that host.`,
-    ]
+    return `${owner.user} on ${owner.host} ran it last. For the logins, write a report on that host.`
   }
+  const isForward = summary.direction === 'forward'
+  const password = isForward ? passwordOf(summary) : 'old password'
+  const accepting = acceptingClusters(summary)
   if (accepting.length > 0) {
-    const accepted = `${cutShort(accepting)} accepted a login with the ${direction === 'forward' ? password : 'old password'}.`
-    return [headline, `${accepted} That speaks for the cluster, not for each of its HSMs.`]
+    return `${cutShort(accepting)} accepted a login with the ${password}. That speaks for the cluster, not for each of its HSMs.`
   }
-  if (direction === 'forward')
-    return [headline, `The ${password} is verified on ${count('new')} of ${hsms}.`]
-  const restored = count('old', 'unchanged')
-  const check = restored === count('old') ? 'verified' : 'verified or was never changed'
-  return [headline, `The old password is ${check} on ${restored} of ${hsms}.`]
+  const hsms = formatHsms(summary)
+  if (isForward) return `The ${password} is verified on ${countIn(summary, 'new')} of ${hsms}.`
+  const restored = countIn(summary, 'old', 'unchanged')
+  const check = restored === countIn(summary, 'old') ? 'verified' : 'verified or was never changed'
+  return `The old password is ${check} on ${restored} of ${hsms}.`
 }
 
 const skipsOf = ({ skipped }: Summary): readonly string[] =>
@@ -176,6 +189,14 @@ const distinct = (values: readonly (string | null)[]): string =>
 /** Omits the facts that have no value. */
 export const knownFacts = (facts: Readonly<Record<string, string>>): readonly Fact[] =>
   Object.entries(facts).filter(([, value]) => value !== '')
+
+/** For example `changePswd (1 time), syncUser 6 1 (4 times)`. */
+const commandsOf = (entries: readonly Entry[]): string => {
+  const byCommand = groupBy(eventsOf(entries, 'write'), ({ command }) => command)
+  return cutShort(
+    [...byCommand].map(([command, { length }]) => `${command} (${counted(length, 'time')})`),
+  )
+}
 
 const factsOf = (
   summary: Summary,
@@ -194,6 +215,7 @@ const factsOf = (
     Started: `${formatTime(startedAt)} UTC`,
     Duration: endedAt === null ? '' : formatDuration(millisecondsBetween(startedAt, endedAt)),
     HSMs: `${countHsms(summary)} in ${counted(clusters.filter(({ hsms }) => hsms > 0).length, 'cluster')}`,
+    "AWS's commands": commandsOf(entries),
     'Failed logins': runs.length === 0 ? '' : String(failedLogins.length),
     'Run by': distinct(runs.map(({ owner }) => `${owner.user} on ${owner.host}`)),
     'Approved by': distinct(eventsOf(entries, 'signed').map(({ by }) => by)),

@@ -25,7 +25,15 @@ export type Obstacle =
   /** AWS doesn't document whether `syncUser` keeps MFA and quorum keys. */
   | 'USER_HAS_KEYS'
 
+/** An HSM that was named by its place in CMU's merged config, counted from 0. */
+export interface Server {
+  readonly serverId: number
+  readonly target: Target
+}
+
 export interface SyncPlan {
+  readonly command: 'syncUser' | 'user replicate'
+  readonly servers: readonly Server[]
   /** As `from` lists it. */
   readonly user: HsmUser
   readonly from: Target
@@ -41,6 +49,7 @@ export interface SyncChoice {
   readonly user: HsmUserRef
   readonly origins: readonly [Target, ...Target[]]
   readonly destinations: readonly Target[]
+  readonly servers?: readonly Server[]
 }
 
 /** @throws {LockstepError | OperatorError} if the user can't be replicated from there at all */
@@ -86,7 +95,8 @@ export const planSync = (
       exists: isWhole(listOn(target).findName(user.name)),
       obstacle: obstacleOn(utility, user, listOn(target)),
     }))
-  return { user, from, to }
+  const command = utility === 'cmu' ? 'syncUser' : 'user replicate'
+  return { command, servers: choice.servers ?? [], user, from, to }
 }
 
 const isWhole = (user?: HsmUser): boolean => user !== undefined && !isPartial(user)
@@ -106,6 +116,7 @@ const obstacleOn = (
 
 /**
  * The targets that `--from` and `--to` name. Without `--to`, all targets are destinations.
+ * @param targets in the order of the merged config, which gives each HSM of CMU its server ID
  * @param problems why other HSMs and clusters can't be used
  * @throws {OperatorError} `BAD_TARGET` (exit 2); {LockstepError} if one of the problems concerns
  *   them
@@ -114,8 +125,10 @@ export const chooseTargets = (
   { from, to }: { from: string; to: readonly string[] | undefined },
   { targets, problems }: { targets: readonly Target[]; problems: readonly TargetProblem[] },
 ): Omit<SyncChoice, 'user'> => {
+  const servers = findServers([from, ...(to ?? [])], targets, problems)
   const find = (flag: 'from' | 'to', value: string): [Target, ...Target[]] => {
-    const id = readClusterRef(value)?.clusterId ?? value
+    const server = servers.find(({ serverId }) => String(serverId) === value)
+    const id = server?.target.id ?? readClusterRef(value)?.clusterId ?? value
     const problem = problems.find(({ where }) =>
       [where.clusterId, ...where.hsmIds].some((known) => known === id),
     )
@@ -147,5 +160,22 @@ export const chooseTargets = (
       'Name another cluster or HSM with --destination and --to.',
     ])
   }
-  return { origins, destinations }
+  return { origins, destinations, servers }
+}
+
+/** Finds the HSMs that some of `names` give by server ID. CloudHSM CLI has no server IDs. */
+const findServers = (
+  names: readonly string[],
+  targets: readonly Target[],
+  [problem]: readonly TargetProblem[],
+): readonly Server[] => {
+  // An HSM that is missing from the targets would renumber those after it.
+  if (problem !== undefined && names.some((name) => /^\d+$/.test(name))) {
+    throw new LockstepError(problem)
+  }
+  return targets
+    .map((target, serverId) => ({ serverId, target }))
+    .filter(
+      ({ serverId, target }) => target.id !== target.clusterId && names.includes(`${serverId}`),
+    )
 }

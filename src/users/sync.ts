@@ -2,9 +2,10 @@ import { type Approvals, NotApproved, type Subject } from '../approvals/approval
 import { LockstepError, refusal, stopAt } from '../common/errors.js'
 import { sameUser, type UserKey, userKey } from '../common/hsm-user.js'
 import type { ClusterId } from '../common/ids.js'
-import { type Answer, HsmFailure, type HsmSession } from '../hsm/hsm-client.js'
+import { type Answer, HsmFailure, type HsmSession, type WriteOptions } from '../hsm/hsm-client.js'
 import { problemOfFailure } from '../hsm/session-pool.js'
 import { hasSeveralHsms, type Target, type TargetId, whereOf } from '../hsm/target.js'
+import type { WriteCommand } from '../hsm/write-command.js'
 import type { LoginGate } from '../locks/failed-logins/login-gate.js'
 import type { RotationPorts } from '../rotation/engine/ports.js'
 import { readRotations } from '../rotation/history/history.js'
@@ -35,6 +36,8 @@ export interface SyncOutcome {
   readonly plan: SyncPlan
   /** The targets that aren't in it are unchanged. */
   readonly written: ReadonlyMap<TargetId, 'replicated' | 'unknown'>
+  /** Each of these was sent at least once. */
+  readonly commands: ReadonlySet<WriteCommand>
   /** What stopped it after the first write. */
   readonly error: LockstepError | null
 }
@@ -53,6 +56,7 @@ export const syncUser = async (
   const targets = [...new Set([...choice.origins, ...choice.destinations])]
   const clusterIds = [...new Set(targets.map(({ clusterId }) => clusterId))]
   const written = new Map<TargetId, 'replicated' | 'unknown'>()
+  const commands = new Set<WriteCommand>()
   const lock = dryRun ? null : await ports.locks.acquire(clusterIds, null)
   let session: HsmSession | undefined
   let plan: SyncPlan | undefined
@@ -64,7 +68,8 @@ export const syncUser = async (
     plan = planSync(client.utility, choice, lists)
     const replicator = new Replicator(session, plan, ports)
     if (replicator.destinations.length > 0) await replicator.preflight(lists)
-    if (lock === null || replicator.destinations.length === 0) return { plan, written, error: null }
+    if (lock === null || replicator.destinations.length === 0)
+      return { plan, written, commands, error: null }
 
     const answer = await ports.confirm(plan)
     if (!answer)
@@ -79,10 +84,11 @@ export const syncUser = async (
       ])
     }
     for (const target of replicator.destinations) {
-      const beforeSend = async () => {
+      const beforeSend = async (command: WriteCommand) => {
         if (signal.aborted) throw new LockstepError({ code: 'INTERRUPTED' })
         await lock.assertHeld()
         written.set(target.id, 'unknown')
+        commands.add(command)
         lastArrivalAt = clock.now().getTime() + client.responseTimeoutMs
       }
       await replicator.replicate(target, beforeSend, ({ kind }) => {
@@ -92,12 +98,12 @@ export const syncUser = async (
       })
       written.set(target.id, 'replicated')
     }
-    return { plan, written, error: null }
+    return { plan, written, commands, error: null }
   } catch (thrown) {
     const error = thrown instanceof HsmFailure ? errorOfFailure(thrown, signal) : thrown
     const isExpected = error instanceof LockstepError
     if (plan === undefined || written.size === 0 || !isExpected) throw error
-    return { plan, written, error }
+    return { plan, written, commands, error }
   } finally {
     await session?.close()
     // A syncUser without an answer may still arrive, and would overwrite what the next run sets.
@@ -207,7 +213,7 @@ class Replicator {
   /** @throws {LockstepError} unless the target answers with success */
   async replicate(
     target: Target,
-    beforeSend: () => Promise<void>,
+    beforeSend: WriteOptions['beforeSend'],
     onAnswer: (answer: Answer) => void,
   ): Promise<void> {
     const { session, plan, ports } = this

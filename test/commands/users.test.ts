@@ -23,6 +23,7 @@ const signers = [
 
 const fleet = sharedFleet({
   missing: testFamily('missing', { destination: 2, destinationFields: withoutUser }),
+  numbered: cmuFamily('numbered', { source: 1, destination: 2 }),
   planned: testFamily('planned', { destination: 2, destinationFields: withoutUser }),
   down: testFamily('down'),
   drifted: cmuFamily('drifted', { source: 2 }),
@@ -111,6 +112,20 @@ test('with CMU, list, drift and verify find single HSMs, and sync fixes them', a
   expect(await place.holds(USER, OLD_PASSWORD)).toEqual([true, true, true])
 })
 
+test('users sync takes the server IDs of the merged config, and says which HSMs they are', async () => {
+  const place = await fleet.at('numbered')
+  const config = await place.run(['config', 'generate', ...place.clusterFlags, '--out=-', '--json'])
+  const { hsmId } = config.json.servers[2]
+  await fleet.fault('missing-user', '--user', USER, '--hsm', hsmId)
+  const flags = [...place.clusterFlags, `--user=${USER}`, ...ADMIN, '--from=0']
+  expect((await place.run(['users', 'sync', ...flags, '--to=3'])).exitCode).toBe(2)
+
+  const { stdout } = await place.run(['users', 'sync', ...flags, '--to=2'])
+  expect(stdout).toContain(`Server 2 of the merged config is ${hsmId} (eu-west-1)`)
+  expect(stdout).toMatch(/Sent syncUser \d+ 1 /)
+  expect(await place.holds(USER, OLD_PASSWORD)).toEqual([true, true, true])
+})
+
 test('users sync names all missing signers at once, and then gets MFA and a quorum signed', async () => {
   const place = await fleet.at('quorum')
   const flags = [`--user=${USER}`, `--from=${(await place.hsmIds()).source[0]}`, ...ADMIN, '--json']
@@ -146,6 +161,7 @@ test('the plan of users sync has a line for each cluster, the account and the ne
     'CU:app_crypto will be replicated, with its password, to 2 HSMs',
     expect.stringMatching(/^ {2}us-east-1 {2}cluster-\w+ {2}1 HSM +source$/),
     expect.stringMatching(/^ {2}eu-west-1 {2}cluster-\w+ {2}2 HSMs {2}will be created$/),
+    'Command  user replicate',
     'Account  SIMULATOR 111122223333',
     'Nothing changed. To replicate it:',
     expect.stringMatching(/^ {2}lockstep users sync .* --yes$/),

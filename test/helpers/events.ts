@@ -97,7 +97,14 @@ export const write = (
   user = APP,
   password: WhichPassword = 'new',
 ): RotationEvent[] => [
-  { type: 'write', user, where, password, operation: 'set-password' },
+  {
+    type: 'write',
+    user,
+    where,
+    password,
+    operation: 'set-password',
+    command: 'user change-password',
+  },
   { type: 'answer', user, where, answer },
 ]
 

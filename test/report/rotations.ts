@@ -76,7 +76,14 @@ export const begin = (
 }
 
 export const write = (where: Where, password: WhichPassword = 'new', user = APP): RotationEvent => {
-  return { type: 'write', user, where, password, operation: 'set-password' }
+  return {
+    type: 'write',
+    user,
+    where,
+    password,
+    operation: 'set-password',
+    command: 'user change-password',
+  }
 }
 
 export const login = (

@@ -10,6 +10,7 @@ import {
   type Quorum,
   type RefusalReason,
   type TokenKey,
+  type WriteOptions,
 } from '../../src/hsm/hsm-client.js'
 import { type Target, type TargetId, whereOf } from '../../src/hsm/target.js'
 import { type Account, type Hsm, LOCKS_AT } from './fleet.js'
@@ -20,6 +21,13 @@ export const RESPONSE_TIMEOUT_MS = 60_000
 
 const DONE: Answer = { kind: 'done' }
 const refused = (reason: RefusalReason): Answer => ({ kind: 'refused', reason, text: reason })
+/** No rule depends on these words, so they're the same for both utilities. */
+const COMMANDS = {
+  setPassword: 'user change-password',
+  createUser: 'user create',
+  replicate: 'user replicate',
+} as const
+
 const TOKEN = { file: new Uint8Array(), digests: [] }
 
 /** Either utility, as `hsm-client.ts` describes it. */
@@ -128,7 +136,7 @@ export class Session implements HsmSession {
     target: Target,
     { name }: HsmUserRef,
     secret: Secret,
-    options: CommandOptions,
+    options: WriteOptions,
   ): Promise<Answer> {
     const password = nameOf(secret)
     return this.#write('setPassword', { target, user: name, password }, options, (hsms, set) => {
@@ -147,7 +155,7 @@ export class Session implements HsmSession {
     target: Target,
     { name }: HsmUserRef,
     secret: Secret,
-    options: CommandOptions,
+    options: WriteOptions,
   ): Promise<Answer> {
     const password = nameOf(secret)
     return this.#write('createUser', { target, user: name, password }, options, (hsms, set) => {
@@ -164,7 +172,7 @@ export class Session implements HsmSession {
     from: Target,
     target: Target,
     user: HsmUser,
-    options: CommandOptions,
+    options: WriteOptions,
   ): Promise<Answer> {
     const { world } = this.process
     this.#requireAdmin(from)
@@ -216,9 +224,9 @@ export class Session implements HsmSession {
   }
 
   async #write(
-    name: CallName,
+    name: keyof typeof COMMANDS,
     subject: Subject & { target: Target; user: string },
-    options: CommandOptions,
+    options: WriteOptions,
     change: (hsms: readonly Hsm[], set: (hsms: readonly Hsm[], to: NewAccount) => Answer) => Answer,
   ): Promise<Answer> {
     const { target, user } = subject
@@ -239,7 +247,8 @@ export class Session implements HsmSession {
         return call.fault === 'partial' ? { kind: 'failed', text: 'failed on one HSM' } : DONE
       })
     }
-    return this.#command(name, subject, write, options)
+    const beforeSend = () => options.beforeSend(COMMANDS[name])
+    return this.#command(name, subject, write, { ...options, beforeSend })
   }
 
   #setAccounts(hsms: readonly Hsm[], user: string, to: NewAccount): void {

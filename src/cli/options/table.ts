@@ -169,7 +169,7 @@ export const OPTIONS = {
       commands: ['users sync'],
       help: 'Where to replicate the user from',
       example: 'cluster-aaaaaaaaaaa',
-      value: 'HSM|CLUSTER',
+      value: 'HSM|CLUSTER|SERVER_ID',
     },
     to: {
       commands: ['store get', 'users sync'],
@@ -179,7 +179,7 @@ export const OPTIONS = {
       variants: {
         'users sync': {
           help: 'Where to replicate it, instead of everywhere',
-          value: 'HSM|CLUSTER',
+          value: 'HSM|CLUSTER|SERVER_ID',
           multiple: true,
         },
       },

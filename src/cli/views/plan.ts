@@ -6,6 +6,7 @@ import { columns, paint } from '../../host/terminal/style.js'
 import { formatWhere, type Where } from '../../hsm/target.js'
 import type { Plan } from '../../rotation/record/plan.js'
 import type { RollbackVerdict } from '../../rotation/record/rollback-verdict.js'
+import type { PlannedTarget } from '../../rotation/record/targets.js'
 
 interface PlanContext {
   readonly locations: AwsLocations
@@ -38,7 +39,13 @@ export const renderPlan = (plan: Plan, context: PlanContext): string => {
         ? endpoints.map(({ hsmId, eniIp }) => `     ${hsmId}  ${eniIp}`)
         : []
       return [
-        [String(index + 1), some[0].region, clusterId, counted(endpoints.length, 'HSM')],
+        [
+          String(index + 1),
+          some[0].region,
+          clusterId,
+          counted(endpoints.length, 'HSM'),
+          commandOf(plan, some[0]),
+        ],
         ...details,
       ]
     }),
@@ -52,6 +59,26 @@ export const renderPlan = (plan: Plan, context: PlanContext): string => {
     ...hookWarning(context),
   ].join('\n')
 }
+
+/** AWS's command that a rotation tries first on a target. */
+const commandOf = ({ utility, users, missing }: Plan, { id, origin }: PlannedTarget): string => {
+  if (origin !== undefined) {
+    const userId = users.length === 1 ? (users[0]?.userId ?? null) : null
+    // The session has only the two HSMs, and the destination is the second.
+    return userId === null ? 'syncUser' : `syncUser ${userId} 1`
+  }
+  const isTarget = ({ clusterId, hsmIds }: Where) =>
+    clusterId === id || hsmIds.some((hsmId) => hsmId === id)
+  const creates = missing.some(({ where }) => isTarget(where))
+  if (utility === 'cmu') return creates ? 'createUser' : 'changePswd'
+  if (creates) return 'user create'
+  return users.every(({ mfa }) => mfa) ? 'user change-mfa' : 'user change-password'
+}
+
+const SYNC_USER = [
+  'from a verified HSM (server 0) to the next (server 1);',
+  "changePswd where that doesn't work",
+]
 
 const hookWarning = ({ locations, hooks = [] }: PlanContext): readonly string[] => {
   if (hooks.length === 0 || !locations.clusters.some(({ isSimulator }) => isSimulator)) return []
@@ -105,7 +132,9 @@ const exceptionsOf = (plan: Plan, { bakeMs = 0, verbose }: PlanContext): Facts =
     ...plan.users.filter(({ mfa }) => mfa).map(({ user }) => `${user} signs its logins (MFA)`),
   ]
   const rollback = ROLLBACK[plan.rollback.reason]
+  const replicates = plan.groups.some(({ targets }) => targets.some(({ origin }) => origin))
   return {
+    syncUser: replicates ? SYNC_USER : [],
     Users:
       users.length > 2 || plan.alternate === true
         ? [cutShort(users, ', ', verbose ? users.length : 20)]

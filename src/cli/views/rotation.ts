@@ -56,41 +56,56 @@ export const renderRotation = (summary: Summary, context: RotationContext): stri
 
 /** A rotation in one line, without color. */
 export const headlineOfRotation = (rotation: RotationDocument): string => {
-  const { outcome, clusters, alternate, startedAt, endedAt, error } = rotation
-  const users = changingUsers(rotation)
-  const problem = error?.message.split('\n')[0]
-  const took =
-    endedAt === null ? '' : ` (${formatDuration(Date.parse(endedAt) - Date.parse(startedAt))})`
-  const all = clusters.reduce((sum, { hsms }) => sum + hsms, 0)
-  const changed = clusters.reduce((sum, cluster) => sum + cluster.new, 0)
-  const password = rotation.repeat ? "store's current password" : 'new password'
-  const isRollback = rotation.direction === 'back'
-  switch (outcome) {
+  const problem = rotation.error?.message.split('\n')[0]
+  switch (rotation.outcome) {
     case 'planned':
       return 'Dry run: nothing changed.'
     case 'refused':
       return `Error: ${problem}`
     case 'running':
-      if (problem !== undefined) return `Not finished: ${problem}`
-      if (isRollback && alternate !== null) return `Running: switching back to ${alternate.from}`
-      if (isRollback) return `Running: restoring the old password of ${formatUsers(users)}`
-      return `Running: the ${password} is verified on ${changed} of ${counted(all, 'HSM')}`
-    case 'paused':
-      return `${isRollback ? 'Rollback paused' : 'Paused'}${problem === undefined ? '' : `: ${problem}`}`
-    case 'rolled-back':
-      return `The ${formatRotation(rotation)} was rolled back${took}`
-    case 'completed': {
-      // A host that didn't do the work knows the outcome from the store, but saw no logins.
-      if (changed === 0) return `The ${formatRotation(rotation)} is completed${took}`
-      if (rotation.hsmUsers.some(({ clusterOnly }) => clusterOnly)) {
-        const accepting = clusters.filter((cluster) => cluster.new > 0).length
-        return `${accepting} of ${counted(clusters.length, 'cluster')} accepted the ${password} of ${formatUsers(users)}${took}`
-      }
-      const hasUnknown = clusters.some(({ hsms }) => hsms === 0)
-      const hsms = formatChanged(changed, all, hasUnknown)
-      return `${formatUsers(users)} ${users.length === 1 ? 'has' : 'have'} the ${password} on ${hsms}${took}`
+      return problem === undefined ? runningHeadline(rotation) : `Not finished: ${problem}`
+    case 'paused': {
+      const label = rotation.direction === 'back' ? 'Rollback paused' : 'Paused'
+      return problem === undefined ? label : `${label}: ${problem}`
     }
+    case 'rolled-back':
+      return `The ${formatRotation(rotation)} was rolled back${formatTook(rotation)}`
+    case 'completed':
+      return `${completedHeadline(rotation)}${formatTook(rotation)}`
   }
+}
+
+const formatTook = ({ startedAt, endedAt }: RotationDocument): string =>
+  endedAt === null ? '' : ` (${formatDuration(Date.parse(endedAt) - Date.parse(startedAt))})`
+
+const countsOf = ({ clusters, repeat }: RotationDocument) => ({
+  all: clusters.reduce((sum, { hsms }) => sum + hsms, 0),
+  changed: clusters.reduce((sum, cluster) => sum + cluster.new, 0),
+  password: repeat ? "store's current password" : 'new password',
+})
+
+const runningHeadline = (rotation: RotationDocument): string => {
+  if (rotation.direction === 'forward') {
+    const { all, changed, password } = countsOf(rotation)
+    return `Running: the ${password} is verified on ${changed} of ${counted(all, 'HSM')}`
+  }
+  if (rotation.alternate !== null) return `Running: switching back to ${rotation.alternate.from}`
+  return `Running: restoring the old password of ${formatUsers(changingUsers(rotation))}`
+}
+
+const completedHeadline = (rotation: RotationDocument): string => {
+  const { clusters } = rotation
+  const { all, changed, password } = countsOf(rotation)
+  const users = changingUsers(rotation)
+  // A host that didn't do the work knows the outcome from the store, but saw no logins.
+  if (changed === 0) return `The ${formatRotation(rotation)} is completed`
+  if (rotation.hsmUsers.some(({ clusterOnly }) => clusterOnly)) {
+    const accepting = clusters.filter((cluster) => cluster.new > 0).length
+    return `${accepting} of ${counted(clusters.length, 'cluster')} accepted the ${password} of ${formatUsers(users)}`
+  }
+  const hasUnknown = clusters.some(({ hsms }) => hsms === 0)
+  const hsms = formatChanged(changed, all, hasUnknown)
+  return `${formatUsers(users)} ${users.length === 1 ? 'has' : 'have'} the ${password} on ${hsms}`
 }
 
 const formatChanged = (changed: number, all: number, hasUnknown: boolean): string => {
@@ -234,23 +249,13 @@ const formatPassword = (
   ].join(', ')
 }
 
-const formatState = (
-  summary: Summary,
-  { state, clusterOnly }: HsmUserRow,
-  isSkipped: boolean,
-): string => {
+const formatState = (summary: Summary, row: HsmUserRow, isSkipped: boolean): string => {
   const { outcome, repeat, clusters, alternate, direction } = summary
-  if (clusterOnly) {
-    const password =
-      alternate !== null && direction === 'back'
-        ? `password of ${alternate.from}`
-        : formatPasswordState(state, repeat)
-    return paint(STYLES[state], `the cluster accepted the ${password}`)
-  }
   // These rows are those of the former user, which the rotation didn't change.
-  if (alternate !== null && direction === 'back') {
-    const text = state === 'unknown' ? 'not checked' : formatPasswordState(state, false)
-    return paint(STYLES[state], `${alternate.from}: ${text}`)
+  if (alternate !== null && direction === 'back') return formatFormerUser(alternate.from, row)
+  const { state, clusterOnly } = row
+  if (clusterOnly) {
+    return paint(STYLES[state], `the cluster accepted the ${formatPasswordState(state, repeat)}`)
   }
   const hasEnded = outcome === 'completed' || outcome === 'rolled-back'
   // The store knows how the rotation ended, but this host's journal doesn't have the logins.
@@ -265,6 +270,12 @@ const formatState = (
     repeat && state === 'old' ? 'new' : STYLES[state],
     formatPasswordState(state, repeat),
   )
+}
+
+const formatFormerUser = (user: string, { state, clusterOnly }: HsmUserRow): string => {
+  if (clusterOnly) return paint(STYLES[state], `the cluster accepted the password of ${user}`)
+  const text = state === 'unknown' ? 'not checked' : formatPasswordState(state, false)
+  return paint(STYLES[state], `${user}: ${text}`)
 }
 
 const formatSilent = (silent: number, hsms: number): readonly string[] => {

@@ -5,7 +5,7 @@ import type { TargetProblem } from '../../common/problems/rotation.js'
 import { counted, cutShort } from '../../common/text.js'
 import { columns, marks, paint, widthOf } from '../../host/terminal/style.js'
 import { renderTable } from '../../host/terminal/table.js'
-import type { Target, TargetId } from '../../hsm/target.js'
+import { formatWhere, type Target, type TargetId, whereOf } from '../../hsm/target.js'
 import { distinctUsers, isPartial } from '../../users/drift.js'
 import type { UserList, Visited } from '../../users/list.js'
 import type { SyncOutcome } from '../../users/sync.js'
@@ -170,7 +170,13 @@ const syncLines = (
     ...to,
     text: to.obstacle === null ? formatTarget(to) : paint('old', 'unchanged'),
   }))
-  return columns(clusterRows([{ target: plan.from, text: 'source' }, ...to], verbose))
+  return [
+    ...columns(clusterRows([{ target: plan.from, text: 'source' }, ...to], verbose)),
+    ...plan.servers.map(
+      ({ serverId, target }) =>
+        `Server ${serverId} of the merged config is ${formatWhere(whereOf(target))}`,
+    ),
+  ]
 }
 
 export const renderSyncPlan = (
@@ -186,16 +192,19 @@ export const renderSyncPlan = (
       ({ exists }) => (exists ? paint('warning', 'will be overwritten') : 'will be created'),
       verbose,
     ),
+    `Command  ${plan.command}${plan.user.userId === null ? '' : `, for user ID ${plan.user.userId}`}`,
     `Account  ${accounts.join(', ')}`,
   ]
 }
 
 export const renderSyncOutcome = (
-  { plan, written }: SyncOutcome,
+  { plan, written, commands }: SyncOutcome,
   isDone: boolean,
   verbose: boolean,
 ) => {
   const hsms = countHsms(plan.to.filter(({ target }) => written.get(target.id) === 'replicated'))
+  // Its config has only the HSMs that take part, so the IDs can differ from the merged config's.
+  const ids = plan.command === 'syncUser' ? " (server IDs of lockstep's own session)" : ''
   const words = {
     replicated: paint('new', 'replicated'),
     unknown: paint('unknown', 'result not known'),
@@ -206,5 +215,6 @@ export const renderSyncOutcome = (
       ? `${marks().ok} ${userKey(plan.user)} was replicated to ${counted(hsms, 'HSM')}`
       : `${marks().failed} The replication of ${userKey(plan.user)} is incomplete`,
     ...syncLines(plan, ({ target }) => words[written.get(target.id) ?? 'unchanged'], verbose),
+    `Sent ${cutShort([...commands])}${ids}`,
   ]
 }

@@ -37,14 +37,18 @@ It doesn't verify the password or update the store.`
     requireFlags(flags, 'source', 'user', 'from')
     const user = parseUserRef(flags.user)
     const listed = await listedHsms(flags, this.output.note)
-    const { origins, destinations } = chooseTargets(flags, listed)
+    const { origins, destinations, servers = [] } = chooseTargets(flags, listed)
     const users = (this.family?.['user'] === undefined ? [user] : familyUsers(this.family)).map(
       userKey,
     )
     const scope = { ...listed, targets: [...origins, ...destinations], users }
     const ports = await openSyncPorts(flags, scope, this.output)
 
-    const outcome = await syncUser({ user, origins, destinations }, flags['dry-run'], ports)
+    const outcome = await syncUser(
+      { user, origins, destinations, servers },
+      flags['dry-run'],
+      ports,
+    )
     const { plan, written } = outcome
     const context = { line: this.line, family: this.family, utility: listed.client.utility }
     const hasWork = plan.to.some(({ obstacle }) => obstacle === null)

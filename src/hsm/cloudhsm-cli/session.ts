@@ -12,9 +12,11 @@ import {
   NotUnderstood,
   type Quorum,
   type TokenKey,
+  type WriteOptions,
 } from '../hsm-client.js'
 import type { SessionFolder } from '../process/session-folder.js'
 import { hasSeveralHsms, type Target, type TargetId } from '../target.js'
+import type { WriteCommand } from '../write-command.js'
 import { askEveryHsm, type CliDialog, type CliPrompt, dataOf } from './commands.js'
 import type { HsmCheck } from './hsm-check.js'
 import { type CliAnswer, parseAnswer } from './json-answer.js'
@@ -115,12 +117,13 @@ export class CliSession implements HsmSession {
     target: Target,
     user: HsmUserRef,
     password: Secret,
-    options: CommandOptions,
+    options: WriteOptions,
   ): Promise<Answer> {
     const { mfa } = options
-    if (!mfa) return this.#change('user change-password', [], { target, user, password }, options)
+    const change = { target, user, password }
+    if (!mfa) return this.#change({ ...change, command: 'user change-password' }, options)
     const token = this.#folder.newTokenName()
-    const command = `user change-mfa token-sign --token ${token}${mfa.isQuorumKey ? ' --change-quorum' : ''}`
+    const args = ` token-sign --token ${token}${mfa.isQuorumKey ? ' --change-quorum' : ''}`
     const writeKey = async () => {
       this.#folder.write(`${token}.pem`, mfa.publicKey)
       return `${token}.pem`
@@ -129,23 +132,23 @@ export class CliSession implements HsmSession {
       this.#signing(token, mfa),
       { prompts: ['publicKey'], answer: writeKey },
     ]
-    return this.#change(command, questions, { target, user, password }, options)
+    return this.#change({ ...change, command: 'user change-mfa', args, questions }, options)
   }
 
   createUser(
     target: Target,
     user: HsmUserRef,
     password: Secret,
-    options: CommandOptions,
+    options: WriteOptions,
   ): Promise<Answer> {
-    return this.#change('user create', [], { target, user, password }, options)
+    return this.#change({ command: 'user create', target, user, password }, options)
   }
 
   async replicate(
     from: Target,
     to: Target,
     user: HsmUser,
-    { beforeSend }: CommandOptions,
+    { beforeSend }: WriteOptions,
   ): Promise<Answer> {
     const tooOld = tooOldFor(this.program, 'user replicate')
     if (tooOld !== null) throw tooOld
@@ -153,7 +156,7 @@ export class CliSession implements HsmSession {
     const line = `user replicate ${userFlags(user)} ${clusters}`
     return this.#send(
       [to, from],
-      { line, questions: [], beforeSend, mustFinish: true },
+      { line, questions: [], beforeSend: () => beforeSend('user replicate'), mustFinish: true },
       (printed) => replicateResult(printed, typedUser(user), this.check.count(to)),
     )
   }
@@ -200,21 +203,18 @@ export class CliSession implements HsmSession {
   }
 
   async #change(
-    command: string,
-    laterQuestions: readonly Question<CliPrompt>[],
-    { target, user, password }: { target: Target; user: HsmUserRef; password: Secret },
-    { approval, beforeSend }: CommandOptions,
+    { command, args = '', target, user, password, questions: laterQuestions = [] }: Change,
+    { approval, beforeSend }: WriteOptions,
   ): Promise<Answer> {
     const approved = approval ? ` --approval ${approval.id}` : ''
-    const line = `${command} ${userFlags(user)}${approved} --cluster-id ${target.clusterId}`
+    const line = `${command}${args} ${userFlags(user)}${approved} --cluster-id ${target.clusterId}`
     const questions: Question<CliPrompt>[] = [
       { prompts: ['password'], answer: password },
       { prompts: ['confirmation'], answer: password },
       ...laterQuestions,
     ]
-    return this.#send([target], { line, questions, beforeSend, mustFinish: true }, (printed) =>
-      changeResult(printed, typedUser(user)),
-    )
+    const sent = { line, questions, beforeSend: () => beforeSend(command), mustFinish: true }
+    return this.#send([target], sent, (printed) => changeResult(printed, typedUser(user)))
   }
 
   /** Sends a login or a write, and checks that every HSM was still there afterward. */
@@ -245,6 +245,18 @@ export class CliSession implements HsmSession {
     const signed = async (file: Uint8Array) => signedMfaToken(file, await sign(readMfaToken(file)))
     return { prompts: ['tokenFile'], answer: () => this.#folder.sign(token, signed) }
   }
+}
+
+/** A command that sets a user's password. */
+interface Change {
+  readonly command: WriteCommand
+  /** These words follow the command, and begin with a space. */
+  readonly args?: string
+  readonly target: Target
+  readonly user: HsmUserRef
+  readonly password: Secret
+  /** The utility asks these after the password. */
+  readonly questions?: readonly Question<CliPrompt>[]
 }
 
 const userFlags = (user: HsmUserRef): string => {

@@ -11,6 +11,7 @@ import {
   type Mfa,
   NotUnderstood,
   type Quorum,
+  type WriteOptions,
 } from '../hsm-client.js'
 import type { SessionFolder } from '../process/session-folder.js'
 import type { Target, TargetId } from '../target.js'
@@ -92,7 +93,7 @@ export class CmuSession implements HsmSession {
     target: Target,
     user: HsmUserRef,
     password: Secret,
-    options: CommandOptions,
+    options: WriteOptions,
   ): Promise<Answer> {
     return this.#change('changePswd', target, user, password, options)
   }
@@ -101,7 +102,7 @@ export class CmuSession implements HsmSession {
     target: Target,
     user: HsmUserRef,
     password: Secret,
-    { beforeSend }: CommandOptions,
+    { beforeSend }: WriteOptions,
   ): Promise<Answer> {
     return this.#change('createUser', target, user, password, { beforeSend })
   }
@@ -110,11 +111,12 @@ export class CmuSession implements HsmSession {
     from: Target,
     to: Target,
     { userId }: HsmUser,
-    { beforeSend }: CommandOptions,
+    { beforeSend }: WriteOptions,
   ): Promise<Answer> {
     if (userId === null) throw new Error("syncUser needs the user's ID")
-    const line = `syncUser ${userId} ${this.servers.nameOf(to).serverId}`
-    return this.#send([to, from], { line, questions: [], beforeSend }, parseSyncUser, from)
+    const line = `syncUser ${userId} ${this.servers.nameOf(to).serverId}` as const
+    const command = { line, questions: [], beforeSend: () => beforeSend(line) }
+    return this.#send([to, from], command, parseSyncUser, from)
   }
 
   async requestApproval(
@@ -179,7 +181,7 @@ export class CmuSession implements HsmSession {
     target: Target,
     user: HsmUserRef,
     password: Secret,
-    { mfa, beforeSend }: CommandOptions,
+    { mfa, beforeSend }: WriteOptions,
   ): Promise<Answer> {
     const token = this.#folder.newTokenName()
     const line = `${command} ${userWords(user)} -hpswd${mfa ? ` -2fa ${token}` : ''}`
@@ -189,7 +191,8 @@ export class CmuSession implements HsmSession {
       { prompts: ['continue'], answer: 'y' },
     ]
     if (mfa) questions.push(this.#signing(token, mfa, mfa.publicKey))
-    return this.#send([target], { line, questions, beforeSend }, (text, answered) =>
+    const sent = { line, questions, beforeSend: () => beforeSend(command) }
+    return this.#send([target], sent, (text, answered) =>
       parseResult(text, command, this.servers.nameOf(target), answered < questions.length),
     )
   }

@@ -1,13 +1,15 @@
+import { groupBy } from '../../common/group-by.js'
 import { formatUsers } from '../../common/hsm-user.js'
 import { sha256 } from '../../common/sha256.js'
+import { cutShort } from '../../common/text.js'
 import { formatWhere } from '../../hsm/target.js'
 import type { PasswordState } from '../../rotation/history/state.js'
 import type { Incident } from '../incidents.js'
 import { describeJournal } from '../journal-text.js'
 import { type Fact, knownFacts, type Report, SIMULATOR_NOTICE } from '../report.js'
-import { formatClock, formatTime, type Run, signingRequestsOf } from '../runs.js'
+import { eventsOf, formatClock, formatTime, type Run, signingRequestsOf } from '../runs.js'
 import { conditionsOf, formatPasswordState, type UserGroup } from '../user-groups.js'
-import { factList, limited, Markup, markup, section, table } from './markup.js'
+import { type Content, factList, limited, Markup, markup, section, table } from './markup.js'
 import { STYLE } from './style.js'
 import { timeline } from './timeline.js'
 
@@ -84,6 +86,7 @@ const runsSection = ({ runs, summary }: Report): Markup =>
 <h3>${run.owner.user} on ${run.owner.host} ${RUN_VERBS[run.command]} <small>${formatTime(run.from)} UTC</small></h3>
 ${factList(changedFacts(run, runs[index - 1]))}
 ${timeline(run, summary.startedAt)}
+${commands(run, summary.startedAt)}
 ${signatures(run, summary.startedAt)}</div>`,
     ),
     markup`<p class="note">Gray bars are steps. On a cluster, a thick bar changes a password, and a thin one only logs in.
@@ -100,6 +103,24 @@ const factsOf = ({ invocation, record }: Run): readonly Fact[] =>
 const changedFacts = (run: Run, previous: Run | undefined): readonly Fact[] => {
   const known = new Map(previous && factsOf(previous))
   return factsOf(run).filter(([name, value]) => known.get(name) !== value)
+}
+
+/** The writes of a run, with one row for those of a kind on a cluster. */
+const commands = ({ entries, record }: Run, startedAt: string): Content => {
+  const writes = eventsOf(entries, 'write')
+  const alike = groupBy(writes, ({ operation, where }) => `${operation} ${where.clusterId}`)
+  const distinct = <T>(values: readonly T[]) => [...new Set(values)]
+  const rows = [...alike.values()].map((some) => {
+    const [{ at, where }] = some
+    const hsmIds = distinct(some.flatMap((write) => write.where.hsmIds))
+    return [
+      formatClock(at, startedAt),
+      markup`<code>${cutShort(distinct(some.map(({ command }) => command)))}</code>`,
+      formatUsers(distinct(some.map(({ user }) => user))),
+      `${record.utility === 'cmu' ? cutShort(hsmIds) : where.clusterId} (${where.region})`,
+    ]
+  })
+  return rows.length > 0 && table(['First sent (UTC)', "AWS's command", 'User', 'To'], rows)
 }
 
 const signatures = (run: Run, startedAt: string): Markup =>

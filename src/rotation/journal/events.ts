@@ -5,6 +5,7 @@ import { type Describe, withoutCommands } from '../../common/problems/recorded.j
 import { HOOKS, problemSchema, whereSchema } from '../../common/problems/rotation.js'
 import { clusterIdSchema, listOf, timeSchema, userKeySchema } from '../../common/schemas.js'
 import { STAGES } from '../../common/stages.js'
+import { writeCommandSchema } from '../../hsm/write-command.js'
 import { knownClusterSchema, OUTCOMES, recordSchema } from '../record/pending-record.js'
 import { groupSchema, planSchema } from '../record/plan.js'
 
@@ -98,6 +99,7 @@ const eventSchema = z.discriminatedUnion('type', [
     where,
     password: passwordSchema,
     operation: z.enum(writeOperations),
+    command: writeCommandSchema,
     from: where.optional(),
   }),
   event('answer', { user, where, answer: answerSchema }),

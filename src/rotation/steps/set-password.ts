@@ -6,8 +6,10 @@ import {
   type CommandOptions,
   HsmFailure,
   type HsmSession,
+  type WriteOptions,
 } from '../../hsm/hsm-client.js'
 import { type Target, whereOf } from '../../hsm/target.js'
+import type { WriteCommand } from '../../hsm/write-command.js'
 import { MAX_RETRIES } from '../engine/attempt.js'
 import type { OwningRun } from '../engine/run.js'
 import type { TargetState } from '../engine/target-states.js'
@@ -28,7 +30,7 @@ interface Write {
   readonly from?: Target
   /** How many admins must approve it. */
   readonly needed: number
-  readonly send: (session: HsmSession, options: CommandOptions) => Promise<Answer>
+  readonly send: (session: HsmSession, options: WriteOptions) => Promise<Answer>
 }
 
 /**
@@ -227,9 +229,9 @@ const write = (
     const intent = { type: 'write', user, where, password: which, operation, ...origin } as const
     const sendOnce = async (approval: CommandOptions['approval']): Promise<Answer> => {
       let sentAt: number | null = null
-      const beforeSend = async () => {
+      const beforeSend = async (command: WriteCommand) => {
         await run.ownership.beforeWrite(target.clusterId, async () => {
-          await recorder.emit(intent)
+          await recorder.emit({ ...intent, command })
           await run.lock.assertHeld()
         })
         sentAt = ports.clock.now().getTime()

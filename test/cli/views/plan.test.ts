@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals'
 import { renderPlan } from '../../../src/cli/views/plan.js'
 import type { EniIp } from '../../../src/common/ids.js'
+import { targetsOf } from '../../../src/hsm/target.js'
 import type { Plan } from '../../../src/rotation/record/plan.js'
 import { groupsOf } from '../../../src/rotation/record/targets.js'
 import { APP, EU, US } from '../../helpers/events.js'
@@ -43,8 +44,8 @@ const locations = {
 test('a plan shows the order, the rollback, the account, the store and the lock', () => {
   expect(renderPlan(PLAN, { locations, store: 'file:passwords.age' }).split('\n')).toEqual([
     'CU:app gets a new password on 4 HSMs:',
-    '  1  us-east-1  cluster-a  2 HSMs',
-    '  2  eu-west-1  cluster-b  2 HSMs',
+    '  1  us-east-1  cluster-a  2 HSMs  user change-password',
+    '  2  eu-west-1  cluster-b  2 HSMs  user change-password',
     '',
     'Downtime   applications must log out first, or the rotation pauses',
     'Rollback   possible until the rotation finishes',
@@ -52,6 +53,22 @@ test('a plan shows the order, the rollback, the account, the store and the lock'
     'Passwords  only on this host, back it up: passwords.age',
     'Lock       this host only: another host could rotate at the same time',
   ])
+})
+
+test('a plan for CMU names syncUser with the ID of the user, if every HSM has the same', () => {
+  const hsms = targets.flatMap((cluster) => targetsOf('cmu', cluster))
+  const groups = groupsOf('cmu', hsms, 'all-at-once', () => false)
+  const linesWith = (userId: number | null) => {
+    const users = [{ user: APP, userId, mfa: false }]
+    return renderPlan({ ...PLAN, utility: 'cmu', groups, users }, { locations, store: '' }).split(
+      '\n',
+    )
+  }
+  expect(linesWith(6).slice(1, 3)).toEqual([
+    '  1  us-east-1  cluster-a  1 HSM  changePswd',
+    '  2  eu-west-1  cluster-b  1 HSM  syncUser 6 1',
+  ])
+  expect(linesWith(null)[2]).toBe('  2  eu-west-1  cluster-b  1 HSM  syncUser')
 })
 
 test('a plan names the account of each cluster, of the secret and of the lock table if they differ', () => {

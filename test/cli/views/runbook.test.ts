@@ -20,9 +20,10 @@ const type = (
     const path = env[program === 'cloudhsm-cli' ? 'LOCKSTEP_CLOUDHSM_CLI' : 'LOCKSTEP_CMU'] ?? ''
     const terminal = spawn(path, args, { cwd: folder, env, cols: 200 })
     let [screen, answered, line] = ['', 0, '']
+    const passwordFor = (typed: string) =>
+      /^login.* admin/.test(typed) ? ADMIN_PASSWORD : password
     const answerTo = (question: string): string | undefined => {
-      if (/password: ?$/.test(question))
-        return /^login.* admin/.test(line) ? ADMIN_PASSWORD : password
+      if (/password: ?$/.test(question)) return passwordFor(line)
       if (/\(y\/n\)\? ?$/.test(question)) return 'y'
       if (/\(R\/I\/A\): ?$/.test(question)) return 'A'
       if (!/\n[\w.@ -]+> ?$/.test(question)) return undefined
