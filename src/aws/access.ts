@@ -1,4 +1,5 @@
 import type { Advice } from '../common/errors.js'
+import type { AwsCaller } from '../common/problems/aws.js'
 import { shellWord } from '../common/text.js'
 
 /** The identity that signs requests. */
@@ -35,6 +36,14 @@ export const arnIn = (region: string, arn: string): string =>
 
 export const formatIdentity = ({ profile, roleArn }: Identity): string =>
   roleArn ?? (profile === null ? 'your default credentials' : `profile ${profile}`)
+
+/** What a problem keeps of an access. */
+export const callerIn = ({ profile, roleArn, region, endpointUrl }: AwsAccess): AwsCaller => ({
+  profile,
+  region,
+  endpointUrl,
+  ...(roleArn !== undefined && { roleArn }),
+})
 
 export const isRoleArn = (text: string): boolean =>
   /^arn:aws[a-z-]*:iam::\d{12}:role\/\S+$/.test(text)

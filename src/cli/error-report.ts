@@ -64,7 +64,7 @@ export const renderError = ({ code, message, next }: ErrorReport): string =>
   ].join('\n')
 
 /** For an error that doesn't stop the command. */
-export const renderWarning = ({ message, next }: ErrorReport): string =>
+export const renderWarning = ({ message, next }: Omit<ErrorReport, 'code'>): string =>
   [`Warning: ${message}`, ...renderNext(next)].join('\n')
 
 /**

@@ -100,8 +100,9 @@ const checkRollback = (job: Job, user: UserKey | undefined): readonly Finding[] 
  */
 export const checkJournals: Check = async (job, shared) => {
   const findings: Finding[] = []
-  const warn = (text: string) => findings.push(warning(withoutLabel(text)))
-  const rotations = await readRotations(journalDirectory(), warn)
+  const rotations = await readRotations(journalDirectory(), ({ rotationId, problem }) => {
+    findings.push(warning(`ignoring ${rotationId}: ${job.explain(problem).message}`))
+  })
   if ((await orNull(shared.store)) !== null) return findings
   const criteria = {
     rotationId: null,

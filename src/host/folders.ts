@@ -1,9 +1,8 @@
 import { existsSync, mkdirSync, mkdtempSync, rmdirSync, statSync } from 'node:fs'
 import { homedir, tmpdir } from 'node:os'
 import { dirname, isAbsolute, join, resolve } from 'node:path'
-import { type OperatorError, refusal, tryOrNull } from '../common/errors.js'
-import { shellWord } from '../common/text.js'
-import { formatFileError, UnusableFile } from './files/file-error.js'
+import { LockstepError, tryOrNull } from '../common/errors.js'
+import { faultOf, UnusableFile } from './files/file-error.js'
 import { findPlace, HeldFolder } from './files/held-folder.js'
 import { isRoot, isTrusted, othersCanWrite } from './files/owners.js'
 import { probeFolderOf, writeAtomically } from './files/write-atomically.js'
@@ -15,12 +14,10 @@ const NO_HOME = '/nonexistent'
 /** A container may run under a user ID that has no account, and without HOME. */
 export const homeFolder = (): string => tryOrNull(homedir) || NO_HOME
 
-/** @throws {OperatorError} `WORKING_FOLDER_MISSING` */
+/** @throws {LockstepError} `WORKING_FOLDER_MISSING` */
 export const checkWorkingFolder = (): void => {
   if (tryOrNull(() => process.cwd()) !== null) return
-  throw refusal('WORKING_FOLDER_MISSING', 'the working folder was deleted', [
-    'Change to a folder that exists.',
-  ])
+  throw new LockstepError({ code: 'WORKING_FOLDER_MISSING' })
 }
 
 /** A shell doesn't expand `~/` after `file:`. */
@@ -42,17 +39,12 @@ export const locksFolder = (): string => join(stateDirectory(), 'locks')
 
 /**
  * Checks that the state folder can be written, or created.
- * @throws {OperatorError} `STATE_UNWRITABLE`
+ * @throws {LockstepError} `STATE_UNWRITABLE`
  */
 export const checkStateFolder = async (): Promise<void> => {
   const folder = stateDirectory()
-  const next = ['Set LOCKSTEP_STATE_DIR to a writable folder. In a container, put it on a volume.']
   if (folder.startsWith(`${NO_HOME}/`)) {
-    throw refusal(
-      'STATE_UNWRITABLE',
-      "can't create the state folder: this account has no home folder",
-      next,
-    )
+    throw new LockstepError({ code: 'STATE_UNWRITABLE', reason: 'no-home' })
   }
   for (const path of [
     folder,
@@ -63,22 +55,21 @@ export const checkStateFolder = async (): Promise<void> => {
     const existing = nearestExisting(path)
     const owner = ownerLockedOut(existing)
     if (owner !== null) {
-      const sudo = `sudo -u ${shellWord(owner.replace(/^uid /, '#'))} LOCKSTEP_STATE_DIR=${shellWord(folder)}`
-      throw refusal(
-        'STATE_UNWRITABLE',
-        `${existing} belongs to ${owner}, who couldn't read what root writes there`,
-        [
-          `Run lockstep as that account. Put this before the command: ${sudo}`,
-          "If no other account runs lockstep, set LOCKSTEP_STATE_DIR to a folder of root's.",
-        ],
-      )
+      throw new LockstepError({
+        code: 'STATE_UNWRITABLE',
+        reason: 'root',
+        folder,
+        path: existing,
+        owner,
+      })
     }
     await probeFolderOf(join(existing, 'probe')).catch((error: unknown) => {
-      throw refusal(
-        'STATE_UNWRITABLE',
-        `can't write the state folder: ${existing} ${formatFileError(error)}`,
-        next,
-      )
+      throw new LockstepError({
+        code: 'STATE_UNWRITABLE',
+        reason: 'folder',
+        path: existing,
+        fault: faultOf(error),
+      })
     })
   }
 }
@@ -103,21 +94,10 @@ export const prepareStateFolder = async (): Promise<void> => {
   if (!existsSync(preparedMark())) await writeAtomically(preparedMark(), '', { mode: 0o600 })
 }
 
-/** @throws {OperatorError} `STATE_NOT_PREPARED` */
-export const requirePreparedStateFolder = (doctorCommand: string): void => {
+/** @throws {LockstepError} `STATE_NOT_PREPARED` */
+export const requirePreparedStateFolder = (): void => {
   if (existsSync(preparedMark())) return
-  throw refusal(
-    'STATE_NOT_PREPARED',
-    '--due needs --lock, or a state folder that doctor has prepared',
-    [
-      'It must remember failed logins between runs, or a wrong password would lock the admin.',
-      'In a container without a volume, add --lock dynamodb:REGION/TABLE.',
-      {
-        text: `If ${stateDirectory()} is kept between runs, prepare it once, outside the job`,
-        command: doctorCommand,
-      },
-    ],
-  )
+  throw new LockstepError({ code: 'STATE_NOT_PREPARED', folder: stateDirectory() })
 }
 
 const STICKY = 0o1000
@@ -143,7 +123,7 @@ const realFolder = (path: string): string => {
  * Creates a private folder in TMPDIR or else in the state folder, and prefers one that is
  * protected. If neither is, that can't be an error: Kubernetes lets all accounts write a volume,
  * although its pod has only one.
- * @throws {OperatorError} `TEMP_UNWRITABLE`
+ * @throws {LockstepError} `TEMP_UNWRITABLE`
  */
 export const makeTempFolder = (prefix: string): string => {
   const [temp, state] = [tmpdir(), stateDirectory()]
@@ -181,14 +161,12 @@ export const makeFolder = (path: string): void => {
   }
 }
 
-export const tempUnwritable = (error: unknown): OperatorError =>
-  refusal('TEMP_UNWRITABLE', `can't write temporary files: ${tmpdir()} ${formatFileError(error)}`, [
-    'Set TMPDIR to a writable folder.',
-  ])
+export const tempUnwritable = (error: unknown): LockstepError =>
+  new LockstepError({ code: 'TEMP_UNWRITABLE', folder: tmpdir(), fault: faultOf(error) })
 
 /**
  * @returns the folder that gets temporary files
- * @throws {OperatorError} `TEMP_UNWRITABLE`
+ * @throws {LockstepError} `TEMP_UNWRITABLE`
  */
 export const checkTempFolder = (): string => {
   const folder = makeTempFolder('lockstep-probe-')

@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import { extname } from 'node:path'
-import { refusal, usageError } from '../common/errors.js'
+import { LockstepError } from '../common/errors.js'
 import { formatJson } from '../common/printable.js'
 import { sha256Of } from '../common/sha256.js'
 import { journalPath } from '../rotation/journal/journal-directory.js'
@@ -22,7 +22,7 @@ const EXTENSIONS: Readonly<Record<string, ReportFormat>> = {
 /**
  * The format that `--format` names, or else the extension of `--out`.
  * @param out undefined for stdout
- * @throws {OperatorError} `FORMAT_MISSING` (exit 2)
+ * @throws {LockstepError} `FORMAT_MISSING` (exit 2)
  */
 export const formatOf = (
   format: ReportFormat | undefined,
@@ -32,16 +32,12 @@ export const formatOf = (
   if (out === undefined) return 'markdown'
   const implied = EXTENSIONS[extname(out).toLowerCase()]
   if (implied !== undefined) return implied
-  const page = `${out.slice(0, out.length - extname(out).length)}.html`
-  throw usageError('FORMAT_MISSING', `can't tell the format from the name "${out}"`, [
-    'Use the extension .html, .md, .json or .tar.',
-    { text: 'For a PDF, write the HTML report and print it from a browser', flags: { out: page } },
-  ])
+  throw new LockstepError({ code: 'FORMAT_MISSING', path: out })
 }
 
 /**
  * @param document the JSON of every rotation command
- * @throws {OperatorError} `NO_JOURNAL` for a bundle
+ * @throws {LockstepError} `NO_JOURNAL` for a bundle
  */
 export const renderReport = async (
   report: Report,
@@ -57,9 +53,7 @@ const renderBundle = async (report: Report, document: object): Promise<Buffer> =
   const { runs, evidence } = report
   const { rotationId, startedAt } = report.summary
   if (evidence.lines === 0) {
-    throw refusal('NO_JOURNAL', `this host has no readable journal of ${rotationId}`, [
-      'Write the bundle on a host that ran the rotation.',
-    ])
+    throw new LockstepError({ code: 'NO_JOURNAL', rotationId })
   }
   // Only the run that started the rotation has a plan.
   const plan = runs.flatMap(({ entries }) => eventsOf(entries, 'plan')).at(-1)?.plan

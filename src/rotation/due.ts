@@ -1,4 +1,4 @@
-import { LockstepError, usageError } from '../common/errors.js'
+import { LockstepError } from '../common/errors.js'
 import type { UserKey } from '../common/hsm-user.js'
 import type { ClusterId } from '../common/ids.js'
 import type { Problem } from '../common/problems/problem.js'
@@ -70,8 +70,7 @@ const dateOf = (version: Version | null, { clusterIds }: Schedule, now: Date): n
 
 /**
  * For a start that holds the lock, and has read the versions that it will replace.
- * @throws {LockstepError} `TAKEN_OVER` if another run has rotated since `readDue`
- * @throws {OperatorError} `SAME_PASSWORD` (exit 2)
+ * @throws {LockstepError} `TAKEN_OVER` if another run has rotated since `readDue`; `SAME_PASSWORD`
  */
 export const requireDue = (
   passwords: readonly UserPasswords[],
@@ -83,11 +82,7 @@ export const requireDue = (
     throw new LockstepError({ code: 'TAKEN_OVER', owner: null })
   const same = passwords.find(({ next, labels }) => labels.current?.password?.equals(next))
   if (same === undefined) return
-  throw usageError(
-    'SAME_PASSWORD',
-    `the new password of ${same.user} is the same as the current one`,
-    ['With --due, --new-password must give another password each time. "generate" does.'],
-  )
+  throw new LockstepError({ code: 'SAME_PASSWORD', user: same.user, isDue: true })
 }
 
 /**

@@ -1,7 +1,8 @@
 import { armor, Decrypter, Encrypter, identityToRecipient } from 'age-encryption'
-import { refusal, usageError } from '../common/errors.js'
+import { LockstepError } from '../common/errors.js'
+import type { Notify } from '../common/problems/problem.js'
+import type { StoreProblem } from '../common/problems/store.js'
 import type { Secret } from '../common/secret.js'
-import { counted } from '../common/text.js'
 
 /**
  * The identity is the text of an age identity file. Recipients are public keys; the default is the
@@ -15,10 +16,10 @@ export type StoreKeys =
 export interface AgeCipher {
   /**
    * @param previous the file that the result replaces; if that is armored, so is the result
-   * @throws {OperatorError} `STORE_KEYS`
+   * @throws {LockstepError} `STORE_KEYS`
    */
   encrypt(text: string, previous?: Buffer): Promise<Buffer>
-  /** @throws {OperatorError} `STORE_LOCKED`, `STORE_MALFORMED` */
+  /** @throws {LockstepError} `STORE_LOCKED`, `STORE_MALFORMED` */
   decrypt(bytes: Buffer, description: string): Promise<string>
 }
 
@@ -40,11 +41,8 @@ const countRecipients = (bytes: Buffer): number => {
   return header.match(/^-> (?!\S*-grease\b)/gm)?.length ?? 0
 }
 
-/** @throws {OperatorError} `STORE_KEYS` */
-export const ageCipher = async (
-  keys: StoreKeys,
-  warn?: (text: string) => void,
-): Promise<AgeCipher> => {
+/** @throws {LockstepError} `STORE_KEYS` */
+export const ageCipher = async (keys: StoreKeys, notify?: Notify): Promise<AgeCipher> => {
   const encrypter = new Encrypter()
   const decrypter = new Decrypter()
   if ('passphrase' in keys) {
@@ -60,9 +58,7 @@ export const ageCipher = async (
       encrypter.addRecipient(await identityToRecipient(key))
     // Otherwise lockstep could write a store that it can't open again.
     await decrypter.decrypt(await encrypter.encrypt('test')).catch(() => {
-      throw usageError('STORE_KEYS', "--store-identity doesn't belong to any --store-recipient", [
-        USE_RECIPIENT,
-      ])
+      throw new LockstepError({ code: 'STORE_KEYS', reason: 'not-a-recipient' })
     })
   }
   return {
@@ -71,94 +67,70 @@ export const ageCipher = async (
       // age doesn't say who the recipients of a file are, so they can't be kept.
       const lost = previous === undefined ? 0 : countRecipients(previous) - countRecipients(bytes)
       if (lost > 0 && !('recipients' in keys && keys.recipients)) {
-        throw usageError(
-          'STORE_KEYS',
-          `the store has ${counted(lost, 'other recipient')}, which would lose access`,
-          ['Name every recipient with --store-recipient.'],
-        )
+        throw new LockstepError({ code: 'STORE_KEYS', reason: 'other-recipients', count: lost })
       }
-      if (lost > 0)
-        warn?.(
-          `Warning: --store-recipient omits ${lost} of the store's recipients, which lose access`,
-        )
+      if (lost > 0) notify?.({ code: 'RECIPIENTS_DROPPED', count: lost })
       return previous && isArmored(previous) ? Buffer.from(armor.encode(bytes)) : bytes
     },
     async decrypt(bytes, description) {
       try {
         return await decrypter.decrypt(binaryOf(bytes), 'text')
       } catch (error) {
-        throw decryptionError(
-          error as Error,
-          bytes,
-          description,
-          'passphrase' in keys ? 'passphrase' : 'identity',
-        )
+        const key = 'passphrase' in keys ? 'passphrase' : 'identity'
+        throw new LockstepError(decryptionProblem(error as Error, bytes, description, key))
       }
     },
   }
 }
 
 /** The library's message isn't shown, because it may quote its input. */
-const decryptionError = ({ message }: Error, bytes: Buffer, store: string, key: string) => {
-  const malformed = (reason: string, advice: string) =>
-    refusal('STORE_MALFORMED', `${store} ${reason}`, [advice])
-  if (bytes.length === 0)
-    return malformed('is empty', 'Restore it from a backup, or delete it to start over.')
-  if (!isArmored(bytes) && !bytes.toString('latin1').startsWith('age-encryption.org/')) {
-    return malformed("isn't an age file", 'Check --store.')
-  }
-  if (message.startsWith('no identity matched')) {
-    return refusal('STORE_LOCKED', `this ${key} doesn't open ${store}`, [`Check --store-${key}.`])
-  }
-  if (message.includes('work factor is too high')) {
-    return malformed(
-      'has a work factor that is not supported by lockstep',
-      'Encrypt it again with age.',
-    )
-  }
-  return malformed('is damaged', 'Restore it from a backup.')
+const decryptionProblem = (
+  { message }: Error,
+  bytes: Buffer,
+  store: string,
+  key: 'passphrase' | 'identity',
+): StoreProblem => {
+  const code = 'STORE_MALFORMED'
+  if (bytes.length === 0) return { code, reason: 'empty', store }
+  if (!isArmored(bytes) && !bytes.toString('latin1').startsWith('age-encryption.org/'))
+    return { code, reason: 'not-age', store }
+  if (message.startsWith('no identity matched')) return { code: 'STORE_LOCKED', store, key }
+  if (message.includes('work factor is too high')) return { code, reason: 'work-factor', store }
+  return { code, reason: 'undecryptable', store }
 }
 
-const USE_RECIPIENT = 'Use the recipient that age-keygen -y prints for your identity file.'
-
-const unsupported = (
-  flag: string,
-  what: string,
-  advice = 'Create a key with age-keygen, or use a passphrase.',
-) => usageError('STORE_KEYS', `${flag} is ${what}, which is not supported by lockstep`, [advice])
+const unsupported = (setting: 'store-identity' | 'store-recipient', reason: 'plugin' | 'ssh') =>
+  new LockstepError({ code: 'STORE_KEYS', reason, setting })
 
 /** A plugin's name comes between two ones, and the rest of a Bech32 string has none. */
 const PLUGIN_RECIPIENT = /^age1(?!(?:pq|tag|tagpq)1)[a-z][\w.+-]{1,30}1/
 
 const addRecipient = (encrypter: Encrypter, recipient: string): void => {
-  const flag = '--store-recipient'
+  const setting = 'store-recipient'
   try {
     encrypter.addRecipient(recipient)
   } catch {
-    if (PLUGIN_RECIPIENT.test(recipient)) throw unsupported(flag, 'a plugin recipient')
-    if (/^(ssh-|ecdsa-|sk-|github:)/.test(recipient)) throw unsupported(flag, 'an SSH key')
+    if (PLUGIN_RECIPIENT.test(recipient)) throw unsupported(setting, 'plugin')
+    if (/^(ssh-|ecdsa-|sk-|github:)/.test(recipient)) throw unsupported(setting, 'ssh')
     if (/[/.\n]|^file:/.test(recipient))
-      throw unsupported(flag, 'a recipients file', `Repeat ${flag} for each line.`)
+      throw new LockstepError({ code: 'STORE_KEYS', reason: 'recipients-file' })
     // Anything else may be an identity in the wrong flag.
-    const shown = recipient.startsWith('age1') ? ` "${recipient}"` : ''
-    throw usageError('STORE_KEYS', `${flag}${shown} isn't a valid age recipient`, [USE_RECIPIENT])
+    const shown = recipient.startsWith('age1') ? recipient : null
+    throw new LockstepError({ code: 'STORE_KEYS', reason: 'bad-recipient', recipient: shown })
   }
 }
 
 /** An identity file may also have comments, and identities of plugins. */
 const addIdentities = (decrypter: Decrypter, identity: Secret): readonly string[] => {
-  const flag = '--store-identity'
+  const setting = 'store-identity'
   const text = identity.reveal()
   const keys = text.match(/(?<=^\s*)AGE-SECRET-KEY-\S+/gm) ?? []
-  if (keys.length === 0 && text.includes('AGE-PLUGIN-'))
-    throw unsupported(flag, 'a plugin identity')
-  if (keys.length === 0 && text.includes('PRIVATE KEY-----')) throw unsupported(flag, 'an SSH key')
+  if (keys.length === 0 && text.includes('AGE-PLUGIN-')) throw unsupported(setting, 'plugin')
+  if (keys.length === 0 && text.includes('PRIVATE KEY-----')) throw unsupported(setting, 'ssh')
   try {
     for (const key of keys.length > 0 ? keys : [text]) decrypter.addIdentity(key)
     return keys
   } catch {
-    throw usageError('STORE_KEYS', `${flag} isn't a valid age identity`, [
-      'Use a file that age-keygen has written. Its secret line starts with "AGE-SECRET-KEY-".',
-    ])
+    throw new LockstepError({ code: 'STORE_KEYS', reason: 'bad-identity' })
   }
 }

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import { parseJson, refusal } from '../common/errors.js'
+import { LockstepError, parseJson } from '../common/errors.js'
 import { runShell } from '../host/shell/run-shell.js'
 import { formatDocument, parseDocument, StoreDocument } from './document.js'
 import { DocumentStore } from './document-store.js'
@@ -7,8 +7,6 @@ import type { Store } from './store.js'
 
 const TIMEOUT_MS = 60_000
 const MAX_BYTES = 16 * 1024 * 1024
-const SEE_ERRORS =
-  'To see its errors, run it with LOCKSTEP_STORE_ACTION=read. It prints passwords, so add >/dev/null.'
 
 /**
  * A store behind a shell command; docs/stores.md has the protocol. It has no lock, so two writers
@@ -26,11 +24,11 @@ export const commandStore = (command: string): Store => {
       maxBytes: MAX_BYTES,
     })
     if (error === null) return stdout.toString().trim()
-    throw refusal(
-      action === 'read' ? 'STORE_UNREADABLE' : 'STORE_UNWRITABLE',
-      `can't ${action} the store: its command ${error}`,
-      [action === 'read' ? SEE_ERRORS : 'Check the command of --store.'],
-    )
+    throw new LockstepError({
+      code: action === 'read' ? 'STORE_UNREADABLE' : 'STORE_UNWRITABLE',
+      reason: 'command',
+      detail: error,
+    })
   }
 
   return new DocumentStore({
@@ -46,10 +44,11 @@ export const commandStore = (command: string): Store => {
       const text = formatDocument(document)
       await run('write', text)
       if (isDeepStrictEqual(parseJson(await run('read')), parseJson(text))) return
-      throw refusal('STORE_NOT_READ_BACK', `${description} didn't return what was written`, [
-        'With LOCKSTEP_STORE_ACTION=read, it must print what it got with LOCKSTEP_STORE_ACTION=write.',
-        'Run only one rotation at a time with this store.',
-      ])
+      throw new LockstepError({
+        code: 'STORE_NOT_READ_BACK',
+        reason: 'command',
+        store: description,
+      })
     },
   })
 }

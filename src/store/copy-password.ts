@@ -1,10 +1,11 @@
 import { stat } from 'node:fs/promises'
-import { refusal, usageError } from '../common/errors.js'
+import { LockstepError, usageError } from '../common/errors.js'
 import { sameName, type UserKey, userName } from '../common/hsm-user.js'
 import type { ClusterId } from '../common/ids.js'
+import type { Notice } from '../common/problems/problem.js'
 import type { Secret } from '../common/secret.js'
 import { cutShort, hideRest } from '../common/text.js'
-import { formatWriteError } from '../host/files/file-error.js'
+import { faultOf } from '../host/files/file-error.js'
 import { requireReplaceable, writeAtomically } from '../host/files/write-atomically.js'
 import { absolutePath } from '../host/folders.js'
 import { runShell } from '../host/shell/run-shell.js'
@@ -21,19 +22,14 @@ export interface Destination {
   readonly value: string
 }
 
-/** @throws {OperatorError} `TO_MALFORMED` */
+/** @throws {LockstepError} `TO_MALFORMED` */
 export const parseDestination = (text: string): Destination => {
   const [, kind, value = ''] = /^(\w+):(.*\S.*)$/s.exec(text) ?? []
   if (kind === 'command' || (kind === 'file' && value !== '-')) return { kind, value }
-  throw usageError('TO_MALFORMED', `--to "${hideRest(text)}" isn't file:PATH or command:CMD`, [
-    {
-      text: 'lockstep never prints a password. Copy it to a file',
-      flags: { to: 'file:app-password' },
-    },
-  ])
+  throw new LockstepError({ code: 'TO_MALFORMED', shown: hideRest(text) })
 }
 
-/** @throws {OperatorError} `FLAG_MISSING` unless there is exactly one */
+/** @throws {LockstepError} `FLAG_MISSING` unless there is exactly one */
 export const onlyUser = (users: readonly UserKey[]): UserKey => {
   const [user] = users
   if (user !== undefined && users.length === 1) return user
@@ -65,7 +61,7 @@ export interface Credentials {
   readonly password: Secret
 }
 
-/** @throws {OperatorError} `NOT_IN_STORE` */
+/** @throws {LockstepError} `NOT_IN_STORE` */
 export const findPassword = async (
   store: Store,
   { secret: user, wanted, label, clusters }: PasswordRequest,
@@ -74,27 +70,34 @@ export const findPassword = async (
   const version = labels[label]
   if (!version?.password) {
     const others = (['pending', 'current'] as const).filter((other) => labels[other]?.password)
-    throw refusal('NOT_IN_STORE', `the store has no ${label} password of ${user}`, [
-      `The store is ${store.description}.`,
-      ...others.map((other) => ({
-        text: `To copy the ${other} password`,
-        flags: { label: other },
-      })),
-    ])
+    throw new LockstepError({
+      code: 'NOT_IN_STORE',
+      reason: 'no-label',
+      store: store.description,
+      user,
+      label,
+      labels: others,
+    })
   }
   const isOfFamily = clusters.some(({ clusterId }) => version.clusters.includes(clusterId))
   if (clusters.length > 0 && version.clusters.length > 0 && !isOfFamily) {
-    throw refusal('NOT_IN_STORE', `the store's password of ${user} is for other clusters`, [
-      `In ${store.description}, it's for ${cutShort(version.clusters)}. Check --store.`,
-    ])
+    throw new LockstepError({
+      code: 'NOT_IN_STORE',
+      reason: 'other-clusters',
+      store: store.description,
+      user,
+      clusters: version.clusters,
+    })
   }
   const { password, versionId, rotationId, user: owner = user } = version
   if (wanted !== undefined && !sameName(wanted, owner)) {
-    throw refusal(
-      'NOT_IN_STORE',
-      `the store's ${label} password is that of ${owner}, not of ${wanted}`,
-      [{ text: 'The two users alternate. To copy it', flags: { alternate: true } }],
-    )
+    throw new LockstepError({
+      code: 'NOT_IN_STORE',
+      reason: 'other-user',
+      user: wanted,
+      label,
+      owner,
+    })
   }
   const { pending } = labels
   const isBeingReplaced =
@@ -106,13 +109,13 @@ export const findPassword = async (
  * Writes the password without a newline, to a file that only its owner can read or to the stdin of
  * a command. A command gets the user's name in LOCKSTEP_USERNAME.
  * @returns a warning, or null
- * @throws {OperatorError} `FILE_EXISTS`, `TO_UNWRITABLE`, `TO_COMMAND`
+ * @throws {LockstepError} `FILE_EXISTS`, `TO_UNWRITABLE`, `TO_COMMAND`
  */
 export const copyPassword = (
   credentials: Credentials,
   { kind, value }: Destination,
   force: boolean,
-): Promise<string | null> =>
+): Promise<Notice | null> =>
   kind === 'file' ? toFile(credentials.password, value, force) : toCommand(credentials, value)
 
 const toCommand = async ({ user, password }: Credentials, command: string): Promise<null> => {
@@ -123,12 +126,10 @@ const toCommand = async ({ user, password }: Credentials, command: string): Prom
     timeoutMs: COMMAND_TIMEOUT_MS,
   })
   if (error === null) return null
-  throw refusal('TO_COMMAND', `the command of --to ${error}`, [
-    'Its output is hidden, because it may contain the password. To see it, run the command yourself with other input.',
-  ])
+  throw new LockstepError({ code: 'TO_COMMAND', detail: error })
 }
 
-const toFile = async (password: Secret, name: string, force: boolean): Promise<string | null> => {
+const toFile = async (password: Secret, name: string, force: boolean): Promise<Notice | null> => {
   const path = absolutePath(name)
   try {
     // First, so that --force isn't advised for a file that it won't replace.
@@ -136,14 +137,10 @@ const toFile = async (password: Secret, name: string, force: boolean): Promise<s
     await writeAtomically(path, password.reveal(), { mode: 0o600, exclusive: !force })
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'EEXIST') {
-      throw refusal('FILE_EXISTS', `${name} already exists`, [
-        { text: 'To replace it', flags: { force: true } },
-      ])
+      throw new LockstepError({ code: 'FILE_EXISTS', reason: 'to', path: name })
     }
-    throw refusal('TO_UNWRITABLE', formatWriteError(path, error), ['Choose another file for --to.'])
+    throw new LockstepError({ code: 'TO_UNWRITABLE', path, fault: faultOf(error) })
   }
   const { mode = 0 } = (await stat(path).catch(() => null)) ?? {}
-  return mode & READABLE_BY_OTHERS
-    ? `Warning: other accounts can read ${name}, because its file system ignores modes`
-    : null
+  return mode & READABLE_BY_OTHERS ? { code: 'COPY_READABLE', path: name } : null
 }

@@ -1,5 +1,5 @@
 import * as z from 'zod'
-import { parseJson, refusal } from '../common/errors.js'
+import { LockstepError, parseJson } from '../common/errors.js'
 import type { UserKey } from '../common/hsm-user.js'
 import {
   clusterIdSchema,
@@ -200,7 +200,7 @@ export const formatDocument = (document: StoreDocument): string => {
 const reveal = (version: Version | null) =>
   version && { ...version, password: version.password?.reveal() ?? null }
 
-/** @throws {OperatorError} `STORE_MALFORMED` */
+/** @throws {LockstepError} `STORE_MALFORMED` */
 export const parseDocument = (text: string, description: string): StoreDocument => {
   const json = parseJson(text)
   const { data, error } = documentSchema.safeParse(json)
@@ -210,16 +210,12 @@ export const parseDocument = (text: string, description: string): StoreDocument 
     )
   }
   if ((json as { format?: unknown } | null)?.format !== FORMAT) {
-    throw refusal('STORE_MALFORMED', `${description} doesn't contain a lockstep store`, [
-      'Check --store.',
-    ])
+    throw new LockstepError({ code: 'STORE_MALFORMED', reason: 'not-a-store', store: description })
   }
-  throw refusal(
-    'STORE_MALFORMED',
-    `${description} is damaged at ${truncate(invalidField(error), 80) || 'its top'}`,
-    [
-      "lockstep didn't write that, so find out who can write the store.",
-      'Restore it from a backup, correct its JSON, or rotate with another --store and --no-rollback.',
-    ],
-  )
+  throw new LockstepError({
+    code: 'STORE_MALFORMED',
+    reason: 'bad-field',
+    store: description,
+    field: truncate(invalidField(error), 80),
+  })
 }

@@ -1,8 +1,6 @@
-import { dirname } from 'node:path'
-import { EXIT, LockstepError, OperatorError, refusal } from '../common/errors.js'
+import { LockstepError } from '../common/errors.js'
 import { sha256Of } from '../common/sha256.js'
-import { shellWord } from '../common/text.js'
-import { formatFileError, formatWriteError } from '../host/files/file-error.js'
+import { faultOf } from '../host/files/file-error.js'
 import { findPlace, type Place } from '../host/files/held-folder.js'
 import { readFileAt, readWholeFile } from '../host/files/open-file.js'
 import { isRoot, isTrusted } from '../host/files/owners.js'
@@ -58,18 +56,16 @@ class AgeFile implements Medium {
     const bytes = await this.cipher.encrypt(formatDocument(document), this.#known?.bytes)
     const verify = async (draft: Place) => {
       if (!bytes.equals(readFileAt(draft, MAX_BYTES).bytes)) {
-        throw refusal('STORE_NOT_READ_BACK', `${this.description} didn't return what was written`, [
-          'Check the disk.',
-        ])
+        throw new LockstepError({
+          code: 'STORE_NOT_READ_BACK',
+          reason: 'file',
+          store: this.description,
+        })
       }
       // The lock doesn't reach other hosts.
       const now = this.#readBytes()
       if (now !== null && !this.#known?.bytes.equals(now)) {
-        throw refusal(
-          'STORE_CHANGED',
-          `another program changed ${this.description} during a write`,
-          ['Write to this file from only one host at a time.'],
-        )
+        throw new LockstepError({ code: 'STORE_CHANGED', store: this.description })
       }
     }
     // Otherwise one run as root would take the store from the account that uses it.
@@ -82,10 +78,7 @@ class AgeFile implements Medium {
   async withLock<T>(work: () => Promise<T>): Promise<T> {
     const lock = await lockStore(this.path).catch(unwritable(this.path))
     if (lock !== null) return work().finally(() => lock.release())
-    throw new OperatorError('STORE_BUSY', `another process is writing to ${this.description}`, {
-      next: ['Try again when that process has ended.'],
-      exitCode: EXIT.locked,
-    })
+    throw new LockstepError({ code: 'STORE_BUSY', store: this.description })
   }
 
   #readBytes(): Buffer | null {
@@ -93,9 +86,12 @@ class AgeFile implements Medium {
       return readWholeFile(this.path, MAX_BYTES).bytes
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null
-      throw refusal('STORE_UNREADABLE', `the store ${this.path} ${formatFileError(error)}`, [
-        'Check --store.',
-      ])
+      throw new LockstepError({
+        code: 'STORE_UNREADABLE',
+        reason: 'file',
+        path: this.path,
+        fault: faultOf(error),
+      })
     }
   }
 }
@@ -129,7 +125,7 @@ const ownerOf = ({ folder, name }: Place): number | null => {
 
 /**
  * Checks that a store can be written at this absolute path. It needs no keys.
- * @throws {OperatorError} `STORE_UNWRITABLE`
+ * @throws {LockstepError} `STORE_UNWRITABLE`
  */
 export const checkStoreFile = async (path: string): Promise<void> => {
   await requireReplaceable(path, 'store').catch(unwritable(path))
@@ -138,11 +134,12 @@ export const checkStoreFile = async (path: string): Promise<void> => {
 
 const unwritable =
   (path: string) =>
-  (error: NodeJS.ErrnoException): never => {
+  (error: unknown): never => {
     if (error instanceof LockstepError) throw error
-    throw refusal('STORE_UNWRITABLE', formatWriteError(path, error), [
-      error.code === 'ENOENT'
-        ? { text: 'Create the folder', command: `mkdir -m 700 -p ${shellWord(dirname(path))}` }
-        : 'Fix that, or choose another place for --store.',
-    ])
+    throw new LockstepError({
+      code: 'STORE_UNWRITABLE',
+      reason: 'file',
+      path,
+      fault: faultOf(error),
+    })
   }

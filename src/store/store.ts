@@ -1,7 +1,7 @@
 import type { Provider } from '../aws/provider.js'
-import type { Advice } from '../common/errors.js'
 import type { UserKey } from '../common/hsm-user.js'
 import type { ClusterId, RotationId } from '../common/ids.js'
+import type { StoreNotice } from '../common/problems/store.js'
 import type { Secret } from '../common/secret.js'
 
 /** In Secrets Manager: AWSPENDING, AWSCURRENT and AWSPREVIOUS. */
@@ -70,11 +70,6 @@ export interface SecretState {
   readonly ending: unknown
 }
 
-export interface StoreWarning {
-  readonly message: string
-  readonly next: readonly Advice[]
-}
-
 /** Other tools write to Secrets Manager too, it has quotas, and a change takes several requests. */
 interface SecretsManagerOnly {
   /**
@@ -94,7 +89,7 @@ interface SecretsManagerOnly {
    */
   checkPending(users: readonly UserKey[]): Promise<void>
   /** For the plan. @param regions of the clusters, the source's first */
-  warnings(users: readonly UserKey[], regions: readonly string[]): Promise<readonly StoreWarning[]>
+  warnings(users: readonly UserKey[], regions: readonly string[]): Promise<readonly StoreNotice[]>
   /**
    * If another tool has replaced the current password during a rotation, gives applications the
    * right one again.

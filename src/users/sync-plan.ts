@@ -1,6 +1,6 @@
 import type { UtilityName } from '../clusters/choose-utility.js'
 import { readClusterRef } from '../clusters/cluster.js'
-import { LockstepError, refusal, usageError } from '../common/errors.js'
+import { LockstepError } from '../common/errors.js'
 import {
   findUser,
   type HsmUser,
@@ -52,7 +52,7 @@ export interface SyncChoice {
   readonly servers?: readonly Server[]
 }
 
-/** @throws {LockstepError | OperatorError} if the user can't be replicated from there at all */
+/** @throws {LockstepError} if the user can't be replicated from there at all */
 export const planSync = (
   utility: UtilityName,
   choice: SyncChoice,
@@ -68,9 +68,13 @@ export const planSync = (
   if (user === undefined) {
     const holder = lists.find(({ users }) => findUser(users, choice.user))?.target
     if (holder !== undefined)
-      throw refusal('USER_MISSING', `${from.id} has no user ${key}`, [
-        { text: 'Replicate it from where it exists', flags: { from: holder.id } },
-      ])
+      throw new LockstepError({
+        code: 'USER_MISSING',
+        reason: 'on-origin',
+        user: key,
+        from: from.id,
+        holder: holder.id,
+      })
     const similar = nearest(key, distinctUsers(lists).map(userKey))
     throw new LockstepError({ code: 'USER_NOT_FOUND', user: key, similar })
   }
@@ -118,15 +122,14 @@ const obstacleOn = (
  * The targets that `--from` and `--to` name. Without `--to`, all targets are destinations.
  * @param targets in the order of the merged config, which gives each HSM of CMU its server ID
  * @param problems why other HSMs and clusters can't be used
- * @throws {OperatorError} `BAD_TARGET` (exit 2); {LockstepError} if one of the problems concerns
- *   them
+ * @throws {LockstepError} `BAD_TARGET`, or one of the problems if it concerns them
  */
 export const chooseTargets = (
   { from, to }: { from: string; to: readonly string[] | undefined },
   { targets, problems }: { targets: readonly Target[]; problems: readonly TargetProblem[] },
 ): Omit<SyncChoice, 'user'> => {
   const servers = findServers([from, ...(to ?? [])], targets, problems)
-  const find = (flag: 'from' | 'to', value: string): [Target, ...Target[]] => {
+  const find = (side: 'from' | 'to', value: string): [Target, ...Target[]] => {
     const server = servers.find(({ serverId }) => String(serverId) === value)
     const id = server?.target.id ?? readClusterRef(value)?.clusterId ?? value
     const problem = problems.find(({ where }) =>
@@ -139,16 +142,16 @@ export const chooseTargets = (
     if (first !== undefined) return [first, ...others]
 
     const cluster = targets.find(({ hsms }) => hsms.some(({ hsmId }) => hsmId === id))
-    const replaced = (clusterId: string) =>
-      (flag === 'from' ? [from] : (to ?? [])).map((typed) => (typed === value ? clusterId : typed))
-    throw usageError('BAD_TARGET', `--${flag} can't be ${value}`, [
-      cluster === undefined
-        ? `Name one of these: ${targets.map((target) => target.id).join(', ')}.`
-        : {
-            text: 'CloudHSM CLI replicates whole clusters. Name the cluster',
-            flags: { [flag]: replaced(cluster.id) },
-          },
-    ])
+    const facts = { code: 'BAD_TARGET', side, value } as const
+    if (cluster === undefined)
+      throw new LockstepError({
+        ...facts,
+        reason: 'unknown',
+        targets: targets.map((target) => target.id),
+      })
+    const given = side === 'from' ? [from] : (to ?? [])
+    const corrected = given.map((typed) => (typed === value ? cluster.id : typed))
+    throw new LockstepError({ ...facts, reason: 'hsm', corrected })
   }
 
   const origins = find('from', from)
@@ -156,9 +159,7 @@ export const chooseTargets = (
   const destinations =
     to === undefined ? targets : [...new Set(to.flatMap((value) => find('to', value)))]
   if (new Set([...origins, ...destinations]).size < 2) {
-    throw usageError('BAD_TARGET', `${from} is both the source and the only destination`, [
-      'Name another cluster or HSM with --destination and --to.',
-    ])
+    throw new LockstepError({ code: 'BAD_TARGET', reason: 'same', value: from })
   }
   return { origins, destinations, servers }
 }

@@ -1,7 +1,8 @@
 import { type Approvals, NotApproved, type Subject } from '../approvals/approvals.js'
-import { LockstepError, refusal, stopAt } from '../common/errors.js'
+import { LockstepError, stopAt } from '../common/errors.js'
 import { sameUser, type UserKey, userKey } from '../common/hsm-user.js'
 import type { ClusterId } from '../common/ids.js'
+import type { Notify } from '../common/problems/problem.js'
 import { type Answer, HsmFailure, type HsmSession, type WriteOptions } from '../hsm/hsm-client.js'
 import { problemOfFailure } from '../hsm/session-pool.js'
 import { hasSeveralHsms, type Target, type TargetId, whereOf } from '../hsm/target.js'
@@ -79,9 +80,7 @@ export const syncUser = async (
       fingerprintOf(planSync(client.utility, choice, await listUsers(session, targets))) !==
       fingerprintOf(plan)
     ) {
-      throw refusal('USERS_CHANGED', 'the users on the HSMs have changed since the plan', [
-        { text: 'See the new plan', flags: {} },
-      ])
+      throw new LockstepError({ code: 'USERS_CHANGED' })
     }
     for (const target of replicator.destinations) {
       const beforeSend = async (command: WriteCommand) => {
@@ -133,7 +132,7 @@ interface Sources {
   /** Whose secrets to read, besides those that the store lists. */
   readonly users: readonly UserKey[]
   readonly journals: Journals
-  readonly warn: (text: string) => void
+  readonly notify: Notify
 }
 
 /**
@@ -160,8 +159,8 @@ export const refuseOpenRotation = async (
   })
 }
 
-const openInJournals = async ({ journals, warn }: Sources): Promise<readonly PendingRecord[]> =>
-  (await readRotations(journals, warn))
+const openInJournals = async ({ journals, notify }: Sources): Promise<readonly PendingRecord[]> =>
+  (await readRotations(journals, notify))
     .filter(({ begun, finished }) => begun && !finished)
     .map(({ record }) => record)
 

@@ -32,6 +32,10 @@ export const operatorErrorOf = async (
   throw new Error('a LockstepError was expected, and nothing was thrown')
 }
 
+/** The message of the error that `work` is rejected with. */
+export const messageFrom = async (work: Promise<unknown>): Promise<string> =>
+  (await operatorErrorOf(() => work)).message
+
 /** Adds the text of each notice to `texts`. */
 export const wordingInto =
   (texts: string[]): Notify =>

@@ -4,6 +4,7 @@ import { readRotations } from '../../src/rotation/history/history.js'
 import type { Entry } from '../../src/rotation/journal/events.js'
 import { journalDirectory } from '../../src/rotation/journal/journal-directory.js'
 import { EMPTY, formatLine } from '../../src/rotation/journal/journal-file.js'
+import { wordingInto } from './errors.js'
 
 /** The text of a journal with a valid chain of hashes, whatever its entries are. */
 export const chained = (entries: readonly unknown[]): string => {
@@ -31,9 +32,9 @@ export const forge = async (
  */
 export const findRejectedLines = async (stateDir: string): Promise<string[]> => {
   const warnings: string[] = []
-  await readRotations(journalDirectory(join(stateDir, 'rotations')), (text) =>
-    warnings.push(text),
-  ).catch(() => [])
+  await readRotations(journalDirectory(join(stateDir, 'rotations')), wordingInto(warnings)).catch(
+    () => [],
+  )
   return warnings.filter((text) => text.includes("isn't an entry"))
 }
 

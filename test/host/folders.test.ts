@@ -2,6 +2,7 @@ import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
 import { checkStateFolder, makeFolder, stateDirectory } from '../../src/host/folders.js'
+import { operatorErrorOf } from '../helpers/errors.js'
 import { giveAway, OTHER_UID, testAsRoot } from '../helpers/other-account.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 
@@ -27,7 +28,7 @@ test.each([
   ['/nonexistent/.local/state/lockstep', 'this account has no home folder'],
 ])('the state folder %s is refused with "%s"', async (folder, message) => {
   process.env['LOCKSTEP_STATE_DIR'] = folder
-  await expect(checkStateFolder()).rejects.toMatchObject({
+  expect(await operatorErrorOf(() => checkStateFolder())).toMatchObject({
     code: 'STATE_UNWRITABLE',
     message: expect.stringContaining(message),
   })
@@ -40,7 +41,7 @@ testAsRoot.each(['.', 'not/yet'])(
     await giveAway(home)
     const folder = join(home, name)
     process.env['LOCKSTEP_STATE_DIR'] = folder
-    await expect(checkStateFolder()).rejects.toMatchObject({
+    expect(await operatorErrorOf(() => checkStateFolder())).toMatchObject({
       code: 'STATE_UNWRITABLE',
       next: expect.arrayContaining([
         expect.stringContaining(`sudo -u '#${OTHER_UID}' LOCKSTEP_STATE_DIR=${folder}`),

@@ -5,6 +5,7 @@ import type { Secret } from '../../src/common/secret.js'
 import { readStatus } from '../../src/rotation/history/status.js'
 import { findClusterPassword } from '../../src/rotation/passwords/cluster-passwords.js'
 import { readBehind } from '../../src/rotation/record/behind.js'
+import { messageFrom } from '../helpers/errors.js'
 import { EVERY_MS, scopeOf } from '../world/command.js'
 import { nameOf } from '../world/passwords.js'
 import { World } from '../world/world.js'
@@ -92,7 +93,9 @@ test("a cluster whose old password was never stored is behind, and store get say
   const world = new World({ stored: null })
   await world.A.run(`${WITHOUT_B} --no-rollback`)
   expect(await behindIn(world)).toEqual(['cluster-b'])
-  await expect(candidatesFor(world, 'b')).rejects.toThrow("the store doesn't know the password")
+  expect(await messageFrom(candidatesFor(world, 'b'))).toContain(
+    "the store doesn't know the password",
+  )
 })
 
 test("a cluster that has left the family isn't behind", async () => {

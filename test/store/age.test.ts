@@ -5,13 +5,14 @@ import {
   generateIdentity,
   identityToRecipient,
 } from 'age-encryption'
+import type { Notify } from '../../src/common/problems/problem.js'
 import { Secret } from '../../src/common/secret.js'
 import { ageCipher } from '../../src/store/age.js'
-import { operatorErrorOf, shownParts } from '../helpers/errors.js'
+import { operatorErrorOf, shownParts, wordingInto } from '../helpers/errors.js'
 import { STORE_IDENTITY, STORE_RECIPIENT } from '../helpers/stores.js'
 
-const cipherFor = (identity: string, recipients?: string[], warn?: (text: string) => void) =>
-  ageCipher({ identity: new Secret(identity), recipients }, warn)
+const cipherFor = (identity: string, recipients?: string[], notify?: Notify) =>
+  ageCipher({ identity: new Secret(identity), recipients }, notify)
 
 const cipher = await cipherFor(STORE_IDENTITY)
 const OTHER_RECIPIENT = await identityToRecipient(await generateIdentity())
@@ -60,7 +61,7 @@ test('an identity alone reads a file that has other recipients, but refuses to d
 
 test('fewer recipients than the file had cause a warning', async () => {
   const warnings: string[] = []
-  await (await cipherFor(STORE_IDENTITY, [STORE_RECIPIENT], (text) => warnings.push(text))).encrypt(
+  await (await cipherFor(STORE_IDENTITY, [STORE_RECIPIENT], wordingInto(warnings))).encrypt(
     'new',
     shared,
   )

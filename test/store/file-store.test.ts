@@ -11,7 +11,7 @@ import { sha256Of } from '../../src/common/sha256.js'
 import { type SocketLock, tryLock } from '../../src/host/socket-file.js'
 import { ageCipher } from '../../src/store/age.js'
 import { fileStore } from '../../src/store/file-store.js'
-import { operatorErrorOf, shownParts } from '../helpers/errors.js'
+import { messageFrom, operatorErrorOf, shownParts } from '../helpers/errors.js'
 import { hasProgram } from '../helpers/has-program.js'
 import { giveAway, OTHER_UID, testAsRoot } from '../helpers/other-account.js'
 import {
@@ -111,19 +111,19 @@ test.each([
 test('a store path that is a pipe is refused without being read', async () => {
   const path = join(await newFolder(), 'pipe')
   execFileSync('mkfifo', [path])
-  await expect(fileStore(path, cipher).read(APP)).rejects.toThrow(`${path} is a pipe`)
+  expect(await messageFrom(fileStore(path, cipher).read(APP))).toContain(`${path} is a pipe`)
 })
 
 test('a missing or read-only folder is found before the first write', async () => {
   const folder = join(await newFolder(), 'missing')
-  await expect(
-    fileStore(join(folder, 'store.age'), cipher).checkWritable([APP]),
-  ).rejects.toMatchObject({
+  expect(
+    await operatorErrorOf(() => fileStore(join(folder, 'store.age'), cipher).checkWritable([APP])),
+  ).toMatchObject({
     code: 'STORE_UNWRITABLE',
     next: [{ command: `mkdir -m 700 -p ${folder}` }],
   })
   // Not even root can create a file in /proc.
-  await expect(fileStore('/proc/store.age', cipher).checkWritable([APP])).rejects.toThrow(
+  expect(await messageFrom(fileStore('/proc/store.age', cipher).checkWritable([APP]))).toContain(
     "can't write /proc/store.age",
   )
 })

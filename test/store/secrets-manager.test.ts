@@ -9,6 +9,7 @@ import {
 } from '@aws-sdk/client-secrets-manager'
 import { afterAll, beforeEach, expect, test } from '@jest/globals'
 import { connectToSecret } from '../../src/aws/secrets-manager.js'
+import { onSecret } from '../../src/cli/catalog/secret-advice.js'
 import type { UserKey } from '../../src/common/hsm-user.js'
 import type { ClusterId } from '../../src/common/ids.js'
 import { parseSecretForm } from '../../src/secrets/secret-form.js'
@@ -19,7 +20,7 @@ import {
   secretsManagerStore,
 } from '../../src/store/secrets-manager/secrets-manager-store.js'
 import { awsContext } from '../helpers/aws-context.js'
-import { operatorErrorOf, shownParts } from '../helpers/errors.js'
+import { messageFrom, operatorErrorOf, shownParts } from '../helpers/errors.js'
 import { type Answer, startSecretsServer } from '../helpers/secrets-server.js'
 import { APP, idOf, passwordsOf, stateOf, versionOf } from '../helpers/stores.js'
 
@@ -194,7 +195,7 @@ test("a rotation has room next to 14 other labels, and doesn't begin with 15", a
   )
   await rotate()
   await otherToolPuts({ username: 'app' }, ['L14'])
-  await expect(open().checkWritable([APP])).rejects.toThrow('too many labels')
+  expect(await messageFrom(open().checkWritable([APP]))).toContain('too many labels')
 })
 
 const replicate = (Region: string) =>
@@ -319,7 +320,9 @@ test('a rotation succeeds if every write takes a few reads to show, and outdated
 test('runs that end before they move a label leave one temporary label, which the next run removes', async () => {
   intercept('UpdateSecretVersionStage', async () => ({ __type: 'AccessDeniedException' }))
   for (const name of ['a', 'b', 'c']) {
-    await expect(open().put(APP, 'pending', versionOf(name), null)).rejects.toThrow('Access denied')
+    expect(await messageFrom(open().put(APP, 'pending', versionOf(name), null))).toContain(
+      'Access denied',
+    )
   }
   expect(await stages()).toEqual(['AWSCURRENT', 'LOCKSTEP_NEW'])
   server.intercept = null
@@ -358,7 +361,7 @@ test.each([
 test('a command of the AWS CLI is advised with the profile, so that it reaches the same account', () => {
   const connection = { client: aws, region: 'eu-west-1', profile: 'prod', wait: async () => {} }
   expect(
-    new AwsSecret('hsm', connection).advice('Create it', 'create-secret', '--name'),
+    onSecret(new AwsSecret('hsm', connection).ref, 'Create it', 'create-secret', '--name'),
   ).toMatchObject({
     command: 'aws secretsmanager create-secret --name hsm --region eu-west-1 --profile prod',
   })
@@ -453,7 +456,7 @@ test("a state that is damaged or can't be decrypted is unreadable, but a passing
   failFor(idOf('kept'), 'DecryptionFailure')
   expect((await open().readState(APP))?.kept).toBeNull()
   failFor(idOf('kept'), 'AccessDeniedException')
-  await expect(open().readState(APP)).rejects.toThrow('Access denied')
+  expect(await messageFrom(open().readState(APP))).toContain('Access denied')
   await otherToolPuts({ lockstepState: { kept: [] } }, ['LOCKSTEP_STATE'])
   expect((await open().readState(APP))?.kept).toBeNull()
 })
@@ -513,7 +516,7 @@ test("lockstep's own label on another tool's version doesn't block a rotation", 
 test("a rotation doesn't begin if other keys or the state leave its versions too little room", async () => {
   const begin = () => open().put(APP, 'pending', versionOf('new'), null)
   await otherToolPuts({ username: 'app', truststore: 'x'.repeat(60_000) })
-  await expect(begin()).rejects.toThrow('the keys of other tools leave no room')
+  expect(await messageFrom(begin())).toContain('the keys of other tools leave no room')
 
   await otherToolPuts({ username: 'app' })
   await open().putState(APP, { ...stateOf('large'), ending: 'x'.repeat(60_000) }, null)

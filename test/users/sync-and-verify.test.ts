@@ -35,7 +35,7 @@ const run = async <T>(
     store: hasStore ? ports.store : null,
     journals: ports.journals,
     users: [],
-    warn: () => {},
+    notify: () => {},
   }
   const result = work(
     {

@@ -15,7 +15,7 @@ import type { Target } from '../../hsm/target.js'
 import { type Difference, type DriftField, distinctUsers } from '../../users/drift.js'
 import type { UserList } from '../../users/list.js'
 import { planSync, type SyncChoice, type SyncPlan } from '../../users/sync-plan.js'
-import { USER_IS_LOCKED, USER_IS_NEARLY_LOCKED, type Verdict } from '../../users/verify.js'
+import type { Verdict } from '../../users/verify.js'
 import { step } from '../catalog/row.js'
 import type { ErrorReport, NextStep } from '../error-report.js'
 import type { Settings } from '../options/settings.js'
@@ -255,7 +255,7 @@ export const adviseOnVerdicts = (
   }
   // A user that is locked, or close to it, isn't tried. Setting its password resets the count.
   const isBarred = verdicts.some(
-    ({ reason }) => reason === USER_IS_LOCKED || reason === USER_IS_NEARLY_LOCKED,
+    ({ obstacle }) => obstacle === 'locked' || obstacle === 'nearly-locked',
   )
   return has('refused') || has('missing') || isBarred
     ? [setPasswordStep(context, user, has('missing'))]

@@ -1,7 +1,8 @@
 import { type Advice, EXIT, type ExitCode } from '../../common/errors.js'
 import type { GeneralProblem, Notice, Problem } from '../../common/problems/problem.js'
-import { codeOf } from '../../common/problems/problem.js'
+import { codeOf, type Notify } from '../../common/problems/problem.js'
 import type { RotationProblem } from '../../common/problems/rotation.js'
+import type { CommandLine } from '../advice/command-line.js'
 import { nextSteps } from '../error-report.js'
 import { APPROVALS_NOTICES, APPROVALS_ROWS } from './approvals.js'
 import { AWS_NOTICES, AWS_ROWS } from './aws.js'
@@ -175,6 +176,12 @@ export const formatNotice = (notice: Notice, line = OUTSIDE.line): string => {
   ) => string
   return format(notice, situation, nestedIn(situation))
 }
+
+/** Passes the text of each notice to `note`. */
+export const noting =
+  (note: (text: string) => void, line?: CommandLine): Notify =>
+  (notice) =>
+    note(formatNotice(notice, line))
 
 const stepAfterFix = (code: string, situation: Situation) =>
   step(

@@ -1,6 +1,86 @@
+import type { Advice } from '../../common/errors.js'
 import type { HostNotice, HostProblem } from '../../common/problems/host.js'
+import { shellWord } from '../../common/text.js'
+import { formatFault, formatWriteFault } from './file-faults.js'
 import type { Notices, Rows } from './row.js'
+import { refused, usage } from './row.js'
 
-export const HOST_ROWS: Rows<HostProblem> = {}
+const MOVE_STATE =
+  'Set LOCKSTEP_STATE_DIR to a writable folder. In a container, put it on a volume.'
+
+export const HOST_ROWS: Rows<HostProblem> = {
+  WORKING_FOLDER_MISSING: refused('The working folder was deleted', () => [
+    'the working folder was deleted',
+    'Change to a folder that exists.',
+  ]),
+  STATE_UNWRITABLE: refused("The state folder can't be written", {
+    'no-home': () => ["can't create the state folder: this account has no home folder", MOVE_STATE],
+    root: ({ folder, path, owner }) => {
+      const sudo = `sudo -u ${shellWord(owner.replace(/^uid /, '#'))} LOCKSTEP_STATE_DIR=${shellWord(folder)}`
+      return [
+        `${path} belongs to ${owner}, who couldn't read what root writes there`,
+        `Run lockstep as that account. Put this before the command: ${sudo}`,
+        "If no other account runs lockstep, set LOCKSTEP_STATE_DIR to a folder of root's.",
+      ]
+    },
+    folder: ({ path, fault }) => [
+      `can't write the state folder: ${path} ${formatFault(fault)}`,
+      MOVE_STATE,
+    ],
+    'failed-logins': ({ path, fault }) => [
+      `can't count failed logins: ${path} ${formatFault(fault)}`,
+      'Free some space, or make the folder writable for this user.',
+    ],
+  }),
+  STATE_NOT_PREPARED: refused(
+    '`--due` has no place that remembers failed logins',
+    ({ folder }, situation) => [
+      '--due needs --lock, or a state folder that doctor has prepared',
+      'It must remember failed logins between runs, or a wrong password would lock the admin.',
+      'In a container without a volume, add --lock dynamodb:REGION/TABLE.',
+      {
+        text: `If ${folder} is kept between runs, prepare it once, outside the job`,
+        command: situation.command('doctor'),
+      },
+    ],
+  ),
+  TEMP_UNWRITABLE: refused("Temporary files can't be written", ({ folder, fault }) => [
+    `can't write temporary files: ${folder} ${formatFault(fault)}`,
+    'Set TMPDIR to a writable folder.',
+  ]),
+  OUT_UNWRITABLE: usage("The file that the command makes can't be written", {
+    file: ({ path, fault }) => [
+      formatWriteFault(path, fault),
+      'Choose another file for --out.',
+      { text: 'Or print it', flags: { out: '-' } },
+    ],
+    extension: ({ path, asked, extension }) => [
+      `can't write ${path}: lockstep doesn't write ${asked.toLowerCase()} files`,
+      {
+        text: `Write a ${extension} file instead`,
+        flags: { out: `${path.slice(0, -asked.length)}${extension}` },
+      },
+    ],
+  }),
+  FAMILIES_UNTRUSTED: usage(
+    "Another account can write lockstep.yaml, and `--file` doesn't name it",
+    {
+      owner: ({ path }) => [`${path} belongs to another account`, nameIt(path)],
+      writable: ({ path }) => [
+        `other accounts can write ${path}`,
+        nameIt(path),
+        {
+          text: 'Or check it, and protect it as its owner',
+          command: `chmod go-w ${shellWord(path)}`,
+        },
+      ],
+    },
+  ),
+}
+
+const nameIt = (file: string): Advice => ({
+  text: 'It can run commands as you. If you have read it and trust it',
+  flags: { file },
+})
 
 export const HOST_NOTICES: Notices<HostNotice> = {}

@@ -1,6 +1,24 @@
+import { extname } from 'node:path'
 import type { ReportNotice, ReportProblem } from '../../common/problems/report.js'
 import type { Notices, Rows } from './row.js'
+import { refused, usage } from './row.js'
 
-export const REPORT_ROWS: Rows<ReportProblem> = {}
+export const REPORT_ROWS: Rows<ReportProblem> = {
+  FORMAT_MISSING: usage("The name of a report's file doesn't tell its format", ({ path }) => [
+    `can't tell the format from the name "${path}"`,
+    'Use the extension .html, .md, .json or .tar.',
+    {
+      text: 'For a PDF, write the HTML report and print it from a browser',
+      flags: { out: `${path.slice(0, path.length - extname(path).length)}.html` },
+    },
+  ]),
+  NO_JOURNAL: refused(
+    "A bundle needs the rotation's journal, and this host has none",
+    ({ rotationId }) => [
+      `this host has no readable journal of ${rotationId}`,
+      'Write the bundle on a host that ran the rotation.',
+    ],
+  ),
+}
 
 export const REPORT_NOTICES: Notices<ReportNotice> = {}

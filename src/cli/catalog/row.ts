@@ -1,6 +1,7 @@
 import { type Advice, EXIT, type ExitCode } from '../../common/errors.js'
 import type { Notice, Problem } from '../../common/problems/problem.js'
 import type { NextStep } from '../error-report.js'
+import { nextSteps, renderWarning } from '../error-report.js'
 import type { Situation } from './situation.js'
 
 /**
@@ -46,6 +47,10 @@ export type Notices<N extends Notice> = {
     nested: Nested,
   ) => string
 }
+
+/** The text of a notice that is a warning, with what to do about it. */
+export const warning = (...[message, ...advice]: Words): string =>
+  renderWarning({ message, next: nextSteps(advice.filter((next) => next !== false)) })
 
 const exitingWith =
   (exitCode: ExitCode) =>

@@ -1,6 +1,341 @@
+import { dirname } from 'node:path'
+import { formatIdentity } from '../../aws/access.js'
+import type { Advice } from '../../common/errors.js'
+import { type UserKey, userName } from '../../common/hsm-user.js'
 import type { StoreNotice, StoreProblem } from '../../common/problems/store.js'
-import type { Notices, Rows } from './row.js'
+import { isPlainId } from '../../common/schemas.js'
+import { counted, cutShort, shellWord } from '../../common/text.js'
+import { formatFault, formatWriteFault, isErrno } from './file-faults.js'
+import { locked, type Notices, type Rows, refused, usage, type Words, warning } from './row.js'
+import { callFailed, formatSecret, noAccess, onSecret, storeIn, unlabel } from './secret-advice.js'
 
-export const STORE_ROWS: Rows<StoreProblem> = {}
+const USE_RECIPIENT = 'Use the recipient that age-keygen -y prints for your identity file.'
+const USE_AGE_KEY = 'Create a key with age-keygen, or use a passphrase.'
+const CHECK_ENDPOINTS =
+  "Check --endpoint-url, the AWS_ENDPOINT_URL variables, and each profile's endpoint_url."
 
-export const STORE_NOTICES: Notices<StoreNotice> = {}
+const unsupported = (setting: string, what: string): string =>
+  `--${setting} is ${what}, which is not supported by lockstep`
+
+const unknownOnCluster =
+  (why: string) =>
+  ({ user, clusterId }: { user: UserKey; clusterId: string }): Words => [
+    `the store doesn't know the password of ${user} on ${clusterId}`,
+    why,
+  ]
+
+export const STORE_ROWS: Rows<StoreProblem> = {
+  STORE_UNREADABLE: refused("The store can't be read", {
+    file: ({ path, fault }) => [`the store ${path} ${formatFault(fault)}`, 'Check --store.'],
+    command: ({ detail }) => [
+      `can't read the store: its command ${detail}`,
+      'To see its errors, run it with LOCKSTEP_STORE_ACTION=read. It prints passwords, so add >/dev/null.',
+    ],
+    'no-access': noAccess('read'),
+    aws: callFailed('read'),
+  }),
+  STORE_UNWRITABLE: refused("The store can't be written", {
+    file: ({ path, fault }) => [
+      formatWriteFault(path, fault),
+      isErrno(fault, 'ENOENT')
+        ? { text: 'Create the folder', command: `mkdir -m 700 -p ${shellWord(dirname(path))}` }
+        : 'Fix that, or choose another place for --store.',
+    ],
+    command: ({ detail }) => [
+      `can't write the store: its command ${detail}`,
+      'Check the command of --store.',
+    ],
+    'no-access': noAccess('write'),
+    aws: callFailed('write'),
+    replica: ({ secret, primaryRegion, replicas, storeName }) => [
+      `the secret ${secret.name} (${secret.access.region}) is a read-only replica`,
+      storeIn('Use its primary', primaryRegion, storeName),
+      ...replicas.map((replica) =>
+        onSecret(
+          replica,
+          `Only if ${primaryRegion} is lost, promote the replica`,
+          'stop-replication-to-replica',
+        ),
+      ),
+    ],
+    'rotation-enabled': ({ secret }) => [
+      `AWS's automatic rotation is on for the secret ${secret.name}`,
+      onSecret(secret, 'Turn it off', 'cancel-rotate-secret'),
+    ],
+    'too-many-labels': ({ secret, excess }) => [
+      `the secret ${secret.name} has too many labels`,
+      ...distinct(
+        excess.map((label) => unlabel(secret, "Remove labels that you don't need", label)),
+      ),
+    ],
+    'value-too-large': ({ secret }) => [
+      `the keys of other tools leave no room in the secret ${secret.name}`,
+      'A version has 64 KB. Move the large keys to another secret, and repeat this command.',
+    ],
+    'state-too-large': ({ secret, versionId }) => [
+      `the list of kept passwords is too large for the secret ${secret.name}`,
+      'Save the password of each cluster that is behind, with "store get --cluster".',
+      unlabel(secret, 'Then drop the list, and repeat this command', {
+        label: 'LOCKSTEP_STATE',
+        versionId,
+      }),
+    ],
+  }),
+  STORE_MISSING: refused("The store's file or secret doesn't exist", {
+    'no-secret': ({ secret }) => {
+      if (secret.id.startsWith('arn:'))
+        return [`${formatSecret(secret)} doesn't exist`, 'Check the ARN.']
+      return [
+        `${formatSecret(secret)} isn't in the account of ${formatIdentity(secret.access)}`,
+        'If it is in another account, name that with --profile or --role-arn.',
+        onSecret(secret, "If it doesn't exist yet, create it", 'create-secret', '--name'),
+      ]
+    },
+    deleted: ({ secret }) => [
+      `the secret ${secret.id} is scheduled for deletion`,
+      onSecret(secret, 'Restore it', 'restore-secret'),
+    ],
+  }),
+  STORE_KEYS: usage("The passphrase or the keys of a file store are missing, or can't be used", {
+    'not-a-recipient': () => [
+      "--store-identity doesn't belong to any --store-recipient",
+      USE_RECIPIENT,
+    ],
+    'bad-identity': () => [
+      "--store-identity isn't a valid age identity",
+      'Use a file that age-keygen has written. Its secret line starts with "AGE-SECRET-KEY-".',
+    ],
+    'bad-recipient': ({ recipient }) => [
+      `--store-recipient${recipient === null ? '' : ` "${recipient}"`} isn't a valid age recipient`,
+      USE_RECIPIENT,
+    ],
+    'recipients-file': () => [
+      unsupported('store-recipient', 'a recipients file'),
+      'Repeat --store-recipient for each line.',
+    ],
+    plugin: ({ setting }) => [
+      unsupported(
+        setting,
+        setting === 'store-identity' ? 'a plugin identity' : 'a plugin recipient',
+      ),
+      USE_AGE_KEY,
+    ],
+    ssh: ({ setting }) => [unsupported(setting, 'an SSH key'), USE_AGE_KEY],
+    'other-recipients': ({ count }) => [
+      `the store has ${counted(count, 'other recipient')}, which would lose access`,
+      'Name every recipient with --store-recipient.',
+    ],
+  }),
+  STORE_LOCKED: refused(
+    "The passphrase or the identity doesn't open the store",
+    ({ store, key }) => [`this ${key} doesn't open ${store}`, `Check --store-${key}.`],
+  ),
+  STORE_MALFORMED: refused("The store is damaged, or isn't one of lockstep's", {
+    empty: ({ store }) => [
+      `${store} is empty`,
+      'Restore it from a backup, or delete it to start over.',
+    ],
+    'not-age': ({ store }) => [`${store} isn't an age file`, 'Check --store.'],
+    'work-factor': ({ store }) => [
+      `${store} has a work factor that is not supported by lockstep`,
+      'Encrypt it again with age.',
+    ],
+    undecryptable: ({ store }) => [`${store} is damaged`, 'Restore it from a backup.'],
+    'not-a-store': ({ store }) => [`${store} doesn't contain a lockstep store`, 'Check --store.'],
+    'bad-field': ({ store, field }) => [
+      `${store} is damaged at ${field || 'its top'}`,
+      "lockstep didn't write that, so find out who can write the store.",
+      'Restore it from a backup, correct its JSON, or rotate with another --store and --no-rollback.',
+    ],
+    'no-username': ({ secret, user }) => [
+      `the secret ${secret.id} has no "username"`,
+      `Check --store. The secret must be empty, or JSON such as {"username": "${userName(user)}"}.`,
+      onSecret(
+        secret,
+        'If it was overwritten, find its last good version',
+        'list-secret-version-ids --include-deprecated',
+      ),
+    ],
+  }),
+  STORE_MALFORMED_NAME: usage("`--store` doesn't name a store for these users", {
+    'no-family': () => ['--store contains {family}, but no family is named'],
+    'no-user': ({ id, userCount }) => [
+      'each user needs its own secret, so --store needs {user}',
+      !id.startsWith('arn:') && {
+        text: 'For example',
+        flags: { store: `secretsmanager:${id}/{user}` },
+      },
+      userCount === 2 && { text: 'If the two users take turns', flags: { alternate: true } },
+    ],
+  }),
+  STORE_NOT_READ_BACK: refused("The store didn't return what was written", {
+    file: ({ store }) => [`${store} didn't return what was written`, 'Check the disk.'],
+    command: ({ store }) => [
+      `${store} didn't return what was written`,
+      'With LOCKSTEP_STORE_ACTION=read, it must print what it got with LOCKSTEP_STORE_ACTION=write.',
+      'Run only one rotation at a time with this store.',
+    ],
+    secret: ({ secret }) => [
+      `the secret ${secret.id} didn't return what was written`,
+      onSecret(secret, 'See its versions', 'describe-secret'),
+    ],
+  }),
+  STORE_CHANGED: refused("Another program changed the store's file during a write", ({ store }) => [
+    `another program changed ${store} during a write`,
+    'Write to this file from only one host at a time.',
+  ]),
+  STORE_BUSY: locked("Another process is writing to the store's file", ({ store }) => [
+    `another process is writing to ${store}`,
+    'Try again when that process has ended.',
+  ]),
+  STORE_TOO_SLOW: refused(
+    'The store answers too slowly for a safe change',
+    ({ store, limitMs }) => [
+      `${store} takes more than ${limitMs / 1000} s to read`,
+      'lockstep reads it just before each change, so that two machines never change the same HSM.',
+    ],
+  ),
+  STORE_OTHER_USER: refused("The store's secret belongs to another user", ({ secret, user }) => [
+    `the secret ${secret.id} belongs to another user than ${user}`,
+    'Check --store. With {user} in it, each user has its own secret.',
+  ]),
+  STORE_OUTDATED: refused(
+    "A replica of the store's secret was promoted",
+    ({ secret, promoted, storeName }) => [
+      `the replica of the secret ${secret.name} in ${promoted.access.region} was promoted`,
+      `So the secret in ${secret.access.region} may have an outdated password.`,
+      storeIn('Use the promoted one, also in lockstep.yaml', promoted.access.region, storeName),
+      onSecret(promoted, 'Only if the promoted one was never used, delete it', 'delete-secret'),
+    ],
+  ),
+  FOREIGN_PENDING: refused(
+    "Another tool has a pending version in the store's secret",
+    ({ secret, versionId }) => [
+      `another tool has a pending version in the secret ${secret.name}`,
+      unlabel(secret, 'If that tool no longer needs it, remove its label', {
+        label: 'AWSPENDING',
+        versionId,
+      }),
+    ],
+  ),
+  STORE_OF_AWS: refused(
+    'The store has real passwords, and the command uses the simulator',
+    ({ store }) => [
+      'the store has real passwords, and this command uses the simulator',
+      `The store is ${store}.`,
+      "To practice, use another folder, with a lockstep.yaml and a store of its own. A real family's hooks and receivers would really run.",
+      `To work on AWS, open a new shell. ${CHECK_ENDPOINTS}`,
+    ],
+  ),
+  STORE_OF_SIMULATOR: refused(
+    'The store has practice passwords, and the command uses AWS',
+    ({ store }) => [
+      'the store has practice passwords, and this command uses AWS',
+      `The store is ${store}.`,
+      'To work on AWS, name another one with --store, or move this one away.',
+      'To practice, point this shell at the simulator with lockstep-sim env.',
+    ],
+  ),
+  ENDPOINTS_MIXED: refused('Some endpoints lead to the simulator, and others to AWS', {
+    profiles: () => [
+      'some profiles lead to the simulator, and others to AWS',
+      'Use the profiles that the rotation began with, and only those of one kind.',
+      CHECK_ENDPOINTS,
+    ],
+    secret: ({ ofClusters }) => [
+      `the clusters belong to ${ofClusters === 'aws' ? 'AWS' : 'the simulator'}, but the store's secret doesn't`,
+      'Send CloudHSM and Secrets Manager to the same place.',
+      CHECK_ENDPOINTS,
+    ],
+  }),
+  ENDPOINT_UNKNOWN: refused(
+    "An endpoint doesn't answer, and may be the simulator's",
+    ({ service }) => [
+      `the endpoint of ${service} doesn't answer`,
+      "lockstep can't tell whether it's the simulator. If it is, start it and run lockstep-sim env again.",
+      CHECK_ENDPOINTS,
+    ],
+  ),
+  NOT_IN_STORE: refused("The store doesn't have the password to copy", {
+    'no-label': ({ store, user, label, labels }) => [
+      `the store has no ${label} password of ${user}`,
+      `The store is ${store}.`,
+      ...labels.map((other) => ({
+        text: `To copy the ${other} password`,
+        flags: { label: other },
+      })),
+    ],
+    'other-clusters': ({ store, user, clusters }) => [
+      `the store's password of ${user} is for other clusters`,
+      `In ${store}, it's for ${cutShort(clusters)}. Check --store.`,
+    ],
+    'other-user': ({ user, label, owner }) => [
+      `the store's ${label} password is that of ${owner}, not of ${user}`,
+      { text: 'The two users alternate. To copy it', flags: { alternate: true } },
+    ],
+    'list-unreadable': unknownOnCluster("Its list of the clusters that are behind can't be read."),
+    'never-rotated': unknownOnCluster('No rotation has had that cluster. Check --cluster.'),
+    'never-stored': unknownOnCluster(
+      'The cluster was skipped, and its old password was never stored.',
+    ),
+    'no-candidate': ({ clusterId, count }) => [
+      `the store has only ${counted(count, 'password')} for ${clusterId}`,
+      { text: 'To copy the likeliest', flags: { candidate: false } },
+    ],
+  }),
+  TO_MALFORMED: usage('`--to` is neither a file nor a command', ({ shown }) => [
+    `--to "${shown}" isn't file:PATH or command:CMD`,
+    {
+      text: 'lockstep never prints a password. Copy it to a file',
+      flags: { to: 'file:app-password' },
+    },
+  ]),
+  TO_COMMAND: refused('The command of `--to` failed', ({ detail }) => [
+    `the command of --to ${detail}`,
+    'Its output is hidden, because it may contain the password. To see it, run the command yourself with other input.',
+  ]),
+  TO_UNWRITABLE: refused("The file of `--to` can't be written", ({ path, fault }) => [
+    formatWriteFault(path, fault),
+    'Choose another file for --to.',
+  ]),
+  FILE_EXISTS: refused('The file exists, and only `--force` replaces it', {
+    to: ({ path }) => [`${path} already exists`, { text: 'To replace it', flags: { force: true } }],
+  }),
+}
+
+export const STORE_NOTICES: Notices<StoreNotice> = {
+  RECIPIENTS_DROPPED: ({ count }) =>
+    warning(`--store-recipient omits ${count} of the store's recipients, which lose access`),
+  COPY_READABLE: ({ path }) =>
+    warning(`other accounts can read ${path}, because its file system ignores modes`),
+  SECRET_NOT_REPLICATED: ({ secret, source, other, isListed }) => {
+    const add = `replicate-secret-to-regions --add-replica-regions Region=${other}`
+    const advice = isListed
+      ? onSecret(secret, 'See why replication fails', 'describe-secret')
+      : onSecret(secret, 'Add one', add)
+    return warning(
+      `the secret ${secret.name} has no replica outside ${source}\nWithout that Region, you can't resume.`,
+      other !== null && advice,
+    )
+  },
+  SECRET_OVERWRITTEN: ({ secret, versionId, overwrites }) => {
+    const move = `--version-stage AWSCURRENT --remove-from-version-id ${versionId} --move-to-version-id ${overwrites}`
+    const action = isPlainId(versionId) ? `update-secret-version-stage ${move}` : 'describe-secret'
+    return warning(
+      `another tool has replaced the password in the secret ${secret.name}`,
+      onSecret(secret, "If the HSMs don't have that one, restore lockstep's", action),
+    )
+  },
+  SECRET_RESTORED: ({ secret }) =>
+    warning(`another tool had overwritten the secret ${secret.name}. lockstep restored it.`),
+  CHANGES_USER_IN_USE: ({ user, standby }) =>
+    warning(`${user} alternates with ${standby}, and this changes the one in use`),
+  RECENT_SWITCH: ({ standby }) =>
+    warning(
+      `the last switch was less than an hour ago\nAn application that still has ${standby}'s password would lock that user.`,
+    ),
+}
+
+const distinct = (steps: readonly Advice[]): readonly Advice[] => [
+  ...new Map(steps.map((advice) => [JSON.stringify(advice), advice])).values(),
+]

@@ -2,7 +2,6 @@ import { join } from 'node:path'
 import type { UtilityName } from '../../clusters/choose-utility.js'
 import { readClusterRef } from '../../clusters/cluster.js'
 import { systemClock } from '../../common/clock.js'
-import type { Notify } from '../../common/problems/problem.js'
 import { locksFolder, stateDirectory } from '../../host/folders.js'
 import { responseTimeoutMs } from '../../hsm/open-client.js'
 import { type ClusterLocks, type LockFinder, locksTogether } from '../../locks/cluster-lock.js'
@@ -14,7 +13,7 @@ import { type LockForm, parseLockForm } from '../../locks/lock-form.js'
 import { machineLocks } from '../../locks/machine-locks.js'
 import type { RotationPorts } from '../../rotation/engine/ports.js'
 import { journalDirectory } from '../../rotation/journal/journal-directory.js'
-import { formatNotice } from '../catalog/catalog.js'
+import { noting } from '../catalog/catalog.js'
 import type { SomeFlagValues } from '../options/flags.js'
 import { parseResponseTimeout } from '../options/values.js'
 import { currentAws } from './aws.js'
@@ -47,11 +46,13 @@ export const rotationState = async (
   const local = { clock: systemClock, journals: journalDirectory(), locks, failedLogins }
   if (table === null) return local
 
-  const notify: Notify = (told) => notice(formatNotice(told))
   const times = leaseTimes(
     parseResponseTimeout(flags['response-timeout']) ?? responseTimeoutMs(utility),
   )
-  return { ...local, locks: locksTogether(locks, sharedLocks({ table, times, notify })) }
+  return {
+    ...local,
+    locks: locksTogether(locks, sharedLocks({ table, times, notify: noting(notice) })),
+  }
 }
 
 /** Finds this host's locks, and those in the table of `--lock`. */

@@ -13,7 +13,7 @@ import { type SecretSource, secretSource } from '../../secrets/secret-source.js'
 import type { StoreKeys } from '../../store/age.js'
 import type { Store } from '../../store/store.js'
 import { parseStoreForm } from '../../store/store-form.js'
-import { messageOf } from '../catalog/catalog.js'
+import { messageOf, noting } from '../catalog/catalog.js'
 import { requireFlags, type SomeFlagValues } from '../options/flags.js'
 import { currentAws } from './aws.js'
 
@@ -74,7 +74,7 @@ const openSecrets = async (
     ...connection,
     aws: currentAws(),
     suffix: name.slice(id.length),
-    note,
+    notify: noting(note),
     family,
     users,
     alternate,
@@ -137,7 +137,7 @@ const openFile = async (path: string, flags: StoreFlags, use: StoreUse): Promise
   for (let attempt = 1; ; attempt += 1) {
     try {
       const keys = await fetchKeys(source, use.secrets ?? secretSource(currentAws()), isNew)
-      const store = fileStore(path, await ageCipher(keys, use.note))
+      const store = fileStore(path, await ageCipher(keys, noting(use.note)))
       await store.users()
       return store
     } catch (error) {

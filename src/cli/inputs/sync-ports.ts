@@ -13,6 +13,7 @@ import { secretSource } from '../../secrets/secret-source.js'
 import { refuseOpenRotation, type SyncPorts } from '../../users/sync.js'
 import { formatCommand } from '../advice/command-line.js'
 import type { Output } from '../base-command.js'
+import { noting } from '../catalog/catalog.js'
 import { stopOnInterrupt } from '../graceful-stop.js'
 import type { FlagValues } from '../options/flags.js'
 import { noticeOf } from '../progress/notices.js'
@@ -76,7 +77,7 @@ export const openSyncPorts = async (
       },
     }),
     refuseOpenRotation: (clusterIds) =>
-      refuseOpenRotation(clusterIds, { store, journals, users, warn: note }),
+      refuseOpenRotation(clusterIds, { store, journals, users, notify: noting(note) }),
     async confirm(plan) {
       if (flags.yes) return true
       note(renderSyncPlan(plan, await findAccounts(flags, listed), output.verbose).join('\n'))

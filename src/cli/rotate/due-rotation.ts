@@ -74,7 +74,7 @@ export const runDue = async (
   const { family } = run.line
   if (everyMs === null) throw withoutEvery(run)
   checkFlags(flags)
-  if (readLock(flags) === null) requirePreparedStateFolder(formatCommand(run.line, 'doctor'))
+  if (readLock(flags) === null) requirePreparedStateFolder()
 
   const schedule = scheduleOf(flags, everyMs)
   const use = { family, users: schedule.users, mayCreate: true, note: run.listeners.note }

@@ -1,9 +1,10 @@
 import { LockstepError } from '../../common/errors.js'
 import type { UserKey } from '../../common/hsm-user.js'
+import type { StoreNotice } from '../../common/problems/store.js'
 import { secretsOf } from '../../rotation/record/alternate.js'
 import type { PendingRecord } from '../../rotation/record/pending-record.js'
-import type { Store, StoreWarning } from '../../store/store.js'
-import { nextSteps, renderNext } from '../error-report.js'
+import type { Store } from '../../store/store.js'
+import { formatNotice } from '../catalog/catalog.js'
 
 /** A rotation of many users would have the same warning for each. */
 const MAX_SHOWN = 4
@@ -28,9 +29,7 @@ export const storeWarnings = async (
       ...((await store.warnings?.(secretsOf(request), regions)) ?? []),
       ...(await ofStandby(store, request)),
     ]
-    const texts = all.map(({ message, next }) =>
-      [`Warning: ${message}`, ...renderNext(nextSteps(next))].join('\n'),
-    )
+    const texts = all.map((notice) => formatNotice(notice))
     if (all.length <= MAX_SHOWN) return texts
     return [
       ...texts.slice(0, MAX_SHOWN),
@@ -45,15 +44,12 @@ export const storeWarnings = async (
 const ofStandby = async (
   store: Store,
   { users, alternate }: Request,
-): Promise<readonly StoreWarning[]> => {
+): Promise<readonly StoreNotice[]> => {
   const { current } = await store.read(users[0] as UserKey)
   if (current?.standby === undefined) return []
   const { user, standby, rotationId, createdAt } = current
   if (!alternate)
-    return [
-      { message: `${user} alternates with ${standby}, and this changes the one in use`, next: [] },
-    ]
+    return [{ code: 'CHANGES_USER_IN_USE', user: user ?? (users[0] as UserKey), standby }]
   if (rotationId === null || Date.now() - Date.parse(createdAt) > CACHE_MS) return []
-  const message = `the last switch was less than an hour ago\nAn application that still has ${standby}'s password would lock that user.`
-  return [{ message, next: [] }]
+  return [{ code: 'RECENT_SWITCH', standby }]
 }

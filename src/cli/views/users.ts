@@ -150,13 +150,31 @@ export const renderVerdicts = (
   return [headline, ...renderClusters(visited, formatVerdict, verbose)]
 }
 
-const formatVerdict = ({ target, result, reason }: Verdict): string => {
+const OBSTACLES = {
+  mfa: 'the user has MFA',
+  locked: 'the user is locked',
+  'nearly-locked': 'the user is close to being locked',
+}
+
+const formatObstacle = (obstacle: Verdict['obstacle']): string | null => {
+  if (obstacle === null) return null
+  return typeof obstacle === 'string' ? OBSTACLES[obstacle] : obstacle.answer
+}
+
+/** A verdict as the JSON of `users verify` has it. */
+export const loginOf = ({ target, result, obstacle }: Verdict) => ({
+  ...whereOf(target),
+  result,
+  reason: formatObstacle(obstacle),
+})
+
+const formatVerdict = ({ target, result, obstacle }: Verdict): string => {
   const some = target.hsms.length > 1 ? ' on one or more' : ''
   return {
     accepted: paint('new', 'login succeeded'),
     refused: paint('failed', `login failed${some}`),
     missing: paint('failed', `user missing${some}`),
-    'not-checked': `${paint('unknown', 'not checked')}: ${reason}`,
+    'not-checked': `${paint('unknown', 'not checked')}: ${formatObstacle(obstacle)}`,
   }[result]
 }
 

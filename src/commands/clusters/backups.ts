@@ -1,4 +1,5 @@
 import { BaseCommand } from '../../cli/base-command.js'
+import { noting } from '../../cli/catalog/catalog.js'
 import { familyArg } from '../../cli/families/family-arg.js'
 import { currentAws } from '../../cli/inputs/aws.js'
 import { discoveryScope } from '../../cli/inputs/clusters.js'
@@ -30,7 +31,10 @@ export default class ClustersBackups extends BaseCommand {
   async run() {
     const { flags } = await this.parse(ClustersBackups)
     const filter = rotationFilterOf({ ...this.family, ...flags })
-    const all = await readRotations(journalDirectory(), (text) => this.note(text))
+    const all = await readRotations(
+      journalDirectory(),
+      noting((text) => this.note(text)),
+    )
     const rotation = all.findLast(
       (state) => madeNewPassword(state) && matchesFilter(filter, state.record),
     )

@@ -1,5 +1,6 @@
 import { formatCommand } from '../../cli/advice/command-line.js'
 import { BaseCommand } from '../../cli/base-command.js'
+import { formatNotice } from '../../cli/catalog/catalog.js'
 import { familyArg } from '../../cli/families/family-arg.js'
 import { openStore } from '../../cli/inputs/open-store.js'
 import { clusterTextsOf, rotationFilterOf } from '../../cli/inputs/rotation-filter.js'
@@ -96,6 +97,6 @@ export default class StoreGet extends BaseCommand {
     const warning = await copyPassword(credentials, parseDestination(to), force)
     noteWorkDone()
     if (!this.jsonEnabled()) this.note(`Copied ${what} to ${to}`)
-    if (warning !== null) this.note(warning)
+    if (warning !== null) this.note(formatNotice(warning, this.line))
   }
 }

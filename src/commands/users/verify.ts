@@ -6,11 +6,10 @@ import { currentAws } from '../../cli/inputs/aws.js'
 import { listedHsms, reportProblems } from '../../cli/inputs/listed-hsms.js'
 import { rotationState } from '../../cli/inputs/locks.js'
 import { flagsOf, requireFlags } from '../../cli/options/flags.js'
-import { renderVerdicts } from '../../cli/views/users.js'
+import { loginOf, renderVerdicts } from '../../cli/views/users.js'
 import { EXIT } from '../../common/errors.js'
 import { parseUserRef, userKey } from '../../common/hsm-user.js'
 import { checkStateFolder } from '../../host/folders.js'
-import { whereOf } from '../../hsm/target.js'
 import { LoginGate } from '../../locks/failed-logins/login-gate.js'
 import { requireTypable } from '../../secrets/password.js'
 import { parseSecretForm } from '../../secrets/secret-form.js'
@@ -56,7 +55,7 @@ Skips a user that has MFA or is close to being locked.`
 
     if (results.length > 0)
       this.log([...renderVerdicts(user, verdicts, verbose), ...renderNext(next)].join('\n'))
-    const logins = results.map(({ target, ...verdict }) => ({ ...whereOf(target), ...verdict }))
+    const logins = results.map(loginOf)
     return {
       user: userKey(user),
       logins,

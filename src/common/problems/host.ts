@@ -4,7 +4,18 @@ export type FileFault =
   | { readonly unusable: string; readonly isWritten: boolean }
 
 /** The problems of this host's files and folders. */
-export type HostProblem = never
+export type HostProblem =
+  | { code: 'WORKING_FOLDER_MISSING' }
+  | { code: 'STATE_UNWRITABLE'; reason: 'no-home' }
+  /** `path` is the part of the state folder that exists, and `owner` the name of its account. */
+  | { code: 'STATE_UNWRITABLE'; reason: 'root'; folder: string; path: string; owner: string }
+  | { code: 'STATE_UNWRITABLE'; reason: 'folder' | 'failed-logins'; path: string; fault: FileFault }
+  | { code: 'STATE_NOT_PREPARED'; folder: string }
+  | { code: 'TEMP_UNWRITABLE'; folder: string; fault: FileFault }
+  | { code: 'OUT_UNWRITABLE'; reason: 'file'; path: string; fault: FileFault }
+  /** The path ends with the extension `asked`, and the content is that of `extension`. */
+  | { code: 'OUT_UNWRITABLE'; reason: 'extension'; path: string; asked: string; extension: string }
+  | { code: 'FAMILIES_UNTRUSTED'; reason: 'owner' | 'writable'; path: string }
 
 /** The notices of this host's files and folders. */
 export type HostNotice = never

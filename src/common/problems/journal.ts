@@ -1,5 +1,16 @@
+import type { RotationId } from '../ids.js'
+import type { FileFault } from './host.js'
 /** The problems of journals and the history of rotations. */
-export type JournalProblem = never
+export type JournalProblem =
+  | { code: 'JOURNAL_BROKEN'; path: string; line: number; detail: string }
+  | { code: 'JOURNAL_UNREADABLE'; path: string; fault: FileFault }
+  | { code: 'JOURNAL_UNWRITABLE'; reason: 'file'; path: string; fault: FileFault }
+  | { code: 'JOURNAL_UNWRITABLE'; reason: 'other-writer'; path: string }
+  | { code: 'JOURNAL_DOES_NOT_FIT'; rotationId: RotationId; family: string | null }
 
 /** The notices of journals and the history of rotations. */
-export type JournalNotice = never
+export type JournalNotice = {
+  code: 'JOURNAL_IGNORED'
+  rotationId: RotationId
+  problem: JournalProblem
+}

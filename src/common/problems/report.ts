@@ -1,5 +1,8 @@
+import type { RotationId } from '../ids.js'
 /** The problems of reports. */
-export type ReportProblem = never
+export type ReportProblem =
+  | { code: 'FORMAT_MISSING'; path: string }
+  | { code: 'NO_JOURNAL'; rotationId: RotationId }
 
 /** The notices of reports. */
 export type ReportNotice = never

@@ -1,5 +1,154 @@
+import type { UserKey } from '../hsm-user.js'
+import type { ClusterId } from '../ids.js'
+import type { AwsCaller, AwsFailure } from './aws.js'
+import type { FileFault } from './host.js'
+
+// A fact named `store` is a store's description, such as `file:/var/lib/passwords.age`.
+
+/** A secret in Secrets Manager. */
+export interface SecretRef {
+  /** As the store's setting names it: a name or an ARN. */
+  readonly id: string
+  /** Shorter than an ARN, once AWS has told it. */
+  readonly name: string
+  readonly access: AwsCaller & { readonly region: string }
+}
+
+/** The setting of a store in Secrets Manager, in parts. */
+export interface StoreName {
+  /** An ARN, which may contain `{user}`. */
+  readonly arn: string
+  /** `?profile=NAME`, or empty. */
+  readonly suffix: string
+}
+
+/** One label on one version of a secret. */
+export interface VersionLabel {
+  readonly label: string
+  readonly versionId: string
+}
+
+/** An error of Secrets Manager. `message` is empty where AWS may have quoted a password in it. */
+export interface SecretError {
+  readonly name: string
+  readonly message: string
+  /** Whether AWS blames the request. Otherwise the Region may be lost. */
+  readonly isClients: boolean
+}
+
+/** A read or a write failed. */
+type AccessProblem<Code> =
+  | { code: Code; reason: 'file'; path: string; fault: FileFault }
+  | { code: Code; reason: 'command'; detail: string }
+  | { code: Code; reason: 'no-access'; secret: SecretRef; failure: AwsFailure }
+  | { code: Code; reason: 'aws'; secret: SecretRef; error: SecretError }
+
+type KeySetting = 'store-identity' | 'store-recipient'
+
+/** The keys of a file store can't be used. */
+type KeysProblem = { code: 'STORE_KEYS' } & (
+  | { reason: 'not-a-recipient' | 'bad-identity' | 'recipients-file' }
+  | { reason: 'plugin' | 'ssh'; setting: KeySetting }
+  /** `recipient` is null if it may be a secret key in the wrong place. */
+  | { reason: 'bad-recipient'; recipient: string | null }
+  | { reason: 'other-recipients'; count: number }
+)
+
+/** The state of a secret allows no rotation. */
+type SecretProblem = { secret: SecretRef } & (
+  | { code: 'STORE_MISSING'; reason: 'no-secret' | 'deleted' }
+  | { code: 'STORE_MALFORMED'; reason: 'no-username'; user: UserKey }
+  | { code: 'STORE_NOT_READ_BACK'; reason: 'secret' }
+  | { code: 'STORE_OTHER_USER'; user: UserKey }
+  | { code: 'STORE_OUTDATED'; promoted: SecretRef; storeName: StoreName }
+  | { code: 'FOREIGN_PENDING'; versionId: string }
+  | { code: 'STORE_UNWRITABLE'; reason: 'rotation-enabled' | 'value-too-large' }
+  | { code: 'STORE_UNWRITABLE'; reason: 'state-too-large'; versionId: string }
+  | { code: 'STORE_UNWRITABLE'; reason: 'too-many-labels'; excess: readonly VersionLabel[] }
+  | {
+      code: 'STORE_UNWRITABLE'
+      reason: 'replica'
+      primaryRegion: string
+      replicas: readonly SecretRef[]
+      storeName: StoreName
+    }
+)
+
+/** Practice on the simulator would mix with production. */
+type ProviderProblem =
+  | { code: 'STORE_OF_AWS'; store: string }
+  | { code: 'STORE_OF_SIMULATOR'; store: string }
+  | { code: 'ENDPOINTS_MIXED'; reason: 'profiles' }
+  | { code: 'ENDPOINTS_MIXED'; reason: 'secret'; ofClusters: 'aws' | 'simulator' }
+  | { code: 'ENDPOINT_UNKNOWN'; service: string }
+
+/** A password can't be copied out of the store. */
+type CopyProblem =
+  | {
+      code: 'NOT_IN_STORE'
+      reason: 'no-label'
+      store: string
+      user: UserKey
+      label: string
+      labels: readonly string[]
+    }
+  | {
+      code: 'NOT_IN_STORE'
+      reason: 'other-clusters'
+      store: string
+      user: UserKey
+      clusters: readonly ClusterId[]
+    }
+  | { code: 'NOT_IN_STORE'; reason: 'other-user'; user: UserKey; label: string; owner: UserKey }
+  | {
+      code: 'NOT_IN_STORE'
+      reason: 'list-unreadable' | 'never-rotated' | 'never-stored'
+      user: UserKey
+      clusterId: ClusterId
+    }
+  | { code: 'NOT_IN_STORE'; reason: 'no-candidate'; clusterId: ClusterId; count: number }
+  /** `shown` is the value up to where a secret might begin. */
+  | { code: 'TO_MALFORMED'; shown: string }
+  | { code: 'TO_COMMAND'; detail: string }
+  | { code: 'TO_UNWRITABLE'; path: string; fault: FileFault }
+  | { code: 'FILE_EXISTS'; reason: 'to'; path: string }
+
 /** The problems of the store. */
-export type StoreProblem = never
+export type StoreProblem =
+  | AccessProblem<'STORE_UNREADABLE'>
+  | AccessProblem<'STORE_UNWRITABLE'>
+  | KeysProblem
+  | SecretProblem
+  | ProviderProblem
+  | CopyProblem
+  | { code: 'STORE_LOCKED'; store: string; key: 'passphrase' | 'identity' }
+  | {
+      code: 'STORE_MALFORMED'
+      reason: 'empty' | 'not-age' | 'work-factor' | 'undecryptable' | 'not-a-store'
+      store: string
+    }
+  /** `field` is empty if the document as a whole is wrong. */
+  | { code: 'STORE_MALFORMED'; reason: 'bad-field'; store: string; field: string }
+  | { code: 'STORE_MALFORMED_NAME'; reason: 'no-family' }
+  | { code: 'STORE_MALFORMED_NAME'; reason: 'no-user'; id: string; userCount: number }
+  | { code: 'STORE_NOT_READ_BACK'; reason: 'file' | 'command'; store: string }
+  | { code: 'STORE_CHANGED'; store: string }
+  | { code: 'STORE_BUSY'; store: string }
+  | { code: 'STORE_TOO_SLOW'; store: string; limitMs: number }
 
 /** The notices of the store. */
-export type StoreNotice = never
+export type StoreNotice =
+  | { code: 'RECIPIENTS_DROPPED'; count: number }
+  | { code: 'COPY_READABLE'; path: string }
+  /** `other` is a Region of the clusters. `isListed`: the secret has a replica there that fails. */
+  | {
+      code: 'SECRET_NOT_REPLICATED'
+      secret: SecretRef
+      source: string
+      other: string | null
+      isListed: boolean
+    }
+  | { code: 'SECRET_OVERWRITTEN'; secret: SecretRef; versionId: string; overwrites: string }
+  | { code: 'SECRET_RESTORED'; secret: SecretRef }
+  | { code: 'CHANGES_USER_IN_USE'; user: string; standby: string }
+  | { code: 'RECENT_SWITCH'; standby: string }

@@ -29,12 +29,6 @@ export const formatFileError = (error: unknown): string => {
   return REASONS[code] ?? `fails on ${syscall} with ${code}`
 }
 
-/** Files are replaced by renaming a draft, so the system's errors are about the folder. */
-export const formatWriteError = (path: string, error: unknown): string => {
-  if (error instanceof NotFlushed) return `${path} ${error.message}`
-  return `can't write ${path}: ${error instanceof UnusableFile ? 'it' : 'its folder'} ${formatFileError(error)}`
-}
-
 /** What a problem keeps of an error of the file system. */
 export const faultOf = (error: unknown): FileFault => {
   if (error instanceof UnusableFile)

@@ -1,6 +1,6 @@
 import type { Stats } from 'node:fs'
-import { type OperatorError, usageError } from '../../common/errors.js'
-import { formatWriteError } from './file-error.js'
+import { LockstepError } from '../../common/errors.js'
+import { faultOf } from './file-error.js'
 import {
   type AtomicWrite,
   type Content,
@@ -20,8 +20,8 @@ const EXTENSIONS: Partial<Record<Written, string>> = {
 }
 
 /**
- * Checks that `--out` can be written, before the work begins.
- * @throws {OperatorError} `OUT_UNWRITABLE`
+ * Checks that a command's file can be written, before the work begins.
+ * @throws {LockstepError} `OUT_UNWRITABLE`
  */
 export const requireOut = async (path: string, written: Written): Promise<void> => {
   await requireOwnKind(path, written)
@@ -31,31 +31,19 @@ export const requireOut = async (path: string, written: Written): Promise<void> 
 /**
  * Checks that the extension fits the content, and that an existing file may be replaced.
  * @returns that file, or null if there is none
- * @throws {OperatorError} `OUT_UNWRITABLE`
+ * @throws {LockstepError} `OUT_UNWRITABLE`
  */
 export const requireOwnKind = async (path: string, written: Written): Promise<Stats | null> => {
   const [extension, asked] = [EXTENSIONS[written], UNSUPPORTED.exec(path)?.[0]]
   if (extension !== undefined && asked !== undefined) {
-    throw usageError(
-      'OUT_UNWRITABLE',
-      `can't write ${path}: lockstep doesn't write ${asked.toLowerCase()} files`,
-      [
-        {
-          text: `Write a ${extension} file instead`,
-          flags: { out: path.replace(UNSUPPORTED, extension) },
-        },
-      ],
-    )
+    throw new LockstepError({ code: 'OUT_UNWRITABLE', reason: 'extension', path, asked, extension })
   }
   return requireReplaceable(path, written).catch((error) => Promise.reject(unwritable(path, error)))
 }
 
-/** @throws {OperatorError} `OUT_UNWRITABLE` */
+/** @throws {LockstepError} `OUT_UNWRITABLE` */
 export const writeOut = (path: string, content: Content, options: AtomicWrite): Promise<void> =>
   writeAtomically(path, content, options).catch((error) => Promise.reject(unwritable(path, error)))
 
-const unwritable = (path: string, error: unknown): OperatorError =>
-  usageError('OUT_UNWRITABLE', formatWriteError(path, error), [
-    'Choose another file for --out.',
-    { text: 'Or print it', flags: { out: '-' } },
-  ])
+const unwritable = (path: string, error: unknown): LockstepError =>
+  new LockstepError({ code: 'OUT_UNWRITABLE', reason: 'file', path, fault: faultOf(error) })

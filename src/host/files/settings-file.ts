@@ -1,5 +1,4 @@
-import { usageError } from '../../common/errors.js'
-import { shellWord } from '../../common/text.js'
+import { LockstepError } from '../../common/errors.js'
 import { decodeText } from './decode-text.js'
 import { findPlace } from './held-folder.js'
 import { readFileAt } from './open-file.js'
@@ -14,21 +13,12 @@ const MAX_BYTES = 16 * 1024 * 1024
  * @throws {UnusableFile} and the system's own errors
  */
 export const readSettingsFile = (path: string): string => {
-  const nameIt = {
-    text: 'It can run commands as you. If you have read it and trust it',
-    flags: { file: path },
-  }
-  const foreign = usageError('FAMILIES_UNTRUSTED', `${path} belongs to another account`, [nameIt])
+  const untrusted = (reason: 'owner' | 'writable') =>
+    new LockstepError({ code: 'FAMILIES_UNTRUSTED', reason, path })
   using place = findPlace(path)
-  if (place.folder.stat(place.name)?.isSymbolicLink()) throw foreign
+  if (place.folder.stat(place.name)?.isSymbolicLink()) throw untrusted('owner')
   const { bytes, stats } = readFileAt(place, MAX_BYTES)
-  if (!isTrusted(stats)) throw foreign
-  if (othersCanWrite(stats)) {
-    const protect = {
-      text: 'Or check it, and protect it as its owner',
-      command: `chmod go-w ${shellWord(path)}`,
-    }
-    throw usageError('FAMILIES_UNTRUSTED', `other accounts can write ${path}`, [nameIt, protect])
-  }
+  if (!isTrusted(stats)) throw untrusted('owner')
+  if (othersCanWrite(stats)) throw untrusted('writable')
   return decodeText(bytes)
 }

@@ -5,11 +5,13 @@ import {
   UpdateItemCommand,
 } from '@aws-sdk/client-dynamodb'
 import type { AwsAccess } from '../../aws/access.js'
+import { callerIn } from '../../aws/access.js'
 import { clientOptions } from '../../aws/client-options.js'
 import type { AwsContext } from '../../aws/context.js'
 import { failureOf, toFailure } from '../../aws/failure.js'
 import { LockstepError } from '../../common/errors.js'
 import type { ClusterId } from '../../common/ids.js'
+import type { AwsCaller } from '../../common/problems/aws.js'
 import type { LockTableProblem, TableItems } from '../../common/problems/locks.js'
 import type { LockForm } from '../lock-form.js'
 import {
@@ -132,7 +134,7 @@ export class LockTable {
 
   /** What a command needs to remove these clusters' locks. */
   async itemsOf(clusterIds: readonly ClusterId[]): Promise<TableItems> {
-    return { setting: this.form.text, access: (await this.#connect()).access, clusterIds }
+    return { setting: this.form.text, access: callerIn((await this.#connect()).access), clusterIds }
   }
 
   /** The error for an item that lockstep can't have written. It repeats nothing of the item. */
@@ -191,7 +193,7 @@ export class LockTable {
     const { client, access } = await this.#connect()
     return send(client).catch((error: Error) => {
       if (error instanceof LockstepError) throw error
-      throw new LockstepError(problemOf(error, this.name, access), { cause: error })
+      throw new LockstepError(problemOf(error, this.name, callerIn(access)), { cause: error })
     })
   }
 }
@@ -221,7 +223,7 @@ export const checkLockTable = async (
   }
 }
 
-const problemOf = (error: Error, table: string, access: AwsAccess): LockTableProblem => {
+const problemOf = (error: Error, table: string, access: AwsCaller): LockTableProblem => {
   if (error.name === 'ResourceNotFoundException')
     return { code: 'LOCK_TABLE', reason: 'missing', table, access }
   if (error.name === 'ValidationException' && /key/i.test(error.message))

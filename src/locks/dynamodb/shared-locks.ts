@@ -56,11 +56,12 @@ export const sharedLocks = (parts: SharedLocksParts): ClusterLocks & LockFinder 
       // This process took it, but the response was lost.
       if (item?.holder?.claim === holder.claim) return item.fence
       if (item?.holder && !(await isDead(item, item.holder))) {
+        const { rotationId, user, host, pid, since } = item.holder
         throw new LockstepError({
           code: 'LOCKED',
           reason: 'in-table',
           clusterId,
-          holder: item.holder,
+          holder: { rotationId, user, host, pid, since },
           leaseUntil: new Date(item.leaseUntil).toISOString(),
           items: await table.itemsOf(all),
         })

@@ -1,10 +1,10 @@
 import { rm } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import * as z from 'zod'
-import { LockstepError, refusal } from '../../common/errors.js'
+import { LockstepError } from '../../common/errors.js'
 import type { HsmUserRef } from '../../common/hsm-user.js'
 import { sha256Of } from '../../common/sha256.js'
-import { faultOf, formatFileError, UnusableFile } from '../../host/files/file-error.js'
+import { faultOf, UnusableFile } from '../../host/files/file-error.js'
 import { findPlace } from '../../host/files/held-folder.js'
 import { readWholeFile } from '../../host/files/open-file.js'
 import { writeAt } from '../../host/files/write-atomically.js'
@@ -72,11 +72,12 @@ export class FailureFiles implements FailedLogins {
       if (isClear(failures)) return await rm(place.folder.pathOf(place.name), { force: true })
       await writeAt(place, `${JSON.stringify({ ...failures, sharedIn })}\n`, { mode: 0o600 })
     } catch (error) {
-      throw refusal(
-        'STATE_UNWRITABLE',
-        `can't count failed logins: ${this.folder} ${formatFileError(error)}`,
-        ['Free some space, or make the folder writable for this user.'],
-      )
+      throw new LockstepError({
+        code: 'STATE_UNWRITABLE',
+        reason: 'failed-logins',
+        path: this.folder,
+        fault: faultOf(error),
+      })
     }
   }
 

@@ -1,4 +1,4 @@
-import { LockstepError, refusal } from '../../common/errors.js'
+import { LockstepError } from '../../common/errors.js'
 import type { UserKey } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
 import type { Owner } from '../../common/owner.js'
@@ -112,7 +112,7 @@ export class Ownership {
   /**
    * The last thing before a command is sent to a cluster. The next owner relies on it being sent
    * within `SEND_WITHIN_MS` of both `writeIntent` and the check.
-   * @throws {OperatorError} `STORE_TOO_SLOW`
+   * @throws {LockstepError} `STORE_TOO_SLOW`
    */
   async beforeWrite(clusterId: ClusterId, writeIntent: () => Promise<void>): Promise<void> {
     const { clock, store } = this.run.ports
@@ -126,13 +126,11 @@ export class Ownership {
       await this.check()
       if (clock.now().getTime() - startedAt < SEND_WITHIN_MS) return
     }
-    throw refusal(
-      'STORE_TOO_SLOW',
-      `${store.description} takes more than ${SEND_WITHIN_MS / 1000} s to read`,
-      [
-        'lockstep reads it just before each change, so that two machines never change the same HSM.',
-      ],
-    )
+    throw new LockstepError({
+      code: 'STORE_TOO_SLOW',
+      store: store.description,
+      limitMs: SEND_WITHIN_MS,
+    })
   }
 
   /** The next write of the record includes AWS's latest list. */

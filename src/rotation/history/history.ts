@@ -1,6 +1,7 @@
 import { LockstepError } from '../../common/errors.js'
 import { sameName, type UserKey } from '../../common/hsm-user.js'
 import type { ClusterId, RotationId } from '../../common/ids.js'
+import type { JournalNotice } from '../../common/problems/journal.js'
 import type { Store } from '../../store/store.js'
 import type { Journals } from '../journal/journal.js'
 import type { PendingRecord } from '../record/pending-record.js'
@@ -13,7 +14,7 @@ import { summarize } from './summary.js'
 /** This host's rotations, oldest first, without those whose journal can't be read. */
 export const readRotations = async (
   journals: Journals,
-  warn: (text: string) => void,
+  notify: (notice: JournalNotice) => void,
 ): Promise<RotationState[]> => {
   const rotations: RotationState[] = []
   for (const rotationId of await journals.list()) {
@@ -22,7 +23,9 @@ export const readRotations = async (
       if (state !== null) rotations.push(state)
     } catch (error) {
       if (!(error instanceof LockstepError)) throw error
-      warn(`Warning: ignoring ${rotationId}: ${error.message}`)
+      const { problem } = error
+      if (problem.code !== 'JOURNAL_BROKEN' && problem.code !== 'JOURNAL_UNREADABLE') throw error
+      notify({ code: 'JOURNAL_IGNORED', rotationId, problem })
     }
   }
   return rotations

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import { LockstepError, type OperatorError, refusal } from '../../common/errors.js'
+import { LockstepError } from '../../common/errors.js'
 import type { UserKey } from '../../common/hsm-user.js'
 import type { ClusterId, RotationId } from '../../common/ids.js'
 import type { Problem } from '../../common/problems/problem.js'
@@ -59,7 +59,7 @@ export const stateAfter = (entries: readonly Entry[]): RotationState | null =>
 
 /**
  * What this host's journal says; null if it has none.
- * @throws {OperatorError} `JOURNAL_BROKEN`, `JOURNAL_UNREADABLE`
+ * @throws {LockstepError} `JOURNAL_BROKEN`, `JOURNAL_UNREADABLE`
  */
 export const readJournalState = async (
   journals: Journals,
@@ -76,7 +76,7 @@ export const readJournalState = async (
  * What the journal and the store say together. Only the store shows what other hosts did. If it has
  * a checkpoint of this journal, later lines don't count.
  * @throws {LockstepError} `NO_ROTATION`
- * @throws {OperatorError} `JOURNAL_BROKEN`, `JOURNAL_DOES_NOT_FIT`, unless the store has the
+ * @throws {LockstepError} `JOURNAL_BROKEN`, `JOURNAL_DOES_NOT_FIT`, unless the store has the
  *   rotation
  */
 export const readStatus = async (ref: RotationRef, ports: StatusPorts): Promise<Status> => {
@@ -172,11 +172,8 @@ const readBehindAtEnd = async (
 }
 
 /** For a journal that isn't within a family's scope. */
-export const journalDoesNotFit = (rotationId: RotationId, family: string | null): OperatorError =>
-  refusal('JOURNAL_DOES_NOT_FIT', `the journal of ${rotationId} doesn't fit family ${family}`, [
-    "It has other users or clusters, and the store doesn't confirm them.",
-    'If they are right, add them with --user, --source, --destination and --alternate.',
-  ])
+export const journalDoesNotFit = (rotationId: RotationId, family: string | null): LockstepError =>
+  new LockstepError({ code: 'JOURNAL_DOES_NOT_FIT', rotationId, family })
 
 const isCurrent = async (store: Store, { users, rotationId }: PendingRecord): Promise<boolean> =>
   (await store.read(users[0] as UserKey)).current?.rotationId === rotationId

@@ -1,9 +1,8 @@
 import { readdir, rename } from 'node:fs/promises'
 import { basename, join } from 'node:path'
-import { LockstepError, type OperatorError, refusal } from '../../common/errors.js'
+import { LockstepError } from '../../common/errors.js'
 import { isRotationId, type RotationId } from '../../common/ids.js'
-import { shellWord } from '../../common/text.js'
-import { formatFileError, UnusableFile } from '../../host/files/file-error.js'
+import { faultOf, UnusableFile } from '../../host/files/file-error.js'
 import { findPlace } from '../../host/files/held-folder.js'
 import { openFile } from '../../host/files/open-file.js'
 import { syncFolder } from '../../host/files/write-atomically.js'
@@ -57,13 +56,6 @@ export const journalDirectory = (folder = defaultFolder()): Journals => ({
   },
 })
 
-const broken = (path: string, message: string): OperatorError =>
-  refusal('JOURNAL_BROKEN', message, [
-    'The journal is damaged or was modified. If you have a copy, restore it.',
-    'lockstep can resume or roll back without it, from the store.',
-    { text: 'To set it aside', command: `mv ${shellWord(path)} ${shellWord(`${path}.broken`)}` },
-  ])
-
 const readJournal = async (path: string, onEntry: OnEntry, after: Checkpoint) => {
   const parseEntry = entryParser(basename(path, SUFFIX) as RotationId)
   let checkpoint = after
@@ -74,7 +66,13 @@ const readJournal = async (path: string, onEntry: OnEntry, after: Checkpoint) =>
     // The first line says what the others must fit.
     if (isSkipped && lineNumber > 1) return
     const parsed = parseLine(line, isSkipped ? EMPTY : checkpoint, parseEntry)
-    if ('fault' in parsed) throw broken(path, `line ${lineNumber} of ${path} ${parsed.fault}`)
+    if ('fault' in parsed)
+      throw new LockstepError({
+        code: 'JOURNAL_BROKEN',
+        path,
+        line: lineNumber,
+        detail: parsed.fault,
+      })
     if (isSkipped) return
     checkpoint = parsed.checkpoint
     onEntry(parsed.entry, checkpoint)
@@ -108,13 +106,8 @@ const ifMissing = <T>(path: string, error: unknown, fallback: T): T => {
   const { code, syscall } = error as NodeJS.ErrnoException
   if (syscall === undefined && !(error instanceof UnusableFile)) throw error
   if (code === 'ENOENT') return fallback
-  const next = [
-    'Make it readable for this user, or set LOCKSTEP_STATE_DIR to the folder that has your journals.',
-  ]
-  throw refusal(
-    'JOURNAL_UNREADABLE',
-    `can't read a journal: ${path} ${formatFileError(error)}`,
-    next,
-    error,
+  throw new LockstepError(
+    { code: 'JOURNAL_UNREADABLE', path, fault: faultOf(error) },
+    { cause: error },
   )
 }

@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto'
 import type { FileHandle } from 'node:fs/promises'
-import { type OperatorError, parseJson, refusal } from '../../common/errors.js'
-import { formatFileError, UnusableFile } from '../../host/files/file-error.js'
+import { LockstepError, parseJson } from '../../common/errors.js'
+import { faultOf, UnusableFile } from '../../host/files/file-error.js'
 import { openFile } from '../../host/files/open-file.js'
 import type { Checkpoint } from '../record/pending-record.js'
 import type { ParseEntry } from './entry-parser.js'
@@ -59,11 +59,11 @@ export class JournalFile implements Journal {
     // Hosts can share a state folder without seeing each other's locks.
     const { size } = await this.file.stat().catch(fail)
     if (size !== this.#bytes) {
-      throw refusal(
-        'JOURNAL_UNWRITABLE',
-        `another process has written to the journal ${this.path}`,
-        [{ text: 'See whether it is running this rotation', command: 'lockstep rotate list' }],
-      )
+      throw new LockstepError({
+        code: 'JOURNAL_UNWRITABLE',
+        reason: 'other-writer',
+        path: this.path,
+      })
     }
     await this.file.appendFile(data).catch(fail)
     await this.file.datasync().catch(fail)
@@ -71,10 +71,8 @@ export class JournalFile implements Journal {
   }
 }
 
-export const unwritable = (path: string, error: unknown): OperatorError =>
-  refusal('JOURNAL_UNWRITABLE', `can't write the journal: ${path} ${formatFileError(error)}`, [
-    'Free some space, or set LOCKSTEP_STATE_DIR to a folder that you can write to.',
-  ])
+export const unwritable = (path: string, error: unknown): LockstepError =>
+  new LockstepError({ code: 'JOURNAL_UNWRITABLE', reason: 'file', path, fault: faultOf(error) })
 
 /** The checkpoint of a journal without entries. */
 export const EMPTY: Checkpoint = { entries: 0, sha256: '0'.repeat(64) }

@@ -1,8 +1,7 @@
-import { refusal } from '../../common/errors.js'
+import { LockstepError } from '../../common/errors.js'
 import { sameName, type UserKey } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
 import type { Secret } from '../../common/secret.js'
-import { counted } from '../../common/text.js'
 import type { Labels, Store } from '../../store/store.js'
 import { KeptRows, labeledPasswords } from '../record/behind.js'
 import { readRecordFor } from '../record/record-store.js'
@@ -21,7 +20,7 @@ interface ClusterRequest {
 /**
  * Finds a password that one cluster may have, as far as the store knows. It logs in nowhere.
  * @returns also how many candidates there are, and whether this one is the current password
- * @throws {OperatorError} `NOT_IN_STORE`
+ * @throws {LockstepError} `NOT_IN_STORE`
  * @throws {LockstepError} `RECORD_DAMAGED`
  */
 export const findClusterPassword = async (store: Store, request: ClusterRequest) => {
@@ -46,23 +45,19 @@ export const findClusterPassword = async (store: Store, request: ClusterRequest)
     current === null ||
     current.clusters.length === 0 ||
     current.clusters.includes(clusterId)
-  const unknown = (...advice: string[]) =>
-    refusal(
-      'NOT_IN_STORE',
-      `the store doesn't know the password of ${wanted ?? inUse} on ${clusterId}`,
-      advice,
-    )
-  if (state?.kept === null) throw unknown("Its list of the clusters that are behind can't be read.")
-  if (!isListed) throw unknown('No rotation has had that cluster. Check --cluster.')
-  if (candidates.length === 0)
-    throw unknown('The cluster was skipped, and its old password was never stored.')
+  const unknown = (reason: 'list-unreadable' | 'never-rotated' | 'never-stored') =>
+    new LockstepError({ code: 'NOT_IN_STORE', reason, user: wanted ?? inUse, clusterId })
+  if (state?.kept === null) throw unknown('list-unreadable')
+  if (!isListed) throw unknown('never-rotated')
+  if (candidates.length === 0) throw unknown('never-stored')
   const found = candidates[candidate - 1]
   if (found === undefined) {
-    throw refusal(
-      'NOT_IN_STORE',
-      `the store has only ${counted(candidates.length, 'password')} for ${clusterId}`,
-      [{ text: 'To copy the likeliest', flags: { candidate: false } }],
-    )
+    throw new LockstepError({
+      code: 'NOT_IN_STORE',
+      reason: 'no-candidate',
+      clusterId,
+      count: candidates.length,
+    })
   }
   const isCurrent = found.user === inUse && current?.password?.equals(found.password) === true
   return { ...found, candidates: candidates.length, isCurrent }

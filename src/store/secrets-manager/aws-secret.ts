@@ -7,10 +7,11 @@ import {
   type SecretsManagerClient,
   UpdateSecretVersionStageCommand,
 } from '@aws-sdk/client-secrets-manager'
-import { type AwsAccess, awsCliAdvice, formatIdentity } from '../../aws/access.js'
-import { NoAccess } from '../../aws/failure.js'
-import { type Advice, type OperatorError, refusal } from '../../common/errors.js'
-import { isPlainId } from '../../common/schemas.js'
+import type { AwsAccess } from '../../aws/access.js'
+import { callerIn } from '../../aws/access.js'
+import { failureOf, NoAccess } from '../../aws/failure.js'
+import { LockstepError } from '../../common/errors.js'
+import type { SecretRef } from '../../common/problems/store.js'
 import { Secret } from '../../common/secret.js'
 import { parseValue, type SecretValue } from './secret-value.js'
 
@@ -106,20 +107,9 @@ export class AwsSecret {
     )
   }
 
-  /** Advice to run a command of the AWS CLI on this secret. */
-  advice(text: string, action: string, flag = '--secret-id'): Advice {
-    return awsCliAdvice(text, `secretsmanager ${action} ${flag} ${this.id}`, this.aws)
-  }
-
-  /**
-   * Advice to remove a label. If the label or the ID is more than a word, the command only shows
-   * them.
-   */
-  adviceToUnlabel(text: string, label: string, versionId: string): Advice {
-    const remove = `update-secret-version-stage --version-stage ${label} --remove-from-version-id ${versionId}`
-    return [label, versionId].every(isPlainId)
-      ? this.advice(text, remove)
-      : this.advice(`${text}. To see the labels`, 'describe-secret')
+  /** The secret as a fact of a problem. */
+  get ref(): SecretRef {
+    return { id: this.id, name: this.name, access: { ...callerIn(this.aws), region: this.region } }
   }
 
   async holders(): Promise<Holders> {
@@ -279,9 +269,7 @@ export class AwsSecret {
       throw this.#failure(error, 'read')
     })
     if (this.details.DeletedDate !== undefined) {
-      throw refusal('STORE_MISSING', `the secret ${this.id} is scheduled for deletion`, [
-        this.advice('Restore it', 'restore-secret'),
-      ])
+      throw new LockstepError({ code: 'STORE_MISSING', reason: 'deleted', secret: this.ref })
     }
     const versions = Object.entries(this.details.VersionIdsToStages ?? {})
     const holder = (label: Label) =>
@@ -301,7 +289,7 @@ export class AwsSecret {
    */
   async #write(
     write: PutSecretValueCommand | UpdateSecretVersionStageCommand,
-  ): Promise<OperatorError | null> {
+  ): Promise<LockstepError | null> {
     const command = write as PutSecretValueCommand
     let guarded = Promise.resolve()
     const afterGuard = () => (guarded = this.guard())
@@ -326,53 +314,26 @@ export class AwsSecret {
     return attempt()
   }
 
-  #notReadBack(): OperatorError {
-    return refusal('STORE_NOT_READ_BACK', `the secret ${this.id} didn't return what was written`, [
-      this.advice('See its versions', 'describe-secret'),
-    ])
+  #notReadBack(): LockstepError {
+    return new LockstepError({ code: 'STORE_NOT_READ_BACK', reason: 'secret', secret: this.ref })
   }
 
-  #failure(error: unknown, action: 'read' | 'write'): OperatorError {
-    const { name, message } = error as Error
-    const secret = `the secret ${this.id} (${this.aws.region})`
+  #failure(error: unknown, action: 'read' | 'write'): LockstepError {
     const code = action === 'read' ? 'STORE_UNREADABLE' : 'STORE_UNWRITABLE'
-    // AWS's message about a write may quote the value.
+    const secret = this.ref
+    // AWS's message about a write may quote the value, unless AWS has denied access.
     const cause = action === 'read' ? error : undefined
-    const failure = (reason: string, ...advice: Advice[]) =>
-      refusal(code, `can't ${action} ${secret}\n${reason}`, advice, cause)
-    if (error instanceof NoAccess) return failure(message, ...error.advice)
-    if (name === 'ResourceNotFoundException' && action === 'read') {
-      if (this.id.startsWith('arn:'))
-        return refusal('STORE_MISSING', `${secret} doesn't exist`, ['Check the ARN.'])
-      return refusal(
-        'STORE_MISSING',
-        `${secret} isn't in the account of ${formatIdentity(this.aws)}`,
-        [
-          'If it is in another account, name that with --profile or --role-arn.',
-          this.advice("If it doesn't exist yet, create it", 'create-secret', '--name'),
-        ],
+    if (error instanceof NoAccess)
+      return new LockstepError(
+        { code, reason: 'no-access', secret, failure: failureOf(error) },
+        { cause },
       )
-    }
-    if (name === 'AccessDeniedException') {
-      return failure(
-        `Access denied: ${message}`,
-        'Allow secretsmanager:DescribeSecret, ListSecretVersionIds, GetSecretValue, PutSecretValue and UpdateSecretVersionStage on it.',
-        'With your own KMS key, also allow kms:Decrypt and kms:GenerateDataKey.',
-      )
-    }
-    if (name === 'LimitExceededException') {
-      return failure(
-        name,
-        'AWS limits the versions of a secret, and deletes only those that are a day old. Wait for that.',
-      )
-    }
-    const reason = action === 'read' ? `${name}: ${message}` : name
-    if (/^(De|En)cryptionFailure/.test(name))
-      return failure(reason, 'Check that its KMS key is enabled.')
-    if ((error as { $fault?: string }).$fault === 'client') return failure(reason)
-    return failure(
-      reason,
-      `If ${this.region} is lost, use the ARN of a replica: --store secretsmanager:ARN.`,
-    )
+    if (error instanceof LockstepError) return error
+    const { name, message, $fault } = error as Error & { $fault?: string }
+    if (name === 'ResourceNotFoundException' && action === 'read')
+      return new LockstepError({ code: 'STORE_MISSING', reason: 'no-secret', secret })
+    const isSafe = action === 'read' || name === 'AccessDeniedException'
+    const facts = { name, message: isSafe ? message : '', isClients: $fault === 'client' }
+    return new LockstepError({ code, reason: 'aws', secret, error: facts }, { cause })
   }
 }

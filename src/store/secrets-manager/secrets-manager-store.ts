@@ -3,9 +3,11 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import pLimit from 'p-limit'
 import type { AwsContext } from '../../aws/context.js'
-import { usageError } from '../../common/errors.js'
+import { LockstepError } from '../../common/errors.js'
 import { isUserText, type UserKey, userName } from '../../common/hsm-user.js'
-import type { Labels, SecretState, Store, StoreWarning, Version } from '../store.js'
+import type { Notify } from '../../common/problems/problem.js'
+import type { StoreName, StoreNotice } from '../../common/problems/store.js'
+import type { Labels, SecretState, Store, Version } from '../store.js'
 import { AwsSecret, type Connection } from './aws-secret.js'
 import {
   overwrittenWarning,
@@ -16,7 +18,6 @@ import {
   refuseOutdated,
   refuseReplicas,
   replicaWarning,
-  type StoreName,
 } from './secret-checks.js'
 import { formatState, formatValue, stateIn } from './secret-value.js'
 import {
@@ -35,9 +36,9 @@ export interface SecretsOptions extends Omit<Connection, 'wait'> {
   readonly users: readonly UserKey[]
   /** The users share the secret of the first. */
   readonly alternate?: boolean | undefined
-  /** What follows the ID in `--store`. */
+  /** What follows the ID in the store's setting. */
   readonly suffix?: string
-  readonly note?: (text: string) => void
+  readonly notify?: Notify
   readonly wait?: Connection['wait']
 }
 
@@ -52,27 +53,21 @@ const FILLER_ID = '00000000-0000-4000-8000-000000000000'
 /**
  * One secret in AWS Secrets Manager for each user, or for two that alternate. The secrets must
  * exist.
- * @throws {OperatorError} `STORE_MALFORMED_NAME`
+ * @throws {LockstepError} `STORE_MALFORMED_NAME`
  */
 export const secretsManagerStore = (id: string, options: SecretsOptions): Store => {
   const { family, users, wait = sleep } = options
   if (family === null && id.includes('{family}')) {
-    throw usageError('STORE_MALFORMED_NAME', '--store contains {family}, but no family is named')
+    throw new LockstepError({ code: 'STORE_MALFORMED_NAME', reason: 'no-family' })
   }
   const sharing = options.alternate ? users : []
   if (users.length > 1 && sharing.length === 0 && !id.includes('{user}')) {
-    throw usageError(
-      'STORE_MALFORMED_NAME',
-      'each user needs its own secret, so --store needs {user}',
-      [
-        ...(id.startsWith('arn:')
-          ? []
-          : [{ text: 'For example', flags: { store: `secretsmanager:${id}/{user}` } }]),
-        ...(users.length > 2
-          ? []
-          : [{ text: 'If the two users take turns', flags: { alternate: true } }]),
-      ],
-    )
+    throw new LockstepError({
+      code: 'STORE_MALFORMED_NAME',
+      reason: 'no-user',
+      id,
+      userCount: users.length,
+    })
   }
   const ofFamily = id.replaceAll('{family}', family ?? '')
   const name = sharing[0] === undefined ? ofFamily : idFor(ofFamily, sharing[0])
@@ -122,7 +117,7 @@ class SecretsManagerStore implements Store {
   async warnings(
     users: readonly UserKey[],
     regions: readonly string[],
-  ): Promise<readonly StoreWarning[]> {
+  ): Promise<readonly StoreNotice[]> {
     const snapshots = await this.#readAll(users)
     const aboutReplicas = snapshots.map(({ secret }) => replicaWarning(secret, regions))
     return [...snapshots.map(overwrittenWarning), ...aboutReplicas].filter(
@@ -207,9 +202,7 @@ class SecretsManagerStore implements Store {
       const wanted = labels.current?.password ? await secret.find(labels.current.versionId) : null
       if (actual === null || wanted === null || isSameLogin(actual, wanted)) return
       if (!(await makeCurrent(snapshot, wanted.versionId))) return
-      this.connection.note?.(
-        `Warning: another tool had overwritten the secret ${secret.name}. lockstep restored it.`,
-      )
+      this.connection.notify?.({ code: 'SECRET_RESTORED', secret: secret.ref })
     })
   }
 

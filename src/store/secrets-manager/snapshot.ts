@@ -1,4 +1,4 @@
-import { refusal } from '../../common/errors.js'
+import { LockstepError } from '../../common/errors.js'
 import { sameName, type UserKey, userName } from '../../common/hsm-user.js'
 import type { Labels, Version } from '../store.js'
 import type { AwsSecret, Holders } from './aws-secret.js'
@@ -105,7 +105,7 @@ const lastGoodOf = async (secret: AwsSecret, values: Awaited<ReturnType<typeof v
   return [{ ...current, version: { ...current.version, ...ours } }, previous] as const
 }
 
-/** @throws {OperatorError} `STORE_OTHER_USER`, `STORE_MALFORMED` */
+/** @throws {LockstepError} `STORE_OTHER_USER`, `STORE_MALFORMED` */
 export const snapshotOf = async (
   secret: AwsSecret,
   user: UserKey,
@@ -119,21 +119,16 @@ export const snapshotOf = async (
     (value) => value?.user,
   )
   if (named && isOtherUser(named, users)) {
-    throw refusal(
-      'STORE_OTHER_USER',
-      `the secret ${secret.id} belongs to another user than ${user}`,
-      ['Check --store. With {user} in it, each user has its own secret.'],
-    )
+    throw new LockstepError({ code: 'STORE_OTHER_USER', secret: secret.ref, user })
   }
   // It may be an unrelated secret, which a rotation would overwrite.
   if (current !== null && !current.isEmpty && !named) {
-    throw refusal('STORE_MALFORMED', `the secret ${secret.id} has no "username"`, [
-      `Check --store. The secret must be empty, or JSON such as {"username": "${userName(user)}"}.`,
-      secret.advice(
-        'If it was overwritten, find its last good version',
-        'list-secret-version-ids --include-deprecated',
-      ),
-    ])
+    throw new LockstepError({
+      code: 'STORE_MALFORMED',
+      reason: 'no-username',
+      secret: secret.ref,
+      user,
+    })
   }
   const ofUser = (value: SecretValue | null) =>
     value && !isOtherUser(value, users) ? versionFor(user, value) : null

@@ -74,7 +74,7 @@ test.each(FILES)('%s can be replaced only by its own kind', async (_, make, by) 
 test("--out doesn't replace a store with a plan", async () => {
   const path = join(await folder(), 'passwords.age')
   await store(path)
-  await expect(requireOut(path, 'plan')).rejects.toMatchObject({
+  expect(await operatorErrorOf(() => requireOut(path, 'plan'))).toMatchObject({
     code: 'OUT_UNWRITABLE',
     exitCode: 2,
   })

@@ -7,7 +7,7 @@ import { sharedFailures } from '../../../src/locks/dynamodb/shared-failures.js'
 import { leaseTimes, sharedLocks } from '../../../src/locks/dynamodb/shared-locks.js'
 import { FailureFiles } from '../../../src/locks/failed-logins/failure-files.js'
 import { forceUnlock } from '../../../src/locks/force-unlock.js'
-import { operatorErrorOf, worded, wordingInto } from '../../helpers/errors.js'
+import { messageFrom, operatorErrorOf, worded, wordingInto } from '../../helpers/errors.js'
 import { lockTables, openTable } from '../../helpers/lock-tables.js'
 import { tempFolders } from '../../helpers/temp-folder.js'
 
@@ -126,7 +126,7 @@ test.each(
     expect(Math.max(0, ...waits)).toBeLessThanOrEqual(60_000)
     if (!(result instanceof Error)) return
     expect(result).toBeInstanceOf(LockstepError)
-    expect(result).toMatchObject({ exitCode: 5 })
+    expect(worded(result).exitCode).toBe(5)
     expect(worded(result).next.at(-1)).toMatchObject({
       command: expect.stringMatching(
         /^lockstep rotate force-unlock( --rotation r-[\w-]+)? --lock \S+ --source \S+$/,
@@ -159,6 +159,8 @@ test("an item that is different at each write ends the run, and isn't tried fore
   table.take = async () => null
   table.setFailedLogins = async () => false
   const failedLogins = sharedFailures(table, new FailureFiles(await newFolder()))
-  await expect(locks.acquire([clusterId], null)).rejects.toThrow('keeps changing')
-  await expect(failedLogins.update(USER, TARGET, () => FAILURES)).rejects.toThrow('keeps changing')
+  expect(await messageFrom(locks.acquire([clusterId], null))).toContain('keeps changing')
+  expect(await messageFrom(failedLogins.update(USER, TARGET, () => FAILURES))).toContain(
+    'keeps changing',
+  )
 })

@@ -9,6 +9,7 @@ import type { Entry } from '../../../src/rotation/journal/events.js'
 import { journalDirectory, journalPath } from '../../../src/rotation/journal/journal-directory.js'
 import { EMPTY, JournalFile } from '../../../src/rotation/journal/journal-file.js'
 import type { Checkpoint } from '../../../src/rotation/record/pending-record.js'
+import { operatorErrorOf } from '../../helpers/errors.js'
 import { chained } from '../../helpers/journals.js'
 import { tempFolders } from '../../helpers/temp-folder.js'
 import { A, begin, recordOf, stop } from '../../report/rotations.js'
@@ -89,7 +90,7 @@ describe('the journal directory', () => {
     const { folder, path, journals, append, read } = await directoryWith('a', 'b')
     const damaged = damage(await readFile(path, 'utf8'))
     await writeFile(path, damaged)
-    await expect(read()).rejects.toMatchObject({
+    expect(await operatorErrorOf(() => read())).toMatchObject({
       code: 'JOURNAL_BROKEN',
       message: expect.stringMatching(`^line ${line} `),
     })

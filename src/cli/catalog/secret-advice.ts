@@ -1,0 +1,78 @@
+import { arnIn, awsCliAdvice } from '../../aws/access.js'
+import type { Advice } from '../../common/errors.js'
+import type { AwsFailure } from '../../common/problems/aws.js'
+import type {
+  SecretError,
+  SecretRef,
+  StoreName,
+  VersionLabel,
+} from '../../common/problems/store.js'
+import { isPlainId } from '../../common/schemas.js'
+import { wordsOfFailure } from './aws.js'
+import type { Words } from './row.js'
+
+/** Advice to run a command of the AWS CLI on a secret. */
+export const onSecret = (
+  secret: SecretRef,
+  text: string,
+  action: string,
+  flag = '--secret-id',
+): Advice => awsCliAdvice(text, `secretsmanager ${action} ${flag} ${secret.id}`, secret.access)
+
+/** Advice to remove a label. If the label or the ID is more than a word, it only shows them. */
+export const unlabel = (
+  secret: SecretRef,
+  text: string,
+  { label, versionId }: VersionLabel,
+): Advice => {
+  const remove = `update-secret-version-stage --version-stage ${label} --remove-from-version-id ${versionId}`
+  return [label, versionId].every(isPlainId)
+    ? onSecret(secret, text, remove)
+    : onSecret(secret, `${text}. To see the labels`, 'describe-secret')
+}
+
+/** Advice to use the same store in another Region. */
+export const storeIn = (text: string, region: string, { arn, suffix }: StoreName): Advice => ({
+  text,
+  flags: { store: `secretsmanager:${arnIn(region, arn)}${suffix}` },
+})
+
+/** A secret by its ID and Region. */
+export const formatSecret = ({ id, access }: SecretRef): string =>
+  `the secret ${id} (${access.region})`
+
+/** For a request that didn't reach Secrets Manager. */
+export const noAccess =
+  (action: 'read' | 'write') =>
+  ({ secret, failure }: { secret: SecretRef; failure: AwsFailure }): Words => {
+    const [message, ...advice] = wordsOfFailure(failure)
+    return [`can't ${action} ${formatSecret(secret)}\n${message}`, ...advice]
+  }
+
+/** For an error of Secrets Manager. */
+export const callFailed =
+  (action: 'read' | 'write') =>
+  ({ secret, error }: { secret: SecretRef; error: SecretError }): Words => {
+    const [reason, ...advice] = wordsOfError(error, secret.access.region)
+    return [`can't ${action} ${formatSecret(secret)}\n${reason}`, ...advice]
+  }
+
+const wordsOfError = ({ name, message, isClients }: SecretError, region: string): Words => {
+  if (name === 'AccessDeniedException') {
+    return [
+      `Access denied: ${message}`,
+      'Allow secretsmanager:DescribeSecret, ListSecretVersionIds, GetSecretValue, PutSecretValue and UpdateSecretVersionStage on it.',
+      'With your own KMS key, also allow kms:Decrypt and kms:GenerateDataKey.',
+    ]
+  }
+  if (name === 'LimitExceededException') {
+    return [
+      name,
+      'AWS limits the versions of a secret, and deletes only those that are a day old. Wait for that.',
+    ]
+  }
+  const reason = message === '' ? name : `${name}: ${message}`
+  if (/^(De|En)cryptionFailure/.test(name)) return [reason, 'Check that its KMS key is enabled.']
+  if (isClients) return [reason]
+  return [reason, `If ${region} is lost, use the ARN of a replica: --store secretsmanager:ARN.`]
+}
