@@ -38,8 +38,6 @@ export default {
   transform: {},
   setupFiles: ['<rootDir>/test/support/console.mjs'],
   setupFilesAfterEnv: ['<rootDir>/test/support/network.mjs'],
-  coverageProvider: 'v8',
-  collectCoverageFrom: ['dist/src/**/*.js'],
   randomize: true,
   // For two cores: some tests wait for programs, or for time to pass.
   maxWorkers: 5,

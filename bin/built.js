@@ -1,20 +1,18 @@
-const { existsSync } = require('node:fs')
-const { join } = require('node:path')
+import { existsSync } from 'node:fs'
 
-// Bundled CommonJS packages need it to load Node's own modules.
-globalThis.require = require
-
-const ROOT = join(__dirname, '..')
-const isThere = (path) => existsSync(join(ROOT, path))
+const inPackage = (path) => new URL(`../${path}`, import.meta.url)
 
 /**
- * Returns the path of a built program. Exits with advice if the clone isn't installed and built
- * yet.
+ * Imports a built file. Exits with advice if the clone isn't installed and built yet.
  * @param path below dist/app
  */
-exports.built = (path) => {
-  const isInstalled = !isThere('src') || isThere('node_modules')
-  if (isInstalled && isThere(`dist/app/${path}`)) return join(ROOT, 'dist/app', path)
-  process.stderr.write("lockstep isn't built yet. In its folder, run:\n  npm start\n")
-  process.exit(1)
+export const importBuilt = (path) => {
+  const file = inPackage(`dist/app/${path}`)
+  if (!existsSync(inPackage('node_modules')) || !existsSync(file)) {
+    process.stderr.write("lockstep isn't built yet. In its folder, run:\n  npm start\n")
+    process.exit(1)
+  }
+  // Only DEBUG shows stack traces, and reading the source maps takes time.
+  if (process.env.DEBUG) process.setSourceMapsEnabled(true)
+  return import(file.href)
 }

@@ -1,11 +1,8 @@
 #!/usr/bin/env node
-const { built } = require('./built.js')
+import { importBuilt } from './built.js'
 
-const run = async () => {
-  const { main } = await import(built('simulator/cli/main.js'))
-  // Each write reports its own error. Without a listener, a closed pipe would end the simulator.
-  for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined)
-  process.exitCode = await main(process.argv.slice(2))
-}
+const { main } = await importBuilt('simulator/cli/main.js')
 
-run()
+// Each write reports its own error. Without a listener, a closed pipe would end the simulator.
+for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined)
+process.exitCode = await main(process.argv.slice(2))

@@ -1,16 +1,7 @@
 #!/usr/bin/env node
-// CommonJS, because starting Node's ES module loader takes longer than a quick answer.
-const { join } = require('node:path')
-const { built } = require('./built.js')
+import { importBuilt } from './built.js'
 
-const run = async () => {
-  const { start } = await import(built('cli/start.js'))
-  await start(join(__dirname, '..'))
-}
+const { prepareOclif } = await importBuilt('cli/prepare-oclif.js')
+const { execute } = await import('@oclif/core')
 
-const argv = process.argv.slice(2)
-const completion =
-  argv[0] === '__complete'
-    ? require(built('cli/completion/answer.cjs')).answerCompletion
-    : undefined
-if (!require(built('cli/quick-answers.cjs')).answerQuickly(argv, completion)) run()
+await execute({ loadOptions: prepareOclif(import.meta.dirname) })

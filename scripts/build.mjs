@@ -1,8 +1,6 @@
-// Builds the programs: bundles src into dist/app, because loading hundreds of small files takes
-// longer than most commands do. It needs no development dependency. Tests are compiled by tsc (`npm
-// run build` does both).
-import { readdirSync, rmSync, writeFileSync } from 'node:fs'
-import { createRequire } from 'node:module'
+// Builds the programs and the library: bundles src into dist/app, because loading hundreds of small
+// files takes longer than most commands do. Tests are compiled by tsc (`npm run build` does both).
+import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { Plugin } from '@oclif/core'
@@ -23,22 +21,25 @@ const COMMON = {
   logLevel: 'warning',
 }
 
-/** See unneeded.cjs. */
-const UNNEEDED = ['tinyglobby', 'typescript', 'wsl-utils', 'ejs', 'semver', 'minimatch']
+/** These stay packages of their own: oclif loads plugins by name, and node-pty is native code. */
+const { dependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
+
+/** Bundled CommonJS packages need `require` to load Node's own modules. */
+const REQUIRE = `import { createRequire as __createRequire } from 'node:module';const require = __createRequire(import.meta.url);`
 
 /**
  * Files that are loaded by name keep their path below dist/app. The code they share goes to
  * dist/app/shared.
  */
 const bundlePrograms = async () => {
-  const commands = readdirSync(join(root, 'src/commands'), { recursive: true }).filter((file) =>
-    file.endsWith('.ts'),
-  )
   const { metafile } = await build({
     ...COMMON,
     entryPoints: [
-      'src/cli/start.ts',
-      ...commands.map((file) => `src/commands/${file}`),
+      'src/index.ts',
+      'src/commands/**/*.ts',
+      'src/cli/hooks/*.ts',
+      'src/cli/help/help.ts',
+      'src/cli/prepare-oclif.ts',
       ...['cli', 'cmu', 'cloudhsm-cli'].map((name) => `src/simulator/${name}/main.ts`),
     ],
     outdir: 'dist/app',
@@ -48,34 +49,28 @@ const bundlePrograms = async () => {
     format: 'esm',
     // With ES modules, unused parts of a package are dropped and lazy imports stay lazy.
     mainFields: ['module', 'main'],
-    alias: Object.fromEntries(UNNEEDED.map((name) => [name, join(root, 'scripts/unneeded.cjs')])),
-    // Native code can't be bundled.
-    external: ['@lydell/node-pty'],
+    external: Object.keys(dependencies),
+    banner: { js: REQUIRE },
+    sourcemap: true,
     metafile: true,
   })
-  // scripts/tarball.mjs makes the bill of materials from this list.
+  // scripts/prepack.mjs makes the bill of materials from this list.
   const folders = Object.keys(metafile.inputs).flatMap(
     (file) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(file) ?? [],
   )
   write('dist/bundled.json', JSON.stringify([...new Set(folders)].sort()))
 }
 
-/** `--help`, `--version` and completion are answered by CommonJS files, without oclif. */
-const bundleQuickAnswers = () =>
-  build({
-    ...COMMON,
-    entryPoints: ['src/cli/quick-answers.ts', 'src/cli/completion/answer.ts'],
-    outdir: 'dist/app/cli',
-    outExtension: { '.js': '.cjs' },
-    format: 'cjs',
-  })
+/** Imports a file of src that only the build needs. */
+const importSource = async (path) => {
+  const outfile = join(root, 'dist/build', `${path}.js`)
+  const entryPoints = [`src/${path}.ts`]
+  await build({ ...COMMON, entryPoints, outfile, format: 'esm', packages: 'external' })
+  return import(pathToFileURL(outfile).href)
+}
 
-/**
- * With a manifest, oclif loads only the command that runs. A test compares this with what `oclif
- * manifest` writes.
- */
+/** Does what `oclif manifest` does. With it, oclif loads only the command that runs. */
 const writeManifest = async () => {
-  globalThis.require = createRequire(import.meta.url)
   const options = {
     type: 'core',
     ignoreManifest: true,
@@ -85,18 +80,21 @@ const writeManifest = async () => {
   const plugin = new Plugin({ root, ...options })
   await plugin.load()
   write('oclif.manifest.json', JSON.stringify(plugin.manifest, null, 2))
+  return plugin.manifest
+}
+
+const writeReference = async ({ commands }) => {
+  const { commandReference } = await importSource('cli/help/reference')
+  write('docs/commands.md', commandReference(Object.values(commands)))
 }
 
 /** For editors. `families init` copies it next to lockstep.yaml. */
 const writeSchema = async () => {
-  const outfile = join(root, 'dist/family-schema.js')
-  const entryPoints = ['src/cli/families/family-schema.ts']
-  await build({ ...COMMON, entryPoints, outfile, format: 'esm', packages: 'external' })
-  const { jsonSchema } = await import(pathToFileURL(outfile).href)
+  const { jsonSchema } = await importSource('cli/families/family-schema')
   write('docs/lockstep.schema.json', `${JSON.stringify(jsonSchema(), null, 2)}\n`)
 }
 
 // Otherwise a command or test whose source was deleted would still run.
 rmSync(join(root, 'dist'), { recursive: true, force: true })
-await Promise.all([bundlePrograms(), bundleQuickAnswers(), writeSchema()])
-await writeManifest()
+await Promise.all([bundlePrograms(), writeSchema()])
+await writeReference(await writeManifest())

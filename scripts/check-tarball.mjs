@@ -1,8 +1,17 @@
-// Packs the tarball, installs it offline under a new prefix, checks its bill of materials, and
-// rotates a user with a new HOME and PATH. If bubblewrap is available, the rotation runs in an
-// empty root without a network.
+// Packs the package, installs it offline under a new prefix, checks its bill of materials and its
+// library, and rotates a user with a new HOME and PATH. If bubblewrap is available, the rotation
+// runs in an empty root without a network.
 import { spawnSync } from 'node:child_process'
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync } from 'node:fs'
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
 import { JsonStrictValidator } from '@cyclonedx/cyclonedx-library/Validation'
@@ -22,13 +31,15 @@ const LEAST_VERSIONS = {
 
 const root = join(import.meta.dirname, '..')
 const folder = realpathSync(mkdtempSync(join(tmpdir(), 'lockstep-host-')))
-const [prefix, home] = ['prefix', 'home'].map((name) => join(folder, name))
+// These characters break a program that takes its own path for a URL.
+const prefix = join(folder, 'pre fix #1 100%')
+const home = join(folder, 'home')
 
 class Failed extends Error {}
 
-const run = (what, program, args, { env = process.env } = {}) => {
+const run = (what, program, args, { env = process.env, cwd = root } = {}) => {
   const from = Date.now()
-  const ended = spawnSync(program, args, { cwd: root, env, encoding: 'utf8' })
+  const ended = spawnSync(program, args, { cwd, env, encoding: 'utf8' })
   if (ended.status !== 0) {
     throw new Failed(
       `${what} ended with ${ended.status ?? ended.error?.message}:\n${ended.stdout}${ended.stderr}`,
@@ -71,9 +82,30 @@ const checkBill = async (text) => {
   )
 }
 
+const CONSUMER = `import { Secret } from 'cloudhsm-lockstep'
+
+// @ts-expect-error Without the package's types, this would compile.
+const wrong: number = Secret
+console.log(typeof wrong)
+`
+
+/** Compiles and runs a program that has nothing but the installed package and Node's types. */
+const checkLibrary = () => {
+  const cwd = join(prefix, 'lib')
+  for (const name of ['@types/node', 'undici-types']) {
+    cpSync(join(root, 'node_modules', name), join(cwd, 'node_modules', name), { recursive: true })
+  }
+  writeFileSync(join(cwd, 'consumer.mts'), CONSUMER)
+  const options = '--strict --module node16 --target es2022 --types node consumer.mts'.split(' ')
+  run('compile a user of the library', join(root, 'node_modules/.bin/tsc'), options, { cwd })
+  const printed = run('run it', process.execPath, ['consumer.mjs'], { cwd })
+  if (printed !== 'function\n') throw new Failed(`the user of the library printed ${printed}`)
+}
+
 const check = async () => {
   mkdirSync(home)
-  const tarball = run('pack', process.execPath, ['scripts/tarball.mjs', folder]).trim()
+  const packed = run('pack', 'npm', ['pack', '--json', '--pack-destination', folder])
+  const tarball = join(folder, JSON.parse(packed)[0].filename)
   const install = [
     'install',
     '--global',
@@ -91,6 +123,7 @@ const check = async () => {
     if (!existsSync(join(installed, binary))) throw new Failed(`${binary} is missing`)
   }
   await checkBill(readFileSync(join(installed, 'bom.cdx.json'), 'utf8'))
+  checkLibrary()
 
   const path = [join(prefix, 'bin'), dirname(process.execPath), '/usr/bin', '/bin'].join(delimiter)
   const env = { HOME: home, PATH: path, LANG: 'C.UTF-8' }

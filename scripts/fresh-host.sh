@@ -23,4 +23,4 @@ END
 lockstep rotate start payments --yes
 
 lockstep-sim check --dir sim --user CU:app_crypto --password env:NEW
-lockstep completion bash | grep -q 'complete -F _lockstep lockstep'
+lockstep autocomplete script bash | grep -q LOCKSTEP_AC_BASH_SETUP_PATH

@@ -1,12 +1,12 @@
-// Installs and builds whatever is missing or out of date. With --programs, it leaves out what only
-// tests and lint need.
+// Installs and builds whatever is missing or out of date. With --programs, it doesn't compile the
+// tests.
 import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 const root = join(import.meta.dirname, '..')
-const scope = process.argv.includes('--programs') ? 'programs' : 'all'
+const wanted = process.argv.includes('--programs') ? 'programs' : 'all'
 
 const filesBelow = (folder) =>
   readdirSync(join(root, folder), { withFileTypes: true, recursive: true })
@@ -23,7 +23,7 @@ const digestOf = (files) => {
 /**
  * Runs npm unless `folder` was made from the same `inputs`. npm's output is shown only if it fails.
  */
-const make = (title, folder, inputs, args) => {
+const make = (title, folder, inputs, args, scope) => {
   const stamp = join(root, folder, '.ready')
   const digest = digestOf(inputs)
   const made = existsSync(stamp) ? readFileSync(stamp, 'utf8') : null
@@ -48,14 +48,9 @@ const [lock, ...settings] = [
   'scripts/build.mjs',
 ].map((file) => join(root, file))
 // --include=dev overrides NODE_ENV=production.
-const install = [
-  'ci',
-  scope === 'all' ? '--include=dev' : '--omit=dev',
-  '--prefer-offline',
-  '--no-audit',
-  '--no-fund',
-]
-const build = ['run', '--silent', scope === 'all' ? 'build' : 'build:programs']
+const install = ['ci', '--include=dev', '--prefer-offline', '--no-audit', '--no-fund']
+const build = ['run', '--silent', wanted === 'all' ? 'build' : 'build:programs']
+const sources = [lock, ...settings, ...filesBelow('src'), ...filesBelow('test')]
 
-make('Installing packages', 'node_modules', [lock], install)
-make('Building', 'dist', [lock, ...settings, ...filesBelow('src'), ...filesBelow('test')], build)
+make('Installing packages', 'node_modules', [lock], install, 'all')
+make('Building', 'dist', sources, build, wanted)

@@ -12,7 +12,7 @@ const newFolder = tempFolders()
 /** Blocks that no test can run, by their first words, and what runs them instead. */
 const ELSEWHERE: Readonly<Record<string, string>> = {
   'npm start': '.ci/run',
-  'npm run tarball': 'scripts/check-tarball.mjs',
+  'npm pack': 'scripts/check-tarball.mjs',
 }
 
 /** What a reader types, in the order of the prompts. */

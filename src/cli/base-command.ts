@@ -4,12 +4,13 @@ import { EXIT, type ExitCode, LockstepError, usageError } from '../common/errors
 import { formatJson, printableLines } from '../common/printable.js'
 import { formatFor } from '../host/terminal/wrap.js'
 import { type CommandLine, formatCommand } from './advice/command-line.js'
+import { seeHelp } from './catalog/command-line.js'
 import { type ErrorReport, renderError } from './error-report.js'
 import { setSource } from './inputs/aws.js'
 import { sourceOf } from './inputs/source-access.js'
-import { checkFlags, seeHelp } from './options/check-flags.js'
 import type { Settings } from './options/settings.js'
 import { isLiteralWebhook, wordsOf } from './options/typed-flags.js'
+import { rewordParseError } from './parse-errors.js'
 
 type Values = Record<string, unknown>
 
@@ -83,16 +84,18 @@ export abstract class BaseCommand extends Command {
   protected override async parse<F extends Values, B extends Values, A extends Values>(
     options?: Interfaces.Input<F, B, A>,
   ): Promise<Interfaces.ParserOutput<F, B, A>> {
-    // Otherwise oclif warns that a command with a wrong flag didn't parse its flags.
-    this.parsed = true
-    const { flags: typedFlags } = await checkFlags(this.line.command, this.argv, this.ctor)
+    const given = await super.parse(options)
+    const typedFlags = given.raw
+      .filter((token) => token.type === 'flag')
+      .map(({ flag: name, input }) =>
+        this.ctor.flags[name]?.type === 'option' ? { name, value: input } : { name },
+      )
     this.line = { ...this.line, flags: wordsOf(typedFlags) }
     if (typedFlags.some(({ value = '' }) => isLiteralWebhook(value))) {
       this.note(
         "A --notify URL may be a secret, so printed commands won't repeat it. Use webhook:env:NAME instead.",
       )
     }
-    const given = await super.parse(options)
     const typed = Object.entries(given.flags).filter(
       ([name]) => !given.metadata.flags[name]?.setFromDefault,
     )
@@ -134,7 +137,8 @@ export abstract class BaseCommand extends Command {
       line,
       flags['file'] as string | undefined,
     ).catch((error) => {
-      throw error.code === 'UNKNOWN_FAMILY' && this.argv[0] !== family ? stray : error
+      const repeatsName = ['UNKNOWN_FAMILY', 'FAMILIES_MISSING'].includes(error.code)
+      throw repeatsName && this.argv[0] !== family ? stray : error
     })
     this.line = line
     this.everyMs = everyMs
@@ -160,7 +164,10 @@ export abstract class BaseCommand extends Command {
     process.stderr.write(`${formatFor(process.stderr, text)}\n`)
   }
 
-  protected override async catch(error: Error): Promise<void> {
+  protected override async catch(thrown: Error): Promise<void> {
+    const error = this.parsed ? thrown : rewordParseError(thrown, this.ctor)
+    // Otherwise oclif warns that a command with a wrong flag didn't parse its flags.
+    this.parsed = true
     const { report, exitCode } = await this.#describe(error)
     process.exitCode = exitCode
     this.#logError(report)

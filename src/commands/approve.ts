@@ -17,7 +17,11 @@ export default class Approve extends BaseCommand {
   static exitCodes = { 0: 'signed', 3: 'not signed' }
   static override examples = ['lockstep approve . --as alice --key alice.key']
   static override args = {
-    dir: Args.string({ description: 'Folder that contains REQUEST.txt', required: true }),
+    dir: Args.string({
+      description: 'Folder that contains REQUEST.txt',
+      required: true,
+      ignoreStdin: true,
+    }),
   }
   static override flags = flagsOf('approve')
 

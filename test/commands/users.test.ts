@@ -1,8 +1,5 @@
-import { readFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
 import { expect, test } from '@jest/globals'
 import { cmuFamily, OLD_PASSWORD, testFamily } from '../helpers/families.js'
-import { projectPath } from '../helpers/lockstep.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
 import { APPROVERS, signingFlags } from '../helpers/signers.js'
 import { EU, openSite, US } from '../helpers/site.js'
@@ -138,19 +135,6 @@ test('users sync names all missing signers at once, and then gets MFA and a quor
   )
   expect((await sync(...signingFlags(fleet.running.dir))).json.error).toBeNull()
   expect(await place.holds(USER, OLD_PASSWORD)).toEqual([true, true])
-})
-
-test.each([
-  'list',
-  'drift',
-])('users %s imports no journal, signal handling or notifications', (command) => {
-  const files = new Set([projectPath(`src/commands/users/${command}.ts`)])
-  for (const file of files) {
-    const imports = readFileSync(file, 'utf8').matchAll(/^import (?!type )[^']*'(\.[^']+)\.js'/gm)
-    for (const [, path] of imports) files.add(join(dirname(file), `${path}.ts`))
-  }
-  expect(files).toContain(projectPath('src/users/list.ts'))
-  expect([...files].filter((file) => /\/src\/.*(journal|interrupt|notif)/.test(file))).toEqual([])
 })
 
 test('the plan of users sync has a line for each cluster, the account and the next command', async () => {

@@ -1,4 +1,4 @@
-import { createRequire } from 'node:module'
+import { Errors, run as runOclif } from '@oclif/core'
 import { killSimulatedUtilities, runUtilitiesInProcess } from './in-process-utilities.js'
 import { projectPath } from './lockstep.js'
 
@@ -13,17 +13,15 @@ export interface Task {
   readonly cwd: string
 }
 
-/** Thrown instead of exiting the process. */
-class ProcessExit {}
+/** Thrown instead of exiting the process. oclif and the hooks let an `ExitError` pass. */
+class ProcessExit extends Errors.ExitError {}
 
 runUtilitiesInProcess()
 await import(projectPath('test/support/skip-waits.mjs'))
-// The same as in `bin/built.js`.
-Object.assign(globalThis, { require: createRequire(import.meta.url) })
 const entry = projectPath('bin/run.js')
-const { start } = (await import(
-  projectPath('dist/app/cli/start.js')
-)) as typeof import('../../src/cli/start.js')
+const { prepareOclif } = (await import(
+  projectPath('dist/app/cli/prepare-oclif.js')
+)) as typeof import('../../src/cli/prepare-oclif.js')
 
 const written = { stdout: '', stderr: '' }
 for (const name of ['stdout', 'stderr'] as const) {
@@ -51,7 +49,8 @@ const run = async ({ args, env, cwd }: Task): Promise<number> => {
       resolve(Number(code))
       throw new ProcessExit()
     }
-    start(projectPath()).catch((error) => {
+    // Unlike `execute`, this doesn't take `ProcessExit` for an error to print.
+    runOclif([...args], prepareOclif(projectPath())).catch((error) => {
       if (!(error instanceof ProcessExit)) reject(error)
     })
   })

@@ -20,6 +20,8 @@ export interface Ended {
  */
 const compiledCommands = async (): Promise<Config> => {
   const config = (await Config.load({ root })) as Config
+  // They set up and end the whole process.
+  for (const plugin of config.getPluginsList()) Object.assign(plugin, { hooks: {} })
   for (const command of config.commands) {
     const { id } = command
     command.load = async () => {

@@ -1,6 +1,103 @@
-import type { CommandLineNotice, CommandLineProblem } from '../../common/problems/command-line.js'
-import type { Notices, Rows } from './row.js'
+import type {
+  CommandLineNotice,
+  CommandLineProblem,
+  FlagValue,
+} from '../../common/problems/command-line.js'
+import { formatList } from '../../common/text.js'
+import { type Notices, type Rows, usage } from './row.js'
 
-export const COMMAND_LINE_ROWS: Rows<CommandLineProblem> = {}
+/** The advice that fits every mistake in the flags of a command. */
+export const seeHelp = (command: string) => ({
+  text: 'See the flags',
+  command: `lockstep ${command} --help`,
+})
+
+const seeCommands = (topic: string | null) => ({
+  text: 'See all commands',
+  command: topic === null ? 'lockstep --help' : `lockstep ${topic} --help`,
+})
+
+const formatTakes = (takes: FlagValue): string =>
+  'oneOf' in takes
+    ? `It takes ${formatList(takes.oneOf, 'or')}.`
+    : `It takes a whole number from ${takes.min} to ${takes.max}.`
+
+export const COMMAND_LINE_ROWS: Rows<CommandLineProblem> = {
+  USAGE: usage('A command, a flag or an argument is wrong', {
+    'flag-first': () => ['the command must come before its flags', seeCommands(null)],
+    'aws-command': () => [
+      "that's a command of AWS's utilities, which lockstep runs for you",
+      {
+        text: 'To change a password on all clones (syncUser, user change-password)',
+        command: 'lockstep rotate start --help',
+      },
+      {
+        text: 'To replicate a user as it is (syncUser, user replicate)',
+        command: 'lockstep users sync --help',
+      },
+    ],
+    'unknown-command': ({ similar, topic }) => [
+      'unknown command',
+      similar === null
+        ? seeCommands(topic)
+        : { text: 'You may have meant', command: `lockstep ${similar} --help` },
+    ],
+    'unknown-group': ({ command, groups }) => [
+      `${command} has no such group of flags`,
+      `The groups are ${formatList(groups)}.`,
+      { text: 'See all flags', command: `lockstep ${command} --help all` },
+    ],
+    'unknown-flag': ({ command, similar, place }) => [
+      `${command} has no such flag`,
+      similar === null
+        ? `Check flag number ${place}. It isn't repeated here, because it may be a password.`
+        : `Did you mean --${similar}?`,
+      seeHelp(command),
+    ],
+    'stray-argument': ({ command, argument }) => [
+      argument === null
+        ? `${command} takes no argument`
+        : `${command} takes only one argument, ${argument.toUpperCase()}`,
+      'Give each value its own flag, and put quotes around one with spaces.',
+      seeHelp(command),
+    ],
+    'wrong-argument': ({ command, argument, options }) => [
+      options.length === 0
+        ? `${command} needs its argument ${argument.toUpperCase()}`
+        : `${command} needs ${formatList(options, 'or')}`,
+      seeHelp(command),
+    ],
+    'missing-flag': ({ command, flag }) => [`--${flag} is missing`, seeHelp(command)],
+    'repeated-flag': ({ command, flag }) => [`--${flag} can be used only once`, seeHelp(command)],
+    'missing-value': ({ command, flag, takes }) => [
+      `--${flag} needs a value`,
+      formatTakes(takes),
+      seeHelp(command),
+    ],
+    'wrong-value': ({ command, flag, takes }) => [
+      `--${flag} doesn't accept that value`,
+      formatTakes(takes),
+      seeHelp(command),
+    ],
+    'exclusive-flags': ({ command, flag, other }) => [
+      `--${other} can't be used with --${flag}`,
+      seeHelp(command),
+    ],
+    unparsable: ({ command }) => [
+      `${command} can't use these flags and arguments`,
+      seeHelp(command),
+    ],
+  }),
+  DIAGNOSTICS_SHOW_SECRETS: usage('A debugging option of Node could reveal passwords', {
+    'node-debug': ({ value }) => [
+      `NODE_DEBUG="${value}" could make Node print passwords`,
+      { text: 'Turn it off', command: 'unset NODE_DEBUG' },
+    ],
+    'memory-dump': ({ option }) => [
+      `${option} could write passwords to a file`,
+      "Remove it from NODE_OPTIONS or Node's arguments.",
+    ],
+  }),
+}
 
 export const COMMAND_LINE_NOTICES: Notices<CommandLineNotice> = {}

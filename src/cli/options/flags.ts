@@ -1,7 +1,7 @@
 import { Flags, type Interfaces } from '@oclif/core'
 import { usageError } from '../../common/errors.js'
 import { formatList } from '../../common/text.js'
-import type { Option } from './option.js'
+import type { NamedOption } from './option.js'
 import { type CommandName, type OPTIONS, optionNamed, optionsOf } from './table.js'
 
 type Table = typeof OPTIONS
@@ -56,7 +56,7 @@ export const flagsOf = <C extends CommandName>(command: C) => {
   return Object.fromEntries(flags) as Interfaces.FlagInput<FlagValues<C>>
 }
 
-const toFlag = (option: Option) => {
+const toFlag = (option: NamedOption) => {
   const { help, group, value, choices, range, multiple, per, char, env, exclusive } = option
   const helpGroup = group === 'main' ? undefined : group
   const common = { summary: help, helpGroup, char, env, exclusive }
@@ -67,10 +67,20 @@ const toFlag = (option: Option) => {
     default: option.default,
     options: choices,
     helpValue: multiple && per && !value?.startsWith(per) ? `[${per}=]${value}` : value,
+    ...((value?.includes('SECRET') || value === 'TIME') && { parse: checkerOf(option) }),
     // Otherwise a repeatable flag would take the FAMILY after it for another value.
     ...(multiple && { multiple, multipleNonGreedy: true }),
   }
 }
+
+/** Refuses a password before another error can print it as a part of the typed command. */
+const checkerOf =
+  ({ name, parser }: NamedOption) =>
+  async (text: string) => {
+    const parse = await parser?.()
+    parse?.(text, `--${name}`)
+    return text
+  }
 
 /**
  * Names all missing flags at once, and the command with their examples from the table.

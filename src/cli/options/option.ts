@@ -2,32 +2,14 @@
 export type Parser = (text: string, flag: string) => unknown
 
 /** The groups of `--help GROUP`. `main` is what `--help` shows first. */
-export const HELP_GROUPS = {
-  main: 'The flags that matter most',
-  pace: 'No downtime (--alternate), schedulers (--due), plans, pauses',
-  failures: 'HSMs to skip, missing users, lockout limit',
-  approvals: 'Quorum and MFA',
-  hooks: 'Your commands, notifications',
-  client: 'AWS accounts and Regions, utility, timeout, lock, store keys',
-  output: 'JSON, events, details, ticket',
-} as const
-
-export type HelpGroup = keyof typeof HELP_GROUPS
-
-/** What the placeholders in a flag's `value` mean, for help, errors and completion. */
-export const VALUE_FORMS: Readonly<Record<string, readonly string[]>> = {
-  SECRET: ['prompt', 'env:NAME', 'file:PATH', 'command:CMD', 'secretsmanager:ID[#KEY]'],
-  STORE: ['file:PATH', 'secretsmanager:ID', 'command:CMD'],
-  SIGNER: ['dir:DIR', 'command:CMD'],
-  TIME: ['90s', '10m', '1h', 'the like'],
-}
+type HelpGroup = 'main' | 'pace' | 'failures' | 'approvals' | 'hooks' | 'client' | 'output'
 
 /** One flag in the table. With neither `value` nor `choices` it's a switch. */
 export interface Option {
   readonly commands: readonly string[]
   readonly group: HelpGroup
   readonly help: string
-  /** How help shows the value. Completion reads it too, and a trailing `FILE` marks a path. */
+  /** How help shows the value. A trailing `FILE` marks a path. */
   readonly value?: string
   readonly choices?: readonly string[]
   /** Makes the value an integer. */

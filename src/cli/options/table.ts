@@ -36,14 +36,7 @@ const ON_USERS = [
   'families init',
   'store get',
 ] as const
-const ALL = [
-  ...ON_AWS,
-  'rotate list',
-  'rotate force-unlock',
-  'families list',
-  'approve',
-  'completion',
-] as const
+const ALL = [...ON_AWS, 'rotate list', 'rotate force-unlock', 'families list', 'approve'] as const
 
 /** In the order of their topic's help. */
 export const COMMANDS = [...new Set(ALL)]

@@ -97,7 +97,9 @@ const load = async (command: string): Promise<typeof Command> =>
 const withAllFlags = async (command: string, family: string | null): Promise<CommandLine> => {
   const flags = Object.entries((await load(command)).flags).flatMap(([name, flag]) => {
     if (flag.exclusive !== undefined) return []
-    return flag.type === 'boolean' ? [`--${name}`] : [`--${name}`, flag.options?.[0] ?? '5']
+    if (flag.type === 'boolean') return [`--${name}`]
+    const value = flag.helpValue?.includes('SECRET') ? 'prompt' : '5'
+    return [`--${name}`, flag.options?.[0] ?? value]
   })
   return { command, family, flags }
 }
