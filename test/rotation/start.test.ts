@@ -1,5 +1,6 @@
 import { expect, test } from '@jest/globals'
 import type { UserKey } from '../../src/common/hsm-user.js'
+import { entrySchema } from '../../src/rotation/journal/events.js'
 import { secretOf } from '../world/passwords.js'
 import { Session } from '../world/session.js'
 import { World } from '../world/world.js'
@@ -98,6 +99,17 @@ test('the rollout stops if applications lock the user during the bake time', asy
   })
   expect((await world.A.run('start --bake-time 60')).codes).toEqual(['USER_LOCKED'])
   expect(world.passwords().b1).toBe('old')
+})
+
+test('a bake time of 30 days passes in full, and the journal can be read afterward', async () => {
+  const world = new World()
+  const bakeMs = 30 * 86_400_000
+  const { outcome, events } = await world.A.run(`start --bake-time ${bakeMs / 1000}`)
+  const [first, second] = events.filter(({ event }) => event.type === 'write')
+
+  expect(outcome).toBe('completed')
+  expect(Date.parse(second?.at ?? '') - Date.parse(first?.at ?? '')).toBeGreaterThanOrEqual(bakeMs)
+  expect(events.filter((entry) => !entrySchema.safeParse(entry).success)).toEqual([])
 })
 
 test('--wait-for-drain waits for an application to log out, but no longer than it says', async () => {
