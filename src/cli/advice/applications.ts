@@ -25,133 +25,189 @@ type Need = 'old' | 'new' | 'unknown'
 /** After these, the store may no longer have the passwords that this rotation knew. */
 const STORE_HAS_MOVED_ON = ['TAKEN_OVER', 'RECORD_MISSING', 'JOURNAL_MODIFIED']
 
+/** What the advice of each case is made from. */
+interface Context {
+  readonly summary: Summary
+  readonly line: CommandLine
+  readonly settings: StoreSettings
+  /** The clusters, by the password that their applications need. */
+  readonly byNeed: ReadonlyMap<Need, readonly Cluster[]>
+}
+
+type Alternate = NonNullable<Summary['alternate']>
+
 /** Which applications need which password, and the command that copies it. */
 export const adviseApplications = (
   summary: Summary,
   line: CommandLine,
   settings: StoreSettings,
 ): NextStep[] => {
-  const { outcome, repeat, problems } = summary
-  if (problems[0]?.code === 'OWNER_MAY_BE_RUNNING' && summary.alternate === null) {
+  const { outcome, repeat, problems, alternate } = summary
+  if (problems[0]?.code === 'OWNER_MAY_BE_RUNNING' && alternate === null) {
     return [
       step(
         "If a cluster's password isn't known, keep its applications stopped until the rotation ends.",
       ),
     ]
   }
-  if (outcome === 'running' || problems.some(({ code }) => STORE_HAS_MOVED_ON.includes(code)))
-    return []
-  // Later rotations may have replaced the passwords of one that is named by its ID.
-  if (
-    outcome !== 'paused' &&
-    line.command === 'rotate status' &&
-    typedValues(line, 'rotation').length > 0
-  )
-    return []
-  if (summary.alternate !== null)
-    return adviseAlternating(summary, summary.alternate, line, settings)
+  if (mayBeOutdated(summary, line)) return []
+
   const byNeed = groupBy(summary.clusters, (cluster) => needOf(summary, cluster))
-  const placesOf = (need: Need) => cutShort(namesOf(summary, byNeed.get(need) ?? []), ', ', 3)
-  const applications = (need: Need) =>
-    byNeed.size === 1 ? 'Applications' : `Applications in ${placesOf(need)}`
-  const password = repeat ? "the store's current password" : 'the new password'
-  const needs = byNeed.has('new')
-    ? `${applications('new')} need ${password}${byNeed.has('unknown') ? `; those in ${placesOf('unknown')} may too` : ''}`
-    : `${applications('unknown')} may need ${password}`
-  const keeps = byNeed.has('old')
-    ? [step(`${applications('old')} keep ${repeat ? 'their' : 'the old'} password.`)]
-    : []
-  const copy = (text: string, flags: FlagChanges) =>
-    step(text, storeGet(summary, line, settings, flags))
+  const context = { summary, line, settings, byNeed }
+  if (alternate !== null) return adviseAlternating(context, alternate)
+  if (outcome === 'rolled-back') return repeat ? [] : adviseAfterRollback(context)
+  if (!byNeed.has('new') && !byNeed.has('unknown')) return adviseUnchanged(context)
+  if (repeat) return [...adviseUnchanged(context), copyCurrent(context)]
+  if (outcome === 'paused') return [...adviseUnchanged(context), copyPending(context)]
+  return [...adviseLeftBehind(context), ...adviseAfterChange(context)]
+}
 
-  if (outcome === 'rolled-back') {
-    if (repeat) return []
-    const [cluster] = summary.behind.map(({ clusterId }) => clusterId)
-    const until = `${needs} until you catch up`
-    const ofSkipped = cluster
-      ? copy(`${until}. To copy it`, { cluster, to: 'file:cluster-password' })
-      : step(`${until}.`)
-    const skipped = byNeed.size > 1 || !byNeed.has('old') ? [ofSkipped] : []
-    const isStored = summary.hsmUsers.some(({ state }) => state === 'old')
-    const text = `${applications('old')} need the old password. If you replaced it, copy it back`
-    return [
-      ...skipped,
-      ...(isStored && byNeed.has('old') ? [copy(text, { to: 'file:old-password' })] : keeps),
-    ]
-  }
-  if (!byNeed.has('new') && !byNeed.has('unknown')) return keeps
+/** Whether the store may have other passwords by now than the summary knows. */
+const mayBeOutdated = ({ outcome, problems }: Summary, line: CommandLine): boolean => {
+  if (outcome === 'running') return true
+  if (problems.some(({ code }) => STORE_HAS_MOVED_ON.includes(code))) return true
+  // Later rotations may have replaced the passwords of one that is named by its ID.
+  const isNamedById = line.command === 'rotate status' && typedValues(line, 'rotation').length > 0
+  return isNamedById && outcome !== 'paused'
+}
 
-  const isSecret = !repeat && settings.store?.startsWith('secretsmanager:')
-  const forEach = summary.users.length > 1 ? '. For each user, run' : ''
-  if (outcome === 'paused' && !repeat) {
-    const isPending =
-      summary.rollback.reason !== 'too-late' && summary.rollback.reason !== 'not-checked'
-    const label = isSecret && isPending ? ' (AWSPENDING, not AWSCURRENT)' : ''
-    return [
-      ...keeps,
-      copy(`${needs}${label}${forEach}`, { label: 'pending', to: 'file:new-password' }),
-    ]
-  }
-  // Another host may have caught up since.
-  const untilCaughtUp = `Until you catch up, applications in ${placesOf('old')} need an earlier password${isSecret ? ', not AWSCURRENT' : ''}`
-  const cluster = outcome === 'completed' && !repeat && byNeed.get('old')?.[0]?.clusterId
-  const others = cluster
-    ? [copy(`${untilCaughtUp}${forEach}`, { cluster, to: 'file:cluster-password' })]
-    : keeps
-  if (!isSecret) return [...others, copy(`${needs}${forEach}`, { to: 'file:app-password' })]
+const adviseUnchanged = (context: Context): NextStep[] => {
+  if (!context.byNeed.has('old')) return []
+  const applications = applicationsThatNeed(context, 'old')
+  if (context.summary.repeat) return [step(`${applications} keep their password.`)]
+  return [step(`${applications} keep the old password.`)]
+}
+
+const copyPending = (context: Context): NextStep => {
+  const { reason } = context.summary.rollback
+  const isPending = reason !== 'too-late' && reason !== 'not-checked'
+  const text =
+    isPending && usesSecretsManager(context)
+      ? `${whoNeedsNew(context)} (AWSPENDING, not AWSCURRENT)`
+      : whoNeedsNew(context)
+  return copyForEachUser(context, text, { label: 'pending', to: 'file:new-password' })
+}
+
+const copyCurrent = (context: Context): NextStep =>
+  copyForEachUser(context, whoNeedsNew(context), { to: 'file:app-password' })
+
+/** The password comes from the store, because another host may have caught up since. */
+const adviseLeftBehind = (context: Context): NextStep[] => {
+  const cluster = context.byNeed.get('old')?.[0]?.clusterId
+  if (context.summary.outcome !== 'completed' || !cluster) return adviseUnchanged(context)
+  const places = placesThatNeed(context, 'old')
+  const text = usesSecretsManager(context)
+    ? `Until you catch up, applications in ${places} need an earlier password, not AWSCURRENT`
+    : `Until you catch up, applications in ${places} need an earlier password`
+  return [copyForEachUser(context, text, { cluster, to: 'file:cluster-password' })]
+}
+
+const adviseAfterChange = (context: Context): NextStep[] => {
+  if (!usesSecretsManager(context)) return [copyCurrent(context)]
+  const text =
+    context.summary.users.length > 1
+      ? "For those that don't read Secrets Manager, run for each user"
+      : "For those that don't read Secrets Manager"
   return [
-    ...others,
-    step(`${needs}. AWSCURRENT has it now.`),
-    copy(`For those that don't read Secrets Manager${forEach && ', run for each user'}`, {
-      to: 'file:app-password',
-    }),
+    step(`${whoNeedsNew(context)}. AWSCURRENT has it now.`),
+    copy(context, text, { to: 'file:app-password' }),
   ]
+}
+
+const adviseAfterRollback = (context: Context): NextStep[] => [
+  ...adviseNotRolledBack(context),
+  ...adviseRolledBack(context),
+]
+
+const adviseNotRolledBack = (context: Context): NextStep[] => {
+  const { summary, byNeed } = context
+  if (byNeed.size === 1 && byNeed.has('old')) return []
+  const cluster = summary.behind[0]?.clusterId
+  if (!cluster) return [step(`${whoNeedsNew(context)} until you catch up.`)]
+  const text = `${whoNeedsNew(context)} until you catch up. To copy it`
+  return [copy(context, text, { cluster, to: 'file:cluster-password' })]
+}
+
+const adviseRolledBack = (context: Context): NextStep[] => {
+  const isStored = context.summary.hsmUsers.some(({ state }) => state === 'old')
+  if (!isStored || !context.byNeed.has('old')) return adviseUnchanged(context)
+  const applications = applicationsThatNeed(context, 'old')
+  const text = `${applications} need the old password. If you replaced it, copy it back`
+  return [copy(context, text, { to: 'file:old-password' })]
 }
 
 /** No application has to stop. They only have to read the secret again. */
-const adviseAlternating = (
-  summary: Summary,
-  { from, to, inUse }: NonNullable<Summary['alternate']>,
-  line: CommandLine,
-  settings: StoreSettings,
-): NextStep[] => {
-  const { outcome, direction, skipped } = summary
+const adviseAlternating = (context: Context, alternate: Alternate): NextStep[] => {
+  const { outcome, direction } = context.summary
+  const { from, to, inUse } = alternate
   if (inUse === null) return []
-  if (from === to)
-    return outcome === 'completed'
-      ? [step(`Keys weren't compared. Check that ${to} has them all.`)]
-      : []
-  const isSecret = settings.store?.startsWith('secretsmanager:')
-  const copy = (text: string) =>
-    step(text, storeGet(summary, line, settings, { to: 'file:app-password' }))
-  if (inUse === from) {
-    if (direction === 'forward')
-      return [step(`Applications keep using ${from}. They don't have to stop.`)]
-    return [
-      isSecret
-        ? step(`AWSCURRENT has ${from}.`)
-        : copy(`Applications need ${from}. If they have moved, copy it back`),
-      step(`If applications have created keys as ${to}, check that those are shared.`),
-    ]
+  if (from === to) {
+    if (outcome !== 'completed') return []
+    return [step(`Keys weren't compared. Check that ${to} has them all.`)]
   }
-  if (direction === 'back') return [step(`The store names ${to} until the rollback ends.`)]
-
-  const behind = summary.clusters.filter(({ clusterId }) => isClusterSkipped(skipped, clusterId))
-  const places = cutShort(namesOf(summary, behind), ', ', 3)
-  const offersRollback = outcome === 'completed' && summary.rollback.possible === true
-  return [
-    isSecret
-      ? step(`AWSCURRENT has ${to} now. Applications move over when they read it.`)
-      : copy(`Move your applications to ${to}. Copy its password`),
-    step(`${from} keeps its password until the next rotation.`),
-    ...(behind.length > 0
-      ? [step(`Until you catch up, applications in ${places} must keep using ${from}.`)]
-      : []),
-    ...(offersRollback
-      ? [step('To switch back', new Situation(summary, line).onRotation('rotate rollback'))]
-      : []),
-  ]
+  if (direction === 'back') {
+    if (inUse === from) return adviseAfterSwitchBack(context, alternate)
+    return [step(`The store names ${to} until the rollback ends.`)]
+  }
+  if (inUse === from) return [step(`Applications keep using ${from}. They don't have to stop.`)]
+  return adviseAfterSwitch(context, alternate)
 }
+
+const adviseAfterSwitch = (context: Context, { from, to }: Alternate): NextStep[] => {
+  const { summary, line } = context
+  const move = usesSecretsManager(context)
+    ? step(`AWSCURRENT has ${to} now. Applications move over when they read it.`)
+    : copy(context, `Move your applications to ${to}. Copy its password`, {
+        to: 'file:app-password',
+      })
+  const steps = [move, step(`${from} keeps its password until the next rotation.`)]
+
+  const { clusters, skipped, outcome, rollback } = summary
+  const behind = clusters.filter(({ clusterId }) => isClusterSkipped(skipped, clusterId))
+  if (behind.length > 0) {
+    const places = formatPlaces(summary, behind)
+    steps.push(step(`Until you catch up, applications in ${places} must keep using ${from}.`))
+  }
+  if (outcome === 'completed' && rollback.possible === true) {
+    steps.push(step('To switch back', new Situation(summary, line).onRotation('rotate rollback')))
+  }
+  return steps
+}
+
+const adviseAfterSwitchBack = (context: Context, { from, to }: Alternate): NextStep[] => {
+  const move = usesSecretsManager(context)
+    ? step(`AWSCURRENT has ${from}.`)
+    : copy(context, `Applications need ${from}. If they have moved, copy it back`, {
+        to: 'file:app-password',
+      })
+  return [move, step(`If applications have created keys as ${to}, check that those are shared.`)]
+}
+
+/** A sentence without its period. */
+const whoNeedsNew = (context: Context): string => {
+  const { summary, byNeed } = context
+  const password = summary.repeat ? "the store's current password" : 'the new password'
+  if (!byNeed.has('new')) return `${applicationsThatNeed(context, 'unknown')} may need ${password}`
+  const applications = applicationsThatNeed(context, 'new')
+  if (!byNeed.has('unknown')) return `${applications} need ${password}`
+  return `${applications} need ${password}; those in ${placesThatNeed(context, 'unknown')} may too`
+}
+
+const applicationsThatNeed = (context: Context, need: Need): string =>
+  context.byNeed.size === 1 ? 'Applications' : `Applications in ${placesThatNeed(context, need)}`
+
+const placesThatNeed = ({ summary, byNeed }: Context, need: Need): string =>
+  formatPlaces(summary, byNeed.get(need) ?? [])
+
+const usesSecretsManager = ({ settings }: Context): boolean =>
+  settings.store?.startsWith('secretsmanager:') ?? false
+
+/** A step whose command copies a password out of the store. */
+const copy = ({ summary, line, settings }: Context, text: string, flags: FlagChanges): NextStep =>
+  step(text, storeGet(summary, line, settings, flags))
+
+const copyForEachUser = (context: Context, text: string, flags: FlagChanges): NextStep =>
+  copy(context, context.summary.users.length > 1 ? `${text}. For each user, run` : text, flags)
 
 /** A skipped HSM doesn't count, because applications use the other HSMs of its cluster. */
 const needOf = (summary: Summary, { clusterId }: Cluster): Need => {
@@ -173,13 +229,12 @@ const needOf = (summary: Summary, { clusterId }: Cluster): Need => {
   return states.every((state) => state !== 'unknown' && !old.includes(state)) ? 'new' : 'unknown'
 }
 
-/** A Region's name, unless it has other clusters too. */
-const namesOf = ({ clusters: all }: Summary, clusters: readonly Cluster[]): string[] => {
+/** Names each cluster by its Region, unless that has other clusters too. */
+const formatPlaces = ({ clusters: all }: Summary, clusters: readonly Cluster[]): string => {
   const isWhole = (region: string) =>
     all.every((other) => other.region !== region || clusters.includes(other))
-  return [
-    ...new Set(clusters.map(({ region, clusterId }) => (isWhole(region) ? region : clusterId))),
-  ]
+  const names = clusters.map(({ region, clusterId }) => (isWhole(region) ? region : clusterId))
+  return cutShort([...new Set(names)], ', ', 3)
 }
 
 export const storeGet = (
