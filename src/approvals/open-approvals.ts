@@ -2,7 +2,7 @@ import { showCluster } from '../clusters/cluster.js'
 import type { Clock } from '../common/clock.js'
 import { type HsmUserRef, sameName, userKey } from '../common/hsm-user.js'
 import type { ClusterId } from '../common/ids.js'
-import type { ApprovalToken, HsmSession, UnsignedToken } from '../hsm/hsm-client.js'
+import type { Answer, ApprovalToken, HsmSession, UnsignedToken } from '../hsm/hsm-client.js'
 import { whereOf } from '../hsm/target.js'
 import { type Approvals, NotApproved, type OpenApprovals, type Subject } from './approvals.js'
 import { collectSignatures, type Signatures } from './collect-signatures.js'
@@ -80,16 +80,22 @@ class RunApprovals implements Approvals {
       const approval = needed < 2 ? null : await this.#approval(session, subject, needed)
       const answer = await write(approval?.token)
       if (answer.kind !== 'refused') return answer
-      if (answer.reason !== 'quorum') {
-        if (approval !== null) this.#unused.set(session, approval)
-        return answer
-      }
-      if (approval !== null && /signature/i.test(answer.text))
-        throw rejected(subject, approval.signedBy, answer.text)
-      if (attempt === MAX_ATTEMPTS) return answer
+      if (approval !== null) this.#noteRefusal(session, subject, approval, answer)
+      if (answer.reason !== 'quorum' || attempt === MAX_ATTEMPTS) return answer
       needed = (await session.quorum(subject.target))[quorumOf(subject)]
       if (needed < 2) return answer
     }
+  }
+
+  /** An approval can be used again if the write was refused for another reason than its quorum. */
+  #noteRefusal(
+    session: HsmSession,
+    subject: Subject,
+    approval: Approval,
+    { reason, text }: Extract<Answer, { kind: 'refused' }>,
+  ): void {
+    if (reason !== 'quorum') this.#unused.set(session, approval)
+    else if (/signature/i.test(text)) throw rejected(subject, approval.signedBy, text)
   }
 
   /** Null if the utility takes no approval for this operation. */

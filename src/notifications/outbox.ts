@@ -7,6 +7,8 @@ const BACKOFF_MS = { first: 500, max: 60_000 } as const
 /** How long the program waits for undelivered messages before it exits. */
 const WAIT_AT_EXIT_MS = 5_000
 
+const isFinalRefusal = (error: unknown): boolean => error instanceof Undelivered && error.isFinal
+
 /**
  * Delivers one receiver's messages in order, in the background. Each is retried until it's accepted
  * or finally refused.
@@ -75,13 +77,17 @@ export class Outbox {
       } catch (error) {
         if (this.#closed.signal.aborted) break
         this.#noteError(error)
-        if (error instanceof Undelivered && error.isFinal)
-          this.#refused.push(...this.#queue.splice(0, 1))
-        else if (this.#isClosing && !(error instanceof Undelivered && error.isAnswered)) break
+        if (isFinalRefusal(error)) this.#refused.push(...this.#queue.splice(0, 1))
+        else if (this.#givesUp(error)) break
         else pauseMs = await this.#pause(pauseMs)
       }
     }
     this.#isDelivering = false
+  }
+
+  /** At the end, a receiver is tried again only if it answers. */
+  #givesUp(error: unknown): boolean {
+    return this.#isClosing && !(error instanceof Undelivered && error.isAnswered)
   }
 
   /** @returns the length of the next pause */

@@ -65,10 +65,7 @@ export const visitTargets = async <T>(
       } catch (error) {
         if (!(error instanceof HsmFailure)) throw error
         problems.push(problemOfFailure(error))
-        // Another session is worth trying only without the HSMs at fault.
-        const isAtFault = ({ hsms }: Target) =>
-          hsms.some(({ hsmId }) => error.where.hsmIds.includes(hsmId))
-        left = opened.some(isAtFault) ? left.filter((target) => !isAtFault(target)) : []
+        left = worthAnotherSession(opened, left, error)
       } finally {
         await session?.close()
       }
@@ -81,4 +78,15 @@ export const visitTargets = async <T>(
   )
   const problems = [...listedProblems, ...clusters.flatMap((cluster) => cluster.problems)]
   return { targets, results: clusters.flatMap(({ results }) => results), problems }
+}
+
+/** Another session is worth trying only without the HSMs at fault. */
+const worthAnotherSession = (
+  opened: readonly Target[],
+  left: readonly Target[],
+  failure: HsmFailure,
+): readonly Target[] => {
+  const isAtFault = ({ hsms }: Target) =>
+    hsms.some(({ hsmId }) => failure.where.hsmIds.includes(hsmId))
+  return opened.some(isAtFault) ? left.filter((target) => !isAtFault(target)) : []
 }

@@ -3,7 +3,7 @@ import { isRotationError } from '../common/problems/recorded.js'
 import type { Secret } from '../common/secret.js'
 import type { HsmSession } from '../hsm/hsm-client.js'
 import type { Target } from '../hsm/target.js'
-import type { LoginGate } from '../locks/failed-logins/login-gate.js'
+import type { Login, LoginGate } from '../locks/failed-logins/login-gate.js'
 import { isPartial } from './drift.js'
 import { type ListedHsms, type UserList, type Visited, visitTargets } from './list.js'
 
@@ -34,20 +34,29 @@ export const verifyPassword = (
     if (row === undefined || isPartial(row)) return { target, result: 'missing', obstacle: null }
     if (row.mfa || row.inconsistent.includes('mfa')) return notChecked('mfa')
     try {
-      const answer = await gate.login(session, { target, user: row, password })
-      if (answer.kind === 'done') {
-        // A logged-in user's password can't be changed.
-        await session.logout()
-        return { target, result: 'accepted', obstacle: null }
-      }
-      const isRefused = answer.kind === 'refused' && answer.reason === 'login-refused'
-      return isRefused
-        ? { target, result: 'refused', obstacle: null }
-        : notChecked({ answer: answer.text })
+      return await logInAndOut(gate, session, { target, user: row, password })
     } catch (error) {
       if (!isRotationError(error)) throw error
       return notChecked(error.problem.code === 'USER_LOCKED' ? 'locked' : 'nearly-locked')
     }
   }
   return visitTargets(hsms, check)
+}
+
+const logInAndOut = async (
+  gate: LoginGate,
+  session: HsmSession,
+  login: Login,
+): Promise<Verdict> => {
+  const { target } = login
+  const answer = await gate.login(session, login)
+  if (answer.kind === 'done') {
+    // A logged-in user's password can't be changed.
+    await session.logout()
+    return { target, result: 'accepted', obstacle: null }
+  }
+  if (answer.kind === 'refused' && answer.reason === 'login-refused') {
+    return { target, result: 'refused', obstacle: null }
+  }
+  return { target, result: 'not-checked', obstacle: { answer: answer.text } }
 }

@@ -33,21 +33,24 @@ export class HeldFolder implements Disposable {
     const names = path.split('/')
     let folder = isAbsolute(path) ? new HeldFolder('/', '/') : new HeldFolder(process.cwd(), '.')
     let links = 0
+    const moveTo = (next: HeldFolder) => {
+      folder.close()
+      folder = next
+    }
+    const followLink = (target: string) => {
+      links += 1
+      if (links > MAX_LINKS) throw new UnusableFile('is behind a link to itself')
+      names.unshift(...target.split('/'))
+      if (isAbsolute(target)) moveTo(new HeldFolder('/', '/'))
+    }
     try {
       for (let name = names.shift(); name !== undefined; name = names.shift()) {
         if (name === '' || name === '.') continue
         const target = folder.readTrustedLink(name)
-        if (target !== null) {
-          links += 1
-          if (links > MAX_LINKS) throw new UnusableFile('is behind a link to itself')
-          names.unshift(...target.split('/'))
-          if (!isAbsolute(target)) continue
-        } else if (folder.stat(name)?.isSymbolicLink()) {
+        if (target !== null) followLink(target)
+        else if (folder.stat(name)?.isSymbolicLink()) {
           throw new UnusableFile(`is behind another account's link, ${join(folder.path, name)}`)
-        }
-        const next = target === null ? folder.openFolder(name) : new HeldFolder('/', '/')
-        folder.close()
-        folder = next
+        } else moveTo(folder.openFolder(name))
       }
       return folder
     } catch (error) {

@@ -87,12 +87,16 @@ export const removeAbandoned = async (parent: string): Promise<void> => {
     if (!/^\d+$/.test(pid ?? '') || isRunning(Number(pid))) continue
     const path = join(parent, name)
     try {
-      const stats = await lstat(path)
-      if (!stats.isDirectory() || !isOwn(stats) || stats.mode & SHARED) continue
-      const isAbandoned = namespace === NAMESPACE || Date.now() - stats.mtimeMs > ABANDONED_AFTER_MS
-      if (isAbandoned) await rm(path, { recursive: true, force: true })
+      if (await isAbandoned(path, namespace)) await rm(path, { recursive: true, force: true })
     } catch {
       // Another run has removed it.
     }
   }
+}
+
+/** A process ID says nothing about another namespace, so there the folder's age decides. */
+const isAbandoned = async (path: string, namespace: string | undefined): Promise<boolean> => {
+  const stats = await lstat(path)
+  if (!stats.isDirectory() || !isOwn(stats) || stats.mode & SHARED) return false
+  return namespace === NAMESPACE || Date.now() - stats.mtimeMs > ABANDONED_AFTER_MS
 }

@@ -56,24 +56,35 @@ export const sharedFailures = (
     }
   }
 
+  /** Returns null if the table no longer has what was `seen`. */
+  const tryUpdate = async (
+    user: HsmUserRef,
+    target: TargetRef,
+    change: (failures: Failures) => Failures,
+    seen: Counted,
+  ): Promise<Failures | null> => {
+    const key = failureKey(user, target)
+    const { [key]: before = NO_FAILURES, ...others } = seen?.counts ?? {}
+    const after = change(await merge(user, target, before))
+    if (sameFailures(before, after)) return after
+    const counts = isClear(after) ? others : { ...others, [key]: after }
+    const text = JSON.stringify(counts)
+    if (!(await table.setFailedLogins(target.clusterId, text, seen?.text ?? null))) return null
+    lastSeen.set(target.clusterId, { text, counts })
+    return after
+  }
+
   const updateTable = async (
     user: HsmUserRef,
     target: TargetRef,
     change: (failures: Failures) => Failures,
   ) => {
     const { clusterId } = target
-    const key = failureKey(user, target)
     for (let attempt = 1; attempt <= MAX_ATTEMPTS; attempt += 1) {
       let seen = lastSeen.get(clusterId)
       if (seen === undefined || attempt > 1) seen = await fetch(clusterId)
-      const { [key]: before = NO_FAILURES, ...others } = seen?.counts ?? {}
-      const after = change(await merge(user, target, before))
-      if (sameFailures(before, after)) return after
-      const counts = isClear(after) ? others : { ...others, [key]: after }
-      const text = JSON.stringify(counts)
-      if (!(await table.setFailedLogins(clusterId, text, seen?.text ?? null))) continue
-      lastSeen.set(clusterId, { text, counts })
-      return after
+      const after = await tryUpdate(user, target, change, seen)
+      if (after !== null) return after
     }
     throw new LockstepError({
       code: 'LOCKED',

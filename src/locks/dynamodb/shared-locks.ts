@@ -44,6 +44,30 @@ export const sharedLocks = (parts: SharedLocksParts): ClusterLocks & LockFinder 
   /** One process holds the leases of all its clusters, so one wait is enough. */
   const silentClaims = new Set<string>()
 
+  /** Returns the fencing token, or null if another process has changed the item meanwhile. */
+  const tryToTake = async (
+    clusterId: ClusterId,
+    holder: SharedHolder,
+    all: ClusterId[],
+  ): Promise<number | null> => {
+    const item = await table.inspect(clusterId)
+    if (item !== null && 'damaged' in item) throw await table.damagedError(item, all)
+    // This process took it, but the response was lost.
+    if (item?.holder?.claim === holder.claim) return item.fence
+    if (item?.holder && !(await isDead(item, item.holder))) {
+      const { rotationId, user, host, pid, since } = item.holder
+      throw new LockstepError({
+        code: 'LOCKED',
+        reason: 'in-table',
+        clusterId,
+        holder: { rotationId, user, host, pid, since },
+        leaseUntil: new Date(item.leaseUntil).toISOString(),
+        items: await table.itemsOf(all),
+      })
+    }
+    return table.take(clusterId, holder, clock.wall() + times.leaseMs, item?.holder ? item : null)
+  }
+
   /** @param all the run's clusters, since what holds one of them probably holds the others too */
   const take = async (
     clusterId: ClusterId,
@@ -51,27 +75,7 @@ export const sharedLocks = (parts: SharedLocksParts): ClusterLocks & LockFinder 
     all: ClusterId[],
   ): Promise<number> => {
     for (let attempt = 1; attempt <= MAX_ATTEMPTS; attempt += 1) {
-      const item = await table.inspect(clusterId)
-      if (item !== null && 'damaged' in item) throw await table.damagedError(item, all)
-      // This process took it, but the response was lost.
-      if (item?.holder?.claim === holder.claim) return item.fence
-      if (item?.holder && !(await isDead(item, item.holder))) {
-        const { rotationId, user, host, pid, since } = item.holder
-        throw new LockstepError({
-          code: 'LOCKED',
-          reason: 'in-table',
-          clusterId,
-          holder: { rotationId, user, host, pid, since },
-          leaseUntil: new Date(item.leaseUntil).toISOString(),
-          items: await table.itemsOf(all),
-        })
-      }
-      const fence = await table.take(
-        clusterId,
-        holder,
-        clock.wall() + times.leaseMs,
-        item?.holder ? item : null,
-      )
+      const fence = await tryToTake(clusterId, holder, all)
       if (fence !== null) return fence
     }
     throw new LockstepError({
