@@ -6,32 +6,20 @@ const TICK_MS = 250
  */
 const FROZEN_MS = 1_000
 
-let lastTickAt: number | null = null
-let frozenMs = 0
-
 /**
- * Like `performance.now()`, but it stops while this process is frozen, so that a timeout doesn't
- * count that time.
- */
-export const awakeNow = (): number => {
-  const now = performance.now()
-  if (lastTickAt === null) setInterval(awakeNow, TICK_MS).unref()
-  else if (now - lastTickAt > FROZEN_MS) frozenMs += now - lastTickAt
-  lastTickAt = now
-  return now - frozenMs
-}
-
-/**
- * Like `setTimeout`, by the time of `awakeNow`.
+ * Like `setTimeout`, but the time in which this process is frozen doesn't count.
  * @returns the function that cancels it
  */
 export const setAwakeTimeout = (onTimeout: () => void, ms: number): (() => void) => {
-  const dueAt = awakeNow() + ms
-  const check = () => {
-    const leftMs = dueAt - awakeNow()
-    if (leftMs > 0) timer = setTimeout(check, leftMs)
+  let leftMs = ms
+  let lastTickAt = performance.now()
+  const tick = () => {
+    const now = performance.now()
+    if (now - lastTickAt <= FROZEN_MS) leftMs -= now - lastTickAt
+    lastTickAt = now
+    if (leftMs > 0) timer = setTimeout(tick, Math.min(leftMs, TICK_MS))
     else onTimeout()
   }
-  let timer = setTimeout(check, ms)
+  let timer = setTimeout(tick, Math.min(leftMs, TICK_MS))
   return () => clearTimeout(timer)
 }
