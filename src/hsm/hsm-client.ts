@@ -16,7 +16,7 @@ export interface HsmClient {
   readonly responseTimeoutMs: number
   /**
    * For example `5.17.1`; null if the program doesn't print one.
-   * @throws {OperatorError} if the program is missing, or CloudHSM CLI is too old, can't run or
+   * @throws {LockstepError} if the program is missing, or CloudHSM CLI is too old, can't run or
    *   doesn't answer
    */
   version(): Promise<string | null>
@@ -25,7 +25,7 @@ export interface HsmClient {
    * @param signal ends connecting, and later any command that only reads, with a `disconnected`
    *   failure
    * @throws {HsmFailure}
-   * @throws {OperatorError} if the program is missing, is too old, can't run or doesn't answer
+   * @throws {LockstepError} if the program is missing, is too old, can't run or doesn't answer
    */
   open(targets: readonly Target[], signal: AbortSignal): Promise<HsmSession>
 }
@@ -33,7 +33,7 @@ export interface HsmClient {
 /**
  * A running utility. Commands run one at a time. Reads and writes are repeated for a while if an
  * HSM is busy. A password with a control character, or a name that isn't one word, is the
- * `OperatorError` `NOT_TYPABLE`. Every method but `close` throws `HsmFailure` if the session
+ * `LockstepError` `NOT_TYPABLE`. Every method but `close` throws `HsmFailure` if the session
  * breaks; after that it can only be closed.
  */
 export interface HsmSession {

@@ -32,7 +32,7 @@ export const configPath = (utility: UtilityName, env = process.env): string =>
  * This host's client config. Sessions take certificates and other settings from it, but their HSMs
  * from AWS.
  * @returns null if the host has none and no variable names one
- * @throws {OperatorError} `CONFIG_UNREADABLE`, `CONFIG_MALFORMED`, `CONFIG_OF_OTHER_UTILITY` (exit
+ * @throws {LockstepError} `CONFIG_UNREADABLE`, `CONFIG_MALFORMED`, `CONFIG_OF_OTHER_UTILITY` (exit
  *   2)
  */
 export const installedConfig = async <Utility extends UtilityName>(

@@ -8,7 +8,7 @@ import type { Where } from './target.js'
 /** CloudHSM CLI retries by itself. A published measurement shows an error only after 87 s. */
 const DEFAULT_SECONDS: Readonly<Record<UtilityName, number>> = { 'cloudhsm-cli': 180, cmu: 30 }
 
-/** The default of `--response-timeout`. */
+/** How long a target may be silent, unless the settings say otherwise. */
 export const responseTimeoutMs = (utility: UtilityName): number => DEFAULT_SECONDS[utility] * 1000
 
 export interface ClientOptions {
@@ -26,7 +26,7 @@ const CMU_CONNECT_MS = 120_000
 /**
  * A client for the utility that is installed on this host. If the program is missing, `open` and
  * `version` throw.
- * @throws {OperatorError} `CONFIG_UNREADABLE`, `CONFIG_MALFORMED`, `CONFIG_OF_OTHER_UTILITY`
+ * @throws {LockstepError} `CONFIG_UNREADABLE`, `CONFIG_MALFORMED`, `CONFIG_OF_OTHER_UTILITY`
  */
 export const openClient = async (options: ClientOptions): Promise<HsmClient> => {
   const { utility, env = process.env } = options

@@ -1,4 +1,4 @@
-import { refusal } from '../common/errors.js'
+import { LockstepError } from '../common/errors.js'
 import { truncate } from '../common/text.js'
 
 /**
@@ -11,26 +11,19 @@ const WORD = /^\w[\w.-]{0,63}$/
 
 /**
  * Refuses a line that could type more than itself.
- * @throws {OperatorError} `NOT_TYPABLE`, which never shows the line
+ * @throws {LockstepError} `NOT_TYPABLE`, which never shows the line
  */
 export const requireOneLine = (line: string, isSecret = false): void => {
   if (!CONTROL.test(line)) return
-  const what = isSecret ? 'a password' : 'a command'
-  throw refusal('NOT_TYPABLE', `${what} for AWS's utility has a control character`, [
-    "lockstep didn't type it. Check where it came from, and who can write there.",
-  ])
+  throw new LockstepError({ code: 'NOT_TYPABLE', reason: isSecret ? 'password' : 'command' })
 }
 
 /**
  * A name or an ID that was read somewhere, as one word of a command or of a file that the utility
  * reads.
- * @throws {OperatorError} `NOT_TYPABLE`
+ * @throws {LockstepError} `NOT_TYPABLE`
  */
 export const oneWord = (text: string): string => {
   if (WORD.test(text)) return text
-  throw refusal(
-    'NOT_TYPABLE',
-    `${JSON.stringify(truncate(text, 32))} isn't a name for AWS's utility`,
-    ['A name has only letters, digits and "_". Check where it came from, and who can write there.'],
-  )
+  throw new LockstepError({ code: 'NOT_TYPABLE', reason: 'name', text: truncate(text, 32) })
 }

@@ -1,7 +1,7 @@
 import { describe, expect, jest, test } from '@jest/globals'
 import fc from 'fast-check'
 import type { UtilityName } from '../../src/clusters/choose-utility.js'
-import { OperatorError } from '../../src/common/errors.js'
+import { LockstepError } from '../../src/common/errors.js'
 import { type Answer, HsmFailure } from '../../src/hsm/hsm-client.js'
 import type { startInTerminal } from '../../src/hsm/process/terminal.js'
 import { inTerminal } from '../helpers/in-process-utilities.js'
@@ -34,7 +34,7 @@ const record = async (utility: UtilityName) => {
         await session.close()
       }
     } catch (error) {
-      if (!(error instanceof HsmFailure || error instanceof OperatorError)) throw error
+      if (!(error instanceof HsmFailure || error instanceof LockstepError)) throw error
       failure = error
     }
     return { answers, kinds: answers.map(({ kind }) => kind), failure }

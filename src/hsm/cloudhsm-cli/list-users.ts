@@ -1,5 +1,5 @@
 import * as z from 'zod'
-import { refusal } from '../../common/errors.js'
+import { LockstepError } from '../../common/errors.js'
 import { type HsmUser, type HsmUserRef, type HsmUserType, userKey } from '../../common/hsm-user.js'
 import { NotUnderstood, understood } from '../hsm-client.js'
 import { oneWord } from '../typable.js'
@@ -27,14 +27,12 @@ export const typeOf = (role: string): HsmUserType | null => TYPES.get(folded(rol
 
 export const sameRole = (printed: string, typed: CliRole): boolean => folded(printed) === typed
 
-/** @throws {OperatorError} `NOT_TYPABLE` */
+/** @throws {LockstepError} `NOT_TYPABLE` */
 export const typedUser = (user: HsmUserRef): TypedUser => {
   const name = oneWord(user.name)
   if (user.type === 'CU') return { name, role: 'crypto-user' }
   if (user.type === 'CO' || user.type === 'PCO') return { name, role: 'admin' }
-  throw refusal('NOT_TYPABLE', `CloudHSM CLI doesn't accept the user ${userKey(user)}`, [
-    'Name an admin (CO) or a crypto user (CU).',
-  ])
+  throw new LockstepError({ code: 'NOT_TYPABLE', reason: 'role', text: userKey(user) })
 }
 
 /** Every page shows strings, which may become booleans. */

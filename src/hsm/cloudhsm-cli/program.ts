@@ -1,4 +1,4 @@
-import { type OperatorError, refusal } from '../../common/errors.js'
+import { LockstepError } from '../../common/errors.js'
 import { cannotRun, findProgram, noAnswer, type ProgramRun, probe } from '../process/program.js'
 import type { Program } from '../process/terminal.js'
 import { withoutLog } from './log.js'
@@ -31,7 +31,7 @@ type Probe = (...args: string[]) => Promise<ProgramRun>
 
 /**
  * Reads the program's version and options. It connects to no HSM for that.
- * @throws {OperatorError} those of `findProgram` and `probe`; `UTILITY_CANNOT_RUN`,
+ * @throws {LockstepError} those of `findProgram` and `probe`; `UTILITY_CANNOT_RUN`,
  *   `UTILITY_NO_ANSWER`, `CLI_TOO_OLD`
  */
 export const inspectCli = async (
@@ -77,12 +77,8 @@ const isHelp = ({ exitCode, output }: ProgramRun): boolean =>
 export const tooOldFor = (
   { path, version }: Pick<CliProgram, 'path' | 'version'>,
   feature: keyof typeof SINCE,
-): OperatorError | null => {
+): LockstepError | null => {
   const since = SINCE[feature]
   if (version === null || version.localeCompare(since, 'en', { numeric: true }) >= 0) return null
-  return refusal(
-    'CLI_TOO_OLD',
-    `CloudHSM CLI is version ${version}, but "${feature}" needs ${since}`,
-    [`Upgrade ${path} with AWS's package, or set LOCKSTEP_CLOUDHSM_CLI to a newer program.`],
-  )
+  return new LockstepError({ code: 'CLI_TOO_OLD', path, version, feature, since })
 }

@@ -2,8 +2,8 @@ import { access, constants as modes, stat } from 'node:fs/promises'
 import { constants } from 'node:os'
 import { basename, resolve } from 'node:path'
 import type { UtilityName } from '../../clusters/choose-utility.js'
-import { type Advice, type OperatorError, refusal } from '../../common/errors.js'
-import { shellWord } from '../../common/text.js'
+import { LockstepError } from '../../common/errors.js'
+import type { ProgramEnd } from '../../common/problems/hsm.js'
 import { LOCATIONS, programPath } from '../installed-config.js'
 import { linesOf, type Syntax } from './output.js'
 import { SessionFolder } from './session-folder.js'
@@ -47,7 +47,7 @@ const CRASHED = [SIGILL, SIGABRT, SIGBUS, SIGFPE, SIGSEGV].map((signal) => 128 +
 const SYSTEM_ERRORS =
   /error while loading shared libraries|version `[^'`]*' not found|exec format error|\d: syntax error/i
 
-/** @throws {OperatorError} `UTILITY_NOT_FOUND`, `UTILITY_NOT_EXECUTABLE` */
+/** @throws {LockstepError} `UTILITY_NOT_FOUND`, `UTILITY_NOT_EXECUTABLE` */
 export const findProgram = async (
   utility: UtilityName,
   ownEnv: NodeJS.ProcessEnv,
@@ -55,24 +55,16 @@ export const findProgram = async (
   const { program, programVariable } = LOCATIONS[utility]
   // Sessions run in another folder.
   const path = resolve(programPath(utility, ownEnv))
-  const setVariable = `Set ${programVariable} to the path of ${basename(program)}.`
+  const setBy = { variable: programVariable, program: basename(program) }
+  const notExecutable = (reason: 'hidden' | 'no-file' | 'mode' | 'forbidden') =>
+    new LockstepError({ code: 'UTILITY_NOT_EXECUTABLE', reason, path, setBy })
   const stats = await stat(path).catch(({ code }: NodeJS.ErrnoException) => {
-    if (code === 'EACCES')
-      throw refusal('UTILITY_NOT_EXECUTABLE', `no permission to open ${path}`, [setVariable])
-    throw refusal('UTILITY_NOT_FOUND', `can't find ${path}`, [
-      `Install it from AWS's package. ${setVariable}`,
-    ])
+    if (code === 'EACCES') throw notExecutable('hidden')
+    throw new LockstepError({ code: 'UTILITY_NOT_FOUND', path, setBy })
   })
-  if (!stats.isFile())
-    throw refusal('UTILITY_NOT_EXECUTABLE', `${path} isn't a file`, [setVariable])
+  if (!stats.isFile()) throw notExecutable('no-file')
   await access(path, modes.X_OK).catch(() => {
-    const chmod = { text: 'Make it executable', command: `chmod +x ${shellWord(path)}` }
-    const hasMode = stats.mode & 0o111
-    throw refusal('UTILITY_NOT_EXECUTABLE', `${path} isn't executable`, [
-      hasMode
-        ? 'Check that your account may run it, and that its file system has no noexec option.'
-        : chmod,
-    ])
+    throw notExecutable(stats.mode & 0o111 ? 'forbidden' : 'mode')
   })
   const env: Record<string, string> = { TERM: 'dumb' }
   for (const name of PASSED_ON) if (ownEnv[name] !== undefined) env[name] = ownEnv[name]
@@ -95,7 +87,7 @@ export const runOf = <Name extends string>(
  * Runs a program for its version or its help, and kills it if it doesn't end. It gets a terminal
  * and a folder as in a session, because wrappers such as `docker run -it` and `sudo` behave
  * differently without them.
- * @throws {OperatorError} `TEMP_UNWRITABLE`
+ * @throws {LockstepError} `TEMP_UNWRITABLE`
  */
 export const probe = async (
   program: Program,
@@ -118,36 +110,26 @@ export const probe = async (
  * The error for a program that this host can't run, so that no HSM is blamed. Null if it ended for
  * another reason.
  */
-export const cannotRun = (run: ProgramRun): OperatorError | null => {
+export const cannotRun = (run: ProgramRun): LockstepError | null => {
   const { path, exitCode, output } = run
   if (exitCode === null || exitCode === 0) return null
   if (![...NOT_STARTED, ...CRASHED].includes(exitCode) && !SYSTEM_ERRORS.test(output)) return null
-  const next: Advice[] = ["Check that AWS's package for this system and processor is installed."]
-  if (/shared libraries/.test(output)) {
-    const [, binary = path] = /^(\/.+?): error while loading/m.exec(output) ?? []
-    next.push({ text: 'See which libraries are missing', command: `ldd ${shellWord(binary)}` })
-  }
-  return refusal(
-    'UTILITY_CANNOT_RUN',
-    `${basename(path)} can't run on this host\n${formatRun(run)}`,
-    next,
-  )
+  const [, binary = path] = /^(\/.+?): error while loading/m.exec(output) ?? []
+  return new LockstepError({
+    code: 'UTILITY_CANNOT_RUN',
+    reason: 'host',
+    end: endOf(run),
+    lacksLibraries: /shared libraries/.test(output) ? binary : null,
+  })
 }
 
 /**
  * The error for a program that didn't print its version or its help. That says nothing about what
  * it supports.
  */
-export const noAnswer = (run: ProgramRun): OperatorError =>
+export const noAnswer = (run: ProgramRun): LockstepError =>
   cannotRun(run) ??
-  refusal(
-    'UTILITY_NO_ANSWER',
-    `${basename(run.path)} didn't answer "${run.args.join(' ')}"\n${formatRun(run)}`,
-    [
-      WRAPPER_ADVICE,
-      { text: 'Try it yourself', command: [run.path, ...run.args].map(shellWord).join(' ') },
-    ],
-  )
+  new LockstepError({ code: 'UTILITY_NO_ANSWER', reason: 'probe', end: endOf(run) })
 
 /**
  * The error for a session that never reached AWS's utility, so that no HSM is blamed. Null if it
@@ -159,31 +141,26 @@ export const noSession = (
   run: ProgramRun,
   ownOutput: RegExp,
   isOverdue = false,
-): OperatorError | null => {
-  const { path, exitCode, output, isAsking } = run
+): LockstepError | null => {
+  const { exitCode, output, isAsking } = run
   const wasKilled = exitCode !== null && exitCode > 128 && exitCode <= 128 + SIGSYS
   if (ownOutput.test(output) || wasKilled || (exitCode === null && !isAsking && !isOverdue))
     return null
   return (
     cannotRun(run) ??
-    refusal('UTILITY_NO_ANSWER', `${basename(path)} didn't start a session\n${formatRun(run)}`, [
-      WRAPPER_ADVICE,
-    ])
+    new LockstepError({ code: 'UTILITY_NO_ANSWER', reason: 'session', end: endOf(run) })
   )
 }
 
-const WRAPPER_ADVICE =
-  "If it's a wrapper, it must start AWS's utility without asking questions. " +
-  'It gets only a few environment variables, such as PATH and HOME.'
+const endOf = (run: ProgramRun): ProgramEnd => {
+  const { path, args, exitCode, output } = run
+  const lines = linesOf(output)
+    .slice(-SHOWN_LINES)
+    .map((line) => line.slice(0, 200))
+  return { path, args, ending: endingOf(run), exitCode, lines }
+}
 
-/** How the program ended, and its last output. */
-const formatRun = ({ path, exitCode, output, isAsking }: ProgramRun): string => {
-  const unfinished = isAsking ? 'asked a question' : "didn't finish in time"
-  const ended = CRASHED.includes(exitCode ?? 0) ? 'crashed' : `ended with exit code ${exitCode}`
-  const what = `${path} ${exitCode === null ? unfinished : ended}`
-  const lines = linesOf(output).map((line) => line.slice(0, 200))
-  if (lines.length === 0) return `${what}, and printed nothing.`
-  return [`${what}. It printed:`, ...lines.slice(-SHOWN_LINES).map((line) => `  | ${line}`)].join(
-    '\n',
-  )
+const endingOf = ({ exitCode, isAsking }: ProgramRun): ProgramEnd['ending'] => {
+  if (exitCode === null) return isAsking ? 'asking' : 'overdue'
+  return CRASHED.includes(exitCode) ? 'crashed' : 'exited'
 }

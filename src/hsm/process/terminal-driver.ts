@@ -106,7 +106,7 @@ export class TerminalDriver<Name extends string> {
     return this.#redactor.redact(text)
   }
 
-  /** @throws {OperatorError} `NOT_TYPABLE` */
+  /** @throws {LockstepError} `NOT_TYPABLE` */
   send(input: Input): void {
     requireOneLine(input.line, input.hidden)
     this.#hasInput = true

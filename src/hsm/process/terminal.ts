@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import { spawn } from '@lydell/node-pty'
-import { refusal } from '../../common/errors.js'
+import { LockstepError } from '../../common/errors.js'
 import { killGroup } from '../../host/process-identity.js'
 import { terminalDescriptors } from '../../host/shell/descriptors.js'
 
@@ -32,7 +32,7 @@ export interface TerminalOptions {
 /** Wide enough that no table row and no echo is wrapped. */
 const COLUMNS = 500
 
-/** @throws {OperatorError} `UTILITY_CANNOT_RUN` */
+/** @throws {LockstepError} `UTILITY_CANNOT_RUN` */
 export const startInTerminal = (
   { path, env }: Program,
   { args, cwd, ignoredSignals }: TerminalOptions,
@@ -75,11 +75,8 @@ const spawnShell = (args: string[], cwd: string, env: Program['env']) => {
   try {
     return spawn('/bin/sh', args, { name: 'dumb', cols: COLUMNS, rows: 50, cwd, env })
   } catch (error) {
-    throw refusal(
-      'UTILITY_CANNOT_RUN',
-      `can't open a terminal for AWS's utility: ${(error as Error).message}`,
-      ['Check that /dev/pts is mounted, and the limits on processes and open files.'],
-    )
+    const detail = (error as Error).message
+    throw new LockstepError({ code: 'UTILITY_CANNOT_RUN', reason: 'no-terminal', detail })
   }
 }
 

@@ -48,7 +48,7 @@ test("the driver types no control character, and its error doesn't show the line
   for (const code of codes) {
     const line = `TEST-${String.fromCharCode(code)}quit`
     expect(() => driver.send({ line, hidden: true })).toThrow(
-      /^a password for AWS's utility has a control character$/,
+      /^NOT_TYPABLE \{"reason":"password"\}$/,
     )
   }
   expect(terminal.type).not.toHaveBeenCalled()
