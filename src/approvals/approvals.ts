@@ -1,5 +1,6 @@
 import type { HsmUserRef, UserKey } from '../common/hsm-user.js'
 import type { ClusterId, RotationId } from '../common/ids.js'
+import type { Describe } from '../common/problems/recorded.js'
 import type { Answer, ApprovalToken, HsmSession, Mfa } from '../hsm/hsm-client.js'
 import type { Target, Where } from '../hsm/target.js'
 
@@ -18,7 +19,7 @@ export interface Subject {
 export interface Approvals {
   /** The admins who can approve what `admin` does on a cluster. */
   approvers(clusterId: ClusterId, admin: HsmUserRef): readonly string[]
-  /** Whether `--admin-mfa` or `--user-mfa` names a signer for this user. */
+  /** Whether the settings name a signer for this user's MFA key. */
   hasMfaSigner(clusterId: ClusterId, user: HsmUserRef): boolean
   /** The MFA of `subject.user`; undefined without a signer. Its `sign` throws `NotApproved`. */
   mfa(subject: Subject): Pick<Mfa, 'publicKey' | 'sign'> | undefined
@@ -44,6 +45,11 @@ export type OpenApprovals = (run: {
   /** Ends any wait for signatures with `NotApproved`. */
   readonly signal: AbortSignal
   readonly onEvent: (event: ApprovalEvent) => Promise<void>
+  /**
+   * Words what a journal keeps as text: the `detail` of an event, and the message of `NotApproved`.
+   * Without it, they list a code and its facts.
+   */
+  readonly describe?: Describe | undefined
 }) => Approvals
 
 /**

@@ -2,6 +2,8 @@ import type { Clock } from '../common/clock.js'
 import { LockstepError } from '../common/errors.js'
 import { groupBy } from '../common/group-by.js'
 import { sameName } from '../common/hsm-user.js'
+import type { Problem } from '../common/problems/problem.js'
+import type { Describe } from '../common/problems/recorded.js'
 import { type ApprovalEvent, NotApproved } from './approvals.js'
 import { checkSignatures } from './signature.js'
 import type { Approver, PostedRequest, ProgramSigner } from './signers.js'
@@ -26,6 +28,7 @@ interface SigningJob {
   readonly clock: Clock
   readonly signal: AbortSignal
   readonly onEvent: (event: ApprovalEvent) => Promise<void>
+  readonly describe: Describe
 }
 
 /**
@@ -70,7 +73,7 @@ class Collector {
     const { request, clock, signal } = this.job
     if (this.#unasked.length >= request.needed) await this.#announce()
     do {
-      if (signal.aborted) throw new NotApproved(`interrupted while ${describeRequest(request)}`)
+      if (signal.aborted) throw this.#notApproved({ reason: 'interrupted' })
       await this.#askMore()
       const programs = [...this.#running.values()].map(({ ended }) => ended)
       await Promise.race([
@@ -100,8 +103,15 @@ class Collector {
     if (programs.length < missing) this.#people ??= await this.#askPeople()
     const people = (this.#people ?? []).filter(({ name }) => !this.#signed.has(name))
     if (this.#signed.size + this.#running.size + people.length >= request.needed) return
-    throw new NotApproved(
-      `${describeRequest(request)}, but signing failed: ${[...this.#rejections].join('; ')}`,
+    throw this.#notApproved({ reason: 'signers-failed', rejections: [...this.#rejections] })
+  }
+
+  #notApproved(
+    why: { reason: 'interrupted' } | { reason: 'signers-failed'; rejections: readonly string[] },
+  ): NotApproved {
+    const { request, describe } = this.job
+    return new NotApproved(
+      describe({ code: 'NOT_APPROVED', request: describeRequest(request), ...why }),
     )
   }
 
@@ -131,7 +141,7 @@ class Collector {
       }
     }
     if (asked.length + failures.size > 0) await this.#announce()
-    for (const [name, error] of failures) await this.#reject(name, messageOf(error))
+    for (const [name, error] of failures) await this.#reject(name, problemOf(error))
     return asked
   }
 
@@ -140,7 +150,7 @@ class Collector {
       if (result === undefined) continue
       this.#running.delete(approver)
       const problem =
-        result instanceof Uint8Array ? await this.#accept(approver.name, result) : messageOf(result)
+        result instanceof Uint8Array ? await this.#accept(approver.name, result) : problemOf(result)
       if (problem !== null) await this.#reject(approver.name, problem)
     }
   }
@@ -160,20 +170,21 @@ class Collector {
   }
 
   /** @returns what is wrong with the answer, if anything */
-  async #accept(name: string, answer: Uint8Array): Promise<string | null> {
+  async #accept(name: string, answer: Uint8Array): Promise<Problem | null> {
     const { request, approvers, onEvent } = this.job
     const approver = approvers.find((candidate) => sameName(candidate.name, name))
     if (approver === undefined)
-      return `${name}.sig isn't named after one of ${request.signers.join(', ')}`
+      return { code: 'SIGNER_FAILED', reason: 'misnamed', name, signers: request.signers }
     if (this.#signed.has(approver.name) || this.#signed.size >= request.needed) return null
     const signatures = checkSignatures(answer, digestsOf(request), approver, approvers)
-    if (typeof signatures === 'string') return signatures
+    if ('code' in signatures) return signatures
     this.#signed.set(approver.name, signatures)
     await onEvent({ type: 'signed', request: request.number, by: approver.name })
     return null
   }
 
-  async #reject(name: string, detail: string): Promise<void> {
+  async #reject(name: string, problem: Problem): Promise<void> {
+    const detail = this.job.describe(problem)
     if (this.#rejections.has(`${name}: ${detail}`)) return
     this.#rejections.add(`${name}: ${detail}`)
     await this.job.onEvent({
@@ -205,7 +216,7 @@ class Collector {
 }
 
 /** Rethrows a bug. */
-const messageOf = (error: unknown): string => {
-  if (error instanceof LockstepError) return error.message
+const problemOf = (error: unknown): Problem => {
+  if (error instanceof LockstepError) return error.problem
   throw error
 }

@@ -1,7 +1,9 @@
-import { showCluster } from '../clusters/cluster.js'
 import type { Clock } from '../common/clock.js'
+import { LockstepError } from '../common/errors.js'
 import { type HsmUserRef, sameName, userKey } from '../common/hsm-user.js'
 import type { ClusterId } from '../common/ids.js'
+import type { NotApprovedProblem } from '../common/problems/approvals.js'
+import type { Describe } from '../common/problems/recorded.js'
 import type { Answer, ApprovalToken, HsmSession, UnsignedToken } from '../hsm/hsm-client.js'
 import { whereOf } from '../hsm/target.js'
 import { type Approvals, NotApproved, type OpenApprovals, type Subject } from './approvals.js'
@@ -14,7 +16,7 @@ interface Signers {
   readonly approvers: (clusterId: ClusterId) => readonly Approver[]
   /** The owner of the MFA key of an admin or a rotated user. */
   readonly mfa: (clusterId: ClusterId, user: HsmUserRef) => Approver | undefined
-  /** `--wait-for-approval`: the limit for each approval or MFA signature. */
+  /** The limit for each approval or MFA signature. */
   readonly waitMs: number
   readonly allowSelfApproval: boolean
 }
@@ -69,7 +71,10 @@ class RunApprovals implements Approvals {
         1,
         this.#now() + this.signers.waitMs,
       )
-      return signed?.get(owner.name) ?? this.#timeOut(`the MFA signature of ${owner.name}`, subject)
+      const signatures = signed?.get(owner.name)
+      if (signatures !== undefined) return signatures
+      const { waitMs } = this.signers
+      throw this.#notApproved({ ...on(subject), reason: 'mfa-late', name: owner.name, waitMs })
     }
     return { publicKey: owner.publicKey, sign }
   }
@@ -95,7 +100,7 @@ class RunApprovals implements Approvals {
     { reason, text }: Extract<Answer, { kind: 'refused' }>,
   ): void {
     if (reason !== 'quorum') this.#unused.set(session, approval)
-    else if (/signature/i.test(text)) throw rejected(subject, approval.signedBy, text)
+    else if (/signature/i.test(text)) throw this.#rejected(subject, approval.signedBy, text)
   }
 
   /** Null if the utility takes no approval for this operation. */
@@ -107,9 +112,8 @@ class RunApprovals implements Approvals {
       return unused
     const approvers = this.#approvers(target.clusterId, admin)
     if (approvers.length < needed) {
-      throw new NotApproved(
-        `${showCluster(subject.target)} needs ${needed} approvers, but --approver names ${approvers.length}`,
-      )
+      const named = approvers.length
+      throw this.#notApproved({ ...on(subject), reason: 'too-few', needed, named })
     }
     const deadline = this.#now() + this.signers.waitMs
     do {
@@ -130,10 +134,11 @@ class RunApprovals implements Approvals {
       )
       const answer = await session.approve(target, token, signatures)
       const signedBy = [...signed.keys()]
-      if (answer.kind !== 'done') throw rejected(subject, signedBy, answer.text)
+      if (answer.kind !== 'done') throw this.#rejected(subject, signedBy, answer.text)
       return { token, subject: JSON.stringify(subject), signedBy, expiresAt }
     } while (this.#now() < deadline)
-    return this.#timeOut(`${needed} approvals`, subject)
+    const { waitMs } = this.signers
+    throw this.#notApproved({ ...on(subject), reason: 'approvals-late', needed, waitMs })
   }
 
   #request(
@@ -170,6 +175,7 @@ class RunApprovals implements Approvals {
       clock: this.clock,
       signal,
       onEvent,
+      describe: this.#describe,
     })
   }
 
@@ -180,12 +186,16 @@ class RunApprovals implements Approvals {
     )
   }
 
-  #timeOut(what: string, subject: Subject): never {
-    const seconds = Math.round(this.signers.waitMs / 1000)
-    throw new NotApproved(
-      `didn't get ${what} for ${showCluster(subject.target)} within ${seconds} s (--wait-for-approval)`,
-    )
+  #rejected(subject: Subject, names: readonly string[], detail: string): NotApproved {
+    return this.#notApproved({ ...on(subject), reason: 'rejected', names, detail })
   }
+
+  #notApproved(problem: NotApprovedProblem): NotApproved {
+    return new NotApproved(this.#describe(problem))
+  }
+
+  readonly #describe: Describe = (problem) =>
+    this.run.describe?.(problem) ?? new LockstepError(problem).message
 
   #now(): number {
     return this.clock.now().getTime()
@@ -194,8 +204,5 @@ class RunApprovals implements Approvals {
 
 const quorumOf = ({ operation }: Subject) => (operation === 'replicate' ? 'replicate' : 'change')
 
-const rejected = (subject: Subject, names: readonly string[], text: string): NotApproved =>
-  new NotApproved(
-    `${showCluster(subject.target)} rejected the signatures of ${names.join(', ')} (${text}). ` +
-      'Check that each --approver-key is the quorum key that is registered there',
-  )
+const on = ({ target: { clusterId, region } }: Subject) =>
+  ({ code: 'NOT_APPROVED', cluster: { clusterId, region } }) as const

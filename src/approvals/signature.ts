@@ -1,5 +1,6 @@
 import { constants, type KeyObject, privateEncrypt, publicDecrypt } from 'node:crypto'
 import { tryOrNull } from '../common/errors.js'
+import type { SignerProblem } from '../common/problems/approvals.js'
 import { sha256 } from '../common/sha256.js'
 
 export interface NamedKey {
@@ -48,23 +49,23 @@ export const checkSignatures = (
   digests: readonly Uint8Array[],
   signer: NamedKey,
   others: readonly NamedKey[] = [],
-): readonly Buffer[] | string => {
+): readonly Buffer[] | SignerProblem => {
+  const code = 'SIGNER_FAILED'
   const signatures = parseSignatures(answer, digests.length)
   if (signatures === null) {
-    return `expected ${digests.length} x ${SIGNATURE_BYTES} bytes, raw or in base64, but got ${answer.length} bytes`
+    const expected = { signatures: digests.length, bytesEach: SIGNATURE_BYTES }
+    return { code, reason: 'length', ...expected, bytes: answer.length }
   }
   for (const [at, digest] of digests.entries()) {
     const signature = signatures[at] as Buffer
     const signed = signedDigest(signer, signature)
     if (signed === null) {
       const other = others.find((key) => signedDigest(key, signature) !== null)
-      return other
-        ? `signed with the key of ${other.name}`
-        : `doesn't match the --approver-key of ${signer.name}`
+      if (other !== undefined) return { code, reason: 'other-key', name: other.name }
+      return { code, reason: 'unknown-key', name: signer.name }
     }
-    if (signed.equals(sha256(digest)))
-      return 'the digest was hashed again: use openssl pkeyutl, not openssl dgst'
-    if (!signed.equals(digest)) return 'the signature is for another request'
+    if (signed.equals(sha256(digest))) return { code, reason: 'hashed-again' }
+    if (!signed.equals(digest)) return { code, reason: 'other-request' }
   }
   return signatures
 }

@@ -1,7 +1,7 @@
 import { access, constants } from 'node:fs/promises'
 import { join } from 'node:path'
-import { refusal, tryOrNull, usageError } from '../common/errors.js'
-import { formatFileError } from '../host/files/file-error.js'
+import { LockstepError, tryOrNull } from '../common/errors.js'
+import { faultOf } from '../host/files/file-error.js'
 import { HeldFolder } from '../host/files/held-folder.js'
 import { runShell } from '../host/shell/run-shell.js'
 import { createFolder, listFiles, readInFolder, writeInFolder } from './request-folder.js'
@@ -19,7 +19,7 @@ import {
 export interface ProgramSigner {
   /**
    * @returns what the program printed for all digests, not yet checked
-   * @throws {OperatorError} `SIGNER_FAILED`, also soon after `signal` aborts
+   * @throws {LockstepError} `SIGNER_FAILED`, also soon after `signal` aborts
    */
   sign(request: SigningRequest, name: string, signal: AbortSignal): Promise<Uint8Array>
 }
@@ -28,7 +28,7 @@ export interface ProgramSigner {
 export interface DirectorySigner {
   /**
    * @param token the file as the utility wrote it
-   * @throws {OperatorError} `REQUEST_UNWRITABLE`
+   * @throws {LockstepError} `REQUEST_UNWRITABLE`
    */
   post(request: SigningRequest, token: Uint8Array): Promise<PostedRequest>
 }
@@ -76,17 +76,13 @@ export const commandSigner = (command: string): ProgramSigner => ({
       const input = Buffer.from(sha256, 'hex')
       const limits = { timeoutMs: TIMEOUT_MS, maxBytes: LARGEST_OUTPUT, signal }
       const { error, stdout } = await runShell(command, { variables, input, ...limits })
-      if (error !== null) throw signerFailed(error)
+      if (error !== null)
+        throw new LockstepError({ code: 'SIGNER_FAILED', reason: 'ended', ending: error })
       outputs.push(stdout)
     }
     return Buffer.concat(outputs)
   },
 })
-
-export const signerFailed = (ending: string) =>
-  refusal('SIGNER_FAILED', `the signing command ${ending}`, [
-    'It must read 32 bytes from stdin and print their signature, without prompting.',
-  ])
 
 /** Each of at most 32 HSMs needs 345 bytes. */
 const MAX_ANSWER_BYTES = 16 * 1024
@@ -96,15 +92,16 @@ const MAX_ANSWERS = 100
 /**
  * Writes a folder for each signing request into `directory`, and reads the signatures that people
  * add to it.
- * @throws {OperatorError} `REQUEST_UNWRITABLE` (exit 2)
+ * @throws {LockstepError} `REQUEST_UNWRITABLE` (exit 2)
  */
 export const directorySigner = async (directory: string): Promise<DirectorySigner> => {
   const unwritable = (error: unknown): never => {
-    throw usageError(
-      'REQUEST_UNWRITABLE',
-      `can't write signing requests: ${directory} ${formatFileError(error)}`,
-      ['Create or mount the directory first.'],
-    )
+    throw new LockstepError({
+      code: 'REQUEST_UNWRITABLE',
+      reason: 'requests',
+      path: directory,
+      fault: faultOf(error),
+    })
   }
   const resolved = await resolveWritable(directory).catch(unwritable)
   return {

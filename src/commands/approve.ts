@@ -1,7 +1,6 @@
 import { Args } from '@oclif/core'
 import { readRequest, signRequest } from '../approvals/approve.js'
 import { codeOf, describeEffect, formatFacts } from '../approvals/signing-request.js'
-import { formatCommand } from '../cli/advice/command-line.js'
 import { BaseCommand } from '../cli/base-command.js'
 import { currentAws } from '../cli/inputs/aws.js'
 import { flagsOf, requireFlags } from '../cli/options/flags.js'
@@ -33,9 +32,7 @@ export default class Approve extends BaseCommand {
     const { as: name, key } = flags
     const passphrase = parseSecretForm(flags['key-passphrase'], '--key-passphrase')
     const use = { flag: '--key-passphrase', what: `passphrase of the key of ${name}` }
-    const request = await readRequest(args.dir, new Date(), (folder) =>
-      formatCommand({ ...this.line, family: folder }, 'approve'),
-    )
+    const request = await readRequest(args.dir, new Date())
     const code = paint('heading', codeOf(request))
     this.note(
       `${formatFacts(request)}\nCode     ${code}\n\n${describeEffect(request)}\n\nSign only if the operator's screen shows this code.`,
@@ -44,7 +41,7 @@ export default class Approve extends BaseCommand {
       name,
       key,
       askPassphrase: () => secretSource(currentAws()).resolve(passphrase, use),
-      confirm: async (question) => flags.yes || confirm(question),
+      confirm: async (signer) => flags.yes || confirm(`Sign it as ${signer}?`),
     })
     this.log(
       `${marks().ok} Signed as ${signed.name}. The operator needs this file:\n  ${signed.signature}`,

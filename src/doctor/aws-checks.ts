@@ -98,13 +98,15 @@ export const checkLock: Check = async ({ aws, lock, clusters }) => {
 }
 
 /** Sends no notification. A rotation doesn't depend on them, so a problem is only a warning. */
-export const checkNotify: Check = async ({ aws, notifying }) => {
+export const checkNotify: Check = async ({ aws, notifying, explain }) => {
   if (notifying.forms.length === 0) return []
   const { checkReceivers } = await import('../notifications/open-receivers.js')
   const results = await checkReceivers(aws, notifying)
-  const findings = results.map(({ name, error }) =>
-    error === null ? ok(`reached ${name}`) : warning(error.message, ...error.next),
-  )
+  const findings = results.map(({ name, problem }) => {
+    if (problem === null) return ok(`reached ${name}`)
+    const { message, next } = explain(problem)
+    return warning(`can't notify ${name}: ${message}`, ...next)
+  })
   if (results.length === notifying.forms.length) return findings
   return [...findings, notChecked("--notify, because doctor doesn't run its command")]
 }

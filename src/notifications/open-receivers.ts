@@ -1,10 +1,10 @@
 import type { AwsContext } from '../aws/context.js'
-import { type OperatorError, refusal } from '../common/errors.js'
+import type { Notify, Problem } from '../common/problems/problem.js'
 import { runShell } from '../host/shell/run-shell.js'
 import type { SecretForm } from '../secrets/secret-form.js'
 import { optionalSecrets } from '../secrets/secret-source.js'
 import { type NotifyForm, type Notifying, parseWebhookUrl } from './notify-form.js'
-import { type Receiver, Undelivered } from './receiver.js'
+import { deliveryProblemOf, type Receiver, Undelivered } from './receiver.js'
 
 const COMMAND_TIMEOUT_MS = 30_000
 
@@ -15,10 +15,16 @@ const COMMAND_TIMEOUT_MS = 30_000
 export const openReceivers = async (
   aws: AwsContext,
   { forms, key }: Notifying,
-  onSkipped: (name: string, error: Error) => void,
+  notify: Notify,
 ): Promise<readonly Receiver[]> => {
   const opened = forms.map((form) =>
-    openReceiver(aws, form, key).catch((error: Error) => onSkipped(nameOf(form), error)),
+    openReceiver(aws, form, key).catch((error: unknown) =>
+      notify({
+        code: 'RECEIVER_SKIPPED',
+        receiver: nameOf(form),
+        problem: deliveryProblemOf(error),
+      }),
+    ),
   )
   return (await Promise.all(opened)).flatMap((receiver) => receiver ?? [])
 }
@@ -27,18 +33,14 @@ export const openReceivers = async (
 export const checkReceivers = (
   aws: AwsContext,
   { forms }: Notifying,
-): Promise<{ name: string; error: OperatorError | null }[]> => {
+): Promise<{ name: string; problem: Problem | null }[]> => {
   const check = async (form: NotifyForm) => {
     const receiver = await openReceiver(aws, form, null)
     return receiver.check(new AbortController().signal).finally(() => receiver.close())
   }
   const results = forms.filter(isCheckable).map(async (form) => ({
     name: nameOf(form),
-    error: await check(form).then(
-      () => null,
-      ({ message, next }: OperatorError) =>
-        refusal('NOTIFY_FAILED', `can't notify ${nameOf(form)}: ${message}`, next),
-    ),
+    problem: await check(form).then(() => null, deliveryProblemOf),
   }))
   return Promise.all(results)
 }
@@ -84,7 +86,8 @@ const commandReceiver = (command: string): Receiver => ({
   send: async (notification) => {
     const input = `${JSON.stringify(notification)}\n`
     const { error } = await runShell(command, { input, timeoutMs: COMMAND_TIMEOUT_MS })
-    if (error !== null) throw new Undelivered(`the command ${error}`)
+    if (error !== null)
+      throw new Undelivered({ code: 'NOTIFY_FAILED', reason: 'command', ending: error })
   },
   close: () => {},
 })

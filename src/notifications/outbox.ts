@@ -1,5 +1,6 @@
 import { systemClock } from '../common/clock.js'
-import { type Notification, type Receiver, Undelivered } from './receiver.js'
+import type { Notify, Problem } from '../common/problems/problem.js'
+import { deliveryProblemOf, type Notification, type Receiver, Undelivered } from './receiver.js'
 
 /** The pause before a retry. */
 const BACKOFF_MS = { first: 500, max: 60_000 } as const
@@ -22,11 +23,11 @@ export class Outbox {
   #work: Promise<void> = Promise.resolve()
   #isDelivering = false
   #isClosing = false
-  #lastError: string | null = null
+  #lastProblem: Problem | null = null
 
   constructor(
     private readonly receiver: Receiver,
-    private readonly note: (text: string) => void,
+    private readonly notify: Notify,
   ) {}
 
   add(notification: Notification): void {
@@ -54,12 +55,10 @@ export class Outbox {
     this.#closed.abort()
     this.#wake.abort()
     this.receiver.close()
-    const unconfirmed = [...this.#refused, ...this.#queue].map(({ event }) => event)
-    if (unconfirmed.length === 0) return
-    const reason = this.#lastError ?? 'no time was left'
-    this.note(
-      `${this.receiver.name} didn't confirm these notifications: ${unconfirmed.join(', ')} (${reason})`,
-    )
+    const events = [...this.#refused, ...this.#queue].map(({ event }) => event)
+    if (events.length === 0) return
+    const receiver = this.receiver.name
+    this.notify({ code: 'NOTIFICATIONS_LOST', receiver, events, problem: this.#lastProblem })
   }
 
   async #deliver(): Promise<void> {
@@ -99,12 +98,11 @@ export class Outbox {
 
   /** Reports the first failure, while the operator can still fix it. */
   #noteError(error: unknown): void {
-    const isFirst = this.#lastError === null
-    const { message, isFinal = false } = error as Partial<Undelivered> & Error
-    this.#lastError = message
+    const isFirst = this.#lastProblem === null
+    const problem = deliveryProblemOf(error)
+    this.#lastProblem = problem
     if (!isFirst || this.#isClosing) return
-    this.note(
-      `Can't notify ${this.receiver.name}: ${message}. The run continues${isFinal ? '' : ', and retries'}.`,
-    )
+    const isFinal = error instanceof Undelivered && error.isFinal
+    this.notify({ code: 'RECEIVER_FAILING', receiver: this.receiver.name, problem, isFinal })
   }
 }

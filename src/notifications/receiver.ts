@@ -1,4 +1,7 @@
-import type { Advice } from '../common/errors.js'
+import { failureOf } from '../aws/failure.js'
+import { LockstepError } from '../common/errors.js'
+import type { DeliveryProblem } from '../common/problems/notifications.js'
+import type { Problem } from '../common/problems/problem.js'
 
 /**
  * One message, without secrets. It also has the keys of the rotation's document; see
@@ -17,7 +20,7 @@ export interface Notification {
   readonly outcome: string | null
 }
 
-/** One value of `--notify`. */
+/** A webhook, a topic or a command that gets notifications. */
 export interface Receiver {
   /** For messages; it has no secret. */
   readonly name: string
@@ -34,21 +37,27 @@ export interface Receiver {
 }
 
 /** A message didn't arrive. */
-export class Undelivered extends Error {
+export class Undelivered extends LockstepError {
   override readonly name = 'Undelivered'
   /** The receiver answered, so a quick retry may succeed. */
   readonly isAnswered: boolean
   /** The same message would be refused again. */
   readonly isFinal: boolean
-  readonly next: readonly Advice[]
 
-  constructor(
-    message: string,
-    { isFinal = false, isAnswered = false, next = [] as readonly Advice[] } = {},
-  ) {
-    super(message)
+  constructor(problem: DeliveryProblem, { isFinal = false, isAnswered = false } = {}) {
+    super(problem)
     this.isFinal = isFinal
     this.isAnswered = isAnswered
-    this.next = next
   }
 }
+
+/** Why a receiver failed. Even a bug becomes a problem, because a rotation has to continue. */
+export const deliveryProblemOf = (error: unknown): Problem =>
+  error instanceof LockstepError ? error.problem : failedRequest(error)
+
+/** The problem for an error of the network or of AWS. */
+export const failedRequest = (error: unknown): DeliveryProblem => ({
+  code: 'NOTIFY_FAILED',
+  reason: 'request',
+  failure: failureOf(error),
+})

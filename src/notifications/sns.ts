@@ -2,8 +2,8 @@ import { GetTopicAttributesCommand, PublishCommand, SNSClient } from '@aws-sdk/c
 import { parseResource } from '../aws/access.js'
 import { clientOptions } from '../aws/client-options.js'
 import type { AwsContext } from '../aws/context.js'
-import { toFailure } from '../aws/failure.js'
-import { type Receiver, Undelivered } from './receiver.js'
+import { failureOf } from '../aws/failure.js'
+import { failedRequest, type Receiver, Undelivered } from './receiver.js'
 
 /** A Subject has fewer than 100 characters. Source: Amazon SNS API, `Publish`. */
 const MAX_SUBJECT_LENGTH = 99
@@ -62,14 +62,14 @@ export const snsTopic = async (
 const checkTopic = async (answer: Promise<unknown>): Promise<void> => {
   await answer.catch((error: Error) => {
     if (error.name === 'NotFoundException')
-      throw new Undelivered('the topic does not exist', { isFinal: true })
-    if (toFailure(error).kind !== 'denied' && !/^Authorization/.test(error.name)) fail(error)
+      throw new Undelivered({ code: 'NOTIFY_FAILED', reason: 'no-topic' }, { isFinal: true })
+    if (failureOf(error).kind !== 'denied' && !/^Authorization/.test(error.name)) fail(error)
   })
 }
 
 const fail = (error: unknown): never => {
-  const { message, advice, kind } = toFailure(error)
+  const { kind } = failureOf(error)
   const isFinal =
     kind === 'denied' || /^(Authorization|NotFound|InvalidParameter)/.test((error as Error).name)
-  throw new Undelivered(message, { isFinal, next: advice })
+  throw new Undelivered(failedRequest(error), { isFinal })
 }

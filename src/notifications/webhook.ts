@@ -1,8 +1,7 @@
 import { createHmac } from 'node:crypto'
 import { HttpRequest } from '@smithy/core/protocols'
-import { adviceOf } from '../aws/failure.js'
 import { AwsHttpHandler } from '../aws/http/handler.js'
-import { type Receiver, Undelivered } from './receiver.js'
+import { failedRequest, type Receiver, Undelivered } from './receiver.js'
 
 const TIMEOUTS = { connectionTimeout: 5_000, requestTimeout: 10_000 } as const
 
@@ -38,7 +37,7 @@ export const webhook = ({ name, url, key }: Webhook, env: NodeJS.ProcessEnv): Re
       ...(body !== '' && { body }),
     })
     const { response } = await handler.handle(request, { abortSignal }).catch((error: Error) => {
-      throw new Undelivered(error.message, { next: adviceOf(error) })
+      throw new Undelivered(failedRequest(error))
     })
     response.body?.resume?.()
     return response.statusCode
@@ -60,7 +59,10 @@ export const webhook = ({ name, url, key }: Webhook, env: NodeJS.ProcessEnv): Re
       const status = await call('POST', headers, body, signal)
       if (status >= 200 && status < 300) return
       const isFinal = status < 500 && !RETRYABLE.includes(status)
-      throw new Undelivered(`it answered HTTP ${status}`, { isAnswered: true, isFinal })
+      throw new Undelivered(
+        { code: 'NOTIFY_FAILED', reason: 'status', status },
+        { isAnswered: true, isFinal },
+      )
     },
     close: () => handler.destroy(),
   }

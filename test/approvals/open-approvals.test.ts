@@ -3,6 +3,7 @@ import { type ApprovalEvent, NotApproved, type Subject } from '../../src/approva
 import { openApprovals } from '../../src/approvals/open-approvals.js'
 import type { DirectorySigner, ProgramSigner, Signer } from '../../src/approvals/signers.js'
 import type { SigningRequest } from '../../src/approvals/signing-request.js'
+import { messageOf } from '../../src/cli/catalog/catalog.js'
 import { refusal } from '../../src/common/errors.js'
 import { sha256 } from '../../src/common/sha256.js'
 import type { Answer, ApprovalToken, HsmSession, RefusalReason } from '../../src/hsm/hsm-client.js'
@@ -85,6 +86,7 @@ const setUp = (signers: Record<string, Signer>, { allowSelfApproval = false } = 
     },
     clock,
   )({
+    describe: messageOf,
     rotationId: null,
     signal: interrupt.signal,
     onEvent: async (event) => void events.push(event),

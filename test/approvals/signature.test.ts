@@ -1,6 +1,7 @@
 import { sign } from 'node:crypto'
 import { expect, test } from '@jest/globals'
 import { checkSignatures, signDigest } from '../../src/approvals/signature.js'
+import { messageOf } from '../../src/cli/catalog/catalog.js'
 import { sha256 } from '../../src/common/sha256.js'
 import { keysOf } from '../helpers/rsa-keys.js'
 
@@ -29,5 +30,6 @@ test.each([
   ['that is missing', Buffer.alloc(0), 'got 256 bytes'],
 ])('a second signature %s is rejected with the reason', (_, second, reason) => {
   const answer = Buffer.concat([signDigest(alice.key, digests[0]), second])
-  expect(checkSignatures(answer, digests, alice, [alice, bob])).toContain(reason)
+  const checked = checkSignatures(answer, digests, alice, [alice, bob])
+  expect('code' in checked && messageOf(checked)).toContain(reason)
 })

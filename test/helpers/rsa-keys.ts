@@ -53,4 +53,4 @@ export const provideKeys = (dir: string, names: readonly string[]): void => {
 }
 
 export const isSignedBy = (publicKey: string, digest: Uint8Array, signature: Uint8Array): boolean =>
-  typeof checkSignatures(signature, [digest], { name: 'signer', publicKey }) !== 'string'
+  Array.isArray(checkSignatures(signature, [digest], { name: 'signer', publicKey }))

@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals'
 import { Outbox } from '../../src/notifications/outbox.js'
 import { type Notification, type Receiver, Undelivered } from '../../src/notifications/receiver.js'
+import { wordingInto } from '../helpers/errors.js'
 
 const message = (event: string) => ({ event }) as unknown as Notification
 
@@ -13,7 +14,7 @@ const outboxFor = (receive: (event: string) => Promise<void>) => {
     send: ({ event }) => receive(event),
     close: () => {},
   }
-  return { outbox: new Outbox(receiver, (text) => notes.push(text)), notes }
+  return { outbox: new Outbox(receiver, wordingInto(notes)), notes }
 }
 
 test('notifications arrive in order even if the first one is slow', async () => {
@@ -30,13 +31,17 @@ test('notifications arrive in order even if the first one is slow', async () => 
 test('a refused notification does not block later ones, and is named at the end', async () => {
   const received: string[] = []
   const { outbox, notes } = outboxFor(async (event) => {
-    if (event === 'started') throw new Undelivered('it answers HTTP 400', { isFinal: true })
+    if (event === 'started')
+      throw new Undelivered(
+        { code: 'NOTIFY_FAILED', reason: 'status', status: 400 },
+        { isFinal: true },
+      )
     received.push(event)
   })
   for (const event of ['started', 'completed']) outbox.add(message(event))
   await outbox.end()
   expect(received).toEqual(['completed'])
-  expect(notes).toEqual(["hook didn't confirm these notifications: started (it answers HTTP 400)"])
+  expect(notes).toEqual(["hook didn't confirm these notifications: started (it answered HTTP 400)"])
 })
 
 test('closing an outbox names the notification that is still being sent', () => {

@@ -39,7 +39,7 @@ test.each([
   await using receiver = await startReceiver(() => status)
   const hook = webhook({ name: 'hook', url: new URL(receiver.url), key: null }, {})
   await expect(hook.send(message, signal)).rejects.toMatchObject({
-    message: `it answered HTTP ${status}`,
+    problem: { reason: 'status', status },
     isFinal,
   })
   hook.close()

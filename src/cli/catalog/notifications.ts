@@ -2,8 +2,28 @@ import type {
   NotificationsNotice,
   NotificationsProblem,
 } from '../../common/problems/notifications.js'
-import type { Notices, Rows } from './row.js'
+import type { Problem } from '../../common/problems/problem.js'
+import { wordsOfFailure } from './aws.js'
+import { type Notices, type Rows, refused } from './row.js'
 
-export const NOTIFICATIONS_ROWS: Rows<NotificationsProblem> = {}
+export const NOTIFICATIONS_ROWS: Rows<NotificationsProblem> = {
+  NOTIFY_FAILED: refused("A receiver can't be notified, which never stops a rotation", {
+    command: ({ ending }) => [`the command ${ending}`],
+    status: ({ status }) => [`it answered HTTP ${status}`],
+    'no-topic': () => ['the topic does not exist'],
+    request: ({ failure }) => wordsOfFailure(failure),
+  }),
+}
 
-export const NOTIFICATIONS_NOTICES: Notices<NotificationsNotice> = {}
+export const NOTIFICATIONS_NOTICES: Notices<NotificationsNotice<Problem>> = {
+  RECEIVER_SKIPPED: ({ receiver, problem }, _, nested) =>
+    `Can't notify ${receiver}: ${nested(problem)[0]}`,
+  RECEIVER_FAILING: ({ receiver, problem, isFinal }, _, nested) => {
+    const next = isFinal ? 'The run continues.' : 'The run continues, and retries.'
+    return `Can't notify ${receiver}: ${nested(problem)[0]}. ${next}`
+  },
+  NOTIFICATIONS_LOST: ({ receiver, events, problem }, _, nested) => {
+    const reason = problem === null ? 'no time was left' : nested(problem)[0]
+    return `${receiver} didn't confirm these notifications: ${events.join(', ')} (${reason})`
+  },
+}

@@ -9,6 +9,10 @@ export const QUESTIONS_ROWS: Rows<QuestionsProblem> = {
     'before-changes': () => [NOTHING_CHANGED],
   }),
   DECLINED: refused('You answered no', {
+    sign: () => [
+      'nothing was signed',
+      { text: 'To sign without the question', flags: { yes: true } },
+    ],
     unlock: ({ clusterId, holder }) => {
       const who =
         holder === null

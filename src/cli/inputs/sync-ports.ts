@@ -13,7 +13,7 @@ import { secretSource } from '../../secrets/secret-source.js'
 import { refuseOpenRotation, type SyncPorts } from '../../users/sync.js'
 import { formatCommand } from '../advice/command-line.js'
 import type { Output } from '../base-command.js'
-import { noting } from '../catalog/catalog.js'
+import { messageOf, noting } from '../catalog/catalog.js'
 import { stopOnInterrupt } from '../graceful-stop.js'
 import type { FlagValues } from '../options/flags.js'
 import { noticeOf } from '../progress/notices.js'
@@ -69,6 +69,7 @@ export const openSyncPorts = async (
       now: clock.now,
     }),
     approvals: openApprovals({
+      describe: messageOf,
       rotationId: null,
       signal,
       async onEvent(event) {

@@ -1,4 +1,5 @@
 import { usageError } from '../../common/errors.js'
+import type { Notify } from '../../common/problems/problem.js'
 import type { Where } from '../../hsm/target.js'
 import { readNotifying } from '../../notifications/notify-form.js'
 import type { Outbox } from '../../notifications/outbox.js'
@@ -8,6 +9,7 @@ import type { Entry } from '../../rotation/journal/events.js'
 import { explainError } from '../advice/advise.js'
 import type { CommandLine } from '../advice/command-line.js'
 import { forOthers } from '../advice/for-others.js'
+import { formatNotice } from '../catalog/catalog.js'
 import { currentAws } from '../inputs/aws.js'
 import type { SomeFlagValues } from '../options/flags.js'
 import type { NotDue } from '../rotate/due-rotation.js'
@@ -157,8 +159,7 @@ const openOutboxes = async (
   if (notifying.forms.length === 0 || flags['dry-run']) return []
   const { openReceivers } = await import('../../notifications/open-receivers.js')
   const { Outbox } = await import('../../notifications/outbox.js')
-  const targets = await openReceivers(currentAws(), notifying, (name, { message }) =>
-    note(`Can't notify ${name}: ${message}`),
-  )
-  return targets.map((target) => new Outbox(target, note))
+  const notify: Notify = (notice) => note(formatNotice(notice))
+  const targets = await openReceivers(currentAws(), notifying, notify)
+  return targets.map((target) => new Outbox(target, notify))
 }

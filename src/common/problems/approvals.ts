@@ -1,5 +1,63 @@
+import type { ClusterId, RegionName } from '../ids.js'
+import type { FileFault } from './host.js'
+
+/** A signer failed, or what it returned isn't its signature of this request. */
+export type SignerProblem = { code: 'SIGNER_FAILED' } & (
+  | { reason: 'ended'; ending: string }
+  | { reason: 'no-signature' | 'hashed-again' | 'other-request' }
+  | { reason: 'length'; signatures: number; bytesEach: number; bytes: number }
+  /** `name` owns the key that was used, or the one that should have been. */
+  | { reason: 'other-key' | 'unknown-key'; name: string }
+  | { reason: 'misnamed'; name: string; signers: readonly string[] }
+)
+
+interface Cluster {
+  readonly clusterId: ClusterId
+  readonly region: RegionName
+}
+
+/**
+ * Why signatures are missing. A rotation keeps the words for it as the `detail` of its own
+ * `NOT_APPROVED`. `request` is the first sentence of `REQUEST.txt`.
+ */
+export type NotApprovedProblem = { code: 'NOT_APPROVED' } & (
+  | { reason: 'too-few'; cluster: Cluster; needed: number; named: number }
+  | { reason: 'approvals-late'; cluster: Cluster; needed: number; waitMs: number }
+  | { reason: 'mfa-late'; cluster: Cluster; name: string; waitMs: number }
+  /** `detail` is the utility's message. */
+  | { reason: 'rejected'; cluster: Cluster; names: readonly string[]; detail: string }
+  | { reason: 'interrupted'; request: string }
+  | { reason: 'signers-failed'; request: string; rejections: readonly string[] }
+)
+
+/** A signing request that can still be signed, and the first sentence of its `REQUEST.txt`. */
+export interface OpenRequest {
+  readonly folder: string
+  readonly request: string
+}
+
 /** The problems of signing and approvals. */
-export type ApprovalsProblem = never
+export type ApprovalsProblem =
+  | SignerProblem
+  | NotApprovedProblem
+  /** `inside` are the requests that the folder contains, instead of being one. */
+  | {
+      code: 'REQUEST_UNREADABLE'
+      folder: string
+      file: string
+      fault: FileFault
+      inside: readonly OpenRequest[]
+    }
+  | { code: 'REQUEST_CLOSED' }
+  | { code: 'REQUEST_EXPIRED'; expiresAt: string }
+  | { code: 'REQUEST_MODIFIED'; part: 'json' | 'text' | 'token' | 'digests' }
+  | { code: 'REQUEST_UNWRITABLE'; reason: 'requests' | 'signature'; path: string; fault: FileFault }
+  | { code: 'NOT_ASKED'; name: string; signers: readonly string[] }
+  | { code: 'KEY_UNREADABLE'; path: string; fault: FileFault }
+  | { code: 'KEY_IS_PRIVATE'; path: string }
+  | { code: 'KEY_IS_PUBLIC'; path: string }
+  | { code: 'KEY_INVALID'; reason: 'public' | 'private' | 'passphrase'; path: string }
+  | { code: 'KEY_INVALID'; reason: 'algorithm'; path: string; bits: number }
 
 /** The notices of signing and approvals. */
 export type ApprovalsNotice = never

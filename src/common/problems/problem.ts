@@ -63,7 +63,7 @@ export type Notice = Readonly<
   | HsmNotice
   | JournalNotice
   | LocksNotice
-  | NotificationsNotice
+  | NotificationsNotice<Problem>
   | QuestionsNotice
   | ReportNotice
   | SecretsNotice

@@ -1,6 +1,7 @@
 /** The operator was asked, and didn't agree. */
 export type QuestionsProblem =
   | { code: 'INTERRUPTED'; reason: 'at-prompt' | 'before-changes' }
+  | { code: 'DECLINED'; reason: 'sign' }
   | {
       code: 'DECLINED'
       reason: 'unlock'

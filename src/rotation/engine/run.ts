@@ -103,6 +103,7 @@ export const withRun = async (
       const { signal, failedLogins, clock } = ports
       const gate = new LoginGate(failedLogins, { ...options, now: () => clock.now() })
       const approvals = ports.openApprovals({
+        describe: ports.describe,
         rotationId,
         signal,
         onEvent: (event) => reading.recorder.emit(event),
