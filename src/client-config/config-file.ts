@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from 'node:util'
 import { createPatch, FILE_HEADERS_ONLY } from 'diff'
-import { usageError } from '../common/errors.js'
+import { LockstepError } from '../common/errors.js'
 import { decodeText, readText } from '../host/files/decode-text.js'
-import { formatFileError } from '../host/files/file-error.js'
+import { faultOf } from '../host/files/file-error.js'
 import { readWholeFile } from '../host/files/open-file.js'
 import { requireOwnKind, writeOut } from '../host/files/out-file.js'
 import { parseDocument } from '../host/files/parse-document.js'
@@ -25,12 +25,12 @@ interface ConfigFile {
   write(config: ClientConfig): Promise<void>
 }
 
-/** @throws {OperatorError} `CONFIG_UNREADABLE`, `CONFIG_MALFORMED` (exit 2) */
+/** @throws {LockstepError} `CONFIG_UNREADABLE`, `CONFIG_MALFORMED` (exit 2) */
 export const readConfig = async (path: string): Promise<ClientConfig> =>
   parseConfig(path, await readText(path).catch((error) => Promise.reject(unreadable(path, error))))
 
 /**
- * @throws {OperatorError} those of `readConfig`; `OUT_UNWRITABLE` (exit 2) if the file isn't a
+ * @throws {LockstepError} those of `readConfig`; `OUT_UNWRITABLE` (exit 2) if the file isn't a
  *   client config
  */
 export const openConfigFile = async (path: string): Promise<ConfigFile> => {
@@ -41,7 +41,7 @@ export const openConfigFile = async (path: string): Promise<ConfigFile> => {
   const render = ({ document }: ClientConfig) => {
     const rendered = `${JSON.stringify(document, null, indent)}\n`
     // Another cluster in the file may already have the address of a new HSM.
-    parseConfig(`${path}, if updated,`, rendered)
+    parseConfig(path, rendered, { isUpdate: true })
     return rendered
   }
   const access = stats === null ? { mode: 0o600 } : { mode: stats.mode & 0o7777, owner: stats }
@@ -72,16 +72,11 @@ const readExisting = (path: string) => {
 }
 
 const unreadable = (path: string, error: unknown) =>
-  usageError('CONFIG_UNREADABLE', `the client config ${path} ${formatFileError(error)}`, [
-    'Check its path, permissions and encoding.',
-  ])
+  new LockstepError({ code: 'CONFIG_UNREADABLE', path, fault: faultOf(error) })
 
-const parseConfig = (path: string, text: string): ClientConfig => {
+const parseConfig = (path: string, text: string, { isUpdate = false } = {}): ClientConfig => {
   const utility = /"clusters"\s*:/.test(text) ? 'cloudhsm-cli' : 'cmu'
   const result = parseDocument(text, utility === 'cmu' ? cmuSchema : cliSchema)
   if ('value' in result) return { utility, document: result.value } as ClientConfig
-  throw usageError('CONFIG_MALFORMED', `${path} isn't a valid client config`, [
-    `It ${result.fault}.`,
-    'Correct the file, or move it away and generate a new one.',
-  ])
+  throw new LockstepError({ code: 'CONFIG_MALFORMED', path, isUpdate, fault: result.fault })
 }

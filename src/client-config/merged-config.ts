@@ -5,15 +5,15 @@ import {
   type ClusterRef,
   type HsmAddresses,
   requireDistinctAddresses,
-  showCluster,
 } from '../clusters/cluster.js'
 import { type Discovery, findCluster } from '../clusters/discovery/discovery.js'
 import { gapsIn } from '../clusters/discovery/region-problems.js'
 import { checkClones, otherClones } from '../clusters/lineage/verdict.js'
-import { refusal } from '../common/errors.js'
+import { LockstepError } from '../common/errors.js'
 import { groupBy } from '../common/group-by.js'
 import type { ClusterId } from '../common/ids.js'
-import { counted } from '../common/text.js'
+import type { InactiveHsm } from '../common/problems/client-config.js'
+import type { Notice } from '../common/problems/problem.js'
 import { updatedCliConfig } from './cloudhsm-cli.js'
 import { updatedCmuConfig } from './cmu.js'
 import type { ClientConfig } from './config-file.js'
@@ -30,7 +30,7 @@ export type GeneratedConfig = ReturnType<typeof generateConfig>
 
 /**
  * The merged client config that lists every HSM of the named clones.
- * @throws {OperatorError} exit 3: `CLUSTER_NOT_ACTIVE`, `HSM_NOT_ACTIVE`,
+ * @throws {LockstepError} exit 3: `CLUSTER_NOT_ACTIVE`, `HSM_NOT_ACTIVE`,
  *   `CONFIG_OF_OTHER_UTILITY`, `DUPLICATE_ADDRESS`, and those of `findCluster`, `checkClones` and
  *   `chooseUtility`
  */
@@ -49,28 +49,16 @@ export const generateConfig = (
       : request.utility
   const { utility, warnings } = chooseUtility(choice, clusters)
   if (existing !== null && existing.utility !== utility) {
-    throw refusal(
-      'CONFIG_OF_OTHER_UTILITY',
-      `the file is a client config of ${existing.utility}, not of ${utility}`,
-      [{ text: 'Write another file', flags: { out: `merged-${utility}.cfg` } }],
-    )
+    throw new LockstepError({
+      code: 'CONFIG_OF_OTHER_UTILITY',
+      reason: 'out',
+      found: existing.utility,
+      needed: utility,
+    })
   }
   const skipped = clusters.flatMap(inactiveHsms)
-  const inactive = skipped.map(({ hsmId, state, ...cluster }) => {
-    return `${hsmId} (${showCluster(cluster)}) ${state === 'ACTIVE' ? 'has no address yet' : `is ${state}`}.`
-  })
   if (skipped.length > 0 && !request.skipInactive) {
-    throw refusal(
-      'HSM_NOT_ACTIVE',
-      `${counted(skipped.length, 'HSM')} can't be listed in the client config`,
-      [
-        ...inactive,
-        {
-          text: 'Wait for AWS, or accept that changes made with the file may miss an HSM',
-          flags: { 'skip-inactive': true },
-        },
-      ],
-    )
+    throw new LockstepError({ code: 'HSM_NOT_ACTIVE', reason: 'config', hsms: skipped })
   }
 
   // HSMs are sorted by ID, so adding or removing one never reorders the others.
@@ -85,13 +73,16 @@ export const generateConfig = (
     .map((server, serverId) => ({ serverId, ...server }))
   const byCluster = groupBy(servers, ({ clusterId }) => clusterId)
   const config = updatedConfig(existing ?? { utility }, byCluster)
-  const allWarnings = [
+  const allWarnings: (Notice | string)[] = [
     ...gapsIn(discovery).map((gap) => `Can't check for more clones: ${gap}`),
     ...otherClones(discovery, clusters).map(
-      (clone) => `${showCluster(clone)} is also a clone, and isn't included.`,
+      ({ clusterId, region }): Notice => ({
+        code: 'CONFIG_LACKS_CLONE',
+        cluster: { clusterId, region },
+      }),
     ),
     ...warnings,
-    ...inactive.map((text) => `${text} It isn't included.`),
+    ...skipped.map((hsm): Notice => ({ code: 'CONFIG_LACKS_HSM', hsm })),
     ...fileWarnings(config, clusters),
   ]
   return { config, servers, skipped, warnings: allWarnings }
@@ -106,17 +97,17 @@ const updatedConfig = (
     : { utility: 'cloudhsm-cli', document: updatedCliConfig(hsms, base.document) }
 
 const requireActive = (cluster: Cluster): void => {
-  if (cluster.state === 'ACTIVE' && activeHsms(cluster).length > 0) return
-  const state = cluster.state === 'ACTIVE' ? 'has no ACTIVE HSM' : `is ${cluster.state}`
-  throw refusal('CLUSTER_NOT_ACTIVE', `${showCluster(cluster)} ${state}`, [
-    {
-      text: 'See its HSMs',
-      command: `lockstep clusters list --region ${cluster.region} --verbose`,
-    },
-  ])
+  const { clusterId, region, state } = cluster
+  if (state === 'ACTIVE' && activeHsms(cluster).length > 0) return
+  throw new LockstepError({
+    code: 'CLUSTER_NOT_ACTIVE',
+    reason: 'config',
+    cluster: { clusterId, region },
+    state,
+  })
 }
 
-const inactiveHsms = (cluster: Cluster) =>
+const inactiveHsms = (cluster: Cluster): InactiveHsm[] =>
   cluster.hsms
     .filter(({ hsmId }) => !activeHsms(cluster).some((active) => active.hsmId === hsmId))
     .map(({ hsmId, state }) => ({
@@ -126,19 +117,18 @@ const inactiveHsms = (cluster: Cluster) =>
       region: cluster.region,
     }))
 
-const fileWarnings = (config: ClientConfig, clusters: readonly Cluster[]): string[] =>
-  (config.utility === 'cmu' ? [] : config.document.clusters).flatMap(
-    ({ cluster: { cluster_id: id, servers } }) => [
-      ...(clusters.some(({ clusterId }) => clusterId === id)
-        ? []
-        : [
-            `The file also lists ${id ?? `a cluster at ${servers[0]?.hostname}`}, which wasn't checked or changed.`,
-          ]),
-      ...servers
-        .filter(({ enable }) => enable === false)
-        .map(
-          ({ hostname }) =>
-            `${hostname} has "enable": false, so changes made with this file may miss that HSM.`,
-        ),
-    ],
-  )
+const fileWarnings = (config: ClientConfig, clusters: readonly Cluster[]): Notice[] => {
+  if (config.utility === 'cmu') return []
+  const notices: Notice[] = []
+  for (const { cluster } of config.document.clusters) {
+    const { cluster_id: clusterId = null, servers } = cluster
+    if (!clusters.some((named) => named.clusterId === clusterId)) {
+      const address = servers[0]?.hostname ?? null
+      notices.push({ code: 'CONFIG_HAS_OTHER_CLUSTER', clusterId, address })
+    }
+    for (const { hostname, enable } of servers) {
+      if (enable === false) notices.push({ code: 'CONFIG_DISABLES_HSM', address: hostname })
+    }
+  }
+  return notices
+}

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import type { ClientConfig } from '../client-config/config-file.js'
 import type { UtilityName } from '../clusters/choose-utility.js'
-import { usageError } from '../common/errors.js'
+import { LockstepError } from '../common/errors.js'
 
 /**
  * Where AWS's packages put their files. Source: AWS CloudHSM User Guide, `cloudhsm_cli-modes`,
@@ -44,9 +44,12 @@ export const installedConfig = async <Utility extends UtilityName>(
   const { readConfig } = await import('../client-config/config-file.js')
   const config = await readConfig(path)
   if (config.utility === utility) return config as Extract<ClientConfig, { utility: Utility }>
-  throw usageError(
-    'CONFIG_OF_OTHER_UTILITY',
-    `${path} is a client config of ${config.utility}, not of ${utility}`,
-    [`Set ${LOCATIONS[utility].configVariable} to the client config of ${utility}.`],
-  )
+  throw new LockstepError({
+    code: 'CONFIG_OF_OTHER_UTILITY',
+    reason: 'installed',
+    path,
+    found: config.utility,
+    needed: utility,
+    variable: LOCATIONS[utility].configVariable,
+  })
 }

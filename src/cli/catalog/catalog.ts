@@ -183,6 +183,10 @@ export const noting =
   (notice) =>
     note(formatNotice(notice, line))
 
+/** The text of a notice without its label, for a list of warnings in JSON. */
+export const formatWarning = (notice: Notice, line = OUTSIDE.line): string =>
+  formatNotice(notice, line).replace(/^Warning: /, '')
+
 const stepAfterFix = (code: string, situation: Situation) =>
   step(
     // The other run may be this very rotation, started twice.

@@ -1,9 +1,70 @@
+import { showCluster } from '../../clusters/cluster.js'
+import { EXIT } from '../../common/errors.js'
 import type {
   ClientConfigNotice,
   ClientConfigProblem,
+  InactiveHsm,
 } from '../../common/problems/client-config.js'
-import type { Notices, Rows } from './row.js'
+import { counted } from '../../common/text.js'
+import { formatFault } from './file-faults.js'
+import { type Notices, type Rows, refused, usage } from './row.js'
 
-export const CLIENT_CONFIG_ROWS: Rows<ClientConfigProblem> = {}
+export const CLIENT_CONFIG_ROWS: Rows<ClientConfigProblem> = {
+  CONFIG_UNREADABLE: usage("A client config can't be read", ({ path, fault }) => [
+    `the client config ${path} ${formatFault(fault)}`,
+    'Check its path, permissions and encoding.',
+  ]),
+  CONFIG_MALFORMED: usage("A client config isn't valid", ({ path, isUpdate, fault }) => [
+    `${path}${isUpdate ? ', if updated,' : ''} isn't a valid client config`,
+    `It ${fault}.`,
+    'Correct the file, or move it away and generate a new one.',
+  ]),
+  CONFIG_OF_OTHER_UTILITY: refused(
+    'A client config has the format of the other utility',
+    {
+      out: ({ found, needed }) => [
+        `the file is a client config of ${found}, not of ${needed}`,
+        { text: 'Write another file', flags: { out: `merged-${needed}.cfg` } },
+      ],
+      installed: ({ path, found, needed, variable }) => [
+        `${path} is a client config of ${found}, not of ${needed}`,
+        `Set ${variable} to the client config of ${needed}.`,
+      ],
+    },
+    { installed: EXIT.usage },
+  ),
+  CLUSTER_NOT_ACTIVE: refused("A cluster isn't ACTIVE, or has no HSM that is", {
+    config: ({ cluster, state }) => [
+      `${showCluster(cluster)} ${state === 'ACTIVE' ? 'has no ACTIVE HSM' : `is ${state}`}`,
+      {
+        text: 'See its HSMs',
+        command: `lockstep clusters list --region ${cluster.region} --verbose`,
+      },
+    ],
+  }),
+  HSM_NOT_ACTIVE: refused("An HSM isn't ACTIVE", {
+    config: ({ hsms }) => [
+      `${counted(hsms.length, 'HSM')} can't be listed in the client config`,
+      ...hsms.map(formatInactive),
+      {
+        text: 'Wait for AWS, or accept that changes made with the file may miss an HSM',
+        flags: { 'skip-inactive': true },
+      },
+    ],
+  }),
+}
 
-export const CLIENT_CONFIG_NOTICES: Notices<ClientConfigNotice> = {}
+export const CLIENT_CONFIG_NOTICES: Notices<ClientConfigNotice> = {
+  CONFIG_LACKS_CLONE: ({ cluster }) =>
+    `Warning: ${showCluster(cluster)} is also a clone, and isn't included.`,
+  CONFIG_LACKS_HSM: ({ hsm }) => `Warning: ${formatInactive(hsm)} It isn't included.`,
+  CONFIG_HAS_OTHER_CLUSTER: ({ clusterId, address }) => {
+    const cluster = clusterId ?? `a cluster at ${address}`
+    return `Warning: The file also lists ${cluster}, which wasn't checked or changed.`
+  },
+  CONFIG_DISABLES_HSM: ({ address }) =>
+    `Warning: ${address} has "enable": false, so changes made with this file may miss that HSM.`,
+}
+
+const formatInactive = ({ hsmId, state, ...cluster }: InactiveHsm): string =>
+  `${hsmId} (${showCluster(cluster)}) ${state === 'ACTIVE' ? 'has no address yet' : `is ${state}`}.`

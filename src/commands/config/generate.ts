@@ -1,5 +1,6 @@
 import { formatCommand } from '../../cli/advice/command-line.js'
 import { BaseCommand } from '../../cli/base-command.js'
+import { formatWarning } from '../../cli/catalog/catalog.js'
 import { familyArg } from '../../cli/families/family-arg.js'
 import { discover, namedClusters } from '../../cli/inputs/clusters.js'
 import { flagsOf, requireFlags } from '../../cli/options/flags.js'
@@ -41,10 +42,13 @@ export default class ConfigGenerate extends BaseCommand {
     }
     const discovery = await discover(flags, named)
     const { config, ...found } = generateConfig(discovery, request)
-    for (const warning of found.warnings) this.note(`Warning: ${warning}`)
+    const warnings = found.warnings.map((notice) =>
+      typeof notice === 'string' ? notice : formatWarning(notice, this.line),
+    )
+    for (const warning of warnings) this.note(`Warning: ${warning}`)
 
     const diff = file?.diff(config) ?? ''
-    const result = { path, ...config, ...found, diff, changed: diff !== '' && !check }
+    const result = { path, ...config, ...found, warnings, diff, changed: diff !== '' && !check }
     if (result.changed) await file?.write(config).then(noteWorkDone)
     else if (diff !== '') process.exitCode = EXIT.issues
     if (file === null) {

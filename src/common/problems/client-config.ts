@@ -1,5 +1,40 @@
+import type { ClusterId, HsmId, RegionName } from '../ids.js'
+import type { FileFault } from './host.js'
+
+interface Cluster {
+  readonly clusterId: ClusterId
+  readonly region: RegionName
+}
+
+/** An HSM that a client config can't list. If its state is `ACTIVE`, it has no address yet. */
+export interface InactiveHsm extends Cluster {
+  readonly hsmId: HsmId
+  readonly state: string
+}
+
 /** The problems of the utilities' config files. */
-export type ClientConfigProblem = never
+export type ClientConfigProblem =
+  | { code: 'CONFIG_UNREADABLE'; path: string; fault: FileFault }
+  /** `isUpdate`: the file is valid, but wouldn't be with the HSMs that AWS lists. */
+  | { code: 'CONFIG_MALFORMED'; path: string; isUpdate: boolean; fault: string }
+  | { code: 'CONFIG_OF_OTHER_UTILITY'; reason: 'out'; found: string; needed: string }
+  | {
+      code: 'CONFIG_OF_OTHER_UTILITY'
+      reason: 'installed'
+      path: string
+      found: string
+      needed: string
+      /** The environment variable that names another file. */
+      variable: string
+    }
+  /** If the state is `ACTIVE`, no HSM is. */
+  | { code: 'CLUSTER_NOT_ACTIVE'; reason: 'config'; cluster: Cluster; state: string }
+  | { code: 'HSM_NOT_ACTIVE'; reason: 'config'; hsms: readonly InactiveHsm[] }
 
 /** The notices of the utilities' config files. */
-export type ClientConfigNotice = never
+export type ClientConfigNotice =
+  | { code: 'CONFIG_LACKS_CLONE'; cluster: Cluster }
+  | { code: 'CONFIG_LACKS_HSM'; hsm: InactiveHsm }
+  /** An entry of the file needs no ID, so `address` is that of its first server. */
+  | { code: 'CONFIG_HAS_OTHER_CLUSTER'; clusterId: string | null; address: string | null }
+  | { code: 'CONFIG_DISABLES_HSM'; address: string }
