@@ -25,6 +25,7 @@ const LEAST_VERSIONS = {
   ejs: '3.1.7', // CVE-2022-29078
   'fast-xml-parser': '5.10.1', // CVE-2026-73569; older AWS SDK clients depend on it
   minimatch: '10.2.3', // CVE-2026-27903
+  'minimatch@5': '5.1.8', // The same fix, in the version that the completion plugin brings
   semver: '7.5.2', // CVE-2022-25883
   yaml: '2.2.2', // CVE-2023-2251
 }
@@ -72,7 +73,8 @@ const checkBill = async (text) => {
     throw new Failed('the bill of materials lists a package twice')
   }
   for (const { name, version } of components) {
-    const least = LEAST_VERSIONS[name] ?? version
+    const least =
+      LEAST_VERSIONS[`${name}@${version.split('.')[0]}`] ?? LEAST_VERSIONS[name] ?? version
     if (version.localeCompare(least, 'en', { numeric: true }) < 0) {
       throw new Failed(`${name} ${version} has a known advisory: use ${least} or newer`)
     }
