@@ -25,7 +25,7 @@ export const start = async (args: readonly string[]): Promise<number> => {
   const fleet = await loadFleet(
     values.fleet ?? join(packageRoot(), 'fixtures/fleets/two-regions.yaml'),
   )
-  const { runSimulator } = await import('../server/run-simulator.js')
+  const { runSimulator } = await import('../run-simulator.js')
   const stopped = new Promise((stop) => {
     for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP']) process.once(signal, stop)
     if (values['ends-with-stdin']) process.stdin.on('end', stop).on('error', stop).resume()

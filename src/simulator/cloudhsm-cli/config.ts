@@ -3,7 +3,6 @@ import { CLIENT_PORT } from '../hsm/protocol.js'
 import type { Switches } from '../switches.js'
 import type { Host } from '../utility/host.js'
 import type { HsmAddress } from '../utility/hsm-connection.js'
-import type { Values } from './command-line.js'
 import { fatal } from './errors.js'
 import { ASSUMED, TEXTS, UNCONFIGURED_HOSTNAME } from './texts.js'
 
@@ -46,8 +45,10 @@ export interface ConfiguredCluster {
  * The clusters of `--config`, or of the default config. Until that has an address, `--cluster-id`
  * finds any cluster of the fleet, so that a printed command works as on a host that is set up.
  */
-export const clustersFor = (values: Values, settings: Settings): readonly ConfiguredCluster[] => {
-  const { config, 'cluster-id': clusterId } = values
+export const clustersFor = (
+  { config, 'cluster-id': clusterId }: { readonly config?: string; readonly 'cluster-id'?: string },
+  settings: Settings,
+): readonly ConfiguredCluster[] => {
   const path = config ?? settings.cliConfigPath
   const mayUseFleet = config === undefined && clusterId !== undefined && existsSync(path)
   if (mayUseFleet && readFileSync(path, 'utf8').includes(UNCONFIGURED_HOSTNAME))

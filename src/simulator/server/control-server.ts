@@ -2,12 +2,12 @@ import { timingSafeEqual } from 'node:crypto'
 import { createServer, type Server } from 'node:net'
 import type { SnsMessage } from '../aws/sts-and-sns.js'
 import { type SimulatorError, toSimulatorError } from '../errors.js'
-import { applyFault } from '../faults/apply.js'
 import type { FaultRequest } from '../faults/catalog.js'
 import type { LoginCounts } from '../hsm/hsm.js'
 import type { Operation } from '../hsm/protocol.js'
 import type { User, UserName } from '../hsm/user.js'
 import { readJsonLines, sendJsonLine } from '../network.js'
+import { applyFault } from './apply-fault.js'
 import type { Simulator } from './simulator.js'
 
 export type ControlRequest =

@@ -1,11 +1,11 @@
 import { SimulatorError, suggestNames } from '../errors.js'
+import { FAULTS, type FaultOf, type FaultReport, type FaultRequest } from '../faults/catalog.js'
+import { numberOption, parseUser } from '../faults/options.js'
 import type { FleetCluster } from '../fleet/fleet.js'
-import type { HsmServer } from '../server/hsm-server.js'
-import type { Simulator } from '../server/simulator.js'
-import { FAULTS, type FaultOf, type FaultReport, type FaultRequest } from './catalog.js'
 import { CLUSTER_FAULTS } from './cluster-faults.js'
 import { HSM_FAULTS } from './hsm-faults.js'
-import { numberOption, parseUser } from './options.js'
+import type { HsmServer } from './hsm-server.js'
+import type { Simulator } from './simulator.js'
 
 /**
  * Turns a fault on or off, and resolves once that is in effect.

@@ -1,17 +1,17 @@
 import { randomBytes } from 'node:crypto'
-import { deriveId } from '../fleet/ids.js'
-import { SERVICE } from '../hsm/protocol.js'
-import { hashPassword, keyOf, type User } from '../hsm/user.js'
-import type { ConnectionFault } from '../server/connection-faults.js'
-import type { HsmServer } from '../server/hsm-server.js'
-import type { FaultOf } from './catalog.js'
+import type { FaultOf } from '../faults/catalog.js'
 import {
   type FaultOptions,
   numberOption,
   operationOption,
   parseUser,
   usersOption,
-} from './options.js'
+} from '../faults/options.js'
+import { deriveId } from '../fleet/ids.js'
+import { SERVICE } from '../hsm/protocol.js'
+import { hashPassword, keyOf, type User } from '../hsm/user.js'
+import type { ConnectionFault } from './connection-faults.js'
+import type { HsmServer } from './hsm-server.js'
 
 /** Turns a fault on or off for one HSM. */
 type Toggle = (server: HsmServer, options: FaultOptions, on: boolean) => unknown

@@ -1,9 +1,9 @@
+import type { FaultOf } from '../faults/catalog.js'
+import { type FaultOptions, numberOption, usersOption } from '../faults/options.js'
 import type { FleetCluster } from '../fleet/fleet.js'
-import type { HsmServer } from '../server/hsm-server.js'
-import type { Simulator } from '../server/simulator.js'
-import type { FaultOf } from './catalog.js'
 import { HSM_FAULTS } from './hsm-faults.js'
-import { type FaultOptions, numberOption, usersOption } from './options.js'
+import type { HsmServer } from './hsm-server.js'
+import type { Simulator } from './simulator.js'
 
 /** Turns a fault on or off for one cluster. @returns the affected HSMs */
 type Toggle = (

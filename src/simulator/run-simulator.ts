@@ -1,14 +1,14 @@
 import { randomBytes } from 'node:crypto'
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { type ControlFile, controlPath, isRunning } from '../control-client.js'
-import { SimulatorError } from '../errors.js'
-import type { Fleet } from '../fleet/fleet.js'
-import { type AddressBlock, CONTROL_PORT, claimBlock } from './address-block.js'
-import { createControlServer } from './control-server.js'
-import { HsmFactory } from './hsm-factory.js'
-import { Simulator } from './simulator.js'
-import { unusableFolder, writeWrappers } from './wrappers.js'
+import { type ControlFile, controlPath, isRunning } from './control-client.js'
+import { SimulatorError } from './errors.js'
+import type { Fleet } from './fleet/fleet.js'
+import { type AddressBlock, CONTROL_PORT, claimBlock } from './server/address-block.js'
+import { createControlServer } from './server/control-server.js'
+import { HsmFactory } from './server/hsm-factory.js'
+import { Simulator } from './server/simulator.js'
+import { unusableFolder, writeWrappers } from './server/wrappers.js'
 
 /** The line that `lockstep-sim start` prints. */
 export interface Ready {
