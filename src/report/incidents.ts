@@ -3,7 +3,7 @@ import type { ClusterId, HsmId } from '../common/ids.js'
 import type { Problem } from '../common/problems/problem.js'
 import { formatWhere, type Where } from '../hsm/target.js'
 import type { Entry, RotationEvent } from '../rotation/journal/events.js'
-import { type EventOf, eventsOf, type Run } from './runs.js'
+import { type EventOf, eventsOf, type RecordedRun } from './runs.js'
 
 /** A pause, an error, or a change that lockstep didn't make. Times are UTC, ISO 8601. */
 export interface Incident {
@@ -17,7 +17,7 @@ export type DescribeProblem = (problem: Problem) => string
 
 /** Oldest first. */
 export const incidentsOf = (
-  runs: readonly Run[],
+  runs: readonly RecordedRun[],
   describe: DescribeProblem,
 ): readonly Incident[] => {
   const entries = runs.flatMap((run) => run.entries)
@@ -136,8 +136,8 @@ const textsOf = (event: RotationEvent, describe: DescribeProblem): readonly stri
 }
 
 const runIncidents = (
-  run: Run,
-  runs: readonly Run[],
+  run: RecordedRun,
+  runs: readonly RecordedRun[],
   describe: DescribeProblem,
 ): readonly Incident[] => {
   // By text, because a run lists a problem again when it stops, and lists the users of a target

@@ -10,7 +10,7 @@ import type { Entry, Invocation } from '../rotation/journal/events.js'
 import { changingUsers, formatRotation } from '../rotation/record/alternate.js'
 import { type DescribeProblem, type Incident, incidentsOf } from './incidents.js'
 import { journalWarningOf } from './journal-text.js'
-import { eventsOf, formatTime, millisecondsBetween, type Run, runsOf } from './runs.js'
+import { eventsOf, formatTime, millisecondsBetween, type RecordedRun, runsOf } from './runs.js'
 import { type UserGroup, userGroupsOf } from './user-groups.js'
 
 export type Fact = readonly [name: string, value: string]
@@ -33,7 +33,7 @@ export interface Report {
   /** Where the clusters, the store and the lock table are. */
   readonly locations: readonly Fact[]
   readonly userGroups: readonly UserGroup[]
-  readonly runs: readonly Run[]
+  readonly runs: readonly RecordedRun[]
   readonly incidents: readonly Incident[]
   readonly evidence: Evidence
 }
@@ -200,7 +200,7 @@ const commandsOf = (entries: readonly Entry[]): string => {
 
 const factsOf = (
   summary: Summary,
-  runs: readonly Run[],
+  runs: readonly RecordedRun[],
   entries: readonly Entry[],
 ): readonly Fact[] => {
   const { family, startedAt, endedAt, clusters } = summary

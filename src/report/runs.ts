@@ -6,13 +6,13 @@ export type EventOf<Type extends RotationEvent['type']> = Extract<RotationEvent,
 /**
  * The part of a journal that one `start`, `resume` or `rollback` wrote. Times are UTC, ISO 8601.
  */
-export interface Run extends EventOf<'run'> {
+export interface RecordedRun extends EventOf<'run'> {
   readonly from: string
   readonly until: string
   readonly entries: readonly Entry[]
 }
 
-export const runsOf = (journal: readonly Entry[]): readonly Run[] => {
+export const runsOf = (journal: readonly Entry[]): readonly RecordedRun[] => {
   let number = 0
   const parts = groupBy(journal, ({ event }) => (event.type === 'run' ? ++number : number))
   return [...parts.values()].map((entries) => ({
@@ -33,7 +33,7 @@ export const eventsOf = <Type extends RotationEvent['type']>(
   )
 
 /** The signing requests of a run, each with the approvers who signed it. */
-export const signingRequestsOf = ({ entries }: Run) => {
+export const signingRequestsOf = ({ entries }: RecordedRun) => {
   const signatures = groupBy(eventsOf(entries, 'signed'), ({ request }) => request)
   // A request is repeated if people must sign instead of a program that failed.
   const requests = groupBy(eventsOf(entries, 'signing-requested'), ({ request }) => request)

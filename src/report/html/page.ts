@@ -7,7 +7,7 @@ import type { PasswordState } from '../../rotation/history/state.js'
 import type { Incident } from '../incidents.js'
 import { describeJournal } from '../journal-text.js'
 import { type Fact, knownFacts, type Report, SIMULATOR_NOTICE } from '../report.js'
-import { eventsOf, formatClock, formatTime, type Run, signingRequestsOf } from '../runs.js'
+import { eventsOf, formatClock, formatTime, type RecordedRun, signingRequestsOf } from '../runs.js'
 import { conditionsOf, formatPasswordState, type UserGroup } from '../user-groups.js'
 import { type Content, factList, limited, Markup, markup, section, table } from './markup.js'
 import { STYLE } from './style.js'
@@ -93,20 +93,20 @@ ${signatures(run, summary.startedAt)}</div>`,
 ${runs.some(({ command }) => command === 'resume') && 'A resumed rotation may set the same password again.'}</p>`,
   ])
 
-const factsOf = ({ invocation, record }: Run): readonly Fact[] =>
+const factsOf = ({ invocation, record }: RecordedRun): readonly Fact[] =>
   knownFacts({
     'HSM admin': invocation.admins.join(', '),
     'AWS identity': invocation.identities.join(', '),
     Programs: `lockstep ${invocation.version}, ${record.utility}`,
   })
 
-const changedFacts = (run: Run, previous: Run | undefined): readonly Fact[] => {
+const changedFacts = (run: RecordedRun, previous: RecordedRun | undefined): readonly Fact[] => {
   const known = new Map(previous && factsOf(previous))
   return factsOf(run).filter(([name, value]) => known.get(name) !== value)
 }
 
 /** The writes of a run, with one row for those of a kind on a cluster. */
-const commands = ({ entries, record }: Run, startedAt: string): Content => {
+const commands = ({ entries, record }: RecordedRun, startedAt: string): Content => {
   const writes = eventsOf(entries, 'write')
   const alike = groupBy(writes, ({ operation, where }) => `${operation} ${where.clusterId}`)
   const distinct = <T>(values: readonly T[]) => [...new Set(values)]
@@ -123,7 +123,7 @@ const commands = ({ entries, record }: Run, startedAt: string): Content => {
   return rows.length > 0 && table(['First sent (UTC)', "AWS's command", 'User', 'To'], rows)
 }
 
-const signatures = (run: Run, startedAt: string): Markup =>
+const signatures = (run: RecordedRun, startedAt: string): Markup =>
   limited(signingRequestsOf(run), 'the journal', (requests) => {
     const rows = requests.map(({ at, kind, operation, user, where, signedBy, needed }) => [
       formatClock(at, startedAt),

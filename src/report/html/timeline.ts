@@ -1,7 +1,7 @@
 import { groupBy } from '../../common/group-by.js'
 import { counted, formatDuration } from '../../common/text.js'
 import type { RotationStep } from '../../rotation/journal/events.js'
-import { eventsOf, formatClock, millisecondsBetween, type Run } from '../runs.js'
+import { eventsOf, formatClock, millisecondsBetween, type RecordedRun } from '../runs.js'
 import { type Content, type Markup, markup } from './markup.js'
 
 /** Times are UTC, ISO 8601. */
@@ -26,7 +26,7 @@ const STEPS: Readonly<Record<RotationStep, string>> = {
  * One run, with a lane for each step and each cluster. Each run has its own scale, because runs can
  * be days apart.
  */
-export const timeline = (run: Run, startedAt: string): Markup => {
+export const timeline = (run: RecordedRun, startedAt: string): Markup => {
   const steps = eventsOf(run.entries, 'step').map(({ step, at }, index, all) => ({
     step,
     kind: 'step' as const,
@@ -72,7 +72,7 @@ export const timeline = (run: Run, startedAt: string): Markup => {
 ${stepLanes}${clusterLanes}</div>`
 }
 
-const lane = (name: Content, spans: readonly Span[], run: Run, text: string): Markup =>
+const lane = (name: Content, spans: readonly Span[], run: RecordedRun, text: string): Markup =>
   markup`<div class="lane"><span>${name}</span><svg aria-hidden="true">${spans.map((span) => bar(span, run))}</svg><small>${text}</small></div>\n`
 
 /** In pixels. */
@@ -80,7 +80,7 @@ const HEIGHTS = { step: 6, writes: 10, logins: 2 } as const
 /** In percent, so that a span without a duration is visible. */
 const MIN_WIDTH = 0.4
 
-const bar = ({ kind, from, until }: Span, run: Run): Markup => {
+const bar = ({ kind, from, until }: Span, run: RecordedRun): Markup => {
   const percent = (ms: number) => (100 * ms) / Math.max(1, millisecondsBetween(run.from, run.until))
   const x = percent(millisecondsBetween(run.from, from)).toFixed(2)
   const width = Math.max(MIN_WIDTH, percent(millisecondsBetween(from, until))).toFixed(2)
