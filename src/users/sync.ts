@@ -54,7 +54,7 @@ export const syncUser = async (
   ports: SyncPorts,
 ): Promise<SyncOutcome> => {
   const { client, clock, signal } = ports
-  const targets = [...new Set([...choice.origins, ...choice.destinations])]
+  const targets = targetsOf(choice)
   const clusterIds = [...new Set(targets.map(({ clusterId }) => clusterId))]
   const written = new Map<TargetId, 'replicated' | 'unknown'>()
   const commands = new Set<WriteCommand>()
@@ -72,16 +72,7 @@ export const syncUser = async (
     if (lock === null || replicator.destinations.length === 0)
       return { plan, written, commands, error: null }
 
-    const answer = await ports.confirm(plan)
-    if (!answer)
-      throw new LockstepError({ code: answer === null ? 'CONFIRMATION_REQUIRED' : 'DECLINED' })
-    // The confirmation may have taken hours.
-    if (
-      fingerprintOf(planSync(client.utility, choice, await listUsers(session, targets))) !==
-      fingerprintOf(plan)
-    ) {
-      throw new LockstepError({ code: 'USERS_CHANGED' })
-    }
+    await confirmPlan(plan, choice, session, ports)
     for (const target of replicator.destinations) {
       const beforeSend = async (command: WriteCommand) => {
         if (signal.aborted) throw new LockstepError({ code: 'INTERRUPTED' })
@@ -110,6 +101,24 @@ export const syncUser = async (
     if (client.utility === 'cmu' && leftMs > 0) await clock.wait(leftMs, signal)
     await lock?.release()
   }
+}
+
+const targetsOf = ({ origins, destinations }: SyncChoice): readonly Target[] => [
+  ...new Set([...origins, ...destinations]),
+]
+
+/** Asks, and then makes sure that the plan is still right, because the answer may take hours. */
+const confirmPlan = async (
+  plan: SyncPlan,
+  choice: SyncChoice,
+  session: HsmSession,
+  ports: SyncPorts,
+): Promise<void> => {
+  const answer = await ports.confirm(plan)
+  if (!answer)
+    throw new LockstepError({ code: answer === null ? 'CONFIRMATION_REQUIRED' : 'DECLINED' })
+  const now = planSync(ports.client.utility, choice, await listUsers(session, targetsOf(choice)))
+  if (fingerprintOf(now) !== fingerprintOf(plan)) throw new LockstepError({ code: 'USERS_CHANGED' })
 }
 
 const errorOfFailure = (failure: HsmFailure, signal: AbortSignal): LockstepError =>
