@@ -1,17 +1,10 @@
 import { Errors, run as runOclif } from '@oclif/core'
 import { killSimulatedUtilities, runUtilitiesInProcess } from './in-process-utilities.js'
-import { projectPath } from './lockstep.js'
+import { projectPath, type Task } from './lockstep.js'
 
-/**
- * This worker runs one lockstep command after another, with the simulated utilities in its own
- * process. That saves the startup time, which is most of a command's cost. The parent sends a
- * `Task` and gets the exit code and the output.
- */
-export interface Task {
-  readonly args: readonly string[]
-  readonly env: Readonly<Record<string, string | undefined>>
-  readonly cwd: string
-}
+// This worker runs one lockstep command after another, with the simulated utilities in its own
+// process. That saves the startup time, which is most of a command's cost. The parent sends a
+// `Task` and gets the exit code and the output.
 
 /** Thrown instead of exiting the process. oclif and the hooks let an `ExitError` pass. */
 class ProcessExit extends Errors.ExitError {}

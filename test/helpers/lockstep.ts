@@ -2,7 +2,13 @@ import childProcess, { type ChildProcess, spawn } from 'node:child_process'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import type { Task } from './lockstep-worker.js'
+
+/** A command for the process of `lockstep-worker.ts`. */
+export interface Task {
+  readonly args: readonly string[]
+  readonly env: Readonly<Record<string, string | undefined>>
+  readonly cwd: string
+}
 
 const PROGRAM = fileURLToPath(new URL('../../../bin/run.js', import.meta.url))
 

@@ -8,8 +8,8 @@ import { requestCheck, requestFault, requestState } from '../../src/simulator/co
 import type { FaultReport } from '../../src/simulator/faults/catalog.js'
 import { parseUser } from '../../src/simulator/faults/options.js'
 import { parseFleet, readFleet } from '../../src/simulator/fleet/read-fleet.js'
+import { type Ready, runSimulator } from '../../src/simulator/run-simulator.js'
 import type { FleetState, PasswordCheck } from '../../src/simulator/server/control-server.js'
-import { type Ready, runSimulator } from '../../src/simulator/server/run-simulator.js'
 import { provideKeys } from './rsa-keys.js'
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url))

@@ -6,7 +6,7 @@ import { PASSWORD_MARK } from '../world/passwords.js'
 import { World } from '../world/world.js'
 import { Limits } from './limits.js'
 import { fixByHand, nextChoice, runnable } from './operator.js'
-import type { StoryResult } from './run-story.js'
+import type { StoryResult } from './story.js'
 import { Random, type Story, stage, type Turn } from './story.js'
 
 // A story in which another program writes the store, between the commands and during them. Then

@@ -6,17 +6,12 @@ import { CHANGES } from './changes.js'
 import { Claims } from './claims.js'
 import { runHostileStory } from './hostile-story.js'
 import { type Advice, fixByHand, needlessStop, nextChoice, readAdvice } from './operator.js'
+import type { StoryResult } from './story.js'
 import { type Event, Random, type Story, stage, type Turn } from './story.js'
 import { Witness } from './witness.js'
 
 /** After the faults are over, the advice must end the rotation within this many commands. */
 const MAX_COMMANDS = 16
-
-export interface StoryResult {
-  readonly world: World
-  /** Empty if every invariant held. */
-  readonly violations: readonly string[]
-}
 
 /** Runs a story to its end, or to the first violation. */
 export const runStory = async (story: Story): Promise<StoryResult> => {

@@ -202,3 +202,10 @@ export const stage = (world: World, { syncUser, nonsense }: Story, random: Rando
       : answer
   }
 }
+
+/** How a story has ended. */
+export interface StoryResult {
+  readonly world: World
+  /** Empty if every invariant held. */
+  readonly violations: readonly string[]
+}
