@@ -20,6 +20,17 @@ test('staged syncUser changes one HSM, then syncs the canary, then the rest', as
   expect(await site.failedLogins()).toBe(0)
 })
 
+test('the progress and both reports name the commands that were typed', async () => {
+  const users = [{ type: 'CU', name: 'app_crypto', id: 30, password: OLD_PASSWORD }]
+  await using site = await openSite({ utility: 'cmu', users })
+  const { stderr, json } = await site.start()
+  expect(stderr).toMatch(/changePswd, login succeeded.*syncUser 30 1, login succeeded/s)
+  const report = async (format: string) =>
+    (await site.run(['report', `--rotation=${json.rotationId}`, `--format=${format}`])).stdout
+  expect(await report('markdown')).toContain('changePswd (1 time), syncUser 30 1 (1 time)')
+  expect(await report('html')).toContain('<code>syncUser 30 1</code>')
+})
+
 test('a CMU rollback restores the old password on every HSM', async () => {
   await using site = await openSite(FOUR_HSMS)
   await site.start(['--pause-before=finalize'])

@@ -33,8 +33,9 @@ test('the operator and a watcher see the running step on a terminal, and only fi
   await run.until(/✔ Checks .*Rollback +possible.*SIMULATOR.*\(y\/N\)/s)
   run.type('y\r')
   const running =
-    /Source +\S+ +cluster-\S+ +changing\n {2}Canary +eu-west-1\n {2}Finish\n\n {2}0 of 4 HSMs/
+    /❯ Source +us-east-1\n.* cluster-\S+: user change-password\n◼ Canary +eu-west-1\n◼ Finish\n\n(.*\n)?. 0 of 4 HSMs/
   await run.until(running)
+  await run.until(/Waiting \d+ s: an application is still logged in/)
   const watch = lockstepOnScreen(['rotate', 'status', '--watch'], terminal)
   await watch.until(running)
   await fleet.fault(...application, '--off')
@@ -42,9 +43,9 @@ test('the operator and a watcher see the running step on a terminal, and only fi
   expect(await Promise.all([run.ended, watch.ended])).toEqual([0, 0])
   for (const screen of [run.text(), watch.text()]) {
     expect(screen).toMatch(
-      /✔ Canary .*login succeeded\n✔ Finish +new password is current\n[^✔]*✔ CU:app_crypto has/,
+      /✔ Canary .*\n {2}✔ .*login succeeded\n✔ Finish +new password is current\n[^✔]*✔ CU:app_crypto has/,
     )
-    expect(screen).not.toContain('changing')
+    expect(screen).not.toMatch(/[❯◼›]/)
   }
 })
 

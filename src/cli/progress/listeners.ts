@@ -1,3 +1,4 @@
+import { EventEmitter, once } from 'node:events'
 import { usageError } from '../../common/errors.js'
 import type { Notify } from '../../common/problems/problem.js'
 import type { Where } from '../../hsm/target.js'
@@ -13,7 +14,7 @@ import { formatNotice } from '../catalog/catalog.js'
 import { currentAws } from '../inputs/aws.js'
 import type { SomeFlagValues } from '../options/flags.js'
 import type { NotDue } from '../rotate/due-rotation.js'
-import { plainDisplay, terminalDisplay } from './displays.js'
+import { openDisplay } from '../tasks/index.js'
 import type { EventLog } from './event-log.js'
 import { waitingFor } from './notices.js'
 import { type FinalDocument, Notifier, type Sender } from './notifier.js'
@@ -53,8 +54,8 @@ interface Options {
  */
 export const openListeners = async ({ flags, line, json, note }: Options): Promise<Listeners> => {
   const isTerminal = process.stdout.isTTY && process.stderr.isTTY && process.env['TERM'] !== 'dumb'
-  const display =
-    isTerminal && !json && flags.events !== '-' ? terminalDisplay(note) : plainDisplay(note)
+  const display = openDisplay({ live: isTerminal && !json && flags.events !== '-', write: note })
+  const nextEntry = new EventEmitter()
   const outboxes = await openOutboxes(flags, display.note)
   let events: EventLog | null = null
   const send = (notification: Notification) => {
@@ -87,12 +88,19 @@ export const openListeners = async ({ flags, line, json, note }: Options): Promi
   const listeners: Listeners = {
     onEvent: (entry, state) => {
       events?.write(entry)
-      safely('the progress display', () => display.onEvent(entry, state))
+      nextEntry.emit('entry')
+      display.onEvent(entry, state)
       if (!isQuiet) safely('--notify', () => notifier?.onEvent(entry, state))
     },
     onWaiting: (where, giveUpAt) => printOnce(waitingFor(where, giveUpAt)),
     note: display.note,
-    beforeQuestion: display.pause,
+    beforeQuestion: () =>
+      new Promise((resolve) => {
+        void display.suspend(() => {
+          resolve()
+          return once(nextEntry, 'entry')
+        })
+      }),
     notifyOnlyAtEnd: () => {
       isQuiet = true
     },
@@ -107,11 +115,11 @@ export const openListeners = async ({ flags, line, json, note }: Options): Promi
         error && `Exit code ${exitCode}, ${error.code}: ${error.message.split('\n')[0]}`
       if (json && lastLine) safely('the progress display', () => display.note(lastLine))
       await Promise.all([
-        display.pause(),
+        display.end(),
         endEvents(document, exitCode),
         ...outboxes.map((outbox) => outbox.end()),
       ])
-      await display.pause()
+      await display.end()
     },
     endNow: (document, exitCode) => {
       void endEvents(document, exitCode)

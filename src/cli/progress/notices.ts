@@ -2,7 +2,8 @@ import { formatDuration } from '../../common/text.js'
 import { formatWhere, type Where } from '../../hsm/target.js'
 import type { RotationEvent } from '../../rotation/journal/events.js'
 
-const WAITS = {
+/** Why a run waits. */
+export const WAITS = {
   'unanswered-command': 'an earlier command may still reach an HSM',
   'bake-time': 'bake time',
   drain: 'an application is still logged in',

@@ -1,6 +1,13 @@
+import { setImmediate as tasksCatchUp } from 'node:timers/promises'
+import { Listr } from 'listr2'
 import type { RotationState } from '../../rotation/history/state.js'
-import type { Entry } from '../../rotation/journal/events.js'
-import { plainDisplay, terminalDisplay } from '../progress/displays.js'
+import type { Entry, RotationEvent, RotationStep } from '../../rotation/journal/events.js'
+import { switchesUser } from '../../rotation/record/alternate.js'
+import { headlineOf } from '../advice/advise.js'
+import { formatTime, noticeOf } from '../progress/notices.js'
+import { LineLogger, type Screen, TerminalRenderer } from './renderers.js'
+import { Step } from './step.js'
+import { stepTask } from './tasks.js'
 
 /** A display shows the progress of one run on stderr. */
 export interface Display {
@@ -28,29 +35,184 @@ export interface DisplayOptions {
 }
 
 /** Opens a display, which shows nothing until its first event or note. */
-export const openDisplay = ({ live, write }: DisplayOptions): Display => {
-  const display = live ? terminalDisplay(write) : plainDisplay(write)
-  let suspensions = 0
+export const openDisplay = (options: DisplayOptions): Display => {
+  const lists = new TaskLists(options)
+  // listr2 reacts a moment after a change, so all that comes later waits for its turn.
+  let queue = Promise.resolve()
+  let waiting = 0
+  const unwritten: string[] = []
+  const inTurn = (job: () => Promise<void> | void): Promise<void> => {
+    waiting += 1
+    queue = queue
+      .then(job)
+      .catch((error) => lists.reportBug(error))
+      .finally(() => {
+        waiting -= 1
+      })
+    return queue
+  }
   return {
-    onEvent: (entry, state) => {
-      try {
-        display.onEvent(entry, state)
-      } catch (error) {
-        display.note(`A bug in the progress display didn't stop the rotation: ${error}`)
-      }
-      if (suspensions > 0) void display.pause()
+    onEvent: (entry, state) => void inTurn(() => lists.follow(entry, state)),
+    note: (text) => {
+      if (waiting === 0) return lists.print(text)
+      unwritten.push(text)
+      void inTurn(() => lists.print(...unwritten.splice(0, 1)))
     },
-    note: display.note,
     suspend: async (work) => {
-      suspensions += 1
+      await inTurn(() => lists.suspend())
       try {
-        await display.pause()
         return await work()
       } finally {
-        suspensions -= 1
+        lists.screen.suspensions -= 1
       }
     },
-    end: display.pause,
-    release: display.release,
+    end: () => inTurn(() => lists.end(false)),
+    release: () => {
+      lists.screen.renderer?.end()
+      lists.suspend()
+      lists.print(...unwritten.splice(0))
+    },
   }
+}
+
+/**
+ * Runs one list for the checks and one for the other steps, because the plan and its question come
+ * between them. A step that wasn't planned begins a new list.
+ */
+class TaskLists {
+  readonly screen: Screen = {
+    renderer: null,
+    suspensions: 0,
+    onFrame: () => this.#current?.wakeTasks(),
+  }
+  readonly #logger: LineLogger
+  #steps: readonly Step[] = []
+  #listEnded: Promise<unknown> = Promise.resolve()
+  /** The time of what is being logged. It's null until the first event. */
+  #at: string | null = null
+  #lastProblem: string | null = null
+  #hasBug = false
+
+  constructor(private readonly options: DisplayOptions) {
+    this.#logger = new LineLogger(options.write, () => formatTime(this.#at ?? ''))
+  }
+
+  get #current(): Step | undefined {
+    return this.#steps.find(({ status }) => status === 'running')
+  }
+
+  async follow({ at, event }: Entry, state: RotationState): Promise<void> {
+    // `status --watch` joins in the middle of a step.
+    const joins = this.#at === null && !['run', 'step', 'stopped'].includes(event.type)
+    this.#at = at
+    if (joins) await this.#enter(state.step, state)
+    await this.#advance(event, state)
+    const step = this.#current
+    if (step?.follow(event)) {
+      step.wakeTasks()
+      await tasksCatchUp()
+    }
+    const notice = this.#noticeOf({ at, event })
+    if (notice !== null && this.options.live) this.print(notice)
+    else if (notice !== null) this.#logger.log('OUTPUT', notice)
+  }
+
+  /** Prints above the list. */
+  print(...texts: readonly string[]): void {
+    this.screen.renderer?.clear()
+    for (const text of texts) {
+      if (this.options.live || this.#current === undefined) this.options.write(text)
+      else {
+        this.#at = new Date().toISOString()
+        this.#logger.log('OUTPUT', text)
+      }
+    }
+  }
+
+  suspend(): void {
+    this.screen.suspensions += 1
+    this.screen.renderer?.clear()
+  }
+
+  async end(wasLeft: boolean): Promise<void> {
+    for (const step of this.#steps) step.end(wasLeft)
+    await this.#listEnded
+  }
+
+  reportBug(error: unknown): void {
+    if (this.#hasBug) return
+    this.#hasBug = true
+    this.options.write(`A bug in the progress display didn't stop the rotation: ${error}`)
+  }
+
+  async #advance(event: RotationEvent, state: RotationState): Promise<void> {
+    switch (event.type) {
+      case 'run':
+        await this.end(false)
+        return this.#enter('preflight', state)
+      case 'step':
+        return this.#enter(event.step, state)
+      case 'plan':
+        return this.end(true)
+      case 'hook':
+        // This hook runs after the last step has done its work.
+        return event.hook === 'after-change' ? this.end(true) : undefined
+      case 'stopped': {
+        const code = event.problems[0]?.code
+        return this.end(code === undefined || code === 'PAUSE_REQUESTED' || state.finished !== null)
+      }
+    }
+  }
+
+  async #enter(name: RotationStep, state: RotationState): Promise<void> {
+    if (this.#current?.name === name) return
+    const next = this.#steps.find((step) => step.name === name && step.status === 'waiting')
+    if (next === undefined) {
+      await this.end(true)
+      return this.#beginList(name, state)
+    }
+    for (const step of this.#steps.slice(0, this.#steps.indexOf(next))) step.end(true)
+    next.status = 'running'
+    await tasksCatchUp()
+    this.screen.renderer?.update()
+  }
+
+  async #beginList(name: RotationStep, state: RotationState): Promise<void> {
+    const { live } = this.options
+    const first = new Step(name, state)
+    first.status = 'running'
+    this.#steps = [first, ...stepsAfter(name, state).map((later) => new Step(later, state))]
+    const list = new Listr<unknown, typeof TerminalRenderer, 'simple'>(
+      this.#steps.map((step) => stepTask(step, live)),
+      {
+        renderer: TerminalRenderer,
+        rendererOptions: { screen: this.screen },
+        fallbackRenderer: 'simple',
+        fallbackRendererCondition: !live,
+        fallbackRendererOptions: { logger: this.#logger },
+        // Otherwise, listr2 exits at the first Ctrl-C, in the middle of a command.
+        registerSignalListeners: false,
+      },
+    )
+    // A list fails if a step has stopped, which the command reports.
+    this.#listEnded = list.run().catch(() => undefined)
+    await Promise.race([first.changed(), this.#listEnded])
+    await tasksCatchUp()
+  }
+
+  #noticeOf({ at, event }: Entry): string | null {
+    if (event.type === 'wait' && this.options.live) return null
+    if (event.type !== 'problem') return noticeOf(at, event)
+    // Every target reports a rejected admin password, although only one tried it.
+    const previous = this.#lastProblem
+    this.#lastProblem = headlineOf(event.problem)
+    return this.#lastProblem === previous ? null : this.#lastProblem
+  }
+}
+
+const stepsAfter = (name: RotationStep, { record, groups }: RotationState): RotationStep[] => {
+  const steps: RotationStep[] = ['store', ...new Set(groups.map(({ stage }) => stage))]
+  if (switchesUser(record)) steps.push('keys')
+  steps.push('finalize')
+  return steps.includes(name) ? steps.slice(steps.indexOf(name) + 1) : []
 }

@@ -1,6 +1,5 @@
 import { usageError } from '../../common/errors.js'
 import { Secret } from '../../common/secret.js'
-import { isDrawing } from './live-list.js'
 import { askHidden, hasTerminal } from './question.js'
 
 export interface Prompt {
@@ -36,12 +35,11 @@ export const fromPrompt = async (prompt: Prompt, ask: Ask): Promise<Secret> => {
 }
 
 /** Whether a question would be seen and could be answered. */
-export const canAsk = (): boolean => hasTerminal() && !isDrawing()
+export const canAsk = (): boolean => hasTerminal()
 
 export const askOnTerminal: Ask = async (question, { flag, what }) => {
   if (canAsk()) return askHidden(question)
-  const reason = hasTerminal() ? 'while a rotation runs' : 'without a terminal'
-  throw usageError('NO_TERMINAL', `can't ask for the ${what} ${reason}`, [
+  throw usageError('NO_TERMINAL', `can't ask for the ${what} without a terminal`, [
     `Set ${flag} to env:NAME, file:PATH, command:CMD or secretsmanager:ID.`,
   ])
 }

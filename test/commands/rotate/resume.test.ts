@@ -138,11 +138,11 @@ test('status --watch follows a running rotation to its end', async () => {
   const openGate = (text: string) => text.includes('Watching') && writeFile(gate, '')
   await place.start([`--before-change=until [ -e ${gate} ]; do sleep 0.05; done`], {
     onStderr: (text) => {
-      if (text.includes('preflight'))
+      if (text.includes('[COMPLETED] Checks'))
         watching ??= place.run(['rotate', 'status', '--watch', '--json'], { onStderr: openGate })
     },
   })
-  expect(await watching).toMatchObject({ ...COMPLETED, stderr: expect.stringContaining('canary') })
+  expect(await watching).toMatchObject({ ...COMPLETED, stderr: expect.stringContaining('Canary') })
 })
 
 test("status never shows an older rotation instead of one that it can't read", async () => {
