@@ -1,4 +1,4 @@
-import { OperatorError } from '../../src/common/errors.js'
+import { LockstepError } from '../../src/common/errors.js'
 import { recordSchema } from '../../src/rotation/record/pending-record.js'
 import { formatDocument, parseDocument } from '../../src/store/document.js'
 import { FOREIGN, mutationsOf } from '../helpers/mutations.js'
@@ -143,7 +143,7 @@ export const writeDocument = (world: World, json: unknown): boolean => {
     for (const [user, secret] of entries) world.store.document.set(user, secret)
     return true
   } catch (error) {
-    if (error instanceof OperatorError) return false
+    if (error instanceof LockstepError) return false
     throw error
   }
 }

@@ -82,7 +82,7 @@ test('a --due start that gets the lock after another has rotated logs in nowhere
 
 test('--due refuses a new password that is the current one, which would stay due', async () => {
   const { summary } = await (await dueWorld()).A.run('start --due --new-password env:old')
-  expect(summary.problems).toMatchObject([{ cause: { code: 'SAME_PASSWORD', exitCode: 2 } }])
+  expect(summary.problems).toMatchObject([{ code: 'SAME_PASSWORD', isDue: true }])
 })
 
 test.each([

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { documentOf, headlineOf } from '../../src/cli/advice/advise.js'
 import { exitCodeOfRotation } from '../../src/cli/advice/exit-code.js'
 import { renderRotation } from '../../src/cli/views/rotation.js'
-import { OperatorError } from '../../src/common/errors.js'
+import { LockstepError } from '../../src/common/errors.js'
 import type { RotationId } from '../../src/common/ids.js'
 import { renderHtml } from '../../src/report/html/page.js'
 import { renderMarkdown } from '../../src/report/markdown.js'
@@ -66,7 +66,12 @@ const stage = async (scene: Scene) => {
       read: async (_, onEntry) => {
         for (const [index, entry] of parsed.entries()) {
           if (entry === null)
-            throw new OperatorError('JOURNAL_BROKEN', `line ${index + 1} is broken`)
+            throw new LockstepError({
+              code: 'JOURNAL_BROKEN',
+              path: '/journal',
+              line: index + 1,
+              detail: 'is broken',
+            })
           onEntry(entry, {
             entries: index + 1,
             sha256: (changed < 0 || index < changed ? hashes[index] : null) ?? 'f',
@@ -137,7 +142,7 @@ const forgeriesOf = (entries: readonly Entry[]): Forgery[] => {
 /** The commands that `status` and `report` print. It throws if either crashes. */
 const commandsOf = async (reading: Promise<Status>, family: string | null): Promise<string> => {
   const status = await reading.catch((error) =>
-    error instanceof OperatorError ? null : Promise.reject(error),
+    error instanceof LockstepError ? null : Promise.reject(error),
   )
   if (status === null) return ''
   const line = { command: 'rotate status', family, flags: [] }

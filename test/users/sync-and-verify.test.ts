@@ -117,7 +117,7 @@ describe('users sync', () => {
     ).then(
       ({ written, error }) => [
         ...[...written].map((result) => result.join(' ')),
-        ...(error ? [error.message] : []),
+        ...(error ? [error.code] : []),
       ],
       (error: LockstepError) => error.code,
     )
@@ -126,13 +126,10 @@ describe('users sync', () => {
     ['DECLINED', (world) => (world.answer = false)],
     ['CONFIRMATION_REQUIRED', (world) => (world.answer = null)],
     ['INTERRUPTED', (world) => world.at('confirm', 'ctrl-c')],
-    ['the lock was lost', (world) => world.at('lock.check', 'fail')],
+    ['LOCK_LOST', (world) => world.at('lock.check', 'fail')],
     ['ADMIN_NEEDS_MFA', (world) => (world.hsm('b1').account('admin').mfa = true)],
     ['USER_LOGGED_IN', (world) => world.hsm('a2').logins.set('application', 'app')],
-    [
-      'the users on the HSMs have changed since the plan',
-      (world) => world.at('confirm', () => (world.hsm('b1').account().id = 9)),
-    ],
+    ['USERS_CHANGED', (world) => world.at('confirm', () => (world.hsm('b1').account().id = 9))],
   ])('users sync changes nothing after "%s", and releases the lock', async (message, arrange) => {
     const world = drifted()
     arrange(world)

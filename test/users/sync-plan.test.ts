@@ -4,6 +4,7 @@ import type { HsmUser } from '../../src/common/hsm-user.js'
 import type { TargetProblem } from '../../src/common/problems/rotation.js'
 import type { Target } from '../../src/hsm/target.js'
 import { chooseTargets, planSync } from '../../src/users/sync-plan.js'
+import { operatorErrorOf } from '../helpers/errors.js'
 import { app, listsOf } from './lists.js'
 
 const plan = (utility: UtilityName, here: HsmUser[], there: HsmUser[], user = here[0] ?? app()) => {
@@ -30,14 +31,14 @@ test.each<[UtilityName, Partial<HsmUser> | null, string | null]>([
 
 test.each<[string, HsmUser[], HsmUser[]]>([
   ['USER_NOT_FOUND', [], []],
-  ['hsm-1 has no user CU:app', [], [app()]],
+  ['USER_MISSING', [], [app()]],
   ['USER_INCONSISTENT', [app({ inconsistent: ['locked'] })], []],
   ['USER_NOT_ROTATABLE', [app({ name: 'kmsuser' })], []],
 ])('there is no plan if the origin has the problem %s', (code, here, there) => {
   expect(() => plan('cloudhsm-cli', here, there)).toThrow(code)
 })
 
-test('an unusable HSM stops users sync only if it would be a destination', () => {
+test('an unusable HSM stops users sync only if it would be a destination', async () => {
   const targets = listsOf([], []).map(({ target }) => target)
   const where = { region: 'eu-west-1', clusterId: 'cluster-a', hsmIds: ['hsm-3'] }
   const listed = {
@@ -48,10 +49,10 @@ test('an unusable HSM stops users sync only if it would be a destination', () =>
   for (const to of [undefined, ['hsm-3'], ['cluster-a']]) {
     expect(() => chooseTargets({ from: 'hsm-1', to }, listed)).toThrow('HSM_NOT_ACTIVE')
   }
-  expect(() => chooseTargets({ from: 'hsm-1', to: ['hsm-9'] }, listed)).toThrow(
-    "--to can't be hsm-9",
-  )
-  expect(() => chooseTargets({ from: 'hsm-1', to: ['hsm-1'] }, listed)).toThrow(
-    'the only destination',
-  )
+  expect(
+    (await operatorErrorOf(() => chooseTargets({ from: 'hsm-1', to: ['hsm-9'] }, listed))).message,
+  ).toContain("--to can't be hsm-9")
+  expect(
+    (await operatorErrorOf(() => chooseTargets({ from: 'hsm-1', to: ['hsm-1'] }, listed))).message,
+  ).toContain('the only destination')
 })

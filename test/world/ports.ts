@@ -1,7 +1,8 @@
 import { type Approvals, NotApproved, type Subject } from '../../src/approvals/approvals.js'
 import type { Inventory, Listing } from '../../src/clusters/cluster.js'
-import { OperatorError } from '../../src/common/errors.js'
+import { LockstepError } from '../../src/common/errors.js'
 import type { UserKey } from '../../src/common/hsm-user.js'
+import type { ClusterId } from '../../src/common/ids.js'
 import type { ClusterLocks } from '../../src/locks/cluster-lock.js'
 import type { RotationPorts } from '../../src/rotation/engine/ports.js'
 import type { Journals } from '../../src/rotation/journal/journal.js'
@@ -102,7 +103,11 @@ const journalsOf = (process: Process, journals: Journals): Journals => ({
     let isFull = false
     const fail = () => {
       isFull = true
-      throw new OperatorError('JOURNAL_UNWRITABLE', 'the disk is full')
+      throw new LockstepError({
+        code: 'JOURNAL_UNWRITABLE',
+        reason: 'other-writer',
+        path: '/journal',
+      })
     }
     const journal = await process.call('journal.open', {}, () => journals.open(rotationId), fail)
     process.resources.set(journal, () => {})
@@ -121,13 +126,21 @@ const journalsOf = (process: Process, journals: Journals): Journals => ({
   },
 })
 
+const HOLDER = {
+  rotationId: null,
+  user: 'ops',
+  host: 'other',
+  pid: 1,
+  since: '2026-03-01T03:15:00Z',
+}
+
 /** The lock of one machine, on all clusters. */
 const locksOf = (process: Process): ClusterLocks => ({
-  acquire: async () => {
+  acquire: async ([clusterId = '' as ClusterId]) => {
     const { machine } = process
     await process.call('lock.acquire', {}, () => {})
     if (machine.lockHolder !== null)
-      throw new OperatorError('LOCKED', 'the clusters are in use', { exitCode: 5 })
+      throw new LockstepError({ code: 'LOCKED', reason: 'on-host', clusterId, holder: HOLDER })
     machine.lockHolder = process
     const release = () => {
       if (process.resources.delete(machine)) machine.lockHolder = null

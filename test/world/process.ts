@@ -1,4 +1,4 @@
-import { LockstepError, OperatorError } from '../../src/common/errors.js'
+import { LockstepError } from '../../src/common/errors.js'
 import type { Target } from '../../src/hsm/target.js'
 import type { Summary } from '../../src/rotation/history/summary.js'
 import type { Entry } from '../../src/rotation/journal/events.js'
@@ -235,11 +235,14 @@ const failure =
   <T>(name: CallName) =>
   (): T => {
     if (name.startsWith('lock'))
-      throw new OperatorError('LOCK_LOST', 'the lock was lost', { exitCode: 5 })
-    throw new OperatorError(
-      name.startsWith('store') ? 'STORE_UNAVAILABLE' : 'STATE_UNWRITABLE',
-      `${name} failed`,
-    )
+      throw new LockstepError({ code: 'LOCK_LOST', reason: 'removed', folder: '/locks' })
+    if (name.startsWith('store'))
+      throw new LockstepError({
+        code: 'STORE_UNWRITABLE',
+        reason: 'command',
+        detail: `${name} failed`,
+      })
+    throw new LockstepError({ code: 'STATE_UNWRITABLE', reason: 'no-home' })
   }
 
 /** Whether a call has all these words as its name, cluster, HSM, user, password or detail. */

@@ -27,6 +27,10 @@ export const typedValues = (line: CommandLine, flag: string): readonly string[] 
     name === flag && value !== undefined ? [value] : [],
   )
 
+/** Whether a command has a flag. */
+export const takesFlag = (command: string, flag: string): boolean =>
+  optionsOf(command).some(({ name }) => name === flag)
+
 /** A command that can be pasted, with the family and those typed flags that it accepts. */
 export const formatCommand = (
   line: CommandLine,

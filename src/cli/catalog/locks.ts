@@ -12,6 +12,7 @@ import { formatList, shellWord } from '../../common/text.js'
 import { wordsOfFailure } from './aws.js'
 import { formatFault } from './file-faults.js'
 import { locked, type Notices, type Rows, refused, type Words } from './row.js'
+import type { Situation } from './situation.js'
 
 const CHECK_OTHER_HOSTS =
   'Before you continue, check whether another host is working on these clusters.'
@@ -24,10 +25,10 @@ export const LOCKS_ROWS: Rows<LocksProblem> = {
       `If that process has stopped, its lease expires at ${leaseUntil}.`,
       { text: 'To remove its lock now', command: unlockCommand(items, holder.rotationId) },
     ],
-    'keeps-changing': ({ clusterId, table }) => [
+    'keeps-changing': ({ clusterId, table }, situation) => [
       `another program keeps changing the item of ${clusterId} in ${table}`,
       'Find out who can write the lock table.',
-      withoutTable('Until then'),
+      withoutTable('Until then', situation),
     ],
   }),
   LOCK_LOST: locked('The run has lost the lock of a cluster', {
@@ -62,14 +63,14 @@ export const LOCKS_ROWS: Rows<LocksProblem> = {
   }),
   LOCK_UNREACHABLE: refused(
     "The lock table doesn't answer, or denies access",
-    ({ table, failure }) => {
+    ({ table, failure }, situation) => {
       const [message, ...advice] = wordsOfFailure(failure)
       return [
         `can't use the lock table ${table}\n${message}`,
         ...advice,
         failure.kind === 'denied'
           ? 'Allow dynamodb:GetItem and UpdateItem on the table, for the items of these clusters.'
-          : withoutTable('If its Region is down'),
+          : withoutTable('If its Region is down', situation),
       ]
     },
   ),
@@ -103,10 +104,13 @@ const inUse = (clusterId: ClusterId, { rotationId, user, host, pid, since }: Loc
   `Wait for process ${pid} of ${user} on ${host} to end. It has held the lock since ${since}.`,
 ]
 
-const withoutTable = (condition: string): Advice => ({
-  text: `${condition}, make sure that no other host is rotating, and don't use it`,
-  flags: { lock: '' },
-})
+const withoutTable = (condition: string, situation: Situation): Advice => {
+  const text = `${condition}, make sure that no other host is rotating, and don't use it`
+  // Without the table there's no lock to remove, and nothing in the rotation's way.
+  if (situation.line.command === 'rotate force-unlock')
+    return { text, command: situation.command('rotate resume', { lock: '' }) }
+  return { text, flags: { lock: '' } }
+}
 
 /** The command that removes these clusters' locks. It needs no family. */
 const unlockCommand = (

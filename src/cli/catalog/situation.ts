@@ -3,10 +3,21 @@ import type { FlagChanges } from '../../common/errors.js'
 import type { UserKey } from '../../common/hsm-user.js'
 import type { Problem } from '../../common/problems/problem.js'
 import type { Summary } from '../../rotation/history/summary.js'
-import { type CommandLine, formatCommand, typedValues } from '../advice/command-line.js'
+import { type CommandLine, formatCommand, takesFlag, typedValues } from '../advice/command-line.js'
 import type { NextStep } from '../error-report.js'
 
 const ONE_RUN = { 'new-password': false, 'dry-run': false, retry: false }
+
+/**
+ * For a command that changes no HSM: the one that does the work that it's about. Advice names that
+ * one if only that takes the flag that helps.
+ */
+const DOES_THE_WORK: Readonly<Record<string, string>> = {
+  doctor: 'rotate start',
+  'rotate plan': 'rotate start',
+  'rotate status': 'rotate resume',
+  report: 'rotate resume',
+}
 
 /** Builds the commands that work in the state that a rotation is in. */
 export class Situation {
@@ -97,10 +108,19 @@ export class Situation {
     return typedValues(this.line, flag)
   }
 
-  retry(changes: FlagChanges = {}): string {
-    return this.hasBegun
-      ? this.onRotation(this.retryCommand, changes)
-      : formatCommand(this.line, this.retryCommand, changes)
+  /**
+   * The command that tries again with other flags. That needn't be the typed one.
+   * @param toAdd the flags whose values only the operator knows
+   */
+  retry(changes: FlagChanges = {}, toAdd: readonly string[] = []): string {
+    const { retryCommand } = this
+    if (this.hasBegun) return this.onRotation(retryCommand, changes)
+    const needed = [...toAdd, ...Object.keys(changes).filter((flag) => changes[flag] !== false)]
+    const fits = needed.every((flag) => takesFlag(retryCommand, flag))
+    return this.command(
+      fits ? retryCommand : (DOES_THE_WORK[retryCommand] ?? retryCommand),
+      changes,
+    )
   }
 
   /** For a run that may have stopped before it replaced the pending password. */

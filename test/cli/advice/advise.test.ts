@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals'
 import { advise, errorOf } from '../../../src/cli/advice/advise.js'
 import { exitCodeOfRotation } from '../../../src/cli/advice/exit-code.js'
-import type { ExitCode } from '../../../src/common/errors.js'
 import type { Problem } from '../../../src/common/problems/problem.js'
+import { withoutText } from '../../../src/common/problems/recorded.js'
 import type { RotationEvent } from '../../../src/rotation/journal/events.js'
 import {
   APP,
@@ -26,15 +26,13 @@ const commandsAfter = (events: readonly RotationEvent[], line = lineOf('rotate s
   )
 
 const INTERRUPTED = stopped({ code: 'INTERRUPTED' })
-const external = (exitCode: ExitCode): Problem => ({
-  code: 'PROSE',
-  cause: {
-    code: 'STORE_UNREADABLE',
-    message: "can't read it",
-    next: ['Check the path.'],
-    exitCode,
-  },
-})
+const UNREADABLE: Problem = {
+  code: 'STORE_UNREADABLE',
+  reason: 'file',
+  path: 'store.age',
+  fault: { errno: 'EISDIR', syscall: 'read' },
+}
+const BUSY: Problem = { code: 'STORE_BUSY', store: 'file:store.age' }
 
 test('the advice for a refused dry run repeats the typed command, with --dry-run', () => {
   const line = {
@@ -69,7 +67,7 @@ test('the advice is rollback, not resume, if a rollback stopped before it update
 
 test('a resume repeats --new-password only if it may not have replaced the pending one', () => {
   const line = lineOf('rotate resume', '--new-password generate')
-  expect(commandsAfter([...begun(), stopped(external(5))], line)?.[1]).toBe(
+  expect(commandsAfter([...begun(), stopped(BUSY)], line)?.[1]).toBe(
     'resume payments --new-password generate',
   )
   expect(commandsAfter([...begun(), stopped(unreachable(US))], line)?.[0]).toBe('resume payments')
@@ -129,18 +127,18 @@ test('a rollback that is too late names the old password by its version', () => 
   ])
 })
 
-test('an external failure keeps its own code and next', () => {
+test('a failure of the store keeps its own code and advice', () => {
   expect(
     advise(
-      summaryAfter([...begun({ direction: 'back' }), stopped(external(3))]),
+      summaryAfter([...begun({ direction: 'back' }), stopped(UNREADABLE)]),
       lineOf('rotate resume'),
     ),
   ).toEqual({
     code: 'STORE_UNREADABLE',
     exitCode: 4,
-    message: "can't read it",
+    message: 'the store store.age is a folder',
     next: [
-      { text: 'Check the path.', command: null },
+      { text: 'Check --store.', command: null },
       { text: 'When that is fixed, run', command: 'lockstep rotate rollback payments' },
     ],
   })
@@ -169,8 +167,48 @@ test.each<[number, Parameters<typeof exitCodeOfRotation>[0]['outcome'], Problem[
   [130, 'refused', [{ code: 'INTERRUPTED' }]],
   [4, 'paused', [{ code: 'INTERRUPTED' }]],
   [3, 'paused', [{ code: 'CANNOT_ROLL_BACK' }]],
-  [2, 'refused', [external(2)]],
-  [5, 'paused', [external(5)]],
+  [2, 'refused', [{ code: 'STORE_KEYS', reason: 'bad-identity' }]],
+  [5, 'paused', [BUSY]],
 ])('the exit code is %i if the outcome is %s with %j', (exitCode, outcome, problems) => {
   expect(exitCodeOfRotation({ outcome, problems })).toBe(exitCode)
+})
+
+const TABLE_IN_USE: Problem = {
+  code: 'LOCKED',
+  reason: 'keeps-changing',
+  clusterId: US.clusterId,
+  table: 'eu-west-1/locks',
+}
+
+test.each([
+  ['paused', begun(), "resume payments --lock ''"],
+  ['was refused', [run()], "start payments --lock ''"],
+])('advice to change a flag of a start that %s names the command that helps', (_, events, command) => {
+  expect(commandsAfter([...events, stopped(TABLE_IN_USE)], lineOf('rotate start'))).toContain(
+    command,
+  )
+})
+
+test('advice to do without the lock table leads from force-unlock to the rotation', () => {
+  const { next } = errorOf(TABLE_IN_USE, lineOf('rotate force-unlock'))
+  expect(next.at(-1)?.command).toBe("lockstep rotate resume payments --lock ''")
+})
+
+test('advice from a plan names the start if only that takes the flag', () => {
+  const locked: Problem = { code: 'USER_LOCKED', where: hsmOf(US, 0), user: APP, isAdmin: true }
+  expect(commandsAfter([run(), stopped(locked)], lineOf('rotate plan'))?.[0]).toBe(
+    'start payments --retry',
+  )
+})
+
+test('where a record has only the code of a failure, its meaning says why the run paused', () => {
+  const advice = advise(
+    summaryAfter([...begun(), stopped(withoutText(BUSY))]),
+    lineOf('rotate status'),
+  )
+  expect(advice).toMatchObject({
+    code: 'STORE_BUSY',
+    exitCode: 5,
+    message: "another process is writing to the store's file",
+  })
 })

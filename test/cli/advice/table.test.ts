@@ -84,8 +84,8 @@ const summariesOf = (problem: Problem, command: string) => {
   const later =
     command === 'rotate rollback' ? [...back, ...ended] : [...forward, ...back, ...ended]
   const scenes = [
-    ...(command === 'rotate start' ? refused : []),
-    ...(BEFORE_ONLY.test(problem.code) ? [] : later),
+    ...(/resume|rollback/.test(command) ? [] : refused),
+    ...(BEFORE_ONLY.test(problem.code) || command === 'rotate plan' ? [] : later),
   ]
   return scenes.map((events) => summaryAfter([...events, stopped(problem)]))
 }
@@ -108,8 +108,10 @@ const withAllFlags = async (command: string, family: string | null): Promise<Com
 const parse = async (pasted: string) => {
   const own = pasted.split(/ && |; /).find((part) => part.startsWith('lockstep '))
   if (own === undefined) return
-  const [, topic = '', action = '', ...argv] = own.split(' ')
-  const { flags, args } = await load(`${topic} ${action}`)
+  const words = own.split(' ').slice(1)
+  const length = words[0] === 'doctor' ? 1 : 2
+  const argv = words.slice(length)
+  const { flags, args } = await load(words.slice(0, length).join(' '))
   await Parser.parse(argv, { flags, args }).catch((error: Error) => {
     throw new Error(`${pasted}: ${error.message}`)
   })
@@ -119,6 +121,9 @@ test.each([
   'rotate start',
   'rotate resume',
   'rotate rollback',
+  'rotate plan',
+  'rotate status',
+  'report',
 ])('every command that is advised after %s has only flags that it accepts', async (command) => {
   const lines = [await withAllFlags(command, 'payments'), await withAllFlags(command, null)]
   const advised = CODES.flatMap(problemsOf)

@@ -4,8 +4,8 @@ import { describe, expect, test } from '@jest/globals'
 import { readAccounts } from '../../../src/aws/accounts-file.js'
 import { updatedCliConfig } from '../../../src/client-config/cloudhsm-cli.js'
 import { readConfig } from '../../../src/client-config/config-file.js'
-import { OperatorError } from '../../../src/common/errors.js'
 import { twoClones } from '../../helpers/clusters.js'
+import { worded } from '../../helpers/errors.js'
 import { tempFolders } from '../../helpers/temp-folder.js'
 
 const newFolder = tempFolders()
@@ -47,8 +47,8 @@ const outcomeOf = async (read: () => Promise<unknown>): Promise<unknown> => {
   try {
     return { value: await read() }
   } catch (error) {
-    if (!(error instanceof OperatorError) || error.next.length === 0) throw error
-    return error.code
+    if (worded(error).next.length === 0) throw error
+    return worded(error).code
   }
 }
 

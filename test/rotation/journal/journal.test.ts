@@ -119,12 +119,12 @@ describe('the journal directory', () => {
   ])('a journal with a valid chain and %s is broken, and the error says how to set it aside', async (_, entries) => {
     const { path, journals, read } = await directoryWith()
     await writeFile(path, chained(entries))
-    const error = await read().catch((thrown) => thrown)
+    const error = await operatorErrorOf(read)
     expect(error).toMatchObject({
       code: 'JOURNAL_BROKEN',
       message: expect.stringMatching(`^line ${entries.length} `),
     })
-    execSync(error.next.at(-1).command)
+    execSync((error.next.at(-1) as { command: string }).command)
     expect(await journals.list()).toEqual([])
   })
 

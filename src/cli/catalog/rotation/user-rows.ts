@@ -35,8 +35,8 @@ const withoutOldPassword = (
 }
 
 /** For flags whose values only the operator knows. */
-const addFlags = (flags: string, situation: Situation) => [
-  step(`Add ${flags} to lockstep.yaml or to this command`, situation.retry()),
+const addFlags = (flags: string, name: string, situation: Situation) => [
+  step(`Add ${flags} to lockstep.yaml or to this command`, situation.retry({}, [name])),
 ]
 
 /** Names the flags of every missing signer, so that one more run is enough. */
@@ -52,7 +52,7 @@ const addSigners = (_: unknown, situation: Situation) => {
       `You need ${[...new Set(flags)].join(', ')}, and --approver-key NAME=FILE for each signer.`,
     ),
     step('SIGNER is dir:DIR for a person, or command:CMD for a program.'),
-    ...addFlags('them', situation),
+    ...addFlags('them', 'approver-key', situation),
   ]
 }
 
@@ -62,7 +62,7 @@ export const ADMIN_ROWS: RotationRows<AdminProblem> = {
     meaning: '`--admin` names no admin of the cluster',
     skip: true,
     message: ({ admin, where }) => [`${formatWhere(where)} has no admin "${admin}"`],
-    next: ({ where }, situation) => addFlags(`--admin ${where.clusterId}=NAME`, situation),
+    next: ({ where }, situation) => addFlags(`--admin ${where.clusterId}=NAME`, 'admin', situation),
   },
   ADMIN_NEEDS_MFA: {
     meaning: 'The admin has MFA, and `--admin-mfa` is missing',
