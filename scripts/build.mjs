@@ -88,6 +88,11 @@ const writeReference = async ({ commands }) => {
   write('docs/commands.md', commandReference(Object.values(commands)))
 }
 
+const writeErrors = async () => {
+  const { errorReference } = await importSource('cli/catalog/reference')
+  write('docs/errors.md', errorReference())
+}
+
 /** For editors. `families init` copies it next to lockstep.yaml. */
 const writeSchema = async () => {
   const { jsonSchema } = await importSource('cli/families/family-schema')
@@ -96,5 +101,5 @@ const writeSchema = async () => {
 
 // Otherwise a command or test whose source was deleted would still run.
 rmSync(join(root, 'dist'), { recursive: true, force: true })
-await Promise.all([bundlePrograms(), writeSchema()])
+await Promise.all([bundlePrograms(), writeSchema(), writeErrors()])
 await writeReference(await writeManifest())

@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs'
 import { expect, test } from '@jest/globals'
 import { type Command, Parser } from '@oclif/core'
 import { advise } from '../../../src/cli/advice/advise.js'
@@ -160,15 +159,4 @@ test('every message begins with a fragment of at most 80 characters', () => {
       advise(summaryAfter([run(), stopped(problem)]), line)?.message.split('\n')[0] ?? '',
   )
   expect(headlines.filter((headline) => !/^.{1,79}[^.]$/.test(headline))).toEqual([])
-})
-
-test('docs/scripts.md lists every code as the table has it', () => {
-  const page = readFileSync(new URL('../../../../docs/scripts.md', import.meta.url), 'utf8')
-  const rows = Object.entries(ROTATION_ROWS)
-    .filter(([code]) => code !== 'EXTERNAL')
-    .map(
-      ([code, { meaning, exitCode }]) =>
-        `| \`${code}\` | ${meaning}${exitCode ? ` (exit ${exitCode})` : ''} |`,
-    )
-  expect(page.split('\n').filter((line) => /^\| `[A-Z_]+` \|/.test(line))).toEqual(rows)
 })
