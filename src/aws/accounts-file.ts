@@ -1,13 +1,11 @@
 import { parse } from 'yaml'
 import * as z from 'zod'
-import { type OperatorError, usageError } from '../common/errors.js'
+import { LockstepError } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
 import { readText } from '../host/files/decode-text.js'
-import { formatFileError } from '../host/files/file-error.js'
+import { faultOf } from '../host/files/file-error.js'
 import { type Identity, isRoleArn } from './access.js'
 import { parseRegion } from './regions.js'
-
-const FORMAT = 'The format is accounts: [{profile, regions, roleArn, externalId}].'
 
 const Account = z
   .strictObject({
@@ -23,25 +21,29 @@ const Account = z
 
 const AccountsFile = z.strictObject({ accounts: z.array(Account).min(1) })
 
-/** @throws {OperatorError} exit 2: `ACCOUNTS_UNREADABLE`, `BAD_ACCOUNTS`, `BAD_REGION` */
+/** @throws {LockstepError} exit 2: `ACCOUNTS_UNREADABLE`, `BAD_ACCOUNTS`, `BAD_REGION` */
 export const readAccounts = async (
   file: string,
 ): Promise<(Identity & { regions: RegionName[] })[]> => {
   const text = await readText(file).catch((error) => {
-    throw usageError('ACCOUNTS_UNREADABLE', `the accounts file ${file} ${formatFileError(error)}`, [
-      'Check --accounts.',
-    ])
+    throw new LockstepError({ code: 'ACCOUNTS_UNREADABLE', file, fault: faultOf(error) })
   })
   const { data, error } = AccountsFile.safeParse(parseYaml(file, text), { reportInput: true })
   if (error !== undefined) {
     const [{ path, message, input }] = error.issues as [z.core.$ZodIssue]
-    const value =
-      typeof input === 'object' || input === undefined ? '' : ` ${JSON.stringify(input)}`
-    throw invalid(file, `${z.core.toDotPath(path) || 'content'}${value}`, message)
+    const value = typeof input === 'object' || input === undefined ? null : JSON.stringify(input)
+    throw new LockstepError({
+      code: 'BAD_ACCOUNTS',
+      reason: 'schema',
+      file,
+      path: z.core.toDotPath(path),
+      value,
+      message,
+    })
   }
   return data.accounts.map(({ profile = null, regions, ...role }) => ({
     profile,
-    regions: regions.map((region) => parseRegion(region, file)),
+    regions: regions.map((region) => parseRegion(region, { source: file })),
     ...role,
   }))
 }
@@ -50,9 +52,7 @@ const parseYaml = (file: string, text: string): unknown => {
   try {
     return parse(text)
   } catch (error) {
-    throw invalid(file, 'YAML', (error as Error).message.replace(/:?\n.*/s, ''))
+    const message = (error as Error).message.replace(/:?\n.*/s, '')
+    throw new LockstepError({ code: 'BAD_ACCOUNTS', reason: 'yaml', file, message })
   }
 }
-
-const invalid = (file: string, what: string, reason: string): OperatorError =>
-  usageError('BAD_ACCOUNTS', `invalid ${what} in ${file}`, [`${reason}.`, FORMAT])

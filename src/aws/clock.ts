@@ -2,7 +2,7 @@ import { CloudHSMV2Client } from '@aws-sdk/client-cloudhsm-v2'
 import { HttpRequest } from '@smithy/core/protocols'
 import type { AwsAccess } from './access.js'
 import { clientOptions } from './client-options.js'
-import { toFailure } from './failure.js'
+import { ApiFailure, toFailure } from './failure.js'
 import type { SignIn } from './sign-in/credentials.js'
 
 const TIMEOUTS = { connectionTimeout: 5_000, requestTimeout: 5_000 }
@@ -35,7 +35,11 @@ export const clockAhead = async (signIn: SignIn, access: AwsAccess): Promise<num
     const sentAt = Date.now()
     const { response } = await options.requestHandler.handle(request)
     const date = Date.parse(response.headers['date'] ?? '')
-    if (Number.isNaN(date)) throw new Error(`the response of ${hostname} has no Date header`)
+    if (Number.isNaN(date))
+      throw new ApiFailure({
+        kind: 'failed',
+        cause: { reason: 'missing-field', field: 'Date header', ownerId: null },
+      })
     // The header has whole seconds, and was written between request and response.
     return date + 500 - (sentAt + Date.now()) / 2
   } catch (error) {

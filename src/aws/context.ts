@@ -1,4 +1,4 @@
-import { usageError } from '../common/errors.js'
+import { LockstepError } from '../common/errors.js'
 import type { AwsAccess, AwsResource, Identity } from './access.js'
 import type { SignIn } from './sign-in/credentials.js'
 
@@ -25,17 +25,12 @@ export class AwsContext {
   /**
    * Finds the identity and Region for a resource. It ignores `AWS_REGION`, which differs between
    * hosts.
-   * @throws {OperatorError} `REGION_UNKNOWN`, `IDENTITY_UNKNOWN` (exit 2)
+   * @throws {LockstepError} `REGION_UNKNOWN`, `IDENTITY_UNKNOWN` (exit 2)
    */
   async accessTo(resource: AwsResource): Promise<AwsAccess & { readonly region: string }> {
     const source = this.source
     const region = resource.region ?? (await source.region())
-    if (region === null) {
-      throw usageError('REGION_UNKNOWN', `can't tell which Region has the secret ${resource.id}`, [
-        "Use the secret's ARN, name the family, or add one --region.",
-        "lockstep doesn't use AWS_REGION for this, because it differs between hosts.",
-      ])
-    }
+    if (region === null) throw new LockstepError({ code: 'REGION_UNKNOWN', secretId: resource.id })
     const { profile } = resource
     const identity = profile === null ? await source.identity(resource) : { profile }
     return { ...identity, region, endpointUrl: source.endpointUrl }

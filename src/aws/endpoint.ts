@@ -1,4 +1,4 @@
-import { usageError } from '../common/errors.js'
+import { LockstepError } from '../common/errors.js'
 import type { AwsAccess } from './access.js'
 import { readProfiles, selectedProfile, settingsOf } from './profiles.js'
 
@@ -9,7 +9,7 @@ export type Service = 'cloudhsm_v2' | 'secrets_manager' | 'dynamodb' | 'sns' | '
  * The custom endpoint of a service, in the AWS CLI's order. The SDK would ignore `--profile` here.
  * `--endpoint-url` is meant for CloudHSM, so another service's own endpoint overrides it.
  * Source: AWS SDKs and Tools Reference Guide, "Service-specific endpoints".
- * @throws {OperatorError} `BAD_ENDPOINT_URL` (exit 2)
+ * @throws {LockstepError} `BAD_ENDPOINT_URL` (exit 2)
  */
 export const endpointOf = async (service: Service, access: AwsAccess, env = process.env) => {
   const { endpointUrl } = access
@@ -54,15 +54,12 @@ export const endpointOptions = async (service: Service, access: AwsAccess, env =
   }
 }
 
-/** @throws {OperatorError} `BAD_ENDPOINT_URL` (exit 2) */
+/** @throws {LockstepError} `BAD_ENDPOINT_URL` (exit 2) */
 export const checkEndpoint = (text: string | undefined): string | undefined => {
   if (!text) return undefined
   const url = URL.canParse(text) ? new URL(text) : null
   // A password in the URL would end up in messages and logs.
   if (url !== null && /^https?:$/.test(url.protocol) && url.username === '' && url.password === '')
     return text
-  throw usageError('BAD_ENDPOINT_URL', `invalid AWS endpoint "${text.replace(/[^/]*@/, '')}"`, [
-    'Use an http or https URL without a user name or password.',
-    "Check --endpoint-url, the AWS_ENDPOINT_URL variables, and the profile's endpoint_url.",
-  ])
+  throw new LockstepError({ code: 'BAD_ENDPOINT_URL', url: text.replace(/[^/]*@/, '') })
 }

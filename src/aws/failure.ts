@@ -1,7 +1,7 @@
 import type { MetadataBearer } from '@smithy/types'
-import type { Advice } from '../common/errors.js'
-import type { AwsFailure } from '../common/problems/aws.js'
+import type { AwsError, AwsFailure, FailureCause } from '../common/problems/aws-failure.js'
 import { truncate } from '../common/text.js'
+import { TimedOut } from './timeout.js'
 
 /** A request didn't reach AWS, because of the credentials or the network. It contains no secret. */
 export class NoAccess extends Error {
@@ -10,40 +10,35 @@ export class NoAccess extends Error {
   readonly code: string | undefined
 
   constructor(
-    message: string,
-    readonly advice: readonly Advice[],
+    readonly why: FailureCause,
     options: { name?: string; code?: string | undefined; cause?: unknown } = {},
   ) {
-    super(message, options.cause === undefined ? undefined : { cause: options.cause })
+    super(JSON.stringify(why), options.cause === undefined ? undefined : { cause: options.cause })
     this.name = options.name ?? 'CredentialsProviderError'
     this.code = options.code
   }
 }
 
-export const adviceOf = (error: unknown): readonly Advice[] =>
-  error instanceof NoAccess ? error.advice : []
-
-/** `not-enabled`: the account hasn't enabled the Region, or CloudHSM isn't offered there. */
-type FailureKind = 'denied' | 'not-enabled' | 'no-credentials' | 'unreachable' | 'failed'
-
-/** Any failed AWS call. The message is one line, and contains no secret. */
+/** Any failed call to AWS. Its `message` only lists the facts: `cli/catalog` has the words. */
 export class ApiFailure extends Error {
   override readonly name = 'ApiFailure'
 
   constructor(
-    readonly kind: FailureKind,
-    message: string,
+    readonly failure: AwsFailure,
     cause?: unknown,
-    readonly advice: readonly Advice[] = [],
   ) {
-    super(message, cause === undefined ? undefined : { cause })
+    super(JSON.stringify(failure), cause === undefined ? undefined : { cause })
+  }
+
+  get kind(): AwsFailure['kind'] {
+    return this.failure.kind
   }
 }
 
 type SdkError = NodeJS.ErrnoException & Partial<MetadataBearer>
 
 /** By name, because errors outside a client's model have no class. */
-const KINDS: readonly (readonly [FailureKind, RegExp])[] = [
+const KINDS: readonly (readonly [AwsFailure['kind'], RegExp])[] = [
   ['denied', /AccessDenied|UnauthorizedOperation|Signature|MissingAuthenticationToken/],
   [
     'not-enabled',
@@ -53,55 +48,54 @@ const KINDS: readonly (readonly [FailureKind, RegExp])[] = [
   ['unreachable', /TimedOut|TimeoutError|ProxyRefusal/],
 ]
 
-/** These names add nothing to the message. */
-const PLAIN_NAMES = [
-  'Error',
-  'TimedOut',
-  'TimeoutError',
-  'ProxyRefusal',
-  'CredentialsProviderError',
-]
-
 const NETWORK_CODE =
-  /^(E(CONN(REFUSED|RESET|ABORTED)|TIMEDOUT|(HOST|NET)UNREACH|AI_AGAIN|PIPE|PROTO|NOTFOUND)|CERT_|DEPTH_ZERO|SELF_SIGNED|UNABLE_TO|ERR_TLS)/
+  /^E(CONN(REFUSED|RESET|ABORTED)|TIMEDOUT|(HOST|NET)UNREACH|AI_AGAIN|PIPE|PROTO|NOTFOUND)/
+const TLS_CODE = /^(CERT_|DEPTH_ZERO|SELF_SIGNED|UNABLE_TO|ERR_TLS)/
 const WRONG_TIME = /Signature (expired|not yet current)|RequestTimeTooSkewed/
 
+/** These names add nothing to the message. */
+const PLAIN_NAMES = ['Error', 'TimedOut', 'TimeoutError', 'CredentialsProviderError']
+
 /** The SDK adds this for programmers. */
-const PARSER_HINT = /\s*Deserialization error: .*/s
+const PARSER_HINT = /Deserialization error: .*/s
 
 const MAX_MESSAGE_LENGTH = 300
 
-/** Classifies what a client of the SDK threw, after its retries. */
-export const toFailure = (error: unknown): ApiFailure => {
-  if (error instanceof ApiFailure) return error
-  const kind = kindOf(error as SdkError)
-  const reason = reasonOf(error as SdkError)
-  if (!WRONG_TIME.test(reason)) return new ApiFailure(kind, reason, error, adviceOf(error))
-  return new ApiFailure(kind, `this host's clock differs from AWS's (${reason})`, error, [
-    "Correct this host's clock.",
-  ])
+/** Classifies what a client of the SDK threw after its retries, for a problem to keep. */
+export const failureOf = (error: unknown): AwsFailure => {
+  if (error instanceof ApiFailure) return error.failure
+  return { kind: kindOf(error as SdkError), cause: causeOf(error as SdkError) }
 }
 
-const kindOf = ({ name, code = '' }: SdkError): FailureKind => {
+/** Like `failureOf`, but returns an error to throw. */
+export const toFailure = (error: unknown): ApiFailure =>
+  error instanceof ApiFailure ? error : new ApiFailure(failureOf(error), error)
+
+const kindOf = ({ name, code = '' }: SdkError): AwsFailure['kind'] => {
   const byName = KINDS.find(([, names]) => names.test(name))
   if (byName !== undefined) return byName[0]
-  return NETWORK_CODE.test(code) ? 'unreachable' : 'failed'
+  return NETWORK_CODE.test(code) || TLS_CODE.test(code) ? 'unreachable' : 'failed'
 }
 
-const reasonOf = ({ name, message, code, $metadata }: SdkError): string => {
-  const status = $metadata?.httpStatusCode
-  if (name === 'SyntaxError') return `the response isn't JSON (HTTP ${status})`
-  if (name === 'Unknown' && message === 'UnknownError') return `HTTP ${status}: no reason given`
-  const text = oneLine(String(message).replace(PARSER_HINT, '')) || code || 'no reason given'
-  return PLAIN_NAMES.includes(name) ? text : `${name}: ${text}`
+/** Says why a call failed, if nothing is known but its error. */
+export const causeOf = (thrown: SdkError): FailureCause => {
+  if (thrown instanceof NoAccess) return thrown.why
+  if (thrown instanceof TimedOut) return { reason: 'no-answer', ms: thrown.ms }
+  if (thrown.name === 'SyntaxError')
+    return { reason: 'not-json', status: thrown.$metadata?.httpStatusCode ?? null }
+  const error = awsErrorOf(thrown)
+  const isClock = WRONG_TIME.test(`${error.name} ${error.message}`)
+  return isClock ? { reason: 'wrong-clock', error } : { reason: 'error', error }
 }
 
-/** AWS or a proxy may send anything. Control characters are escaped when the text is printed. */
-const oneLine = (text: string): string =>
-  truncate(text.replace(/\s+/g, ' ').trim(), MAX_MESSAGE_LENGTH)
-
-/** What a problem keeps of a failed call. */
-export const failureOf = (error: unknown): AwsFailure => {
-  const { kind, message, advice } = toFailure(error)
-  return { kind, message, advice }
+/** Returns an error's own words. AWS or a proxy may send anything, even a number. */
+export const awsErrorOf = ({ name, message, code = '', $metadata }: SdkError): AwsError => {
+  // The SDK makes these up for a response that has neither a name nor a message.
+  if (name === 'Unknown' && message === 'UnknownError')
+    return { name: `HTTP ${$metadata?.httpStatusCode}`, message: '' }
+  const line = String(message).replace(PARSER_HINT, '').replace(/\s+/g, ' ').trim()
+  return {
+    name: PLAIN_NAMES.includes(name) ? null : String(name),
+    message: truncate(line, MAX_MESSAGE_LENGTH) || code,
+  }
 }

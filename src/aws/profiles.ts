@@ -7,8 +7,6 @@ export type Profile = Readonly<Record<string, string | undefined>>
 /** The sections of the AWS config and credentials files, by name. */
 type Profiles = Readonly<Record<string, Profile>>
 
-export const LIST_PROFILES = { text: 'See your profiles', command: 'aws configure list-profiles' }
-
 /** Reads both files. The SDK caches them. */
 export const readProfiles = (): Promise<Profiles> => parseKnownFiles({})
 
@@ -34,8 +32,6 @@ export const unknownProfile = (name: string, profiles: Profiles, usedBy?: string
   const names = Object.keys(profiles).filter(
     (section) => !/^(sso-session|services)\./.test(section),
   )
-  const subject =
-    usedBy === undefined ? `profile "${name}"` : `source_profile "${name}" of profile "${usedBy}"`
-  const guesses = nearest(name, names).map((guess) => `Did you mean ${guess}?`)
-  return new NoAccess(`${subject} doesn't exist`, [...guesses, LIST_PROFILES])
+  const similar = nearest(name, names)
+  return new NoAccess({ reason: 'unknown-profile', profile: name, usedBy: usedBy ?? null, similar })
 }

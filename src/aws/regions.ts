@@ -1,6 +1,6 @@
-import { usageError } from '../common/errors.js'
+import { LockstepError } from '../common/errors.js'
 import { isRegionName, type RegionName } from '../common/ids.js'
-import { nearest } from '../common/text.js'
+import type { ValueOrigin } from '../common/problems/aws.js'
 import type { AwsAccess, Identity } from './access.js'
 import { settingsOf } from './profiles.js'
 
@@ -41,20 +41,20 @@ export const partitionOf = (region: string): string =>
 
 export const hasCloudHsm = (region: RegionName): boolean => WITH_CLOUDHSM.includes(region)
 
-export const guessRegion = (text: string): string[] =>
-  nearest(text, REGIONS).map((name) => `Did you mean ${name}?`)
+/** Source: AWS Account Management, "Enable or disable Regions". */
+const ALWAYS_ENABLED =
+  /^(us-(east|west)-[12]|ca-central-1|sa-east-1|eu-(central-1|north-1|west-[123])|ap-(northeast-[123]|south-1|southeast-[12])|us-gov-.*)$/
+
+/** Whether every account has the Region. The others are opt-in. */
+export const isAlwaysEnabled = (region: string): boolean => ALWAYS_ENABLED.test(region)
 
 /**
  * Accepts any well-formed name, since AWS may have Regions that are newer than lockstep.
- * @param origin where the text is from, e.g. `--region`
- * @throws {OperatorError} `BAD_REGION` (exit 2)
+ * @throws {LockstepError} `BAD_REGION` (exit 2)
  */
-export const parseRegion = (text: string, origin: string): RegionName => {
+export const parseRegion = (text: string, origin: ValueOrigin): RegionName => {
   if (isRegionName(text)) return text
-  throw usageError('BAD_REGION', `invalid Region "${text}" in ${origin}`, [
-    ...guessRegion(text),
-    'Use a name such as eu-west-1.',
-  ])
+  throw new LockstepError({ code: 'BAD_REGION', text, origin })
 }
 
 /**
@@ -71,9 +71,9 @@ export const regionFor = async ({ region, profile, roleArn }: AwsAccess): Promis
 }
 
 /**
- * The Regions to search without `--region`: those of the named clusters, and the rest of their
+ * The Regions to search if no Region is named: those of the named clusters, and the rest of their
  * partition or `LOCKSTEP_REGIONS`. If no cluster is named, the identities decide the partition.
- * @throws {OperatorError} `BAD_REGION` (exit 2)
+ * @throws {LockstepError} `BAD_REGION` (exit 2)
  */
 export const regionsToSearch = async (
   named: readonly RegionName[],
@@ -81,7 +81,10 @@ export const regionsToSearch = async (
 ) => {
   const listed = (process.env['LOCKSTEP_REGIONS'] ?? '').split(/[\s,]+/).filter(Boolean)
   if (listed.length > 0)
-    return sorted([...listed.map((name) => parseRegion(name, 'LOCKSTEP_REGIONS')), ...named])
+    return sorted([
+      ...listed.map((name) => parseRegion(name, { source: 'LOCKSTEP_REGIONS' })),
+      ...named,
+    ])
 
   const configured = await Promise.all(identities.map(regionFor))
   const partitions = (named.length > 0 ? named : configured).map(partitionOf)

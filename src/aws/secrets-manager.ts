@@ -30,7 +30,7 @@ class SecretsManagerRetries extends StandardRetryStrategy {
 /**
  * A client for a secret, and the secret's ID as AWS knows it.
  * @param name what follows `secretsmanager:`
- * @throws {OperatorError} as `accessTo` does
+ * @throws {LockstepError} as `accessTo` does
  */
 export const connectToSecret = async (aws: AwsContext, name: string, env = process.env) => {
   const resource = parseResource(name)

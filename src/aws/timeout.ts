@@ -3,7 +3,7 @@ import { setAwakeTimeout } from '../host/awake-time.js'
 export class TimedOut extends Error {
   override readonly name = 'TimedOut'
 
-  constructor(ms: number) {
+  constructor(readonly ms: number) {
     super(`no answer within ${Math.round(ms / 100) / 10} s`)
   }
 }

@@ -7,7 +7,7 @@ import {
   requireDistinctAddresses,
 } from '../clusters/cluster.js'
 import { type Discovery, findCluster } from '../clusters/discovery/discovery.js'
-import { gapsIn } from '../clusters/discovery/region-problems.js'
+import { gapNotices } from '../clusters/discovery/region-problems.js'
 import { checkClones, otherClones } from '../clusters/lineage/verdict.js'
 import { LockstepError } from '../common/errors.js'
 import { groupBy } from '../common/group-by.js'
@@ -73,8 +73,8 @@ export const generateConfig = (
     .map((server, serverId) => ({ serverId, ...server }))
   const byCluster = groupBy(servers, ({ clusterId }) => clusterId)
   const config = updatedConfig(existing ?? { utility }, byCluster)
-  const allWarnings: (Notice | string)[] = [
-    ...gapsIn(discovery).map((gap) => `Can't check for more clones: ${gap}`),
+  const allWarnings: Notice[] = [
+    ...gapNotices(discovery),
     ...otherClones(discovery, clusters).map(
       ({ clusterId, region }): Notice => ({
         code: 'CONFIG_LACKS_CLONE',

@@ -1,7 +1,8 @@
+import type { ClustersNotice } from '../common/problems/clusters.js'
 import { type Cluster, type ClusterRef, type KnownCluster, readClusterRef } from './cluster.js'
 import { discoverClusters } from './discovery/discover-clusters.js'
 import { type Discovery, findCluster, lookForCluster } from './discovery/discovery.js'
-import { gapsIn } from './discovery/region-problems.js'
+import { gapNotices, unansweredIn } from './discovery/region-problems.js'
 import { scopeForClusters } from './discovery/scope.js'
 import { checkClones, otherClones } from './lineage/verdict.js'
 import { type Aws, findAccount } from './open-aws.js'
@@ -14,7 +15,7 @@ interface ChosenClusters {
   readonly listed: readonly Cluster[]
   /** Clones that are neither named nor skipped. */
   readonly forgotten: readonly KnownCluster[]
-  readonly warnings: readonly string[]
+  readonly warnings: readonly ClustersNotice[]
 }
 
 /** Whether a value of `--skip` names this cluster or its Region. */
@@ -35,7 +36,7 @@ const GRACE_MS = 3_000
 /**
  * Asks AWS for the clusters of a new rotation. It doesn't ask a Region whose named clusters are all
  * skipped.
- * @throws {OperatorError} those of `discoverClusters`, `findCluster` and `checkClones`
+ * @throws {LockstepError} those of `discoverClusters`, `findCluster` and `checkClones`
  */
 export const discoverFamily = async (
   aws: Aws,
@@ -70,7 +71,7 @@ const chooseClusters = (
   named: readonly ClusterRef[],
   skip: readonly string[],
 ): ChosenClusters => {
-  const isUnanswered = ({ region }: ClusterRef) => gapsIn(discovery, region).length > 0
+  const isUnanswered = ({ region }: ClusterRef) => unansweredIn(discovery, region).length > 0
   const clusters = named.map((ref) => {
     const placeholder = isSkipped(ref, skip) || isUnanswered(ref) ? placeholderFor(ref) : undefined
     return lookForCluster(discovery, ref) ?? placeholder ?? findCluster(discovery, ref)
@@ -86,16 +87,14 @@ const chooseClusters = (
     .filter((ref) => !named.some(({ clusterId }) => clusterId === ref.clusterId))
     .filter((ref) => isUnanswered(ref) && lookForCluster(discovery, ref) === undefined)
     .flatMap((ref) => placeholderFor(ref) ?? [])
+  const warnings = gapNotices(discovery)
+  if (discovery.searchedOnly !== undefined)
+    warnings.push({ code: 'SEARCH_NARROWED', regions: discovery.searchedOnly })
   return {
     clusters: [...clusters, ...clones, ...unansweredClones].map(knownOf),
     listed,
     forgotten: clones.filter((clone) => !isSkipped(clone, skip)).map(knownOf),
-    warnings: [
-      ...gapsIn(discovery).map((gap) => `Can't check for more clones: ${gap}`),
-      ...(discovery.searchedOnly
-        ? [`Searched only ${discovery.searchedOnly.join(', ')} for more clones.`]
-        : []),
-    ],
+    warnings,
   }
 }
 

@@ -1,4 +1,4 @@
-import { refusal } from '../common/errors.js'
+import { LockstepError } from '../common/errors.js'
 import { groupBy } from '../common/group-by.js'
 import {
   type ClusterId,
@@ -9,7 +9,9 @@ import {
   type RegionName,
   type Sha256,
 } from '../common/ids.js'
-import { counted, shellWord } from '../common/text.js'
+import type { AwsFailure } from '../common/problems/aws-failure.js'
+import type { ClusterInRegion } from '../common/problems/clusters.js'
+import { shellWord } from '../common/text.js'
 
 /** An HSM as `DescribeClusters` reports it. */
 export interface Hsm {
@@ -94,7 +96,10 @@ export const matchesRef = (cluster: Cluster, ref: ClusterRef): boolean =>
     cluster.profile === ref.profile ||
     (cluster.otherProfiles ?? []).includes(ref.profile))
 
-export const showCluster = (cluster: Pick<Cluster, 'clusterId' | 'region'>): string =>
+/** Returns what a problem keeps of a cluster. */
+export const inRegion = ({ clusterId, region }: Cluster): ClusterInRegion => ({ clusterId, region })
+
+export const showCluster = (cluster: ClusterInRegion): string =>
   `${cluster.region}/${cluster.clusterId}`
 
 /** A cluster that is being deleted has no HSMs, and can't come back. */
@@ -149,7 +154,7 @@ export const activeHsms = (cluster: Cluster): readonly HsmEndpoint[] =>
   })
 
 /**
- * @throws {OperatorError} exit 3: `DUPLICATE_ADDRESS`, which happens if the clusters' networks
+ * @throws {LockstepError} exit 3: `DUPLICATE_ADDRESS`, which happens if the clusters' networks
  *   overlap
  */
 export const requireDistinctAddresses = (clusters: readonly Cluster[]): void => {
@@ -158,14 +163,11 @@ export const requireDistinctAddresses = (clusters: readonly Cluster[]): void => 
   )
   for (const [address, sharing] of groupBy(hsms, (hsm) => hsm.eniIp)) {
     if (sharing.length === 1) continue
-    throw refusal(
-      'DUPLICATE_ADDRESS',
-      `${counted(sharing.length, 'HSM')} have the same address, ${address}`,
-      [
-        ...sharing.map(({ hsmId, cluster }) => `${hsmId} is in ${showCluster(cluster)}.`),
-        'This host can reach only one of them. Work on each cluster from a host in its own network.',
-      ],
-    )
+    throw new LockstepError({
+      code: 'DUPLICATE_ADDRESS',
+      address,
+      hsms: sharing.map(({ hsmId, cluster }) => ({ hsmId, ...inRegion(cluster) })),
+    })
   }
 }
 
@@ -188,13 +190,13 @@ export type Listing =
   /** The Region answered without it, but the credentials may belong to another account. */
   | { readonly kind: 'not-found' }
   /** The Region didn't answer, or answered with an error. */
-  | { readonly kind: 'no-answer'; readonly detail: string }
+  | { readonly kind: 'no-answer'; readonly failure: AwsFailure }
 
 /** Reads AWS's list of HSMs. */
 export interface Inventory {
   /**
    * Asks only the Regions of these clusters, all at once.
-   * @throws {OperatorError} `DUPLICATE_ADDRESS` if two HSMs have the same address
+   * @throws {LockstepError} `DUPLICATE_ADDRESS` if two HSMs have the same address
    */
   list(clusters: readonly KnownCluster[]): Promise<ReadonlyMap<ClusterId, Listing>>
 }

@@ -1,21 +1,23 @@
-import { formatFlags } from '../aws/access.js'
 import type { ClusterId } from '../common/ids.js'
 import type { Discovery } from './discovery/discovery.js'
 import { backedUpIn, backupLookup, type ClusterBackup, originOf } from './lineage/backup.js'
 import { familyOf } from './lineage/group.js'
 
-/** One backup in the JSON of `clusters backups`. */
+/** A backup, and which password it has. */
 export interface ListedBackup
-  extends Pick<ClusterBackup, 'backupId' | 'region' | 'account' | 'state' | 'createdAt'> {
+  extends Pick<
+    ClusterBackup,
+    'backupId' | 'region' | 'account' | 'state' | 'createdAt' | 'profile' | 'roleArn'
+  > {
   /** The cluster that was backed up. */
   readonly clusterId: string
   /** `old` is any password from before the rotation. */
   readonly password: 'old' | 'unknown' | 'new'
   /**
-   * Set if it has the old password, and its Region has a backup of the same cluster with the new
+   * Whether it has the old password, and its Region has a backup of the same cluster with the new
    * one.
    */
-  readonly deleteCommand: string | null
+  readonly isSpare: boolean
 }
 
 /**
@@ -67,8 +69,19 @@ export const listBackups = (
     .map((backup) => {
       const { backupId, region, account, clusterId, state, createdAt, password } = backup
       const isSpare = password === 'old' && state === 'READY' && replaced.has(locationOf(backup))
-      const deleteCommand = isSpare ? deleteCommandOf(backup) : null
-      return { backupId, region, account, clusterId, state, createdAt, password, deleteCommand }
+      const { profile, roleArn } = backup
+      return {
+        backupId,
+        region,
+        account,
+        clusterId,
+        state,
+        createdAt,
+        password,
+        profile,
+        roleArn,
+        isSpare,
+      }
     })
 }
 
@@ -87,16 +100,4 @@ const relativesOf = (
     .filter(({ clusterId }) => clones.has(clusterId))
     .flatMap((cluster) => originOf(cluster, lookup)?.parentId ?? [])
   return new Set([...clones, ...parents])
-}
-
-const deleteCommandOf = ({
-  backupId,
-  region,
-  account,
-  profile,
-  roleArn,
-}: ClusterBackup): string => {
-  const command = `aws cloudhsmv2 delete-backup ${formatFlags({ region, 'backup-id': backupId, profile })}`
-  // The AWS CLI has no flag that assumes a role.
-  return roleArn === null ? command : `${command}   # in account ${account}`
 }

@@ -7,7 +7,7 @@ import { ApiFailure } from '../aws/failure.js'
 import type { AwsLocation, AwsLocations } from '../aws/location.js'
 import { signInProfile } from '../aws/profiles.js'
 import { usesSimulator } from '../aws/provider.js'
-import type { Advice } from '../common/errors.js'
+import type { AwsFailure } from '../common/problems/aws-failure.js'
 import { AwsCloudHsmApi } from './cloudhsm-api/aws-cloudhsm-api.js'
 import type { OnWaiting } from './cloudhsm-api/region-api.js'
 import {
@@ -170,14 +170,9 @@ export const awsInventory = (aws: Aws, discovery: Discovery | null = null): Inve
 const listingOf = (cluster: Cluster): Listing =>
   isDeleted(cluster) ? DELETED : { kind: 'listed', state: cluster.state, hsms: cluster.hsms }
 
-const formatAdvice = (step: Advice): string =>
-  typeof step === 'string'
-    ? step
-    : [step.text, ...('command' in step ? [step.command] : [])].join(': ')
-
-const noAnswer = (error: string, advice: readonly Advice[] = []): Listing => ({
+const noAnswer = ({ failure }: { readonly failure: AwsFailure }): Listing => ({
   kind: 'no-answer',
-  detail: [error, ...advice.map(formatAdvice)].join('; '),
+  failure,
 })
 
 const discovered = (
@@ -188,7 +183,7 @@ const discovered = (
     (cluster) => cluster.clusterId === clusterId && cluster.region === region,
   )
   const [problem] = unansweredIn(discovery, region)
-  return found ?? (problem && noAnswer(problem.error, problem.advice))
+  return found ?? (problem && noAnswer(problem))
 }
 
 type Describe = (place: Place) => Promise<readonly Cluster[] | ApiFailure>
@@ -229,5 +224,5 @@ const lookUp = async (
   const callers = await Promise.all(answering.map((place) => place.roleArn ?? aws.callerAt(place)))
   if (known.account !== null && callers.map(accountOf).includes(known.account)) return DELETED
   const failure = answers.find((answer) => answer instanceof ApiFailure)
-  return failure === undefined ? { kind: 'not-found' } : noAnswer(failure.message, failure.advice)
+  return failure === undefined ? { kind: 'not-found' } : noAnswer(failure)
 }

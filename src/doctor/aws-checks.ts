@@ -2,11 +2,11 @@ import type { AwsAccess } from '../aws/access.js'
 import { callerOf, sessionOf } from '../aws/caller.js'
 import { clockAhead } from '../aws/clock.js'
 import { ApiFailure } from '../aws/failure.js'
-import type { SignIn } from '../aws/sign-in/credentials.js'
-import { formatProblems, isGap, problemAdvice } from '../clusters/discovery/region-problems.js'
+import { isGap } from '../clusters/discovery/region-problems.js'
+import type { Advice } from '../common/errors.js'
 import { groupBy } from '../common/group-by.js'
 import { type Finding, failedBy, failure, notChecked, ok, warning } from './finding.js'
-import { type Check, identitiesOf, mainIdentity } from './job.js'
+import { type Check, explained, identitiesOf, type Job, mainIdentity } from './job.js'
 
 /** `Date` headers have whole seconds, and an answer takes time. */
 const TOLERATED_S = 5
@@ -19,11 +19,9 @@ export const checkClock: Check = async (job) => {
   const aheadMs = await clockAhead(job.aws.signIn, mainIdentity(job)).catch((error: Error) => error)
   if (aheadMs instanceof Error) {
     // Without clusters, no other check reports that CloudHSM's API is unreachable.
-    return [
-      job.clusters.length === 0
-        ? failedBy('AWS', aheadMs)
-        : notChecked(`the clock: ${aheadMs.message}`),
-    ]
+    if (job.clusters.length === 0) return [failedCall(job, 'AWS', aheadMs)]
+    if (!(aheadMs instanceof ApiFailure)) throw aheadMs
+    return [notChecked(`the clock: ${job.awsWords.failure(aheadMs.failure)[0]}`)]
   }
   const seconds = Math.abs(Math.round(aheadMs / 1000))
   if (seconds <= TOLERATED_S) return [ok("the clock agrees with AWS's")]
@@ -34,9 +32,7 @@ export const checkClock: Check = async (job) => {
 
 export const checkCredentials: Check = async (job, shared) => {
   const checks = identitiesOf(job).map((identity) => {
-    return checkIdentity(job.aws.signIn, identity).catch((error) =>
-      failedBy(nameOf(identity), error),
-    )
+    return checkIdentity(job, identity).catch((error) => failedCall(job, nameOf(identity), error))
   })
   // The next check reports that, with the message of `rotate start`.
   const hasNone = await shared.discovery.then(
@@ -51,7 +47,8 @@ const nameOf = ({ profile, roleArn }: AwsAccess): string => {
   return name === '' ? 'AWS credentials' : `AWS credentials (${name})`
 }
 
-const checkIdentity = async (signIn: SignIn, identity: AwsAccess): Promise<Finding> => {
+const checkIdentity = async (job: Job, identity: AwsAccess): Promise<Finding> => {
+  const { signIn } = job.aws
   const subject = nameOf(identity)
   const renew = 'Renew them, or use a --profile that renews itself.'
   const { endsAt, isRenewed } = await sessionOf(signIn, identity)
@@ -64,11 +61,11 @@ const checkIdentity = async (signIn: SignIn, identity: AwsAccess): Promise<Findi
   } catch (error) {
     // A rotation works without a route to STS.
     if (!(error instanceof ApiFailure) || error.kind !== 'unreachable') throw error
-    return notChecked(`the account of the ${subject}: ${error.message}`)
+    return notChecked(`the account of the ${subject}: ${job.awsWords.failure(error.failure)[0]}`)
   }
 }
 
-export const checkPermissions: Check = async (_, shared) => {
+export const checkPermissions: Check = async (job, shared) => {
   const discovery = await shared.discovery
   if (discovery === null) return []
   const gaps = discovery.problems.filter(isGap)
@@ -81,10 +78,13 @@ export const checkPermissions: Check = async (_, shared) => {
   return [...byEffect].map(([stopsStart, problems]) => {
     const policy = { text: 'To see the IAM policy that you need', flags: { 'print-policy': true } }
     const advice = [
-      ...problemAdvice(problems),
-      ...(problems.some(({ kind }) => kind === 'denied') ? [policy] : []),
+      ...job.awsWords.advice(problems),
+      ...(problems.some((problem) => problem.failure.kind === 'denied') ? [policy] : []),
     ]
-    return (stopsStart ? failure : warning)(formatProblems(problems, 3).join('\n'), ...advice)
+    return (stopsStart ? failure : warning)(
+      job.awsWords.problems(problems, 3).join('\n'),
+      ...advice,
+    )
   })
 }
 
@@ -109,4 +109,17 @@ export const checkNotify: Check = async ({ aws, notifying, explain }) => {
   })
   if (results.length === notifying.forms.length) return findings
   return [...findings, notChecked("--notify, because doctor doesn't run its command")]
+}
+
+const failedCall = (job: Job, subject: string, error: unknown): Finding => {
+  if (!(error instanceof ApiFailure)) return failedBy(subject, explained(job, error))
+  const [message, ...advice] = job.awsWords.failure(error.failure)
+  return failure(`${subject}: ${message}`, ...(advice.length > 0 ? advice : [adviceOn(error)]))
+}
+
+const adviceOn = ({ kind }: ApiFailure): Advice => {
+  if (kind === 'unreachable')
+    return 'Give this host a route to AWS, a VPC endpoint, or HTTPS_PROXY.'
+  if (kind === 'failed') return 'Try again in a minute.'
+  return { text: 'Test your AWS credentials', command: 'aws sts get-caller-identity' }
 }

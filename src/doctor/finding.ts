@@ -1,4 +1,3 @@
-import { ApiFailure } from '../aws/failure.js'
 import { type Advice, OperatorError } from '../common/errors.js'
 
 /** One result of a check. */
@@ -28,18 +27,5 @@ export const withoutLabel = (text: string): string => text.replace(/^Warning: /,
 export const failedBy = (subject: string, error: unknown): Finding => {
   if (error instanceof OperatorError)
     return { ...failure(error.message, ...error.next), code: error.code }
-  if (error instanceof ApiFailure) {
-    return failure(
-      `${subject}: ${error.message}`,
-      ...(error.advice.length > 0 ? error.advice : [adviceOn(error)]),
-    )
-  }
   return failure(`can't check ${subject}: ${error}`, 'This is a bug in lockstep. Please report it.')
-}
-
-const adviceOn = ({ kind }: ApiFailure): Advice => {
-  if (kind === 'unreachable')
-    return 'Give this host a route to AWS, a VPC endpoint, or HTTPS_PROXY.'
-  if (kind === 'failed') return 'Try again in a minute.'
-  return { text: 'Test your AWS credentials', command: 'aws sts get-caller-identity' }
 }

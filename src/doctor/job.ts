@@ -6,8 +6,11 @@ import { clusterSource } from '../clusters/discovery/cluster-source.js'
 import { type Discovery, lookForCluster } from '../clusters/discovery/discovery.js'
 import type { DiscoveryScope } from '../clusters/discovery/ports.js'
 import { identitiesIn, scopeForClusters } from '../clusters/discovery/scope.js'
+import type { Advice } from '../common/advice.js'
 import { LockstepError, type OperatorError, tryOrNull } from '../common/errors.js'
 import type { UserKey } from '../common/hsm-user.js'
+import type { AwsFailure } from '../common/problems/aws.js'
+import type { DiscoveryProblem } from '../common/problems/clusters.js'
 import type { Problem } from '../common/problems/problem.js'
 import type { Secret } from '../common/secret.js'
 import { openClient } from '../hsm/open-client.js'
@@ -43,6 +46,12 @@ export interface Job {
   }>
   /** The error that `rotate start` shows for a problem. */
   readonly explain: (problem: Problem) => OperatorError
+  /** The catalog's words for what went wrong in AWS. */
+  readonly awsWords: {
+    failure(failure: AwsFailure): readonly [message: string, ...next: Advice[]]
+    problems(problems: readonly DiscoveryProblem[], shown: number): readonly string[]
+    advice(problems: readonly DiscoveryProblem[]): readonly Advice[]
+  }
 }
 
 export interface JobSecret {

@@ -1,8 +1,8 @@
 import { GetSecretValueCommand } from '@aws-sdk/client-secrets-manager'
 import type { AwsContext } from '../aws/context.js'
-import { NoAccess } from '../aws/failure.js'
+import { failureOf, NoAccess } from '../aws/failure.js'
 import { connectToSecret } from '../aws/secrets-manager.js'
-import { type Advice, parseJson, refusal } from '../common/errors.js'
+import { type Advice, LockstepError, parseJson, refusal } from '../common/errors.js'
 import type { Secret } from '../common/secret.js'
 import { secretIn } from './read-secret.js'
 import type { SecretUse } from './secret-form.js'
@@ -23,7 +23,15 @@ export const fromSecretsManager = async (
   const { id: SecretId, client, region } = await connectToSecret(aws, id)
   const { SecretString } = await client
     .send(new GetSecretValueCommand({ SecretId }))
-    .catch((error: Error) => Promise.reject(unusable(...explain(error, region))))
+    .catch((error: Error) => {
+      if (!(error instanceof NoAccess)) throw unusable(...explain(error, region))
+      throw new LockstepError({
+        code: 'SECRETS_MANAGER',
+        flag: use.flag,
+        id,
+        failure: failureOf(error),
+      })
+    })
     .finally(() => client.destroy())
   if (SecretString === undefined) throw unusable('is binary')
 
@@ -41,7 +49,6 @@ export const fromSecretsManager = async (
 }
 
 const explain = (error: Error, region: string): [reason: string, ...advice: Advice[]] => {
-  if (error instanceof NoAccess) return [`can't be requested\n${error.message}`, ...error.advice]
   if (error.name === 'ResourceNotFoundException') {
     return [`isn't in ${region}`, 'Check its name and account. For another Region, use its ARN.']
   }

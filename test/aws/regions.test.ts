@@ -4,6 +4,7 @@ import type { Identity } from '../../src/aws/access.js'
 import { partitionOf, REGIONS, regionsToSearch } from '../../src/aws/regions.js'
 import type { RegionName } from '../../src/common/ids.js'
 import { awsEnvironment } from '../helpers/aws-environment.js'
+import { operatorErrorOf } from '../helpers/errors.js'
 import { projectPath } from '../helpers/lockstep.js'
 
 const configure = awsEnvironment()
@@ -59,6 +60,6 @@ describe('the Regions to search', () => {
     process.env['LOCKSTEP_REGIONS'] = 'eu-west-1, xx-moon-1'
     expect(await search(['us-east-1'])).toEqual(['eu-west-1', 'us-east-1', 'xx-moon-1'])
     process.env['LOCKSTEP_REGIONS'] = 'Ireland'
-    await expect(search()).rejects.toMatchObject({ code: 'BAD_REGION', exitCode: 2 })
+    expect(await operatorErrorOf(search)).toMatchObject({ code: 'BAD_REGION', exitCode: 2 })
   })
 })

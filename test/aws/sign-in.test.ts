@@ -6,6 +6,7 @@ import nock from 'nock'
 import { NoAccess } from '../../src/aws/failure.js'
 import { SignIn } from '../../src/aws/sign-in/credentials.js'
 import { Secret } from '../../src/common/secret.js'
+import { wordedFailure } from '../helpers/aws-failure.js'
 import { useNock } from '../helpers/nock.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 
@@ -36,11 +37,12 @@ afterAll(() => {
 
 const configure = (text: string) => writeFile(join(home, 'config'), text)
 const signIn = (profile: string | null) => aws.credentialsFor({ profile })()
-const failureOf = async (profile: string | null): Promise<Pick<NoAccess, 'message' | 'advice'>> => {
+const failureOf = async (profile: string | null) => {
   const error: unknown = await signIn(profile).catch((thrown) => thrown)
   if (!(error instanceof NoAccess)) throw new Error(`no NoAccess: ${error}`)
-  expect(JSON.stringify([error.message, error.advice])).not.toContain('TEST-SECRET')
-  return { message: error.message, advice: error.advice }
+  const { message, advice } = wordedFailure(error)
+  expect(JSON.stringify([error.message, message, advice])).not.toContain('TEST-SECRET')
+  return { message, advice }
 }
 const KEYS = 'aws_access_key_id = AKIATESTTESTTESTTEST\naws_secret_access_key = TEST-SECRET-keys\n'
 
@@ -190,7 +192,7 @@ describe('a profile with an MFA device', () => {
       `<ErrorResponse><Error><Code>AccessDenied</Code><Message>${message}</Message></Error></ErrorResponse>`,
     )
     expect(await typing('654321', () => failureOf('hsm'))).toEqual({
-      message,
+      message: `AccessDenied: ${message}`,
       advice: [expect.stringContaining('with the next code')],
     })
     expect((await typing('TEST-SECRET-1', () => failureOf('other'))).message).toContain(

@@ -1,4 +1,5 @@
 import { afterEach, expect, jest, test } from '@jest/globals'
+import { formatNotice } from '../../src/cli/catalog/catalog.js'
 import { discoverFamily } from '../../src/clusters/choose-clusters.js'
 import type { Cluster } from '../../src/clusters/cluster.js'
 import { awsInventory } from '../../src/clusters/open-aws.js'
@@ -31,7 +32,9 @@ test('the named clusters keep their order, and get their Region, account and HSM
 
 test('a search for clones that excludes Regions names those that it covers', async () => {
   const { warnings } = await discover(new MemoryAws([a, b]), [A, B])
-  expect(warnings).toEqual(['Searched only ap-south-1, eu-west-1, us-east-1 for more clones.'])
+  expect(warnings.map((warning) => formatNotice(warning))).toEqual([
+    'Warning: Searched only ap-south-1, eu-west-1, us-east-1 for more clones.',
+  ])
 })
 
 test.each<[string, Partial<Cluster>]>([
@@ -80,6 +83,9 @@ test('a Region that hangs and has no named cluster costs 3 seconds and a warning
   jest.useFakeTimers()
   const found = discover(new MemoryAws([a, b], { 'ap-south-1': 'hangs' }), [A, B], [C])
   await jest.advanceTimersByTimeAsync(3_000)
-  expect((await found).warnings).toContainEqual(expect.stringContaining("ap-south-1 didn't answer"))
+  expect((await found).warnings).toContainEqual({
+    code: 'CLONES_NOT_CHECKED',
+    problems: [expect.objectContaining({ region: 'ap-south-1' })],
+  })
   expect(hsmCounts(await found)).toEqual(['us-east-1 3', 'eu-west-1 2', 'ap-south-1 0'])
 })

@@ -22,7 +22,14 @@ test.each([
 test('clusters of both HSM types use CloudHSM CLI, with a warning about the older one', () => {
   expect(chooseUtility('auto', mixed)).toEqual({
     utility: 'cloudhsm-cli',
-    warnings: [expect.stringContaining(`${a.clusterId} is hsm1.medium`)],
+    warnings: [
+      {
+        code: 'CANNOT_REPLICATE_TO_HSM1',
+        cluster: { clusterId: a.clusterId, region: a.region },
+        hsmType: 'hsm1.medium',
+        newerType: 'hsm2m.medium',
+      },
+    ],
   })
 })
 

@@ -1,10 +1,12 @@
 import { expect, test } from '@jest/globals'
 import { renderBackups } from '../../src/cli/views/clusters.js'
+import { backupJson } from '../../src/cli/views/clusters-json.js'
 import type { KnownCluster } from '../../src/clusters/cluster.js'
 import type { ClusterBackup } from '../../src/clusters/lineage/backup.js'
 import { listBackups } from '../../src/clusters/old-backups.js'
 import { passwordChangeOf } from '../../src/rotation/history/history.js'
 import type { RotationState } from '../../src/rotation/history/state.js'
+import { awsFailure } from '../helpers/aws-failure.js'
 import { discoveryOf, twoClones } from '../helpers/clusters.js'
 import { A, B, march, rotated, WITHOUT_B } from '../report/rotations.js'
 
@@ -57,7 +59,9 @@ test('a backup gets a delete command only if its Region has a ready backup of it
     backupOf(A, march(1), { backupId: 'x; reboot', profile: 'prod' }),
     backupOf(A, march(3)),
   ]
-  expect(listed(backups, rotated(2)).flatMap(({ deleteCommand }) => deleteCommand ?? [])).toEqual([
+  expect(
+    listed(backups, rotated(2)).flatMap((backup) => backupJson(backup).deleteCommand ?? []),
+  ).toEqual([
     "aws cloudhsmv2 delete-backup --region us-east-1 --backup-id 'x; reboot' --profile prod",
   ])
 })
@@ -70,9 +74,8 @@ test("a backup of an unrelated cluster isn't listed", () => {
 
 test("clusters backups doesn't claim that there are none if a Region didn't list them", () => {
   const denied = {
-    kind: 'denied',
     operation: 'DescribeBackups',
-    error: 'no',
+    failure: awsFailure('denied', 'no'),
     named: false,
   } as const
   const discovery = discoveryOf([], [{ region: 'eu-west-1', profile: null, ...denied }])

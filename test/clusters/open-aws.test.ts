@@ -1,6 +1,7 @@
 import { expect, test } from '@jest/globals'
 import type { Cluster, KnownCluster } from '../../src/clusters/cluster.js'
 import { awsInventory } from '../../src/clusters/open-aws.js'
+import { awsFailure } from '../helpers/aws-failure.js'
 import {
   ACCOUNT,
   clusterOf,
@@ -43,7 +44,7 @@ test("a cluster in a Region that fails isn't reported as deleted", async () => {
   const aws = new MemoryAws([a, b], { 'eu-west-1': 'fails' })
   expect(await listingOf(aws, known(b))).toEqual({
     kind: 'no-answer',
-    detail: 'connection refused',
+    failure: awsFailure('unreachable', 'connection refused'),
   })
 })
 

@@ -1,6 +1,6 @@
 import { expect, test } from '@jest/globals'
 import { discoverClusters } from '../../src/clusters/discovery/discover-clusters.js'
-import type { DiscoveryProblem } from '../../src/clusters/discovery/region-problems.js'
+import type { AwsFailure } from '../../src/common/problems/aws-failure.js'
 import { FixtureApi, fixture } from '../helpers/aws-fixtures.js'
 import { type ClusterSource, hsmOf, MemoryClusterSource, twoClones } from '../helpers/clusters.js'
 import { run } from '../helpers/run-command.js'
@@ -13,7 +13,7 @@ const { a, b } = twoClones()
 /** Real discovery over the AWS answers of a fixture. */
 const aws = (
   name: string,
-  failures: Partial<Record<string, DiscoveryProblem['kind']>> = {},
+  failures: Partial<Record<string, AwsFailure['kind']>> = {},
 ): ClusterSource => ({
   discover: (scope) => discoverClusters(new FixtureApi(fixture(name), failures), scope),
 })
@@ -117,7 +117,7 @@ test.each([
   )
   expect([exitCode, stdout]).toEqual([6, expect.stringContaining(B)])
   expect(stderr).toContain(
-    'Incomplete: us-east-1 denied cloudhsm:DescribeClusters: made to fail: denied\nAllow',
+    'Incomplete: us-east-1 denied cloudhsm:DescribeClusters: AccessDeniedException: made to fail: denied\nAllow',
   )
 })
 

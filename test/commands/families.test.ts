@@ -3,8 +3,9 @@ import { dirname, join, resolve } from 'node:path'
 import { beforeEach, expect, test } from '@jest/globals'
 import { readFamilies } from '../../src/cli/families/families.js'
 import type { Cluster } from '../../src/clusters/cluster.js'
-import type { DiscoveryProblem } from '../../src/clusters/discovery/region-problems.js'
 import type { Sha256 } from '../../src/common/ids.js'
+import type { DiscoveryProblem } from '../../src/common/problems/clusters.js'
+import { awsFailure } from '../helpers/aws-failure.js'
 import { clusterOf, hsmOf, MemoryClusterSource, twoClones } from '../helpers/clusters.js'
 import { run } from '../helpers/run-command.js'
 import { tempFolders } from '../helpers/temp-folder.js'
@@ -90,9 +91,8 @@ test('families init writes a single profile once, and several before each cluste
 
 test("families init names a clone without HSMs and a Region that didn't answer", async () => {
   const failure = {
-    kind: 'unreachable',
     operation: 'DescribeClusters',
-    error: 'timed out',
+    failure: awsFailure('unreachable', 'timed out'),
     named: false,
   } as const
   const { stdout, stderr } = await init(

@@ -19,9 +19,9 @@ import type {
   Place,
   PlaceApi,
 } from '../../src/clusters/discovery/ports.js'
-import type { DiscoveryProblem } from '../../src/clusters/discovery/region-problems.js'
-
 import type { RegionName } from '../../src/common/ids.js'
+import type { AwsFailure } from '../../src/common/problems/aws-failure.js'
+import { awsFailure } from './aws-failure.js'
 import { operatorErrorOf } from './errors.js'
 
 /** The responses of one Region. */
@@ -50,16 +50,18 @@ export class FixtureApi implements CloudHsmApi {
 
   constructor(
     private readonly answers: Record<string, RegionAnswers>,
-    private readonly failures: Partial<Record<string, DiscoveryProblem['kind']>> = {},
-    private readonly backupFailures: Partial<Record<string, DiscoveryProblem['kind']>> = {},
+    private readonly failures: Partial<Record<string, AwsFailure['kind']>> = {},
+    private readonly backupFailures: Partial<Record<string, AwsFailure['kind']>> = {},
   ) {
     this.regions = [...new Set([...Object.keys(answers), ...Object.keys(failures)])] as RegionName[]
   }
 
   async open(place: Place): Promise<PlaceApi> {
     this.opened.push(place)
-    const fail = (kind: DiscoveryProblem['kind'] | undefined): void => {
-      if (kind !== undefined) throw new ApiFailure(kind, `made to fail: ${kind}`)
+    const fail = (kind: AwsFailure['kind'] | undefined): void => {
+      if (kind === undefined) return
+      const name = kind === 'denied' ? 'AccessDeniedException' : null
+      throw new ApiFailure(awsFailure(kind, `made to fail: ${kind}`, name))
     }
     const { Clusters, Backups } = this.answers[place.region] ?? { Clusters: [], Backups: [] }
     return {

@@ -7,6 +7,7 @@ import type { CloudHsmApi, DiscoveryScope } from '../../src/clusters/discovery/p
 import type { Aws } from '../../src/clusters/open-aws.js'
 import type { ClusterId, EniIp, HsmId, RegionName, Sha256 } from '../../src/common/ids.js'
 import { awsContext } from './aws-context.js'
+import { awsFailure } from './aws-failure.js'
 import { everywhere } from './aws-fixtures.js'
 
 /** An active HSM. @param at its number in the cluster */
@@ -108,7 +109,7 @@ export class MemoryAws implements Aws {
         this.asked.push(region)
         if (this.faults[region] === 'hangs') await new Promise(() => undefined)
         if (this.faults[region] === 'fails')
-          throw new ApiFailure('unreachable', 'connection refused')
+          throw new ApiFailure(awsFailure('unreachable', 'connection refused'))
         return this.clusters.filter(
           (cluster) => cluster.region === region && cluster.profile === profile,
         )

@@ -153,7 +153,10 @@ const locksOf = (process: Process): ClusterLocks => ({
   },
 })
 
-const NO_ANSWER: Listing = { kind: 'no-answer', detail: 'timed out' }
+const NO_ANSWER: Listing = {
+  kind: 'no-answer',
+  failure: { kind: 'unreachable', cause: { reason: 'no-answer', ms: 30_000 } },
+}
 
 /** A fault keeps the last cluster's Region from answering. */
 const inventoryOf = (process: Process): Inventory => ({

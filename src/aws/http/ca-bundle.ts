@@ -1,15 +1,13 @@
 import { readFile } from 'node:fs/promises'
 import { createSecureContext, type SecureContext } from 'node:tls'
-import { formatFileError } from '../../host/files/file-error.js'
+import type { ConnectionCause, NamedCaBundle } from '../../common/problems/aws-failure.js'
+import { faultOf } from '../../host/files/file-error.js'
 import { absolutePath } from '../../host/folders.js'
 import { NoAccess } from '../failure.js'
 import { settingsOf } from '../profiles.js'
 
 /** The only certificate authorities to trust, for AWS and for a proxy. */
-export interface CaBundle {
-  readonly file: string
-  /** The setting that names the file, for messages. */
-  readonly setting: string
+export interface CaBundle extends NamedCaBundle {
   readonly context: SecureContext
 }
 
@@ -25,23 +23,23 @@ export class CaBundles {
   async read(profile: string | null, env: NodeJS.ProcessEnv): Promise<CaBundle | null> {
     const file = env['AWS_CA_BUNDLE'] || (await settingsOf(profile, env))['ca_bundle']
     if (!file) return null
-    const setting = env['AWS_CA_BUNDLE'] ? 'AWS_CA_BUNDLE' : "the profile's ca_bundle"
-    const context = this.#contexts.get(file) ?? readContext(file, setting)
+    const setting = env['AWS_CA_BUNDLE'] ? 'AWS_CA_BUNDLE' : 'ca_bundle'
+    const context = this.#contexts.get(file) ?? readContext({ file, setting })
     this.#contexts.set(file, context)
     return { file, setting, context: await context }
   }
 }
 
-const readContext = async (file: string, setting: string): Promise<SecureContext> => {
-  let reason = 'contains no certificate'
-  try {
-    const ca = await readFile(absolutePath(file), 'utf8')
-    if (/-----BEGIN (TRUSTED |X509 )?CERTIFICATE-----/.test(ca)) return createSecureContext({ ca })
-  } catch (error) {
-    const isFromTls = String((error as NodeJS.ErrnoException).code).startsWith('ERR_')
-    reason = isFromTls ? 'contains an invalid certificate' : formatFileError(error)
-  }
-  throw new NoAccess(`the CA bundle ${file} ${reason}`, [`Correct ${setting}, or remove it.`], {
-    name: 'Error',
+const readContext = async (caBundle: NamedCaBundle): Promise<SecureContext> => {
+  const unusable = (why: ConnectionCause) => new NoAccess(why, { name: 'Error' })
+  const ca = await readFile(absolutePath(caBundle.file), 'utf8').catch((error: unknown) => {
+    throw unusable({ reason: 'ca-bundle-unreadable', caBundle, fault: faultOf(error) })
   })
+  if (!/-----BEGIN (TRUSTED |X509 )?CERTIFICATE-----/.test(ca))
+    throw unusable({ reason: 'ca-bundle-empty', caBundle })
+  try {
+    return createSecureContext({ ca })
+  } catch {
+    throw unusable({ reason: 'ca-bundle-invalid', caBundle })
+  }
 }

@@ -2,6 +2,7 @@ import type { ClientRequest } from 'node:http'
 import { BlockList, isIP, type Socket } from 'node:net'
 import { HttpsProxyAgent } from 'https-proxy-agent'
 import { tryOrNull } from '../../common/errors.js'
+import { NoAccess } from '../failure.js'
 import type { CaBundle } from './ca-bundle.js'
 
 export interface ForwardProxy {
@@ -18,13 +19,10 @@ export interface Destination {
   readonly port?: number | undefined
 }
 
-export const formatProxy = ({ url, variable }: ForwardProxy): string =>
-  `${url.protocol}//${url.host} (${variable})`
-
 /**
  * Chooses the proxy as the AWS CLI does: `HTTPS_PROXY` or `HTTP_PROXY`, unless `NO_PROXY` matches
  * the host. A lowercase variable overrides the uppercase one, even if it's empty.
- * @throws {Error} if the variable is invalid; the message omits its value, which may contain a
+ * @throws {NoAccess} if the variable is invalid; it omits its value, which may contain a
  *   password
  */
 export const proxyFor = (to: Destination, env: NodeJS.ProcessEnv): ForwardProxy | null => {
@@ -37,7 +35,7 @@ export const proxyFor = (to: Destination, env: NodeJS.ProcessEnv): ForwardProxy 
     : `http://${text.replace(/^\/\//, '')}`
   const url = URL.canParse(withScheme) ? new URL(withScheme) : null
   if (url === null || !/^https?:$/.test(url.protocol))
-    throw new Error(`${variable} isn't the URL of an HTTP proxy`)
+    throw new NoAccess({ reason: 'invalid-proxy', variable }, { name: 'Error' })
   const [user, password] = [url.username, url.password].map(decoded)
   const authorization =
     user || password ? `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}` : null

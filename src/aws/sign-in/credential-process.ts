@@ -1,5 +1,6 @@
 import type { AwsCredentialIdentity as Credentials } from '@smithy/types'
 import { parseJson } from '../../common/errors.js'
+import type { ProcessFault } from '../../common/problems/aws-failure.js'
 import { runShell } from '../../host/shell/run-shell.js'
 import { NoAccess } from '../failure.js'
 
@@ -21,22 +22,20 @@ export const fromCredentialProcess = async (
     timeoutMs,
     mayPrompt: true,
   })
-  const failure = (what: string) =>
-    new NoAccess(`the credential_process of profile "${profile}" ${what}${lastLineOf(stderr)}`, [
-      'Run its command yourself. It must print credentials as JSON.',
-    ])
-  if (error !== null) throw failure(error)
+  const failure = (fault: ProcessFault) =>
+    new NoAccess({ reason: 'credential-process', profile, fault, lastLine: lastLineOf(stderr) })
+  if (error !== null) throw failure({ kind: 'failed', error })
 
   const printed = (parseJson(String(stdout)) ?? {}) as Record<string, unknown>
   const { Version, AccessKeyId, SecretAccessKey, SessionToken, Expiration } = printed
-  if (Version !== 1) throw failure('printed no JSON with "Version": 1')
+  if (Version !== 1) throw failure({ kind: 'no-json' })
   if (typeof AccessKeyId !== 'string' || typeof SecretAccessKey !== 'string') {
-    throw failure('printed no AccessKeyId or no SecretAccessKey')
+    throw failure({ kind: 'no-keys' })
   }
   const expiration = Expiration ? new Date(String(Expiration)) : undefined
-  if (Number.isNaN(expiration?.getTime())) throw failure('printed an invalid Expiration')
+  if (Number.isNaN(expiration?.getTime())) throw failure({ kind: 'invalid-expiration' })
   if (expiration && expiration <= new Date())
-    throw failure(`printed keys that expired at ${expiration.toISOString()}`)
+    throw failure({ kind: 'expired', at: expiration.toISOString() })
   return {
     accessKeyId: AccessKeyId,
     secretAccessKey: SecretAccessKey,
@@ -47,7 +46,7 @@ export const fromCredentialProcess = async (
 
 const lastLineOf = (stderr: string): string => {
   const line = redact(stderr.trim().split('\n').at(-1)?.trim() ?? '')
-  return line && `: ${line.length > MAX_LINE_LENGTH ? `...${line.slice(-MAX_LINE_LENGTH)}` : line}`
+  return line.length > MAX_LINE_LENGTH ? `...${line.slice(-MAX_LINE_LENGTH)}` : line
 }
 
 const PATH = /^(?:\/[\w.-]{1,32})+$/

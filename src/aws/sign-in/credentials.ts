@@ -6,16 +6,14 @@ import {
   fromTemporaryCredentials,
 } from '@aws-sdk/credential-providers'
 import type { AwsCredentialIdentity as Credentials } from '@smithy/types'
-import type { Advice } from '../../common/errors.js'
+import type { FailureCause } from '../../common/problems/aws-failure.js'
 import type { Secret } from '../../common/secret.js'
-import { shellWord } from '../../common/text.js'
 import type { AwsAccess } from '../access.js'
 import { endpointOptions } from '../endpoint.js'
-import { NoAccess } from '../failure.js'
+import { awsErrorOf, causeOf, NoAccess } from '../failure.js'
 import { CaBundles } from '../http/ca-bundle.js'
 import { AwsHttpHandler } from '../http/handler.js'
 import {
-  LIST_PROFILES,
   type Profile,
   readProfiles,
   selectedProfile,
@@ -110,7 +108,7 @@ const baseCredentials = async (context: Attempt): Promise<Credentials> => {
   return within(STEP_MS, () => chain()).catch((cause: Error) => {
     throw (
       handler.failure ??
-      new NoAccess(cause.message, ['Add --profile, or set AWS_PROFILE.', LIST_PROFILES], { cause })
+      new NoAccess({ reason: 'no-credentials', message: awsErrorOf(cause).message }, { cause })
     )
   })
 }
@@ -171,9 +169,7 @@ const fromProfile = async (
   // A profile with both keys and a role can be its own source.
   if (RoleArn !== undefined && source !== undefined && !(hasKeys && chain.length > 0)) {
     if (chain.includes(name)) {
-      throw new NoAccess(`source_profile has a loop: ${[...chain, name].join(' -> ')}`, [
-        'Give one of these profiles a source_profile that has credentials.',
-      ])
+      throw new NoAccess({ reason: 'profile-loop', profiles: [...chain, name] })
     }
     const base = await fromProfile(source, context, [...chain, name])
     const role = {
@@ -213,62 +209,45 @@ const assumeRole = async (
     },
   })
   return within(STEP_MS, () => load()).catch((cause: Error) => {
-    throw (
-      handler.failure ??
-      new NoAccess(cause.message, roleAdvice(cause, role), { name: cause.name, cause })
-    )
+    throw handler.failure ?? new NoAccess(explainRole(cause, role), { name: cause.name, cause })
   })
 }
 
-const roleAdvice = ({ name, message }: Error, { RoleArn }: Role): Advice[] => {
-  if (/MultiFactorAuthentication/.test(message))
-    return ['Try again with the next code. AWS accepts each code once.']
-  return name === 'AccessDenied'
-    ? [`Allow sts:AssumeRole on ${RoleArn}, and check its trust policy.`]
-    : []
+const explainRole = (thrown: Error, { RoleArn }: Role): FailureCause => {
+  const error = awsErrorOf(thrown)
+  if (/MultiFactorAuthentication/.test(error.message)) return { reason: 'mfa-rejected', error }
+  if (error.name === 'AccessDenied') return { reason: 'role-denied', roleArn: RoleArn, error }
+  return causeOf(thrown)
 }
 
 const signInError = (cause: Error, name: string, profile: Profile): NoAccess => {
-  const has = (prefix: string) => Object.keys(profile).some((key) => key.startsWith(prefix))
-  const reason = cause.message.replace(/\s+/g, ' ').trim()
-  const fixWith = (message: string, text: string, command: string) =>
-    new NoAccess(message, [{ text, command: `aws ${command} --profile ${shellWord(name)}` }], {
-      cause,
-    })
-  const state = /expired|cannot refresh/i.test(reason) ? 'has expired' : 'is missing or invalid'
+  if (profile['role_arn'] !== undefined || profile['web_identity_token_file'] !== undefined)
+    return new NoAccess(causeOf(cause), { name: cause.name, cause })
+  return new NoAccess(explainProfile(awsErrorOf(cause).message, name, profile), { cause })
+}
 
-  if (has('role_arn') || has('web_identity_token_file'))
-    return new NoAccess(reason, [], { name: cause.name, cause })
-  if (has('login_session')) {
-    if (/insufficient permissions/i.test(reason))
-      return new NoAccess(reason, ['Allow signin:CreateOAuth2Token.'])
-    return fixWith(`the login session of profile "${name}" ${state}`, 'Sign in', 'login')
+/** The SDK's credential providers tell their failures apart only by the message. */
+const explainProfile = (message: string, profile: string, settings: Profile): FailureCause => {
+  const isExpired = /expired|cannot refresh/i.test(message)
+  if (settings['login_session'] !== undefined) {
+    if (/insufficient permissions/i.test(message)) return { reason: 'login-denied', message }
+    return { reason: 'no-session', profile, isSso: false, isExpired }
   }
-  if (!has('sso_')) return fixWith(reason, 'Correct the profile', 'configure')
-  if (/Forbidden|No access/i.test(reason)) {
-    const role = `${profile['sso_role_name']} in account ${profile['sso_account_id']}`
-    return fixWith(
-      `profile "${name}" has no access to ${role}: ${reason}`,
-      'Correct the profile',
-      'configure sso',
-    )
+  const isSso = Object.keys(settings).some((key) => key.startsWith('sso_'))
+  if (isSso && /Forbidden|No access/i.test(message)) {
+    const { sso_role_name: role = '', sso_account_id: account = '' } = settings
+    return { reason: 'sso-role-denied', profile, role, account, message }
   }
-  return /aws sso login|expired|Unauthorized|session token/i.test(reason)
-    ? fixWith(`the SSO session of profile "${name}" ${state}`, 'Sign in', 'sso login')
-    : fixWith(reason, 'Correct the profile', 'configure sso')
+  if (isSso && /aws sso login|expired|Unauthorized|session token/i.test(message))
+    return { reason: 'no-session', profile, isSso, isExpired }
+  return { reason: 'invalid-profile', profile, isSso, message }
 }
 
 const mfaCode = async (device: string, profile: string, { ask }: Attempt): Promise<string> => {
-  const what = `MFA code of ${device}`
   const answer = await ask(device)
-  if (answer === undefined) {
-    const command = `eval "$(aws configure export-credentials --profile ${shellWord(profile)} --format env)"`
-    throw new NoAccess(`can't read the ${what} from a terminal`, [
-      { text: 'Sign in first, and then run lockstep without --profile', command },
-    ])
-  }
+  if (answer === undefined) throw new NoAccess({ reason: 'mfa-not-asked', profile, device })
   const code = answer.reveal().trim()
   // AWS repeats a malformed code in its error, and it may be a password typed at the wrong prompt.
-  if (!/^\d{6}$/.test(code)) throw new NoAccess(`the ${what} must have six digits`, [])
+  if (!/^\d{6}$/.test(code)) throw new NoAccess({ reason: 'mfa-malformed', device })
   return code
 }

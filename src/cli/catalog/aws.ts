@@ -1,12 +1,40 @@
-import type { Advice } from '../../common/errors.js'
-import type { AwsFailure, AwsNotice, AwsProblem } from '../../common/problems/aws.js'
-import type { Notices, Rows } from './row.js'
+import type { AwsNotice, AwsProblem } from '../../common/problems/aws.js'
+import { guessRegion } from './aws-failures.js'
+import { formatFault } from './file-faults.js'
+import { type Notices, type Rows, usage } from './row.js'
 
-export const AWS_ROWS: Rows<AwsProblem> = {}
+export { wordsOfFailure } from './aws-failures.js'
+
+const ACCOUNTS_FORMAT = 'The format is accounts: [{profile, regions, roleArn, externalId}].'
+
+export const AWS_ROWS: Rows<AwsProblem> = {
+  BAD_REGION: usage("A text isn't the name of a Region", ({ text, origin }, situation) => [
+    `invalid Region "${text}" in ${'source' in origin ? origin.source : situation.setting(origin.setting)}`,
+    ...guessRegion(text),
+    'Use a name such as eu-west-1.',
+  ]),
+  BAD_ENDPOINT_URL: usage("An AWS endpoint isn't an HTTP URL, or has a login", ({ url }) => [
+    `invalid AWS endpoint "${url}"`,
+    'Use an http or https URL without a user name or password.',
+    "Check --endpoint-url, the AWS_ENDPOINT_URL variables, and the profile's endpoint_url.",
+  ]),
+  REGION_UNKNOWN: usage('Nothing says which Region has a secret', ({ secretId }) => [
+    `can't tell which Region has the secret ${secretId}`,
+    "Use the secret's ARN, name the family, or add one --region.",
+    "lockstep doesn't use AWS_REGION for this, because it differs between hosts.",
+  ]),
+  ACCOUNTS_UNREADABLE: usage("The accounts file can't be read", ({ file, fault }, situation) => [
+    `the accounts file ${file} ${formatFault(fault)}`,
+    `Check ${situation.setting('accounts')}.`,
+  ]),
+  BAD_ACCOUNTS: usage("The accounts file isn't valid", {
+    yaml: ({ file, message }) => [`invalid YAML in ${file}`, `${message}.`, ACCOUNTS_FORMAT],
+    schema: ({ file, path, value, message }) => {
+      const field = path || 'content'
+      const what = value === null ? field : `${field} ${value}`
+      return [`invalid ${what} in ${file}`, `${message}.`, ACCOUNTS_FORMAT]
+    },
+  }),
+}
 
 export const AWS_NOTICES: Notices<AwsNotice> = {}
-
-/** Why a call to AWS failed, in one line, and what to do about its credentials or network. */
-export const wordsOfFailure = (
-  failure: AwsFailure,
-): readonly [message: string, ...next: Advice[]] => [failure.message, ...failure.advice]

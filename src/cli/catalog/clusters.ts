@@ -1,6 +1,92 @@
+import { showCluster } from '../../clusters/cluster.js'
+import type { Advice } from '../../common/errors.js'
 import type { ClustersNotice, ClustersProblem } from '../../common/problems/clusters.js'
-import type { Notices, Rows } from './row.js'
+import { counted, cutShort } from '../../common/text.js'
+import { formatFailure, wordsOfFailure } from './aws-failures.js'
+import { formatDoubt } from './lineage.js'
+import { formatProblems, problemAdvice } from './regions.js'
+import { type Notices, type Rows, refused } from './row.js'
 
-export const CLUSTERS_ROWS: Rows<ClustersProblem> = {}
+const seeWhy = (refs: readonly string[]): Advice => ({
+  text: 'See why',
+  command: `lockstep clusters verify ${refs.join(' ')}`,
+})
 
-export const CLUSTERS_NOTICES: Notices<ClustersNotice> = {}
+export const CLUSTERS_ROWS: Rows<ClustersProblem> = {
+  NO_CREDENTIALS: refused('There are no usable AWS credentials', ({ problems }) => [
+    'no usable AWS credentials',
+    ...new Set(problems.map(({ failure }) => wordsOfFailure(failure)[0])),
+    ...problemAdvice(problems),
+    { text: 'Test your credentials', command: 'aws sts get-caller-identity' },
+  ]),
+  DISCOVERY_FAILED: refused('No Region listed its clusters', {
+    'all-regions': ({ problems }) => {
+      const advice = problemAdvice(problems)
+      return [
+        "can't list the clusters of any Region",
+        ...formatProblems(problems, 3).slice(0, 3),
+        ...advice,
+        advice.length === 0 &&
+          'Check that this host can reach AWS, and your proxy and endpoint settings.',
+      ]
+    },
+    // This becomes the `detail` of `REGION_NOT_RESPONDING` in a journal.
+    'one-region': ({ failure }) => [formatFailure(failure)],
+  }),
+  CLUSTER_NOT_FOUND: refused("AWS answered, but doesn't list the cluster", {
+    'not-discovered': ({ ref, region, searched, problems, similarRef }) => {
+      const isItsRegionSearched = region !== null && searched.includes(region)
+      const isCertain = problems.length === 0 && (region === null || isItsRegionSearched)
+      return [
+        isCertain
+          ? `AWS doesn't list ${ref} for these credentials`
+          : `can't check whether ${ref} exists`,
+        !isItsRegionSearched && `Searched ${cutShort(searched)}.`,
+        ...formatProblems(problems),
+        ...problemAdvice(problems),
+        similarRef !== null && `Did you mean ${similarRef}?`,
+        { text: 'See your clusters', command: 'lockstep clusters list' },
+      ]
+    },
+  }),
+  AMBIGUOUS_CLUSTER: refused('Several Regions have a cluster with this ID', ({ ref, matches }) => [
+    `${ref} exists in several Regions`,
+    `Name it with its Region: ${matches.join(' or ')}.`,
+  ]),
+  NOT_A_CLONE: refused(
+    'Two clusters have different certificates or modes',
+    ({ clusterIds, refs }) => [`${clusterIds.join(' and ')} aren't clones`, seeWhy(refs)],
+  ),
+  CLONE_NOT_VERIFIED: refused(
+    "AWS doesn't show that two clusters are clones",
+    ({ clusterIds, refs }) => [
+      `can't verify that ${clusterIds.join(' and ')} are clones`,
+      seeWhy(refs),
+    ],
+  ),
+  DUPLICATE_ADDRESS: refused(
+    'HSMs of different clusters have the same address',
+    ({ address, hsms }) => [
+      `${counted(hsms.length, 'HSM')} have the same address, ${address}`,
+      ...hsms.map((hsm) => `${hsm.hsmId} is in ${showCluster(hsm)}.`),
+      'This host can reach only one of them. Work on each cluster from a host in its own network.',
+    ],
+  ),
+  HSM_TYPE_NOT_SUPPORTED: refused('CMU supports only `hsm1.medium`', ({ cluster, hsmType }) => [
+    `cloudhsm_mgmt_util doesn't support ${hsmType} HSMs`,
+    {
+      text: `${showCluster(cluster)} has that type. Use CloudHSM CLI`,
+      flags: { utility: 'cloudhsm-cli' },
+    },
+  ]),
+}
+
+export const CLUSTERS_NOTICES: Notices<ClustersNotice> = {
+  CLONES_NOT_CHECKED: ({ problems }) =>
+    `Warning: Can't check for more clones: ${formatProblems(problems).join('; ')}`,
+  SEARCH_NARROWED: ({ regions }) => `Warning: Searched only ${regions.join(', ')} for more clones.`,
+  CLONES_UNVERIFIED: ({ clusters, doubts }) =>
+    `Can't verify that ${clusters.map(showCluster).join(' and ')} are clones: ${doubts.map(formatDoubt).join('; ')}`,
+  CANNOT_REPLICATE_TO_HSM1: ({ cluster, hsmType, newerType }) =>
+    `Warning: ${showCluster(cluster)} is ${hsmType}. AWS can't replicate users to it from ${newerType}.`,
+}

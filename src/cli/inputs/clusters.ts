@@ -51,7 +51,7 @@ export const discoveryScope = async (flags: SomeFlagValues<'AWS'>): Promise<Disc
     ])
   }
   return {
-    regions: [...new Set(region.map((text) => parseRegion(text, '--region')))],
+    regions: [...new Set(region.map((text) => parseRegion(text, { setting: 'region' })))],
     profiles: [...new Set(profile)],
     // The YAML parser is slow to load.
     targets:

@@ -19,7 +19,9 @@ import { secretSource } from '../../secrets/secret-source.js'
 import { parseStoreForm } from '../../store/store-form.js'
 import { advise, errorOf } from '../advice/advise.js'
 import type { Output } from '../base-command.js'
+import { wordsOfFailure } from '../catalog/aws.js'
 import { wordsFor } from '../catalog/catalog.js'
+import { formatProblems, problemAdvice } from '../catalog/regions.js'
 import type { ErrorReport } from '../error-report.js'
 import type { FlagValues } from '../options/flags.js'
 import { requireValueFor } from '../options/flags.js'
@@ -73,6 +75,7 @@ export const readJob = async (flags: Flags, output: Output): Promise<Job> => {
     plan: () => plan(flags, start, { clusters, admins, users: userRefs }),
     explain: (problem) =>
       isRotationProblem(problem) ? toError(errorOf(problem, start.line)) : toProse(problem),
+    awsWords: { failure: wordsOfFailure, problems: formatProblems, advice: problemAdvice },
   }
 }
 

@@ -1,7 +1,7 @@
 import { chooseUtility } from '../../clusters/choose-utility.js'
 import { type Cluster, requireDistinctAddresses, showCluster } from '../../clusters/cluster.js'
 import { findCluster } from '../../clusters/discovery/discovery.js'
-import { gapsIn } from '../../clusters/discovery/region-problems.js'
+import { unansweredIn } from '../../clusters/discovery/region-problems.js'
 import { checkClones, otherClones } from '../../clusters/lineage/verdict.js'
 import { EXIT, LockstepError } from '../../common/errors.js'
 import type { TargetProblem } from '../../common/problems/rotation.js'
@@ -10,6 +10,7 @@ import { readListing } from '../../rotation/record/targets.js'
 import type { ListedHsms } from '../../users/list.js'
 import { errorOf } from '../advice/advise.js'
 import type { Output } from '../base-command.js'
+import { formatNotice } from '../catalog/catalog.js'
 import type { ErrorReport } from '../error-report.js'
 import type { FlagValues } from '../options/flags.js'
 import { parseResponseTimeout } from '../options/values.js'
@@ -32,18 +33,19 @@ export const listedHsms = async (
   const problems: TargetProblem[] = []
   const clusters = refs.flatMap((ref): Cluster[] => {
     const { region, clusterId } = ref
-    const [gap] = gapsIn(discovery, region)
+    const [gap] = unansweredIn(discovery, region)
     const isListed = discovery.clusters.some((cluster) => cluster.clusterId === clusterId)
     if (isListed || region === undefined || gap === undefined) return [findCluster(discovery, ref)]
     problems.push({
       code: 'REGION_NOT_RESPONDING',
       where: { region, clusterId, hsmIds: [] },
-      detail: gap,
+      detail: '',
+      failure: gap.failure,
     })
     return []
   })
   requireDistinctAddresses(clusters)
-  for (const warning of checkClones(discovery, clusters, 'warn')) note(warning)
+  for (const warning of checkClones(discovery, clusters, 'warn')) note(formatNotice(warning))
   for (const clone of otherClones(discovery, refs))
     note(`${showCluster(clone)} is also a clone, and isn't included.`)
   const { utility } = chooseUtility(flags.utility, clusters)

@@ -10,10 +10,10 @@ import {
   sameUser,
   userKey,
 } from '../../common/hsm-user.js'
-
 import type { Invocation } from '../../rotation/journal/events.js'
 import { planRotation, type TargetCheck } from '../../rotation/start.js'
 import type { CommandLine } from '../advice/command-line.js'
+import { formatNotice } from '../catalog/catalog.js'
 import { namedClusters } from '../inputs/clusters.js'
 import { readLock } from '../inputs/locks.js'
 import { type FlagValues, requireFlags } from '../options/flags.js'
@@ -132,7 +132,7 @@ export const discoverRotation = async (
     utility,
     invocationWith: (facts: Pick<Invocation, 'store' | 'admins'>) =>
       invocationOf(flags, run, { aws, clusters }, { ...facts, identities }),
-    warnings: found.warnings.map((warning) => `Warning: ${warning}`),
+    warnings: found.warnings.map((warning) => formatNotice(warning)),
   }
 }
 

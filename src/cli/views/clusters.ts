@@ -7,20 +7,18 @@ import {
   showCluster,
 } from '../../clusters/cluster.js'
 import type { Discovery } from '../../clusters/discovery/discovery.js'
-import {
-  formatProblems,
-  isGap,
-  problemAdvice,
-  unansweredIn,
-} from '../../clusters/discovery/region-problems.js'
-import { type CloneEvidence, formatConflict } from '../../clusters/lineage/group.js'
+import { isGap, unansweredIn } from '../../clusters/discovery/region-problems.js'
+import type { CloneEvidence } from '../../clusters/lineage/group.js'
 import type { CloneVerdict } from '../../clusters/lineage/verdict.js'
 import type { ListedBackup } from '../../clusters/old-backups.js'
 import { groupBy } from '../../common/group-by.js'
 import { counted, cutShort } from '../../common/text.js'
 import { columns, marks, paint } from '../../host/terminal/style.js'
 import { renderTable } from '../../host/terminal/table.js'
+import { formatCloneFact, formatDoubt } from '../catalog/lineage.js'
+import { formatProblems, problemAdvice } from '../catalog/regions.js'
 import { nextSteps, renderNext } from '../error-report.js'
+import { formatDeleteCommand } from './clusters-json.js'
 
 /** `clusters list`: each group of clones, then the clusters without clones. */
 export const renderClusters = (discovery: Discovery, verbose: boolean): string[] => {
@@ -98,7 +96,7 @@ const remarksOn = (cluster: Cluster, verbose: boolean): string[] => {
 
 /** Each fact once. It names its clusters unless it applies to every pair. */
 const formatEvidence = (evidence: readonly CloneEvidence[], clusterCount: number): string[] =>
-  [...groupBy(evidence, ({ detail }) => detail)].map(([detail, pairs]) => {
+  [...groupBy(evidence, ({ fact }) => formatCloneFact(fact))].map(([detail, pairs]) => {
     const ids = [...new Set(pairs.flatMap(({ clusterIds }) => clusterIds))]
     const isClear =
       ids.length === clusterCount || ids.every((clusterId) => detail.includes(clusterId))
@@ -121,7 +119,10 @@ export const renderSearched = ({ asked, searchedOnly, problems }: Discovery): st
 export const renderProblems = ({ problems, conflicts }: Discovery): string[] => {
   const gaps = problems.filter(isGap)
   return [
-    ...conflicts.map((conflict) => `${paint('warning', 'Warning:')} ${formatConflict(conflict)}`),
+    ...conflicts.map(
+      (conflict) =>
+        `${paint('warning', 'Warning:')} ${formatDoubt({ reason: 'conflict', ...conflict })}`,
+    ),
     ...formatProblems(gaps).map((text) => `${paint('warning', 'Incomplete:')} ${text}`),
     ...nextSteps(problemAdvice(gaps)).map((step) => renderNext([step]).join('\n')),
   ]
@@ -142,10 +143,10 @@ export const renderVerdict = (
     unknown: `${failed} Can't verify that these ${subject} are clones`,
     'not-a-clone': `${failed} These ${subject} aren't ${clusters.length > 2 ? 'all ' : ''}clones`,
   }
-  const against = evidence.filter(({ kind }) => kind.startsWith('different'))
+  const against = evidence.filter(({ fact }) => fact.reason.startsWith('different'))
   const reasons =
     against.length > 0
-      ? [...groupBy(against, ({ detail }) => detail).values()].flatMap(([fact]) =>
+      ? [...groupBy(against, ({ fact }) => formatCloneFact(fact)).values()].flatMap(([fact]) =>
           formatEvidence([fact], clusters.length),
         )
       : formatEvidence(
@@ -156,7 +157,7 @@ export const renderVerdict = (
     headings[verdict],
     ...clusterRows(clusters),
     paint('heading', 'Why'),
-    ...[...reasons, ...doubts].map((reason) => `  ${reason}`),
+    ...[...reasons, ...doubts.map(formatDoubt)].map((reason) => `  ${reason}`),
     ...others.map((clone) => `${showCluster(clone)} is also a clone.`),
   ]
 }
@@ -185,7 +186,7 @@ export const renderBackups = (
     createdAt?.slice(0, 16).replace('T', ' ') ?? 'unknown',
     `${paint(password, password)}${state === 'READY' ? '' : `, ${state}`}`,
   ])
-  const commands = outdated.flatMap(({ deleteCommand }) => deleteCommand ?? [])
+  const commands = outdated.filter(({ isSpare }) => isSpare).map(formatDeleteCommand)
   const more = commands.length - MAX_DELETE_COMMANDS
   return [
     `${outdated.length} of ${all} may have a password from before ${rotationId}`,

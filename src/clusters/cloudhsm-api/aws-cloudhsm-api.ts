@@ -3,7 +3,7 @@ import { StandardRetryStrategy } from '@smithy/core/retry'
 import type { RetryErrorInfo, StandardRetryToken } from '@smithy/types'
 import { clientOptions } from '../../aws/client-options.js'
 import { listEnabledRegions } from '../../aws/enabled-regions.js'
-import { ApiFailure, toFailure } from '../../aws/failure.js'
+import { ApiFailure, failureOf } from '../../aws/failure.js'
 import type { SignIn } from '../../aws/sign-in/credentials.js'
 import { LockstepError } from '../../common/errors.js'
 import type { RegionName } from '../../common/ids.js'
@@ -82,10 +82,8 @@ const signInAt = (signIn: SignIn, place: Place, endpointUrl?: string) =>
   signIn.credentialsFor({ ...place, endpointUrl, region: place.named ? place.region : undefined })()
 
 const signInFailure = ({ profile, roleArn }: Place, error: unknown): ApiFailure => {
-  const { kind, message, advice } = toFailure(error)
-  const credentials = profile === null ? 'default credentials' : `profile "${profile}"`
-  const identity = roleArn === undefined ? credentials : `${credentials}, assuming ${roleArn}`
-  const text = message.startsWith(identity) ? message : `${identity}: ${message}`
+  const { kind, cause } = failureOf(error)
+  const signIn = roleArn === undefined ? { profile } : { profile, roleArn }
   // From STS, this error means unknown keys.
-  return new ApiFailure(kind === 'not-enabled' ? 'denied' : kind, text, error, advice)
+  return new ApiFailure({ kind: kind === 'not-enabled' ? 'denied' : kind, cause, signIn }, error)
 }

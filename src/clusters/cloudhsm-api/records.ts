@@ -11,22 +11,34 @@ import {
   type RegionName,
   type Sha256,
 } from '../../common/ids.js'
+import type { ResponseCause } from '../../common/problems/aws-failure.js'
 import { truncate } from '../../common/text.js'
 import { type Cluster, type Hsm, shortAddress } from '../cluster.js'
 import type { Place } from '../discovery/ports.js'
 import type { BackupRecord, ClusterBackup } from '../lineage/backup.js'
 
 /** The failure for a response that the SDK can parse, but that lockstep can't use. */
-export const badResponse = (message: string): ApiFailure => new ApiFailure('failed', message)
+export const badResponse = (cause: ResponseCause): ApiFailure =>
+  new ApiFailure({ kind: 'failed', cause })
+
+const badField = (field: string, ownerId: string | null, value: unknown): ApiFailure => {
+  if (value === undefined) return badResponse({ reason: 'missing-field', field, ownerId })
+  const quoted = truncate(JSON.stringify(value), 80)
+  return badResponse({ reason: 'invalid-field', field, ownerId, value: quoted })
+}
 
 /**
  * Returns a list of the response. If a missing one counted as empty, a cluster or an HSM would seem
  * not to exist.
  * @throws {ApiFailure}
  */
-export const requireList = <Item>(list: Item[] | undefined, what: string): readonly Item[] => {
+export const requireList = <Item>(
+  list: Item[] | undefined,
+  field: string,
+  ownerId: string | null = null,
+): readonly Item[] => {
   if (Array.isArray(list) && list.every((item) => item !== null)) return list
-  throw badResponse(`the response has no list of ${what}`)
+  throw badField(field, ownerId, list)
 }
 
 /**
@@ -34,7 +46,7 @@ export const requireList = <Item>(list: Item[] | undefined, what: string): reado
  * @throws {ApiFailure} an ID or address is invalid
  */
 export const toCluster = (aws: AwsCluster, place: Place): Cluster => {
-  const clusterId = idIn(aws.ClusterId, isClusterId, 'a cluster')
+  const clusterId = idIn(aws.ClusterId, isClusterId, 'ClusterId', null)
   return {
     clusterId,
     region: place.region,
@@ -46,19 +58,19 @@ export const toCluster = (aws: AwsCluster, place: Place): Cluster => {
     mode: textIn(aws.Mode),
     sourceBackupId: bareBackupId(aws.SourceBackupId),
     ...certificateIn(textIn(aws.Certificates?.ClusterCertificate)),
-    hsms: requireList(aws.Hsms ?? [], `HSMs of ${clusterId}`)
+    hsms: requireList(aws.Hsms ?? [], 'Hsms', clusterId)
       .map((hsm) => toHsm(hsm, clusterId))
       .sort((a, b) => (a.hsmId < b.hsmId ? -1 : 1)),
   }
 }
 
 const toHsm = (aws: AwsHsm, clusterId: ClusterId): Hsm => {
-  const hsmId = idIn(aws.HsmId, isHsmId, `an HSM of ${clusterId}`)
+  const hsmId = idIn(aws.HsmId, isHsmId, 'HsmId', clusterId)
   return {
     hsmId,
     hsmType: textIn(aws.HsmType),
-    eniIp: addressIn(aws.EniIp, isIPv4, hsmId),
-    eniIpV6: addressIn(aws.EniIpV6, isIPv6, hsmId),
+    eniIp: addressIn(aws.EniIp, isIPv4, 'EniIp', hsmId),
+    eniIpV6: addressIn(aws.EniIpV6, isIPv6, 'EniIpV6', hsmId),
     availabilityZone: textIn(aws.AvailabilityZone),
     state: textIn(aws.State) ?? 'UNKNOWN',
   }
@@ -68,23 +80,22 @@ const toHsm = (aws: AwsHsm, clusterId: ClusterId): Hsm => {
 const idIn = <Id extends string>(
   value: string | undefined,
   isId: (text: string) => text is Id,
-  what: string,
+  field: string,
+  ownerId: string | null,
 ): Id => {
   if (typeof value === 'string' && isId(value)) return value
-  if (!value) throw badResponse(`${what} has no ID`)
-  throw badResponse(`${what} has the invalid ID ${quoted(value)}`)
+  throw badField(field, ownerId, value)
 }
 
 /** Addresses are normalized, because they are compared as text. */
 const addressIn = (
   value: string | undefined,
   isAddress: (text: string) => boolean,
+  field: string,
   hsmId: string,
 ): EniIp | null => {
   if (!value) return null
-  if (!isAddress(value)) {
-    throw badResponse(`${hsmId} has the invalid address ${quoted(value)}`)
-  }
+  if (!isAddress(value)) throw badField(field, hsmId, value)
   return shortAddress(value) as EniIp
 }
 
@@ -107,7 +118,7 @@ const certificateIn = (
 /** @throws {ApiFailure} the backup has no ID */
 export const toBackupRecord = (aws: Backup, region: RegionName): BackupRecord => {
   const backupId = textIn(aws.BackupId)
-  if (backupId === null) throw badResponse('a backup has no ID')
+  if (backupId === null) throw badField('BackupId', null, aws.BackupId)
   return {
     backupId,
     region,
@@ -138,5 +149,3 @@ const timeIn = (time: Date | undefined): string | null => time?.toJSON() ?? null
 /** The SDK passes on a value of the wrong type. */
 const textIn = (value: string | undefined): string | null =>
   typeof value === 'string' && value !== '' ? value : null
-
-const quoted = (value: string): string => truncate(JSON.stringify(value), 80)

@@ -6,7 +6,7 @@ import {
   paginateDescribeBackups,
   paginateDescribeClusters,
 } from '@aws-sdk/client-cloudhsm-v2'
-import { ApiFailure, toFailure } from '../../aws/failure.js'
+import { ApiFailure, failureOf } from '../../aws/failure.js'
 import { hasCloudHsm } from '../../aws/regions.js'
 import { TimedOut } from '../../aws/timeout.js'
 import type { RegionName } from '../../common/ids.js'
@@ -112,9 +112,11 @@ export class RegionApi implements PlaceApi {
       return await read()
     } catch (error) {
       const { signal } = this.#deadline
-      const failure = toFailure(signal.aborted ? signal.reason : error)
-      if (!this.#lacksCloudHsm(error)) throw failure
-      throw new ApiFailure('not-enabled', failure.message, error)
+      const { kind, cause } = failureOf(signal.aborted ? signal.reason : error)
+      throw new ApiFailure(
+        { kind: this.#lacksCloudHsm(error) ? 'not-enabled' : kind, cause },
+        error,
+      )
     }
   }
 
@@ -138,7 +140,7 @@ const readAll = async <Page extends { readonly NextToken?: string | undefined },
   const items: Item[] = []
   const tokens = new Set<string | undefined>()
   for await (const page of pages) {
-    if (tokens.has(page.NextToken)) throw badResponse('the same page token came twice')
+    if (tokens.has(page.NextToken)) throw badResponse({ reason: 'repeated-token' })
     tokens.add(page.NextToken)
     items.push(...itemsOf(page))
   }

@@ -7,7 +7,7 @@ import { allRegionsFor } from './scope.js'
 export const clusterSource = {
   /**
    * Searches every place of the scope at once. A Region that fails becomes a problem in the result.
-   * @throws {OperatorError} `NO_CREDENTIALS`, or `DISCOVERY_FAILED` if no Region answered
+   * @throws {LockstepError} `NO_CREDENTIALS`, or `DISCOVERY_FAILED` if no Region answered
    */
   async discover(scope: DiscoveryScope, signIn: SignIn) {
     const api = new AwsCloudHsmApi({ signIn, regions: await allRegionsFor(scope) })

@@ -1,9 +1,10 @@
 import pLimit from 'p-limit'
 import { ApiFailure } from '../../aws/failure.js'
 import { hasCloudHsm, partitionOf, REGIONS } from '../../aws/regions.js'
-import { type OperatorError, refusal } from '../../common/errors.js'
+import { LockstepError } from '../../common/errors.js'
 import { groupBy } from '../../common/group-by.js'
 import { isRegionName, type RegionName } from '../../common/ids.js'
+import type { DiscoveryProblem } from '../../common/problems/clusters.js'
 import { type Cluster, showCluster } from '../cluster.js'
 import {
   type BackupRecord,
@@ -13,7 +14,6 @@ import {
 } from '../lineage/backup.js'
 import { type Discovery, groupDiscovery } from './discovery.js'
 import type { CloudHsmApi, DiscoveryScope, Place, PlaceApi } from './ports.js'
-import { type DiscoveryProblem, formatProblems, problemAdvice } from './region-problems.js'
 import { identityKey, placesOf } from './scope.js'
 
 /** What one Region returned to one identity. */
@@ -36,7 +36,7 @@ const MAX_COPIES = 4
 
 /**
  * Asks all Regions of the scope at once, and groups their clusters into clones.
- * @throws {OperatorError} `NO_CREDENTIALS`; `DISCOVERY_FAILED` if no Region answered
+ * @throws {LockstepError} `NO_CREDENTIALS`; `DISCOVERY_FAILED` if no Region answered
  */
 export const discoverClusters = async (
   api: CloudHsmApi,
@@ -109,10 +109,10 @@ const askAll = (places: readonly Place[], open: Open, scope: DiscoveryScope): Pr
   const deadline = Promise.allSettled(awaited).then(
     () => new Promise((resolve) => setTimeout(resolve, needed.graceMs).unref()),
   )
-  const late = new ApiFailure(
-    'unreachable',
-    `gave up ${needed.graceMs / 1000} s after the other Regions`,
-  )
+  const late = new ApiFailure({
+    kind: 'unreachable',
+    cause: { reason: 'later-than-others', ms: needed.graceMs },
+  })
   return Promise.all(
     requests.map(({ place, answer }) =>
       Promise.race([answer, deadline.then(() => failed(place, late))]),
@@ -164,12 +164,8 @@ const problemOf = (
 ): DiscoveryProblem => {
   if (!(error instanceof ApiFailure)) throw error
   const { region, profile, named, roleArn } = place
-  const { message, kind, advice } = error
-  const details = {
-    ...(roleArn !== undefined && { roleArn }),
-    ...(advice.length > 0 && { advice }),
-  }
-  return { region, profile, error: message, kind, operation, named, ...details }
+  const { failure } = error
+  return { region, profile, operation, failure, named, ...(roleArn !== undefined && { roleArn }) }
 }
 
 /** Rejected credentials mean "Region not enabled" only if another Region accepted them. */
@@ -178,8 +174,9 @@ const problemsOf = (answers: readonly Answer[]): readonly DiscoveryProblem[] => 
     answers.filter(({ clusters }) => clusters !== null).map(({ place }) => identityKey(place)),
   )
   return answers.flatMap(({ place, problem }) => {
-    const isDenied = problem?.kind === 'not-enabled' && !accepted.has(identityKey(place))
-    return isDenied ? { ...problem, kind: 'denied' } : (problem ?? [])
+    if (problem === undefined) return []
+    if (problem.failure.kind !== 'not-enabled' || accepted.has(identityKey(place))) return problem
+    return { ...problem, failure: { ...problem.failure, kind: 'denied' } }
   })
 }
 
@@ -223,19 +220,8 @@ const followCopies = async (
   return records
 }
 
-const noRegionAnswered = (problems: readonly DiscoveryProblem[]): OperatorError => {
-  const advice = problemAdvice(problems)
-  if (problems.every(({ kind }) => kind === 'no-credentials')) {
-    return refusal('NO_CREDENTIALS', 'no usable AWS credentials', [
-      ...new Set(problems.map(({ error }) => error)),
-      ...advice,
-      { text: 'Test your credentials', command: 'aws sts get-caller-identity' },
-    ])
-  }
-  return refusal('DISCOVERY_FAILED', "can't list the clusters of any Region", [
-    ...formatProblems(problems, 3).slice(0, 3),
-    ...(advice.length > 0
-      ? advice
-      : ['Check that this host can reach AWS, and your proxy and endpoint settings.']),
-  ])
+const noRegionAnswered = (problems: readonly DiscoveryProblem[]): LockstepError => {
+  if (problems.every(({ failure }) => failure.kind === 'no-credentials'))
+    return new LockstepError({ code: 'NO_CREDENTIALS', problems })
+  return new LockstepError({ code: 'DISCOVERY_FAILED', reason: 'all-regions', problems })
 }

@@ -1,6 +1,7 @@
-import { type OperatorError, refusal } from '../../common/errors.js'
+import { LockstepError } from '../../common/errors.js'
 import type { RegionName } from '../../common/ids.js'
-import { cutShort, nearest } from '../../common/text.js'
+import type { DiscoveryProblem } from '../../common/problems/clusters.js'
+import { nearest } from '../../common/text.js'
 import {
   type Cluster,
   type ClusterRef,
@@ -11,12 +12,7 @@ import {
 } from '../cluster.js'
 import type { BackupRecord, ClusterBackup } from '../lineage/backup.js'
 import { type CloneGroups, groupClones } from '../lineage/group.js'
-import {
-  type DiscoveryProblem,
-  formatProblems,
-  problemAdvice,
-  unansweredIn,
-} from './region-problems.js'
+import { unansweredIn } from './region-problems.js'
 
 /** The clusters that AWS listed, grouped into clones. */
 export interface Discovery extends CloneGroups {
@@ -45,39 +41,36 @@ export const groupDiscovery = (found: Omit<Discovery, keyof CloneGroups>): Disco
 const sortedBy = <Item>(items: readonly Item[], keyOf: (item: Item) => string): Item[] =>
   items.toSorted((a, b) => keyOf(a).localeCompare(keyOf(b), 'en'))
 
-/** @throws {OperatorError} `CLUSTER_NOT_FOUND`, `AMBIGUOUS_CLUSTER` */
+/** @throws {LockstepError} `CLUSTER_NOT_FOUND`, `AMBIGUOUS_CLUSTER` */
 export const findCluster = (discovery: Discovery, ref: ClusterRef): Cluster => {
   const found = lookForCluster(discovery, ref)
   if (found === undefined) throw notFound(discovery, ref)
   return found
 }
 
-/** @throws {OperatorError} `AMBIGUOUS_CLUSTER` */
+/** @throws {LockstepError} `AMBIGUOUS_CLUSTER` */
 export const lookForCluster = (discovery: Discovery, ref: ClusterRef): Cluster | undefined => {
   const matches = discovery.clusters.filter((cluster) => matchesRef(cluster, ref))
   if (matches.length <= 1) return matches[0]
-  throw refusal('AMBIGUOUS_CLUSTER', `${showClusterRef(ref)} exists in several Regions`, [
-    `Name it with its Region: ${matches.map(showCluster).join(' or ')}.`,
-  ])
+  throw new LockstepError({
+    code: 'AMBIGUOUS_CLUSTER',
+    ref: showClusterRef(ref),
+    matches: matches.map(showCluster),
+  })
 }
 
-const notFound = (discovery: Discovery, ref: ClusterRef): OperatorError => {
+const notFound = (discovery: Discovery, ref: ClusterRef): LockstepError => {
   const { clusters, asked } = discovery
   const ids = clusters.map(({ clusterId }) => clusterId)
   const [similarId] = nearest(ref.clusterId, ids, 1)
   const similar = clusters.find(({ clusterId }) => clusterId === similarId)
-  const regions = [...new Set(asked.map(({ region }) => region))].sort()
-  const problems = unansweredIn(discovery, ref.region)
-  const isAsked = ref.region === undefined || regions.includes(ref.region)
-  const message =
-    problems.length === 0 && isAsked
-      ? `AWS doesn't list ${showClusterRef(ref)} for these credentials`
-      : `can't check whether ${showClusterRef(ref)} exists`
-  return refusal('CLUSTER_NOT_FOUND', message, [
-    ...(ref.region !== undefined && isAsked ? [] : [`Searched ${cutShort(regions)}.`]),
-    ...formatProblems(problems),
-    ...problemAdvice(problems),
-    ...(similar === undefined ? [] : [`Did you mean ${showClusterRef(refOf(similar))}?`]),
-    { text: 'See your clusters', command: 'lockstep clusters list' },
-  ])
+  return new LockstepError({
+    code: 'CLUSTER_NOT_FOUND',
+    reason: 'not-discovered',
+    ref: showClusterRef(ref),
+    region: ref.region ?? null,
+    searched: [...new Set(asked.map(({ region }) => region))].sort(),
+    problems: unansweredIn(discovery, ref.region),
+    similarRef: similar === undefined ? null : showClusterRef(refOf(similar)),
+  })
 }

@@ -1,4 +1,5 @@
 import type { ClusterId } from '../../common/ids.js'
+import type { CloneFact } from '../../common/problems/clusters.js'
 import type { Cluster } from '../cluster.js'
 import { type BackupRecord, backupLookup, type Origin, originOf } from './backup.js'
 
@@ -8,21 +9,15 @@ import { type BackupRecord, backupLookup, type Origin, originOf } from './backup
  */
 export type Certainty = 0 | 2 | 3 | 4
 
-/** Why two clusters are clones, or, if the kind starts with `different`, why they can't be. */
+/** Why two clusters are clones, or why they can't be. */
 export interface CloneEvidence {
   /** Sorted. */
   readonly clusterIds: readonly [ClusterId, ClusterId]
   readonly certainty: Certainty
-  readonly kind:
-    | 'equal-cluster-certificate'
-    | 'same-source-backup'
-    | 'backup-lineage'
-    | 'different-cluster-certificates'
-    | 'different-modes'
-  readonly detail: string
+  readonly fact: CloneFact
 }
 
-type Fact = Omit<CloneEvidence, 'clusterIds'>
+type Link = Omit<CloneEvidence, 'clusterIds'>
 
 export const pairsOf = <Item>(items: readonly Item[]): [Item, Item][] =>
   items.flatMap((a, index) => items.slice(index + 1).map((b): [Item, Item] => [a, b]))
@@ -46,7 +41,7 @@ const cloneEvidence = (
         sameBackup(a, b, isListed),
         parentAndChild(a, b),
         parentAndChild(b, a),
-      ].flatMap((fact) => (fact === null ? [] : [about(a, b, fact)])),
+      ].flatMap((link) => (link === null ? [] : [about(a, b, link)])),
     )
     .sort((a, b) => b.certainty - a.certainty)
 }
@@ -55,73 +50,55 @@ const cloneEvidence = (
 export const contradiction = (a: Cluster, b: Cluster): CloneEvidence | null => {
   const [first, second] = [a.certificateFingerprint, b.certificateFingerprint]
   if (first !== null && second !== null && first !== second) {
-    const detail = `different cluster certificates (${shorten(first)} and ${shorten(second)})`
-    return about(a, b, { certainty: 4, kind: 'different-cluster-certificates', detail })
+    const fingerprints = [first, second] as const
+    return about(a, b, { certainty: 4, fact: { reason: 'different-certificates', fingerprints } })
   }
   if (a.mode === null || b.mode === null || a.mode === b.mode) return null
   // A backup can only be restored in its own mode.
-  return about(a, b, {
-    certainty: 4,
-    kind: 'different-modes',
-    detail: `different modes (${a.mode} and ${b.mode})`,
-  })
+  return about(a, b, { certainty: 4, fact: { reason: 'different-modes', modes: [a.mode, b.mode] } })
 }
 
 const about = (
   { clusterId: a }: Cluster,
   { clusterId: b }: Cluster,
-  fact: Fact,
+  link: Link,
 ): CloneEvidence => ({
   clusterIds: a < b ? [a, b] : [b, a],
-  ...fact,
+  ...link,
 })
-
-/** Long enough to compare by eye. */
-const shorten = (sha256: string): string => sha256.slice(0, 12)
 
 type Traced = Cluster & { readonly origin: Origin | null }
 
 const sameCertificate = (
   { certificateFingerprint: fingerprint }: Cluster,
   other: Cluster,
-): Fact | null => {
+): Link | null => {
   if (fingerprint === null || fingerprint !== other.certificateFingerprint) return null
-  const detail = `same cluster certificate (SHA-256 ${shorten(fingerprint)})`
-  return { certainty: 4, kind: 'equal-cluster-certificate', detail }
+  return { certainty: 4, fact: { reason: 'same-certificate', fingerprint } }
 }
 
 const sameBackup = (
   a: Traced,
   b: Traced,
   isListed: (clusterId: string | null) => boolean,
-): Fact | null => {
+): Link | null => {
   if (a.sourceBackupId !== null && a.sourceBackupId === b.sourceBackupId && a.region === b.region) {
-    return {
-      certainty: 4,
-      kind: 'same-source-backup',
-      detail: `both were created from ${a.sourceBackupId}`,
-    }
+    return { certainty: 4, fact: { reason: 'same-backup', backupId: a.sourceBackupId } }
   }
   if (a.origin === null || b.origin === null) return null
   const { original, parentId } = a.origin
   if (original === b.origin.original) {
-    const detail = `both were created from ${original} or a copy of it`
-    return lineage(detail, isListed(parentId) ? 4 : 3)
+    const certainty = isListed(parentId) ? 4 : 3
+    return { certainty, fact: { reason: 'same-original', backup: original } }
   }
   if (parentId === null || parentId !== b.origin.parentId) return null
-  return lineage(`they were created from different backups of ${parentId}`, 2)
+  return { certainty: 2, fact: { reason: 'same-parent', parentId } }
 }
 
-const parentAndChild = (parent: Cluster, { clusterId, origin }: Traced): Fact | null =>
-  origin?.parentId === parent.clusterId
-    ? lineage(`${clusterId} was created from a backup of ${parent.clusterId}`, 4)
-    : null
-
-const lineage = (detail: string, certainty: Certainty): Fact => ({
-  certainty,
-  kind: 'backup-lineage',
-  detail,
-})
+const parentAndChild = ({ clusterId: parentId }: Cluster, child: Traced): Link | null => {
+  if (child.origin?.parentId !== parentId) return null
+  return { certainty: 4, fact: { reason: 'parent-and-child', parentId, childId: child.clusterId } }
+}
 
 /** Clusters that are clones of each other, or one cluster without clones. */
 interface CloneFamily {
@@ -196,6 +173,3 @@ const keyOf = (members: readonly Cluster[], all: readonly Cluster[]): string | u
   if (fingerprint !== undefined && !isShared) return fingerprint.slice(0, 12)
   return members.map(({ clusterId }) => clusterId.replace('cluster-', '')).sort()[0]
 }
-
-export const formatConflict = ({ link, against }: CloneConflict): string =>
-  `AWS's records conflict: ${link.detail}, but ${against.clusterIds.join(' and ')} have ${against.detail}`

@@ -1,17 +1,11 @@
-import { refusal } from '../../common/errors.js'
+import { LockstepError } from '../../common/errors.js'
 import type { ClusterId } from '../../common/ids.js'
-import { type Cluster, isDeleted, refOf, showCluster, showClusterRef } from '../cluster.js'
+import type { CloneDoubt, ClustersNotice } from '../../common/problems/clusters.js'
+import { type Cluster, inRegion, isDeleted, refOf, showClusterRef } from '../cluster.js'
 import type { Discovery } from '../discovery/discovery.js'
-import { formatProblems, isGap } from '../discovery/region-problems.js'
+import { groupByCause, isGap } from '../discovery/region-problems.js'
 import { backupLookup, originOf } from './backup.js'
-import {
-  type Certainty,
-  type CloneEvidence,
-  contradiction,
-  familyOf,
-  formatConflict,
-  pairsOf,
-} from './group.js'
+import { type Certainty, type CloneEvidence, contradiction, familyOf, pairsOf } from './group.js'
 
 /** From the worst to the best. */
 const VERDICTS = ['not-a-clone', 'unknown', 'probably-clone', 'clone'] as const
@@ -21,7 +15,7 @@ export interface CloneVerdict {
   readonly certainty: Certainty
   readonly evidence: readonly CloneEvidence[]
   /** Why the verdict isn't certain. */
-  readonly doubts: readonly string[]
+  readonly doubts: readonly CloneDoubt[]
 }
 
 /** The worst verdict of any pair of two or more clusters, with the evidence of all pairs. */
@@ -39,14 +33,16 @@ export const judgeClones = (discovery: Discovery, clusters: readonly Cluster[]):
 export const judgePair = (discovery: Discovery, a: Cluster, b: Cluster): CloneVerdict => {
   const isPair = ({ clusterIds }: Pick<CloneEvidence, 'clusterIds'>) =>
     clusterIds.includes(a.clusterId) && clusterIds.includes(b.clusterId)
-  const conflicts = discovery.conflicts.filter(isPair).map(formatConflict)
+  const conflicts = discovery.conflicts
+    .filter(isPair)
+    .map(({ link, against }): CloneDoubt => ({ reason: 'conflict', link, against }))
   const against = contradiction(a, b)
   if (against !== null)
     return { verdict: 'not-a-clone', certainty: 4, evidence: [against], doubts: conflicts }
 
   const noCertificate = [a, b]
     .filter(({ certificateFingerprint }) => certificateFingerprint === null)
-    .map(({ clusterId }) => `${clusterId} has no readable cluster certificate`)
+    .map(({ clusterId }): CloneDoubt => ({ reason: 'no-certificate', clusterId }))
   const family = familyOf(discovery, a.clusterId)
   if (family?.clusterIds.includes(b.clusterId)) {
     const direct = family.evidence.filter(isPair)
@@ -57,54 +53,53 @@ export const judgePair = (discovery: Discovery, a: Cluster, b: Cluster): CloneVe
     return { verdict: 'probably-clone', certainty, evidence, doubts: noCertificate }
   }
 
-  const gaps = formatProblems(discovery.problems.filter(isGap))
+  const gaps = groupByCause(discovery.problems.filter(isGap)).map(
+    (problems): CloneDoubt => ({ reason: 'unanswered', problems }),
+  )
   const doubts = [
     ...conflicts,
     ...noCertificate,
     ...[a, b].flatMap((cluster) => originDoubts(discovery, cluster)),
   ]
   if (a.sourceBackupId === null && b.sourceBackupId === null && gaps.length === 0) {
-    const reason = 'neither cluster was created from a backup'
+    const reason: CloneDoubt = { reason: 'no-backups' }
     return { verdict: 'not-a-clone', certainty: 3, evidence: [], doubts: [reason, ...doubts] }
   }
   return { verdict: 'unknown', certainty: 0, evidence: [], doubts: [...doubts, ...gaps] }
 }
 
-const originDoubts = ({ clusters, backups }: Discovery, cluster: Cluster): string[] => {
+const originDoubts = ({ clusters, backups }: Discovery, cluster: Cluster): CloneDoubt[] => {
   const { clusterId, sourceBackupId } = cluster
   const origin = originOf(cluster, backupLookup(backups))
   if (sourceBackupId === null || clusters.some((listed) => listed.clusterId === origin?.parentId))
     return []
-  const source = origin?.parentId
-    ? `a backup of ${origin.parentId}`
-    : (origin?.original ?? sourceBackupId)
-  return [`${clusterId} was created from ${source}, which AWS didn't list`]
+  if (origin?.parentId)
+    return [{ reason: 'parent-not-listed', clusterId, parentId: origin.parentId }]
+  return [{ reason: 'backup-not-listed', clusterId, backup: origin?.original ?? sourceBackupId }]
 }
 
 /**
  * Checks that the clusters are clones of the first one.
  * @param unverified what to do if AWS shows neither that they are nor that they aren't
  * @returns warnings
- * @throws {OperatorError} exit 3: `NOT_A_CLONE`, `CLONE_NOT_VERIFIED`
+ * @throws {LockstepError} exit 3: `NOT_A_CLONE`, `CLONE_NOT_VERIFIED`
  */
 export const checkClones = (
   discovery: Discovery,
   [source, ...others]: readonly Cluster[],
   unverified: 'refuse' | 'warn',
-): readonly string[] =>
-  others.flatMap((other) => {
+): readonly ClustersNotice[] =>
+  others.flatMap((other): ClustersNotice[] => {
     if (source === undefined) return []
     const { verdict, certainty, doubts } = judgePair(discovery, source, other)
     if (verdict === 'clone' || verdict === 'probably-clone') return []
-    const pair = `${source.clusterId} and ${other.clusterId}`
-    const refs = [source, other].map(refOf).map(showClusterRef)
-    const next = [{ text: 'See why', command: `lockstep clusters verify ${refs.join(' ')}` }]
-    if (certainty === 4) throw refusal('NOT_A_CLONE', `${pair} aren't clones`, next)
+    const pair = [source, other]
+    const clusterIds = [source.clusterId, other.clusterId] as const
+    const refs = pair.map(refOf).map(showClusterRef)
+    if (certainty === 4) throw new LockstepError({ code: 'NOT_A_CLONE', clusterIds, refs })
     if (unverified === 'refuse')
-      throw refusal('CLONE_NOT_VERIFIED', `can't verify that ${pair} are clones`, next)
-    return [
-      `Can't verify that ${showCluster(source)} and ${showCluster(other)} are clones: ${doubts.join('; ')}`,
-    ]
+      throw new LockstepError({ code: 'CLONE_NOT_VERIFIED', clusterIds, refs })
+    return [{ code: 'CLONES_UNVERIFIED', clusters: pair.map(inRegion), doubts }]
   })
 
 /** The clones of these clusters that aren't among them. */

@@ -6,6 +6,7 @@ import { discoveryScope } from '../../cli/inputs/clusters.js'
 import { rotationFilterOf, scopeOf } from '../../cli/inputs/rotation-filter.js'
 import { flagsOf } from '../../cli/options/flags.js'
 import { renderBackups, renderProblems } from '../../cli/views/clusters.js'
+import { backupJson, problemsJson } from '../../cli/views/clusters-json.js'
 import { clusterSource } from '../../clusters/discovery/cluster-source.js'
 import { isGap } from '../../clusters/discovery/region-problems.js'
 import { scopeForClusters } from '../../clusters/discovery/scope.js'
@@ -71,6 +72,11 @@ export default class ClustersBackups extends BaseCommand {
     if (backups.some(({ password }) => password !== 'new') || discovery.problems.some(isGap)) {
       process.exitCode = EXIT.issues
     }
-    return { rotationId, users, backups, problems: discovery.problems }
+    return {
+      rotationId,
+      users,
+      backups: backups.map(backupJson),
+      problems: problemsJson(discovery.problems),
+    }
   }
 }

@@ -5,6 +5,7 @@ import { FAMILIES_FILE } from '../../cli/families/family-arg.js'
 import { discover } from '../../cli/inputs/clusters.js'
 import { flagsOf } from '../../cli/options/flags.js'
 import { renderClusters, renderProblems, renderSearched } from '../../cli/views/clusters.js'
+import { groupsJson, problemsJson } from '../../cli/views/clusters-json.js'
 import { isGap } from '../../clusters/discovery/region-problems.js'
 import { familyOf } from '../../clusters/lineage/group.js'
 import { EXIT } from '../../common/errors.js'
@@ -22,7 +23,7 @@ export default class ClustersList extends BaseCommand {
   async run() {
     const { flags } = await this.parse(ClustersList)
     const discovery = await discover(flags)
-    const { clusters, families, backups, problems, conflicts, asked } = discovery
+    const { clusters, backups, problems, conflicts, asked } = discovery
     this.log(
       [...renderClusters(discovery, this.output.verbose), renderSearched(discovery)].join('\n'),
     )
@@ -33,7 +34,13 @@ export default class ClustersList extends BaseCommand {
       ...cluster,
       family: familyOf(discovery, cluster.clusterId)?.family,
     }))
-    return { clusters: listed, families, backups, problems, conflicts, regions: asked }
+    return {
+      clusters: listed,
+      ...groupsJson(discovery),
+      backups,
+      problems: problemsJson(problems),
+      regions: asked,
+    }
   }
 
   #nextStep(clusterCount: number): string {

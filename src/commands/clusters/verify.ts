@@ -6,6 +6,7 @@ import { clusterTextsOf } from '../../cli/inputs/rotation-filter.js'
 import { flagsOf } from '../../cli/options/flags.js'
 import type { Settings } from '../../cli/options/settings.js'
 import { renderProblems, renderVerdict } from '../../cli/views/clusters.js'
+import { problemsJson, verdictJson } from '../../cli/views/clusters-json.js'
 import { findCluster } from '../../clusters/discovery/discovery.js'
 import { judgeClones, otherClones } from '../../clusters/lineage/verdict.js'
 import { EXIT, usageError } from '../../common/errors.js'
@@ -67,9 +68,9 @@ export default class ClustersVerify extends BaseCommand {
     else if (this.family !== null)
       this.log(`Check this host and every HSM:\n  ${formatCommand(this.line, 'doctor')}`)
     return {
-      ...answer,
+      ...verdictJson(answer),
       clusterIds: clusters.map(({ clusterId }) => clusterId),
-      problems: discovery.problems,
+      problems: problemsJson(discovery.problems),
     }
   }
 }

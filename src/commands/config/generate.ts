@@ -42,9 +42,7 @@ export default class ConfigGenerate extends BaseCommand {
     }
     const discovery = await discover(flags, named)
     const { config, ...found } = generateConfig(discovery, request)
-    const warnings = found.warnings.map((notice) =>
-      typeof notice === 'string' ? notice : formatWarning(notice, this.line),
-    )
+    const warnings = found.warnings.map((notice) => formatWarning(notice, this.line))
     for (const warning of warnings) this.note(`Warning: ${warning}`)
 
     const diff = file?.diff(config) ?? ''

@@ -6,6 +6,7 @@ import { discover } from '../../cli/inputs/clusters.js'
 import { flagsOf } from '../../cli/options/flags.js'
 import type { Settings } from '../../cli/options/settings.js'
 import { renderProblems, renderSearched } from '../../cli/views/clusters.js'
+import { problemsJson } from '../../cli/views/clusters-json.js'
 import { renderNewFile } from '../../cli/views/families.js'
 import { isDeleted, showCluster } from '../../clusters/cluster.js'
 import { refusal } from '../../common/errors.js'
@@ -61,6 +62,6 @@ export default class FamiliesInit extends BaseCommand {
       name,
       clusters: clusters.map(showCluster),
     }))
-    return { path, schema, families: written, problems: discovery.problems, next }
+    return { path, schema, families: written, problems: problemsJson(discovery.problems), next }
   }
 }

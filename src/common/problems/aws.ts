@@ -1,4 +1,6 @@
-import type { Advice } from '../advice.js'
+import type { FileFault } from './host.js'
+
+export type { AwsFailure } from './aws-failure.js'
 
 /** Who called AWS, and where. An `AwsAccess` is one. */
 export interface AwsCaller {
@@ -8,15 +10,26 @@ export interface AwsCaller {
   readonly endpointUrl?: string | undefined
 }
 
-/** A failed call to AWS, as a fact of another problem. */
-export interface AwsFailure {
-  readonly kind: 'denied' | 'not-enabled' | 'no-credentials' | 'unreachable' | 'failed'
-  readonly message: string
-  readonly advice: readonly Advice[]
-}
+/** Where a value was written: in a setting, or else in the file or variable that `source` names. */
+export type ValueOrigin = { readonly setting: string } | { readonly source: string }
 
 /** The problems of access to AWS. */
-export type AwsProblem = never
+export type AwsProblem =
+  | { code: 'BAD_REGION'; text: string; origin: ValueOrigin }
+  /** The URL is without its login. */
+  | { code: 'BAD_ENDPOINT_URL'; url: string }
+  | { code: 'REGION_UNKNOWN'; secretId: string }
+  | { code: 'ACCOUNTS_UNREADABLE'; file: string; fault: FileFault }
+  /** `message` is that of the YAML parser, or of the schema. */
+  | { code: 'BAD_ACCOUNTS'; reason: 'yaml'; file: string; message: string }
+  | {
+      code: 'BAD_ACCOUNTS'
+      reason: 'schema'
+      file: string
+      path: string
+      value: string | null
+      message: string
+    }
 
 /** The notices of access to AWS. */
 export type AwsNotice = never

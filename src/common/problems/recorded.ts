@@ -31,6 +31,11 @@ export const withoutCommands = (problem: Problem, describe?: Describe): Rotation
       code: 'EXTERNAL',
       cause: { code: codeOf(problem), message: describe?.(problem) ?? '' },
     }
+  if (problem.code === 'REGION_NOT_RESPONDING' && problem.failure !== undefined) {
+    const { code, where, failure } = problem
+    const detail = describe?.({ code: 'DISCOVERY_FAILED', reason: 'one-region', failure }) ?? ''
+    return { code, where, detail }
+  }
   if (problem.code === 'KEYS_NOT_SHARED') return { ...problem, keys: [] }
   if (problem.code === 'ROLLBACK_TOO_LATE') return { code: problem.code, versions: {} }
   return problem

@@ -10,6 +10,7 @@ import {
   userKeySchema as user,
 } from '../schemas.js'
 import { STAGES } from '../stages.js'
+import type { AwsFailure } from './aws-failure.js'
 
 // The problems that records and journals keep. They are schemas, because others can write those.
 
@@ -37,6 +38,8 @@ const at = <const Code extends string, Facts extends z.ZodRawShape>(
  * has none.
  */
 const text = z.string()
+/** Only a running process has it, since its facts become commands. A journal has it as `detail`. */
+const failure = z.custom<AwsFailure>(() => false).optional()
 const name = z.string().regex(/^\w{1,31}$/)
 const count = z.int().min(0)
 /** In the preflight of a start: whether the store has a current password of the user. */
@@ -47,10 +50,8 @@ const stored = z.boolean().optional()
  * cluster can be named.
  */
 export const TARGET_PROBLEMS = [
-  at(
-    ['REGION_NOT_RESPONDING', 'HSM_UNREACHABLE', 'HSM_NOT_RESPONDING', 'HSM_BUSY', 'HSMS_CHANGED'],
-    { detail: text },
-  ),
+  at(['REGION_NOT_RESPONDING'], { detail: text, failure }),
+  at(['HSM_UNREACHABLE', 'HSM_NOT_RESPONDING', 'HSM_BUSY', 'HSMS_CHANGED'], { detail: text }),
   at(['CLUSTER_NOT_FOUND'], {}),
   /** `state` is AWS's word, or `without HSMs`. */
   at(['CLUSTER_NOT_ACTIVE', 'HSM_NOT_ACTIVE'], { state: text }),

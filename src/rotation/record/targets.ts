@@ -9,6 +9,7 @@ import {
 } from '../../clusters/cluster.js'
 import { groupBy } from '../../common/group-by.js'
 import type { HsmId } from '../../common/ids.js'
+import type { AwsFailure } from '../../common/problems/aws-failure.js'
 import type { Stage } from '../../common/stages.js'
 import { type Target, targetsOf } from '../../hsm/target.js'
 
@@ -28,7 +29,7 @@ export interface PlannedTarget extends Target {
 
 /** Why AWS's list keeps lockstep from using a cluster, or some of its HSMs. */
 type Unusable = { readonly hsmIds: readonly HsmId[] } & (
-  | { readonly code: 'REGION_NOT_RESPONDING'; readonly detail: string }
+  | { readonly code: 'REGION_NOT_RESPONDING'; readonly detail: ''; readonly failure: AwsFailure }
   | { readonly code: 'CLUSTER_NOT_FOUND' }
   | { readonly code: 'CLUSTER_NOT_ACTIVE' | 'HSM_NOT_ACTIVE'; readonly state: string }
 )
@@ -51,7 +52,12 @@ export const readListing = (
   const wholeCluster = (unusable: Unusable) => ({ targets: null, unusable: [unusable] })
   if (listing.kind === 'not-found') return wholeCluster({ code: 'CLUSTER_NOT_FOUND', hsmIds: [] })
   if (listing.kind === 'no-answer') {
-    return wholeCluster({ code: 'REGION_NOT_RESPONDING', hsmIds: [], detail: listing.detail })
+    return wholeCluster({
+      code: 'REGION_NOT_RESPONDING',
+      hsmIds: [],
+      detail: '',
+      failure: listing.failure,
+    })
   }
   if (!USABLE_CLUSTER_STATES.includes(listing.state) && !isDeleted(listing)) {
     return wholeCluster({ code: 'CLUSTER_NOT_ACTIVE', hsmIds: [], state: listing.state })

@@ -10,6 +10,7 @@ import type { ClusterId, RegionName } from '../../../src/common/ids.js'
 import { secretSource } from '../../../src/secrets/secret-source.js'
 import { type AwsBehindProxy, startAwsBehindProxy } from '../../helpers/aws-behind-proxy.js'
 import { awsContext } from '../../helpers/aws-context.js'
+import { wordedFailure } from '../../helpers/aws-failure.js'
 import { startAwsServer } from '../../helpers/aws-fixtures.js'
 import { openTable } from '../../helpers/lock-tables.js'
 import { projectPath } from '../../helpers/lockstep.js'
@@ -108,19 +109,16 @@ describe('connections to AWS', () => {
     }).open(place, endpointUrl)
     return region.describeClusters().finally(() => region.close())
   }
-  const failure = async (
-    endpointUrl?: string,
-  ): Promise<Pick<ApiFailure, 'kind' | 'message' | 'advice'>> => {
+  const failure = async (endpointUrl?: string) => {
     const error: unknown = await listClusters(endpointUrl).then(
       () => null,
       (thrown) => thrown,
     )
     if (!(error instanceof ApiFailure)) throw new Error(`no ApiFailure: ${error}`)
-    expect(
-      JSON.stringify([error.message, error.advice, String(error.cause), error.stack]),
-    ).not.toContain('TEST-SECRET')
-    const { kind, message, advice } = error
-    return { kind, message, advice }
+    expect(JSON.stringify([error.message, String(error.cause), error.stack])).not.toContain(
+      'TEST-SECRET',
+    )
+    return wordedFailure(error)
   }
   const HOST = 'cloudhsmv2.eu-west-1.amazonaws.com'
 

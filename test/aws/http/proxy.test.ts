@@ -1,6 +1,8 @@
 import { describe, expect, test } from '@jest/globals'
-import { connectionError } from '../../../src/aws/http/handler.js'
-import { formatProxy, proxyFor } from '../../../src/aws/http/proxy.js'
+import { NoAccess } from '../../../src/aws/failure.js'
+import { connectionError } from '../../../src/aws/http/connection-error.js'
+import { proxyFor } from '../../../src/aws/http/proxy.js'
+import { wordedFailure } from '../../helpers/aws-failure.js'
 
 const HOST = 'cloudhsmv2.eu-west-1.amazonaws.com'
 const to = (url: string) => {
@@ -9,7 +11,7 @@ const to = (url: string) => {
 }
 const chosen = (url: string, env: NodeJS.ProcessEnv): string | null => {
   const proxy = proxyFor(to(url), env)
-  return proxy === null ? null : formatProxy(proxy)
+  return proxy === null ? null : `${proxy.url.origin} (${proxy.variable})`
 }
 
 describe('the proxy of a request', () => {
@@ -67,7 +69,7 @@ describe('the proxy of a request', () => {
     ])
     for (const HTTPS_PROXY of ['socks5://me:TEST-SECRET@p:1', 'http://me:TEST-SECRET@p:port'])
       expect(() => proxyFor(to(`https://${HOST}`), { HTTPS_PROXY })).toThrow(
-        new Error("HTTPS_PROXY isn't the URL of an HTTP proxy"),
+        new NoAccess({ reason: 'invalid-proxy', variable: 'HTTPS_PROXY' }),
       )
   })
 })
@@ -79,10 +81,12 @@ test('an unknown host in an unknown Region suggests the nearest Region, and othe
       proxy: null,
       caBundle: null,
     })
-  expect(errorIn('eu-wset-1')).toMatchObject({
+  expect(errorIn('eu-wset-1').code).toBe('ENOTFOUND')
+  expect(wordedFailure(errorIn('eu-wset-1'))).toMatchObject({
     message: "can't find dynamodb.eu-wset-1.amazonaws.com",
     advice: expect.arrayContaining(['Did you mean eu-west-1?']),
-    code: 'ENOTFOUND',
   })
-  expect(errorIn('eu-west-1').advice).toEqual([expect.stringContaining('set HTTPS_PROXY')])
+  expect(wordedFailure(errorIn('eu-west-1')).advice).toEqual([
+    expect.stringContaining('set HTTPS_PROXY'),
+  ])
 })

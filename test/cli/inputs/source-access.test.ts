@@ -9,6 +9,7 @@ import type { Discovery } from '../../../src/clusters/discovery/discovery.js'
 import { refusal } from '../../../src/common/errors.js'
 import { awsContext } from '../../helpers/aws-context.js'
 import { awsEnvironment } from '../../helpers/aws-environment.js'
+import { operatorErrorOf } from '../../helpers/errors.js'
 import { tempFolders } from '../../helpers/temp-folder.js'
 
 const configure = awsEnvironment()
@@ -71,7 +72,10 @@ test.each([
 
 test('a secret without ARN, source or single --region is refused, although AWS_REGION is set', async () => {
   for (const flags of [{}, { region: ['us-east-1', 'us-east-2'] }]) {
-    await expect(access(flags)).rejects.toMatchObject({ code: 'REGION_UNKNOWN', exitCode: 2 })
+    expect(await operatorErrorOf(() => access(flags))).toMatchObject({
+      code: 'REGION_UNKNOWN',
+      exitCode: 2,
+    })
   }
 })
 

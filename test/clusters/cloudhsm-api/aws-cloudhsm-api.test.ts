@@ -10,6 +10,7 @@ import {
 import type { Place, PlaceApi } from '../../../src/clusters/discovery/ports.js'
 import type { RegionName } from '../../../src/common/ids.js'
 import { awsContext } from '../../helpers/aws-context.js'
+import { wordedFailure } from '../../helpers/aws-failure.js'
 import { fixture } from '../../helpers/aws-fixtures.js'
 import { useNock } from '../../helpers/nock.js'
 
@@ -61,8 +62,9 @@ const failureOf = async (asked: Promise<unknown>): Promise<{ kind: string; messa
   try {
     await asked
   } catch (error) {
-    if (error instanceof ApiFailure) return { kind: error.kind, message: error.message }
-    throw error
+    if (!(error instanceof ApiFailure)) throw error
+    const { kind, message } = wordedFailure(error)
+    return { kind, message }
   }
   throw new Error('nothing failed')
 }
@@ -190,7 +192,7 @@ describe('DescribeClusters', () => {
     aws('DescribeClusters').reply(200, body)
     expect(await failureOf((await open()).describeClusters())).toEqual({
       kind: 'failed',
-      message: 'the response has no list of Clusters',
+      message: 'the response has no Clusters',
     })
   })
 })
@@ -246,40 +248,40 @@ describe('unusual responses', () => {
   })
 
   test.each([
-    ['no ID', { Clusters: [{ State: 'ACTIVE' }] }, 'a cluster has no ID'],
+    ['no ID', { Clusters: [{ State: 'ACTIVE' }] }, 'the response has no ClusterId'],
     [
       'a UUID as ID',
       { Clusters: [{ ...cluster, ClusterId: uuid }] },
-      `a cluster has the invalid ID "${uuid}"`,
+      `the response has an invalid ClusterId: "${uuid}"`,
     ],
     [
       'a path as ID',
       { Clusters: [{ ...cluster, ClusterId: '../../etc' }] },
-      'a cluster has the invalid ID "../../etc"',
+      'the response has an invalid ClusterId: "../../etc"',
     ],
     [
       'an HSM without ID',
       { Clusters: [{ ...cluster, Hsms: [{ State: 'ACTIVE' }] }] },
-      'an HSM of cluster-bbbbbbbbbbb has no ID',
+      'the response has no HsmId in cluster-bbbbbbbbbbb',
     ],
     [
       'an invalid address',
       { Clusters: [{ ...cluster, Hsms: [{ ...hsm, EniIp: 'hsm.local' }] }] },
-      'hsm-bbbbbbbbbb2 has the invalid address "hsm.local"',
+      'the response has an invalid EniIp in hsm-bbbbbbbbbb2: "hsm.local"',
     ],
-    ['null for a cluster', { Clusters: [null] }, 'the response has no list of Clusters'],
+    ['null for a cluster', { Clusters: [null] }, 'the response has an invalid Clusters: [null]'],
     [
       'text for the HSMs',
       { Clusters: [{ ...cluster, Hsms: 'two' }] },
-      'the response has no list of HSMs of cluster-bbbbbbbbbbb',
+      'the response has an invalid Hsms in cluster-bbbbbbbbbbb: "two"',
     ],
     [
       'text for a time',
       { Clusters: [{ ...cluster, CreateTimestamp: 'x' }] },
       'TypeError: Expected real number, got implicit NaN',
     ],
-    ['null for the answer', null, 'the response has no list of Clusters'],
-    ['text for the answer', '"hello"', 'the response has no list of Clusters'],
+    ['null for the answer', null, 'the response has no Clusters'],
+    ['text for the answer', '"hello"', 'the response has no Clusters'],
     ['half an answer', '{"Clusters":[', "the response isn't JSON (HTTP 200)"],
   ])('a response with %s is an error that names it', async (_, body, message) => {
     aws('DescribeClusters').reply(200, typeof body === 'string' ? body : JSON.stringify(body))

@@ -60,7 +60,7 @@ test('a Region that fails becomes a problem, and the others are still listed', a
   })
   expect(clusters.map(({ clusterId }) => clusterId)).toEqual([B])
   expect(asked.map(({ region }) => region).sort()).toEqual(['ap-east-1', 'eu-west-1', 'us-east-1'])
-  expect(problems.map(({ region, kind, named }) => [region, kind, named])).toEqual([
+  expect(problems.map(({ region, failure, named }) => [region, failure.kind, named])).toEqual([
     ['ap-east-1', 'not-enabled', false],
     ['us-east-1', 'denied', false],
   ])
@@ -75,7 +75,7 @@ test('rejected credentials count as denied if no other Region accepts them', asy
       targets: [{ profile: 'other', regions: ['ap-east-1' as RegionName] }],
     },
   )
-  expect(problems.map(({ profile, kind, named }) => [profile, kind, named])).toEqual([
+  expect(problems.map(({ profile, failure, named }) => [profile, failure.kind, named])).toEqual([
     ['other', 'denied', true],
     ['prod', 'not-enabled', false],
   ])
@@ -86,6 +86,6 @@ test('a Region that denies DescribeBackups still lists its clusters', async () =
   const { clusters, problems } = await discoverClusters(api, everywhere)
   expect(clusters).toHaveLength(2)
   expect(problems).toMatchObject([
-    { region: 'eu-west-1', operation: 'DescribeBackups', kind: 'denied' },
+    { region: 'eu-west-1', operation: 'DescribeBackups', failure: { kind: 'denied' } },
   ])
 })

@@ -1,4 +1,5 @@
 import { expect, test } from '@jest/globals'
+import { verdictJson } from '../../../src/cli/views/clusters-json.js'
 import { type Discovery, findCluster } from '../../../src/clusters/discovery/discovery.js'
 import { judgePair } from '../../../src/clusters/lineage/verdict.js'
 import { discovered, ref } from '../../helpers/aws-fixtures.js'
@@ -8,7 +9,9 @@ const B = 'cluster-bbbbbbbbbbb'
 const C = 'cluster-ccccccccccc'
 
 const judge = (discovery: Discovery, first = A, second = B) =>
-  judgePair(discovery, findCluster(discovery, ref(first)), findCluster(discovery, ref(second)))
+  verdictJson(
+    judgePair(discovery, findCluster(discovery, ref(first)), findCluster(discovery, ref(second))),
+  )
 
 test.each([
   ['two-regions-one-family', 'clone', 4, 'equal-cluster-certificate', B],

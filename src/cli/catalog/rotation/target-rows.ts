@@ -1,6 +1,7 @@
 import type { TargetProblem } from '../../../common/problems/rotation.js'
 import { cutShort } from '../../../common/text.js'
 import { formatWhere, type Where } from '../../../hsm/target.js'
+import { formatFailure } from '../aws-failures.js'
 import { type RotationRows, reason, step } from '../row.js'
 import type { Situation } from '../situation.js'
 
@@ -19,9 +20,9 @@ export const TARGET_ROWS: RotationRows<TargetProblem> = {
   REGION_NOT_RESPONDING: {
     meaning: "AWS didn't list the clusters of a Region",
     skip: true,
-    message: ({ where, detail }) => [
+    message: ({ where, detail, failure }) => [
       `can't get the list of HSMs from AWS in ${where.region}`,
-      reason(detail),
+      reason(failure === undefined ? detail : formatFailure(failure)),
     ],
     next: retryWhen('when the Region is back'),
   },

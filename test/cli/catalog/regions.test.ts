@@ -1,56 +1,53 @@
 import { expect, test } from '@jest/globals'
-import {
-  type DiscoveryProblem,
-  formatProblems,
-  problemAdvice,
-} from '../../../src/clusters/discovery/region-problems.js'
+import { formatProblems, problemAdvice } from '../../../src/cli/catalog/regions.js'
+import type { AwsFailure } from '../../../src/common/problems/aws-failure.js'
+import type { DiscoveryProblem } from '../../../src/common/problems/clusters.js'
+import { awsFailure } from '../../helpers/aws-failure.js'
 
 const problem = (region: string, change: Partial<DiscoveryProblem>): DiscoveryProblem => ({
-  ...{
-    region,
-    profile: null,
-    error: 'TEST',
-    kind: 'failed',
-    operation: 'DescribeClusters',
-    named: true,
-  },
+  region,
+  profile: null,
+  failure: awsFailure('failed', 'TEST'),
+  operation: 'DescribeClusters',
+  named: true,
   ...change,
 })
-const UNKNOWN_KEYS =
-  'UnrecognizedClientException: The security token included in the request is invalid.'
+const UNKNOWN_KEYS = awsFailure('denied', 'TEST', 'UnrecognizedClientException')
+const NO_SESSION: AwsFailure = {
+  kind: 'no-credentials',
+  cause: { reason: 'no-session', profile: 'prod', isSso: false, isExpired: true },
+}
 const REGION_STATUS = 'aws account get-region-opt-status --region-name ap-east-1'
 
 test.each<[string, DiscoveryProblem, string[]]>([
-  [
-    'its own advice',
-    problem('eu-west-1', { advice: [{ text: 'Sign in', command: 'aws login' }] }),
-    ['aws login'],
-  ],
+  ['its own advice', problem('eu-west-1', { failure: NO_SESSION }), ['aws login --profile prod']],
   [
     'a missing permission',
-    problem('eu-west-1', { kind: 'denied', operation: 'DescribeBackups' }),
+    problem('eu-west-1', {
+      failure: awsFailure('denied', 'no', 'AccessDenied'),
+      operation: 'DescribeBackups',
+    }),
     ['Allow cloudhsm:DescribeBackups in your IAM and service control policies.'],
   ],
   [
     'no opt-in',
-    problem('ap-east-1', { kind: 'not-enabled', profile: 'prod' }),
+    problem('ap-east-1', { failure: awsFailure('not-enabled', 'no'), profile: 'prod' }),
     [`${REGION_STATUS} --profile prod`],
   ],
   [
     'unknown keys',
-    problem('eu-west-1', { kind: 'denied', error: UNKNOWN_KEYS }),
+    problem('eu-west-1', { failure: UNKNOWN_KEYS }),
     ['aws sts get-caller-identity'],
   ],
   [
     'unknown keys or no opt-in',
-    problem('ap-east-1', { kind: 'denied', error: UNKNOWN_KEYS }),
+    problem('ap-east-1', { failure: UNKNOWN_KEYS }),
     [REGION_STATUS, 'aws sts get-caller-identity'],
   ],
   [
     'expired keys',
     problem('eu-west-1', {
-      kind: 'no-credentials',
-      error: 'ExpiredTokenException: no',
+      failure: awsFailure('no-credentials', 'no', 'ExpiredTokenException'),
       profile: 'prod',
     }),
     ['Renew the credentials of profile prod.'],
@@ -64,15 +61,16 @@ test.each<[string, DiscoveryProblem, string[]]>([
 })
 
 test("Regions with the same failure share a line, even if AWS's message names the Region", () => {
-  const denied = (region: string) => problem(region, { kind: 'denied', error: `not in ${region}` })
+  const denied = (region: string) =>
+    problem(region, { failure: awsFailure('denied', `not in ${region}`, 'AccessDenied') })
   expect(
     formatProblems([
       denied('eu-west-1'),
-      problem('sa-east-1', { kind: 'unreachable' }),
+      problem('sa-east-1', { failure: awsFailure('unreachable', 'TEST') }),
       denied('us-east-2'),
     ]),
   ).toEqual([
-    'eu-west-1, us-east-2 denied cloudhsm:DescribeClusters: not in eu-west-1',
+    'eu-west-1, us-east-2 denied cloudhsm:DescribeClusters: AccessDenied: not in eu-west-1',
     "sa-east-1 didn't answer: TEST",
   ])
 })
