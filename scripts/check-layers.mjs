@@ -35,7 +35,7 @@ const LAYERS = {
 }
 
 /** The circles in these folders are yet to be removed. */
-const EXEMPT = ['src/cli', 'src/common', 'src/aws', 'src/clusters']
+const EXEMPT = ['src/cli', 'src/common']
 
 const root = join(import.meta.dirname, '..')
 

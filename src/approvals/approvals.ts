@@ -1,6 +1,6 @@
 import type { HsmUserRef, UserKey } from '../common/hsm-user.js'
 import type { ClusterId, RotationId } from '../common/ids.js'
-import type { Describe } from '../common/problems/recorded.js'
+import type { Describe } from '../common/recorded-problems.js'
 import type { Answer, ApprovalToken, HsmSession, Mfa } from '../hsm/hsm-client.js'
 import type { Target, Where } from '../hsm/target.js'
 

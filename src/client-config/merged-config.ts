@@ -1,4 +1,5 @@
 import { chooseUtility, type UtilityChoice, type UtilityName } from '../clusters/choose-utility.js'
+import { checkClones, otherClones } from '../clusters/clone-verdict.js'
 import {
   activeHsms,
   type Cluster,
@@ -8,7 +9,6 @@ import {
 } from '../clusters/cluster.js'
 import { type Discovery, findCluster } from '../clusters/discovery/discovery.js'
 import { gapNotices } from '../clusters/discovery/region-problems.js'
-import { checkClones, otherClones } from '../clusters/lineage/verdict.js'
 import { LockstepError } from '../common/errors.js'
 import { groupBy } from '../common/group-by.js'
 import type { ClusterId } from '../common/ids.js'

@@ -1,10 +1,10 @@
 import type { ClustersNotice } from '../common/problems/clusters.js'
+import { checkClones, otherClones } from './clone-verdict.js'
 import { type Cluster, type ClusterRef, type KnownCluster, readClusterRef } from './cluster.js'
 import { discoverClusters } from './discovery/discover-clusters.js'
 import { type Discovery, findCluster, lookForCluster } from './discovery/discovery.js'
 import { gapNotices, unansweredIn } from './discovery/region-problems.js'
 import { scopeForClusters } from './discovery/scope.js'
-import { checkClones, otherClones } from './lineage/verdict.js'
 import { type Aws, findAccount } from './open-aws.js'
 
 /** The clusters of a rotation that is about to start. */

@@ -1,5 +1,5 @@
 import { findUser, type HsmUserRef } from '../common/hsm-user.js'
-import { isRotationError } from '../common/problems/recorded.js'
+import { isRotationError } from '../common/recorded-problems.js'
 import type { Secret } from '../common/secret.js'
 import type { HsmSession } from '../hsm/hsm-client.js'
 import type { Target } from '../hsm/target.js'

@@ -1,6 +1,6 @@
 import { ApiFailure } from '../../src/aws/failure.js'
 import type { Cluster, Hsm } from '../../src/clusters/cluster.js'
-import type { clusterSource } from '../../src/clusters/discovery/cluster-source.js'
+import type { clusterSource } from '../../src/clusters/cluster-source.js'
 import type { Discovery } from '../../src/clusters/discovery/discovery.js'
 import { groupDiscovery } from '../../src/clusters/discovery/discovery.js'
 import type { CloudHsmApi, DiscoveryScope } from '../../src/clusters/discovery/ports.js'

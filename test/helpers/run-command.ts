@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url'
 import { jest } from '@jest/globals'
 import { Config } from '@oclif/core'
 import { runCommand } from '@oclif/test'
-import { clusterSource } from '../../src/clusters/discovery/cluster-source.js'
+import { clusterSource } from '../../src/clusters/cluster-source.js'
 import type { ClusterSource } from './clusters.js'
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '../../..')

@@ -9,7 +9,7 @@ import {
   sameUser,
   userKey,
 } from '../../common/hsm-user.js'
-import { isRotationError } from '../../common/problems/recorded.js'
+import { isRotationError } from '../../common/recorded-problems.js'
 import { cutShort } from '../../common/text.js'
 import type { Target } from '../../hsm/target.js'
 import { type Difference, type DriftField, distinctUsers } from '../../users/drift.js'

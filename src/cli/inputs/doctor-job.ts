@@ -2,7 +2,7 @@ import { type Advice, LockstepError, OperatorError } from '../../common/errors.j
 import { type HsmUserRef, parseUserRef, type UserKey, userKey } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
 import { codeOf, type Problem } from '../../common/problems/problem.js'
-import { isRotationProblem } from '../../common/problems/recorded.js'
+import { isRotationProblem } from '../../common/recorded-problems.js'
 import type { Job, JobSecret } from '../../doctor/job.js'
 import { secretVariable } from '../../host/shell/secret-variables.js'
 import { canAsk } from '../../host/terminal/prompt.js'

@@ -2,7 +2,7 @@ import { hostname } from 'node:os'
 import { LockstepError, type OperatorError, usageError } from '../../common/errors.js'
 import { sameName, type UserKey } from '../../common/hsm-user.js'
 import type { RotationId } from '../../common/ids.js'
-import { isRotationProblem } from '../../common/problems/recorded.js'
+import { isRotationProblem } from '../../common/recorded-problems.js'
 import { readJournalLines } from '../../rotation/history/evidence.js'
 import {
   isOpen,

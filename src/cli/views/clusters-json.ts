@@ -1,6 +1,6 @@
 import { formatFlags } from '../../aws/access.js'
+import type { CloneVerdict } from '../../clusters/clone-verdict.js'
 import type { CloneEvidence, CloneGroups } from '../../clusters/lineage/group.js'
-import type { CloneVerdict } from '../../clusters/lineage/verdict.js'
 import type { ListedBackup } from '../../clusters/old-backups.js'
 import type { CloneFact, DiscoveryProblem } from '../../common/problems/clusters.js'
 import { wordsOfFailure } from '../catalog/aws-failures.js'

@@ -1,3 +1,4 @@
+import type { CloneVerdict } from '../../clusters/clone-verdict.js'
 import {
   activeHsms,
   addressOf,
@@ -9,7 +10,6 @@ import {
 import type { Discovery } from '../../clusters/discovery/discovery.js'
 import { isGap, unansweredIn } from '../../clusters/discovery/region-problems.js'
 import type { CloneEvidence } from '../../clusters/lineage/group.js'
-import type { CloneVerdict } from '../../clusters/lineage/verdict.js'
 import type { ListedBackup } from '../../clusters/old-backups.js'
 import { groupBy } from '../../common/group-by.js'
 import { counted, cutShort } from '../../common/text.js'

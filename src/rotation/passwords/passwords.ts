@@ -1,7 +1,7 @@
 import { allSettled } from '../../common/all-settled.js'
 import { LockstepError } from '../../common/errors.js'
 import { sameName, type UserKey } from '../../common/hsm-user.js'
-import { isRotationError } from '../../common/problems/recorded.js'
+import { isRotationError } from '../../common/recorded-problems.js'
 import type { Secret } from '../../common/secret.js'
 import { isPossiblePassword } from '../../secrets/password.js'
 import { findSharedSecret } from '../../store/shared-secret.js'

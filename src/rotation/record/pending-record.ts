@@ -5,8 +5,8 @@ import { sameName, userName } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
 import { ownerSchema } from '../../common/owner.js'
 import type { Problem } from '../../common/problems/problem.js'
-import { withoutText } from '../../common/problems/recorded.js'
 import { problemSchema } from '../../common/problems/rotation.js'
+import { withoutText } from '../../common/recorded-problems.js'
 import {
   clusterIdSchema,
   hsmIdSchema,

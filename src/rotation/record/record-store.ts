@@ -3,7 +3,7 @@ import * as z from 'zod'
 import { LockstepError } from '../../common/errors.js'
 import { sameName, type UserKey } from '../../common/hsm-user.js'
 import type { RotationId } from '../../common/ids.js'
-import { isRotationError } from '../../common/problems/recorded.js'
+import { isRotationError } from '../../common/recorded-problems.js'
 import { invalidField, userKeySchema } from '../../common/schemas.js'
 import type { SecretState, Store, Version } from '../../store/store.js'
 import {

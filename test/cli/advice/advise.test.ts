@@ -2,7 +2,7 @@ import { expect, test } from '@jest/globals'
 import { advise, errorOf } from '../../../src/cli/advice/advise.js'
 import { exitCodeOfRotation } from '../../../src/cli/advice/exit-code.js'
 import type { Problem } from '../../../src/common/problems/problem.js'
-import { withoutText } from '../../../src/common/problems/recorded.js'
+import { withoutText } from '../../../src/common/recorded-problems.js'
 import type { RotationEvent } from '../../../src/rotation/journal/events.js'
 import {
   APP,

@@ -1,10 +1,10 @@
 import { expect, test } from '@jest/globals'
 import fc from 'fast-check'
+import { judgePair } from '../../../src/clusters/clone-verdict.js'
 import type { Cluster } from '../../../src/clusters/cluster.js'
 import { groupDiscovery } from '../../../src/clusters/discovery/discovery.js'
 import type { BackupRecord } from '../../../src/clusters/lineage/backup.js'
 import { contradiction } from '../../../src/clusters/lineage/group.js'
-import { judgePair } from '../../../src/clusters/lineage/verdict.js'
 import type { ClusterId, RegionName, Sha256 } from '../../../src/common/ids.js'
 
 fc.configureGlobal({ seed: 1 })

@@ -1,11 +1,17 @@
-import { LockstepError } from '../../common/errors.js'
-import type { ClusterId } from '../../common/ids.js'
-import type { CloneDoubt, ClustersNotice } from '../../common/problems/clusters.js'
-import { type Cluster, inRegion, isDeleted, refOf, showClusterRef } from '../cluster.js'
-import type { Discovery } from '../discovery/discovery.js'
-import { groupByCause, isGap } from '../discovery/region-problems.js'
-import { backupLookup, originOf } from './backup.js'
-import { type Certainty, type CloneEvidence, contradiction, familyOf, pairsOf } from './group.js'
+import { LockstepError } from '../common/errors.js'
+import type { ClusterId } from '../common/ids.js'
+import type { CloneDoubt, ClustersNotice } from '../common/problems/clusters.js'
+import { type Cluster, inRegion, isDeleted, refOf, showClusterRef } from './cluster.js'
+import type { Discovery } from './discovery/discovery.js'
+import { groupByCause, isGap } from './discovery/region-problems.js'
+import { backupLookup, originOf } from './lineage/backup.js'
+import {
+  type Certainty,
+  type CloneEvidence,
+  contradiction,
+  familyOf,
+  pairsOf,
+} from './lineage/group.js'
 
 /** From the worst to the best. */
 const VERDICTS = ['not-a-clone', 'unknown', 'probably-clone', 'clone'] as const

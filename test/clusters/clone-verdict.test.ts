@@ -1,8 +1,8 @@
 import { expect, test } from '@jest/globals'
-import { verdictJson } from '../../../src/cli/views/clusters-json.js'
-import { type Discovery, findCluster } from '../../../src/clusters/discovery/discovery.js'
-import { judgePair } from '../../../src/clusters/lineage/verdict.js'
-import { discovered, ref } from '../../helpers/aws-fixtures.js'
+import { verdictJson } from '../../src/cli/views/clusters-json.js'
+import { judgePair } from '../../src/clusters/clone-verdict.js'
+import { type Discovery, findCluster } from '../../src/clusters/discovery/discovery.js'
+import { discovered, ref } from '../helpers/aws-fixtures.js'
 
 const A = 'cluster-aaaaaaaaaaa'
 const B = 'cluster-bbbbbbbbbbb'

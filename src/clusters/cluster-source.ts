@@ -1,8 +1,8 @@
-import type { SignIn } from '../../aws/sign-in/credentials.js'
-import { AwsCloudHsmApi } from '../cloudhsm-api/aws-cloudhsm-api.js'
-import { discoverClusters } from './discover-clusters.js'
-import type { DiscoveryScope } from './ports.js'
-import { allRegionsFor } from './scope.js'
+import type { SignIn } from '../aws/sign-in/credentials.js'
+import { AwsCloudHsmApi } from './cloudhsm-api/aws-cloudhsm-api.js'
+import { discoverClusters } from './discovery/discover-clusters.js'
+import type { DiscoveryScope } from './discovery/ports.js'
+import { allRegionsFor } from './discovery/scope.js'
 
 export const clusterSource = {
   /**

@@ -1,6 +1,6 @@
-import { LockstepError } from '../errors.js'
-import { codeOf, type Problem } from './problem.js'
-import { problemSchema, type RotationProblem } from './rotation.js'
+import { LockstepError } from './errors.js'
+import { codeOf, type Problem } from './problems/problem.js'
+import { problemSchema, type RotationProblem } from './problems/rotation.js'
 
 const SHAPES = new Map<string, object>(
   problemSchema.options.flatMap(({ shape }) =>
