@@ -2,7 +2,7 @@ import { BaseCommand } from '../cli/base-command.js'
 import { familyArg } from '../cli/families/family-arg.js'
 import { readJob } from '../cli/inputs/doctor-job.js'
 import { flagsOf } from '../cli/options/flags.js'
-import { renderDoctor, stepsOf } from '../cli/views/doctor.js'
+import { renderDoctor, wordChecks } from '../cli/views/doctor.js'
 import { EXIT } from '../common/errors.js'
 import type { AccessPolicy } from '../doctor/access-policy.js'
 import type { Job } from '../doctor/job.js'
@@ -26,16 +26,14 @@ Without FAMILY, it checks only this host and your AWS credentials.`
 
     const { runChecks } = await import('../doctor/run-checks.js')
     const diagnosis = await runChecks(job)
-    const { checks, locations } = diagnosis
+    const checks = wordChecks(diagnosis.checks, this.line)
     const ok = checks.every(({ status }) => status !== 'failure')
     if (!ok) process.exitCode = EXIT.issues
     const missing = NEEDED_TO_START.filter((flag) => flags[flag] === undefined)
-    this.log(renderDoctor(diagnosis, { ...this.output, store: flags.store ?? '', missing }))
-    return {
-      ok,
-      locations,
-      checks: checks.map((check) => ({ ...check, next: stepsOf(check, this.line) })),
-    }
+    this.log(
+      renderDoctor({ ...diagnosis, checks }, { ...this.output, store: flags.store ?? '', missing }),
+    )
+    return { ok, locations: diagnosis.locations, checks }
   }
 
   async #printPolicy(job: Job): Promise<AccessPolicy> {

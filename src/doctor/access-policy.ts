@@ -23,13 +23,13 @@ const STORE_ACTIONS = [
  * The least that a job needs. Sources: AWS Service Authorization Reference (the CloudHSM calls have
  * no resource-level permissions); AWS Secrets Manager User Guide, "Limiting access to specific
  * secrets".
- * @throws {OperatorError} `REGION_UNKNOWN`, `IDENTITY_UNKNOWN` (exit 2)
+ * @throws {LockstepError} `REGION_UNKNOWN`, `IDENTITY_UNKNOWN` (exit 2)
  */
 export const leastPolicy = async (job: Job, family: string | null): Promise<AccessPolicy> => {
   const scope = scopeForClusters(job.scope, job.clusters)
   const places = placesOf(scope, await allRegionsFor(scope))
   const regions = [...new Set(places.map(({ region }) => region))].sort()
-  // Without --region, lockstep searches every Region for clones.
+  // If no Region is named, lockstep searches every Region for clones.
   const inRegions = places.every(({ named }) => named) && {
     Condition: { StringEquals: { 'aws:RequestedRegion': regions } },
   }

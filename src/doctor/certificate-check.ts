@@ -2,10 +2,10 @@ import { X509Certificate } from 'node:crypto'
 import { usesSimulator } from '../aws/provider.js'
 import { CLI_DEFAULTS } from '../client-config/cloudhsm-cli.js'
 import type { ClientConfig } from '../client-config/config-file.js'
-import { type Cluster, showCluster } from '../clusters/cluster.js'
+import type { Cluster } from '../clusters/cluster.js'
 import { groupBy } from '../common/group-by.js'
 import { readText } from '../host/files/decode-text.js'
-import { formatFileError } from '../host/files/file-error.js'
+import { faultOf } from '../host/files/file-error.js'
 import { installedConfig } from '../hsm/installed-config.js'
 import { type Finding, failure, ok, warning } from './finding.js'
 import { type Check, mainIdentity, orNull } from './job.js'
@@ -13,7 +13,6 @@ import { type Check, mainIdentity, orNull } from './job.js'
 const PEM =
   /-----BEGIN (?:TRUSTED |X509 )?CERTIFICATE-----[^-]+-----END (?:TRUSTED |X509 )?CERTIFICATE-----/g
 const SOON_MS = 30 * 24 * 3_600_000
-const REPLACE = "Copy the clusters' CA certificate (customerCA.crt) from a host that can use them."
 
 /**
  * Whether the CA certificates of the client config are valid, and issued the clusters'
@@ -31,12 +30,11 @@ export const checkCertificates: Check = async (job, shared) => {
     try {
       return checkFile(path, await readText(path), issued)
     } catch (error) {
-      if (path === CLI_DEFAULTS.hsmCaFile && isSimulator)
-        return ok('the simulator needs no CA certificate')
+      if (path === CLI_DEFAULTS.hsmCaFile && isSimulator) return ok({ code: 'CA_NOT_NEEDED' })
       // A utility in a container has its own files. If there are clusters, connecting to them
       // decides.
       const finding = clusters.length === 0 ? failure : warning
-      return finding(`can't read the CA certificate: ${path} ${formatFileError(error)}`, REPLACE)
+      return finding({ code: 'CA_UNREADABLE', path, fault: faultOf(error) })
     }
   })
   return Promise.all(findings)
@@ -53,25 +51,21 @@ const caFileOf = (config: ClientConfig | null, { clusterId }: Partial<Cluster> =
 }
 
 const checkFile = (path: string, text: string, clusters: readonly Cluster[]): Finding => {
-  const name = `the CA file ${path}`
   const chain = (text.match(PEM) ?? []).map((pem) => new X509Certificate(pem))
-  if (chain.length === 0) return failure(`${name} contains no PEM certificate`, REPLACE)
+  if (chain.length === 0) return failure({ code: 'CA_EMPTY', path })
   const from = Math.max(...chain.map(({ validFrom }) => Date.parse(validFrom)))
   const until = Math.min(...chain.map(({ validTo }) => Date.parse(validTo)))
-  if (until <= Date.now()) return failure(`${name} expired on ${dayOf(until)}`, REPLACE)
-  if (from > Date.now())
-    return failure(`${name} isn't valid before ${dayOf(from)}`, "Check this host's clock.")
+  if (until <= Date.now()) return failure({ code: 'CA_EXPIRED', path, day: dayOf(until) })
+  if (from > Date.now()) return failure({ code: 'CA_NOT_YET', path, day: dayOf(from) })
   const foreign = clusters.filter(
     ({ certificate }) => certificate && !chain.some((ca) => hasIssued(ca, certificate)),
   )
   if (foreign.length > 0) {
-    return failure(
-      `${name} didn't issue the certificate of ${foreign.map(showCluster).join(', ')}`,
-      REPLACE,
-    )
+    const places = foreign.map(({ clusterId, region }) => ({ clusterId, region }))
+    return failure({ code: 'CA_FOREIGN', path, clusters: places })
   }
-  if (until - Date.now() < SOON_MS) return warning(`${name} expires on ${dayOf(until)}`, REPLACE)
-  return ok(`${name} is valid until ${dayOf(until)}`)
+  if (until - Date.now() < SOON_MS) return warning({ code: 'CA_EXPIRING', path, day: dayOf(until) })
+  return ok({ code: 'CA_VALID', path, day: dayOf(until) })
 }
 
 const hasIssued = (ca: X509Certificate, pem: string): boolean => {

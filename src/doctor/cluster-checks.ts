@@ -1,28 +1,23 @@
 import { CLI_PORT } from '../client-config/cloudhsm-cli.js'
 import { CMU_PORT } from '../client-config/cmu.js'
-import type { UtilityName } from '../clusters/choose-utility.js'
-import { activeHsms, type Cluster, showCluster } from '../clusters/cluster.js'
+import { activeHsms, type Cluster } from '../clusters/cluster.js'
 import { unansweredIn } from '../clusters/discovery/region-problems.js'
-import { counted } from '../common/text.js'
 import { whyNoConnection } from '../hsm/reachability.js'
 import { summarize } from '../rotation/history/summary.js'
 import {
+  caught,
   type Finding,
-  failedBy,
   failure,
   notChecked,
   ok,
+  type PlanObstacle,
   warning,
-  withoutLabel,
 } from './finding.js'
-import { type Check, explained, type Job, orNull, type Shared } from './job.js'
-
-export const formatUtility = (utility: UtilityName | null, version: string | null): string =>
-  [utility === 'cmu' ? 'CMU' : 'CloudHSM CLI', version].filter(Boolean).join(' ')
+import { type Check, type Job, orNull, type Shared } from './job.js'
 
 export const checkUtility: Check = async (_job, shared) => {
-  const [utility, version] = [await shared.utility, await shared.version]
-  return [ok(`${formatUtility(utility, version)} is installed`)]
+  const utility = { name: await shared.utility, version: await shared.version }
+  return [ok({ code: 'UTILITY_INSTALLED', utility })]
 }
 
 /** Connects to each HSM's port. If that works, it runs the checks of a plan. */
@@ -33,62 +28,59 @@ export const checkClusters: Check = async (job, shared) => {
   const ports = await Promise.all(
     clusters.map((cluster) => checkPort(cluster, utility === 'cmu' ? CMU_PORT : CLI_PORT)),
   )
-  const problem = ports.some(({ status }) => status !== 'ok')
-    ? 'an HSM is unreachable'
+  const obstacle = ports.some(({ status }) => status !== 'ok')
+    ? 'hsm-unreachable'
     : await whyNoPlan(shared)
-  if (problem !== null)
-    return [...ports, notChecked(`the HSMs' users and the clones, because ${problem}`)]
+  if (obstacle !== null) return [...ports, notChecked({ code: 'PLAN_NOT_RUN', obstacle })]
 
-  const planned = await checkPlan(job).catch((error) => [
-    failedBy('the clusters', explained(job, error)),
-  ])
+  const planned = await checkPlan(job).catch((error: unknown) => [failure(caught(error))])
   return [...ports, ...planned]
 }
 
 const checkPlan = async (job: Job): Promise<Finding[]> => {
   const { state, warnings } = await job.plan()
+  const summary = summarize(state)
+  if (summary.problems.length > 0) return [failure({ code: 'PLAN_STOPPED', summary })]
   // A start logs in with the old password, unless it sets the store's current one.
-  const locked = summarize(state).hsmUsers.find(
+  const locked = summary.hsmUsers.find(
     (row) => row.locked && job.newPasswords.get(row.user) !== 'current',
   )
-  if (locked !== undefined)
-    throw job.explain({ code: 'USER_LOCKED', user: locked.user, where: locked, isAdmin: false })
+  if (locked !== undefined) {
+    const { user, region, clusterId, hsmIds } = locked
+    const where = { region, clusterId, hsmIds }
+    return [
+      failure({ code: 'PROBLEM', problem: { code: 'USER_LOCKED', user, where, isAdmin: false } }),
+    ]
+  }
 
   const needed = Math.max(0, ...(state.plan?.quorums.map((quorum) => quorum.needed) ?? []))
   return [
-    ok('every HSM answers, and lockstep found no other clones'),
-    ...(needed > 0
-      ? [notChecked(`the approvers' keys; ${needed} admins must sign each change`)]
-      : []),
-    ...warnings.map(withoutLabel).map((text) => warning(text)),
+    ok({ code: 'PLAN_PASSED' }),
+    ...(needed > 0 ? [notChecked({ code: 'KEYS_NOT_TRIED', needed })] : []),
+    ...warnings.map((notice) => warning({ code: 'NOTICE', notice })),
   ]
 }
 
-const whyNoPlan = async (shared: Shared): Promise<string | null> => {
+const whyNoPlan = async (shared: Shared): Promise<PlanObstacle | null> => {
   const discovery = await orNull(shared.discovery)
-  if (discovery === null || unansweredIn(discovery).some(({ named }) => named))
-    return "AWS didn't list the clusters"
+  if (discovery === null || unansweredIn(discovery).some(({ named }) => named)) return 'not-listed'
   return shared.version.then(
     () => null,
-    () => "the utility can't be used",
+    () => 'utility',
   )
 }
 
 const checkPort = async (cluster: Cluster, port: number): Promise<Finding> => {
   const hsms = activeHsms(cluster)
-  const errors = await Promise.all(hsms.map(({ eniIp }) => whyNoConnection(eniIp, port)))
-  const unreachable = hsms.flatMap((hsm, index) =>
-    errors[index] === null ? [] : [{ ...hsm, error: errors[index] }],
+  const tried = await Promise.all(
+    hsms.map(async ({ hsmId, eniIp }) => {
+      const error = await whyNoConnection(eniIp, port)
+      return error === null ? null : { hsmId, eniIp, error }
+    }),
   )
-  const [name, all] = [showCluster(cluster), counted(hsms.length, 'HSM')]
-  const [first] = unreachable
-  if (first === undefined) return ok(`${name}: reached ${all} on port ${port}`)
-  const details = unreachable.map(({ hsmId, eniIp, error }) => `${hsmId} (${eniIp}): ${error}`)
-  return failure(
-    [`${name}: can't reach ${unreachable.length} of ${all} on port ${port}`, ...details].join('\n'),
-    {
-      text: `Allow TCP ${port} from this host in the cluster's security group, then test it`,
-      command: `nc -vz ${first.eniIp} ${port}`,
-    },
-  )
+  const unreachable = tried.filter((hsm) => hsm !== null)
+  const { clusterId, region } = cluster
+  const facts = { cluster: { clusterId, region }, port, hsms: hsms.length }
+  if (unreachable.length === 0) return ok({ code: 'PORT_OPEN', ...facts })
+  return failure({ code: 'PORT_CLOSED', ...facts, unreachable })
 }

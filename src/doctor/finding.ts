@@ -1,31 +1,115 @@
-import { type Advice, OperatorError } from '../common/errors.js'
+import type { AwsAccess } from '../aws/access.js'
+import { ApiFailure, failureOf } from '../aws/failure.js'
+import type { UtilityName } from '../clusters/choose-utility.js'
+import { LockstepError } from '../common/errors.js'
+import type { ClusterId, HsmId, RegionName } from '../common/ids.js'
+import type { AwsFailure } from '../common/problems/aws.js'
+import type { DiscoveryProblem } from '../common/problems/clusters.js'
+import type { FileFault } from '../common/problems/host.js'
+import type { Notice, Problem } from '../common/problems/problem.js'
+import type { Summary } from '../rotation/history/summary.js'
 
-/** One result of a check. */
-export interface Finding {
-  readonly status: 'ok' | 'warning' | 'failure' | 'not-checked'
-  /** The first line names what was checked. Details may follow. */
-  readonly message: string
-  readonly next: readonly Advice[]
-  /** The code that a rotation would stop with, if it's known. */
-  readonly code?: string
+/** What any check may come across. */
+export type Caught =
+  /** A rotation would stop with this problem. */
+  | { code: 'PROBLEM'; problem: Problem }
+  /** A rotation would show this warning. */
+  | { code: 'NOTICE'; notice: Notice | string }
+  | { code: 'AWS_FAILED'; failure: AwsFailure; identity?: Identity }
+  | { code: 'TIMED_OUT'; limitMs: number }
+  | { code: 'BUG'; error: string }
+
+/** What the checks of this host find. */
+export type HostFact =
+  | { code: 'NO_TERMINAL' | 'TERMINAL' | 'SSH_MAY_DROP' }
+  | { code: 'VARIABLES_FINE' | 'LOCK_VARIABLE_DIFFERS' }
+  | { code: 'VARIABLE_MISSPELLED'; name: string; meant: string }
+  | { code: 'STATE_PREPARED' | 'STATE_SHARED' | 'STATE_RELATIVE'; folder: string }
+  | { code: 'TEMP_WRITABLE' | 'TEMP_SHARED' | 'STORE_FOLDER_SHARED'; folder: string }
+
+/** What the checks of secrets and of the store find. `what` is the secret's purpose. */
+export type SecretFact =
+  | { code: 'SECRET_FOUND' | 'SECRET_STORED' | 'SECRET_PROMPTED' | 'SECRET_NOT_RUN'; what: string }
+  /** Its variable or file is missing, but there is a person to ask. */
+  | { code: 'SECRET_PROMPTED_INSTEAD'; problem: Problem }
+  | { code: 'STORE_READABLE' | 'STORE_CREATABLE'; store: string }
+  | { code: 'STORE_NOT_OPENED' }
+
+/** The utility that a rotation would use. `version` is null if it doesn't report one. */
+export interface InstalledUtility {
+  readonly name: UtilityName
+  readonly version: string | null
 }
 
-const finding =
+/** What the checks of the utility and its CA file find. `day` is like `2026-12-31`, in UTC. */
+export type UtilityFact =
+  | { code: 'UTILITY_INSTALLED'; utility: InstalledUtility }
+  | { code: 'CA_NOT_NEEDED' }
+  | { code: 'CA_UNREADABLE'; path: string; fault: FileFault }
+  | { code: 'CA_EMPTY'; path: string }
+  | { code: 'CA_VALID' | 'CA_EXPIRING' | 'CA_EXPIRED' | 'CA_NOT_YET'; path: string; day: string }
+  | { code: 'CA_FOREIGN'; path: string; clusters: readonly ClusterPlace[] }
+
+/** Whose AWS credentials were checked. */
+export type Identity = Pick<AwsAccess, 'profile' | 'roleArn'>
+
+/** What the checks of AWS and of the receivers of notifications find. */
+export type AwsFact =
+  | { code: 'CLOCK_AGREES' }
+  | { code: 'CLOCK_DIFFERS'; seconds: number; isBehind: boolean; allowedSeconds: number }
+  | { code: 'CLOCK_UNKNOWN'; failure: AwsFailure }
+  | { code: 'CREDENTIALS_VALID'; identity: Identity; caller: string }
+  | { code: 'CREDENTIALS_EXPIRING'; identity: Identity; leftMs: number }
+  | { code: 'CREDENTIALS_EXPIRED'; identity: Identity; at: string }
+  | { code: 'CALLER_UNKNOWN'; identity: Identity; failure: AwsFailure }
+  | { code: 'CLUSTERS_LISTED' }
+  | { code: 'CLUSTERS_NOT_LISTED'; problems: readonly DiscoveryProblem[] }
+  | { code: 'LOCK_TABLE_USABLE'; table: string }
+  | { code: 'LOCK_TABLE_NOT_TRIED' | 'RECEIVER_NOT_RUN' }
+  | { code: 'RECEIVER_REACHED'; receiver: string }
+  | { code: 'RECEIVER_FAILED'; receiver: string; problem: Problem }
+
+interface ClusterPlace {
+  readonly clusterId: ClusterId
+  readonly region: RegionName
+}
+
+/** Why the checks of a plan can't run. */
+export type PlanObstacle = 'hsm-unreachable' | 'not-listed' | 'utility'
+
+/** What the checks of the clusters find. `hsms` counts the active ones. */
+export type ClusterFact =
+  | { code: 'PORT_OPEN'; cluster: ClusterPlace; port: number; hsms: number }
+  | {
+      code: 'PORT_CLOSED'
+      cluster: ClusterPlace
+      port: number
+      hsms: number
+      unreachable: readonly { hsmId: HsmId; eniIp: string; error: string }[]
+    }
+  | { code: 'PLAN_PASSED' }
+  | { code: 'PLAN_STOPPED'; summary: Summary }
+  | { code: 'PLAN_NOT_RUN'; obstacle: PlanObstacle }
+  | { code: 'KEYS_NOT_TRIED'; needed: number }
+
+/** What a check saw: a code with its facts. */
+export type Fact = Readonly<Caught | HostFact | SecretFact | UtilityFact | AwsFact | ClusterFact>
+
+/** One result of a check. A `failure` would stop a rotation. */
+export type Finding = Fact & { readonly status: 'ok' | 'warning' | 'failure' | 'not-checked' }
+
+const withStatus =
   (status: Finding['status']) =>
-  (message: string, ...next: readonly Advice[]): Finding => ({ status, message, next })
+  (fact: Fact): Finding => ({ ...fact, status })
 
-export const ok = finding('ok')
-export const warning = finding('warning')
-export const failure = finding('failure')
-/** The message continues "Not checked: ". */
-export const notChecked = finding('not-checked')
+export const ok = withStatus('ok')
+export const warning = withStatus('warning')
+export const failure = withStatus('failure')
+export const notChecked = withStatus('not-checked')
 
-/** For text that the commands print as it is. */
-export const withoutLabel = (text: string): string => text.replace(/^Warning: /, '')
-
-/** @param subject names what failed, unless the error is an `OperatorError` */
-export const failedBy = (subject: string, error: unknown): Finding => {
-  if (error instanceof OperatorError)
-    return { ...failure(error.message, ...error.next), code: error.code }
-  return failure(`can't check ${subject}: ${error}`, 'This is a bug in lockstep. Please report it.')
+/** What is known about anything that a check has caught. */
+export const caught = (error: unknown): Caught => {
+  if (error instanceof LockstepError) return { code: 'PROBLEM', problem: error.problem }
+  if (error instanceof ApiFailure) return { code: 'AWS_FAILED', failure: failureOf(error) }
+  return { code: 'BUG', error: String(error) }
 }

@@ -1,6 +1,6 @@
 import { stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { nearest, shellWord } from '../common/text.js'
+import { nearest } from '../common/text.js'
 import {
   absolutePath,
   checkStateFolder,
@@ -10,17 +10,15 @@ import {
   prepareStateFolder,
   stateDirectory,
 } from '../host/folders.js'
-import { canAsk } from '../host/terminal/prompt.js'
 import { checkLockFolder } from '../locks/machine-locks.js'
 import { type Finding, ok, warning } from './finding.js'
 import { type Check, orNull } from './job.js'
 
-export const checkTerminal: Check = async () => {
-  if (!canAsk()) return [ok('there is no terminal, so a rotation needs --yes')]
+export const checkTerminal: Check = async ({ canAsk }) => {
+  if (!canAsk) return [ok({ code: 'NO_TERMINAL' })]
   const { SSH_CONNECTION, TMUX, STY } = process.env
-  if (!SSH_CONNECTION || TMUX || STY) return [ok('the terminal can prompt')]
-  const fix = { text: 'Work in tmux', command: 'tmux new -s lockstep' }
-  return [warning('a rotation pauses if this SSH connection drops', fix)]
+  if (!SSH_CONNECTION || TMUX || STY) return [ok({ code: 'TERMINAL' })]
+  return [warning({ code: 'SSH_MAY_DROP' })]
 }
 
 const VARIABLES =
@@ -35,20 +33,15 @@ export const checkEnvironment: Check = async ({ lock }) => {
   for (const name of Object.keys(process.env)) {
     const [meant] =
       /^LOCKSTEP_(?!SIM_)/.test(name) && !VARIABLES.includes(name) ? nearest(name, VARIABLES) : []
-    if (meant !== undefined)
-      findings.push(warning(`unknown variable ${name}`, `Did you mean ${meant}?`))
+    if (meant !== undefined) findings.push(warning({ code: 'VARIABLE_MISSPELLED', name, meant }))
   }
   if (LOCKSTEP_STATE_DIR && !LOCKSTEP_STATE_DIR.startsWith('/')) {
-    const fix = {
-      text: 'Use an absolute path',
-      command: `export LOCKSTEP_STATE_DIR=${shellWord(stateDirectory())}`,
-    }
-    findings.push(warning('LOCKSTEP_STATE_DIR depends on the working directory', fix))
+    findings.push(warning({ code: 'STATE_RELATIVE', folder: stateDirectory() }))
   }
   if (LOCKSTEP_LOCK && lock !== null && LOCKSTEP_LOCK !== `dynamodb:${lock.text}`) {
-    findings.push(warning('LOCKSTEP_LOCK differs from --lock', 'Use the same table for every run.'))
+    findings.push(warning({ code: 'LOCK_VARIABLE_DIFFERS' }))
   }
-  return findings.length > 0 ? findings : [ok('found no misspelled or conflicting variables')]
+  return findings.length > 0 ? findings : [ok({ code: 'VARIABLES_FINE' })]
 }
 
 const SHARED = 0o077
@@ -58,16 +51,14 @@ export const checkState: Check = async () => {
   await checkLockFolder(locksFolder())
   await prepareStateFolder()
   const folder = stateDirectory()
-  if (((await modeOf(folder)) & SHARED) === 0) return [ok(`prepared the state folder ${folder}`)]
-  const fix = { text: 'Make it private', command: `chmod 700 ${shellWord(folder)}` }
-  return [warning(`other users have access to the state folder ${folder}`, fix)]
+  if (((await modeOf(folder)) & SHARED) === 0) return [ok({ code: 'STATE_PREPARED', folder })]
+  return [warning({ code: 'STATE_SHARED', folder })]
 }
 
 export const checkTemp: Check = async () => {
   const folder = checkTempFolder()
-  if (isProtected(folder)) return [ok(`can write temporary files in ${folder}`)]
-  const fix = 'Unless this host or container has only one account, set TMPDIR to a private folder.'
-  return [warning(`other users can replace temporary files in ${folder}`, fix)]
+  if (isProtected(folder)) return [ok({ code: 'TEMP_WRITABLE', folder })]
+  return [warning({ code: 'TEMP_SHARED', folder })]
 }
 
 const WRITABLE_BY_OTHERS = 0o022
@@ -78,8 +69,7 @@ export const checkStoreFolder: Check = async ({ store }) => {
   const folder = dirname(absolutePath(store.form.path))
   const mode = await modeOf(folder)
   if (!(mode & WRITABLE_BY_OTHERS) || mode & STICKY) return []
-  const fix = { text: 'Protect the folder', command: `chmod go-w ${shellWord(folder)}` }
-  return [warning(`other users can replace the store in ${folder}`, fix)]
+  return [warning({ code: 'STORE_FOLDER_SHARED', folder })]
 }
 
 /** 0 if it doesn't exist. */

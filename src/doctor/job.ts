@@ -6,12 +6,9 @@ import { clusterSource } from '../clusters/cluster-source.js'
 import { type Discovery, lookForCluster } from '../clusters/discovery/discovery.js'
 import type { DiscoveryScope } from '../clusters/discovery/ports.js'
 import { identitiesIn, scopeForClusters } from '../clusters/discovery/scope.js'
-import type { Advice } from '../common/advice.js'
-import { LockstepError, type OperatorError, tryOrNull } from '../common/errors.js'
+import { tryOrNull } from '../common/errors.js'
 import type { UserKey } from '../common/hsm-user.js'
-import type { AwsFailure } from '../common/problems/aws.js'
-import type { DiscoveryProblem } from '../common/problems/clusters.js'
-import type { Problem } from '../common/problems/problem.js'
+import type { Notice } from '../common/problems/problem.js'
 import type { Secret } from '../common/secret.js'
 import { openClient } from '../hsm/open-client.js'
 import type { LockForm } from '../locks/lock-form.js'
@@ -23,7 +20,7 @@ import type { Store } from '../store/store.js'
 import type { StoreForm } from '../store/store-form.js'
 import type { Finding } from './finding.js'
 
-/** What this host has to do, as far as the family and the flags say. */
+/** What this host has to do, as far as the settings say. */
 export interface Job {
   readonly aws: AwsContext
   /** The source first. */
@@ -39,19 +36,13 @@ export interface Job {
   readonly store: { readonly form: StoreForm; readonly open: () => Promise<Store | null> } | null
   readonly lock: LockForm | null
   readonly notifying: Notifying
-  /** Runs the checks of `rotate plan`. It throws what would stop a start. */
+  /** Whether a rotation would have a person to ask. */
+  readonly canAsk: boolean
+  /** Runs the checks of a plan. What would stop a start is in the state, or is thrown. */
   readonly plan: () => Promise<{
     readonly state: RotationState
-    readonly warnings: readonly string[]
+    readonly warnings: readonly (Notice | string)[]
   }>
-  /** The error that `rotate start` shows for a problem. */
-  readonly explain: (problem: Problem) => OperatorError
-  /** The catalog's words for what went wrong in AWS. */
-  readonly awsWords: {
-    failure(failure: AwsFailure): readonly [message: string, ...next: Advice[]]
-    problems(problems: readonly DiscoveryProblem[], shown: number): readonly string[]
-    advice(problems: readonly DiscoveryProblem[]): readonly Advice[]
-  }
 }
 
 export interface JobSecret {
@@ -87,12 +78,6 @@ export const identitiesOf = ({ scope, clusters }: Job): readonly AwsAccess[] =>
     region: clusters[0]?.region ?? scope.regions[0],
     endpointUrl: scope.endpointUrl,
   }))
-
-/** Gives a `LockstepError` the message of `rotate start`. */
-export const explained = (job: Job, error: unknown): unknown =>
-  error instanceof LockstepError && error.problem.code !== 'PROSE'
-    ? job.explain(error.problem)
-    : error
 
 export const mainIdentity = (job: Job): AwsAccess => identitiesOf(job)[0] ?? { profile: null }
 

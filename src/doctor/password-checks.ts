@@ -2,7 +2,6 @@ import { existsSync } from 'node:fs'
 import { LockstepError } from '../common/errors.js'
 import type { UserKey } from '../common/hsm-user.js'
 import { absolutePath } from '../host/folders.js'
-import { canAsk } from '../host/terminal/prompt.js'
 import { matchesFilter, readRotations } from '../rotation/history/history.js'
 import { summarize } from '../rotation/history/summary.js'
 import { journalDirectory } from '../rotation/journal/journal-directory.js'
@@ -10,8 +9,8 @@ import { readPasswords } from '../rotation/passwords/passwords.js'
 import { secretSource } from '../secrets/secret-source.js'
 import { checkStoreFile } from '../store/file-store.js'
 import type { Store } from '../store/store.js'
-import { type Finding, failedBy, notChecked, ok, warning, withoutLabel } from './finding.js'
-import { type Check, explained, type Job, type JobSecret, orNull } from './job.js'
+import { caught, type Finding, failure, notChecked, ok, warning } from './finding.js'
+import { type Check, type Job, type JobSecret, orNull } from './job.js'
 
 /** Fetches each secret and discards it. It doesn't prompt or run commands. */
 export const checkSecrets: Check = (job, shared) =>
@@ -20,7 +19,7 @@ export const checkSecrets: Check = (job, shared) =>
       if (secret.unlessStored === undefined) return checkSecret(job, secret)
       const store = await orNull(shared.store)
       if (await hasPasswords(store, secret.unlessStored))
-        return ok(`the store has the ${secret.use.what}`)
+        return ok({ code: 'SECRET_STORED', what: secret.use.what })
       const finding = await checkSecret(job, secret)
       // The store may have the password.
       return store === null && finding.status === 'failure'
@@ -37,24 +36,27 @@ const hasPasswords = async (
   return labels?.every(({ current }) => current?.password) ?? false
 }
 
-const checkSecret = async (job: Job, { form, use, validate }: JobSecret): Promise<Finding> => {
-  if (form.kind === 'command')
-    return notChecked(`the ${use.what}, because doctor doesn't run its command`)
-  if (form.kind === 'prompt' && canAsk()) return ok(`a rotation will prompt for the ${use.what}`)
-  let finding = ok(`found the ${use.what}`)
-  const warn = (text: string) => {
-    finding = warning(withoutLabel(text))
+const checkSecret = async (
+  { aws, canAsk }: Job,
+  { form, use, validate }: JobSecret,
+): Promise<Finding> => {
+  const { what } = use
+  if (form.kind === 'command') return notChecked({ code: 'SECRET_NOT_RUN', what })
+  if (form.kind === 'prompt' && canAsk) return ok({ code: 'SECRET_PROMPTED', what })
+  let finding = ok({ code: 'SECRET_FOUND', what })
+  const warn = (notice: string) => {
+    finding = warning({ code: 'NOTICE', notice })
   }
   try {
-    const secret = await secretSource(job.aws, { warn, mayAsk: () => false }).resolve(form, use)
+    const secret = await secretSource(aws, { warn, mayAsk: () => false }).resolve(form, use)
     validate?.(secret)
     return finding
   } catch (error) {
     const isMissing =
       error instanceof LockstepError && ['SECRET_VARIABLE', 'SECRET_FILE'].includes(error.code)
-    if (isMissing && canAsk())
-      return warning(job.explain(error.problem).message, 'A rotation will prompt for it instead.')
-    return failedBy(use.flag, explained(job, error))
+    if (isMissing && canAsk)
+      return warning({ code: 'SECRET_PROMPTED_INSTEAD', problem: error.problem })
+    return failure(caught(error))
   }
 }
 
@@ -72,26 +74,26 @@ export const checkStore: Check = async (job, shared) => {
     const passwords = await readPasswords(store, job, given)
     await store.checkPermissions?.(passwords.map(({ user }) => user))
     const unknown = passwords.find(({ old }) => old === null)
-    return [ok(`can read the store ${store.description}`), ...checkRollback(job, unknown?.inUse)]
+    return [
+      ok({ code: 'STORE_READABLE', store: store.description }),
+      ...checkRollback(job, unknown?.inUse),
+    ]
   }
   if (job.store.form.kind !== 'file') return []
   const path = absolutePath(job.store.form.path)
   await checkStoreFile(path)
-  if (existsSync(path))
-    return [notChecked("what the store contains, because doctor doesn't prompt for its key")]
-  return [ok(`can create the store ${path}`), ...checkRollback(job, job.users[0])]
+  if (existsSync(path)) return [notChecked({ code: 'STORE_NOT_OPENED' })]
+  return [ok({ code: 'STORE_CREATABLE', store: path }), ...checkRollback(job, job.users[0])]
 }
 
 /** @param user one whose old password isn't in the store */
 const checkRollback = (job: Job, user: UserKey | undefined): readonly Finding[] => {
   if (user === undefined || job.secrets.some(({ use }) => use.flag === '--current-password'))
     return []
-  const finding = failedBy(
-    'the store',
-    job.explain({ code: 'OLD_PASSWORD_UNKNOWN', user, alternate: job.alternate }),
-  )
   // On a terminal, a start asks whether to continue.
-  return [canAsk() ? { ...finding, status: 'warning' } : finding]
+  const finding = job.canAsk ? warning : failure
+  const problem = { code: 'OLD_PASSWORD_UNKNOWN', user, alternate: job.alternate } as const
+  return [finding({ code: 'PROBLEM', problem })]
 }
 
 /**
@@ -100,8 +102,8 @@ const checkRollback = (job: Job, user: UserKey | undefined): readonly Finding[] 
  */
 export const checkJournals: Check = async (job, shared) => {
   const findings: Finding[] = []
-  const rotations = await readRotations(journalDirectory(), ({ rotationId, problem }) => {
-    findings.push(warning(`ignoring ${rotationId}: ${job.explain(problem).message}`))
+  const rotations = await readRotations(journalDirectory(), (notice) => {
+    findings.push(warning({ code: 'NOTICE', notice }))
   })
   if ((await orNull(shared.store)) !== null) return findings
   const criteria = {
@@ -112,8 +114,8 @@ export const checkJournals: Check = async (job, shared) => {
   for (const state of rotations.filter(({ record }) => matchesFilter(criteria, record))) {
     const { outcome, rotationId, users } = summarize(state)
     if (outcome !== 'paused' || users[0] === undefined) continue
-    const error = job.explain({ code: 'ROTATION_IN_PROGRESS', rotationId, user: users[0] })
-    findings.push({ ...failedBy(rotationId, error), status: 'warning' })
+    const problem = { code: 'ROTATION_IN_PROGRESS', rotationId, user: users[0] } as const
+    findings.push(warning({ code: 'PROBLEM', problem }))
   }
   return findings
 }

@@ -4,7 +4,6 @@ import { type AwsLocations, NO_LOCATIONS } from '../aws/location.js'
 import { regionFor } from '../aws/regions.js'
 import { TimedOut, within } from '../aws/timeout.js'
 import { findLocations, openAws } from '../clusters/open-aws.js'
-import { groupBy } from '../common/group-by.js'
 import type { ClusterId, RegionName } from '../common/ids.js'
 import {
   checkClock,
@@ -14,8 +13,8 @@ import {
   checkPermissions,
 } from './aws-checks.js'
 import { checkCertificates } from './certificate-check.js'
-import { checkClusters, checkUtility, formatUtility } from './cluster-checks.js'
-import { type Finding, failedBy, failure } from './finding.js'
+import { checkClusters, checkUtility } from './cluster-checks.js'
+import { caught, type Finding, failure, type InstalledUtility } from './finding.js'
 import {
   checkEnvironment,
   checkState,
@@ -25,7 +24,6 @@ import {
 } from './host-checks.js'
 import {
   type Check,
-  explained,
   identitiesOf,
   type Job,
   mainIdentity,
@@ -62,16 +60,14 @@ const CHECKS = {
 
 export type CheckGroup = keyof typeof CHECKS
 
-export interface Checked extends Finding {
-  readonly group: CheckGroup
-  readonly id: string
-}
+/** A finding, and the check that made it. */
+export type Checked = Finding & { readonly group: CheckGroup; readonly id: string }
 
 export interface Diagnosis {
+  /** One cause, such as missing credentials, can be the finding of several checks. */
   readonly checks: readonly Checked[]
   readonly locations: AwsLocations
-  /** For example `CloudHSM CLI 5.17.1`. */
-  readonly utility: string
+  readonly utility: InstalledUtility
 }
 
 /** Longer than a plan waits for a Region and then for an HSM. */
@@ -82,28 +78,26 @@ export const runChecks = async (job: Job): Promise<Diagnosis> => {
   // A profile may prompt for an MFA code, which mustn't count against the limit.
   await Promise.allSettled(identitiesOf(job).map((identity) => sessionOf(job.aws.signIn, identity)))
   const shared = startShared(job)
-  const run = (check: Check) =>
-    check(job, shared).catch((error: unknown) => Promise.reject(explained(job, error)))
   const results = (Object.keys(CHECKS) as CheckGroup[]).flatMap((group) =>
     Object.entries(CHECKS[group]).map(async ([id, check]) => {
-      return (await settle(id, run(check), LIMIT_MS)).map((finding) => ({ group, id, ...finding }))
+      const findings = await settle(check(job, shared), LIMIT_MS)
+      return findings.map((finding): Checked => ({ group, id, ...finding }))
     }),
   )
-  // One cause, such as missing credentials, fails several checks.
-  const distinct = groupBy((await Promise.all(results)).flat(), ({ message }) => message)
   return {
-    checks: [...distinct.values()].map(([first]) => first),
+    checks: (await Promise.all(results)).flat(),
     locations: (await orNull(locate(job, shared))) ?? NO_LOCATIONS,
-    utility: formatUtility(await orNull(shared.utility), await orNull(shared.version)),
+    utility: {
+      name: (await orNull(shared.utility)) ?? 'cloudhsm-cli',
+      version: await orNull(shared.version),
+    },
   }
 }
 
 /** Turns a check that throws or takes too long into a failure, so that it hides no other. */
-export const settle = (id: string, check: ReturnType<Check>, limitMs: number): ReturnType<Check> =>
+export const settle = (check: ReturnType<Check>, limitMs: number): ReturnType<Check> =>
   within(limitMs, () => check).catch((error: unknown) => [
-    error instanceof TimedOut
-      ? failure(`the ${id} check didn't finish in ${limitMs / 1000} s`)
-      : failedBy(id, error),
+    failure(error instanceof TimedOut ? { code: 'TIMED_OUT', limitMs } : caught(error)),
   ])
 
 /** If AWS lists none of the clusters, it shows the account in which lockstep looked. */

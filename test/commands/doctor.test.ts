@@ -2,8 +2,7 @@ import { chmod, mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, expect, test } from '@jest/globals'
 import { generate } from 'selfsigned'
-import type { NextStep } from '../../src/cli/error-report.js'
-import type { Checked } from '../../src/doctor/run-checks.js'
+import type { WordedCheck } from '../../src/cli/views/doctor.js'
 import { clusterCertificate } from '../../src/simulator/fleet/cluster-certificate.js'
 import { startLockTables } from '../helpers/dynamodb.js'
 import { testFamily } from '../helpers/families.js'
@@ -47,7 +46,7 @@ const doctor = async (
   const { exitCode, json } = await at.run(['doctor', '--json', ...args], {
     env: { AWS_ENDPOINT_URL_DYNAMODB, ...env },
   })
-  const checks = json.checks as readonly (Omit<Checked, 'next'> & { next: NextStep[] })[]
+  const checks = json.checks as readonly WordedCheck[]
   const fails = checks.some(({ status }) => status === 'failure')
   expect([exitCode, json.ok]).toEqual(fails ? [6, false] : [0, true])
   const of = (id: string) => checks.filter((check) => check.id === id)
@@ -56,7 +55,7 @@ const doctor = async (
   return { checks, of, brief, locations: json.locations }
 }
 
-const findingWith = (status: Checked['status'], text: string) => ({
+const findingWith = (status: WordedCheck['status'], text: string) => ({
   status,
   message: expect.stringContaining(text),
 })

@@ -1,14 +1,12 @@
-import { type Advice, LockstepError, OperatorError } from '../../common/errors.js'
+import { LockstepError, OperatorError } from '../../common/errors.js'
 import { type HsmUserRef, parseUserRef, type UserKey, userKey } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
 import { codeOf, type Problem } from '../../common/problems/problem.js'
-import { isRotationProblem } from '../../common/recorded-problems.js'
 import type { Job, JobSecret } from '../../doctor/job.js'
 import { secretVariable } from '../../host/shell/secret-variables.js'
 import { canAsk } from '../../host/terminal/prompt.js'
 import { LoginGate } from '../../locks/failed-logins/login-gate.js'
 import { readNotifying } from '../../notifications/notify-form.js'
-import { summarize } from '../../rotation/history/summary.js'
 import { checkSigners } from '../../rotation/preflight/preflight.js'
 import { secretsOf } from '../../rotation/record/alternate.js'
 import type { TargetCheck } from '../../rotation/start.js'
@@ -17,14 +15,9 @@ import { generatePassword, requireNewPassword, requireTypable } from '../../secr
 import { parseNewPassword, parseUserSecret } from '../../secrets/secret-form.js'
 import { secretSource } from '../../secrets/secret-source.js'
 import { parseStoreForm } from '../../store/store-form.js'
-import { advise, errorOf } from '../advice/advise.js'
 import type { Output } from '../base-command.js'
-import { wordsOfFailure } from '../catalog/aws.js'
 import { wordsFor } from '../catalog/catalog.js'
-import { formatProblems, problemAdvice } from '../catalog/regions.js'
-import type { ErrorReport } from '../error-report.js'
-import type { FlagValues } from '../options/flags.js'
-import { requireValueFor } from '../options/flags.js'
+import { type FlagValues, requireValueFor } from '../options/flags.js'
 import { parseClusterRef, parseClusterSecret } from '../options/values.js'
 import { openListeners } from '../progress/listeners.js'
 import { planOnly } from '../rotate/plan-rotation.js'
@@ -73,9 +66,7 @@ export const readJob = async (flags: Flags, output: Output): Promise<Job> => {
     lock: readLock(flags),
     notifying: readNotifying(flags),
     plan: () => plan(flags, start, { clusters, admins, users: userRefs }),
-    explain: (problem) =>
-      isRotationProblem(problem) ? toError(errorOf(problem, start.line)) : toProse(problem),
-    awsWords: { failure: wordsOfFailure, problems: formatProblems, advice: problemAdvice },
+    canAsk: canAsk(),
   }
 }
 
@@ -113,10 +104,7 @@ const plan = async (flags: Flags, output: Output, scope: Scope): ReturnType<Job[
   }
   const checkAdmin = scope.admins.length === 0 ? undefined : await adminCheck(flags, scope)
   const run = { line, output, listeners, begin }
-  const planned = await planOnly({ ...flags, ...defaults, rollout: 'all-at-once' }, run, checkAdmin)
-  const advice = advise(summarize(planned.state), line)
-  if (advice !== null) throw toError(advice)
-  return planned
+  return planOnly({ ...flags, ...defaults, rollout: 'all-at-once' }, run, checkAdmin)
 }
 
 /** What would stop a start before the admin's first login. */
@@ -149,16 +137,9 @@ const adminCheck = async (flags: Flags, scope: Scope): Promise<TargetCheck> => {
   }
 }
 
-const toProse = (problem: Problem): OperatorError => {
+const _toProse = (problem: Problem): OperatorError => {
   const [message, ...next] = wordsFor(problem)
   return new OperatorError(codeOf(problem), message, { next })
-}
-
-const toError = ({ code, message, next }: ErrorReport): OperatorError => {
-  const advice = next.map(
-    ({ text, command }): Advice => (command === null ? text : { text, command }),
-  )
-  return new OperatorError(code, message, { next: advice })
 }
 
 /**

@@ -1,12 +1,62 @@
 import stringWidth from 'fast-string-width'
+import type { FlagChanges } from '../../common/errors.js'
 import { groupBy } from '../../common/group-by.js'
+import { codeOf } from '../../common/problems/problem.js'
+import { isRotationProblem } from '../../common/recorded-problems.js'
 import { counted, formatList } from '../../common/text.js'
 import type { Checked, CheckGroup, Diagnosis } from '../../doctor/run-checks.js'
 import { marks, paint, widthOf } from '../../host/terminal/style.js'
+import { type Advice, advise, errorOf } from '../advice/advise.js'
 import { type CommandLine, formatCommand } from '../advice/command-line.js'
+import { formatUtility, wordsOfCheck } from '../catalog/findings.js'
 import { type NextStep, nextSteps, renderNext } from '../error-report.js'
 import { optionsOf } from '../options/table.js'
 import { renderLocations } from './plan.js'
+
+/** A check in words, as the screen and the JSON have it. */
+export interface WordedCheck extends Pick<Checked, 'group' | 'id' | 'status'> {
+  /** The first line names what was checked. Details may follow. */
+  readonly message: string
+  readonly next: readonly NextStep[]
+  /** The code that a rotation would stop with, if it's known. */
+  readonly code?: string
+}
+
+type WordedDiagnosis = Omit<Diagnosis, 'checks'> & { readonly checks: readonly WordedCheck[] }
+
+/** Words the checks. If one cause fails several, only the first of them is kept. */
+export const wordChecks = (checks: readonly Checked[], line: CommandLine): WordedCheck[] => {
+  const worded = checks.map((check) => {
+    const { group, id, status } = check
+    return { group, id, status, ...explainCheck(check, line) }
+  })
+  return [...groupBy(worded, ({ message }) => message).values()].map(([first]) => first)
+}
+
+const explainCheck = (
+  check: Checked,
+  line: CommandLine,
+): Pick<WordedCheck, 'message' | 'next' | 'code'> => {
+  const start = { ...line, command: 'rotate start' }
+  if (check.code === 'PLAN_STOPPED') return withoutExitCode(advise(check.summary, start) as Advice)
+  if (check.code === 'PROBLEM' && isRotationProblem(check.problem))
+    return withoutExitCode(errorOf(check.problem, start))
+  const [message, ...advice] = wordsOfCheck(check, start)
+  const next = nextSteps(advice, (flags) => commandWith(flags, line))
+  return check.code === 'PROBLEM'
+    ? { message, next, code: codeOf(check.problem) }
+    : { message, next }
+}
+
+const withoutExitCode = ({ message, next, code }: Advice) => ({ message, next, code })
+
+/** Advice to change a flag repeats doctor if doctor has that flag. */
+const commandWith = (flags: FlagChanges, line: CommandLine): string => {
+  const isOwn = Object.keys(flags).every((flag) =>
+    optionsOf('doctor').some(({ name }) => name === flag),
+  )
+  return formatCommand(line, isOwn ? 'doctor' : 'rotate start', flags)
+}
 
 interface DoctorContext {
   readonly line: CommandLine
@@ -29,7 +79,7 @@ const markOf = (status: Checked['status']): string =>
   })[status]
 
 /** One mark for each group, the AWS accounts, what needs attention, and the next command. */
-export const renderDoctor = (diagnosis: Diagnosis, context: DoctorContext): string => {
+export const renderDoctor = (diagnosis: WordedDiagnosis, context: DoctorContext): string => {
   const { checks, locations } = diagnosis
   const shown = context.verbose
     ? checks
@@ -38,13 +88,17 @@ export const renderDoctor = (diagnosis: Diagnosis, context: DoctorContext): stri
     ...groupLines(diagnosis),
     ...renderLocations({ locations, store: context.store }),
     '',
-    ...shown.flatMap((check) => checkLines(check, context.line)),
+    ...shown.flatMap(checkLines),
     ...verdictOf(checks, context),
   ].join('\n')
 }
 
-const groupLines = ({ checks, utility }: Diagnosis): readonly string[] => {
-  const names: Partial<Record<CheckGroup, string>> = { host: 'this host', aws: 'AWS', utility }
+const groupLines = ({ checks, utility }: WordedDiagnosis): readonly string[] => {
+  const names: Partial<Record<CheckGroup, string>> = {
+    host: 'this host',
+    aws: 'AWS',
+    utility: formatUtility(utility),
+  }
   const lines: string[] = []
   for (const [group, members] of groupBy(checks, (check) => check.group)) {
     const worst =
@@ -57,25 +111,16 @@ const groupLines = ({ checks, utility }: Diagnosis): readonly string[] => {
   return lines
 }
 
-/** Advice to change a flag repeats doctor if doctor has that flag. */
-export const stepsOf = ({ next }: Checked, line: CommandLine): readonly NextStep[] =>
-  nextSteps(next, (flags) => {
-    const isOwn = Object.keys(flags).every((flag) =>
-      optionsOf('doctor').some(({ name }) => name === flag),
-    )
-    return formatCommand(line, isOwn ? 'doctor' : 'rotate start', flags)
-  })
-
-const checkLines = (check: Checked, line: CommandLine): readonly string[] => {
+const checkLines = (check: WordedCheck): readonly string[] => {
   const [headline, ...details] = check.message.split('\n')
   return [
     `${markOf(check.status)} ${check.status === 'not-checked' ? 'not checked: ' : ''}${headline}`,
-    ...[...details, ...renderNext(stepsOf(check, line))].map((text) => `  ${text}`),
+    ...[...details, ...renderNext(check.next)].map((text) => `  ${text}`),
   ]
 }
 
 const verdictOf = (
-  checks: readonly Checked[],
+  checks: readonly WordedCheck[],
   { line, missing, verbose }: DoctorContext,
 ): readonly string[] => {
   const problems = checks.filter(({ status }) => status === 'failure').length
