@@ -10,7 +10,7 @@ register()
 const { prepareOclif } = await import('../src/cli/prepare-oclif.ts')
 
 const root = join(import.meta.dirname, '..')
-const options = prepareOclif(root)
+const options = await prepareOclif(root)
 const text = readFileSync(join(root, 'package.json'), 'utf8')
 const pjson = JSON.parse(text.replaceAll('./dist/app/', './src/'))
 const sources = new Plugin({ root, pjson, isRoot: true, ignoreManifest: true })

@@ -2,6 +2,7 @@
 import { importBuilt } from './built.js'
 
 const { prepareOclif } = await importBuilt('cli/prepare-oclif.js')
+const loadOptions = await prepareOclif(import.meta.dirname)
 const { execute } = await import('@oclif/core')
 
-await execute({ loadOptions: prepareOclif(import.meta.dirname) })
+await execute({ loadOptions })

@@ -1,4 +1,4 @@
-import { type Interfaces, settings } from '@oclif/core'
+import type { Interfaces } from '@oclif/core'
 import { homeFolder } from '../host/folders.js'
 
 const ignore = (): void => undefined
@@ -19,10 +19,11 @@ const SILENT: Interfaces.Logger = {
  * wait is in `hooks/`.
  * @param root the folder of the package, or one inside it
  */
-export const prepareOclif = (root: string): Interfaces.Options => {
-  // Otherwise oclif looks these up, which fails in a container whose user has no name.
+export const prepareOclif = async (root: string): Promise<Interfaces.Options> => {
+  // Otherwise oclif looks these up as it loads, which fails in a container whose user has no name.
   process.env['SHELL'] ??= '/bin/sh'
   process.env['HOME'] ||= homeFolder()
+  const { settings } = await import('@oclif/core')
   // Otherwise, with NODE_ENV=test or development, oclif looks for sources and warns.
   settings.enableAutoTranspile = false
   // A plugin from the home folder would run in this process, and could read every password.

@@ -1,6 +1,7 @@
 import { spawnSync } from 'node:child_process'
 import { expect, test } from '@jest/globals'
 import { lockstep, projectPath } from '../helpers/lockstep.js'
+import { OTHER_UID, testAsRoot } from '../helpers/other-account.js'
 import { tempFolders } from '../helpers/temp-folder.js'
 
 const newFolder = tempFolders()
@@ -16,6 +17,15 @@ test('a command in a deleted working folder is refused', async () => {
   const { status, stdout } = bash(lines, await newFolder())
   expect(JSON.parse(stdout).error.code).toBe('WORKING_FOLDER_MISSING')
   expect(status).toBe(3)
+})
+
+testAsRoot('a command runs under a user ID without a name, HOME or SHELL', () => {
+  // The capability lets that user read this clone, wherever it is.
+  const user = `--reuid ${OTHER_UID} --regid ${OTHER_UID} --clear-groups`
+  const reading = '--inh-caps +dac_override --ambient-caps +dac_override'
+  const lines = `setpriv ${user} ${reading} env -i "$NODE" "$BIN/run.js" rotate list`
+  const { stdout, stderr } = bash(lines, '/')
+  expect({ stdout, stderr }).toEqual({ stdout: 'No rotation has run on this host.\n', stderr: '' })
 })
 
 test("NODE_ENV=development doesn't make oclif look for sources", async () => {

@@ -37,13 +37,14 @@ const run = async ({ args, env, cwd }: Task): Promise<number> => {
   process.argv = [process.execPath, entry, ...args]
   process.exitCode = undefined
   Object.assign(written, { stdout: '', stderr: '' })
+  const loadOptions = await prepareOclif(projectPath())
   const exitCode = await new Promise<number>((resolve, reject) => {
     process.exit = (code = process.exitCode ?? 0) => {
       resolve(Number(code))
       throw new ProcessExit()
     }
     // Unlike `execute`, this doesn't take `ProcessExit` for an error to print.
-    runOclif([...args], prepareOclif(projectPath())).catch((error) => {
+    runOclif([...args], loadOptions).catch((error) => {
       if (!(error instanceof ProcessExit)) reject(error)
     })
   })

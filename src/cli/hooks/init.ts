@@ -1,8 +1,8 @@
 import type { Hook } from '@oclif/core'
-import { LockstepError } from '../../common/errors.js'
+import { EXIT, NOTHING_CHANGED } from '../../common/errors.js'
 import { takeSecretVariables } from '../../host/shell/secret-variables.js'
 import { prepareStreams } from '../../host/terminal/output.js'
-import { reportError } from '../fail.js'
+import { printError } from '../fail.js'
 import { leaveOnInterrupt } from '../interrupts.js'
 
 /** Prepares the process for whatever follows: a command, help or the version. */
@@ -10,8 +10,9 @@ const hook: Hook.Init = async ({ argv }) => {
   prepareStreams()
   // Commands that change something replace this before they do.
   leaveOnInterrupt(() => {
-    reportError(new LockstepError({ code: 'INTERRUPTED', reason: 'before-changes' }))
-    process.exit()
+    // Nothing may be awaited here, or the command could begin to change something meanwhile.
+    printError({ code: 'INTERRUPTED', message: NOTHING_CHANGED, next: [] })
+    process.exit(EXIT.interrupted)
   })
   // This comes before anything is loaded that could start a program.
   takeSecretVariables(argv)
