@@ -1,5 +1,6 @@
 import { parse } from 'yaml'
 import * as z from 'zod'
+import { toDotPath } from 'zod/v4/core'
 import { LockstepError } from '../common/errors.js'
 import type { RegionName } from '../common/ids.js'
 import { readText } from '../host/files/decode-text.js'
@@ -36,7 +37,7 @@ export const readAccounts = async (
       code: 'BAD_ACCOUNTS',
       reason: 'schema',
       file,
-      path: z.core.toDotPath(path),
+      path: toDotPath(path),
       value,
       message,
     })

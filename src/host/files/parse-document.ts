@@ -1,4 +1,5 @@
-import * as z from 'zod'
+import type * as z from 'zod'
+import { toDotPath } from 'zod/v4/core'
 import { truncate } from '../../common/text.js'
 
 const MAX_ERRORS = 5
@@ -30,7 +31,7 @@ export const parseDocument = <T extends z.ZodType>(
         : message
     const found =
       input === undefined ? 'nothing' : truncate(JSON.stringify(input), MAX_VALUE_LENGTH)
-    return `${z.core.toDotPath(path) || 'the top level'}: ${expected}, found ${found}`
+    return `${toDotPath(path) || 'the top level'}: ${expected}, found ${found}`
   })
   return { fault: `is malformed: ${errors.join('; ')}${more}` }
 }
