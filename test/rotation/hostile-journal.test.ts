@@ -70,7 +70,7 @@ const stage = async (scene: Scene) => {
               code: 'JOURNAL_BROKEN',
               path: '/journal',
               line: index + 1,
-              detail: 'is broken',
+              reason: 'entry',
             })
           onEntry(entry, {
             entries: index + 1,

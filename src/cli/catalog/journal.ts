@@ -1,3 +1,4 @@
+import type { Advice } from '../../common/errors.js'
 import type { JournalNotice, JournalProblem } from '../../common/problems/journal.js'
 import { shellWord } from '../../common/text.js'
 import { formatFault } from './file-faults.js'
@@ -5,15 +6,16 @@ import type { Notices, Rows } from './row.js'
 import { refused, warning } from './row.js'
 
 export const JOURNAL_ROWS: Rows<JournalProblem> = {
-  JOURNAL_BROKEN: refused(
-    'A line of a journal is damaged or was modified',
-    ({ path, line, detail }) => [
-      `line ${line} of ${path} ${detail}`,
-      'The journal is damaged or was modified. If you have a copy, restore it.',
-      'lockstep can resume or roll back without it, from the store.',
-      { text: 'To set it aside', command: `mv ${shellWord(path)} ${shellWord(`${path}.broken`)}` },
+  JOURNAL_BROKEN: refused('A line of a journal is damaged or was modified', {
+    chain: ({ path, line }) => [
+      `line ${line} of ${path} doesn't follow from the line before it`,
+      ...repair(path),
     ],
-  ),
+    entry: ({ path, line }) => [
+      `line ${line} of ${path} isn't an entry of this rotation`,
+      ...repair(path),
+    ],
+  }),
   JOURNAL_UNREADABLE: refused("A journal can't be read", ({ path, fault }) => [
     `can't read a journal: ${path} ${formatFault(fault)}`,
     'Make it readable for this user, or set LOCKSTEP_STATE_DIR to the folder that has your journals.',
@@ -42,3 +44,9 @@ export const JOURNAL_NOTICES: Notices<JournalNotice> = {
   JOURNAL_IGNORED: ({ rotationId, problem }, _, nested) =>
     warning(`ignoring ${rotationId}: ${nested(problem)[0]}`),
 }
+
+const repair = (path: string): readonly Advice[] => [
+  'The journal is damaged or was modified. If you have a copy, restore it.',
+  'lockstep can resume or roll back without it, from the store.',
+  { text: 'To set it aside', command: `mv ${shellWord(path)} ${shellWord(`${path}.broken`)}` },
+]

@@ -71,7 +71,7 @@ const readJournal = async (path: string, onEntry: OnEntry, after: Checkpoint) =>
         code: 'JOURNAL_BROKEN',
         path,
         line: lineNumber,
-        detail: parsed.fault,
+        reason: parsed.fault,
       })
     if (isSkipped) return
     checkpoint = parsed.checkpoint

@@ -91,22 +91,16 @@ export const formatLine = (
   return { line, checkpoint: advance(last, line) }
 }
 
-/**
- * Returns a line's entry, or else why the line can't come after `last`, as the rest of a sentence
- * about it.
- */
+/** Returns a line's entry, or else why the line can't come after `last`. */
 export const parseLine = (
   line: Buffer,
   last: Checkpoint,
   parseEntry: ParseEntry,
-): { entry: Entry; checkpoint: Checkpoint } | { fault: string } => {
+): { entry: Entry; checkpoint: Checkpoint } | { fault: 'chain' | 'entry' } => {
   const { seq, previous, ...json } = Object(parseJson(line.toString()))
-  if (seq !== last.entries + 1 || previous !== last.sha256)
-    return { fault: "doesn't follow from the line before it" }
+  if (seq !== last.entries + 1 || previous !== last.sha256) return { fault: 'chain' }
   const entry = parseEntry(json)
-  return entry === null
-    ? { fault: "isn't an entry of this rotation" }
-    : { entry, checkpoint: advance(last, line) }
+  return entry === null ? { fault: 'entry' } : { entry, checkpoint: advance(last, line) }
 }
 
 const LINE_FEED = 0x0a
