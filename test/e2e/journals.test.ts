@@ -6,7 +6,16 @@ import { chained, forge, replacing } from '../helpers/journals.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
 import { STORE_RECIPIENT } from '../helpers/stores.js'
 
-const NAMES = ['stray', 'settings', 'misfit', 'backups', 'tokens', 'newer', 'subset'] as const
+const NAMES = [
+  'stray',
+  'settings',
+  'misfit',
+  'backups',
+  'tokens',
+  'newer',
+  'subset',
+  'reason',
+] as const
 const families = Object.fromEntries(NAMES.map((name) => [name, testFamily(name)]))
 const fleet = sharedFleet(families)
 
@@ -213,4 +222,25 @@ test('the commands of hooks and command: values reach no journal, event, notific
   expect(await read('sent')).toMatch(
     /in place of CMD\): lockstep rotate resume .*--store command:CMD .*--after-change CMD/,
   )
+})
+
+test('a journal has the message that paused a run, and status tells the code in the store in words', async () => {
+  const { place, run, journalOf } = await withFamily('reason')
+  const locks = join(place.stateDir, 'locks')
+  const start = [
+    'rotate',
+    'start',
+    'payments',
+    '--yes',
+    '--json',
+    '--before-change',
+    `rm -r ${locks}`,
+  ]
+  const { rotationId, error } = (await place.run(start)).json
+  expect(error.message).toBe(`this run's lock was removed from ${locks}`)
+  expect(await readFile(journalOf(rotationId), 'utf8')).toContain(error.message)
+  expect((await run('rotate status payments')).json.error).toMatchObject({
+    code: 'LOCK_LOST',
+    message: 'the run has lost the lock of a cluster',
+  })
 })
