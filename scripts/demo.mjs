@@ -1,4 +1,5 @@
 // npm start: rotates a password across three simulated Regions, loses one halfway, and resumes.
+// Then it rotates one on older HSMs, with cloudhsm_mgmt_util's syncUser.
 import { spawn, spawnSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
@@ -11,13 +12,11 @@ import { styleText } from 'node:util'
 const root = join(import.meta.dirname, '..')
 const folder = mkdtempSync(join(tmpdir(), 'lockstep-demo-'))
 
-const FAMILIES = `version: 1
+const familiesWith = (destinations) => `version: 1
 families:
   payments:
     source: us-east-1/cluster-aaaaaaaaaaa
-    destination:
-      - eu-west-1/cluster-bbbbbbbbbbb
-      - ap-southeast-2/cluster-ddddddddddd
+    destination: [${destinations.join(', ')}]
     user: [CU:app_crypto]
     admin: admin
     admin-password: env:ADMIN
@@ -26,18 +25,14 @@ families:
     store: file:passwords.age
 `
 
+const EU = 'eu-west-1/cluster-bbbbbbbbbbb'
+const AP = 'ap-southeast-2/cluster-ddddddddddd'
 const OUTAGE = 'lockstep-sim fault --dir sim unreachable --region ap-southeast-2'
 
 const chapter = (title) => console.log(`\n${styleText('bold', `== ${title}`)}`)
 
-const tellStory = (env) => {
-  const run = (command, exitCode = 0) => {
-    console.log(`\n$ ${command}`)
-    const { status } = spawnSync(command, { shell: true, cwd: folder, env, stdio: 'inherit' })
-    if (status !== exitCode)
-      throw new Error(`${command} exited with ${status} instead of ${exitCode}`)
-  }
-
+const loseARegion = (run) => {
+  console.log('This demo runs against a simulator of AWS and six HSMs in three Regions.')
   chapter('1. Find the clusters and their clones')
   run('lockstep clusters list')
 
@@ -61,62 +56,71 @@ const tellStory = (env) => {
   run('lockstep report payments --out report.html')
 }
 
-const prepareFolder = () => {
-  mkdirSync(join(folder, 'bin'))
-  symlinkSync(join(root, 'bin/run.js'), join(folder, 'bin/lockstep'))
-  symlinkSync(join(root, 'bin/lockstep-sim.js'), join(folder, 'bin/lockstep-sim'))
-  writeFileSync(join(folder, 'lockstep.yaml'), FAMILIES)
+const stageSyncUser = (run) => {
+  chapter('7. Five older HSMs use cloudhsm_mgmt_util. Write its merged config')
+  run('lockstep config generate payments --out cloudhsm_mgmt_util.cfg')
+  run('head -n 24 cloudhsm_mgmt_util.cfg')
+
+  chapter('8. Rotate in stages: changePswd on one HSM, syncUser to a canary, then to the rest')
+  run('lockstep rotate start payments --yes')
 }
 
 /**
  * Your own AWS and lockstep settings could point the demo at real clusters or stores, so they're
  * left out.
  */
-const environmentFor = (simulatorEnv) => ({
+const environmentFor = (cwd, simulatorEnv) => ({
   ...Object.fromEntries(
     Object.entries(process.env).filter(([name]) => !/^(AWS|LOCKSTEP)_/.test(name)),
   ),
   ...simulatorEnv,
   PATH: [join(folder, 'bin'), dirname(process.execPath), process.env.PATH].join(delimiter),
-  LOCKSTEP_STATE_DIR: join(folder, 'state'),
+  LOCKSTEP_STATE_DIR: join(cwd, 'state'),
   LOCKSTEP_STORE_PASSPHRASE: randomBytes(18).toString('base64url'),
   ADMIN: 'TEST-officer-1',
   OLD: 'TEST-old-1',
 })
 
-const fleet = join(root, 'fixtures/fleets/three-regions.yaml')
-const start = [
-  join(root, 'bin/lockstep-sim.js'),
-  'start',
-  '--fleet',
-  fleet,
-  '--dir',
-  'sim',
-  '--ends-with-stdin',
-]
-const simulator = spawn(process.execPath, start, {
-  cwd: folder,
-  stdio: ['pipe', 'pipe', 'inherit'],
-})
-const stopped = once(simulator, 'exit')
+/** Tells a story in a folder of its own, against a simulator of that fleet. */
+const tell = async (story, fleet, destinations) => {
+  const cwd = join(folder, fleet)
+  mkdirSync(cwd)
+  writeFileSync(join(cwd, 'lockstep.yaml'), familiesWith(destinations))
+  const flags = ['--fleet', join(root, `fixtures/fleets/${fleet}.yaml`), '--dir', 'sim']
+  const start = [join(root, 'bin/lockstep-sim.js'), 'start', ...flags, '--ends-with-stdin']
+  const simulator = spawn(process.execPath, start, { cwd, stdio: ['pipe', 'pipe', 'inherit'] })
+  const stopped = once(simulator, 'exit')
+  try {
+    const lines = createInterface({ input: simulator.stdout })
+    const { value: ready } = await lines[Symbol.asyncIterator]().next()
+    if (ready === undefined) throw new Error("the simulator didn't start")
+    const env = environmentFor(cwd, JSON.parse(ready).env)
+    story((command, exitCode = 0) => {
+      console.log(`\n$ ${command}`)
+      const { status } = spawnSync(command, { shell: true, cwd, env, stdio: 'inherit' })
+      if (status !== exitCode)
+        throw new Error(`${command} exited with ${status} instead of ${exitCode}`)
+    })
+  } finally {
+    simulator.stdin.end()
+    await stopped
+  }
+}
+
 // Ctrl-C ends the command that runs, and then the demo cleans up.
 process.on('SIGINT', () => undefined)
 
 try {
-  prepareFolder()
-  const { value: ready } = await createInterface({ input: simulator.stdout })
-    [Symbol.asyncIterator]()
-    .next()
-  if (ready === undefined) throw new Error("the simulator didn't start")
-  console.log('This demo runs against a simulator of AWS and six HSMs in three Regions.')
-  tellStory(environmentFor(JSON.parse(ready).env))
-  copyFileSync(join(folder, 'report.html'), join(root, 'dist/report.html'))
+  mkdirSync(join(folder, 'bin'))
+  symlinkSync(join(root, 'bin/run.js'), join(folder, 'bin/lockstep'))
+  symlinkSync(join(root, 'bin/lockstep-sim.js'), join(folder, 'bin/lockstep-sim'))
+  await tell(loseARegion, 'three-regions', [EU, AP])
+  copyFileSync(join(folder, 'three-regions/report.html'), join(root, 'dist/report.html'))
+  await tell(stageSyncUser, 'cmu-two-regions', [EU])
   console.log('\nDone. Open dist/report.html to see the report. README.md has the next steps.')
 } catch (error) {
   console.error(`Error: ${error.message}`)
   process.exitCode = 1
 } finally {
-  simulator.stdin.end()
-  await stopped
   rmSync(folder, { recursive: true, force: true })
 }

@@ -1,13 +1,14 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, test } from '@jest/globals'
-import { OLD_PASSWORD, testFamily } from '../helpers/families.js'
+import { cmuFamily, OLD_PASSWORD, testFamily } from '../helpers/families.js'
 import { sharedFleet } from '../helpers/shared-fleet.js'
 import { lockstepOnScreen } from '../helpers/terminal.js'
 import { NEW_PASSWORD } from '../helpers/workplace.js'
 
 const fleet = sharedFleet({
   drawn: testFamily('drawn', { source: 2, destination: 2 }),
+  crowded: cmuFamily('crowded', { source: 1, destination: 9 }),
   copied: testFamily('copied', { source: 1, destination: 1 }),
   piped: testFamily('piped', { source: 1, destination: 1 }),
 })
@@ -47,6 +48,24 @@ test('the operator and a watcher see the running step on a terminal, and only fi
     )
     expect(screen).not.toMatch(/[❯◼›]/)
   }
+})
+
+test('a step with many HSMs shows only some of them, and counts them all', async () => {
+  const place = await fleet.at('crowded')
+  const busy = (await place.hsmIds()).destination.slice(1).flatMap((hsmId) => ['--hsm', hsmId])
+  const application = ['logged-in', ...busy, '--user', 'CU:app_crypto']
+  await fleet.fault(...application)
+  const run = lockstepOnScreen(
+    [
+      ...['rotate', 'start', ...place.clusterFlags, ...place.resumeFlags, '--user=CU:app_crypto'],
+      ...['--current-password=env:OLD', '--new-password=generate', '--wait-for-drain=2m', '--yes'],
+    ],
+    { env: { ...place.env, LANG: 'C.UTF-8' }, cwd: place.folder, columns: 80 },
+  )
+  await run.until(/✔ Store .*\n(.*\n){4}❯ Rollout .*\n( {2}. .* syncUser \d+ 1.*\n){6}◼ Finish/)
+  await fleet.fault(...application, '--off')
+  expect(await run.ended).toBe(0)
+  expect(run.text()).toMatch(/✔ Rollout +8 HSMs verified\n✔ Finish/)
 })
 
 test('--events - has stdout to itself, and ends with the document', async () => {
