@@ -88,8 +88,8 @@ export class Step {
 
   /** @returns whether a target has begun, is verified, or got another kind of command */
   follow(event: RotationEvent): boolean {
-    this.#count = null
     if (event.type === 'problem') this.#hasProblems = true
+    if (event.type === 'targets') this.#count = null
     if (event.type === 'wait') this.wait = event
     if (event.type !== 'write' && event.type !== 'answer' && event.type !== 'login') return false
     if (event.type === 'login' && event.password === 'admin') {
@@ -104,7 +104,9 @@ export class Step {
     const target = this.#targetAt(event.where, users.length)
     const commands = target.commands.size
     target.follow(event)
-    return isNew || target.isVerified || target.commands.size > commands
+    const hasNews = isNew || target.isVerified || target.commands.size > commands
+    if (hasNews) this.#count = null
+    return hasNews
   }
 
   /** @param wasLeft whether the engine went on from this step, or paused after it as planned */
