@@ -1,6 +1,4 @@
-import type { Advice } from '../common/errors.js'
 import type { AwsCaller } from '../common/problems/aws.js'
-import { shellWord } from '../common/text.js'
 
 /** The identity that signs requests. */
 export interface Identity {
@@ -14,7 +12,7 @@ export interface Identity {
 export interface AwsAccess extends Identity {
   /** Absent only if any Region can answer, as with STS. */
   readonly region?: string | undefined
-  /** `--endpoint-url` */
+  /** The endpoint that the settings name instead of AWS's. */
   readonly endpointUrl?: string | undefined
 }
 
@@ -33,9 +31,6 @@ export const accountOf = (arn: string | null | undefined): string | null =>
 /** The ARN of a secret's replica differs from its own only in the Region. */
 export const arnIn = (region: string, arn: string): string =>
   arn.split(':').with(3, region).join(':')
-
-export const formatIdentity = ({ profile, roleArn }: Identity): string =>
-  roleArn ?? (profile === null ? 'your default credentials' : `profile ${profile}`)
 
 /** What a problem keeps of an access. */
 export const callerIn = ({ profile, roleArn, region, endpointUrl }: AwsAccess): AwsCaller => ({
@@ -61,24 +56,3 @@ export const parseResource = (text: string): AwsResource => {
     profile: profile || null,
   }
 }
-
-/**
- * Advice to run the AWS CLI in the same Region and account. It has no flag for a role, so the text
- * names it.
- */
-export const awsCliAdvice = (
-  text: string,
-  command: string,
-  { region, profile, roleArn }: AwsAccess,
-): Advice => ({
-  text:
-    roleArn === undefined ? text : `${text}, with credentials for account ${accountOf(roleArn)}`,
-  command:
-    `aws ${command} ${formatFlags({ region, profile: roleArn === undefined ? profile : null })}`.trimEnd(),
-})
-
-/** Omits flags without a value. */
-export const formatFlags = (flags: Record<string, string | null | undefined>): string =>
-  Object.entries(flags)
-    .flatMap(([name, value]) => (value ? `--${name} ${shellWord(value)}` : []))
-    .join(' ')

@@ -6,8 +6,9 @@ import { readProfiles, selectedProfile, settingsOf } from './profiles.js'
 export type Service = 'cloudhsm_v2' | 'secrets_manager' | 'dynamodb' | 'sns' | 'sts' | 'account'
 
 /**
- * The custom endpoint of a service, in the AWS CLI's order. The SDK would ignore `--profile` here.
- * `--endpoint-url` is meant for CloudHSM, so another service's own endpoint overrides it.
+ * The custom endpoint of a service, in the AWS CLI's order. The SDK would ignore a named profile
+ * here. The settings' endpoint is meant for CloudHSM, so another service's own endpoint overrides
+ * it.
  * Source: AWS SDKs and Tools Reference Guide, "Service-specific endpoints".
  * @throws {LockstepError} `BAD_ENDPOINT_URL` (exit 2)
  */

@@ -15,7 +15,7 @@ export interface AwsLocations {
   readonly clusters: readonly (AwsLocation & { readonly clusterId: string })[]
   /** Null unless the store is in Secrets Manager. */
   readonly store: AwsLocation | null
-  /** Null without `--lock`. */
+  /** Null without a lock table. */
   readonly lock: (AwsLocation & { readonly table: string }) | null
 }
 

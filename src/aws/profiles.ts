@@ -14,7 +14,7 @@ export const readProfiles = (): Promise<Profiles> => parseKnownFiles({})
 export const selectedProfile = (named: string | null, env = process.env): string | null =>
   named ?? (env['AWS_DEFAULT_PROFILE'] || env['AWS_PROFILE'] || null)
 
-/** As in the AWS CLI, keys in the environment override `AWS_PROFILE`, but not `--profile`. */
+/** As in the AWS CLI, keys in the environment override `AWS_PROFILE`, but not a named profile. */
 export const usesEnvironmentKeys = (named: string | null): boolean =>
   named === null &&
   Boolean(process.env['AWS_ACCESS_KEY_ID'] && process.env['AWS_SECRET_ACCESS_KEY'])

@@ -18,7 +18,7 @@ interface ChosenClusters {
   readonly warnings: readonly ClustersNotice[]
 }
 
-/** Whether a value of `--skip` names this cluster or its Region. */
+/** Whether a value of `skip` names this cluster or its Region. */
 export const isSkipped = (
   cluster: Pick<ClusterRef, 'clusterId' | 'region'>,
   skip: readonly string[],

@@ -11,7 +11,6 @@ import {
 } from '../common/ids.js'
 import type { AwsFailure } from '../common/problems/aws-failure.js'
 import type { ClusterInRegion } from '../common/problems/clusters.js'
-import { shellWord } from '../common/text.js'
 
 /** An HSM as `DescribeClusters` reports it. */
 export interface Hsm {
@@ -64,19 +63,11 @@ export interface ClusterRef {
 export const showClusterRef = ({ clusterId, region, profile }: ClusterRef): string =>
   `${profile === undefined ? '' : `${profile}:`}${region === undefined ? '' : `${region}/`}${clusterId}`
 
-type ClusterLocation = Pick<Cluster, 'clusterId' | 'region' | 'profile'>
+/** What it takes to find a cluster again. */
+export type ClusterLocation = Pick<Cluster, 'clusterId' | 'region' | 'profile'>
 
 export const refOf = ({ clusterId, region, profile }: ClusterLocation): ClusterRef =>
   profile === null ? { clusterId, region } : { clusterId, region, profile }
-
-/** Clusters as flags, the source first, for a command that can be pasted. */
-export const clusterFlags = (clusters: readonly ClusterLocation[]): string =>
-  clusters
-    .map(
-      (cluster, index) =>
-        `${index === 0 ? '--source' : '--destination'} ${shellWord(showClusterRef(refOf(cluster)))}`,
-    )
-    .join(' ')
 
 const CLUSTER_REF = /^(?:(?:([^:/]+):)?([^:/]+)\/)?([^:/]+)$/
 

@@ -1,5 +1,4 @@
 import { basename } from 'node:path'
-import { clusterFlags } from '../../clusters/cluster.js'
 import type {
   ConfigDifference,
   HsmNotice,
@@ -8,6 +7,7 @@ import type {
   ProgramSetting,
 } from '../../common/problems/hsm.js'
 import { shellWord } from '../../common/text.js'
+import { formatClusterFlags } from './command-words.js'
 import { type Notices, type Rows, refused } from './row.js'
 
 const WRAPPER_ADVICE =
@@ -68,7 +68,7 @@ export const HSM_ROWS: Rows<HsmProblem> = {
   CLI_CONFIG_DIFFERS: refused(
     "CloudHSM CLI reads only its own client config, which doesn't match the clusters",
     ({ path, clusters, differences }) => {
-      const flags = clusterFlags(clusters.map((cluster) => ({ ...cluster, profile: null })))
+      const flags = formatClusterFlags(clusters.map((cluster) => ({ ...cluster, profile: null })))
       const found = differences.map(formatDifference).join('; ')
       return [
         "the client config of CloudHSM CLI doesn't match these clusters\n" +

@@ -1,4 +1,3 @@
-import { awsCliAdvice, formatFlags } from '../../aws/access.js'
 import type { Advice } from '../../common/errors.js'
 import type { ClusterId, RotationId } from '../../common/ids.js'
 import type { AwsCaller } from '../../common/problems/aws.js'
@@ -10,6 +9,7 @@ import type {
 } from '../../common/problems/locks.js'
 import { formatList, shellWord } from '../../common/text.js'
 import { wordsOfFailure } from './aws.js'
+import { awsCliAdvice, formatFlags } from './command-words.js'
 import { formatFault } from './file-faults.js'
 import { locked, type Notices, type Rows, refused, type Words } from './row.js'
 import type { Situation } from './situation.js'

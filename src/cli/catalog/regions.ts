@@ -1,4 +1,3 @@
-import { awsCliAdvice } from '../../aws/access.js'
 import { isAlwaysEnabled } from '../../aws/regions.js'
 import { groupByCause } from '../../clusters/discovery/region-problems.js'
 import type { Advice } from '../../common/errors.js'
@@ -7,6 +6,7 @@ import type { AwsFailure } from '../../common/problems/aws-failure.js'
 import type { DiscoveryProblem } from '../../common/problems/clusters.js'
 import { cutShort } from '../../common/text.js'
 import { wordsOfFailure } from './aws-failures.js'
+import { awsCliAdvice } from './command-words.js'
 
 const OUTCOMES: Readonly<Record<AwsFailure['kind'], string>> = {
   denied: 'rejected the request',

@@ -1,4 +1,4 @@
-import { arnIn, awsCliAdvice } from '../../aws/access.js'
+import { arnIn } from '../../aws/access.js'
 import type { Advice } from '../../common/errors.js'
 import type { AwsFailure } from '../../common/problems/aws.js'
 import type {
@@ -9,6 +9,7 @@ import type {
 } from '../../common/problems/store.js'
 import { isPlainId } from '../../common/schemas.js'
 import { wordsOfFailure } from './aws.js'
+import { awsCliAdvice } from './command-words.js'
 import type { Words } from './row.js'
 
 /** Advice to run a command of the AWS CLI on a secret. */

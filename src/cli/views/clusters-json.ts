@@ -1,9 +1,9 @@
-import { formatFlags } from '../../aws/access.js'
 import type { CloneVerdict } from '../../clusters/clone-verdict.js'
 import type { CloneEvidence, CloneGroups } from '../../clusters/lineage/group.js'
 import type { ListedBackup } from '../../clusters/old-backups.js'
 import type { CloneFact, DiscoveryProblem } from '../../common/problems/clusters.js'
 import { wordsOfFailure } from '../catalog/aws-failures.js'
+import { formatFlags } from '../catalog/command-words.js'
 import { formatCloneFact, formatDoubt } from '../catalog/lineage.js'
 
 // The JSON of the `clusters` commands has sentences where the results have facts.

@@ -1,5 +1,4 @@
 import { type AwsLocations, formatAccount } from '../../aws/location.js'
-import { clusterFlags } from '../../clusters/cluster.js'
 import { parseUserRef, type UserKey } from '../../common/hsm-user.js'
 import type { ClusterId } from '../../common/ids.js'
 import { counted, shellWord } from '../../common/text.js'
@@ -8,6 +7,7 @@ import type { Target } from '../../hsm/target.js'
 import { code, codeBlock, table, text } from '../../report/markdown-text.js'
 import type { Plan } from '../../rotation/record/plan.js'
 import type { PlannedTarget } from '../../rotation/record/targets.js'
+import { formatClusterFlags } from '../catalog/command-words.js'
 
 // The commands are those of the AWS CloudHSM User Guide, in its references for CloudHSM CLI and for
 // CMU.
@@ -90,7 +90,7 @@ const targetsIn = ({ groups }: Plan): readonly PlannedTarget[] =>
 
 const configCommand = (plan: Plan, locations: AwsLocations): string => {
   const used = new Set(targetsIn(plan).map(({ clusterId }) => clusterId))
-  const flags = [clusterFlags(plan.clusters.filter(({ clusterId }) => used.has(clusterId)))]
+  const flags = [formatClusterFlags(plan.clusters.filter(({ clusterId }) => used.has(clusterId)))]
   const [role, ...otherRoles] = new Set(locations.clusters.map(({ roleArn }) => roleArn))
   if (role && otherRoles.length === 0) flags.push(`--role-arn ${shellWord(role)}`)
   if (plan.skipped.some(({ hsmId }) => hsmId !== null)) flags.push('--skip-inactive')

@@ -23,7 +23,7 @@ export interface Discovery extends CloneGroups {
   readonly backups: readonly BackupRecord[]
   /** Set if the scope has `withEveryBackup`. */
   readonly everyBackup?: readonly ClusterBackup[]
-  /** Set if `--region`, `--accounts` or `LOCKSTEP_REGIONS` excluded Regions that have CloudHSM. */
+  /** Set if the scope or `LOCKSTEP_REGIONS` excluded Regions that have CloudHSM. */
   readonly searchedOnly?: readonly RegionName[]
   /** Includes Regions that didn't answer. A null profile means the default credentials. */
   readonly asked: readonly { readonly region: RegionName; readonly profile: string | null }[]

@@ -5,16 +5,16 @@ import type { BackupRecord, ClusterBackup } from '../lineage/backup.js'
 
 /** Where to look for clusters. */
 export interface DiscoveryScope {
-  /** `--region`. Empty means all. */
+  /** Empty means all. */
   readonly regions: readonly RegionName[]
   /** The Regions of the named clusters. They are always searched, and decide the partition. */
   readonly clusterRegions?: readonly RegionName[]
-  /** `--profile`. Empty means the default credentials, unless there are targets. */
+  /** Empty means the default credentials, unless there are targets. */
   readonly profiles: readonly string[]
-  /** `--role-arn`. It's assumed from each profile. */
+  /** It's assumed from each profile. */
   readonly roleArn?: string
   readonly endpointUrl?: string
-  /** The entries of `--accounts`. */
+  /** The entries of the accounts file. */
   readonly targets: readonly DiscoveryTarget[]
   /** Lists all backups, not only those that clusters were created from. */
   readonly withEveryBackup?: boolean
@@ -48,7 +48,7 @@ export interface PlaceApi {
 }
 
 export interface CloudHsmApi {
-  /** The Regions to search without `--region`. */
+  /** The Regions to search if the scope names none. */
   readonly regions: readonly RegionName[]
   /**
    * Signs in, and then starts the place's deadline.

@@ -6,7 +6,7 @@ import type { DiscoveryScope, DiscoveryTarget, Place } from './ports.js'
 
 /**
  * Each Region of the scope with each of its identities, once.
- * @param allRegions the Regions to search without `--region`
+ * @param allRegions the Regions to search if the scope names none
  */
 export const placesOf = (scope: DiscoveryScope, allRegions: readonly RegionName[]): Place[] => {
   const places = new Map<string, Place>()
@@ -29,7 +29,7 @@ export const identitiesIn = (scope: DiscoveryScope): Identity[] => {
   return [...new Map(identities).values()]
 }
 
-/** The Regions to search without `--region`. */
+/** The Regions to search if the scope names none. */
 export const allRegionsFor = (scope: DiscoveryScope): Promise<RegionName[]> =>
   regionsToSearch(scope.clusterRegions ?? [], identitiesIn(scope))
 
@@ -49,7 +49,7 @@ export const scopeForClusters = (
   return { ...scope, regions, clusterRegions, profiles, targets }
 }
 
-/** `--accounts` replaces the default credentials, unless `--role-arn` needs them. */
+/** Targets replace the default credentials, unless the scope's role needs them. */
 const targetsOf = (scope: DiscoveryScope): readonly DiscoveryTarget[] => {
   const { profiles, roleArn, targets } = scope
   const usesDefault = profiles.length === 0 && (roleArn !== undefined || targets.length === 0)
