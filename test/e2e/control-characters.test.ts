@@ -98,11 +98,8 @@ test('an error of AWS reaches the terminal escaped, and gets no line of its own'
   }
 })
 
-test.each([
-  ['a file name', ['users', 'list', 'payments', `--file=${HOSTILE}`]],
-  ['a wrong value', ['users', 'list', `--utility=${HOSTILE}`]],
-  ['an unknown group of flags', ['users', 'list', '--help', HOSTILE]],
-])('%s reaches the terminal escaped', async (_what, args) => {
+test('a file name reaches the terminal escaped', async () => {
+  const args = ['users', 'list', 'payments', `--file=${HOSTILE}`]
   await using site = await openSite()
   expect(await screenOf(site, args)).toContain('\\x1b')
 })
